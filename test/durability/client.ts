@@ -3,7 +3,6 @@ import { buildPprof } from "@hearth/testing";
 
 import { valueOf, type Ledger, type Points, type ProfileKey } from "./ledger.ts";
 
-/** Time of second 0 in every run. */
 const ORIGIN_MS = Date.UTC(2026, 2, 2, 10);
 const TYPE = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 export const TENANT = "durability";
@@ -15,6 +14,19 @@ const PAUSE_AFTER_FAILURE_MS = 100;
 /** The server returned an error or did not respond. */
 export class RequestFailedError extends Error {
   override readonly name = "RequestFailedError";
+  /** Undefined if there was no response. */
+  readonly status: number | undefined;
+
+  constructor(message: string, options: ErrorOptions & { readonly status?: number }) {
+    super(message, options);
+    this.status = options.status;
+  }
+}
+
+export interface RequestOptions {
+  /** Time of second 0. The default is a fixed date, which servers accept only without age limits. */
+  readonly originMs?: number;
+  readonly signal?: AbortSignal;
 }
 
 /**
@@ -60,13 +72,13 @@ export async function pushUntil(
 }
 
 /** Pushes profiles of one service. Resolves when they are acknowledged. */
-export async function push(url: string, keys: readonly ProfileKey[]): Promise<void> {
-  const samples = keys.map((key) => ({ rawProfile: Buffer.from(profileOf(key)).toString("base64") }));
+export async function push(url: string, keys: readonly ProfileKey[], { originMs = ORIGIN_MS, signal }: RequestOptions = {}): Promise<void> {
+  const samples = keys.map((key) => ({ rawProfile: Buffer.from(profileOf(key, originMs)).toString("base64") }));
   const labels = [
     { name: "__name__", value: "process_cpu" },
     { name: "service_name", value: keys[0]?.service ?? "" },
   ];
-  await call(url, "push.v1.PusherService/Push", { series: [{ labels, samples }] });
+  await call(url, "push.v1.PusherService/Push", { series: [{ labels, samples }] }, signal);
 }
 
 /** All stored profiles of a service, according to three queries whose totals must be equal. */
@@ -78,17 +90,17 @@ export interface Stored {
   readonly warning?: string;
 }
 
-export async function queryStored(url: string, service: string, lastSecond: number): Promise<Stored> {
+export async function queryStored(url: string, service: string, lastSecond: number, { originMs = ORIGIN_MS, signal }: RequestOptions = {}): Promise<Stored> {
   const query = {
-    start: ORIGIN_MS,
-    end: ORIGIN_MS + (lastSecond + 10) * 1000,
+    start: originMs,
+    end: originMs + (lastSecond + 10) * 1000,
     profileTypeID: TYPE,
     labelSelector: `{service_name="${service}"}`,
   };
   const responses = [
-    await call(url, "querier.v1.QuerierService/SelectSeries", { ...query, step: 1 }),
-    await call(url, "querier.v1.QuerierService/SelectMergeStacktraces", query),
-    await call(url, "querier.v1.QuerierService/SelectMergeProfile", query),
+    await call(url, "querier.v1.QuerierService/SelectSeries", { ...query, step: 1 }, signal),
+    await call(url, "querier.v1.QuerierService/SelectMergeStacktraces", query, signal),
+    await call(url, "querier.v1.QuerierService/SelectMergeProfile", query, signal),
   ] as const;
   const series = responses[0].body as SeriesResponse;
   const flame = responses[1].body as FlameGraphResponse;
@@ -98,7 +110,7 @@ export async function queryStored(url: string, service: string, lastSecond: numb
   const values = (profile.sample ?? []).map(({ value }) => Number(value?.[0] ?? 0));
   return {
     points: new Map(
-      points.map(({ timestamp, value = 0 }) => [(Number(timestamp) - ORIGIN_MS) / 1000, value]),
+      points.map(({ timestamp, value = 0 }) => [(Number(timestamp) - originMs) / 1000, value]),
     ),
     flameGraphTotal: Number(flame.flamegraph?.total ?? 0),
     profileTotal: values.reduce((sum, value) => sum + value, 0),
@@ -120,12 +132,12 @@ interface ProfileResponse {
   readonly sample?: readonly { readonly value?: readonly string[] }[];
 }
 
-function profileOf(key: ProfileKey): Uint8Array {
+function profileOf(key: ProfileKey, originMs: number): Uint8Array {
   return buildPprof({
     sampleTypes: [["cpu", "nanoseconds"]],
     periodType: ["cpu", "nanoseconds"],
     period: 1,
-    timeNanos: BigInt(ORIGIN_MS + key.second * 1000) * 1_000_000n,
+    timeNanos: BigInt(originMs + key.second * 1000) * 1_000_000n,
     samples: [{ stack: [`leaf${key.second % 7}`, key.service, "main"], values: [valueOf(key)] }],
   });
 }
@@ -136,18 +148,19 @@ interface Response {
 }
 
 /** @throws {RequestFailedError} unless the status is 200. */
-async function call(url: string, method: string, body: unknown): Promise<Response> {
+async function call(url: string, method: string, body: unknown, signal?: AbortSignal): Promise<Response> {
   const request = {
     method: "POST",
     headers: { "content-type": "application/json", "x-scope-orgid": TENANT },
     body: JSON.stringify(body),
+    signal: signal ?? null,
   };
   try {
     const response = await fetch(`${url}/${method}`, request);
     const text = await response.text();
     if (response.status === 200)
       return { body: JSON.parse(text), warning: response.headers.get("x-hearth-warning") };
-    throw new RequestFailedError(`${method} returned status ${response.status}: ${text.slice(0, 500)}`);
+    throw new RequestFailedError(`${method} returned status ${response.status}: ${text.slice(0, 500)}`, { status: response.status });
   } catch (error) {
     if (error instanceof RequestFailedError) throw error;
     const { cause } = error as Error;

@@ -1,0 +1,56 @@
+import { loadRoutes, type PublicService, type Route } from "./routes.ts";
+
+export interface HaproxyOptions {
+  /** Where the proxy accepts HTTP/1.1 and cleartext HTTP/2, such as `:8080`. */
+  readonly bind: string;
+  /** `host:port` of each process, or of the Kubernetes service in front of them. */
+  readonly servers: Readonly<Record<PublicService, readonly string[]>>;
+  /** Probes the readiness of each server. Leave it off for a Kubernetes service. */
+  readonly checksReadiness?: boolean;
+}
+
+/**
+ * Generates a configuration from the chart's route table. The proxy tries another server only if
+ * it cannot connect, so that it hides no failed request from a test.
+ */
+export function haproxyConfig(options: HaproxyOptions): string {
+  const routes = loadRoutes();
+  const backends = new Map(routes.map((route) => [backendName(route), route]));
+  return [
+    "global",
+    "  maxconn 400",
+    "  nbthread 1",
+    "defaults",
+    "  mode http",
+    "  balance roundrobin",
+    "  timeout connect 1s",
+    "  timeout client 60s",
+    "  timeout server 60s",
+    "  retries 2",
+    "  option redispatch 1",
+    "frontend hearth",
+    `  bind ${options.bind}`,
+    ...routes.map(routingRule),
+    ...[...backends.values()].flatMap((route) => backendSection(route, options)),
+    "",
+  ].join("\n");
+}
+
+function backendName({ service, grpc }: Route): string {
+  return grpc ? `${service}-h2` : service;
+}
+
+function routingRule(route: Route): string {
+  if (route.path === "/") return `  default_backend ${backendName(route)}`;
+  return `  use_backend ${backendName(route)} if { path ${route.path} } || { path_beg ${route.path}/ }`;
+}
+
+function backendSection(route: Route, { servers, checksReadiness }: HaproxyOptions): string[] {
+  const protocol = route.grpc ? " proto h2" : "";
+  const check = checksReadiness ? " check inter 500ms fall 1 rise 1" : "";
+  return [
+    `backend ${backendName(route)}`,
+    ...(checksReadiness ? ["  option httpchk GET /ready?scope=process", "  timeout check 5s"] : []),
+    ...servers[route.service].map((address, n) => `  server s${n} ${address}${protocol}${check}`),
+  ];
+}

@@ -1,0 +1,181 @@
+import { systemClock } from "@hearth/runtime";
+
+import { push, queryStored, RequestFailedError, type Stored } from "../durability/client.ts";
+import { Ledger } from "../durability/ledger.ts";
+import type { LoadReport, RequestRecord } from "./load-report.ts";
+
+export interface LoadOptions {
+  /** A proxy in front of a cluster, or a single process. The default limits are sufficient. */
+  readonly url: string;
+  /** Number of agents, each of which pushes one profile after another. Default: 6. */
+  readonly agentCount?: number;
+  /** Pause after each push. Default: 100 ms. */
+  readonly pauseMs?: number;
+}
+
+/**
+ * Each profile of a service has its own second. Agents push more often than that, so they move on
+ * to a new service before their timestamps would lie in the future.
+ */
+const PROFILES_PER_SERVICE = 300;
+const QUERY_PAUSE_MS = 300;
+const RETRY_PAUSE_MS = 100;
+const ATTEMPT_TIMEOUT_MS = 15_000;
+const GIVE_UP_MS = 60_000;
+/** A profile that was acknowledged during an election may wait for the next scan of dead letters. */
+const VISIBLE_WITHIN_MS = 45_000;
+const RETRYABLE_STATUSES: ReadonlySet<number> = new Set([429, 502, 503, 504]);
+
+interface Service {
+  readonly name: string;
+  readonly originMs: number;
+  /** Monotonic time of each acknowledgement, by the profile's second. */
+  readonly acknowledgedMs: Map<number, number>;
+}
+
+/**
+ * Pushes and queries without a break, and repeats failed requests as agents do. Every query result
+ * is compared with what was acknowledged.
+ *
+ * ```ts
+ * await using load = SteadyLoad.start({ url });
+ * await load.during("kill a writer", () => killWriter());
+ * const problems = judgeLoad(await load.finish());
+ * ```
+ */
+export class SteadyLoad implements AsyncDisposable {
+  readonly #url: string;
+  readonly #ledger = new Ledger();
+  readonly #services: Service[] = [];
+  readonly #records: RequestRecord[] = [];
+  /** The phase in which each offense was first seen. */
+  readonly #offenses = new Map<string, string>();
+  readonly #loops: Promise<void>[] = [];
+  #phase = "start";
+  #isStopping = false;
+
+  static start({ url, agentCount = 6, pauseMs = 100 }: LoadOptions): SteadyLoad {
+    const load = new SteadyLoad(url);
+    for (let n = 0; n < agentCount; n++) load.#loops.push(load.#pushUntilStopped(pauseMs));
+    load.#loops.push(load.#queryUntilStopped());
+    return load;
+  }
+
+  private constructor(url: string) {
+    this.#url = url;
+  }
+
+  /** Runs a disruption under a name for the report, and waits until requests complete again. */
+  async during(phase: string, disrupt: () => Promise<unknown>): Promise<void> {
+    this.#phase = phase;
+    await disrupt();
+    const from = this.#records.length;
+    const count = (kind: RequestRecord["kind"]): number =>
+      this.#records.slice(from).filter((record) => record.kind === kind).length;
+    while (count("push") < 2 * this.#loops.length || count("query") < 2) await systemClock.sleep(50);
+  }
+
+  /** Stops the load, and checks that every acknowledged profile is found exactly once. */
+  async finish(): Promise<LoadReport> {
+    await this[Symbol.asyncDispose]();
+    this.#phase = "final check";
+    const endMs = systemClock.monotonicMs() + VISIBLE_WITHIN_MS;
+    for (const service of this.#services) await this.#checkCompletely(service, endMs);
+    return {
+      acknowledgedCount: this.#ledger.acknowledgedCount,
+      requests: this.#records,
+      offenses: Array.from(this.#offenses, ([offense, phase]) => `${phase}: ${offense}`),
+    };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isStopping = true;
+    await Promise.all(this.#loops);
+  }
+
+  async #pushUntilStopped(pauseMs: number): Promise<void> {
+    while (!this.#isStopping) {
+      const { name, originMs, acknowledgedMs } = this.#addService();
+      for (let n = 0; n < PROFILES_PER_SERVICE && !this.#isStopping; n++) {
+        const key = this.#ledger.send(name);
+        await this.#request("push", async (signal) => {
+          await push(this.#url, [key], { originMs, signal });
+          this.#ledger.acknowledge(key);
+          acknowledgedMs.set(key.second, systemClock.monotonicMs());
+        });
+        await systemClock.sleep(pauseMs);
+      }
+    }
+  }
+
+  #addService(): Service {
+    const originMs = (Math.floor(systemClock.nowMs() / 1000) - PROFILES_PER_SERVICE - 10) * 1000;
+    const name = `load-${originMs / 1000}-${this.#services.length}`;
+    const service = { name, originMs, acknowledgedMs: new Map<number, number>() };
+    this.#services.push(service);
+    return service;
+  }
+
+  async #queryUntilStopped(): Promise<void> {
+    for (let turn = 0; !this.#isStopping; turn++) {
+      await this.#check(this.#services[turn % this.#services.length]!);
+      await systemClock.sleep(QUERY_PAUSE_MS);
+    }
+  }
+
+  /** Queries a service and records wrong points, and missing ones that are overdue. */
+  async #check({ name, originMs, acknowledgedMs }: Service): Promise<Stored | undefined> {
+    const dueMs = systemClock.monotonicMs() - VISIBLE_WITHIN_MS;
+    const stored = await this.#request("query", (signal) =>
+      queryStored(this.#url, name, PROFILES_PER_SERVICE, { originMs, signal }),
+    );
+    if (stored === undefined) return undefined;
+    for (const offense of this.#ledger.check(name, stored.points, { isIncomplete: true })) this.#offend(offense);
+    for (const [second, atMs] of acknowledgedMs) {
+      if (atMs <= dueMs && !stored.points.has(second))
+        this.#offend(`acknowledged profile is lost: service=${name} second=${second}`);
+    }
+    return stored;
+  }
+
+  async #checkCompletely(service: Service, endMs: number): Promise<void> {
+    for (;;) {
+      const isLastTry = systemClock.monotonicMs() > endMs;
+      const stored = await this.#check(service);
+      if (stored === undefined) return;
+      const { points, flameGraphTotal, profileTotal } = stored;
+      if (isLastTry || [...service.acknowledgedMs.keys()].every((second) => points.has(second))) {
+        const totals = [[...points.values()].reduce((sum, value) => sum + value, 0), flameGraphTotal, profileTotal];
+        if (new Set(totals).size > 1) this.#offend(`totals differ: service=${service.name} totals=${totals.join()}`);
+        return;
+      }
+      await systemClock.sleep(QUERY_PAUSE_MS);
+    }
+  }
+
+  /** Repeats a request until it succeeds. Returns undefined, and records why, if it never does. */
+  async #request<T>(kind: RequestRecord["kind"], send: (signal: AbortSignal) => Promise<T>): Promise<T | undefined> {
+    const startMs = systemClock.monotonicMs();
+    const errors: string[] = [];
+    try {
+      while (systemClock.monotonicMs() - startMs < GIVE_UP_MS) {
+        try {
+          return await send(AbortSignal.timeout(ATTEMPT_TIMEOUT_MS));
+        } catch (error) {
+          if (!(error instanceof RequestFailedError)) throw error;
+          errors.push(error.message);
+          if (error.status !== undefined && !RETRYABLE_STATUSES.has(error.status)) break;
+          await systemClock.sleep(RETRY_PAUSE_MS);
+        }
+      }
+      this.#offend(`a ${kind} failed for good: ${errors.at(-1)}`);
+      return undefined;
+    } finally {
+      this.#records.push({ kind, phase: this.#phase, durationMs: systemClock.monotonicMs() - startMs, errors });
+    }
+  }
+
+  #offend(offense: string): void {
+    if (!this.#offenses.has(offense)) this.#offenses.set(offense, this.#phase);
+  }
+}

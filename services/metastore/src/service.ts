@@ -275,7 +275,12 @@ export class MetastoreService implements AsyncDisposable {
     this.#services = [
       indexService({ registry, reader: ownerReader, ownership }),
       compactionService({ broker }),
-      compactionAdminService({ reader, proposer, settings: { plan, graceMs, retentionMsOf, tierAgesOf } }),
+      compactionAdminService({
+        reader,
+        proposer,
+        objectStore,
+        settings: { plan, graceMs, retentionMsOf, tierAgesOf },
+      }),
       metadataQueryService({ reader: ownerReader, newBlocksWait: () => log.isHeld }),
       tenantService({ reader: ownerReader, deletions, maxInForce }),
       deletionService({ registry: deletions, reader, maxInForce }),

@@ -76,6 +76,22 @@ export class BlockIndex {
     }
   }
 
+  /**
+   * Returns the next blocks in the order of their ids, all of one partition.
+   *
+   * @param afterId - empty to start with the first block.
+   */
+  placesAfter(afterId: string, maxCount: number): BlockPlace[] {
+    for (const [number, partition] of this.partitions()) {
+      if (afterId !== "" && number < partitionNumber(afterId)) continue;
+      const later = Array.from(partition.rows(), (row) => partition.place(row)).filter(
+        ({ id }) => id > afterId,
+      );
+      if (later.length > 0) return later.sort((a, b) => (a.id < b.id ? -1 : 1)).slice(0, maxCount);
+    }
+    return [];
+  }
+
   has(id: string): boolean {
     return isUlid(id) && this.#partitions.get(partitionNumber(id))?.rowOf(id) !== undefined;
   }

@@ -1,7 +1,10 @@
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { FailedPreconditionError, InvalidArgumentError, invariant } from "@hearth/errors";
+import { blockObjectKey, type ObjectStore } from "@hearth/object-store";
 import {
   CompactionAdminService,
+  FindMissingBlocksResponseSchema,
+  type FindMissingBlocksResponse,
   GetCompactionReportResponseSchema,
   type JobStatusSchema,
   type LevelReportSchema,
@@ -11,7 +14,8 @@ import {
   type ReleaseBlocksRequest,
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
-import { isUlid } from "@hearth/runtime";
+import { isUlid, mapAhead } from "@hearth/runtime";
+import { isThere } from "../leader/ownership/bucket-content.ts";
 import type { CommandProposer } from "../leader/proposals/command-proposer.ts";
 import {
   compactionReport,
@@ -28,11 +32,15 @@ import type { StateReader } from "../state-reader.ts";
 export interface CompactionAdminDeps {
   readonly reader: StateReader;
   readonly proposer: CommandProposer;
+  readonly objectStore: Pick<ObjectStore, "head">;
   readonly settings: ReportSettings;
 }
 
 /** Maximum number of block ids per request. */
 const MAX_IDS = 10_000;
+/** A page of lookups takes a few seconds in a remote bucket. */
+const LOOKUPS_PER_PAGE = 1_000;
+const CONCURRENT_LOOKUPS = 16;
 
 /** `CompactionAdminService`: lets operators inspect compaction and release blocks. */
 export function compactionAdminService(deps: CompactionAdminDeps): ServiceRegistration {
@@ -43,7 +51,23 @@ export function compactionAdminService(deps: CompactionAdminDeps): ServiceRegist
       create(ReleaseBlocksResponseSchema, {
         releasedCount: await releaseBlocks(deps, request, context.signal),
       }),
+    findMissingBlocks: ({ afterBlock }, context) => findMissingBlocks(deps, afterBlock, context.signal),
   });
+}
+
+async function findMissingBlocks(
+  { reader, objectStore }: CompactionAdminDeps,
+  afterBlock: string,
+  signal: AbortSignal,
+): Promise<FindMissingBlocksResponse> {
+  if (afterBlock !== "" && !isUlid(afterBlock))
+    throw new InvalidArgumentError(`after_block: not a block id: ${afterBlock.slice(0, 64)}`);
+  const page = await reader.read(signal, ({ index }) => index.placesAfter(afterBlock, LOOKUPS_PER_PAGE));
+  const idIfMissing = async (place: BlockPlace): Promise<string[]> =>
+    (await isThere(objectStore, blockObjectKey(place), signal)) ? [] : [place.id];
+  const blocks: string[] = [];
+  for await (const ids of mapAhead(page, CONCURRENT_LOOKUPS, idIfMissing)) blocks.push(...ids);
+  return create(FindMissingBlocksResponseSchema, { blocks, lastBlock: page.at(-1)?.id ?? "" });
 }
 
 async function releaseBlocks(

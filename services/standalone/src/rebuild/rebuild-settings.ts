@@ -10,6 +10,13 @@ import { schemas } from "../settings.ts";
  */
 export const rebuildSchemas = {
   ...schemas,
+  rebuild: defineSettings("Rebuild", {
+    afterRestore: setting.bool({
+      flag: "after-restore",
+      default: false,
+      doc: "Also remove blocks from the index that were compacted into others, or whose objects are missing. Use it after restoring a backup, while no compaction worker is running.",
+    }),
+  }),
   addresses: defineSettings("Addresses", {
     ...addressSettings.fields,
     metastore: setting.string({
@@ -52,6 +59,7 @@ export function rebuildHelpText(): string {
     metastoreSettings.fields.raftDir,
     metastoreSettings.fields.snapshotsDir,
     metastoreSettings.fields.serverId,
+    rebuildSchemas.rebuild.fields.afterRestore,
     logging.fields.level,
   ];
   return `${INTRODUCTION}${shown.map(helpOf).join("")}`;

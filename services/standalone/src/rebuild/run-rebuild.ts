@@ -1,5 +1,7 @@
 import { access } from "node:fs/promises";
+import { createClient, type Transport } from "@connectrpc/connect";
 import { metastoreClients } from "@hearth/clients";
+import type { AllSettings } from "@hearth/config";
 import { FailedPreconditionError, UnavailableError } from "@hearth/errors";
 import {
   defaultRebuildSettings,
@@ -12,11 +14,13 @@ import {
   type RebuildObserver,
 } from "@hearth/metastore";
 import { retry, systemClock } from "@hearth/runtime";
+import { CompactionAdminService } from "@hearth/proto/hearth/metastore/v1";
 import type { ReadinessCheck } from "@hearth/server";
 import { createLogger, type LogSink } from "@hearth/telemetry";
 import { startMetastore } from "../parts/start-storage-parts.ts";
 import { ProcessContext } from "../process-context.ts";
 import type { HearthSettings } from "../settings.ts";
+import type { rebuildSchemas } from "./rebuild-settings.ts";
 
 export interface Terminal {
   readonly stdout: LogSink;
@@ -30,7 +34,7 @@ export interface Terminal {
  * @throws {FailedPreconditionError} if the bucket does not exist or the metastore cannot be used.
  */
 export async function runRebuild(
-  settings: HearthSettings,
+  settings: AllSettings<typeof rebuildSchemas>,
   terminal: Terminal,
   signal: AbortSignal,
 ): Promise<0 | 1> {
@@ -42,11 +46,14 @@ export async function runRebuild(
   await expectBucket(context.storageDir);
   const objectStore = await context.openObjectStore();
   const stop = AbortSignal.any([signal, failed.signal]);
-  const index = await indexOfOwner(context, { terminal, onFatal: fail }, stop);
+  const transport = await connectToOwner(context, { terminal, onFatal: fail }, stop);
+  const { index } = metastoreClients(transport);
+  const restored = { ...index, ...createClient(CompactionAdminService, transport) };
   const summary = await rebuildIndex(
     {
       objectStore,
       index: { addBlocks: (request, signal) => index.addBlocks(request, { signal }) },
+      ...(settings.rebuild.afterRestore && { restored }),
       clock: context.clock,
       random: context.random,
       observer: observerOn(terminal),
@@ -71,8 +78,6 @@ async function expectBucket(path: string): Promise<void> {
   }
 }
 
-type IndexClient = ReturnType<typeof metastoreClients>["index"];
-
 /**
  * Time for the previous owner of the bucket to notice that it has been replaced. Until then, it
  * still registers new blocks, and the rebuild would miss those that are stored after the bucket has
@@ -81,14 +86,14 @@ type IndexClient = ReturnType<typeof metastoreClients>["index"];
 const OWNER_CHANGE_MS = 5_000;
 
 /**
- * Returns a client of the metastore to rebuild, after making that metastore the owner of the
+ * Returns a transport to the metastore to rebuild, after making that metastore the owner of the
  * bucket.
  */
-async function indexOfOwner(
+async function connectToOwner(
   context: ProcessContext,
   { terminal, onFatal }: { readonly terminal: Terminal; readonly onFatal: (problem: string) => void },
   signal: AbortSignal,
-): Promise<IndexClient> {
+): Promise<Transport> {
   const { addresses } = context.settings;
   const isRemote = addresses.metastore !== "";
   const checks = isRemote ? [] : await startOwnMetastore(context, onFatal);
@@ -108,7 +113,7 @@ async function indexOfOwner(
     );
     await context.clock.sleep(OWNER_CHANGE_MS, signal);
   }
-  return index;
+  return transport;
 }
 
 /** Starts a metastore in this process, on the directories that the settings name. */

@@ -54,7 +54,7 @@ function sampleOf(index: BlockIndex): BlockLocation[] {
   return blocks;
 }
 
-async function isThere(
+export async function isThere(
   objectStore: Pick<ObjectStore, "head">,
   key: string,
   signal: AbortSignal,

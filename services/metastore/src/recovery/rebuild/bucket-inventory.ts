@@ -57,6 +57,10 @@ export class BucketInventory {
     return entry;
   }
 
+  inState(state: InventoryEntry["state"]): InventoryEntry[] {
+    return this.#entries.filter((entry) => entry.state === state);
+  }
+
   /** Records the metadata of a block above level 0. Blocks without it supersede nothing. */
   noteMerged({ key, id }: InventoryEntry, { shard, level, tenant, minTimeMs, origin }: BlockMeta): void {
     const packed = origin && packOrigin(origin);

@@ -38,6 +38,8 @@ export interface RebuildSummary {
    * starts over.
    */
   readonly outcome: "complete" | "stopped";
+  /** After a restore: the number of the backup's blocks that were removed from the index. */
+  readonly outdatedCount?: number;
 }
 
 export const NOTHING_YET: RebuildCounts = {
@@ -90,7 +92,7 @@ export function progressLine(counts: RebuildCounts, elapsedMs: number): string {
 }
 
 /** Returns the summary for the operator. Each line ends with a newline. */
-export function summaryText({ counts, elapsedMs, outcome }: RebuildSummary): string {
+export function summaryText({ counts, elapsedMs, outcome, outdatedCount }: RebuildSummary): string {
   const { listed, registered, superseded, orphaned, doubtful, gone } = counts;
   const seconds = (elapsedMs / 1000).toFixed(1);
   const kinds = [...counts.refused].toSorted(([a], [b]) => (a < b ? -1 : 1));
@@ -108,6 +110,11 @@ export function summaryText({ counts, elapsedMs, outcome }: RebuildSummary): str
     ...(doubtful > 0
       ? [`Doubtful: ${doubtful}. Queries may count some of their data twice. Each is named above.`]
       : []),
+    ...(outdatedCount === undefined
+      ? []
+      : [
+          `Outdated: ${outdatedCount}. They were compacted or deleted after the backup, and have left the index.`,
+        ]),
     ...(gone > 0 ? [`Removed from the bucket meanwhile: ${gone}.`] : []),
     ...(refused === "" ? [] : [`Not registered: ${refused}. Each is named above.`]),
     "",

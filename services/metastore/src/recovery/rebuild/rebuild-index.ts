@@ -4,6 +4,7 @@ import { BlockRegistration, type BlockRegistrationDeps } from "./block-registrat
 import { BucketInventory, type InventoryEntry } from "./bucket-inventory.ts";
 import type { Refusal } from "../../bucket/judge-object.ts";
 import { listBlockObjects } from "../../bucket/list-blocks.ts";
+import { removeOutdated, type RestoredIndex } from "./outdated-blocks.ts";
 import { NOTHING_YET, type RebuildCounts, type RebuildSummary } from "./progress.ts";
 import { readBlock, type ReadBlock, type ReadOutcome } from "../../bucket/read-block.ts";
 
@@ -11,6 +12,8 @@ export interface RebuildDeps {
   readonly objectStore: Pick<ObjectStore, "list" | "getRange">;
   /** Registers blocks. Rejects with a `DomainError` or the signal's reason. */
   readonly index: BlockRegistrationDeps["index"];
+  /** Set if the index was restored from a backup, whose outdated blocks have to be removed. */
+  readonly restored?: RestoredIndex;
   readonly clock: Clock;
   readonly random: Random;
   readonly observer: RebuildObserver;
@@ -99,15 +102,21 @@ class Rebuild {
 
   async run(signal: AbortSignal): Promise<RebuildSummary> {
     let outcome: RebuildSummary["outcome"] = "complete";
+    let removal: Pick<RebuildSummary, "outdatedCount"> = {};
     try {
       await this.#readMerged(signal);
       await this.#registerPlanned(signal);
+      const { restored } = this.#deps;
+      if (restored)
+        removal = {
+          outdatedCount: await removeOutdated({ ...this.#deps, restored }, this.#inventory, signal),
+        };
     } catch (error) {
       await this.#registration.settle();
       if (!signal.aborted) throw error;
       outcome = "stopped";
     }
-    return { counts: this.#counts, elapsedMs: this.#elapsedMs, outcome };
+    return { counts: this.#counts, elapsedMs: this.#elapsedMs, outcome, ...removal };
   }
 
   async tickUntil(stop: AbortSignal): Promise<void> {

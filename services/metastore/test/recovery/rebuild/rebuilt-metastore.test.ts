@@ -6,7 +6,12 @@ import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { blockMetaFromWire, blockMetaToWire } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
 import { MemoryObjectStore } from "@hearth/object-store";
-import { IndexService, MetadataQueryService, TenantService } from "@hearth/proto/hearth/metastore/v1";
+import {
+  CompactionAdminService,
+  IndexService,
+  MetadataQueryService,
+  TenantService,
+} from "@hearth/proto/hearth/metastore/v1";
 import { inProcessTransport, requestMetrics } from "@hearth/rpc";
 import { seededRandom, systemClock, systemRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
@@ -18,6 +23,7 @@ import {
 } from "../../../src/index.ts";
 import { blockObject, putObjects, type BlockObject } from "../../support/block-objects.ts";
 import { clockOfBlocks, dataset, START_MS, ulidAt } from "../../support/blocks.ts";
+import { mergedBlocks } from "../../support/merged-blocks.ts";
 
 const TENANTS = ["acme", "other"];
 const { signal } = new AbortController();
@@ -115,5 +121,72 @@ describe("a metastore whose index was rebuilt from the bucket", () => {
     expect(answers.blocks).toHaveLength(200);
     expect(answers.found).toHaveLength(200);
     expect(answers).toEqual(expected);
+  });
+});
+
+describe("a rebuild of an index that is older than the last compaction", () => {
+  // These are segments of one shard, in several partitions of the index.
+  const segments = population().filter(({ meta }) => meta.shard === 1);
+  const [sources, untouched] = [segments.slice(0, -2), segments.slice(-2)];
+  const outputs = mergedBlocks(
+    sources.map(({ meta }) => meta),
+    seededRandom(2),
+  ).map((meta) => blockObject(meta.id, meta));
+  const idsOf = (objects: readonly BlockObject[]): string[] => objects.map(({ meta }) => meta.id);
+  const wireOf = (objects: readonly BlockObject[]) => ({
+    blocks: objects.map(({ meta }) => blockMetaToWire(meta)),
+  });
+
+  async function outdatedIndex(metastore: MetastoreService) {
+    const transport = inProcessTransport(metastore.services, []);
+    const restored = {
+      ...createClient(IndexService, transport),
+      ...createClient(CompactionAdminService, transport),
+    };
+    await putObjects(bucket, [...segments, ...outputs]);
+    await restored.addBlocks(wireOf(segments));
+    return restored;
+  }
+
+  /** Returns the ids that are registered afterwards. */
+  async function rebuild(
+    restored: Awaited<ReturnType<typeof outdatedIndex>>,
+    objectStore = bucket,
+  ): Promise<string[]> {
+    await rebuildIndex(
+      {
+        objectStore,
+        restored,
+        index: { addBlocks: (request) => restored.addBlocks(request) },
+        clock: systemClock,
+        random: systemRandom,
+        observer: { onRefusal() {}, onDoubt() {}, onProgress() {} },
+      },
+      defaultRebuildSettings,
+      signal,
+    );
+    const { blocks } = await restored.getBlocks({ ids: idsOf([...segments, ...outputs]) });
+    return blocks.map(({ id }) => id);
+  }
+
+  it.each([0, 20, sources.length])("replaces the sources, of which %i have been removed", async (count) => {
+    await using metastore = await startMetastore("restored");
+    const restored = await outdatedIndex(metastore);
+    for (const { key } of sources.slice(0, count)) await bucket.delete(key, signal);
+    expect(await rebuild(restored)).toEqual(idsOf([...untouched, ...outputs]));
+  });
+
+  it("keeps the sources if the index has given up their outputs", async () => {
+    await using metastore = await startMetastore("restored");
+    const restored = await outdatedIndex(metastore);
+    await restored.addBlocks(wireOf(outputs));
+    await restored.releaseBlocks({ blocks: idsOf(outputs), giveUp: true });
+    expect(await rebuild(restored)).toEqual(idsOf(segments));
+  });
+
+  it("removes nothing if it is pointed at another bucket", async () => {
+    await using metastore = await startMetastore("restored");
+    const restored = await outdatedIndex(metastore);
+    expect(await rebuild(restored, new MemoryObjectStore({ clock: systemClock }))).toEqual(idsOf(segments));
   });
 });

@@ -14,7 +14,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file hearth/metastore/v1/metastore.proto.
  */
 export const file_hearth_metastore_v1_metastore: GenFile = /*@__PURE__*/
-  fileDesc("CiNoZWFydGgvbWV0YXN0b3JlL3YxL21ldGFzdG9yZS5wcm90bxITaGVhcnRoLm1ldGFzdG9yZS52MSIcChpHZXRDb21wYWN0aW9uUmVwb3J0UmVxdWVzdCKAAwobR2V0Q29tcGFjdGlvblJlcG9ydFJlc3BvbnNlEhMKC2xvZ190aW1lX21zGAEgASgDEjAKBmxldmVscxgCIAMoCzIgLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGV2ZWxSZXBvcnQSLAoEam9icxgDIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iU3RhdHVzEhEKCWpvYl9jb3VudBgEIAEoDRI6CgtxdWFyYW50aW5lZBgFIAMoCzIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuUXVhcmFudGluZWRCbG9jaxIZChFxdWFyYW50aW5lZF9jb3VudBgGIAEoDRI4Cgp0b21ic3RvbmVzGAcgASgLMiQuaGVhcnRoLm1ldGFzdG9yZS52MS5Ub21ic3RvbmVSZXBvcnQSMgoHdGVuYW50cxgIIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuVGVuYW50UmVwb3J0EhQKDHRlbmFudF9jb3VudBgJIAEoDSLCAQoLTGV2ZWxSZXBvcnQSDQoFbGV2ZWwYASABKA0SEwoLYmxvY2tfY291bnQYAiABKA0SEgoKc2l6ZV9ieXRlcxgDIAEoBBIbChN3YWl0aW5nX2Jsb2NrX2NvdW50GAQgASgNEhUKDXdhaXRpbmdfYnl0ZXMYBSABKAQSEwoLcXVldWVfY291bnQYBiABKA0SFwoPcmVhZHlfam9iX2NvdW50GAcgASgNEhkKEW9sZGVzdF93YWl0aW5nX21zGAggASgDIvQBCglKb2JTdGF0dXMSLAoFY2xhaW0YASABKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEhMKC2lzX2RlbGV0aW9uGAIgASgIEg4KBnRlbmFudBgDIAEoCRINCgVzaGFyZBgEIAEoDRINCgVsZXZlbBgFIAEoDRITCgtibG9ja19jb3VudBgGIAEoDRISCgpzaXplX2J5dGVzGAcgASgEEg4KBndvcmtlchgIIAEoCRIVCg1sZWFzZV9lbmRzX21zGAkgASgDEhAKCGZhaWx1cmVzGAogASgNEhQKDG91dHB1dF9sZXZlbBgLIAEoDSJjChBRdWFyYW50aW5lZEJsb2NrEi0KBWJsb2NrGAEgASgLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5PYmplY3RSZWYSDgoGcmVhc29uGAIgASgJEhAKCHNpbmNlX21zGAMgASgDIm0KD1RvbWJzdG9uZVJlcG9ydBIUCgxzdG9yZWRfY291bnQYASABKA0SFAoMc3RvcmVkX2J5dGVzGAIgASgEEhcKD29sZGVzdF9zaW5jZV9tcxgDIAEoAxIVCg1kZWxldGVkX2NvdW50GAQgASgNIv8BCgxUZW5hbnRSZXBvcnQSDgoGdGVuYW50GAEgASgJEhIKCnNpemVfYnl0ZXMYAiABKAQSEwoLYmxvY2tfY291bnQYAyABKA0SHgoWb2xkZXN0X3Byb2ZpbGVfdGltZV9tcxgEIAEoAxIeChZuZXdlc3RfcHJvZmlsZV90aW1lX21zGAUgASgDEhQKDHJldGVudGlvbl9tcxgGIAEoAxIYChBleHBpcnlfYmVnaW5zX21zGAcgASgDEhYKDmV4cGlyeV9lbmRzX21zGAggASgDEi4KBXRpZXJzGAkgAygLMh8uaGVhcnRoLm1ldGFzdG9yZS52MS5UZW5hbnRUaWVyIlYKClRlbmFudFRpZXISDQoFbGV2ZWwYASABKA0SEAoIYWZ0ZXJfbXMYAiABKAMSEwoLYmxvY2tfY291bnQYAyABKA0SEgoKc2l6ZV9ieXRlcxgEIAEoBCI3ChRSZWxlYXNlQmxvY2tzUmVxdWVzdBIOCgZibG9ja3MYASADKAkSDwoHZ2l2ZV91cBgCIAEoCCIvChVSZWxlYXNlQmxvY2tzUmVzcG9uc2USFgoOcmVsZWFzZWRfY291bnQYASABKA0iJgoISm9iQ2xhaW0SCwoDam9iGAEgASgEEg0KBXRva2VuGAIgASgEItoBCg9Qb2xsSm9ic1JlcXVlc3QSDgoGd29ya2VyGAEgASgJEhQKDGpvYl9jYXBhY2l0eRgCIAEoDRIVCg1ieXRlX2NhcGFjaXR5GAMgASgEEisKBGhlbGQYBCADKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEi8KB3JlcG9ydHMYBSADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkpvYlJlcG9ydBIZChFhcHBsaWVzX2RlbGV0aW9ucxgGIAEoCBIRCglzdW1zX3Jvd3MYByABKAgimAIKCUpvYlJlcG9ydBIsCgVjbGFpbRgBIAEoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SNgoJY29tcGFjdGVkGAIgASgLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JDb21wYWN0ZWRIABIwCgZmYWlsZWQYAyABKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkZhaWxlZEgAEjIKB2RlbGV0ZWQYBCABKAsyHy5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkRlbGV0ZWRIABI0CghyZXR1cm5lZBgFIAEoCzIgLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iUmV0dXJuZWRIAEIJCgdvdXRjb21lIp4BCgxKb2JDb21wYWN0ZWQSKwoHb3V0cHV0cxgBIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESFQoNcmVwZWF0ZWRfcm93cxgCIAEoBBI1CgxkZWxldGVkX3Jvd3MYAyADKAsyHy5oZWFydGgubWV0YXN0b3JlLnYxLlRlbmFudFJvd3MSEwoLc3VtbWVkX3Jvd3MYBCABKAQiKgoKVGVuYW50Um93cxIOCgZ0ZW5hbnQYASABKAkSDAoEcm93cxgCIAEoBCJNCglKb2JGYWlsZWQSDgoGcmVhc29uGAEgASgJEjAKBmZhdWx0cxgCIAMoCzIgLmhlYXJ0aC5tZXRhc3RvcmUudjEuU291cmNlRmF1bHQiYAoLU291cmNlRmF1bHQSDQoFYmxvY2sYASABKAkSMgoEa2luZBgCIAEoDjIkLmhlYXJ0aC5tZXRhc3RvcmUudjEuU291cmNlRmF1bHRLaW5kEg4KBnJlYXNvbhgDIAEoCSIMCgpKb2JEZWxldGVkIg0KC0pvYlJldHVybmVkIvgBChBQb2xsSm9ic1Jlc3BvbnNlEjcKC2NvbXBhY3Rpb25zGAEgAygLMiIuaGVhcnRoLm1ldGFzdG9yZS52MS5Db21wYWN0aW9uSm9iEjMKCWRlbGV0aW9ucxgCIAMoCzIgLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVsZXRpb25Kb2ISLgoHcmV2b2tlZBgDIAMoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SNAoIcmVmdXNhbHMYBCADKAsyIi5oZWFydGgubWV0YXN0b3JlLnYxLlJlcG9ydFJlZnVzYWwSEAoIbGVhc2VfbXMYBSABKAMiTQoNUmVwb3J0UmVmdXNhbBIsCgVjbGFpbRgBIAEoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SDgoGcmVhc29uGAIgASgJIoMCCg1Db21wYWN0aW9uSm9iEiwKBWNsYWltGAEgASgLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JDbGFpbRINCgVzaGFyZBgCIAEoDRINCgVsZXZlbBgDIAEoDRIrCgdzb3VyY2VzGAQgAygLMhouaGVhcnRoLmJsb2NrLnYxLkJsb2NrTWV0YRI0CglkZWxldGlvbnMYBSADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkRhdGFEZWxldGlvbhIZChFkZWxldGlvbnNfYXBwbGllZBgGIAEoBBISCgppc19yZXdyaXRlGAcgASgIEhQKDG91dHB1dF9sZXZlbBgIIAEoDSKPAQoMRGF0YURlbGV0aW9uEg4KBm51bWJlchgBIAEoBBIOCgZ0ZW5hbnQYAiABKAkSMwoIbWF0Y2hlcnMYAyADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchIVCg1zdGFydF90aW1lX21zGAQgASgDEhMKC2VuZF90aW1lX21zGAUgASgDIjIKDkJsb2NrRGVsZXRpb25zEg0KBWJsb2NrGAEgASgNEhEKCWRlbGV0aW9ucxgCIAMoDSJsCgtEZWxldGlvbkpvYhIsCgVjbGFpbRgBIAEoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SLwoHb2JqZWN0cxgCIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuT2JqZWN0UmVmIkgKCU9iamVjdFJlZhINCgVibG9jaxgBIAEoCRIOCgZ0ZW5hbnQYAiABKAkSDQoFc2hhcmQYAyABKA0SDQoFbGV2ZWwYBCABKA0ibQoQQWRkQmxvY2tzUmVxdWVzdBIqCgZibG9ja3MYASADKAsyGi5oZWFydGguYmxvY2sudjEuQmxvY2tNZXRhEhIKCnJlcXVlc3RfaWQYAiABKAwSGQoRb2JqZWN0c193ZXJlX3JlYWQYAyABKAgiSAoRQWRkQmxvY2tzUmVzcG9uc2USMwoIcmVmdXNhbHMYASADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkJsb2NrUmVmdXNhbCItCgxCbG9ja1JlZnVzYWwSDQoFYmxvY2sYASABKAkSDgoGcmVhc29uGAIgASgJIhcKFVRha2VPdmVyQnVja2V0UmVxdWVzdCItChZUYWtlT3ZlckJ1Y2tldFJlc3BvbnNlEhMKC3dhc19mb3JlaWduGAEgASgIIh8KEEdldEJsb2Nrc1JlcXVlc3QSCwoDaWRzGAEgAygJIj8KEUdldEJsb2Nrc1Jlc3BvbnNlEioKBmJsb2NrcxgBIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGEiWQoMTGFiZWxNYXRjaGVyEgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAkSLAoEdHlwZRgDIAEoDjIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTWF0Y2hUeXBlIogBChRRdWVyeU1ldGFkYXRhUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlciLQAQoVUXVlcnlNZXRhZGF0YVJlc3BvbnNlEioKBmJsb2NrcxgBIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAIgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SPAoPYmxvY2tfZGVsZXRpb25zGAMgAygLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja0RlbGV0aW9ucxIXCg9uZXdfYmxvY2tzX3dhaXQYBCABKAgiowEKGlF1ZXJ5TWV0YWRhdGFMYWJlbHNSZXF1ZXN0Eg8KB3RlbmFudHMYASADKAkSFQoNc3RhcnRfdGltZV9tcxgCIAEoAxITCgtlbmRfdGltZV9tcxgDIAEoAxIzCghtYXRjaGVycxgEIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxNYXRjaGVyEhMKC2xhYmVsX25hbWVzGAUgAygJImgKG1F1ZXJ5TWV0YWRhdGFMYWJlbHNSZXNwb25zZRIxCgpsYWJlbF9zZXRzGAEgAygLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFNldBIWCg5tYXlfYmVfZGVsZXRlZBgCIAEoCCI6CghMYWJlbFNldBIuCgZsYWJlbHMYASADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpciIoCglMYWJlbFBhaXISDAoEbmFtZRgBIAEoCRINCgV2YWx1ZRgCIAEoCSITChFHZXRUZW5hbnRzUmVxdWVzdCIlChJHZXRUZW5hbnRzUmVzcG9uc2USDwoHdGVuYW50cxgBIAMoCSIiChBHZXRUZW5hbnRSZXF1ZXN0Eg4KBnRlbmFudBgBIAEoCSJLChNEZWxldGVUZW5hbnRSZXF1ZXN0Eg4KBnRlbmFudBgBIAEoCRIUCgxyZXF1ZXN0ZWRfYnkYAiABKAkSDgoGcmVhc29uGAMgASgJIiYKFERlbGV0ZVRlbmFudFJlc3BvbnNlEg4KBm51bWJlchgBIAEoBCKwAQoRR2V0VGVuYW50UmVzcG9uc2USFQoNZGF0YV9pbmdlc3RlZBgBIAEoCBIeChZvbGRlc3RfcHJvZmlsZV90aW1lX21zGAIgASgDEh4KFm5ld2VzdF9wcm9maWxlX3RpbWVfbXMYAyABKAMSEgoKc2l6ZV9ieXRlcxgEIAEoBBITCgtibG9ja19jb3VudBgFIAEoBBIbChNsYXN0X2luZ2VzdF90aW1lX21zGAYgASgDKnIKD1NvdXJjZUZhdWx0S2luZBIhCh1TT1VSQ0VfRkFVTFRfS0lORF9VTlNQRUNJRklFRBAAEh0KGVNPVVJDRV9GQVVMVF9LSU5EX01JU1NJTkcQARIdChlTT1VSQ0VfRkFVTFRfS0lORF9EQU1BR0VEEAIqawoJTWF0Y2hUeXBlEhQKEE1BVENIX1RZUEVfRVFVQUwQABIYChRNQVRDSF9UWVBFX05PVF9FUVVBTBABEhQKEE1BVENIX1RZUEVfUkVHRVgQAhIYChRNQVRDSF9UWVBFX05PVF9SRUdFWBADMrcCCgxJbmRleFNlcnZpY2USXAoJQWRkQmxvY2tzEiUuaGVhcnRoLm1ldGFzdG9yZS52MS5BZGRCbG9ja3NSZXF1ZXN0GiYuaGVhcnRoLm1ldGFzdG9yZS52MS5BZGRCbG9ja3NSZXNwb25zZSIAElwKCUdldEJsb2NrcxIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0QmxvY2tzUmVxdWVzdBomLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0QmxvY2tzUmVzcG9uc2UiABJrCg5UYWtlT3ZlckJ1Y2tldBIqLmhlYXJ0aC5tZXRhc3RvcmUudjEuVGFrZU92ZXJCdWNrZXRSZXF1ZXN0GisuaGVhcnRoLm1ldGFzdG9yZS52MS5UYWtlT3ZlckJ1Y2tldFJlc3BvbnNlIgAy/AEKFE1ldGFkYXRhUXVlcnlTZXJ2aWNlEmgKDVF1ZXJ5TWV0YWRhdGESKS5oZWFydGgubWV0YXN0b3JlLnYxLlF1ZXJ5TWV0YWRhdGFSZXF1ZXN0GiouaGVhcnRoLm1ldGFzdG9yZS52MS5RdWVyeU1ldGFkYXRhUmVzcG9uc2UiABJ6ChNRdWVyeU1ldGFkYXRhTGFiZWxzEi8uaGVhcnRoLm1ldGFzdG9yZS52MS5RdWVyeU1ldGFkYXRhTGFiZWxzUmVxdWVzdBowLmhlYXJ0aC5tZXRhc3RvcmUudjEuUXVlcnlNZXRhZGF0YUxhYmVsc1Jlc3BvbnNlIgAytQIKDVRlbmFudFNlcnZpY2USXwoKR2V0VGVuYW50cxImLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0VGVuYW50c1JlcXVlc3QaJy5oZWFydGgubWV0YXN0b3JlLnYxLkdldFRlbmFudHNSZXNwb25zZSIAElwKCUdldFRlbmFudBIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0VGVuYW50UmVxdWVzdBomLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0VGVuYW50UmVzcG9uc2UiABJlCgxEZWxldGVUZW5hbnQSKC5oZWFydGgubWV0YXN0b3JlLnYxLkRlbGV0ZVRlbmFudFJlcXVlc3QaKS5oZWFydGgubWV0YXN0b3JlLnYxLkRlbGV0ZVRlbmFudFJlc3BvbnNlIgAybgoRQ29tcGFjdGlvblNlcnZpY2USWQoIUG9sbEpvYnMSJC5oZWFydGgubWV0YXN0b3JlLnYxLlBvbGxKb2JzUmVxdWVzdBolLmhlYXJ0aC5tZXRhc3RvcmUudjEuUG9sbEpvYnNSZXNwb25zZSIAMv4BChZDb21wYWN0aW9uQWRtaW5TZXJ2aWNlEnoKE0dldENvbXBhY3Rpb25SZXBvcnQSLy5oZWFydGgubWV0YXN0b3JlLnYxLkdldENvbXBhY3Rpb25SZXBvcnRSZXF1ZXN0GjAuaGVhcnRoLm1ldGFzdG9yZS52MS5HZXRDb21wYWN0aW9uUmVwb3J0UmVzcG9uc2UiABJoCg1SZWxlYXNlQmxvY2tzEikuaGVhcnRoLm1ldGFzdG9yZS52MS5SZWxlYXNlQmxvY2tzUmVxdWVzdBoqLmhlYXJ0aC5tZXRhc3RvcmUudjEuUmVsZWFzZUJsb2Nrc1Jlc3BvbnNlIgBiBnByb3RvMw", [file_hearth_block_v1_block]);
+  fileDesc("CiNoZWFydGgvbWV0YXN0b3JlL3YxL21ldGFzdG9yZS5wcm90bxITaGVhcnRoLm1ldGFzdG9yZS52MSIcChpHZXRDb21wYWN0aW9uUmVwb3J0UmVxdWVzdCKAAwobR2V0Q29tcGFjdGlvblJlcG9ydFJlc3BvbnNlEhMKC2xvZ190aW1lX21zGAEgASgDEjAKBmxldmVscxgCIAMoCzIgLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGV2ZWxSZXBvcnQSLAoEam9icxgDIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iU3RhdHVzEhEKCWpvYl9jb3VudBgEIAEoDRI6CgtxdWFyYW50aW5lZBgFIAMoCzIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuUXVhcmFudGluZWRCbG9jaxIZChFxdWFyYW50aW5lZF9jb3VudBgGIAEoDRI4Cgp0b21ic3RvbmVzGAcgASgLMiQuaGVhcnRoLm1ldGFzdG9yZS52MS5Ub21ic3RvbmVSZXBvcnQSMgoHdGVuYW50cxgIIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuVGVuYW50UmVwb3J0EhQKDHRlbmFudF9jb3VudBgJIAEoDSLCAQoLTGV2ZWxSZXBvcnQSDQoFbGV2ZWwYASABKA0SEwoLYmxvY2tfY291bnQYAiABKA0SEgoKc2l6ZV9ieXRlcxgDIAEoBBIbChN3YWl0aW5nX2Jsb2NrX2NvdW50GAQgASgNEhUKDXdhaXRpbmdfYnl0ZXMYBSABKAQSEwoLcXVldWVfY291bnQYBiABKA0SFwoPcmVhZHlfam9iX2NvdW50GAcgASgNEhkKEW9sZGVzdF93YWl0aW5nX21zGAggASgDIvQBCglKb2JTdGF0dXMSLAoFY2xhaW0YASABKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEhMKC2lzX2RlbGV0aW9uGAIgASgIEg4KBnRlbmFudBgDIAEoCRINCgVzaGFyZBgEIAEoDRINCgVsZXZlbBgFIAEoDRITCgtibG9ja19jb3VudBgGIAEoDRISCgpzaXplX2J5dGVzGAcgASgEEg4KBndvcmtlchgIIAEoCRIVCg1sZWFzZV9lbmRzX21zGAkgASgDEhAKCGZhaWx1cmVzGAogASgNEhQKDG91dHB1dF9sZXZlbBgLIAEoDSJjChBRdWFyYW50aW5lZEJsb2NrEi0KBWJsb2NrGAEgASgLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5PYmplY3RSZWYSDgoGcmVhc29uGAIgASgJEhAKCHNpbmNlX21zGAMgASgDIm0KD1RvbWJzdG9uZVJlcG9ydBIUCgxzdG9yZWRfY291bnQYASABKA0SFAoMc3RvcmVkX2J5dGVzGAIgASgEEhcKD29sZGVzdF9zaW5jZV9tcxgDIAEoAxIVCg1kZWxldGVkX2NvdW50GAQgASgNIv8BCgxUZW5hbnRSZXBvcnQSDgoGdGVuYW50GAEgASgJEhIKCnNpemVfYnl0ZXMYAiABKAQSEwoLYmxvY2tfY291bnQYAyABKA0SHgoWb2xkZXN0X3Byb2ZpbGVfdGltZV9tcxgEIAEoAxIeChZuZXdlc3RfcHJvZmlsZV90aW1lX21zGAUgASgDEhQKDHJldGVudGlvbl9tcxgGIAEoAxIYChBleHBpcnlfYmVnaW5zX21zGAcgASgDEhYKDmV4cGlyeV9lbmRzX21zGAggASgDEi4KBXRpZXJzGAkgAygLMh8uaGVhcnRoLm1ldGFzdG9yZS52MS5UZW5hbnRUaWVyIlYKClRlbmFudFRpZXISDQoFbGV2ZWwYASABKA0SEAoIYWZ0ZXJfbXMYAiABKAMSEwoLYmxvY2tfY291bnQYAyABKA0SEgoKc2l6ZV9ieXRlcxgEIAEoBCI3ChRSZWxlYXNlQmxvY2tzUmVxdWVzdBIOCgZibG9ja3MYASADKAkSDwoHZ2l2ZV91cBgCIAEoCCIvChVSZWxlYXNlQmxvY2tzUmVzcG9uc2USFgoOcmVsZWFzZWRfY291bnQYASABKA0iLwoYRmluZE1pc3NpbmdCbG9ja3NSZXF1ZXN0EhMKC2FmdGVyX2Jsb2NrGAEgASgJIj8KGUZpbmRNaXNzaW5nQmxvY2tzUmVzcG9uc2USDgoGYmxvY2tzGAEgAygJEhIKCmxhc3RfYmxvY2sYAiABKAkiJgoISm9iQ2xhaW0SCwoDam9iGAEgASgEEg0KBXRva2VuGAIgASgEItoBCg9Qb2xsSm9ic1JlcXVlc3QSDgoGd29ya2VyGAEgASgJEhQKDGpvYl9jYXBhY2l0eRgCIAEoDRIVCg1ieXRlX2NhcGFjaXR5GAMgASgEEisKBGhlbGQYBCADKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEi8KB3JlcG9ydHMYBSADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkpvYlJlcG9ydBIZChFhcHBsaWVzX2RlbGV0aW9ucxgGIAEoCBIRCglzdW1zX3Jvd3MYByABKAgimAIKCUpvYlJlcG9ydBIsCgVjbGFpbRgBIAEoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SNgoJY29tcGFjdGVkGAIgASgLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JDb21wYWN0ZWRIABIwCgZmYWlsZWQYAyABKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkZhaWxlZEgAEjIKB2RlbGV0ZWQYBCABKAsyHy5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkRlbGV0ZWRIABI0CghyZXR1cm5lZBgFIAEoCzIgLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iUmV0dXJuZWRIAEIJCgdvdXRjb21lIp4BCgxKb2JDb21wYWN0ZWQSKwoHb3V0cHV0cxgBIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESFQoNcmVwZWF0ZWRfcm93cxgCIAEoBBI1CgxkZWxldGVkX3Jvd3MYAyADKAsyHy5oZWFydGgubWV0YXN0b3JlLnYxLlRlbmFudFJvd3MSEwoLc3VtbWVkX3Jvd3MYBCABKAQiKgoKVGVuYW50Um93cxIOCgZ0ZW5hbnQYASABKAkSDAoEcm93cxgCIAEoBCJNCglKb2JGYWlsZWQSDgoGcmVhc29uGAEgASgJEjAKBmZhdWx0cxgCIAMoCzIgLmhlYXJ0aC5tZXRhc3RvcmUudjEuU291cmNlRmF1bHQiYAoLU291cmNlRmF1bHQSDQoFYmxvY2sYASABKAkSMgoEa2luZBgCIAEoDjIkLmhlYXJ0aC5tZXRhc3RvcmUudjEuU291cmNlRmF1bHRLaW5kEg4KBnJlYXNvbhgDIAEoCSIMCgpKb2JEZWxldGVkIg0KC0pvYlJldHVybmVkIvgBChBQb2xsSm9ic1Jlc3BvbnNlEjcKC2NvbXBhY3Rpb25zGAEgAygLMiIuaGVhcnRoLm1ldGFzdG9yZS52MS5Db21wYWN0aW9uSm9iEjMKCWRlbGV0aW9ucxgCIAMoCzIgLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVsZXRpb25Kb2ISLgoHcmV2b2tlZBgDIAMoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SNAoIcmVmdXNhbHMYBCADKAsyIi5oZWFydGgubWV0YXN0b3JlLnYxLlJlcG9ydFJlZnVzYWwSEAoIbGVhc2VfbXMYBSABKAMiTQoNUmVwb3J0UmVmdXNhbBIsCgVjbGFpbRgBIAEoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SDgoGcmVhc29uGAIgASgJIoMCCg1Db21wYWN0aW9uSm9iEiwKBWNsYWltGAEgASgLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JDbGFpbRINCgVzaGFyZBgCIAEoDRINCgVsZXZlbBgDIAEoDRIrCgdzb3VyY2VzGAQgAygLMhouaGVhcnRoLmJsb2NrLnYxLkJsb2NrTWV0YRI0CglkZWxldGlvbnMYBSADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkRhdGFEZWxldGlvbhIZChFkZWxldGlvbnNfYXBwbGllZBgGIAEoBBISCgppc19yZXdyaXRlGAcgASgIEhQKDG91dHB1dF9sZXZlbBgIIAEoDSKPAQoMRGF0YURlbGV0aW9uEg4KBm51bWJlchgBIAEoBBIOCgZ0ZW5hbnQYAiABKAkSMwoIbWF0Y2hlcnMYAyADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchIVCg1zdGFydF90aW1lX21zGAQgASgDEhMKC2VuZF90aW1lX21zGAUgASgDIjIKDkJsb2NrRGVsZXRpb25zEg0KBWJsb2NrGAEgASgNEhEKCWRlbGV0aW9ucxgCIAMoDSJsCgtEZWxldGlvbkpvYhIsCgVjbGFpbRgBIAEoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SLwoHb2JqZWN0cxgCIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuT2JqZWN0UmVmIkgKCU9iamVjdFJlZhINCgVibG9jaxgBIAEoCRIOCgZ0ZW5hbnQYAiABKAkSDQoFc2hhcmQYAyABKA0SDQoFbGV2ZWwYBCABKA0ibQoQQWRkQmxvY2tzUmVxdWVzdBIqCgZibG9ja3MYASADKAsyGi5oZWFydGguYmxvY2sudjEuQmxvY2tNZXRhEhIKCnJlcXVlc3RfaWQYAiABKAwSGQoRb2JqZWN0c193ZXJlX3JlYWQYAyABKAgiSAoRQWRkQmxvY2tzUmVzcG9uc2USMwoIcmVmdXNhbHMYASADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkJsb2NrUmVmdXNhbCItCgxCbG9ja1JlZnVzYWwSDQoFYmxvY2sYASABKAkSDgoGcmVhc29uGAIgASgJIhcKFVRha2VPdmVyQnVja2V0UmVxdWVzdCItChZUYWtlT3ZlckJ1Y2tldFJlc3BvbnNlEhMKC3dhc19mb3JlaWduGAEgASgIIh8KEEdldEJsb2Nrc1JlcXVlc3QSCwoDaWRzGAEgAygJIj8KEUdldEJsb2Nrc1Jlc3BvbnNlEioKBmJsb2NrcxgBIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGEiWQoMTGFiZWxNYXRjaGVyEgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAkSLAoEdHlwZRgDIAEoDjIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTWF0Y2hUeXBlIogBChRRdWVyeU1ldGFkYXRhUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlciLQAQoVUXVlcnlNZXRhZGF0YVJlc3BvbnNlEioKBmJsb2NrcxgBIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAIgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SPAoPYmxvY2tfZGVsZXRpb25zGAMgAygLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja0RlbGV0aW9ucxIXCg9uZXdfYmxvY2tzX3dhaXQYBCABKAgiowEKGlF1ZXJ5TWV0YWRhdGFMYWJlbHNSZXF1ZXN0Eg8KB3RlbmFudHMYASADKAkSFQoNc3RhcnRfdGltZV9tcxgCIAEoAxITCgtlbmRfdGltZV9tcxgDIAEoAxIzCghtYXRjaGVycxgEIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxNYXRjaGVyEhMKC2xhYmVsX25hbWVzGAUgAygJImgKG1F1ZXJ5TWV0YWRhdGFMYWJlbHNSZXNwb25zZRIxCgpsYWJlbF9zZXRzGAEgAygLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFNldBIWCg5tYXlfYmVfZGVsZXRlZBgCIAEoCCI6CghMYWJlbFNldBIuCgZsYWJlbHMYASADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpciIoCglMYWJlbFBhaXISDAoEbmFtZRgBIAEoCRINCgV2YWx1ZRgCIAEoCSITChFHZXRUZW5hbnRzUmVxdWVzdCIlChJHZXRUZW5hbnRzUmVzcG9uc2USDwoHdGVuYW50cxgBIAMoCSIiChBHZXRUZW5hbnRSZXF1ZXN0Eg4KBnRlbmFudBgBIAEoCSJLChNEZWxldGVUZW5hbnRSZXF1ZXN0Eg4KBnRlbmFudBgBIAEoCRIUCgxyZXF1ZXN0ZWRfYnkYAiABKAkSDgoGcmVhc29uGAMgASgJIiYKFERlbGV0ZVRlbmFudFJlc3BvbnNlEg4KBm51bWJlchgBIAEoBCKwAQoRR2V0VGVuYW50UmVzcG9uc2USFQoNZGF0YV9pbmdlc3RlZBgBIAEoCBIeChZvbGRlc3RfcHJvZmlsZV90aW1lX21zGAIgASgDEh4KFm5ld2VzdF9wcm9maWxlX3RpbWVfbXMYAyABKAMSEgoKc2l6ZV9ieXRlcxgEIAEoBBITCgtibG9ja19jb3VudBgFIAEoBBIbChNsYXN0X2luZ2VzdF90aW1lX21zGAYgASgDKnIKD1NvdXJjZUZhdWx0S2luZBIhCh1TT1VSQ0VfRkFVTFRfS0lORF9VTlNQRUNJRklFRBAAEh0KGVNPVVJDRV9GQVVMVF9LSU5EX01JU1NJTkcQARIdChlTT1VSQ0VfRkFVTFRfS0lORF9EQU1BR0VEEAIqawoJTWF0Y2hUeXBlEhQKEE1BVENIX1RZUEVfRVFVQUwQABIYChRNQVRDSF9UWVBFX05PVF9FUVVBTBABEhQKEE1BVENIX1RZUEVfUkVHRVgQAhIYChRNQVRDSF9UWVBFX05PVF9SRUdFWBADMrcCCgxJbmRleFNlcnZpY2USXAoJQWRkQmxvY2tzEiUuaGVhcnRoLm1ldGFzdG9yZS52MS5BZGRCbG9ja3NSZXF1ZXN0GiYuaGVhcnRoLm1ldGFzdG9yZS52MS5BZGRCbG9ja3NSZXNwb25zZSIAElwKCUdldEJsb2NrcxIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0QmxvY2tzUmVxdWVzdBomLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0QmxvY2tzUmVzcG9uc2UiABJrCg5UYWtlT3ZlckJ1Y2tldBIqLmhlYXJ0aC5tZXRhc3RvcmUudjEuVGFrZU92ZXJCdWNrZXRSZXF1ZXN0GisuaGVhcnRoLm1ldGFzdG9yZS52MS5UYWtlT3ZlckJ1Y2tldFJlc3BvbnNlIgAy/AEKFE1ldGFkYXRhUXVlcnlTZXJ2aWNlEmgKDVF1ZXJ5TWV0YWRhdGESKS5oZWFydGgubWV0YXN0b3JlLnYxLlF1ZXJ5TWV0YWRhdGFSZXF1ZXN0GiouaGVhcnRoLm1ldGFzdG9yZS52MS5RdWVyeU1ldGFkYXRhUmVzcG9uc2UiABJ6ChNRdWVyeU1ldGFkYXRhTGFiZWxzEi8uaGVhcnRoLm1ldGFzdG9yZS52MS5RdWVyeU1ldGFkYXRhTGFiZWxzUmVxdWVzdBowLmhlYXJ0aC5tZXRhc3RvcmUudjEuUXVlcnlNZXRhZGF0YUxhYmVsc1Jlc3BvbnNlIgAytQIKDVRlbmFudFNlcnZpY2USXwoKR2V0VGVuYW50cxImLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0VGVuYW50c1JlcXVlc3QaJy5oZWFydGgubWV0YXN0b3JlLnYxLkdldFRlbmFudHNSZXNwb25zZSIAElwKCUdldFRlbmFudBIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0VGVuYW50UmVxdWVzdBomLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0VGVuYW50UmVzcG9uc2UiABJlCgxEZWxldGVUZW5hbnQSKC5oZWFydGgubWV0YXN0b3JlLnYxLkRlbGV0ZVRlbmFudFJlcXVlc3QaKS5oZWFydGgubWV0YXN0b3JlLnYxLkRlbGV0ZVRlbmFudFJlc3BvbnNlIgAybgoRQ29tcGFjdGlvblNlcnZpY2USWQoIUG9sbEpvYnMSJC5oZWFydGgubWV0YXN0b3JlLnYxLlBvbGxKb2JzUmVxdWVzdBolLmhlYXJ0aC5tZXRhc3RvcmUudjEuUG9sbEpvYnNSZXNwb25zZSIAMvQCChZDb21wYWN0aW9uQWRtaW5TZXJ2aWNlEnoKE0dldENvbXBhY3Rpb25SZXBvcnQSLy5oZWFydGgubWV0YXN0b3JlLnYxLkdldENvbXBhY3Rpb25SZXBvcnRSZXF1ZXN0GjAuaGVhcnRoLm1ldGFzdG9yZS52MS5HZXRDb21wYWN0aW9uUmVwb3J0UmVzcG9uc2UiABJoCg1SZWxlYXNlQmxvY2tzEikuaGVhcnRoLm1ldGFzdG9yZS52MS5SZWxlYXNlQmxvY2tzUmVxdWVzdBoqLmhlYXJ0aC5tZXRhc3RvcmUudjEuUmVsZWFzZUJsb2Nrc1Jlc3BvbnNlIgASdAoRRmluZE1pc3NpbmdCbG9ja3MSLS5oZWFydGgubWV0YXN0b3JlLnYxLkZpbmRNaXNzaW5nQmxvY2tzUmVxdWVzdBouLmhlYXJ0aC5tZXRhc3RvcmUudjEuRmluZE1pc3NpbmdCbG9ja3NSZXNwb25zZSIAYgZwcm90bzM", [file_hearth_block_v1_block]);
 
 /**
  * @generated from message hearth.metastore.v1.GetCompactionReportRequest
@@ -441,6 +441,49 @@ export const ReleaseBlocksResponseSchema: GenMessage<ReleaseBlocksResponse> = /*
   messageDesc(file_hearth_metastore_v1_metastore, 9);
 
 /**
+ * @generated from message hearth.metastore.v1.FindMissingBlocksRequest
+ */
+export type FindMissingBlocksRequest = Message<"hearth.metastore.v1.FindMissingBlocksRequest"> & {
+  /**
+   * `last_block` of the previous page; empty for the first one.
+   *
+   * @generated from field: string after_block = 1;
+   */
+  afterBlock: string;
+};
+
+/**
+ * Describes the message hearth.metastore.v1.FindMissingBlocksRequest.
+ * Use `create(FindMissingBlocksRequestSchema)` to create a new message.
+ */
+export const FindMissingBlocksRequestSchema: GenMessage<FindMissingBlocksRequest> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_metastore, 10);
+
+/**
+ * @generated from message hearth.metastore.v1.FindMissingBlocksResponse
+ */
+export type FindMissingBlocksResponse = Message<"hearth.metastore.v1.FindMissingBlocksResponse"> & {
+  /**
+   * @generated from field: repeated string blocks = 1;
+   */
+  blocks: string[];
+
+  /**
+   * The highest id that was checked; empty if there were no more blocks.
+   *
+   * @generated from field: string last_block = 2;
+   */
+  lastBlock: string;
+};
+
+/**
+ * Describes the message hearth.metastore.v1.FindMissingBlocksResponse.
+ * Use `create(FindMissingBlocksResponseSchema)` to create a new message.
+ */
+export const FindMissingBlocksResponseSchema: GenMessage<FindMissingBlocksResponse> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_metastore, 11);
+
+/**
  * The assignment of a job to a worker. Tokens increase with each assignment; older ones are
  * refused.
  *
@@ -463,7 +506,7 @@ export type JobClaim = Message<"hearth.metastore.v1.JobClaim"> & {
  * Use `create(JobClaimSchema)` to create a new message.
  */
 export const JobClaimSchema: GenMessage<JobClaim> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 10);
+  messageDesc(file_hearth_metastore_v1_metastore, 12);
 
 /**
  * @generated from message hearth.metastore.v1.PollJobsRequest
@@ -521,7 +564,7 @@ export type PollJobsRequest = Message<"hearth.metastore.v1.PollJobsRequest"> & {
  * Use `create(PollJobsRequestSchema)` to create a new message.
  */
 export const PollJobsRequestSchema: GenMessage<PollJobsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 11);
+  messageDesc(file_hearth_metastore_v1_metastore, 13);
 
 /**
  * @generated from message hearth.metastore.v1.JobReport
@@ -569,7 +612,7 @@ export type JobReport = Message<"hearth.metastore.v1.JobReport"> & {
  * Use `create(JobReportSchema)` to create a new message.
  */
 export const JobReportSchema: GenMessage<JobReport> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 12);
+  messageDesc(file_hearth_metastore_v1_metastore, 14);
 
 /**
  * @generated from message hearth.metastore.v1.JobCompacted
@@ -610,7 +653,7 @@ export type JobCompacted = Message<"hearth.metastore.v1.JobCompacted"> & {
  * Use `create(JobCompactedSchema)` to create a new message.
  */
 export const JobCompactedSchema: GenMessage<JobCompacted> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 13);
+  messageDesc(file_hearth_metastore_v1_metastore, 15);
 
 /**
  * @generated from message hearth.metastore.v1.TenantRows
@@ -632,7 +675,7 @@ export type TenantRows = Message<"hearth.metastore.v1.TenantRows"> & {
  * Use `create(TenantRowsSchema)` to create a new message.
  */
 export const TenantRowsSchema: GenMessage<TenantRows> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 14);
+  messageDesc(file_hearth_metastore_v1_metastore, 16);
 
 /**
  * @generated from message hearth.metastore.v1.JobFailed
@@ -654,7 +697,7 @@ export type JobFailed = Message<"hearth.metastore.v1.JobFailed"> & {
  * Use `create(JobFailedSchema)` to create a new message.
  */
 export const JobFailedSchema: GenMessage<JobFailed> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 15);
+  messageDesc(file_hearth_metastore_v1_metastore, 17);
 
 /**
  * A source that makes a job fail.
@@ -683,7 +726,7 @@ export type SourceFault = Message<"hearth.metastore.v1.SourceFault"> & {
  * Use `create(SourceFaultSchema)` to create a new message.
  */
 export const SourceFaultSchema: GenMessage<SourceFault> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 16);
+  messageDesc(file_hearth_metastore_v1_metastore, 18);
 
 /**
  * All objects of the job have been removed.
@@ -698,7 +741,7 @@ export type JobDeleted = Message<"hearth.metastore.v1.JobDeleted"> & {
  * Use `create(JobDeletedSchema)` to create a new message.
  */
 export const JobDeletedSchema: GenMessage<JobDeleted> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 17);
+  messageDesc(file_hearth_metastore_v1_metastore, 19);
 
 /**
  * @generated from message hearth.metastore.v1.JobReturned
@@ -711,7 +754,7 @@ export type JobReturned = Message<"hearth.metastore.v1.JobReturned"> & {
  * Use `create(JobReturnedSchema)` to create a new message.
  */
 export const JobReturnedSchema: GenMessage<JobReturned> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 18);
+  messageDesc(file_hearth_metastore_v1_metastore, 20);
 
 /**
  * @generated from message hearth.metastore.v1.PollJobsResponse
@@ -754,7 +797,7 @@ export type PollJobsResponse = Message<"hearth.metastore.v1.PollJobsResponse"> &
  * Use `create(PollJobsResponseSchema)` to create a new message.
  */
 export const PollJobsResponseSchema: GenMessage<PollJobsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 19);
+  messageDesc(file_hearth_metastore_v1_metastore, 21);
 
 /**
  * @generated from message hearth.metastore.v1.ReportRefusal
@@ -776,7 +819,7 @@ export type ReportRefusal = Message<"hearth.metastore.v1.ReportRefusal"> & {
  * Use `create(ReportRefusalSchema)` to create a new message.
  */
 export const ReportRefusalSchema: GenMessage<ReportRefusal> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 20);
+  messageDesc(file_hearth_metastore_v1_metastore, 22);
 
 /**
  * Blocks to be merged: into blocks of the next level, one per tenant, or into one block of a tier.
@@ -842,7 +885,7 @@ export type CompactionJob = Message<"hearth.metastore.v1.CompactionJob"> & {
  * Use `create(CompactionJobSchema)` to create a new message.
  */
 export const CompactionJobSchema: GenMessage<CompactionJob> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 21);
+  messageDesc(file_hearth_metastore_v1_metastore, 23);
 
 /**
  * Rows to delete: those of matching series within the time range.
@@ -887,7 +930,7 @@ export type DataDeletion = Message<"hearth.metastore.v1.DataDeletion"> & {
  * Use `create(DataDeletionSchema)` to create a new message.
  */
 export const DataDeletionSchema: GenMessage<DataDeletion> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 22);
+  messageDesc(file_hearth_metastore_v1_metastore, 24);
 
 /**
  * Deletions that affect a block. All numbers are positions in the neighboring lists.
@@ -911,7 +954,7 @@ export type BlockDeletions = Message<"hearth.metastore.v1.BlockDeletions"> & {
  * Use `create(BlockDeletionsSchema)` to create a new message.
  */
 export const BlockDeletionsSchema: GenMessage<BlockDeletions> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 23);
+  messageDesc(file_hearth_metastore_v1_metastore, 25);
 
 /**
  * Objects to be removed. Missing objects count as removed.
@@ -935,7 +978,7 @@ export type DeletionJob = Message<"hearth.metastore.v1.DeletionJob"> & {
  * Use `create(DeletionJobSchema)` to create a new message.
  */
 export const DeletionJobSchema: GenMessage<DeletionJob> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 24);
+  messageDesc(file_hearth_metastore_v1_metastore, 26);
 
 /**
  * @generated from message hearth.metastore.v1.ObjectRef
@@ -969,7 +1012,7 @@ export type ObjectRef = Message<"hearth.metastore.v1.ObjectRef"> & {
  * Use `create(ObjectRefSchema)` to create a new message.
  */
 export const ObjectRefSchema: GenMessage<ObjectRef> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 25);
+  messageDesc(file_hearth_metastore_v1_metastore, 27);
 
 /**
  * @generated from message hearth.metastore.v1.AddBlocksRequest
@@ -1001,7 +1044,7 @@ export type AddBlocksRequest = Message<"hearth.metastore.v1.AddBlocksRequest"> &
  * Use `create(AddBlocksRequestSchema)` to create a new message.
  */
 export const AddBlocksRequestSchema: GenMessage<AddBlocksRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 26);
+  messageDesc(file_hearth_metastore_v1_metastore, 28);
 
 /**
  * @generated from message hearth.metastore.v1.AddBlocksResponse
@@ -1020,7 +1063,7 @@ export type AddBlocksResponse = Message<"hearth.metastore.v1.AddBlocksResponse">
  * Use `create(AddBlocksResponseSchema)` to create a new message.
  */
 export const AddBlocksResponseSchema: GenMessage<AddBlocksResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 27);
+  messageDesc(file_hearth_metastore_v1_metastore, 29);
 
 /**
  * @generated from message hearth.metastore.v1.BlockRefusal
@@ -1042,7 +1085,7 @@ export type BlockRefusal = Message<"hearth.metastore.v1.BlockRefusal"> & {
  * Use `create(BlockRefusalSchema)` to create a new message.
  */
 export const BlockRefusalSchema: GenMessage<BlockRefusal> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 28);
+  messageDesc(file_hearth_metastore_v1_metastore, 30);
 
 /**
  * @generated from message hearth.metastore.v1.TakeOverBucketRequest
@@ -1055,7 +1098,7 @@ export type TakeOverBucketRequest = Message<"hearth.metastore.v1.TakeOverBucketR
  * Use `create(TakeOverBucketRequestSchema)` to create a new message.
  */
 export const TakeOverBucketRequestSchema: GenMessage<TakeOverBucketRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 29);
+  messageDesc(file_hearth_metastore_v1_metastore, 31);
 
 /**
  * @generated from message hearth.metastore.v1.TakeOverBucketResponse
@@ -1074,7 +1117,7 @@ export type TakeOverBucketResponse = Message<"hearth.metastore.v1.TakeOverBucket
  * Use `create(TakeOverBucketResponseSchema)` to create a new message.
  */
 export const TakeOverBucketResponseSchema: GenMessage<TakeOverBucketResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 30);
+  messageDesc(file_hearth_metastore_v1_metastore, 32);
 
 /**
  * @generated from message hearth.metastore.v1.GetBlocksRequest
@@ -1091,7 +1134,7 @@ export type GetBlocksRequest = Message<"hearth.metastore.v1.GetBlocksRequest"> &
  * Use `create(GetBlocksRequestSchema)` to create a new message.
  */
 export const GetBlocksRequestSchema: GenMessage<GetBlocksRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 31);
+  messageDesc(file_hearth_metastore_v1_metastore, 33);
 
 /**
  * @generated from message hearth.metastore.v1.GetBlocksResponse
@@ -1110,7 +1153,7 @@ export type GetBlocksResponse = Message<"hearth.metastore.v1.GetBlocksResponse">
  * Use `create(GetBlocksResponseSchema)` to create a new message.
  */
 export const GetBlocksResponseSchema: GenMessage<GetBlocksResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 32);
+  messageDesc(file_hearth_metastore_v1_metastore, 34);
 
 /**
  * @generated from message hearth.metastore.v1.LabelMatcher
@@ -1137,7 +1180,7 @@ export type LabelMatcher = Message<"hearth.metastore.v1.LabelMatcher"> & {
  * Use `create(LabelMatcherSchema)` to create a new message.
  */
 export const LabelMatcherSchema: GenMessage<LabelMatcher> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 33);
+  messageDesc(file_hearth_metastore_v1_metastore, 35);
 
 /**
  * @generated from message hearth.metastore.v1.QueryMetadataRequest
@@ -1174,7 +1217,7 @@ export type QueryMetadataRequest = Message<"hearth.metastore.v1.QueryMetadataReq
  * Use `create(QueryMetadataRequestSchema)` to create a new message.
  */
 export const QueryMetadataRequestSchema: GenMessage<QueryMetadataRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 34);
+  messageDesc(file_hearth_metastore_v1_metastore, 36);
 
 /**
  * @generated from message hearth.metastore.v1.QueryMetadataResponse
@@ -1215,7 +1258,7 @@ export type QueryMetadataResponse = Message<"hearth.metastore.v1.QueryMetadataRe
  * Use `create(QueryMetadataResponseSchema)` to create a new message.
  */
 export const QueryMetadataResponseSchema: GenMessage<QueryMetadataResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 35);
+  messageDesc(file_hearth_metastore_v1_metastore, 37);
 
 /**
  * @generated from message hearth.metastore.v1.QueryMetadataLabelsRequest
@@ -1256,7 +1299,7 @@ export type QueryMetadataLabelsRequest = Message<"hearth.metastore.v1.QueryMetad
  * Use `create(QueryMetadataLabelsRequestSchema)` to create a new message.
  */
 export const QueryMetadataLabelsRequestSchema: GenMessage<QueryMetadataLabelsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 36);
+  messageDesc(file_hearth_metastore_v1_metastore, 38);
 
 /**
  * @generated from message hearth.metastore.v1.QueryMetadataLabelsResponse
@@ -1283,7 +1326,7 @@ export type QueryMetadataLabelsResponse = Message<"hearth.metastore.v1.QueryMeta
  * Use `create(QueryMetadataLabelsResponseSchema)` to create a new message.
  */
 export const QueryMetadataLabelsResponseSchema: GenMessage<QueryMetadataLabelsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 37);
+  messageDesc(file_hearth_metastore_v1_metastore, 39);
 
 /**
  * @generated from message hearth.metastore.v1.LabelSet
@@ -1302,7 +1345,7 @@ export type LabelSet = Message<"hearth.metastore.v1.LabelSet"> & {
  * Use `create(LabelSetSchema)` to create a new message.
  */
 export const LabelSetSchema: GenMessage<LabelSet> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 38);
+  messageDesc(file_hearth_metastore_v1_metastore, 40);
 
 /**
  * @generated from message hearth.metastore.v1.LabelPair
@@ -1324,7 +1367,7 @@ export type LabelPair = Message<"hearth.metastore.v1.LabelPair"> & {
  * Use `create(LabelPairSchema)` to create a new message.
  */
 export const LabelPairSchema: GenMessage<LabelPair> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 39);
+  messageDesc(file_hearth_metastore_v1_metastore, 41);
 
 /**
  * @generated from message hearth.metastore.v1.GetTenantsRequest
@@ -1337,7 +1380,7 @@ export type GetTenantsRequest = Message<"hearth.metastore.v1.GetTenantsRequest">
  * Use `create(GetTenantsRequestSchema)` to create a new message.
  */
 export const GetTenantsRequestSchema: GenMessage<GetTenantsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 40);
+  messageDesc(file_hearth_metastore_v1_metastore, 42);
 
 /**
  * @generated from message hearth.metastore.v1.GetTenantsResponse
@@ -1356,7 +1399,7 @@ export type GetTenantsResponse = Message<"hearth.metastore.v1.GetTenantsResponse
  * Use `create(GetTenantsResponseSchema)` to create a new message.
  */
 export const GetTenantsResponseSchema: GenMessage<GetTenantsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 41);
+  messageDesc(file_hearth_metastore_v1_metastore, 43);
 
 /**
  * @generated from message hearth.metastore.v1.GetTenantRequest
@@ -1373,7 +1416,7 @@ export type GetTenantRequest = Message<"hearth.metastore.v1.GetTenantRequest"> &
  * Use `create(GetTenantRequestSchema)` to create a new message.
  */
 export const GetTenantRequestSchema: GenMessage<GetTenantRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 42);
+  messageDesc(file_hearth_metastore_v1_metastore, 44);
 
 /**
  * @generated from message hearth.metastore.v1.DeleteTenantRequest
@@ -1402,7 +1445,7 @@ export type DeleteTenantRequest = Message<"hearth.metastore.v1.DeleteTenantReque
  * Use `create(DeleteTenantRequestSchema)` to create a new message.
  */
 export const DeleteTenantRequestSchema: GenMessage<DeleteTenantRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 43);
+  messageDesc(file_hearth_metastore_v1_metastore, 45);
 
 /**
  * @generated from message hearth.metastore.v1.DeleteTenantResponse
@@ -1421,7 +1464,7 @@ export type DeleteTenantResponse = Message<"hearth.metastore.v1.DeleteTenantResp
  * Use `create(DeleteTenantResponseSchema)` to create a new message.
  */
 export const DeleteTenantResponseSchema: GenMessage<DeleteTenantResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 44);
+  messageDesc(file_hearth_metastore_v1_metastore, 46);
 
 /**
  * @generated from message hearth.metastore.v1.GetTenantResponse
@@ -1469,7 +1512,7 @@ export type GetTenantResponse = Message<"hearth.metastore.v1.GetTenantResponse">
  * Use `create(GetTenantResponseSchema)` to create a new message.
  */
 export const GetTenantResponseSchema: GenMessage<GetTenantResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 45);
+  messageDesc(file_hearth_metastore_v1_metastore, 47);
 
 /**
  * @generated from enum hearth.metastore.v1.SourceFaultKind
@@ -1686,6 +1729,16 @@ export const CompactionAdminService: GenService<{
     methodKind: "unary";
     input: typeof ReleaseBlocksRequestSchema;
     output: typeof ReleaseBlocksResponseSchema;
+  },
+  /**
+   * Checks a page of the index for blocks whose objects are not in the metastore's bucket.
+   *
+   * @generated from rpc hearth.metastore.v1.CompactionAdminService.FindMissingBlocks
+   */
+  findMissingBlocks: {
+    methodKind: "unary";
+    input: typeof FindMissingBlocksRequestSchema;
+    output: typeof FindMissingBlocksResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_hearth_metastore_v1_metastore, 4);

@@ -1,0 +1,29 @@
+# For both architectures: docker buildx build --platform linux/amd64,linux/arm64 --tag hearth:0.1.0 .
+
+# Only the manifests, so that a change in the sources does not install the packages again.
+FROM node:24-bookworm-slim AS manifests
+WORKDIR /manifests
+COPY package.json package-lock.json ./
+COPY libs libs
+COPY services services
+RUN find libs services -mindepth 2 -maxdepth 2 ! -name package.json -exec rm -r {} +
+
+FROM node:24-bookworm-slim AS build
+WORKDIR /image/opt/hearth
+COPY --from=manifests /manifests ./
+RUN npm ci --omit=dev --ignore-scripts --no-audit --no-fund --cache /tmp/npm && rm -r /tmp/npm
+COPY . ./
+RUN sh deploy/image/assemble.sh /image
+
+# Node alone takes 127 MB, which leaves no room for a whole distribution.
+FROM scratch
+COPY --from=build /image /
+LABEL org.opencontainers.image.title=Hearth org.opencontainers.image.licenses=Apache-2.0
+# With the settings for malloc in place, scripts/start.mjs does not have to start Node twice.
+ENV PATH=/usr/local/bin:/bin NODE_ENV=production MALLOC_ARENA_MAX=2 MALLOC_MMAP_THRESHOLD_=131072
+USER 10001:10001
+# The default directories are below ./data.
+WORKDIR /
+VOLUME /data
+EXPOSE 4040
+ENTRYPOINT ["hearth"]

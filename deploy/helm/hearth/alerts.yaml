@@ -1,0 +1,144 @@
+# Alerting rules for Prometheus; docs/operate.md says what to do about each alert.
+#
+# They cover every job with "hearth" in its name, and expect all nodes of a metastore in one job.
+# The chart narrows that selector to its release. Counters of rare events appear with the value 1,
+# which increase() would miss, so their rules compare them with an earlier time instead.
+groups:
+  - name: hearth
+    rules:
+      - alert: HearthPodDown
+        expr: |
+          up{job=~".*hearth.*"} == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Prometheus cannot scrape {{ $labels.instance }}."
+      - alert: HearthPushesFailing
+        expr: |
+          sum by (namespace, job) (rate(pyroscope_request_duration_seconds_count{job=~".*hearth.*", route=~".*(ingest|pusherservice_push|v1development.*)", status_code=~"5.."}[5m]))
+          / sum by (namespace, job) (rate(pyroscope_request_duration_seconds_count{job=~".*hearth.*", route=~".*(ingest|pusherservice_push|v1development.*)"}[5m])) > 0.01
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the pushes fail."
+      - alert: HearthPushesSlow
+        expr: |
+          histogram_quantile(0.99, sum by (namespace, job, le) (rate(pyroscope_request_duration_seconds_bucket{job=~".*hearth.*", route=~".*(ingest|pusherservice_push|v1development.*)"}[5m]))) > 2.5
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "One push in a hundred takes more than {{ $value | humanizeDuration }}."
+      - alert: HearthQueriesFailing
+        expr: |
+          sum by (namespace, job) (rate(pyroscope_request_duration_seconds_count{job=~".*hearth.*", route=~".*(querierservice_.*|render.*)", status_code=~"5.."}[5m]))
+          / sum by (namespace, job) (rate(pyroscope_request_duration_seconds_count{job=~".*hearth.*", route=~".*(querierservice_.*|render.*)"}[5m])) > 0.05
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the queries fail."
+      - alert: HearthQueriesIncomplete
+        expr: |
+          sum by (namespace, job) (rate(pyroscope_query_frontend_incomplete_queries_total{job=~".*hearth.*"}[5m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "Queries omit data because blocks are missing or damaged."
+      - alert: HearthWritersOverloaded
+        expr: |
+          sum by (namespace, job) (rate(pyroscope_segment_writer_refused_pushes_total{job=~".*hearth.*"}[5m])) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Segment writers refuse pushes because too much data waits for the bucket."
+      - alert: HearthBackendsOverloaded
+        expr: |
+          sum by (namespace, job) (rate(pyroscope_query_backend_refused_reads_total{job=~".*hearth.*"}[5m])) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Query backends refuse reads because too many are running."
+      - alert: HearthTenantThrottled
+        expr: |
+          sum by (namespace, job, tenant, reason) (rate(pyroscope_discarded_bytes_total{job=~".*hearth.*", reason=~"rate_limited|ingest_limit_reached"}[5m])) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Profiles of the tenant {{ $labels.tenant }} are refused as {{ $labels.reason }}."
+      - alert: HearthOverridesInvalid
+        expr: |
+          min by (namespace, job) (pyroscope_runtime_config_last_reload_successful{job=~".*hearth.*"}) == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The limits per tenant cannot be loaded."
+      - alert: HearthBucketFailing
+        expr: |
+          sum by (namespace, job, operation) (rate(objstore_bucket_operation_failures_total{job=~".*hearth.*"}[5m]))
+          / sum by (namespace, job, operation) (rate(objstore_bucket_operations_total{job=~".*hearth.*"}[5m])) > 0.05
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the {{ $labels.operation }} operations on the bucket fail."
+      - alert: HearthBucketNotOwned
+        expr: |
+          max by (namespace, job) (pyroscope_metastore_bucket_owned{job=~".*hearth.*"}) == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The metastore does not own its bucket, and refuses queries."
+      - alert: HearthDeadLetters
+        expr: |
+          sum by (namespace, job) (rate(pyroscope_segment_writer_store_metadata_dlq{job=~".*hearth.*"}[5m])) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Segment writers cannot register their segments with the metastore."
+      - alert: HearthMetastoreNoLeader
+        expr: |
+          count by (namespace, job) (max_over_time(pyroscope_metastore_raft_state{job=~".*hearth.*"}[1h]))
+          unless count by (namespace, job) (pyroscope_metastore_raft_state{job=~".*hearth.*", state="Leader"})
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The metastore has no leader."
+      - alert: HearthMetastoreNodeBehind
+        expr: |
+          max by (namespace, job, peer) (pyroscope_metastore_raft_peer_match_index{job=~".*hearth.*"})
+          < on (namespace, job) group_left max by (namespace, job) (pyroscope_metastore_raft_commit_index{job=~".*hearth.*"} offset 5m)
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The metastore node {{ $labels.peer }} is more than five minutes behind its leader."
+      - alert: HearthMetastoreAlarm
+        expr: |
+          pyroscope_metastore_raft_alarms_total{job=~".*hearth.*"} > 0
+          unless pyroscope_metastore_raft_alarms_total{job=~".*hearth.*"} == pyroscope_metastore_raft_alarms_total{job=~".*hearth.*"} offset 1h
+        labels: { severity: critical }
+        annotations:
+          summary: "The metastore node {{ $labels.instance }} reports {{ $labels.kind }}."
+      - alert: HearthMetastoreDiskSlow
+        expr: |
+          increase(pyroscope_metastore_raft_log_store_write_timeouts_total{job=~".*hearth.*"}[15m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The metastore node {{ $labels.instance }} needed over ten seconds to write its log."
+      - alert: HearthBackupFailing
+        expr: |
+          pyroscope_metastore_backup_snapshots_total{job=~".*hearth.*", status="error"} > 0
+          unless pyroscope_metastore_backup_snapshots_total{job=~".*hearth.*", status="error"} == pyroscope_metastore_backup_snapshots_total{job=~".*hearth.*", status="error"} offset 3h
+        labels: { severity: warning }
+        annotations:
+          summary: "A snapshot of the index could not be copied to the bucket."
+      - alert: HearthCompactionBehind
+        expr: |
+          max by (namespace, job) (pyroscope_metastore_compaction_oldest_waiting_seconds{job=~".*hearth.*", level="0"}) > 300
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Segments have been waiting for compaction for {{ $value | humanizeDuration }}."
+      - alert: HearthBlocksQuarantined
+        expr: |
+          max by (namespace, job) (pyroscope_metastore_compaction_quarantined_blocks{job=~".*hearth.*"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} blocks are missing or damaged, and cannot be compacted."

@@ -1,0 +1,117 @@
+{{- define "hearth.services" -}}
+distributor segment-writer metastore compaction-worker query-frontend query-backend
+{{- end }}
+
+{{/*
+The workloads to install, as YAML: a map from the target to its merged values. It has either the
+key "all" or one key per service.
+*/}}
+{{- define "hearth.components" -}}
+{{- $services := include "hearth.services" . | splitList " " }}
+{{- $overrides := .Values.pyroscope.components | default dict }}
+{{- $isSplit := .Values.architecture.microservices.enabled }}
+{{- range $services }}{{ $isSplit = or $isSplit (hasKey $overrides .) }}{{ end }}
+{{- $components := dict }}
+{{- range $target := $isSplit | ternary $services (list "all") }}
+  {{- $component := omit $.Values.pyroscope "components" "config" "structuredConfig" "tenantOverrides" | deepCopy }}
+  {{- range list $.Values.architecture.microservices.v2 $overrides }}
+    {{- $component = mergeOverwrite $component (get . $target | default dict | deepCopy) }}
+  {{- end }}
+  {{- with $.Values.architecture.overwriteResources }}{{ $_ := set $component "resources" . }}{{ end }}
+  {{- $_ := set $component "target" $target }}
+  {{- $_ := set $component "name" (printf "%s-%s" (include "hearth.fullname" $) $target | trimSuffix "-all") }}
+  {{- $_ := set $component "hasIndex" (has $target (list "all" "metastore")) }}
+  {{- $_ := set $component "hasClients" (has $target (list "all" "distributor" "query-frontend")) }}
+  {{- $_ := set $components $target $component }}
+{{- end }}
+{{- toYaml $components }}
+{{- end }}
+
+{{/* The configuration file. The chart's defaults are here because flags would override the user's. */}}
+{{- define "hearth.config" -}}
+{{- $values := .Values.pyroscope }}
+{{- $given := tpl ($values.config | default "") . | fromYaml }}
+{{- with $given.Error }}{{ fail (print "pyroscope.config must be a YAML map: " .) }}{{ end }}
+{{- $config := mergeOverwrite (include "hearth.defaultConfig" . | fromYaml) $given ($values.structuredConfig | default dict | deepCopy) }}
+{{- $hosts := dig "server" "trusted_hosts" list $config }}
+{{- if kindIs "string" $hosts }}{{ $hosts = splitList "," $hosts }}{{ end }}
+{{- if .Values.ingress.enabled }}{{ $hosts = concat $hosts (.Values.ingress.hosts | default list) }}{{ end }}
+{{- if .Values.httpRoute.enabled }}{{ $hosts = concat $hosts (.Values.httpRoute.hostnames | default list) }}{{ end }}
+{{- $trusted := list }}
+{{- range uniq $hosts }}
+  {{- /* A wildcard would let the pages of every other site in that domain delete profiles. */}}
+  {{- if not (hasPrefix "*" .) }}{{ $trusted = append $trusted . }}{{ end }}
+{{- end }}
+{{- with $trusted }}{{ $config = mergeOverwrite $config (dict "server" (dict "trusted_hosts" .)) }}{{ end }}
+{{- toYaml $config }}
+{{- end }}
+
+{{- define "hearth.defaultConfig" -}}
+{{- with .Values.pyroscope -}}
+distributor: { worker_threads: {{ .workerThreads }} }
+segment_writer: { build_threads: {{ .workerThreads }} }
+compaction_worker: { job_concurrency: {{ .workerThreads }} }
+query_frontend: { merge_workers: {{ .workerThreads }} }
+query_backend: { worker_threads: {{ .workerThreads }} }
+metastore: { backup: { enabled: true } }
+self_profiling: { disable_push: {{ .disableSelfProfile }} }
+{{- end }}
+{{- end }}
+
+{{/* The flags that the chart sets for a component, as a YAML map. */}}
+{{- define "hearth.flags" -}}
+{{- $root := first . }}
+{{- $component := last . }}
+{{- $components := include "hearth.components" $root | fromYaml -}}
+target: {{ $component.target }}
+server.http-listen-port: {{ $component.service.port }}
+server.grpc-listen-port: {{ $component.grpc.port }}
+runtime-config.file: /etc/hearth/overrides/overrides.yaml
+{{- range pick $components "metastore" "segment-writer" "query-backend" }}
+{{ .target }}.address: dns:///{{ include "hearth.headlessHost" (list $root .) }}:{{ .grpc.port }}
+{{- end }}
+{{- if $component.hasIndex }}
+{{ include "hearth.metastoreFlags" . }}
+{{- end }}
+{{- end }}
+
+{{/*
+At most three nodes found the group, and further ones join it. The list of founders thus stays the
+same when the group grows to five. Even a single node listens for peers, so that it can get some.
+*/}}
+{{- define "hearth.metastoreFlags" -}}
+{{- $component := last . }}
+{{- $suffix := printf "%s:%v" (include "hearth.headlessHost" .) $component.metastore.port }}
+{{- $founders := list }}
+{{- range min 3 $component.replicaCount | int | until }}
+{{- $founders = append $founders (printf "%s-%d.%s" $component.name . $suffix) }}
+{{- end -}}
+metastore.raft.dir: /data/{{ $component.persistence.metastore.subPath }}/raft
+metastore.raft.server-id: $(POD_NAME).{{ $suffix }}
+metastore.raft.bind-address: ":{{ $component.metastore.port }}"
+metastore.raft.bootstrap-peers: {{ join "," $founders | quote }}
+{{- if eq (len $founders) 1 }}
+metastore.min-ready-duration: 0s
+{{- end }}
+{{- end }}
+
+{{/*
+The value that the user gave to a setting, in whichever way. Takes the root context, a component,
+the setting's flag and its path in the configuration file.
+*/}}
+{{- define "hearth.setting" -}}
+{{- $component := index . 1 }}
+{{- $flag := index . 2 }}
+{{- $variable := print "HEARTH_" (regexReplaceAll "[.-]" $flag "_" | upper) }}
+{{- $inFile := include "hearth.config" (first .) | fromYaml }}
+{{- range splitList "." (last .) }}{{ $inFile = get ($inFile | default dict) . }}{{ end }}
+{{- coalesce (get ($component.extraArgs | default dict) $flag) (get ($component.extraEnvVars | default dict) $variable) $inFile | default "" }}
+{{- end }}
+
+{{- define "hearth.pathPrefix" -}}
+{{- with concat . (list "server.path-prefix" "server.http_path_prefix") | include "hearth.setting" | trimAll "/" }}/{{ . }}{{ end }}
+{{- end }}
+
+{{- define "hearth.url" -}}
+http://{{ (last .).name }}.{{ (first .).Release.Namespace }}.svc:{{ (last .).service.port }}{{ include "hearth.pathPrefix" . }}
+{{- end }}

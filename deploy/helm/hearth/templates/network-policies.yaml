@@ -1,0 +1,34 @@
+{{- $policy := .Values.networkPolicy }}
+{{- if $policy.enabled }}
+{{- range include "hearth.components" . | fromYaml }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {{- include "hearth.componentMetadata" (list $ .) | nindent 2 }}
+spec:
+  podSelector:
+    matchLabels: {{- include "hearth.selector" (list $ .) | nindent 6 }}
+  policyTypes: [Ingress{{ if $policy.egress }}, Egress{{ end }}]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels: {{- include "hearth.releaseSelector" $ | nindent 14 }}
+    - ports:
+        - port: {{ .service.port }}
+        {{- range .service.extraPorts }}
+        - { port: {{ .targetPort | default .port }}, protocol: {{ .protocol | default "TCP" }} }
+        {{- end }}
+      {{- with $policy.clients }}
+      from: {{- toYaml . | nindent 8 }}
+      {{- end }}
+    {{- with $policy.extraIngress }}{{ toYaml . | nindent 4 }}{{ end }}
+  {{- with $policy.egress }}
+  egress:
+    - to:
+        - podSelector:
+            matchLabels: {{- include "hearth.releaseSelector" $ | nindent 14 }}
+    - ports: [{ port: 53, protocol: UDP }, { port: 53, protocol: TCP }]
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+{{- end }}
+{{- end }}

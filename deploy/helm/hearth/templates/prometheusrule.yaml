@@ -1,0 +1,11 @@
+{{- if .Values.prometheusRule.enabled }}
+{{- $services := include "hearth.services" . | replace " " "|" }}
+{{- $ownPods := printf `namespace="%s", job=~"%s(-(%s))?"` .Release.Namespace (include "hearth.fullname" .) $services }}
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ include "hearth.fullname" . }}
+  namespace: {{ quote .Release.Namespace }}
+  labels: {{- include "hearth.labels" (list . .Values.prometheusRule.labels) | nindent 4 }}
+spec: {{- .Files.Get "alerts.yaml" | replace `job=~".*hearth.*"` $ownPods | fromYaml | toYaml | nindent 2 }}
+{{- end }}

@@ -1,0 +1,29 @@
+{{- with .Values.serviceMonitor }}
+{{- if .enabled }}
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: {{ include "hearth.fullname" $ }}
+  namespace: {{ quote $.Release.Namespace }}
+  labels: {{- include "hearth.labels" (list $ .labels) | nindent 4 }}
+  {{- with .annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  selector:
+    matchLabels: {{- include "hearth.releaseSelector" $ | nindent 6 }}
+    matchExpressions:
+      - { key: prometheus.io/service-monitor, operator: NotIn, values: ["false"] }
+      {{- with .matchExpressions }}{{ toYaml . | nindent 6 }}{{ end }}
+  {{- with .namespaceSelector }}
+  namespaceSelector: {{- toYaml . | nindent 4 }}
+  {{- end }}
+  {{- with .targetLabels }}
+  targetLabels: {{- toYaml . | nindent 4 }}
+  {{- end }}
+  endpoints:
+    - port: {{ $.Values.pyroscope.service.port_name }}
+      path: {{ include "hearth.pathPrefix" (list $ $.Values.pyroscope) }}/metrics
+      {{- pick . "scheme" "interval" "scrapeTimeout" "relabelings" "metricRelabelings" "tlsConfig" | include "hearth.withoutEmpty" | nindent 6 }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,356 @@
+# The names of these values are those of Grafana Pyroscope's chart, so its values files carry over.
+# values.schema.json and README.md are generated from this file: run `npm run chart` after a change.
+
+# Values that are shared with a parent chart.
+# @schema {additionalProperties: true}
+global:
+  # Registry of the image. It overrides `pyroscope.image.registry`.
+  # @schema {type: [string, "null"]}
+  imageRegistry: null
+
+# Hearth itself. `components` can override the values from `replicaCount` on for one component.
+pyroscope:
+  # Replaces the chart's name in labels and in the names of objects.
+  nameOverride: ""
+  # Replaces the prefix of all object names. Metastore nodes store their names, so never change it later.
+  fullnameOverride: ""
+  # DNS suffix of the cluster. It is part of the names of metastore nodes, so never change it later.
+  cluster_domain: .cluster.local.
+  # Hearth's configuration file as a map, such as `{storage: {backend: s3}}`. It is merged over `config`.
+  structuredConfig: {}
+  # Hearth's configuration file as text, which may contain Helm templates.
+  config: ""
+  # Limits per tenant, such as `{team-a: {ingestion_rate_mb: 20}}`. Pods reload them without a restart.
+  tenantOverrides: {}
+  # Threads for heavy work in each service. With 0, the number follows the CPU limit, or else the size of the node.
+  workerThreads: 2
+  # Keeps Hearth from profiling itself.
+  disableSelfProfile: true
+  # The service account of all pods.
+  serviceAccount:
+    # Creates the account. Otherwise, it must exist.
+    create: true
+    # Name of the account. By default, it is named after the release.
+    name: ""
+    # Annotations that give the pods a cloud identity, such as `eks.amazonaws.com/role-arn`.
+    annotations: {}
+    # Mounts a token for the Kubernetes API. Neither Hearth nor cloud identities need it, but sidecars may.
+    automountToken: false
+  # The port for calls between Hearth's services.
+  grpc:
+    # Number of the port.
+    port: 9095
+    # Name of the port.
+    port_name: grpc
+  # The port for calls between metastore nodes.
+  metastore:
+    # Number of the port. It is part of the names of metastore nodes, so never change it later.
+    port: 9099
+    # Name of the port.
+    port_name: raft
+  # Ignored, because Hearth does not gossip.
+  memberlist: {}
+  # Ignored, because Hearth finds its pods through DNS and needs no permissions.
+  rbac: {}
+  # Overrides per component, such as `{segment-writer: {replicaCount: 5}}`. Naming one of the six services turns on microservices.
+  # @schema {additionalProperties: {$ref: "#/definitions/component"}}
+  components: {}
+
+  # Number of pods of the single binary. More than one need object storage; use 3 or 5.
+  replicaCount: 1
+  # Kind of workload. The metastore and the single binary must be a StatefulSet.
+  # @schema {enum: [Deployment, StatefulSet]}
+  kind: StatefulSet
+  # The image, which you build from the Dockerfile in Hearth's repository.
+  image:
+    # Registry of the image.
+    registry: ""
+    # Name of the image.
+    repository: hearth
+    # Tag of the image. By default, it is the chart's `appVersion`.
+    # @schema {type: [string, integer]}
+    tag: ""
+    # When to pull the image.
+    # @schema {enum: [Always, IfNotPresent, Never]}
+    pullPolicy: IfNotPresent
+  # Secrets for pulling the image, such as `[{name: registry}]`.
+  imagePullSecrets: []
+  # Flags without their dash, such as `{log.level: debug}`. They override the chart's flags and the configuration file.
+  # @schema {additionalProperties: {type: [string, number, boolean, "null"]}}
+  extraArgs: {}
+  # Environment variables, as names and values.
+  extraEnvVars: {}
+  # Environment variables with a source, such as `{AWS_SECRET_ACCESS_KEY: {valueFrom: {secretKeyRef: {name: s3, key: secret}}}}`.
+  extraCustomEnvVars: {}
+  # Existing Secrets or ConfigMaps whose keys become environment variables, such as `[{secretRef: {name: s3}}]`.
+  extraEnvFrom: []
+  # Labels for all objects, including pods.
+  extraLabels: {}
+  # Annotations for pods.
+  podAnnotations: {}
+  # Resources of the single binary. The measurements behind all defaults are in docs/operate.md.
+  resources: { requests: { cpu: 500m, memory: 1Gi }, limits: { memory: 2Gi } }
+  # The Service for clients.
+  service:
+    # Type of the Service. Components that clients do not call always get a ClusterIP.
+    # @schema {enum: [ClusterIP, NodePort, LoadBalancer]}
+    type: ClusterIP
+    # Port for pushes, queries, probes and metrics.
+    port: 4040
+    # Name of the port.
+    port_name: http2
+    # Protocol that gateways use toward this port. gRPC needs HTTP/2.
+    appProtocol: kubernetes.io/h2c
+    # Scheme of the probes.
+    # @schema {enum: [HTTP, HTTPS]}
+    scheme: HTTP
+    # Annotations for the Service.
+    annotations: {}
+    # Annotations for the headless Service, through which Hearth's pods find each other.
+    headlessAnnotations: {}
+    # Further ports, for example those of sidecars.
+    extraPorts: []
+    # Sends clients to pods that are not ready, too.
+    publishNotReadyAddresses: false
+  # The volume of the metastore or the single binary. The other components keep no state and get none.
+  persistence:
+    # Keeps the index on a PersistentVolume. Otherwise, it is lost with its pod.
+    enabled: true
+    # Size of each volume. Without object storage, it also holds all profiles.
+    size: 10Gi
+    # Storage class of the volumes. By default, it is the cluster's default class.
+    # @schema {type: [string, "null"]}
+    storageClassName: null
+    # Access modes of the volumes.
+    accessModes: [ReadWriteOnce]
+    # Annotations for the claims.
+    annotations: {}
+    # Labels that select among existing volumes.
+    selectorLabels: {}
+    # An existing claim to use instead of a new one. This works only with one replica.
+    existingClaim: ""
+    # Directory of the volume to use instead of its root.
+    subPath: ""
+    # Where the index is.
+    metastore:
+      # Directory of the index within the volume.
+      subPath: .metastore
+  # Startup probe. It allows ten minutes for loading a large index, or for waiting for the other metastore nodes.
+  startupProbe: { periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 600 }
+  # Liveness probe, which asks `/live`.
+  livenessProbe: { periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
+  # Readiness probe. It covers only the pod itself, so that a storage outage does not take all pods out of service.
+  readinessProbe: { periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 3 }
+  # How long a new pod must be ready before a rollout continues. It should cover the time for which the cluster's DNS caches addresses.
+  minReadySeconds: 30
+  # How long a pod may take to finish its work after SIGTERM. It exits as soon as it is done.
+  terminationGracePeriodSeconds: 120
+  # The PodDisruptionBudget of each component.
+  podDisruptionBudget:
+    # Creates the budget.
+    enabled: true
+    # Number or percentage of a component's pods that may be evicted at once.
+    # @schema {type: [integer, string]}
+    maxUnavailable: 1
+  # A HorizontalPodAutoscaler. Set it per component, since the metastore and the single binary cannot have one.
+  autoscaling:
+    # Creates the autoscaler, which then replaces `replicaCount`.
+    enabled: false
+    # Smallest number of pods.
+    minReplicas: 2
+    # Largest number of pods.
+    maxReplicas: 6
+    # Target for CPU usage, as a percentage of the request.
+    # @schema {type: [integer, "null"]}
+    targetCPUUtilizationPercentage: 60
+    # Target for memory usage, as a percentage of the request.
+    # @schema {type: [integer, "null"]}
+    targetMemoryUtilizationPercentage: null
+    # Further metrics to scale by.
+    customMetrics: []
+    # Policies for `scaleUp` and `scaleDown`.
+    behavior: {}
+  # Security context of pods.
+  podSecurityContext:
+    { runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, fsGroupChangePolicy: OnRootMismatch, seccompProfile: { type: RuntimeDefault } }
+  # Security context of Hearth's container.
+  securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+  # Lets sidecars and debug containers see Hearth's process and send signals to it.
+  shareProcessNamespace: false
+  # Affinity of pods. Unless it has a `podAntiAffinity`, the pods of a component prefer different nodes.
+  affinity: {}
+  # How pods are spread. A constraint without a `labelSelector` applies to the pods of each component.
+  topologySpreadConstraints: [{ topologyKey: topology.kubernetes.io/zone, maxSkew: 1, whenUnsatisfiable: ScheduleAnyway }]
+  # Labels of the nodes on which pods may run.
+  nodeSelector: {}
+  # Taints that pods tolerate.
+  tolerations: []
+  # Priority class of pods.
+  priorityClassName: ""
+  # DNS policy of pods.
+  dnsPolicy: ClusterFirst
+  # Containers that run before Hearth starts.
+  initContainers: []
+  # Containers that run next to Hearth.
+  extraContainers: []
+  # Further volumes, for example with certificates.
+  extraVolumes: []
+  # Further mounts in Hearth's container.
+  extraVolumeMounts: []
+
+# How Hearth's services are divided among pods.
+architecture:
+  # One workload for each service.
+  microservices:
+    # Runs microservices instead of the single binary. They need object storage.
+    enabled: false
+    # Defaults of the components. They override `pyroscope`, and `pyroscope.components` overrides them.
+    # @schema {properties: {}, additionalProperties: {$ref: "#/definitions/component"}}
+    v2:
+      # Accepts and decodes profiles.
+      distributor:
+        { kind: Deployment, replicaCount: 2, resources: { requests: { cpu: 500m, memory: 384Mi }, limits: { memory: 1536Mi } } }
+      # Stores profiles in the bucket.
+      segment-writer:
+        { kind: Deployment, replicaCount: 3, resources: { requests: { cpu: 250m, memory: 384Mi }, limits: { memory: 1Gi } } }
+      # Keeps the index.
+      metastore:
+        { kind: StatefulSet, replicaCount: 3, resources: { requests: { cpu: 250m, memory: 512Mi }, limits: { memory: 2Gi } } }
+      # Merges small blocks into larger ones.
+      compaction-worker:
+        { kind: Deployment, replicaCount: 2, resources: { requests: { cpu: 500m, memory: 512Mi }, limits: { memory: 2Gi } } }
+      # Plans queries and serves the pages.
+      query-frontend:
+        { kind: Deployment, replicaCount: 2, resources: { requests: { cpu: 100m, memory: 256Mi }, limits: { memory: 1Gi } } }
+      # Reads blocks.
+      query-backend:
+        { kind: Deployment, replicaCount: 2, resources: { requests: { cpu: 500m, memory: 640Mi }, limits: { memory: 1536Mi } } }
+    # Ignored, because Hearth has none of these components.
+    v1: {}
+    # Ignored, because Hearth does not gossip.
+    clusterLabelSuffix: ""
+  # Resources that replace those of all components, for example in a small test cluster.
+  overwriteResources: {}
+  # Adds Services on port 80 whose names end in `-write` and `-read`, and are the same in both architectures.
+  deployUnifiedServices: false
+  # Pyroscope's storage architectures. Hearth corresponds to v2.
+  storage:
+    # Must be false.
+    v1: false
+    # Must be true.
+    v2: true
+    # Ignored, because there is only one storage architecture.
+    migration: {}
+
+# Ingresses for all routes in routes.yaml. Hearth has no passwords, so let the controller authenticate callers.
+ingress:
+  # Creates two Ingresses: one for HTTP, and one for gRPC.
+  enabled: false
+  # Class of the ingress controller.
+  className: ""
+  # Host names. Browsers may change data only at these. Without any, the Ingresses match all hosts.
+  # @schema {items: {type: string}}
+  hosts: []
+  # Certificates, such as `[{secretName: tls, hosts: [profiles.example.com]}]`. Most controllers need TLS for gRPC.
+  tls: []
+  # How paths match. ingress-nginx refuses dots in a `Prefix`, whereas the load balancers of AWS and Google need `Prefix`.
+  # @schema {enum: [ImplementationSpecific, Prefix]}
+  pathType: ImplementationSpecific
+  # Labels for both Ingresses.
+  labels: {}
+  # Annotations for both Ingresses. The default lifts the limit of 1 MB that ingress-nginx puts on pushes.
+  annotations: { nginx.ingress.kubernetes.io/proxy-body-size: 256m }
+  # Further annotations for the gRPC Ingress, which tell the controller to use HTTP/2 toward Hearth.
+  grpcAnnotations: { nginx.ingress.kubernetes.io/backend-protocol: GRPC }
+
+# An HTTPRoute of the Gateway API for all routes in routes.yaml.
+httpRoute:
+  # Creates the HTTPRoute.
+  enabled: false
+  # The Gateway to attach to.
+  gateway:
+    # Name of the Gateway.
+    name: ""
+    # Namespace of the Gateway. By default, it is that of the release.
+    namespace: ""
+    # Listener of the Gateway. By default, all listeners are used.
+    # @schema {type: [string, "null"]}
+    sectionName: null
+  # Host names. Browsers may change data only at these.
+  # @schema {items: {type: string}}
+  hostnames: []
+  # Timeouts of all rules, such as `{request: 60s}`.
+  timeouts: {}
+  # Labels for the HTTPRoute.
+  labels: {}
+  # Annotations for the HTTPRoute.
+  annotations: {}
+
+# NetworkPolicies that reserve the internal ports for Hearth's own pods. Callers there can act as any tenant.
+networkPolicy:
+  # Creates the policies.
+  enabled: true
+  # Peers that may reach the port for clients; remember Prometheus and the ingress controller. Without any, everybody may.
+  clients: []
+  # Further ingress rules, for example for the ports of sidecars.
+  extraIngress: []
+  # Egress rules, which must allow the object storage. DNS and Hearth's pods are added. Without any, everything is allowed.
+  egress: []
+
+# A ServiceMonitor of the Prometheus Operator for all components.
+serviceMonitor:
+  # Creates the ServiceMonitor.
+  enabled: false
+  # Labels by which Prometheus selects it.
+  labels: {}
+  # Annotations for the ServiceMonitor.
+  annotations: {}
+  # Namespaces in which to look for Services. By default, it is that of the release.
+  namespaceSelector: {}
+  # Further conditions on the labels of Services.
+  matchExpressions: []
+  # Time between scrapes. By default, Prometheus decides.
+  # @schema {type: [string, "null"]}
+  interval: null
+  # Time limit of a scrape. By default, Prometheus decides.
+  # @schema {type: [string, "null"]}
+  scrapeTimeout: null
+  # Relabeling of targets. The alerts rely on the labels `namespace` and `job`.
+  relabelings: []
+  # Relabeling of scraped series.
+  metricRelabelings: []
+  # Labels of Services to copy to their series.
+  targetLabels: []
+  # Scheme of scrapes.
+  # @schema {enum: [http, https]}
+  scheme: http
+  # TLS settings of scrapes.
+  tlsConfig: {}
+
+# A PrometheusRule with the alerts in alerts.yaml, which docs/operate.md explains.
+prometheusRule:
+  # Creates the PrometheusRule.
+  enabled: false
+  # Labels by which Prometheus selects it.
+  labels: {}
+
+# Further objects to install, as maps or text. They may contain Helm templates.
+extraObjects: []
+
+# This chart does not install MinIO.
+# @schema {additionalProperties: true}
+minio:
+  # Must be false.
+  enabled: false
+
+# This chart does not install Grafana Alloy.
+# @schema {additionalProperties: true}
+alloy:
+  # Must be false.
+  enabled: false
+
+# This chart does not install Grafana Agent.
+# @schema {additionalProperties: true}
+agent:
+  # Must be false.
+  enabled: false

@@ -1,0 +1,16 @@
+// Replaces the TypeScript sources in the current directory with JavaScript. Node can run them as
+// they are, but on a read-only file system it cannot cache the result, so every thread would strip
+// the types again at each start. Types become spaces, so stack traces still match the sources.
+import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { stripTypeScriptTypes } from "node:module";
+
+const withJavaScriptPaths = (text) => text.replaceAll(/\.ts(?=["`])/gu, ".js");
+
+for (const path of globSync("{libs,services}/*/src/**/*.ts")) {
+  const code = stripTypeScriptTypes(readFileSync(path, "utf8"));
+  writeFileSync(path.replace(/\.ts$/u, ".js"), withJavaScriptPaths(code));
+  rmSync(path);
+}
+for (const path of globSync(["{libs,services}/*/package.json", "scripts/start.mjs"])) {
+  writeFileSync(path, withJavaScriptPaths(readFileSync(path, "utf8")));
+}

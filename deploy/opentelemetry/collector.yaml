@@ -1,0 +1,17 @@
+# Forwards OpenTelemetry profiles to Hearth. It needs the Collector 0.136 or later:
+#
+#   HEARTH_ENDPOINT=hearth-distributor:4040 otelcol --config collector.yaml --feature-gates=+service.profilesSupport
+receivers:
+  otlp:
+    protocols:
+      grpc: { endpoint: "0.0.0.0:4317" }
+      http: { endpoint: "0.0.0.0:4318" }
+exporters:
+  otlp:
+    endpoint: ${env:HEARTH_ENDPOINT:-localhost:4040}
+    tls: { insecure: true }
+    # Hearth reads the tenant only if multi-tenancy is enabled.
+    headers: { X-Scope-OrgID: "${env:HEARTH_TENANT:-anonymous}" }
+service:
+  pipelines:
+    profiles: { receivers: [otlp], exporters: [otlp] }

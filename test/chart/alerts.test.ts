@@ -1,0 +1,61 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { afterAll, describe, expect, it } from "@jest/globals";
+import { parse } from "yaml";
+
+import { findProgram, runProgram } from "../support/commands.ts";
+import { quickStart } from "../support/quick-start.ts";
+import { ServerProcess } from "../support/server-process.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
+import { CHART, DEPLOY } from "./render.ts";
+
+const RULES_PATH = join(CHART, "alerts.yaml");
+const START_TIMEOUT_MS = 180_000;
+const { groups } = parse(readFileSync(RULES_PATH, "utf8")) as { groups: { rules: { alert: string; expr: string }[] }[] };
+const rules = groups.flatMap((group) => group.rules);
+const folder = temporaryFolder("alerts");
+afterAll(() => folder.remove());
+
+it("docs/operate.md explains every alert", () => {
+  const page = readFileSync(join(DEPLOY, "..", "docs", "operate.md"), "utf8");
+  expect(page.match(/(?<=^\| `)Hearth\w+/gmu)).toEqual(rules.map(({ alert }) => alert));
+});
+
+it("the server exports every metric that the alerts use", async () => {
+  const overrides = join(folder.path, "overrides.yaml");
+  writeFileSync(overrides, "overrides: {}");
+  await using server = await ServerProcess.start({ dir: folder.path, env: quickStart, flags: [`-runtime-config.file=${overrides}`] });
+  const page = await (await fetch(`${server.url}/metrics`)).text();
+  const exported = [...page.matchAll(/^# TYPE (\w+) (\w+)/gmu)].flatMap(([, name, type]) =>
+    type === "histogram" ? [`${name}_bucket`, `${name}_count`] : name,
+  );
+  const used = rules.flatMap(({ expr }) => expr.match(/\w+(?=\{)/gu) ?? []);
+  // Prometheus itself records `up`.
+  expect(used.filter((name) => !exported.includes(name))).toEqual(["up"]);
+}, START_TIMEOUT_MS);
+
+(findProgram("promtool") === undefined ? describe.skip : describe)("promtool", () => {
+  it("fires each alert for its symptom, and none for a healthy cluster", async () => {
+    const symptoms = parse(readFileSync(join(import.meta.dirname, "symptoms.yaml"), "utf8")) as Record<string, Record<string, string>>;
+    expect(Object.keys(symptoms)).toEqual(["healthy", ...rules.map(({ alert }) => alert)]);
+    const tests = Object.entries(symptoms).map(([name, changes]) => ({
+      name,
+      interval: "1m",
+      input_series: Object.entries({ ...symptoms["healthy"], ...changes }).map(([series, values]) => ({
+        series: series.replace("{", '{job="hearth",'),
+        values,
+      })),
+      promql_expr_test: [
+        {
+          expr: 'group by (alertname) (ALERTS{alertstate="firing"})',
+          eval_time: "30m",
+          exp_samples: name === "healthy" ? [] : [{ labels: `{alertname="${name}"}`, value: 1 }],
+        },
+      ],
+    }));
+    const path = join(folder.path, "tests.json");
+    writeFileSync(path, JSON.stringify({ rule_files: [RULES_PATH], tests }));
+    await runProgram("promtool", ["test", "rules", path]);
+  });
+});

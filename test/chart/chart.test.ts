@@ -1,0 +1,114 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
+import { parse } from "yaml";
+
+import { loadRoutes } from "../cluster/routes.ts";
+import { findProgram, runProgram } from "../support/commands.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
+import { writeSchemas } from "./kubernetes-schemas.ts";
+import { CHART, DEPLOY, render, renderGolden, valueSets } from "./render.ts";
+import { parseManifests, settingsOf, settingsOfWorkloads } from "./settings-of.ts";
+
+const MICROSERVICES = `--values=${join(CHART, "values-microservices.yaml")}`;
+const DOWNLOAD_TIMEOUT_MS = 300_000;
+const GATEWAY = "--set=httpRoute.enabled=true,httpRoute.gateway.name=public";
+
+/** `npm test` skips what needs a missing tool, whereas `npm run test:chart` fails. */
+function withTools(...names: string[]): typeof describe | typeof describe.skip {
+  return process.env["REQUIRE_CHART_TOOLS"] !== undefined || names.every(findProgram) ? describe : describe.skip;
+}
+
+it("the schema and the README of the chart match its values", async () => {
+  await runProgram("node", [join(DEPLOY, "..", "scripts", "generate-chart.mjs"), "--check"]);
+});
+
+it.each([...valueSets])("the server accepts the settings of $name", ({ goldenPath }) => {
+  const workloads = settingsOfWorkloads(parseManifests(readFileSync(goldenPath, "utf8")));
+  const founders = workloads.filter(({ metastore }) => metastore.bootstrapPeers.includes(metastore.serverId));
+  expect(founders).toHaveLength(1);
+});
+
+it("the server accepts the settings of the compose file, which runs every service", () => {
+  const { services } = parse(readFileSync(join(DEPLOY, "docker-compose.yaml"), "utf8"), { merge: true }) as {
+    services: Record<string, { build?: string; command: string[]; environment: Record<string, string> }>;
+  };
+  const targets = Object.values(services)
+    .filter(({ build }) => build !== undefined)
+    .flatMap(({ command, environment }) => settingsOf(command, environment).process.target);
+  expect(new Set(targets).size).toBe(6);
+});
+
+withTools("helm")("the chart", () => {
+  it.each([...valueSets])("passes lint, and matches the golden file (npm run chart) of $name", async (set) => {
+    await runProgram("helm", ["lint", "--strict", CHART, "--values", set.valuesPath]);
+    expect(await renderGolden(set)).toBe(readFileSync(set.goldenPath, "utf8"));
+  });
+
+  it("sends every route to its service, through the Ingresses and the HTTPRoute", async () => {
+    const manifests = parseManifests(await render(MICROSERVICES, GATEWAY, "--set=ingress.enabled=true"));
+    const rulesOf = <Rule>(kind: string, name: string): Rule[] =>
+      (manifests.find((each) => each.kind === kind && each.metadata.name === name)!.spec as { rules: Rule[] }).rules;
+    for (const { path, service, grpc } of loadRoutes()) {
+      const name = `hearth-${service}`;
+      const [ingress] = rulesOf<{ http: { paths: { path: string }[] } }>("Ingress", grpc ? "hearth-grpc" : "hearth");
+      expect(ingress?.http.paths.filter((each) => each.path === path)).toMatchObject([{ backend: { service: { name } } }]);
+      const rules = rulesOf<{ matches: { path: { value: string } }[] }>("HTTPRoute", "hearth");
+      expect(rules.filter(({ matches }) => matches.some((match) => match.path.value === path))).toMatchObject([{ backendRefs: [{ name }] }]);
+      expect(manifests.filter((each) => each.kind === "Service" && each.metadata.name === name)).toHaveLength(1);
+    }
+  });
+
+  it.each([
+    { value: "pyroscope.structuredConfig.limits.ingestion_rate_mb=8", restarts: true },
+    { value: "pyroscope.tenantOverrides.acme.ingestion_rate_mb=8", restarts: false },
+    { value: "pyroscope.components.segment-writer.replicaCount=5", restarts: false },
+    { value: "pyroscope.components.metastore.replicaCount=5", restarts: false },
+  ])("restarts pods for $value: $restarts", async ({ value, restarts }) => {
+    const podsOf = async (...flags: string[]): Promise<string> =>
+      JSON.stringify(parseManifests(await render(MICROSERVICES, ...flags)).map(({ spec }) => spec?.template));
+    expect((await podsOf()) !== (await podsOf("--set", value))).toBe(restarts);
+  });
+
+  it.each([
+    ["architecture.microservices.enabled=true", "Several pods need a bucket"],
+    ["pyroscope.components.distributor.replicaCount=2", "Several pods need a bucket"],
+    ["pyroscope.replicaCount=3", "Several pods need a bucket"],
+    ["pyroscope.replicaCount=3,pyroscope.persistence.existingClaim=one", "cannot share a volume"],
+    ["pyroscope.autoscaling.enabled=true", "could remove the majority"],
+    ["pyroscope.components.metastore.kind=Deployment", "need stable names"],
+    ["pyroscope.components.ingester.replicaCount=3", "segment-writer does its job"],
+    ["pyroscope.components.writer.replicaCount=3", "writer is not a component"],
+    ["pyroscope.components.distributor.replicas=3", /replicas.* not allowed/u],
+    ["pyroscope.persistance.enabled=true", /persistance.* not allowed/u],
+    ["pyroscope.config=text", "must be a YAML map"],
+    ["pyroscope.image.repository=grafana/pyroscope", "an image of Hearth"],
+    ["architecture.storage.v1=true", "Remove architecture.storage"],
+    ["minio.enabled=true,alloy.enabled=true", /does not install MinIO.*\n.*installs no collector/u],
+    ["httpRoute.enabled=true", "Name the Gateway"],
+  ])("refuses %s", async (values, message) => {
+    await expect(render("--set", values)).rejects.toThrow(message);
+  });
+});
+
+withTools("helm", "kubeconform", "go")("kubeconform", () => {
+  const folder = temporaryFolder("schemas");
+  let location: string;
+  beforeAll(async () => {
+    location = await writeSchemas(folder.path);
+  }, DOWNLOAD_TIMEOUT_MS);
+  afterAll(() => folder.remove());
+
+  function validate(manifests: string): Promise<string> {
+    return runProgram("kubeconform", ["-strict", "-summary", "-schema-location", location], manifests);
+  }
+
+  it.each([...valueSets])("accepts $name", async ({ valuesPath }) => {
+    expect(await validate(await render("--values", valuesPath))).toContain("Invalid: 0, Errors: 0, Skipped: 0");
+  });
+
+  it.each(["pyroscope.securityContext.misspelled=1", "httpRoute.timeouts.misspelled=1s"])("finds %s", async (value) => {
+    await expect(validate(await render(GATEWAY, "--set", value))).rejects.toThrow("misspelled");
+  });
+});

@@ -1,0 +1,519 @@
+# Generated from the chart and monitoring.yaml by `npm run chart`. Do not edit.
+---
+# Source: hearth/templates/network-policies.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: hearth
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: all
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: "hearth"
+      app.kubernetes.io/instance: "hearth"
+      app.kubernetes.io/component: all
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: "hearth"
+              app.kubernetes.io/instance: "hearth"
+    - ports:
+        - port: 4040
+      from:
+        - namespaceSelector:
+            matchLabels:
+              profiling: allowed
+  egress:
+    - to:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: "hearth"
+              app.kubernetes.io/instance: "hearth"
+    - ports: [{ port: 53, protocol: UDP }, { port: 53, protocol: TCP }]
+    - ports:
+      - port: 443
+---
+# Source: hearth/templates/disruption-budgets.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: hearth
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: all
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: "hearth"
+      app.kubernetes.io/instance: "hearth"
+      app.kubernetes.io/component: all
+---
+# Source: hearth/templates/serviceaccount.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: hearth
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+---
+# Source: hearth/templates/configmaps.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: hearth-config
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+data:
+  config.yaml: |
+    compaction_worker:
+      job_concurrency: 2
+    distributor:
+      worker_threads: 2
+    metastore:
+      backup:
+        enabled: true
+    multitenancy_enabled: true
+    query_backend:
+      worker_threads: 2
+    query_frontend:
+      merge_workers: 2
+    segment_writer:
+      build_threads: 2
+    self_profiling:
+      disable_push: true
+---
+# Source: hearth/templates/configmaps.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: hearth-overrides-config
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+data:
+  overrides.yaml: |
+    overrides:
+      team-a:
+        ingestion_rate_mb: 20
+        max_profile_size_bytes: 16777216
+---
+# Source: hearth/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: hearth
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: all
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  type: ClusterIP
+  selector:
+    app.kubernetes.io/name: "hearth"
+    app.kubernetes.io/instance: "hearth"
+    app.kubernetes.io/component: all
+  ports:
+    - name: http2
+      port: 4040
+      targetPort: http2
+      appProtocol: kubernetes.io/h2c
+---
+# Source: hearth/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: hearth-headless
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: all
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+    prometheus.io/service-monitor: "false"
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    app.kubernetes.io/name: "hearth"
+    app.kubernetes.io/instance: "hearth"
+    app.kubernetes.io/component: all
+  ports:
+    - { name: http2, port: 4040 }
+    - { name: grpc, port: 9095, appProtocol: tcp }
+    - { name: raft, port: 9099, appProtocol: tcp }
+---
+# Source: hearth/templates/workloads.yaml
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: hearth
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: all
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  replicas: 1
+  minReadySeconds: 30
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: "hearth"
+      app.kubernetes.io/instance: "hearth"
+      app.kubernetes.io/component: all
+  serviceName: hearth-headless
+  podManagementPolicy: Parallel
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/component: all
+        app.kubernetes.io/instance: hearth
+        app.kubernetes.io/managed-by: Helm
+        app.kubernetes.io/name: hearth
+        app.kubernetes.io/version: 0.1.0
+      annotations:
+        checksum/config: 12db93bd56d337ccdecfbf1dbe135603ebf44aa7b109febee17942fd0210a031
+    spec:
+      serviceAccountName: hearth
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 10001
+        runAsNonRoot: true
+        runAsUser: 10001
+        seccompProfile:
+          type: RuntimeDefault
+      terminationGracePeriodSeconds: 120
+      dnsPolicy: ClusterFirst
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/component: all
+                  app.kubernetes.io/instance: hearth
+                  app.kubernetes.io/name: hearth
+              topologyKey: kubernetes.io/hostname
+            weight: 100
+      topologySpreadConstraints:
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/component: all
+            app.kubernetes.io/instance: hearth
+            app.kubernetes.io/name: hearth
+        maxSkew: 1
+        topologyKey: topology.kubernetes.io/zone
+        whenUnsatisfiable: ScheduleAnyway
+      containers:
+        - name: hearth
+          image: "hearth:0.1.0"
+          imagePullPolicy: IfNotPresent
+          args:
+            - "-metastore.min-ready-duration=0s"
+            - "-metastore.raft.bind-address=:9099"
+            - "-metastore.raft.bootstrap-peers=hearth-0.hearth-headless.hearth.svc.cluster.local.:9099"
+            - "-metastore.raft.dir=/data/.metastore/raft"
+            - "-metastore.raft.server-id=$(POD_NAME).hearth-headless.hearth.svc.cluster.local.:9099"
+            - "-runtime-config.file=/etc/hearth/overrides/overrides.yaml"
+            - "-server.grpc-listen-port=9095"
+            - "-server.http-listen-port=4040"
+            - "-target=all"
+          env:
+            - { name: HEARTH_CONFIG_FILE, value: /etc/hearth/config/config.yaml }
+            - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+          ports:
+            - { name: http2, containerPort: 4040 }
+            - { name: grpc, containerPort: 9095 }
+            - { name: raft, containerPort: 9099 }
+          livenessProbe:
+            failureThreshold: 6
+            httpGet:
+              path: /live
+              port: http2
+              scheme: HTTP
+            periodSeconds: 10
+            timeoutSeconds: 5
+          readinessProbe:
+            failureThreshold: 3
+            httpGet:
+              path: /ready?scope=process
+              port: http2
+              scheme: HTTP
+            periodSeconds: 2
+            timeoutSeconds: 5
+          startupProbe:
+            failureThreshold: 600
+            httpGet:
+              path: /live
+              port: http2
+              scheme: HTTP
+            periodSeconds: 1
+            timeoutSeconds: 5
+          resources:
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: 500m
+              memory: 1Gi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+          terminationMessagePolicy: FallbackToLogsOnError
+          volumeMounts:
+            - { name: config, mountPath: /etc/hearth/config }
+            - { name: overrides, mountPath: /etc/hearth/overrides }
+            - { name: data, mountPath: /data }
+            - { name: hearth-tmp, mountPath: /tmp }
+      volumes:
+        - { name: config, configMap: { name: hearth-config } }
+        - { name: overrides, configMap: { name: hearth-overrides-config } }
+        - { name: hearth-tmp, emptyDir: {} }
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: data
+      spec:
+        accessModes: ["ReadWriteOnce"]
+        resources: { requests: { storage: "10Gi" } }
+---
+# Source: hearth/templates/prometheusrule.yaml
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: hearth
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+    release: prometheus
+spec:
+  groups:
+  - name: hearth
+    rules:
+    - alert: HearthPodDown
+      annotations:
+        summary: Prometheus cannot scrape {{ $labels.instance }}.
+      expr: |
+        up{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"} == 0
+      for: 10m
+      labels:
+        severity: warning
+    - alert: HearthPushesFailing
+      annotations:
+        summary: '{{ $value | humanizePercentage }} of the pushes fail.'
+      expr: |
+        sum by (namespace, job) (rate(pyroscope_request_duration_seconds_count{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", route=~".*(ingest|pusherservice_push|v1development.*)", status_code=~"5.."}[5m]))
+        / sum by (namespace, job) (rate(pyroscope_request_duration_seconds_count{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", route=~".*(ingest|pusherservice_push|v1development.*)"}[5m])) > 0.01
+      for: 5m
+      labels:
+        severity: critical
+    - alert: HearthPushesSlow
+      annotations:
+        summary: One push in a hundred takes more than {{ $value | humanizeDuration
+          }}.
+      expr: |
+        histogram_quantile(0.99, sum by (namespace, job, le) (rate(pyroscope_request_duration_seconds_bucket{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", route=~".*(ingest|pusherservice_push|v1development.*)"}[5m]))) > 2.5
+      for: 15m
+      labels:
+        severity: warning
+    - alert: HearthQueriesFailing
+      annotations:
+        summary: '{{ $value | humanizePercentage }} of the queries fail.'
+      expr: |
+        sum by (namespace, job) (rate(pyroscope_request_duration_seconds_count{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", route=~".*(querierservice_.*|render.*)", status_code=~"5.."}[5m]))
+        / sum by (namespace, job) (rate(pyroscope_request_duration_seconds_count{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", route=~".*(querierservice_.*|render.*)"}[5m])) > 0.05
+      for: 10m
+      labels:
+        severity: critical
+    - alert: HearthQueriesIncomplete
+      annotations:
+        summary: Queries omit data because blocks are missing or damaged.
+      expr: |
+        sum by (namespace, job) (rate(pyroscope_query_frontend_incomplete_queries_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[5m])) > 0
+      labels:
+        severity: warning
+    - alert: HearthWritersOverloaded
+      annotations:
+        summary: Segment writers refuse pushes because too much data waits for the bucket.
+      expr: |
+        sum by (namespace, job) (rate(pyroscope_segment_writer_refused_pushes_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[5m])) > 0
+      for: 10m
+      labels:
+        severity: warning
+    - alert: HearthBackendsOverloaded
+      annotations:
+        summary: Query backends refuse reads because too many are running.
+      expr: |
+        sum by (namespace, job) (rate(pyroscope_query_backend_refused_reads_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[5m])) > 0
+      for: 15m
+      labels:
+        severity: warning
+    - alert: HearthTenantThrottled
+      annotations:
+        summary: Profiles of the tenant {{ $labels.tenant }} are refused as {{ $labels.reason
+          }}.
+      expr: |
+        sum by (namespace, job, tenant, reason) (rate(pyroscope_discarded_bytes_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", reason=~"rate_limited|ingest_limit_reached"}[5m])) > 0
+      for: 15m
+      labels:
+        severity: warning
+    - alert: HearthOverridesInvalid
+      annotations:
+        summary: The limits per tenant cannot be loaded.
+      expr: |
+        min by (namespace, job) (pyroscope_runtime_config_last_reload_successful{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) == 0
+      for: 5m
+      labels:
+        severity: warning
+    - alert: HearthBucketFailing
+      annotations:
+        summary: '{{ $value | humanizePercentage }} of the {{ $labels.operation }} operations
+          on the bucket fail.'
+      expr: |
+        sum by (namespace, job, operation) (rate(objstore_bucket_operation_failures_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[5m]))
+        / sum by (namespace, job, operation) (rate(objstore_bucket_operations_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[5m])) > 0.05
+      for: 5m
+      labels:
+        severity: critical
+    - alert: HearthBucketNotOwned
+      annotations:
+        summary: The metastore does not own its bucket, and refuses queries.
+      expr: |
+        max by (namespace, job) (pyroscope_metastore_bucket_owned{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) == 0
+      for: 5m
+      labels:
+        severity: critical
+    - alert: HearthDeadLetters
+      annotations:
+        summary: Segment writers cannot register their segments with the metastore.
+      expr: |
+        sum by (namespace, job) (rate(pyroscope_segment_writer_store_metadata_dlq{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[5m])) > 0
+      for: 10m
+      labels:
+        severity: warning
+    - alert: HearthMetastoreNoLeader
+      annotations:
+        summary: The metastore has no leader.
+      expr: |
+        count by (namespace, job) (max_over_time(pyroscope_metastore_raft_state{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[1h]))
+        unless count by (namespace, job) (pyroscope_metastore_raft_state{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", state="Leader"})
+      for: 1m
+      labels:
+        severity: critical
+    - alert: HearthMetastoreNodeBehind
+      annotations:
+        summary: The metastore node {{ $labels.peer }} is more than five minutes behind
+          its leader.
+      expr: |
+        max by (namespace, job, peer) (pyroscope_metastore_raft_peer_match_index{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"})
+        < on (namespace, job) group_left max by (namespace, job) (pyroscope_metastore_raft_commit_index{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"} offset 5m)
+      for: 5m
+      labels:
+        severity: warning
+    - alert: HearthMetastoreAlarm
+      annotations:
+        summary: The metastore node {{ $labels.instance }} reports {{ $labels.kind }}.
+      expr: |
+        pyroscope_metastore_raft_alarms_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"} > 0
+        unless pyroscope_metastore_raft_alarms_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"} == pyroscope_metastore_raft_alarms_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"} offset 1h
+      labels:
+        severity: critical
+    - alert: HearthMetastoreDiskSlow
+      annotations:
+        summary: The metastore node {{ $labels.instance }} needed over ten seconds to
+          write its log.
+      expr: |
+        increase(pyroscope_metastore_raft_log_store_write_timeouts_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[15m]) > 0
+      labels:
+        severity: warning
+    - alert: HearthBackupFailing
+      annotations:
+        summary: A snapshot of the index could not be copied to the bucket.
+      expr: |
+        pyroscope_metastore_backup_snapshots_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status="error"} > 0
+        unless pyroscope_metastore_backup_snapshots_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status="error"} == pyroscope_metastore_backup_snapshots_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status="error"} offset 3h
+      labels:
+        severity: warning
+    - alert: HearthCompactionBehind
+      annotations:
+        summary: Segments have been waiting for compaction for {{ $value | humanizeDuration
+          }}.
+      expr: |
+        max by (namespace, job) (pyroscope_metastore_compaction_oldest_waiting_seconds{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", level="0"}) > 300
+      for: 15m
+      labels:
+        severity: warning
+    - alert: HearthBlocksQuarantined
+      annotations:
+        summary: '{{ $value }} blocks are missing or damaged, and cannot be compacted.'
+      expr: |
+        max by (namespace, job) (pyroscope_metastore_compaction_quarantined_blocks{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) > 0
+      for: 5m
+      labels:
+        severity: warning
+---
+# Source: hearth/templates/servicemonitor.yaml
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: hearth
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+    release: prometheus
+spec:
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: "hearth"
+      app.kubernetes.io/instance: "hearth"
+    matchExpressions:
+      - { key: prometheus.io/service-monitor, operator: NotIn, values: ["false"] }
+  endpoints:
+    - port: http2
+      path: /metrics
+      interval: 15s
+      relabelings:
+      - replacement: production
+        targetLabel: cluster
+      scheme: http

@@ -1,0 +1,63 @@
+# Thirty minutes of a healthy cluster in promtool's notation, and the change that fires each alert.
+healthy:
+  objstore_bucket_operation_failures_total{}: "0+1x30"
+  objstore_bucket_operations_total{}: "0+60x30"
+  pyroscope_discarded_bytes_total{reason="rate_limited"}: "1x30"
+  pyroscope_metastore_bucket_owned{}: "1x30"
+  pyroscope_metastore_compaction_oldest_waiting_seconds{level="0"}: "30x30"
+  pyroscope_metastore_compaction_quarantined_blocks{}: "0x30"
+  pyroscope_metastore_raft_commit_index{}: "0+60x30"
+  pyroscope_metastore_raft_log_store_write_timeouts_total{}: "0x30"
+  pyroscope_metastore_raft_peer_match_index{peer="b"}: "0 50+60x29"
+  pyroscope_metastore_raft_state{state="Leader"}: "1x30"
+  pyroscope_query_backend_refused_reads_total{}: "1x30"
+  pyroscope_query_frontend_incomplete_queries_total{}: "1x30"
+  pyroscope_request_duration_seconds_bucket{route="ingest",le="+Inf"}: "0+60x30"
+  pyroscope_request_duration_seconds_bucket{route="ingest",le="2.5"}: "0+60x30"
+  pyroscope_request_duration_seconds_bucket{route="ingest",le="5"}: "0+60x30"
+  pyroscope_request_duration_seconds_count{route="push_v1_pusherservice_push",status_code="200"}: "0+60x30"
+  pyroscope_request_duration_seconds_count{route="push_v1_pusherservice_push",status_code="503"}: "0x30"
+  pyroscope_request_duration_seconds_count{route="querier_v1_querierservice_series",status_code="200"}: "0+60x30"
+  pyroscope_request_duration_seconds_count{route="querier_v1_querierservice_series",status_code="500"}: "0+1x30"
+  pyroscope_runtime_config_last_reload_successful{}: "1x30"
+  pyroscope_segment_writer_refused_pushes_total{}: "1x30"
+  pyroscope_segment_writer_store_metadata_dlq{}: "1x30"
+  up{}: "1x30"
+HearthPodDown:
+  up{}: "0x30"
+HearthPushesFailing:
+  pyroscope_request_duration_seconds_count{route="push_v1_pusherservice_push",status_code="503"}: "0+2x30"
+HearthPushesSlow:
+  pyroscope_request_duration_seconds_bucket{route="ingest",le="2.5"}: "0+50x30"
+HearthQueriesFailing:
+  pyroscope_request_duration_seconds_count{route="querier_v1_querierservice_series",status_code="500"}: "0+9x30"
+HearthQueriesIncomplete:
+  pyroscope_query_frontend_incomplete_queries_total{}: "0+60x30"
+HearthWritersOverloaded:
+  pyroscope_segment_writer_refused_pushes_total{}: "0+60x30"
+HearthBackendsOverloaded:
+  pyroscope_query_backend_refused_reads_total{}: "0+60x30"
+HearthTenantThrottled:
+  pyroscope_discarded_bytes_total{reason="rate_limited"}: "0+60x30"
+HearthOverridesInvalid:
+  pyroscope_runtime_config_last_reload_successful{}: "0x30"
+HearthBucketFailing:
+  objstore_bucket_operation_failures_total{}: "0+9x30"
+HearthBucketNotOwned:
+  pyroscope_metastore_bucket_owned{}: "0x30"
+HearthDeadLetters:
+  pyroscope_segment_writer_store_metadata_dlq{}: "0+60x30"
+HearthMetastoreNoLeader:
+  pyroscope_metastore_raft_state{state="Leader"}: "1x25 stale"
+HearthMetastoreNodeBehind:
+  pyroscope_metastore_raft_peer_match_index{peer="b"}: "0+60x10 600x19"
+HearthMetastoreAlarm:
+  pyroscope_metastore_raft_alarms_total{kind="corrupt"}: "_x20 1x10"
+HearthMetastoreDiskSlow:
+  pyroscope_metastore_raft_log_store_write_timeouts_total{}: "0x20 1x9"
+HearthBackupFailing:
+  pyroscope_metastore_backup_snapshots_total{status="error"}: "_x20 1x10"
+HearthCompactionBehind:
+  pyroscope_metastore_compaction_oldest_waiting_seconds{level="0"}: "0+60x30"
+HearthBlocksQuarantined:
+  pyroscope_metastore_compaction_quarantined_blocks{}: "1x30"

@@ -1,0 +1,16 @@
+# Prometheus, limits per tenant, and a closed network.
+pyroscope:
+  structuredConfig: { multitenancy_enabled: true }
+  tenantOverrides:
+    team-a: { ingestion_rate_mb: 20, max_profile_size_bytes: 16777216 }
+serviceMonitor:
+  enabled: true
+  labels: { release: prometheus }
+  interval: 15s
+  relabelings: [{ targetLabel: cluster, replacement: production }]
+prometheusRule:
+  enabled: true
+  labels: { release: prometheus }
+networkPolicy:
+  clients: [{ namespaceSelector: { matchLabels: { profiling: allowed } } }]
+  egress: [{ ports: [{ port: 443 }] }]

@@ -1,0 +1,13 @@
+# As little as possible, with values that only Pyroscope's chart needs.
+architecture:
+  storage: { v1: false, v2: true }
+  overwriteResources: { requests: { cpu: 10m } }
+pyroscope:
+  persistence: { enabled: false }
+  podDisruptionBudget: { enabled: false }
+  memberlist: { port: 7000 }
+  rbac: { create: false }
+  extraArgs: { memberlist.rejoin-interval: 30s }
+networkPolicy: { enabled: false }
+ingress: { enabled: true, pathType: Prefix }
+alloy: { enabled: false, controller: { replicas: 2 } }

@@ -1,0 +1,75 @@
+import assert from "node:assert/strict";
+import { basename } from "node:path";
+
+import { eventually, type Namespace } from "./namespace.ts";
+import type { Release } from "./release.ts";
+import { BUCKET_DIR } from "./tool-pods.ts";
+
+/** Prints the id of Hearth's process in its pod. */
+const FIND_SERVER = 'cd /proc; for id in [0-9]*; do if [ $id/exe -ef /usr/local/bin/node ]; then echo $id; fi; done';
+
+/**
+ * Sends SIGKILL to a component's process; in the metastore, to the leader's. Deleting the pod would
+ * not do, because Kubernetes sends SIGTERM first even without a grace period.
+ */
+export async function killProcess(release: Release, component: string): Promise<void> {
+  const { namespace } = release;
+  const pods = await namespace.pods(component);
+  const pod = component === "metastore" ? await leaderOf(namespace) : pods[0]!.name;
+  const id = await namespace.exec(pod, "sh", "-c", FIND_SERVER);
+  // The shell may end with its container. The exit code below shows that the signal arrived.
+  await namespace.exec(pod, "sh", "-c", `kill -KILL ${id}`).catch(() => undefined);
+  const killed = "jsonpath={.status.containerStatuses[0].lastState.terminated.exitCode}=137";
+  await namespace.kubectl("wait", `pod/${pod}`, `--for=${killed}`, "--timeout=2m");
+  await release.settle();
+}
+
+/** Evicts two pods of a component at once. Its budget must let exactly one of them go. */
+export async function evictTwo(release: Release, component: string): Promise<void> {
+  const { namespace } = release;
+  const [first, second] = await namespace.pods(component);
+  const outcomes = await Promise.all([namespace.evict(first!.name), namespace.evict(second!.name)]);
+  assert.equal(outcomes.filter(Boolean).length, 1, `exactly one ${component} may be evicted`);
+  await release.settle();
+}
+
+export async function deleteLeader(release: Release, { withVolume }: { withVolume: boolean }): Promise<void> {
+  const { namespace } = release;
+  const leader = await leaderOf(namespace);
+  if (withVolume) await namespace.kubectl("delete", "pvc", `data-${leader}`, "--wait=false");
+  await namespace.kubectl("delete", "pod", leader);
+  await release.settle();
+  const isNew = (await namespace.kubectl("logs", leader)).includes("first start of this node");
+  assert.equal(isNew, withVolume, "a node joins as a new member if and only if it has lost its volume");
+}
+
+/** Deletes all volumes of the metastore, and follows "Restore" in docs/operate.md. */
+export async function restoreBackup(release: Release): Promise<void> {
+  const { namespace } = release;
+  const metastore = "pyroscope.components.metastore";
+  const workerCount = "pyroscope.components.compaction-worker.replicaCount";
+  await release.apply({ [`${metastore}.replicaCount`]: 0, [workerCount]: 0 });
+  await namespace.kubectl("delete", "pvc", "--selector=app.kubernetes.io/component=metastore");
+  const extraArgs = { "metastore.raft.snapshots-import-key": await oldestBackup(namespace) };
+  await release.apply({ [`${metastore}.replicaCount`]: 3, [`${metastore}.extraArgs`]: extraArgs });
+  assert.match(await namespace.get("hearth-metastore-0", "/metrics"), /^pyroscope_metastore_index_blocks [1-9]/mu);
+  const address = "-metastore.address=dns:///hearth-metastore-headless:9095";
+  await namespace.exec("hearth-metastore-0", "hearth", "rebuild-index", "-after-restore", address);
+  await release.apply({ [`${metastore}.extraArgs`]: {}, [workerCount]: 2 });
+}
+
+/** The oldest backup is the hardest case: some of its blocks have been compacted and removed. */
+async function oldestBackup(namespace: Namespace): Promise<string> {
+  const listing = await namespace.exec("s3", "sh", "-c", `cd ${BUCKET_DIR} && ls metastore/snapshots/*/*.bin`);
+  const indexOf = (key: string): number => Number.parseInt(basename(key), 10);
+  return listing.trim().split("\n").toSorted((a, b) => indexOf(a) - indexOf(b))[0]!;
+}
+
+function leaderOf(namespace: Namespace): Promise<string> {
+  return eventually(async () => {
+    for (const { name } of await namespace.pods("metastore")) {
+      if ((await namespace.get(name, "/metrics")).includes('raft_state{state="Leader"} 1')) return name;
+    }
+    throw new Error("the metastore has no leader");
+  });
+}

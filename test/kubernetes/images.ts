@@ -1,0 +1,66 @@
+import { cpSync } from "node:fs";
+import { join } from "node:path";
+
+import { systemClock } from "@hearth/runtime";
+
+import { findProgram, runProgram } from "../support/commands.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
+
+const ROOT = join(import.meta.dirname, "..", "..");
+/** The oldest commit from which a cluster can be upgraded. It has the tag `first-chart`. */
+const EARLIER_COMMIT = "HEAD";
+
+export interface Images {
+  readonly current: string;
+  readonly earlier: string;
+  readonly tools: string;
+}
+
+/** Builds the images that the environment does not name. */
+export async function provideImages(): Promise<Images> {
+  const { env } = process;
+  return {
+    tools: env["TOOLS_IMAGE"] ?? (await buildPrepared("hearth-test-tools", copyTools)),
+    current: env["HEARTH_IMAGE"] ?? (await build("hearth", ROOT)),
+    earlier: env["EARLIER_IMAGE"] ?? (await buildPrepared("hearth-earlier", extractEarlierCommit)),
+  };
+}
+
+/** The chart's values for an image that is named `repository:tag`. */
+export function imageValues(image: string): Record<string, string> {
+  const [, repository, tag] = /^(.+):([^:/]+)$/u.exec(image) ?? [];
+  if (!repository || !tag) throw new Error(`an image must be named repository:tag: got=${image}`);
+  return { "pyroscope.image.repository": repository, "pyroscope.image.tag": tag };
+}
+
+async function build(name: string, folder: string): Promise<string> {
+  // Nodes keep the image that they know under a tag, so every build gets a new one.
+  const image = `${name}:test-${systemClock.nowMs()}`;
+  const command = (process.env["IMAGE_BUILD"] ?? "docker build").replace(/ build$/u, " build --tag");
+  await runProgram("sh", ["-c", `${command} "$@"`, "sh", image, folder]);
+  return image;
+}
+
+async function buildPrepared(name: string, prepare: (folder: string) => unknown): Promise<string> {
+  const folder = temporaryFolder("image");
+  try {
+    await prepare(folder.path);
+    return await build(name, folder.path);
+  } finally {
+    folder.remove();
+  }
+}
+
+function copyTools(folder: string): void {
+  const s3Server = findProgram("versitygw");
+  if (s3Server === undefined)
+    throw new Error("versitygw is not installed; run: go install github.com/versity/versitygw/cmd/versitygw@latest");
+  cpSync(join(import.meta.dirname, "tools"), folder, { recursive: true });
+  cpSync(s3Server, join(folder, "versitygw"), { dereference: true });
+}
+
+async function extractEarlierCommit(folder: string): Promise<void> {
+  const archive = join(folder, "sources.tar");
+  await runProgram("git", ["-C", ROOT, "archive", "--output", archive, EARLIER_COMMIT]);
+  await runProgram("tar", ["-C", folder, "-xf", archive]);
+}

@@ -1,0 +1,60 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+
+import { CHART } from "../chart/render.ts";
+import { runProgram } from "../support/commands.ts";
+import { eventually, type Namespace } from "./namespace.ts";
+
+interface Workload {
+  readonly metadata: { readonly name: string; readonly generation: number };
+  readonly spec: { readonly replicas: number };
+  readonly status: Partial<Record<"observedGeneration" | "updatedReplicas" | "availableReplicas", number>>;
+}
+
+/** The Helm release `hearth`. */
+export class Release {
+  readonly namespace: Namespace;
+  readonly #values: Record<string, unknown> = {};
+
+  constructor(namespace: Namespace) {
+    this.namespace = namespace;
+  }
+
+  /** Like {@link submit}, and waits until the change is rolled out. */
+  async apply(changes: Readonly<Record<string, unknown>>): Promise<void> {
+    await this.submit(changes);
+    await this.settle();
+  }
+
+  /** Installs or upgrades the release. @param changes - values by their path, as for `--set`. */
+  async submit(changes: Readonly<Record<string, unknown>>): Promise<void> {
+    const values = Object.entries({ ...this.#values, ...changes });
+    const flags = values.map(([path, value]) => `--set-json=${path}=${JSON.stringify(value)}`);
+    await this.#helm("upgrade", CHART, "--install", "--values", join(import.meta.dirname, "values.yaml"), ...flags);
+    Object.assign(this.#values, changes);
+  }
+
+  /** Waits until all pods are up to date and ready, and the old ones are gone. */
+  async settle(): Promise<void> {
+    await eventually(async () => {
+      const pods = await this.namespace.pods();
+      assert.deepEqual(pods.filter(({ isReady }) => !isReady), []);
+      const workloads = await this.namespace.list<Workload>("deployments,statefulsets", "app.kubernetes.io/component");
+      assert.deepEqual(workloads.filter(isRollingOut).map(({ metadata }) => metadata.name), []);
+      assert.equal(pods.length, workloads.reduce((sum, { spec }) => sum + spec.replicas, 0));
+    });
+  }
+
+  async test(): Promise<void> {
+    await this.#helm("test", "--logs");
+  }
+
+  #helm(command: string, ...args: string[]): Promise<string> {
+    return runProgram("helm", [command, "hearth", "--namespace", this.namespace.name, ...args]);
+  }
+}
+
+function isRollingOut({ metadata, spec, status }: Workload): boolean {
+  const { observedGeneration, updatedReplicas = 0, availableReplicas = 0 } = status;
+  return observedGeneration !== metadata.generation || Math.min(updatedReplicas, availableReplicas) < spec.replicas;
+}

@@ -1,0 +1,125 @@
+/**
+ * Installs the chart in the cluster of `KUBECONFIG`, and disrupts it under load. test/README.md
+ * lists the tools and environment variables.
+ *
+ *   npm run test:kubernetes -- [--only single-binary|microservices] [--keep]
+ *
+ * With `--keep`, the namespace of a failed run stays for inspection.
+ */
+import assert from "node:assert/strict";
+import { parseArgs } from "node:util";
+
+import { systemClock } from "@hearth/runtime";
+
+import { describeLoad, judgeLoad } from "../cluster/load-report.ts";
+import { SteadyLoad } from "../cluster/steady-load.ts";
+import { checkClients, checkOverrides } from "./clients.ts";
+import { deleteLeader, evictTwo, killProcess, restoreBackup } from "./disruptions.ts";
+import { imageValues, provideImages } from "./images.ts";
+import { Namespace } from "./namespace.ts";
+import { Release } from "./release.ts";
+import { startProxy, startS3Server } from "./tool-pods.ts";
+
+const COMPONENTS = ["distributor", "segment-writer", "metastore", "compaction-worker", "query-frontend", "query-backend"];
+const SCENARIOS = { "single-binary": testSingleBinary, microservices: testMicroservices };
+
+const { values: options } = parseArgs({ options: { only: { type: "string" }, keep: { type: "boolean" } } });
+const chosen = Object.entries(SCENARIOS).filter(([name]) => name === (options.only ?? name));
+assert.notEqual(chosen.length, 0, `--only must be one of: ${Object.keys(SCENARIOS).join(", ")}`);
+
+const startMs = systemClock.monotonicMs();
+const images = await step("provide the images", provideImages);
+say(`HEARTH_IMAGE=${images.current} EARLIER_IMAGE=${images.earlier} TOOLS_IMAGE=${images.tools}`);
+let failedCount = 0;
+for (const [name, scenario] of chosen) if (!(await passes(name, scenario))) failedCount++;
+say(`${chosen.length - failedCount} passed, ${failedCount} failed`);
+process.exitCode = failedCount === 0 ? 0 : 1;
+
+async function testSingleBinary(release: Release): Promise<void> {
+  const { namespace } = release;
+  await step("install", () => release.apply(imageValues(images.current)));
+  await step("helm test", () => release.test());
+  using proxy = await startProxy(namespace, images.tools, () => "hearth");
+  await step("push and query with each protocol", () => checkClients(namespace, proxy.url));
+  await step("reload the overrides", () => checkOverrides(release, proxy.url));
+
+  await using load = SteadyLoad.start({ url: proxy.url });
+  await disrupt(load, "kill the process", () => killProcess(release, "all"));
+  await disrupt(load, "grow to three pods", () => release.apply({ "pyroscope.replicaCount": 3 }));
+  await assert.rejects(release.submit({ "pyroscope.replicaCount": 1 }), /3 metastore nodes are running/u);
+  const report = await load.finish();
+  say(describeLoad(report));
+  // A single pod is unavailable while it restarts, but it must lose nothing.
+  assert.deepEqual(judgeLoad(report, { p99Ms: Infinity, maxMs: Infinity }), []);
+}
+
+async function testMicroservices(release: Release): Promise<void> {
+  const { namespace } = release;
+  const values = { "architecture.microservices.enabled": true, ...imageValues(images.earlier) };
+  await step("install the earlier image", () => release.apply(values));
+  await step("helm test", () => release.test());
+  using proxy = await startProxy(namespace, images.tools, (component) => `hearth-${component}`);
+
+  await using load = SteadyLoad.start({ url: proxy.url });
+  await disrupt(load, "run undisturbed", () => systemClock.sleep(20_000));
+  await disrupt(load, "upgrade every component", () => upgrade(release));
+  await disrupt(load, "push and query with each protocol", () => checkClients(namespace, proxy.url));
+  await disruptMicroservices(release, load);
+  const report = await load.finish();
+  say(describeLoad(report));
+
+  await step("restore a backup", () => restoreBackup(release));
+  const { offenses } = await step("find every profile again", () => load.finish());
+  assert.deepEqual(judgeLoad({ ...report, offenses }), []);
+  await step("helm test", () => release.test());
+}
+
+async function upgrade(release: Release): Promise<void> {
+  const before = new Set((await release.namespace.pods()).map(({ uid }) => uid));
+  await release.apply(imageValues(images.current));
+  const kept = (await release.namespace.pods()).filter(({ uid }) => before.has(uid));
+  assert.equal(kept.length, 0, "the upgrade must replace all pods; do the two images have the same name?");
+}
+
+async function disruptMicroservices(release: Release, load: SteadyLoad): Promise<void> {
+  for (const component of COMPONENTS) await disrupt(load, `kill a ${component}`, () => killProcess(release, component));
+  const restartCount = (await release.namespace.pods()).reduce((sum, pod) => sum + pod.restartCount, 0);
+  assert.equal(restartCount, COMPONENTS.length, "only the killed processes may have restarted");
+  for (const count of [5, 2]) {
+    const values = { "pyroscope.components.segment-writer.replicaCount": count };
+    await disrupt(load, `scale to ${count} writers`, () => release.apply(values));
+  }
+  await disrupt(load, "delete the leader's pod", () => deleteLeader(release, { withVolume: false }));
+  await disrupt(load, "delete the leader's volume", () => deleteLeader(release, { withVolume: true }));
+  for (const component of COMPONENTS) await disrupt(load, `evict a ${component}`, () => evictTwo(release, component));
+}
+
+async function passes(name: string, scenario: (release: Release) => Promise<void>): Promise<boolean> {
+  const namespace = new Namespace();
+  await step(`${name}, in the namespace ${namespace.name}`, () => namespace.create());
+  let hasPassed = false;
+  try {
+    await startS3Server(namespace, images.tools);
+    await scenario(new Release(namespace));
+    hasPassed = true;
+  } catch (error) {
+    say(await namespace.kubectl("get", "pods").catch(String));
+    say(await namespace.kubectl("logs", "--selector=app.kubernetes.io/name", "--prefix").catch(String));
+    say(`FAILED ${name}: ${(error as Error).stack}`);
+  }
+  if (hasPassed || !options.keep) await step("delete the namespace", () => namespace.delete());
+  return hasPassed;
+}
+
+function disrupt(load: SteadyLoad, name: string, action: () => Promise<unknown>): Promise<void> {
+  return step(name, () => load.during(name, action));
+}
+
+function step<T>(name: string, action: () => Promise<T>): Promise<T> {
+  say(`${((systemClock.monotonicMs() - startMs) / 1000).toFixed(0).padStart(4)} s  ${name}`);
+  return action();
+}
+
+function say(line: string): void {
+  process.stdout.write(`${line}\n`);
+}

@@ -1,0 +1,30 @@
+import { execFile } from "node:child_process";
+import { existsSync } from "node:fs";
+import { homedir } from "node:os";
+import { delimiter, join } from "node:path";
+
+const MAX_OUTPUT_BYTES = 64 * 2 ** 20;
+
+/** Looks for a program on the PATH, and where `go install` puts it. */
+export function findProgram(name: string): string | undefined {
+  const folders = [...(process.env["PATH"] ?? "").split(delimiter), join(homedir(), "go", "bin")];
+  return folders.map((folder) => join(folder, name)).find((path) => existsSync(path));
+}
+
+/**
+ * Runs a program and returns its standard output.
+ *
+ * @throws with all its output, unless the exit code is 0.
+ */
+export function runProgram(name: string, args: readonly string[], input = ""): Promise<string> {
+  const path = findProgram(name);
+  if (path === undefined) return Promise.reject(new Error(`${name} is not installed; see test/README.md`));
+  return new Promise((resolve, reject) => {
+    const child = execFile(path, args, { maxBuffer: MAX_OUTPUT_BYTES }, (error, stdout) => {
+      if (error) reject(new Error(`${error.message}${stdout}`));
+      else resolve(stdout);
+    });
+    // A program that exits without reading its input is judged by its exit code.
+    child.stdin?.on("error", () => undefined).end(input);
+  });
+}

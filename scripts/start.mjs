@@ -1,5 +1,5 @@
-// Starts the server. `npm start` runs this with the Node 24 that is installed as a package, or else
-// with the system's Node.
+// The `hearth` command: starts the server or a subcommand. `npm start` runs this with the Node 24
+// that is installed as a package, or else with the system's Node.
 import { enableCompileCache } from "node:module";
 import { join } from "node:path";
 
@@ -34,4 +34,14 @@ enableCompileCache(cache);
 // log and a bucket.
 process.env["UV_THREADPOOL_SIZE"] ??= "8";
 
-await import("../services/standalone/src/main.ts");
+const commands = ["storage check", "delete-profiles", "rebuild-index", "recover-metastore"];
+const given = process.argv.slice(2);
+const words = commands
+  .map((name) => name.split(" "))
+  .find((name) => name.every((word, index) => given[index] === word));
+if (words === undefined && given.length > 0 && !given[0].startsWith("-")) {
+  process.stderr.write(`hearth: unknown command "${given[0]}"; the commands are: ${commands.join(", ")}\n`);
+  process.exit(2);
+}
+process.argv.splice(2, words?.length ?? 0);
+await import(`../services/standalone/src/${words?.join("-") ?? "main"}.ts`);

@@ -61,9 +61,13 @@ export const TEST_TOOLS = ["@jest/globals", "fast-check"];
  */
 export const AMBIENT_EXCEPTIONS: readonly { readonly path: RegExp; readonly reason: string }[] = [
   { path: /^libs\/runtime\/src\//u, reason: "provides them to all other code" },
+  {
+    path: /^libs\/object-store\/src\/s3\/aws-environment\.ts$/u,
+    reason: "must agree with the AWS SDK, which reads the environment itself",
+  },
   { path: /^libs\/testing\/src\//u, reason: "runs only in tests" },
   {
-    path: /^services\/[\w-]+\/src\/(?:main|delete-profiles|rebuild-index|recover-metastore)\.ts$/u,
+    path: /^services\/[\w-]+\/src\/(?:main|delete-profiles)\.ts$/u,
     reason: "entry points of processes, which read the environment",
   },
 ];

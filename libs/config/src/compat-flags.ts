@@ -97,7 +97,7 @@ const IGNORED: readonly CompatRule[] = [
   {
     reason: "because the feature is not available yet",
     flags: [
-      "storage.{s3,gcs,azure,swift,cos}.*",
+      "storage.{swift,cos}.*",
       "{symbolizer,valdation.symbolizer,debug-info,tenant-settings,recording-rules}.*",
       "compaction-worker.metrics-exporter.*",
       "embedded-grafana.*",
@@ -109,7 +109,7 @@ const IGNORED: readonly CompatRule[] = [
       "tracing.profiling-enabled",
     ],
     yaml: [
-      "storage.{s3,gcs,azure,swift,cos}",
+      "storage.{swift,cos}",
       "{symbolizer,tenant_settings,compaction_worker.metrics_exporter,embedded_grafana}",
       "adaptive_placement.{export_*,placement_rules_*,stats_*}",
       "metastore.index.cleanup_max_partitions",
@@ -118,13 +118,31 @@ const IGNORED: readonly CompatRule[] = [
       "self_profiling.{block_profile_rate,mutex_profile_fraction,use_k6_middleware,tenant_id}",
       "tracing.profiling_enabled",
       "distributor.{debug_info,adaptive_placement}",
-      "limits.{s3_sse_*,recording_rules,max_recording_rules}",
+      "limits.{recording_rules,max_recording_rules}",
     ],
   },
   {
     reason: "because queued blocks are never dropped, and blocks of all levels are deleted in the same way",
     flags: ["metastore.compaction-max-job-queue-size"],
     yaml: ["metastore.{compaction_max_job_queue_size,cleanupjobminlevel,cleanupjobmaxlevel}"],
+  },
+  {
+    reason:
+      "because connections are pooled automatically; see -storage.request-timeout and -storage.max-retries",
+    flags: [
+      "storage.{s3,gcs}.{http.,}{idle-conn-timeout,response-header-timeout,expect-continue-timeout,max-idle-connections*}",
+      "storage.gcs.{http.*,max-connections-per-host}",
+      "storage.azure.max-retries",
+    ],
+    yaml: [
+      "storage.s3.http.{idle_conn_timeout,response_header_timeout,expect_continue_timeout,max_idle_connections*}",
+      "storage.{gcs.http,azure.max_retries}",
+    ],
+  },
+  {
+    reason: "because the AWS credential chain is used whenever no access key is set",
+    flags: ["storage.s3.native-aws-auth-enabled"],
+    yaml: ["storage.s3.native_aws_auth_enabled"],
   },
   {
     reason: "because there are no usage reports and no banner",
@@ -143,6 +161,12 @@ const REFUSED: readonly CompatRule[] = [
     reason: "the PROXY protocol is not available",
     flags: ["server.proxy-protocol-enabled"],
     yaml: ["server.proxy_protocol_enabled"],
+  },
+  {
+    reason:
+      "segments hold data of several tenants, so encryption applies to the whole bucket; use storage.s3.sse",
+    flags: [],
+    yaml: ["limits.s3_sse_*"],
   },
   {
     reason: "use -storage.prefix",

@@ -1,5 +1,17 @@
 import type { Catalog } from "./catalog.ts";
 
+const USAGE = `Usage of hearth:
+  hearth [flags]              run the server
+  hearth storage check        check access to the bucket
+  hearth delete-profiles      delete profiles on request
+  hearth rebuild-index        restore the metastore's index from the bucket
+  hearth recover-metastore    continue after most metastore nodes were lost
+
+Each command has its own -help. In a clone, write "npm start --" instead of "hearth".
+
+Flags of the server:
+`;
+
 /** Returns the text of `-help` (common flags) or `-help-all`, sorted by flag. */
 export function helpText(catalog: Catalog, which: "common" | "all"): string {
   const flags = catalog.entries
@@ -25,5 +37,5 @@ export function helpText(catalog: Catalog, which: "common" | "all"): string {
     which === "common"
       ? "\n\nUse -help-all to see all flags. Each can also be set as an environment variable (HEARTH_…) or in -config.file."
       : "";
-  return `Usage of hearth:\n${sorted.map(({ text }) => text).join("\n")}${more}\n`;
+  return `${USAGE}${sorted.map(({ text }) => text).join("\n")}${more}\n`;
 }

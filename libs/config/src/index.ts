@@ -20,4 +20,8 @@ export {
 export { loggingSettings } from "./schemas/logging.ts";
 export { type Target } from "./schemas/process.ts";
 export { sharedSchemas } from "./schemas/shared-schemas.ts";
+export { type StorageSettings } from "./schemas/storage.ts";
+export { type AzureSettings } from "./schemas/storage-azure.ts";
+export { type GcsSettings } from "./schemas/storage-gcs.ts";
+export { type S3Settings } from "./schemas/storage-s3.ts";
 export { YamlFile, type Assignment, type UnknownKey } from "./yaml-settings.ts";

@@ -146,13 +146,21 @@ export const secretKind: Kind<string> = {
   isSecret: true,
 };
 
-/** One of the given strings. */
-export function choiceKind<const C extends string>(oneOf: readonly C[]): Kind<C> {
+/**
+ * One of the given strings.
+ *
+ * @param advice - says what to use instead of values that people may expect to work.
+ */
+export function choiceKind<const C extends string>(
+  oneOf: readonly C[],
+  advice: Readonly<Record<string, string>> = {},
+): Kind<C> {
   return scalarKind<C>({
     name: "string",
     parse(text) {
+      if (Object.hasOwn(advice, text)) throw new BadValue(`cannot be ${text}: ${advice[text]}`);
       const found = oneOf.find((choice) => choice === text);
-      if (found === undefined) throw new BadValue(`must be one of ${oneOf.join(", ")}`, text);
+      if (found === undefined) throw new BadValue(`must be one of ${oneOf.filter(Boolean).join(", ")}`, text);
       return found;
     },
   });

@@ -77,8 +77,11 @@ export const setting = {
     return make(kind, { ...options, default: exact.parse(options.default) });
   },
   choice: <const C extends string>(
-    options: Options<NoInfer<C>> & { readonly oneOf: readonly C[] },
-  ): Setting<C> => make(choiceKind(options.oneOf), options),
+    options: Options<NoInfer<C>> & {
+      readonly oneOf: readonly C[];
+      readonly advice?: Readonly<Record<string, string>>;
+    },
+  ): Setting<C> => make(choiceKind(options.oneOf, options.advice), options),
   /** Several values, separated by commas. */
   list: <const C extends string = string>(
     options: Options<readonly NoInfer<C>[]> & { readonly oneOf?: readonly C[] },

@@ -1,3 +1,4 @@
+export { accessSteps, checkReadAccess } from "./access-check.ts";
 export { FaultyObjectStore, type Fault, type ObjectOperation } from "./faulty-object-store.ts";
 export {
   FilesystemObjectStore,
@@ -41,3 +42,6 @@ export {
   type ObjectStore,
   type PutOptions,
 } from "./object-store.ts";
+export { bucketLocation, openObjectStore } from "./open-object-store.ts";
+export { StorageError } from "./remote/storage-error.ts";
+export { openBucketHandle, shareBucket, type BucketHandle, type BucketSource } from "./thread-reader.ts";

@@ -1,6 +1,13 @@
 import { Code, DomainError } from "@hearth/errors";
-import type { Clock } from "@hearth/runtime";
-import { counter, histogram, unprefixed, withSpan, type MetricRegistry } from "@hearth/telemetry";
+import { TokenBucket, type Clock } from "@hearth/runtime";
+import {
+  counter,
+  histogram,
+  unprefixed,
+  withSpan,
+  type Logger,
+  type MetricRegistry,
+} from "@hearth/telemetry";
 
 import {
   ObjectExistsError,
@@ -12,6 +19,7 @@ import {
   type ObjectStore,
   type PutOptions,
 } from "./object-store.ts";
+import { StorageError } from "./remote/storage-error.ts";
 
 export type ObjectStoreMetrics = ReturnType<typeof objectStoreMetrics>;
 
@@ -48,19 +56,31 @@ export function objectStoreMetrics(registry: MetricRegistry) {
   });
 }
 
-/** Records metrics and a span for every operation. */
+const LOG_BUDGET = { ratePerSecond: 0.1, burst: 5 };
+
+/**
+ * Records metrics and a span for every operation. It also logs failures of a remote bucket, because
+ * their details are not passed on to callers.
+ */
 export class InstrumentedObjectStore implements ObjectStore {
   readonly #inner: ObjectStore;
   readonly #bucket: string;
   readonly #metrics: ObjectStoreMetrics;
   readonly #clock: Clock;
+  readonly #logger: Pick<Logger, "warn">;
+  readonly #logBudget: TokenBucket;
 
   /** @param deps.bucket - value of the label `bucket`. */
-  constructor(inner: ObjectStore, deps: { bucket: string; metrics: ObjectStoreMetrics; clock: Clock }) {
+  constructor(
+    inner: ObjectStore,
+    deps: { bucket: string; metrics: ObjectStoreMetrics; clock: Clock; logger: Pick<Logger, "warn"> },
+  ) {
     this.#inner = inner;
     this.#bucket = deps.bucket;
     this.#metrics = deps.metrics;
     this.#clock = deps.clock;
+    this.#logger = deps.logger;
+    this.#logBudget = new TokenBucket(LOG_BUDGET, deps.clock);
   }
 
   put(key: string, bytes: Uint8Array, options: PutOptions, signal: AbortSignal): Promise<void> {
@@ -92,13 +112,19 @@ export class InstrumentedObjectStore implements ObjectStore {
       yield* this.#inner.list(prefix, options, signal);
       this.#metrics.seconds.observe(labels, (this.#clock.monotonicMs() - startedMs) / 1000);
     } catch (error) {
-      if (isFailure(error)) this.#metrics.failures.inc(labels);
+      this.#recordError(labels, error);
       throw error;
     }
   }
 
   checkAccess(signal: AbortSignal): Promise<void> {
     return this.#measure("check", "", () => this.#inner.checkAccess(signal));
+  }
+
+  #recordError(labels: { bucket: string; operation: string }, error: unknown): void {
+    if (isFailure(error)) this.#metrics.failures.inc(labels);
+    if (error instanceof StorageError && this.#logBudget.tryTake())
+      this.#logger.warn("a request to object storage failed", { problem: error.report });
   }
 
   async #measure<T>(operation: Operation, key: string, work: () => Promise<T>): Promise<T> {
@@ -110,7 +136,7 @@ export class InstrumentedObjectStore implements ObjectStore {
       this.#metrics.seconds.observe(labels, (this.#clock.monotonicMs() - startedMs) / 1000);
       return result;
     } catch (error) {
-      if (isFailure(error)) this.#metrics.failures.inc(labels);
+      this.#recordError(labels, error);
       throw error;
     }
   }

@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from "@hearth/errors";
 
 /**
- * Folder for staged files below the root of a filesystem bucket. It is not part of the key space.
+ * Folder in which stores keep temporary files and objects. It is not part of the key space.
  */
 export const STAGING_FOLDER = ".staging";
 
@@ -48,4 +48,15 @@ function keyProblem(key: string): string | undefined {
 export function compareKeys(a: string, b: string): number {
   if (a === b) return 0;
   return Buffer.compare(Buffer.from(a), Buffer.from(b));
+}
+
+/** Converts `-storage.prefix` to the text that precedes all keys: empty, or ending with a slash. */
+export function keyPrefixOf(storagePrefix: string): string {
+  const parts = storagePrefix.split("/").filter((part) => part !== "" && part !== ".");
+  return parts.map((part) => `${part}/`).join("");
+}
+
+/** Whether {@link checkKey} accepts the key. */
+export function isValidKey(key: string): boolean {
+  return keyProblem(key) === undefined;
 }

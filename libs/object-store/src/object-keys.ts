@@ -9,6 +9,7 @@
  *     metastore/snapshots/{cluster}/{index}-{term}.bin  backups of the metastore
  *     metastore/owner.json                              the metastore that owns the bucket
  *     metastore/retention.json                          per tenant, the time before which data was last removed
+ *     checks/{ulid}                                     exists only while access is being checked
  */
 import { InvalidArgumentError } from "@hearth/errors";
 import { isUlid } from "@hearth/runtime";
@@ -160,4 +161,8 @@ function isTenant(text: string): boolean {
 function parseShard(text: string): number | undefined {
   const shard = SHARD_PATTERN.test(text) ? Number(text) : 0;
   return shard >= 1 && shard <= MAX_SHARD ? shard : undefined;
+}
+
+export function accessCheckKey(ulid: string): string {
+  return `checks/${ulid}`;
 }

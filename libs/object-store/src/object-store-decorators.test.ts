@@ -62,6 +62,7 @@ describe("InstrumentedObjectStore", () => {
     const store = new InstrumentedObjectStore(inner, {
       bucket: "test",
       metrics: objectStoreMetrics(registry),
+      logger: { warn() {} },
       clock,
     });
 

@@ -1,6 +1,8 @@
 /** Contract tests for object stores, run against every implementation. */
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { CanceledError, DataLossError, InvalidArgumentError } from "@hearth/errors";
+import { Semaphore } from "@hearth/runtime";
+import { settled } from "@hearth/testing";
 import fc from "fast-check";
 
 import {
@@ -11,6 +13,7 @@ import {
   type ListOptions,
   type ObjectStore,
 } from "../src/index.ts";
+import { PAGE_ENTRIES } from "../src/remote/bucket-client.ts";
 
 export interface StoreUnderTest {
   readonly store: ObjectStore;
@@ -212,6 +215,53 @@ export function describeObjectStore(name: string, open: () => Promise<StoreUnder
       expect(await names(store, "", {})).toEqual([]);
     });
 
+    it("stores a large object", async () => {
+      const bytes = Buffer.alloc(20 << 20, pattern(65_521));
+      await store.put("large", bytes, {}, signal);
+      expect(bytes.equals(await store.get("large", signal))).toBe(true);
+      const end = await store.getRange("large", { offset: 17 << 20, length: 3 << 20 }, signal);
+      expect(bytes.subarray(17 << 20).equals(end)).toBe(true);
+    });
+
+    it("keeps the characters of tenant names, and those that are special in URLs and XML", async () => {
+      const keys = ["t/!_.*'()-", "t/007", "t/a b+c%20&<d>=?#"];
+      for (const key of keys) await store.put(key, Buffer.from(key), {}, signal);
+      for (const key of keys) {
+        expect(Buffer.from(await store.get(key, signal)).toString()).toBe(key);
+        expect(await names(store, key, {})).toEqual([key]);
+      }
+    });
+
+    it("lists more objects than fit on a page", async () => {
+      const keys = Array.from({ length: PAGE_ENTRIES + 20 }, (_, index) => `many/${1000 + index}`);
+      const puts = new Semaphore(16);
+      await Promise.all(keys.map((key) => puts.run(() => store.put(key, Uint8Array.of(1), {}, signal))));
+      expect(await names(store, "many/", {})).toEqual(keys);
+      expect(await names(store, "many/", { startAfter: "many/1004" })).toEqual(keys.slice(5));
+    }, 120_000);
+
+    it("keeps one complete object when several writers use the same key", async () => {
+      const versions = [1, 2, 3, 4].map((value) => Buffer.alloc(100_000 * value, value));
+      await Promise.all(versions.map((bytes) => store.put("k", bytes, {}, signal)));
+      const stored = await store.get("k", signal);
+      expect(versions.filter((bytes) => bytes.equals(stored))).toHaveLength(1);
+    });
+
+    it.each([1, 10, 100, 1000])(
+      "keeps the old or the new object if a put is canceled after %i turns of the event loop",
+      async (turnCount) => {
+        const [before, after] = [Buffer.alloc(10, 1), Buffer.alloc(4 << 20, 2)];
+        await store.put("k", before, {}, signal);
+        const controller = new AbortController();
+        const put = Promise.allSettled([store.put("k", after, {}, controller.signal)]);
+        for (let turn = 0; turn < turnCount; turn++) await settled();
+        controller.abort();
+        await put;
+        const stored = await store.get("k", signal);
+        expect([before, after].filter((bytes) => bytes.equals(stored))).toHaveLength(1);
+      },
+    );
+
     it("handles concurrent puts", async () => {
       const keys = Array.from(
         { length: 30 },
@@ -233,7 +283,7 @@ async function collect(entries: AsyncIterable<ListEntry>): Promise<ListEntry[]> 
   return collected;
 }
 
-async function names(store: ObjectStore, prefix: string, options: ListOptions): Promise<string[]> {
+export async function names(store: ObjectStore, prefix: string, options: ListOptions): Promise<string[]> {
   const entries = await collect(store.list(prefix, options, signal));
   return entries.map((entry) => (entry.type === "object" ? entry.key : entry.prefix));
 }

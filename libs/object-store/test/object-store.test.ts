@@ -43,6 +43,7 @@ describeObjectStore("InstrumentedObjectStore", async () => {
   const store = new InstrumentedObjectStore(new MemoryObjectStore({ clock }), {
     bucket: "b",
     metrics,
+    logger: { warn() {} },
     clock,
   });
   return { store, close: async () => {} };

@@ -1,6 +1,7 @@
 export { goCpuProfile, type GoCpuProfileOptions } from "./go-cpu-profile.ts";
 export { ManualClock, settled } from "./manual-clock.ts";
 export { buildPprof, type FrameSketch, type PprofSketch, type SampleSketch } from "./pprof-builder.ts";
+export { S3TestServer, type S3Call, type S3Fault } from "./s3/s3-test-server.ts";
 export { ProtoWriter } from "./proto-writer.ts";
 export {
   buildProfileColumns,

@@ -1,3 +1,4 @@
+import type { MessagePort } from "node:worker_threads";
 import { UnavailableError } from "@hearth/errors";
 import { systemClock } from "@hearth/runtime";
 import { Piscina } from "piscina";
@@ -27,7 +28,7 @@ export interface ThreadCall {
   readonly owner: string;
   readonly input: unknown;
   /** Buffers in `input` that are transferred instead of copied. */
-  readonly transfer: readonly ArrayBuffer[];
+  readonly transfer: readonly (ArrayBuffer | MessagePort)[];
   /** Signal of the caller. If it aborts, a waiting task is removed from the queue. */
   readonly signal: AbortSignal;
   /** Whether to end the thread of a running task if the signal aborts. */

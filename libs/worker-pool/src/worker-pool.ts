@@ -1,3 +1,4 @@
+import type { MessagePort } from "node:worker_threads";
 import { fileURLToPath } from "node:url";
 
 import { ResourceExhaustedError, UnavailableError } from "@hearth/errors";
@@ -71,7 +72,7 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
   async run<K extends keyof Tasks & string>(
     name: K,
     input: InputOf<Tasks[K]>,
-    transfer: readonly ArrayBuffer[],
+    transfer: readonly (ArrayBuffer | MessagePort)[],
     signal: AbortSignal,
     owner = "",
   ): Promise<OutputOf<Tasks[K]>> {

@@ -1,6 +1,6 @@
 import { hostname } from "node:os";
 
-import type { ObjectStore } from "@hearth/object-store";
+import type { BucketSource, ObjectStore } from "@hearth/object-store";
 import { type Clock, type Random, RateLimit, UlidFactory } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
 
@@ -15,8 +15,8 @@ import { OutputStore } from "./run/output-store.ts";
 export interface CompactionWorkerServiceDeps {
   /** Opened and closed by the caller. */
   readonly objectStore: ObjectStore;
-  /** Root folder of the same bucket. Worker threads open it themselves. */
-  readonly storageDir: string;
+  /** The same bucket, for worker threads to read. */
+  readonly bucket: BucketSource;
   readonly jobs: JobSource;
   readonly clock: Clock;
   readonly random: Random;
@@ -40,10 +40,7 @@ export class CompactionWorkerService implements AsyncDisposable {
     const metrics = compactionWorkerMetrics(deps.registry);
     this.#logger = deps.logger;
     this.#files = new TempFolder(tempDir(settings), deps);
-    this.#merger = new ThreadMerger(
-      { ...settings, maxThreads: maxJobs, storageDir: deps.storageDir },
-      this.#files,
-    );
+    this.#merger = new ThreadMerger({ ...settings, maxThreads: maxJobs, bucket: deps.bucket }, this.#files);
     const writeLimit = new RateLimit(settings.maxBytesPerSecond || Infinity, deps.clock);
     const outputs = new OutputStore({ ...deps, writeLimit });
     const runner = new JobRunner(settings, { ...deps, metrics, merger: this.#merger, outputs });

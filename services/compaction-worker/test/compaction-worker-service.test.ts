@@ -52,7 +52,7 @@ describe("CompactionWorkerService", () => {
     const service = new CompactionWorkerService(settings, {
       ...deps,
       objectStore: store,
-      storageDir: join(folder, "bucket"),
+      bucket: { store },
       jobs: metastore,
       registry: new MetricRegistry(),
       logger,

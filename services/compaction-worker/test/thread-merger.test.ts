@@ -31,7 +31,7 @@ describe("ThreadMerger", () => {
   afterEach(() => rm(folder, { recursive: true }));
 
   function merger(maxBytesPerSecond: number): ThreadMerger {
-    const settings = { maxThreads: 1, storageDir: folder, maxBytesPerSecond, niceness: 10 };
+    const settings = { maxThreads: 1, bucket: { dir: folder }, maxBytesPerSecond, niceness: 10 };
     return new ThreadMerger(settings, new TempFolder(folder, deps));
   }
 

@@ -1,5 +1,6 @@
 import { availableParallelism } from "node:os";
 import { ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
+import type { BucketSource } from "@hearth/object-store";
 import {
   QueryBackendService as QueryBackendRpc,
   type InvokeRequest,
@@ -17,8 +18,7 @@ export interface QueryBackendServiceDeps {
   readonly registry: MetricRegistry;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Root folder of the bucket. Worker threads open it themselves. */
-  readonly storageDir: string;
+  readonly bucket: BucketSource;
 }
 
 /** Reads blocks for queries. Its only state is a cache of immutable sections. */
@@ -36,7 +36,7 @@ export class QueryBackendService implements AsyncDisposable {
     this.#metrics = queryBackendMetrics(deps.registry);
     this.#workers = new QueryWorkers(
       {
-        storageDir: deps.storageDir,
+        bucket: deps.bucket,
         cacheBytes: settings.cacheBytes,
         readAhead: settings.readAhead,
         threads:

@@ -1,15 +1,15 @@
 import { readFile } from "node:fs/promises";
-import { join } from "node:path";
 import type { Transport } from "@connectrpc/connect";
 import { defaultPoolSettings, GroupTransport, parseTarget, ServicePool } from "@hearth/clients";
 import type { Target } from "@hearth/config";
 import { decodingThreads } from "@hearth/distributor";
-import { withDiskErrors } from "@hearth/errors";
 import { hasPeers, type MetastoreService } from "@hearth/metastore";
 import {
-  FilesystemObjectStore,
+  bucketLocation,
   InstrumentedObjectStore,
   objectStoreMetrics,
+  openObjectStore,
+  type BucketSource,
   type ObjectStore,
 } from "@hearth/object-store";
 import {
@@ -27,6 +27,7 @@ import { RuntimeLimits } from "@hearth/tenant-limits";
 import { Threads } from "@hearth/worker-pool";
 import { MetastoreGroup } from "./metastore-group.ts";
 import type { HearthSettings } from "./settings.ts";
+import { checkAtStartup } from "./storage/startup-check.ts";
 
 /** Time limit of a call between parts of this process. */
 const MAX_INTERNAL_CALL_MS = 60_000;
@@ -106,13 +107,11 @@ export class ProcessContext {
   readonly resolveTenants = (header: Headers): readonly string[] =>
     tenantResolver(this.settings.process).forRead(header.get(TENANT_HEADER));
 
-  /**
-   * Root directory of the bucket, including the prefix that separates several installations in one
-   * bucket.
-   */
-  get storageDir(): string {
-    const { filesystemDir, prefix } = this.settings.storage;
-    return join(filesystemDir, prefix);
+  /** Opens the object store, and returns the way in which worker threads read it. */
+  async bucketForThreads(): Promise<BucketSource> {
+    const { storage } = this.settings;
+    const store = await this.openObjectStore();
+    return storage.backend === "filesystem" ? { dir: bucketLocation(storage) } : { store };
   }
 
   /**
@@ -125,13 +124,16 @@ export class ProcessContext {
     return this.#objectStore;
   }
 
-  /** @throws {DiskError} if the directory is unusable. */
+  /** @throws {DiskError | StorageError} if the bucket is unusable. */
   async #openObjectStore(): Promise<ObjectStore> {
-    const store = new FilesystemObjectStore({ dir: this.storageDir }, this);
-    await withDiskErrors(this.storageDir, () => store.start(this.tasks.signal));
-    this.resources.use(store);
+    const { storage } = this.settings;
+    const store = this.resources.use(await openObjectStore(storage, this, this.tasks.signal));
+    const writes = this.runs("segment-writer") || this.runs("compaction-worker") || this.runs("metastore");
+    if (storage.backend !== "filesystem")
+      await checkAtStartup(store, writes ? "write" : "read", this, this.tasks.signal);
     return new InstrumentedObjectStore(store, {
-      bucket: "filesystem",
+      bucket: storage.backend,
+      logger: this.logger.child("storage"),
       metrics: objectStoreMetrics(this.registry),
       clock: this.clock,
     });

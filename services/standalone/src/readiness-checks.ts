@@ -3,7 +3,7 @@ import type { DescService } from "@bufbuild/protobuf";
 import { metastoreClients, type Connection } from "@hearth/clients";
 import { diskErrorOf } from "@hearth/errors";
 import { Health, HealthCheckResponse_ServingStatus as ServingStatus } from "@hearth/proto/grpc/health/v1";
-import type { ObjectStore } from "@hearth/object-store";
+import { checkReadAccess, StorageError, type ObjectStore } from "@hearth/object-store";
 import type { ReadinessCheck } from "@hearth/server";
 
 /**
@@ -19,14 +19,14 @@ const TIMEOUT_MS = 2_000;
  * @param use - `read` for a process that never writes: its bucket may be mounted read-only.
  */
 export function storageCheck(
-  objectStore: Pick<ObjectStore, "checkAccess" | "list">,
+  objectStore: Pick<ObjectStore, "checkAccess" | "head">,
   { path, use }: { readonly path: string; readonly use: "read" | "write" },
 ): ReadinessCheck {
   // Never abort a check: a hanging system call would keep its thread anyway, and the next check
   // would block another one.
   const { signal } = new AbortController();
   const access =
-    use === "write" ? () => objectStore.checkAccess(signal) : () => readOnce(objectStore, signal);
+    use === "write" ? () => objectStore.checkAccess(signal) : () => checkReadAccess(objectStore, signal);
   return {
     name: "object storage",
     covers: "storage",
@@ -36,14 +36,10 @@ export function storageCheck(
         return undefined;
       } catch (error) {
         const { message } = diskErrorOf(error, path) ?? (error as Error);
-        return `cannot ${use} profiles in ${path}: ${message}`;
+        return `cannot ${use} profiles in ${path}: ${error instanceof StorageError ? error.report : message}`;
       }
     },
   };
-}
-
-async function readOnce(objectStore: Pick<ObjectStore, "list">, signal: AbortSignal): Promise<void> {
-  for await (const _ of objectStore.list("", { delimiter: "/" }, signal)) return;
 }
 
 /**

@@ -1,4 +1,5 @@
 import { Code, DiskError } from "@hearth/errors";
+import { StorageError } from "@hearth/object-store";
 import { systemClock } from "@hearth/runtime";
 import { sendPlainError, type Routes } from "@hearth/server";
 import type { FastifyReply, FastifyRequest } from "fastify";
@@ -6,13 +7,16 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import { HearthProcess, type StartOptions } from "./hearth-process.ts";
 import type { HearthSettings } from "./settings.ts";
 
-/** Pause between attempts to start while a directory is unusable. */
+/** Pause between attempts to start while a directory or the bucket is unusable. */
 const RETRY_MS = 2_000;
+
+type Outage = DiskError | StorageError;
 
 /**
  * Runs the server until it is asked to stop. If a disk is full, read-only or inaccessible, the
  * server reports this and restarts once the disk works again. Restarting within the process is as
- * safe as after a crash, since nothing else has touched the files.
+ * safe as after a crash, since nothing else has touched the files. At startup, it waits for a
+ * remote bucket in the same way.
  *
  * @returns the exit code.
  */
@@ -33,12 +37,12 @@ export async function runServer(
   }
 }
 
-async function runOnce(hearth: HearthProcess, stop: AbortSignal): Promise<number | "restart" | DiskError> {
+async function runOnce(hearth: HearthProcess, stop: AbortSignal): Promise<number | "restart" | Outage> {
   await using _ = hearth;
   try {
     await hearth.start();
   } catch (error) {
-    if (error instanceof DiskError) return error;
+    if (error instanceof DiskError || error instanceof StorageError) return error;
     throw error;
   }
   // `await` is needed: without it, `using` would close the process while it runs.
@@ -53,7 +57,7 @@ class OutageListener implements AsyncDisposable {
   readonly #settings: HearthSettings;
   readonly #options: StartOptions;
   #listener: HearthProcess | undefined;
-  #failure: DiskError | undefined;
+  #failure: Outage | undefined;
 
   constructor(settings: HearthSettings, options: StartOptions) {
     this.#settings = settings;
@@ -61,7 +65,7 @@ class OutageListener implements AsyncDisposable {
   }
 
   /** Starts listening, and prints each new failure to standard error once. */
-  async report(failure: DiskError): Promise<void> {
+  async report(failure: Outage): Promise<void> {
     const { report } = failure;
     if (report !== this.#failure?.report) {
       process.stderr.write(`hearth: ${report}; retrying until it works\n`);
@@ -93,7 +97,8 @@ class OutageListener implements AsyncDisposable {
 
   #refuse(request: FastifyRequest, reply: FastifyReply): FastifyReply {
     // `message`, unlike `report`, contains no path: clients need not know it.
-    const message = `the server is waiting for its disk: ${this.#failure?.message}`;
+    const awaited = this.#failure instanceof StorageError ? "bucket" : "disk";
+    const message = `the server is waiting for its ${awaited}: ${this.#failure?.message}`;
     void reply.header("Retry-After", String(RETRY_MS / 1000));
     const type = request.headers["content-type"] ?? "";
     if (!type.startsWith("application/grpc"))

@@ -1,4 +1,5 @@
 import { isIPv6 } from "node:net";
+import { bucketLocation } from "@hearth/object-store";
 import type { HearthSettings } from "./settings.ts";
 
 /**
@@ -20,7 +21,7 @@ export function startupMessage(
   const tenant = own.multitenancyEnabled ? " -H 'X-Scope-OrgID: my-tenant'" : "";
   return [
     `Hearth ${version} listens on ${address}`,
-    `  data   profiles in ${storage.filesystemDir}, index in ${metastore.raftDir}`,
+    `  data   profiles in ${storage.backend === "filesystem" ? storage.filesystemDir : bucketLocation(storage)}, index in ${metastore.raftDir}`,
     `  send   curl${tenant} --data-binary @cpu.pb.gz '${address}/ingest?name=my-service&format=pprof'`,
     `  view   ${address}/ in a browser, or in Grafana as a data source of type Grafana Pyroscope`,
     ...(adminPort === undefined

@@ -7,7 +7,7 @@ import {
   type MergeDeletions,
   type MergeSource,
 } from "@hearth/block";
-import { blockObjectKey, FilesystemObjectStore } from "@hearth/object-store";
+import { blockObjectKey, openBucketHandle, type BucketHandle } from "@hearth/object-store";
 import { RateLimit, retry, systemClock, systemRandom } from "@hearth/runtime";
 import { transferring, workerTask } from "@hearth/worker-pool";
 
@@ -21,8 +21,7 @@ export interface MergeTask {
   readonly deletions: MergeDeletions;
   /** Level of the tier to produce; 0 for an ordinary merge or a rewrite. */
   readonly outputLevel: number;
-  /** Root folder of the bucket. */
-  readonly storageDir: string;
+  readonly bucket: BucketHandle;
   /** Folder for outputs that are too large for memory. Created when needed. */
   readonly folder: string;
   /** Memory limit for the outputs of the job. */
@@ -57,8 +56,8 @@ async function mergeInto(spool: OutputSpool, task: MergeTask): Promise<Merged> {
   return { type: "merged", outputs, repeatedRows, deletedRows, summedRows };
 }
 
-function openSources({ sources, storageDir, maxBytesPerSecond }: MergeTask): MergeSource[] {
-  const store = new FilesystemObjectStore({ dir: storageDir }, deps);
+function openSources({ sources, bucket, maxBytesPerSecond }: MergeTask): MergeSource[] {
+  const store = openBucketHandle(bucket);
   const limit = new RateLimit(maxBytesPerSecond || Infinity, systemClock);
   return sources.map((meta) => {
     const key = blockObjectKey(meta);

@@ -1,5 +1,6 @@
 import { rm } from "node:fs/promises";
 
+import { shareBucket, type BucketSource } from "@hearth/object-store";
 import { Threads, WorkerPool } from "@hearth/worker-pool";
 
 import type { CompactionJob } from "../jobs/job.ts";
@@ -10,7 +11,7 @@ import type { TempFolder } from "./temp-folder.ts";
 export interface ThreadMergerSettings {
   /** Maximum number of concurrent merges. */
   readonly maxThreads: number;
-  readonly storageDir: string;
+  readonly bucket: BucketSource;
   readonly maxBytesPerSecond: number;
   readonly niceness: number;
 }
@@ -19,7 +20,7 @@ export interface ThreadMergerSettings {
 const OUTPUT_MEMORY_BYTES = 32 << 20;
 const IDLE_MS = 60_000;
 
-/** Merges in worker threads, which open the bucket themselves. Canceling a job ends its thread. */
+/** Merges in worker threads. Canceling a job ends its thread. */
 export class ThreadMerger implements Merger, AsyncDisposable {
   readonly #settings: ThreadMergerSettings;
   readonly #files: TempFolder;
@@ -37,20 +38,21 @@ export class ThreadMerger implements Merger, AsyncDisposable {
   }
 
   async merge<T>(job: CompactionJob, use: (merged: Merged) => Promise<T>, signal: AbortSignal): Promise<T> {
-    const { maxBytesPerSecond, maxThreads, niceness, storageDir } = this.#settings;
+    const { maxBytesPerSecond, maxThreads, niceness } = this.#settings;
+    using bucket = shareBucket(this.#settings.bucket);
     const folder = this.#files.folder(`${job.claim.job}-${job.claim.token}`);
     const task = {
       sources: job.sources,
       deletions: job.deletions,
       outputLevel: job.outputLevel,
-      storageDir,
+      bucket: bucket.handle,
       folder,
       memoryBytes: OUTPUT_MEMORY_BYTES,
       maxBytesPerSecond: Math.ceil(maxBytesPerSecond / maxThreads),
       niceness,
     };
     try {
-      return await use(await this.#pool.run("merge", task, [], signal));
+      return await use(await this.#pool.run("merge", task, bucket.transfer, signal));
     } finally {
       await rm(folder, { recursive: true, force: true });
     }

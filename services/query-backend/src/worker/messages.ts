@@ -1,3 +1,4 @@
+import type { BucketHandle } from "@hearth/object-store";
 import type { Failure } from "@hearth/worker-pool";
 import type { BlockParcel } from "./block-exchange.ts";
 
@@ -23,8 +24,7 @@ export type FromWorker =
 
 /** Passed to a query worker as `workerData`. */
 export interface QueryWorkerSettings {
-  /** Root folder of the bucket. */
-  readonly storageDir: string;
+  readonly bucket: BucketHandle;
   /** Memory for sections and shared tables together. */
   readonly cacheBytes: number;
   readonly readAhead: number;

@@ -1,13 +1,13 @@
 /**
- * Entry file of a query worker thread. Runs leaves, several at a time, with its own object store
- * and section cache. Handles cancellations between reads.
+ * Entry file of a query worker thread. Runs leaves, several at a time, with its own
+ * section cache. Handles cancellations between reads.
  */
 import { parentPort, workerData } from "node:worker_threads";
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
 import { invariant } from "@hearth/errors";
-import { blockObjectKey, FilesystemObjectStore } from "@hearth/object-store";
+import { blockObjectKey, openBucketHandle } from "@hearth/object-store";
 import { InvokeRequestSchema, InvokeResponseSchema } from "@hearth/proto/hearth/query/v1";
-import { systemClock, systemRandom } from "@hearth/runtime";
+import { systemClock } from "@hearth/runtime";
 import { decodeFailure, encodeFailure } from "@hearth/worker-pool";
 import { executeLeaf, type LeafDeps } from "../leaf/execute-leaf.ts";
 import { KnownFaults } from "../leaf/known-faults.ts";
@@ -22,10 +22,7 @@ invariant(parentPort, "this file must run as a worker thread");
 const port = parentPort;
 const settings = workerData as QueryWorkerSettings;
 
-const store = new FilesystemObjectStore(
-  { dir: settings.storageDir },
-  { clock: systemClock, random: systemRandom },
-);
+const store = openBucketHandle(settings.bucket);
 const deps: Omit<LeafDeps, "turns"> = {
   cache: new SectionCache(settings.cacheBytes / 2),
   faults: new KnownFaults(systemClock),

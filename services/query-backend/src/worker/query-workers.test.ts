@@ -27,7 +27,7 @@ function request(endTimeMs: bigint): InvokeRequest {
 }
 
 describe("QueryWorkers", () => {
-  const settings = { storageDir: "/nowhere", cacheBytes: 1 << 20, readAhead: 1, threads: 1 };
+  const settings = { bucket: { dir: "/nowhere" }, cacheBytes: 1 << 20, readAhead: 1, threads: 1 };
   const workers = new QueryWorkers(settings, noopLogger);
   afterAll(() => workers[Symbol.asyncDispose]());
 

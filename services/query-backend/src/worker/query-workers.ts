@@ -1,6 +1,7 @@
 import { Worker } from "node:worker_threads";
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
 import { UnavailableError } from "@hearth/errors";
+import { shareBucket, type BucketSource } from "@hearth/object-store";
 import {
   InvokeRequestSchema,
   InvokeResponseSchema,
@@ -12,7 +13,8 @@ import { decodeFailure, encodeFailure } from "@hearth/worker-pool";
 import { BlockSender } from "./block-exchange.ts";
 import type { FromWorker, QueryWorkerSettings, ToWorker } from "./messages.ts";
 
-export interface QueryWorkersSettings extends QueryWorkerSettings {
+export interface QueryWorkersSettings extends Omit<QueryWorkerSettings, "bucket"> {
+  readonly bucket: BucketSource;
   /** At least 1. */
   readonly threads: number;
 }
@@ -54,7 +56,7 @@ export class QueryWorkers implements AsyncDisposable {
 const MAX_KNOWN_DATASETS = 50_000;
 
 class QueryThread {
-  readonly #settings: QueryWorkerSettings;
+  readonly #settings: QueryWorkersSettings;
   readonly #logger: Logger;
   readonly #waiting = new Map<number, PromiseWithResolvers<Uint8Array>>();
   readonly #blocks = new BlockSender(MAX_KNOWN_DATASETS);
@@ -62,7 +64,7 @@ class QueryThread {
   #nextId = 0;
   #isClosed = false;
 
-  constructor(settings: QueryWorkerSettings, logger: Logger) {
+  constructor(settings: QueryWorkersSettings, logger: Logger) {
     this.#settings = settings;
     this.#logger = logger;
   }
@@ -117,7 +119,12 @@ class QueryThread {
   }
 
   #start(): Worker {
-    const worker = new Worker(new URL("./query-worker.ts", import.meta.url), { workerData: this.#settings });
+    const { handle, transfer } = shareBucket(this.#settings.bucket);
+    const workerData: QueryWorkerSettings = { ...this.#settings, bucket: handle };
+    const worker = new Worker(new URL("./query-worker.ts", import.meta.url), {
+      workerData,
+      transferList: transfer,
+    });
     worker.on("message", (message: FromWorker) => this.#settle(message));
     worker.on("error", (error) => {
       this.#logger.error("a query worker died; the next read starts a new one", { error });

@@ -1,11 +1,18 @@
 import { diskErrorOf, DomainError, isRetryable, UnavailableError } from "@hearth/errors";
 import type { ObjectStore } from "@hearth/object-store";
-import { retry, withTimeLimit, type Clock, type Random, type RetryPolicy } from "@hearth/runtime";
+import {
+  hedged,
+  retry,
+  TokenBucket,
+  withTimeLimit,
+  type Clock,
+  type Random,
+  type RetryPolicy,
+  type Runner,
+} from "@hearth/runtime";
 
 import type { SegmentWriterSettings } from "../config.ts";
 import type { SegmentWriterMetrics, Status } from "../metrics.ts";
-import { hedged, type Runner } from "./hedge.ts";
-import { TokenBucket } from "./token-bucket.ts";
 
 export interface SegmentUploaderDeps {
   readonly objectStore: ObjectStore;

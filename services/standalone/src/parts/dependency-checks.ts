@@ -1,3 +1,4 @@
+import { bucketLocation } from "@hearth/object-store";
 import type { ReadinessCheck } from "@hearth/server";
 
 import type { ProcessContext } from "../process-context.ts";
@@ -14,7 +15,7 @@ export async function dependencyChecks(context: ProcessContext): Promise<Readine
 async function storageChecks(context: ProcessContext): Promise<ReadinessCheck[]> {
   const writes = context.runs("segment-writer") || context.runs("compaction-worker");
   if (!writes && !context.runs("query-backend")) return [];
-  const access = { path: context.storageDir, use: writes ? "write" : "read" } as const;
+  const access = { path: bucketLocation(context.settings.storage), use: writes ? "write" : "read" } as const;
   return [storageCheck(await context.openObjectStore(), access)];
 }
 

@@ -17,7 +17,7 @@ export async function startCompactionWorker(
   const worker = new CompactionWorkerService(context.settings.compactionWorker, {
     ...context.shared,
     objectStore: await context.openObjectStore(),
-    storageDir: context.storageDir,
+    bucket: await context.bucketForThreads(),
     jobs: { pollJobs: (request, signal) => compaction.pollJobs(request, { signal }) },
     logger: context.logger.child("compaction-worker"),
     isShared: !context.runsOnly("compaction-worker"),

@@ -73,12 +73,9 @@ export async function startSegmentWriter(context: ProcessContext): Promise<Part>
 }
 
 export async function startQueryBackend(context: ProcessContext): Promise<Part> {
-  // The backend's threads read the files themselves. Opening the store only verifies that the
-  // directory is usable.
-  await context.openObjectStore();
   const backend = new QueryBackendService(context.settings.queryBackend, {
     ...context.shared,
-    storageDir: context.storageDir,
+    bucket: await context.bucketForThreads(),
     logger: context.logger.child("query-backend"),
   });
   context.resources.use(backend);

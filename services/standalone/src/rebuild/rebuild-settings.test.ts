@@ -1,6 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { loadSettings } from "@hearth/config";
-import { asksForHelp, rebuildHelpText, rebuildSchemas } from "./rebuild-settings.ts";
+import { asksForHelp } from "../command.ts";
+import { rebuildHelpText, rebuildSchemas } from "./rebuild-settings.ts";
 
 function load(argv: readonly string[], yaml = "") {
   const outcome = loadSettings(rebuildSchemas, {

@@ -1,6 +1,7 @@
 import { defineSettings, loggingSettings, setting, sourceSettings, type Setting } from "@hearth/config";
 import { metastoreSettings } from "@hearth/metastore";
 import { addressSettings } from "../address-settings.ts";
+import { helpOf } from "../command.ts";
 import { schemas } from "../settings.ts";
 
 /**
@@ -47,7 +48,7 @@ export function rebuildHelpText(): string {
   const { storage, addresses, logging } = rebuildSchemas;
   const shown: readonly Setting<unknown>[] = [
     sourceSettings.fields.configFile,
-    ...Object.values(storage.fields),
+    ...Object.values(storage.fields).filter(({ isCommon }) => isCommon),
     addresses.fields.metastore,
     metastoreSettings.fields.raftDir,
     metastoreSettings.fields.snapshotsDir,
@@ -55,15 +56,4 @@ export function rebuildHelpText(): string {
     logging.fields.level,
   ];
   return `${INTRODUCTION}${shown.map(helpOf).join("")}`;
-}
-
-/** Formats a setting for `-help`. */
-export function helpOf({ flag, kind, doc, ...field }: Setting<unknown>): string {
-  const printed = kind.print(field.default);
-  return `  -${flag} ${kind.name}\n    \t${doc}${printed === "" ? "" : ` (default ${printed})`}\n`;
-}
-
-/** Recognizes all spellings: `-h`, `-help`, `--h` and `--help`. */
-export function asksForHelp(argv: readonly string[]): boolean {
-  return argv.some((argument) => /^--?(?:help|h)$/u.test(argument));
 }

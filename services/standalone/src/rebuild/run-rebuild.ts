@@ -11,6 +11,7 @@ import {
   summaryText,
   type RebuildObserver,
 } from "@hearth/metastore";
+import { bucketLocation } from "@hearth/object-store";
 import { retry, systemClock } from "@hearth/runtime";
 import type { ReadinessCheck } from "@hearth/server";
 import { createLogger, type LogSink } from "@hearth/telemetry";
@@ -39,7 +40,7 @@ export async function runRebuild(
   const fail = (problem: string): void => failed.abort(new UnavailableError(problem));
   const context = new ProcessContext(withoutPeerPort(settings), logger, fail);
   await using _ = context.resources;
-  await expectBucket(context.storageDir);
+  if (settings.storage.backend === "filesystem") await expectBucket(bucketLocation(settings.storage));
   const objectStore = await context.openObjectStore();
   const stop = AbortSignal.any([signal, failed.signal]);
   const index = await indexOfOwner(context, { terminal, onFatal: fail }, stop);

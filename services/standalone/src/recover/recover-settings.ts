@@ -1,6 +1,6 @@
 import { defineSettings, setting, sourceSettings, type AllSettings, type Setting } from "@hearth/config";
 import { metastoreSettings } from "@hearth/metastore";
-import { helpOf } from "../rebuild/rebuild-settings.ts";
+import { helpOf } from "../command.ts";
 import { schemas } from "../settings.ts";
 
 const recoverySettings = defineSettings("Recovery", {

@@ -1,4 +1,4 @@
-import type { Clock } from "@hearth/runtime";
+import type { Clock } from "./clock.ts";
 
 /** A rate limit of `ratePerSecond` on average, with bursts of up to `burst`. */
 export class TokenBucket {

@@ -1,4 +1,4 @@
-import type { Clock } from "@hearth/runtime";
+import type { Clock } from "./clock.ts";
 
 /** Distinguishes the two calls. */
 export type Runner = "first" | "second";

@@ -1,0 +1,129 @@
+import { Readable } from "node:stream";
+import type { BlobItem, BlobPrefix, ContainerClient } from "@azure/storage-blob";
+import type { AzureSettings } from "@hearth/config";
+
+import type { ByteRange, ListEntry, ObjectInfo, PutOptions } from "../object-store.ts";
+import { rangeOfResponse, readBody, slicesOf } from "../remote/body.ts";
+import {
+  asRequestError,
+  kindOfStatus,
+  RequestError,
+  type BucketClient,
+  type FailureKind,
+  type Operation,
+  type OperationFacts,
+  type Page,
+  type PageRequest,
+} from "../remote/bucket-client.ts";
+import { openContainer, type Container } from "./container.ts";
+
+const NAMES = { put: "Put Blob", get: "Get Blob", delete: "Delete Blob", list: "List Blobs" };
+
+/** Azure lists many more properties per object than S3, so its pages must be shorter. */
+const BLOBS_PER_PAGE = 100;
+
+const KNOWN_CODES: ReadonlyMap<string, readonly [kind: FailureKind, advice?: string]> = new Map([
+  ["BlobNotFound", ["missing"]],
+  ["BlobAlreadyExists", ["exists"]],
+  ["BlobArchived", ["unreadable"]],
+  ["ContainerNotFound", ["refused", "create the container, or correct -storage.azure.container-name"]],
+  ["AuthenticationFailed", ["refused", "check the credentials, and the clock of this machine"]],
+  ["AuthorizationFailure", ["refused", "check the credentials, and the account's network rules"]],
+]);
+
+interface BlobPage {
+  readonly segment: { readonly blobItems: BlobItem[]; readonly blobPrefixes?: BlobPrefix[] };
+  readonly continuationToken?: string;
+}
+
+export async function openAzureClient(settings: AzureSettings): Promise<BucketClient> {
+  return new AzureClient(await openContainer(settings));
+}
+
+class AzureClient implements BucketClient {
+  readonly #container: ContainerClient;
+  readonly #identity: string;
+
+  constructor({ client, identity }: Container) {
+    this.#container = client;
+    this.#identity = identity;
+  }
+
+  async put(key: string, bytes: Uint8Array, conditions: PutOptions, abortSignal: AbortSignal): Promise<void> {
+    await this.#container
+      .getBlockBlobClient(key)
+      .upload(() => Readable.from(slicesOf(bytes)), bytes.length, { conditions, abortSignal })
+      .catch(throwRequestError);
+  }
+
+  async get(key: string, range: ByteRange | undefined, abortSignal: AbortSignal): Promise<Uint8Array> {
+    const response = await this.#container
+      .getBlobClient(key)
+      .download(range?.offset, range?.length, { abortSignal, maxRetryRequests: 0 })
+      .catch(throwRequestError);
+    const body = await readBody(response.readableStreamBody as Readable);
+    return range ? rangeOfResponse(body, response.contentRange, range) : body;
+  }
+
+  async head(key: string, abortSignal: AbortSignal): Promise<ObjectInfo> {
+    return infoOf(
+      await this.#container.getBlobClient(key).getProperties({ abortSignal }).catch(throwRequestError),
+    );
+  }
+
+  async delete(key: string, abortSignal: AbortSignal): Promise<void> {
+    await this.#container.deleteBlob(key, { abortSignal }).catch(throwRequestError);
+  }
+
+  async list({ prefix, delimiter, token }: PageRequest, abortSignal: AbortSignal): Promise<Page> {
+    const listing = delimiter
+      ? this.#container.listBlobsByHierarchy(delimiter, { prefix, abortSignal })
+      : this.#container.listBlobsFlat({ prefix, abortSignal });
+    const pages = listing.byPage({
+      maxPageSize: BLOBS_PER_PAGE,
+      ...(token ? { continuationToken: token } : {}),
+    });
+    const { segment, continuationToken } = (await pages.next().catch(throwRequestError)).value as BlobPage;
+    const objects = segment.blobItems.map(({ name, properties }): ListEntry => ({
+      type: "object",
+      key: name,
+      ...infoOf(properties),
+    }));
+    const folders = (segment.blobPrefixes ?? []).map(({ name }): ListEntry => ({
+      type: "prefix",
+      prefix: name,
+    }));
+    return { entries: [...objects, ...folders], nextToken: continuationToken || undefined };
+  }
+
+  describe(operation: Operation): OperationFacts {
+    return {
+      name: NAMES[operation],
+      permission: "the role Storage Blob Data Contributor on the container",
+      identity: this.#identity,
+      bucket: this.#container.containerName,
+      // The rest of the URL may contain a SAS token.
+      endpoint: new URL(this.#container.url).origin,
+    };
+  }
+
+  /** The library shares its connections within the process, and idle ones don't keep it alive. */
+  async [Symbol.asyncDispose](): Promise<void> {}
+}
+
+function throwRequestError(error: unknown): never {
+  const { statusCode, details, message } = error as {
+    statusCode?: number;
+    details?: { errorCode?: string };
+    message: string;
+  };
+  if (statusCode === undefined) throw asRequestError(error);
+  const code = details?.errorCode ?? `HTTP ${statusCode}`;
+  // Only the first line is an explanation. The others hold the request's ID and time.
+  const [kind, advice = message.split("\n", 1)[0]] = KNOWN_CODES.get(code) ?? [kindOfStatus(statusCode)];
+  throw new RequestError(kind, code, advice);
+}
+
+function infoOf(properties: { contentLength?: number; lastModified?: Date }): ObjectInfo {
+  return { sizeBytes: Number(properties.contentLength), modifiedUnixMs: Number(properties.lastModified) };
+}

@@ -1,0 +1,206 @@
+import type { StorageSettings } from "@hearth/config";
+import {
+  deadline,
+  hedged,
+  retry,
+  TokenBucket,
+  untilAborted,
+  throwIfAborted,
+  type Clock,
+  type Random,
+  type RetryPolicy,
+} from "@hearth/runtime";
+
+import { compareKeys, keyPrefixOf } from "../key.ts";
+import {
+  ObjectExistsError,
+  ObjectNotFoundError,
+  ObjectUnreadableError,
+  type ByteRange,
+  type ListEntry,
+  type ListOptions,
+  type ObjectInfo,
+  type PutOptions,
+} from "../object-store.ts";
+import { rangeBeyondEnd } from "../range.ts";
+import { asRequestError, RequestError, type BucketClient, type Operation } from "./bucket-client.ts";
+import { StorageError } from "./storage-error.ts";
+
+export type RemoteSettings = Pick<
+  StorageSettings,
+  "prefix" | "requestTimeoutMs" | "maxRetries" | "hedgeReadsAfterMs"
+>;
+
+export interface RemoteDeps {
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+interface Request {
+  readonly operation: Operation;
+  readonly key: string;
+  /** Expected size of the transfer, which extends the time limit. */
+  readonly sizeBytes?: number;
+  readonly range?: ByteRange;
+}
+
+const MIB = 1 << 20;
+const TIMEOUT_MS_PER_MIB = 1_000;
+const HEDGE_MS_PER_MIB = 50;
+/** Assumed size of an object that is read whole. The largest such objects are metastore backups. */
+const WHOLE_OBJECT_BYTES = 256 * MIB;
+
+/** These budgets keep a process from multiplying its load on a service that is already struggling. */
+const RETRY_BUDGET = { ratePerSecond: 20, burst: 100 };
+const HEDGE_BUDGET = { ratePerSecond: 5, burst: 20 };
+
+/**
+ * Adds the storage prefix, time limits, retries and hedged reads to a client, and converts its
+ * errors to those of `ObjectStore`. It does not check keys, so it can reach the staging folder.
+ */
+export class RetryingBucket {
+  readonly #client: BucketClient;
+  readonly #settings: RemoteSettings;
+  readonly #deps: RemoteDeps;
+  readonly #prefix: string;
+  readonly #retries: RetryPolicy;
+  readonly #hedges: TokenBucket;
+
+  constructor(client: BucketClient, settings: RemoteSettings, deps: RemoteDeps) {
+    this.#client = client;
+    this.#settings = settings;
+    this.#deps = deps;
+    this.#prefix = keyPrefixOf(settings.prefix);
+    this.#hedges = new TokenBucket(HEDGE_BUDGET, deps.clock);
+    const budget = new TokenBucket(RETRY_BUDGET, deps.clock);
+    this.#retries = {
+      attempts: settings.maxRetries + 1,
+      minBackoffMs: 100,
+      maxBackoffMs: 2_000,
+      isRetryable: (error) => asRequestError(error).kind === "transient" && budget.tryTake(),
+    };
+  }
+
+  async put(key: string, bytes: Uint8Array, options: PutOptions, signal: AbortSignal): Promise<void> {
+    let attemptCount = 0;
+    try {
+      await this.#send({ operation: "put", key, sizeBytes: bytes.length }, signal, (stop) => {
+        attemptCount++;
+        return this.#client.put(this.#prefix + key, bytes, options, stop);
+      });
+    } catch (error) {
+      // After a lost response, the retry of a conditional put finds the object that we stored.
+      const mayBeOurs = error instanceof ObjectExistsError && attemptCount > 1;
+      if (!mayBeOurs || Buffer.compare(await this.get(key, signal), bytes) !== 0) throw error;
+    }
+  }
+
+  get(key: string, signal: AbortSignal): Promise<Uint8Array> {
+    return this.#send({ operation: "get", key, sizeBytes: WHOLE_OBJECT_BYTES }, signal, (stop) =>
+      this.#client.get(this.#prefix + key, undefined, stop),
+    );
+  }
+
+  getRange(key: string, range: ByteRange, signal: AbortSignal): Promise<Uint8Array> {
+    const { hedgeReadsAfterMs } = this.#settings;
+    const policy = {
+      afterMs: hedgeReadsAfterMs + (range.length / MIB) * HEDGE_MS_PER_MIB,
+      mayHedge: () => hedgeReadsAfterMs > 0 && this.#hedges.tryTake(),
+    };
+    return this.#send({ operation: "get", key, range, sizeBytes: range.length }, signal, (stop) =>
+      hedged((_, own) => this.#client.get(this.#prefix + key, range, own), policy, this.#deps.clock, stop),
+    );
+  }
+
+  head(key: string, signal: AbortSignal): Promise<ObjectInfo> {
+    return this.#send({ operation: "get", key }, signal, (stop) =>
+      this.#client.head(this.#prefix + key, stop),
+    );
+  }
+
+  async exists(key: string, signal: AbortSignal): Promise<boolean> {
+    return (await this.head(key, signal).catch(ignoreMissing)) !== undefined;
+  }
+
+  delete(key: string, signal: AbortSignal): Promise<void> {
+    return this.#send({ operation: "delete", key }, signal, (stop) =>
+      this.#client.delete(this.#prefix + key, stop),
+    ).catch(ignoreMissing);
+  }
+
+  async *list(prefix: string, options: ListOptions, signal: AbortSignal): AsyncGenerator<ListEntry> {
+    const { startAfter = "", ...grouping } = options;
+    const request = {
+      ...grouping,
+      prefix: this.#prefix + prefix,
+      ...(startAfter.startsWith(prefix) && startAfter !== ""
+        ? { startAfter: this.#prefix + startAfter }
+        : {}),
+    };
+    let token: string | undefined;
+    do {
+      const next = { ...request, token };
+      const page = await this.#send({ operation: "list", key: prefix }, signal, (stop) =>
+        this.#client.list(next, stop),
+      );
+      const entries = page.entries.map((entry) => withoutPrefix(entry, this.#prefix));
+      for (const entry of entries.sort((a, b) => compareKeys(nameOf(a), nameOf(b)))) {
+        throwIfAborted(signal);
+        if (compareKeys(nameOf(entry), startAfter) > 0) yield entry;
+      }
+      token = page.nextToken;
+    } while (token !== undefined);
+  }
+
+  async #send<T>(
+    request: Request,
+    signal: AbortSignal,
+    attempt: (signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
+    throwIfAborted(signal);
+    try {
+      return await retry(() => this.#limited(request, attempt, signal), this.#retries, this.#deps, signal);
+    } catch (error) {
+      throwIfAborted(signal);
+      const { operation, key, range } = request;
+      const failure = asRequestError(error);
+      if (failure.kind === "missing") throw new ObjectNotFoundError(key);
+      if (failure.kind === "exists") throw new ObjectExistsError(key);
+      if (failure.kind === "unreadable") throw new ObjectUnreadableError(key, failure.code);
+      if (failure.kind === "too-short" && range) throw rangeBeyondEnd(key, range);
+      throw new StorageError(failure, this.#client.describe(operation, this.#prefix));
+    }
+  }
+
+  async #limited<T>(
+    { sizeBytes = 0 }: Request,
+    attempt: (signal: AbortSignal) => Promise<T>,
+    signal: AbortSignal,
+  ): Promise<T> {
+    const limitMs = this.#settings.requestTimeoutMs + Math.floor(sizeBytes / MIB) * TIMEOUT_MS_PER_MIB;
+    using limit = deadline(limitMs, this.#deps.clock, signal);
+    try {
+      return await untilAborted(attempt(limit.signal), limit.signal);
+    } catch (error) {
+      if (!limit.signal.aborted) throw error;
+      throw new RequestError(
+        "transient",
+        "Timeout",
+        `no complete response within ${limitMs / 1000} s (-storage.request-timeout)`,
+      );
+    }
+  }
+}
+
+function nameOf(entry: ListEntry): string {
+  return entry.type === "object" ? entry.key : entry.prefix;
+}
+
+function withoutPrefix(entry: ListEntry, prefix: string): ListEntry {
+  const name = nameOf(entry).slice(prefix.length);
+  return entry.type === "object" ? { ...entry, key: name } : { ...entry, prefix: name };
+}
+
+function ignoreMissing(error: unknown): undefined {
+  if (!(error instanceof ObjectNotFoundError)) throw error;
+}

@@ -1,0 +1,129 @@
+import { readFile } from "node:fs/promises";
+import type { S3Settings } from "@hearth/config";
+import { FailedPreconditionError } from "@hearth/errors";
+import type { Clock } from "@hearth/runtime";
+
+import type { ByteRange, ObjectInfo, PutOptions } from "../object-store.ts";
+import { md5Of, placeOfResponse, rangeOfResponse } from "../remote/body.ts";
+import {
+  asRequestError,
+  PAGE_ENTRIES,
+  type BucketClient,
+  type Operation,
+  type OperationFacts,
+  type Page,
+  type PageRequest,
+} from "../remote/bucket-client.ts";
+import { encryptionHeaders, type EncryptionHeaders } from "./encryption.ts";
+import { decodePage, notS3Error } from "./responses.ts";
+import { S3Connection, type S3Deps, type S3Response } from "./s3-connection.ts";
+
+const NAMES = { put: "PutObject", get: "GetObject", delete: "DeleteObject", list: "ListObjectsV2" };
+
+/** @throws {FailedPreconditionError} if the file with certificate authorities cannot be read. */
+export async function openS3Client(settings: S3Settings, clock: Clock): Promise<BucketClient> {
+  if (settings.s3TlsCaPath === "") return new S3Client(settings, { clock, ca: undefined });
+  const ca = await readFile(settings.s3TlsCaPath, "utf8").catch((error: Error) => {
+    throw new FailedPreconditionError(`cannot read -storage.s3.http.tls-ca-path: ${error.message}`);
+  });
+  return new S3Client(settings, { clock, ca });
+}
+
+/** Uses only four operations of S3, in their plainest form, so that compatible servers work too. */
+class S3Client implements BucketClient {
+  readonly #settings: S3Settings;
+  readonly #connection: S3Connection;
+  readonly #encryption: EncryptionHeaders;
+
+  constructor(settings: S3Settings, deps: S3Deps) {
+    this.#settings = settings;
+    this.#connection = new S3Connection(settings, deps);
+    this.#encryption = encryptionHeaders(settings);
+  }
+
+  async put(key: string, body: Uint8Array, { ifNoneMatch }: PutOptions, signal: AbortSignal): Promise<void> {
+    // Signatures of version 2 don't cover the body, so it needs a checksum of its own.
+    const needsMd5 = this.#settings.s3SendContentMd5 || this.#settings.s3SignatureVersion === "v2";
+    const headers = {
+      ...this.#encryption.put,
+      "content-type": "application/octet-stream",
+      "content-length": String(body.length),
+      ...(needsMd5 ? { "content-md5": (await md5Of(body)).toString("base64") } : {}),
+      ...(ifNoneMatch ? { "if-none-match": ifNoneMatch } : {}),
+    };
+    expectObject(await this.#connection.send({ method: "PUT", key, headers, body }, signal));
+  }
+
+  async get(key: string, range: ByteRange | undefined, signal: AbortSignal): Promise<Uint8Array> {
+    const { body, headers } = await this.#getObject(key, range, signal);
+    return range ? rangeOfResponse(body, headers["content-range"], range) : body;
+  }
+
+  /**
+   * Reads the first byte, which costs the same as a HEAD request. A failed HEAD has no body, so it
+   * cannot tell a missing object from a missing bucket, or an expired token from a wrong clock.
+   */
+  async head(key: string, signal: AbortSignal): Promise<ObjectInfo> {
+    const { body, headers } = await this.#getObject(key, { offset: 0, length: 1 }, signal).catch(
+      (error: unknown) => {
+        if (asRequestError(error).kind !== "too-short") throw error;
+        return this.#getObject(key, undefined, signal);
+      },
+    );
+    const { sizeBytes } = placeOfResponse(body, headers["content-range"]);
+    return { sizeBytes, modifiedUnixMs: Date.parse(headers["last-modified"] ?? "") };
+  }
+
+  async delete(key: string, signal: AbortSignal): Promise<void> {
+    const { body } = await this.#connection.send({ method: "DELETE", key }, signal);
+    if (body.length > 0) throw notS3Error();
+  }
+
+  async list({ prefix, delimiter, startAfter, token }: PageRequest, signal: AbortSignal): Promise<Page> {
+    const query = {
+      "list-type": "2",
+      "max-keys": String(PAGE_ENTRIES),
+      prefix,
+      delimiter,
+      ...(token === undefined ? { "start-after": startAfter } : { "continuation-token": token }),
+    };
+    return decodePage((await this.#connection.send({ method: "GET", key: "", query }, signal)).body);
+  }
+
+  describe(operation: Operation, prefix: string): OperationFacts {
+    const { endpoint, identity } = this.#connection;
+    const permission = permissionFor(operation, prefix, this.#settings);
+    return { name: NAMES[operation], permission, identity, bucket: this.#settings.s3BucketName, endpoint };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#connection[Symbol.asyncDispose]();
+  }
+
+  async #getObject(key: string, range: ByteRange | undefined, signal: AbortSignal): Promise<S3Response> {
+    const headers = {
+      ...this.#encryption.get,
+      ...(range ? { range: `bytes=${range.offset}-${range.offset + range.length - 1}` } : {}),
+    };
+    return expectObject(await this.#connection.send({ method: "GET", key, headers }, signal));
+  }
+}
+
+/** A proxy may send a login or maintenance page with status 200. That must not pass for success. */
+function expectObject(response: S3Response): S3Response {
+  const { headers, body } = response;
+  const isPage = body.length > 0 && headers["content-type"]?.startsWith("text/html") === true;
+  if (isPage || (headers["etag"] ?? headers["last-modified"]) === undefined) throw notS3Error();
+  return response;
+}
+
+function permissionFor(operation: Operation, prefix: string, settings: S3Settings): string {
+  const bucket = `arn:aws:s3:::${settings.s3BucketName}`;
+  if (operation === "list") return `s3:ListBucket on ${bucket}`;
+  const needs = [`s3:${NAMES[operation]} on ${bucket}/${prefix}*`];
+  // Without this permission, S3 answers AccessDenied for objects that don't exist.
+  if (operation === "get") needs.push(`s3:ListBucket on ${bucket}`);
+  if (settings.s3SseType === "SSE-KMS" && operation !== "delete")
+    needs.push(`kms:${operation === "put" ? "GenerateDataKey" : "Decrypt"} on the KMS key`);
+  return needs.join(" and ");
+}

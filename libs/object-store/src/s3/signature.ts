@@ -1,0 +1,70 @@
+import { createHmac } from "node:crypto";
+import { signV4 } from "minio/dist/esm/signing.mjs";
+
+import type { Credentials } from "./credentials.ts";
+
+/** Header names are in lowercase. */
+export type HeaderMap = Readonly<Record<string, string>>;
+
+export interface UnsignedRequest {
+  readonly method: string;
+  /** Encoded path and query, as they are sent. */
+  readonly path: string;
+  /** Encoded path that includes the bucket, even if the host name contains it. */
+  readonly resource: string;
+  readonly headers: HeaderMap;
+  /** SHA-256 of the body, in hex. */
+  readonly bodyHash: string;
+}
+
+export interface Signer {
+  readonly version: "v2" | "v4";
+  readonly credentials: Credentials;
+  readonly region: string;
+  readonly date: Date;
+}
+
+/** Returns the headers of the request, together with those that authenticate it. */
+export function signedHeaders(request: UnsignedRequest, signer: Signer): HeaderMap {
+  const { sessionToken } = signer.credentials;
+  const headers = { ...request.headers, ...(sessionToken ? { "x-amz-security-token": sessionToken } : {}) };
+  return (signer.version === "v4" ? withVersion4 : withVersion2)({ ...request, headers }, signer);
+}
+
+function withVersion4(request: UnsignedRequest, { credentials, region, date }: Signer): HeaderMap {
+  const { method, path, bodyHash } = request;
+  const headers: HeaderMap = {
+    ...request.headers,
+    "x-amz-date": date.toISOString().replaceAll(/[-:]|\.\d+/gu, ""),
+    "x-amz-content-sha256": bodyHash,
+  };
+  // Caching proxies drop these two headers, which would invalidate a signature that covers them.
+  const { range: _range, "if-none-match": _condition, ...covered } = headers;
+  const { accessKeyId, secretAccessKey } = credentials;
+  const authorization = signV4(
+    { protocol: "", method, path, headers: covered },
+    accessKeyId,
+    secretAccessKey,
+    region,
+    date,
+    bodyHash,
+  );
+  return { ...headers, authorization };
+}
+
+/** Source: "Signing and authenticating REST requests (AWS signature version 2)", S3 API Reference. */
+function withVersion2({ method, resource, headers }: UnsignedRequest, signer: Signer): HeaderMap {
+  const date = signer.date.toUTCString();
+  const amzNames = Object.keys(headers).filter((name) => name.startsWith("x-amz-"));
+  const text = [
+    method,
+    headers["content-md5"] ?? "",
+    headers["content-type"] ?? "",
+    date,
+    ...amzNames.sort().map((name) => `${name}:${headers[name]}`),
+    resource,
+  ].join("\n");
+  const { accessKeyId, secretAccessKey } = signer.credentials;
+  const signature = createHmac("sha1", secretAccessKey).update(text).digest("base64");
+  return { ...headers, date, authorization: `AWS ${accessKeyId}:${signature}` };
+}

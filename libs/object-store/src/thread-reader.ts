@@ -1,0 +1,98 @@
+/**
+ * Lets worker threads read from the bucket. A thread opens a directory itself. It reads a remote
+ * bucket through the main thread, so that a process has one client library, one set of credentials
+ * and connections, and one retry budget. The bytes are transferred, not copied.
+ */
+import { MessageChannel, type MessagePort } from "node:worker_threads";
+import { systemClock, systemRandom, throwIfAborted, untilAborted } from "@hearth/runtime";
+import { decodeFailure, encodeFailure, type Failure } from "@hearth/worker-pool";
+
+import { FilesystemObjectStore } from "./filesystem/filesystem-object-store.ts";
+import type { ByteRange, ObjectStore } from "./object-store.ts";
+
+type RangeStore = Pick<ObjectStore, "getRange">;
+
+/** The main thread's side: a directory, or a store that it reads on behalf of the threads. */
+export type BucketSource = { readonly dir: string } | { readonly store: RangeStore };
+
+/** The worker thread's side, which can be sent in a message. */
+export type BucketHandle = { readonly dir: string } | { readonly port: MessagePort };
+
+export interface SharedBucket extends Disposable {
+  readonly handle: BucketHandle;
+  /** The transfer list for the message that contains the handle. */
+  readonly transfer: MessagePort[];
+}
+
+type Request =
+  | { readonly type: "read"; readonly id: number; readonly key: string; readonly range: ByteRange }
+  | { readonly type: "cancel"; readonly id: number };
+
+type Response = { readonly id: number } & ({ readonly bytes: Uint8Array } | { readonly failure: Failure });
+
+/** Makes a handle for one thread. Its reads are canceled when it is disposed or the thread ends. */
+export function shareBucket(source: BucketSource): SharedBucket {
+  if ("dir" in source) return { handle: source, transfer: [], [Symbol.dispose]() {} };
+  const { port1, port2 } = new MessageChannel();
+  serveReads(source.store, port1);
+  return { handle: { port: port2 }, transfer: [port2], [Symbol.dispose]: () => port1.close() };
+}
+
+/** Opens a handle in a worker thread. Errors keep their code, but not their exact class. */
+export function openBucketHandle(handle: BucketHandle): RangeStore {
+  if ("port" in handle) return new PortReader(handle.port);
+  return new FilesystemObjectStore(handle, { clock: systemClock, random: systemRandom });
+}
+
+function serveReads(store: RangeStore, port: MessagePort): void {
+  const running = new Map<number, AbortController>();
+  const read = async (id: number, key: string, range: ByteRange): Promise<void> => {
+    const controller = new AbortController();
+    running.set(id, controller);
+    try {
+      const bytes = await store.getRange(key, range, controller.signal);
+      port.postMessage({ id, bytes } satisfies Response, [bytes.buffer as ArrayBuffer]);
+    } catch (error) {
+      port.postMessage({ id, failure: encodeFailure(error) } satisfies Response);
+    } finally {
+      running.delete(id);
+    }
+  };
+  port.on("message", (request: Request) => {
+    if (request.type === "read") void read(request.id, request.key, request.range);
+    else running.get(request.id)?.abort();
+  });
+  port.once("close", () => {
+    for (const controller of running.values()) controller.abort();
+  });
+  port.unref();
+}
+
+class PortReader implements RangeStore {
+  readonly #port: MessagePort;
+  readonly #waiting = new Map<number, (response: Response) => void>();
+  #nextId = 0;
+
+  constructor(port: MessagePort) {
+    this.#port = port;
+    port.on("message", (response: Response) => this.#waiting.get(response.id)?.(response));
+    // The thread must be able to end while the port is open.
+    port.unref();
+  }
+
+  async getRange(key: string, range: ByteRange, signal: AbortSignal): Promise<Uint8Array> {
+    throwIfAborted(signal);
+    const id = this.#nextId++;
+    const { promise, resolve } = Promise.withResolvers<Response>();
+    this.#waiting.set(id, resolve);
+    this.#port.postMessage({ type: "read", id, key, range } satisfies Request);
+    try {
+      const response = await untilAborted(promise, signal);
+      if ("failure" in response) throw decodeFailure(response.failure);
+      return response.bytes;
+    } finally {
+      this.#waiting.delete(id);
+      if (signal.aborted) this.#port.postMessage({ type: "cancel", id } satisfies Request);
+    }
+  }
+}

@@ -1,0 +1,59 @@
+import { createHmac, hash } from "node:crypto";
+import type { IncomingMessage } from "node:http";
+
+import { errorReply, type S3Reply } from "./s3-bucket.ts";
+
+export interface Account {
+  readonly secretAccessKey: string;
+  readonly sessionToken?: string;
+}
+
+export interface Authority {
+  /** Accounts by access key ID. */
+  readonly accounts: ReadonlyMap<string, Account>;
+  readonly region: string;
+  readonly now: Date;
+}
+
+const AUTHORIZATION = /^AWS4-HMAC-SHA256 Credential=([^/]+)\/(\S+), ?SignedHeaders=(\S+), ?Signature=(\w+)$/u;
+const MAX_SKEW_MS = 15 * 60_000;
+
+/** Verifies a signature of version 4, and returns the error that S3 would send, if any. */
+export function authenticate(
+  request: IncomingMessage,
+  body: Buffer,
+  { accounts, region, now }: Authority,
+): S3Reply | undefined {
+  const { headers } = request;
+  const [, id = "", scope = "", names = "", signature] =
+    AUTHORIZATION.exec(headers.authorization ?? "") ?? [];
+  const account = accounts.get(id);
+  if (account === undefined) return errorReply(403, "InvalidAccessKeyId");
+  if (headers["x-amz-security-token"] !== account.sessionToken) return errorReply(400, "InvalidToken");
+  if (scope.split("/")[1] !== region)
+    return errorReply(400, "AuthorizationHeaderMalformed", { Region: region });
+  const time = String(headers["x-amz-date"]);
+  const signedUnixMs = Date.parse(time.replace(/(....)(..)(..T..)(..)/u, "$1-$2-$3:$4:"));
+  if (!(Math.abs(signedUnixMs - now.getTime()) <= MAX_SKEW_MS))
+    return errorReply(403, "RequestTimeTooSkewed");
+  const text = ["AWS4-HMAC-SHA256", time, scope, hash("sha256", canonicalRequest(request, names))].join("\n");
+  let digest = Buffer.from(`AWS4${account.secretAccessKey}`);
+  for (const part of [...scope.split("/"), text]) digest = createHmac("sha256", digest).update(part).digest();
+  if (digest.toString("hex") !== signature) return errorReply(403, "SignatureDoesNotMatch");
+  return headers["x-amz-content-sha256"] === hash("sha256", body)
+    ? undefined
+    : errorReply(400, "XAmzContentSHA256Mismatch");
+}
+
+function canonicalRequest({ method, url = "", headers }: IncomingMessage, signedNames: string): string {
+  const [path, query = ""] = url.split("?");
+  return [
+    method,
+    path,
+    query.split("&").sort().join("&"),
+    ...signedNames.split(";").map((name) => `${name}:${String(headers[name])}`),
+    "",
+    signedNames,
+    headers["x-amz-content-sha256"],
+  ].join("\n");
+}

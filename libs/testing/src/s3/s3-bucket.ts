@@ -1,0 +1,89 @@
+import { hash } from "node:crypto";
+
+export interface S3Reply {
+  readonly status: number;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: Buffer | string;
+}
+
+export interface StoredObject {
+  readonly bytes: Buffer;
+  readonly modified: Date;
+}
+
+/** The objects of the test server, and the replies that S3 gives about them. */
+export class S3Bucket {
+  readonly objects = new Map<string, StoredObject>();
+
+  put(key: string, object: StoredObject, ifNoneMatch: string | undefined): S3Reply {
+    if (ifNoneMatch === "*" && this.objects.has(key)) return errorReply(412, "PreconditionFailed");
+    this.objects.set(key, object);
+    return { status: 200, headers: { etag: `"${hash("md5", object.bytes)}"` } };
+  }
+
+  get(key: string, range: string | undefined): S3Reply {
+    const object = this.objects.get(key);
+    if (object === undefined) return errorReply(404, "NoSuchKey");
+    const headers = { "last-modified": object.modified.toUTCString() };
+    if (range === undefined) return { status: 200, headers, body: object.bytes };
+    const [first = 0, last = 0] = range.slice("bytes=".length).split("-").map(Number);
+    const body = object.bytes.subarray(first, last + 1);
+    if (body.length === 0) return errorReply(416, "InvalidRange");
+    const contentRange = `bytes ${first}-${first + body.length - 1}/${object.bytes.length}`;
+    return { status: 206, headers: { ...headers, "content-range": contentRange }, body };
+  }
+
+  delete(key: string): S3Reply {
+    this.objects.delete(key);
+    return { status: 204 };
+  }
+
+  /** Answers ListObjectsV2. A continuation token is the last name of the previous page. */
+  list(query: URLSearchParams): S3Reply {
+    const prefix = query.get("prefix") ?? "";
+    const nameOf = (key: string): string => {
+      const slash = query.has("delimiter") ? key.indexOf("/", prefix.length) : -1;
+      return slash === -1 ? key : key.slice(0, slash + 1);
+    };
+    const keys = [...this.objects.keys()].filter(
+      (key) => key.startsWith(prefix) && compare(key, query.get("start-after") ?? "") > 0,
+    );
+    const names = [...new Set(keys.map(nameOf))]
+      .filter((name) => compare(name, query.get("continuation-token") ?? "") > 0)
+      .sort(compare);
+    const page = names.slice(0, Number(query.get("max-keys") ?? 1000));
+    const more =
+      page.length < names.length
+        ? { IsTruncated: "true", NextContinuationToken: page.at(-1)! }
+        : { IsTruncated: "false" };
+    const entries = page.map((name) => this.#entry(name)).join("");
+    return { status: 200, body: `<ListBucketResult>${elements(more)}${entries}</ListBucketResult>` };
+  }
+
+  #entry(name: string): string {
+    const object = this.objects.get(name);
+    if (object === undefined) return `<CommonPrefixes>${elements({ Prefix: name })}</CommonPrefixes>`;
+    const fields = {
+      Key: name,
+      ETag: '"0"',
+      Size: String(object.bytes.length),
+      LastModified: object.modified.toISOString(),
+    };
+    return `<Contents>${elements(fields)}</Contents>`;
+  }
+}
+
+export function errorReply(status: number, code: string, details: Record<string, string> = {}): S3Reply {
+  return { status, body: `<Error>${elements({ Code: code, ...details })}</Error>` };
+}
+
+function elements(fields: Readonly<Record<string, string | undefined>>): string {
+  const escape = (text = ""): string => text.replaceAll(/[<>&'"]/gu, (each) => `&#${each.charCodeAt(0)};`);
+  return Object.entries(fields)
+    .map(([name, text]) => `<${name}>${escape(text)}</${name}>`)
+    .join("");
+}
+
+function compare(a: string, b: string): number {
+  return Buffer.compare(Buffer.from(a), Buffer.from(b));
+}

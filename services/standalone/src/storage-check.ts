@@ -1,0 +1,15 @@
+/** Checks that the bucket can be written, read, listed and cleaned up. */
+import { runCommand } from "./command.ts";
+import { schemas } from "./settings.ts";
+import { runStorageCheck, storageCheckHelpText } from "./storage/run-storage-check.ts";
+
+await runCommand(
+  {
+    name: "storage check",
+    schemas,
+    helpText: storageCheckHelpText,
+    stopMessage: "stopped",
+    run: (settings, stop) => runStorageCheck(settings.storage, process.stdout, stop),
+  },
+  process,
+);

@@ -1,6 +1,10 @@
 // Runs all checks, cheap ones first: generated code, types, lint, format, then every test.
 // Arguments are passed on to Jest: `npm test -- libs/block -t "name of a test"`.
 import { spawnSync } from "node:child_process";
+import { join } from "node:path";
+
+// The tests start hundreds of processes and threads, which would each compile the same sources.
+process.env["NODE_COMPILE_CACHE"] = join(import.meta.dirname, "..", "node_modules", ".cache", "hearth");
 
 const jestArguments = process.argv.slice(2);
 const steps = [
@@ -8,6 +12,8 @@ const steps = [
   { name: "types", command: "tsc", args: ["--noEmit"] },
   { name: "lint", command: "oxlint", args: ["--type-aware", "--deny-warnings"] },
   { name: "format", command: "oxfmt", args: ["--check"] },
+  // Node writes the cache when a process exits, but many tests kill theirs.
+  { name: "compile cache", command: "node", args: ["scripts/start.mjs", "-version"] },
   {
     name: "tests",
     command: "node",

@@ -2,7 +2,6 @@ import { join } from "node:path";
 
 import type { Random } from "@hearth/runtime";
 
-import { quickStart } from "../support/quick-start.ts";
 import { ServerDidNotStartError, ServerProcess, type ServerOptions } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { copyDamaged, type Damage } from "./damage.ts";
@@ -31,7 +30,7 @@ export async function tryDamage(
   try {
     const dir = join(copy.path, "data");
     copyDamaged(source.dir, dir, target, random);
-    return await outcomeOf({ dir, flags: source.flags, env: quickStart }, source.ledger);
+    return await outcomeOf({ dir, flags: source.flags }, source.ledger);
   } finally {
     copy.remove();
   }

@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { seededRandom } from "@hearth/runtime";
 
-import { quickStart } from "../support/quick-start.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { crashRound, finalCheck } from "./crash-rounds.ts";
 import { DAMAGES, dataFilesIn, oneOfEachKind } from "./damage.ts";
@@ -23,7 +22,7 @@ const DAMAGE_TIMEOUT_MS = 300_000;
 describe("a server killed under load", () => {
   const folder = temporaryFolder("durability");
   const dir = join(folder.path, "data");
-  const options = { dir, flags: durabilityFlags(dir), env: quickStart };
+  const options = { dir, flags: durabilityFlags(dir) };
   const ledger = new Ledger();
   const random = seededRandom(SEED);
 

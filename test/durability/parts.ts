@@ -1,6 +1,5 @@
 import { join } from "node:path";
 
-import { quickStart } from "../support/quick-start.ts";
 import { ServerProcess } from "../support/server-process.ts";
 import { stablePorts } from "../support/stable-ports.ts";
 import { durabilityFlags } from "./quick-flags.ts";
@@ -83,7 +82,7 @@ export class Parts implements AsyncDisposable {
   async launch(part: Part): Promise<void> {
     const flags = [...this.#flags, `-target=${part}`, ...this.#addressesFor(part)];
     const ports = this.#ports.get(part)!;
-    this.#running.set(part, await ServerProcess.launch({ dir: this.#dir, flags, ports, env: quickStart }));
+    this.#running.set(part, await ServerProcess.launch({ dir: this.#dir, flags, ports }));
   }
 
   async kill(part: Part): Promise<void> {

@@ -17,7 +17,6 @@ import { parseArgs } from "node:util";
 
 import { seededRandom, systemClock, type Random } from "@hearth/runtime";
 
-import { quickStart } from "../support/quick-start.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { crashRound, finalCheck, settle } from "./crash-rounds.ts";
 import { DAMAGES, dataFilesIn, oneOfEachKind, type Damage } from "./damage.ts";
@@ -44,7 +43,7 @@ const { kind } = values;
 const random = seededRandom(seed);
 const folder = temporaryFolder("durability");
 const dir = join(folder.path, "data");
-const options = { dir, flags: durabilityFlags(dir), env: quickStart };
+const options = { dir, flags: durabilityFlags(dir) };
 const ledger = new Ledger();
 let offenseCount = 0;
 let acknowledgedCount = 0;

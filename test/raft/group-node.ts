@@ -7,7 +7,6 @@ import { metastoreClients, type MetastoreClients } from "@hearth/clients";
 import { RaftNodeService } from "@hearth/proto/raft_node";
 import { type ClosableTransport, undiciTransport } from "@hearth/rpc";
 
-import { quickStart } from "../support/quick-start.ts";
 import { ServerProcess } from "../support/server-process.ts";
 
 const STATUS_TIMEOUT_MS = 1_000;
@@ -86,7 +85,6 @@ export class GroupNode implements AsyncDisposable {
       flags: flagsOf(this),
       ports: this.#ports,
       env: {
-        ...quickStart,
         NODE_OPTIONS: `--import=${pathToFileURL(SLOW_DISK).href}`,
         SLOW_DISK_FILE: this.#slowDiskFile,
       },

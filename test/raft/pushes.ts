@@ -5,7 +5,6 @@ import { systemClock } from "@hearth/runtime";
 import { push, RequestFailedError } from "../durability/client.ts";
 import { Ledger, type ProfileKey } from "../durability/ledger.ts";
 import { verify } from "../durability/verify.ts";
-import { quickStart } from "../support/quick-start.ts";
 import { goldenFlags, ServerProcess } from "../support/server-process.ts";
 import { waitUntil } from "../support/wait-until.ts";
 import type { RaftCluster } from "./raft-cluster.ts";
@@ -70,7 +69,7 @@ function startOtherParts(cluster: RaftCluster, run: string): Promise<ServerProce
     `-metastore.address=${addresses.join(",")}`,
     `-storage.filesystem.dir=${cluster.bucketDir}`,
   ];
-  return ServerProcess.start({ dir: join(cluster.dir, run), flags, env: quickStart });
+  return ServerProcess.start({ dir: join(cluster.dir, run), flags });
 }
 
 /**

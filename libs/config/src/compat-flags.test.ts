@@ -16,7 +16,7 @@ describe("judgeFlag", () => {
     "metastore.grpc-client-config.grpc-compression",
     "server.grpc.keepalive.time",
     "server.log-request-headers",
-    "storage.s3.bucket-name",
+    "storage.swift.auth-url",
     "metastore.snapshot-compact-on-restore",
     "usage-stats.enabled",
     "config.show_banner",
@@ -53,7 +53,7 @@ describe("judgeYamlPath", () => {
   it.each([
     { path: "memberlist", value: { join: ["a"] }, want: "ignored" },
     { path: "segment_writer.lifecycler", value: { ring: {} }, want: "ignored" },
-    { path: "storage.s3", value: {}, want: "ignored" },
+    { path: "storage.swift", value: {}, want: "ignored" },
     { path: "storage.s3.http.idle_conn_timeout", value: "1s", want: "ignored" },
     { path: "limits.max_global_series_per_tenant", value: 5000, want: "ignored" },
     { path: "server.http_tls_config", value: { cert_file: "", client_auth_type: "" }, want: "ignored" },

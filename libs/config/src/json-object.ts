@@ -1,4 +1,4 @@
-/** Whether `text` is a JSON object. The parser's error is dropped, because it may quote a secret. */
+/** Whether `text` is a JSON object. The parser's error is dropped, since it may quote a secret. */
 export function isJsonObject(text: string): boolean {
   try {
     const value: unknown = JSON.parse(text);

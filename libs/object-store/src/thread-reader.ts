@@ -85,14 +85,14 @@ class PortReader implements RangeStore {
     const id = this.#nextId++;
     const { promise, resolve } = Promise.withResolvers<Response>();
     this.#waiting.set(id, resolve);
-    this.#port.postMessage({ type: "read", id, key, range } satisfies Request);
+    this.#port.postMessage({ type: "read", id, key, range } satisfies Request, []);
     try {
       const response = await untilAborted(promise, signal);
       if ("failure" in response) throw decodeFailure(response.failure);
       return response.bytes;
     } finally {
       this.#waiting.delete(id);
-      if (signal.aborted) this.#port.postMessage({ type: "cancel", id } satisfies Request);
+      if (signal.aborted) this.#port.postMessage({ type: "cancel", id } satisfies Request, []);
     }
   }
 }

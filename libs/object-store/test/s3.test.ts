@@ -41,7 +41,10 @@ describe("an S3 bucket", () => {
   }
 
   /** Injects a fault into the next matching request, and resolves when that has arrived. */
-  function failOnce(fault: S3Fault | undefined, matches = (_: S3Call) => true): Promise<S3Call> {
+  function failOnce(
+    fault: S3Fault | undefined,
+    matches: (call: S3Call) => boolean = () => true,
+  ): Promise<S3Call> {
     return new Promise((resolve) => {
       server.plan = (call) => {
         if (!matches(call)) return undefined;

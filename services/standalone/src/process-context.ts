@@ -131,6 +131,8 @@ export class ProcessContext {
     const writes = this.runs("segment-writer") || this.runs("compaction-worker") || this.runs("metastore");
     if (storage.backend !== "filesystem")
       await checkAtStartup(store, writes ? "write" : "read", this, this.tasks.signal);
+    else if (storage.s3BucketName || storage.gcsBucketName || storage.azureContainerName)
+      this.logger.warn("a bucket is configured, but profiles go to a local directory; set -storage.backend");
     return new InstrumentedObjectStore(store, {
       bucket: storage.backend,
       logger: this.logger.child("storage"),

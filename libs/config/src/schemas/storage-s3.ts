@@ -123,7 +123,7 @@ export function* s3Problems(settings: S3Settings): Generator<string> {
   yield* encryptionProblems(settings);
 }
 
-/** A key without its type is refused, because the objects would silently not be encrypted with it. */
+/** A key without its type is refused, because it would silently go unused. */
 function* encryptionProblems(settings: S3Settings): Generator<string> {
   const { s3SseType: type, s3SseCustomerKey: key, s3SseKmsEncryptionContext: context } = settings;
   if (type === "SSE-C" && Buffer.from(key, "base64").length !== 32)

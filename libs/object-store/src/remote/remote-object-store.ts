@@ -66,7 +66,7 @@ export class RemoteObjectStore implements ObjectStore, AsyncDisposable {
     await this.#bucket.delete(key, signal);
   }
 
-  /** Skips names that are not valid keys: scratch objects, and the folder markers of other tools. */
+  /** Skips names that are not valid keys: scratch objects and folder markers of other tools. */
   async *list(prefix: string, options: ListOptions, signal: AbortSignal): AsyncGenerator<ListEntry> {
     checkPrefix(prefix);
     for await (const entry of this.#bucket.list(prefix, options, signal)) {

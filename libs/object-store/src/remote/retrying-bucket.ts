@@ -50,7 +50,7 @@ const HEDGE_MS_PER_MIB = 50;
 /** Assumed size of an object that is read whole. The largest such objects are metastore backups. */
 const WHOLE_OBJECT_BYTES = 256 * MIB;
 
-/** These budgets keep a process from multiplying its load on a service that is already struggling. */
+/** These budgets keep a process from multiplying its load on a struggling service. */
 const RETRY_BUDGET = { ratePerSecond: 20, burst: 100 };
 const HEDGE_BUDGET = { ratePerSecond: 5, burst: 20 };
 

@@ -12,7 +12,7 @@ export interface BucketAddress {
 /** Providers that prefer or require the bucket in the host name. */
 const VIRTUAL_HOSTED =
   /^(?:s3[.-].*amazonaws\.com(?:\.cn)?|storage\.googleapis\.com|.*\.aliyuncs\.com|.*\.myqcloud\.com)$/u;
-/** Other bucket names are not valid in DNS, or contain dots, which wildcard certificates don't match. */
+/** Other names are invalid in DNS, or contain dots, which wildcard certificates don't match. */
 const HOST_LABEL = /^[a-z\d][a-z\d-]*$/u;
 
 export function bucketAddress(settings: S3Settings, region: string): BucketAddress {

@@ -52,7 +52,7 @@ function withVersion4(request: UnsignedRequest, { credentials, region, date }: S
   return { ...headers, authorization };
 }
 
-/** Source: "Signing and authenticating REST requests (AWS signature version 2)", S3 API Reference. */
+/** Source: "Signing and authenticating REST requests (signature version 2)", S3 API Reference. */
 function withVersion2({ method, resource, headers }: UnsignedRequest, signer: Signer): HeaderMap {
   const date = signer.date.toUTCString();
   const amzNames = Object.keys(headers).filter((name) => name.startsWith("x-amz-"));

@@ -4,7 +4,7 @@ import type { Logger } from "@hearth/telemetry";
 import { failureText } from "../failure-text.ts";
 
 /**
- * Keeps a process from becoming ready with a bucket that it cannot use, so that a rollout with wrong
+ * Keeps a process from becoming ready with an unusable bucket, so that a rollout with wrong
  * credentials stops at its first pod. A failed delete is only logged: it wastes space, but is no
  * reason to refuse profiles.
  *

@@ -61,7 +61,7 @@ const LOST =
 
 /** Kept short: readers only see the first line, and health probes truncate the text. */
 const WAYS_OUT =
-  "this server answers no queries and removes nothing. Use a separate directory (-storage.filesystem.dir), join the owner's cluster " +
+  "this server answers no queries and removes nothing. Use a separate directory (-storage.filesystem.dir or -storage.prefix), join the owner's cluster " +
   "(-metastore.raft.bootstrap-peers), or take over the bucket (npm run rebuild-index, or import a backup). " +
   "If this server's metastore directory was deleted, npm run rebuild-index restores the index.";
 

@@ -1,0 +1,63 @@
+/** Checks the table in docs/operate-storage.md. Each fault lasts until the service has given up. */
+import { expect, it } from "@jest/globals";
+import type { S3Fault } from "@hearth/testing";
+
+import { S3Installation, useOf, type Use } from "./s3-installation.ts";
+
+const FAULTS = [
+  "hang",
+  "slow-down",
+  "reset",
+  "truncated",
+  "lost-response",
+  "expired-credentials",
+  "clock-skew",
+  "access-denied",
+  "no-bucket",
+  "proxy-404",
+  "proxy-200",
+] as const satisfies S3Fault[];
+
+it.concurrent.each(FAULTS)(
+  "nothing is lost, duplicated or taken for damage during %s",
+  async (fault) => {
+    await using hearth = await S3Installation.start(["-storage.request-timeout=1s", "-log.level=info"]);
+    const { s3, server, worker } = hearth;
+    const fail = (...uses: Use[]): void => {
+      s3.plan = (call) => (uses.some((use) => use === useOf(call)) ? fault : undefined);
+    };
+    const logs = (process: typeof server, pattern: RegExp): Promise<void> =>
+      hearth.until(`a log line matches ${pattern}`, () => pattern.test(process.logs));
+    const segments = (): string[] => [...s3.objects.keys()].filter((key) => key.startsWith("segments/"));
+
+    fail("writer put");
+    await expect(hearth.push()).rejects.toThrow(/503.*segment upload/u);
+    // An upload whose response was lost leaves an orphan, which stays until a sweep removes it.
+    const orphans = segments();
+
+    fail("backend get", "worker get");
+    await hearth.push();
+    await hearth.push();
+    await expect(hearth.expectAllProfiles()).rejects.toThrow(/503.*object storage failed/u);
+    fail("worker get");
+    await logs(worker, /returned.*on GetObject/u);
+
+    fail("worker put");
+    await logs(worker, /returned.*on PutObject/u);
+    await hearth.expectAllProfiles();
+
+    fail("worker delete");
+    await logs(worker, /could not remove all objects/u);
+    await hearth.expectAllProfiles();
+
+    fail("metastore list");
+    await logs(server, /on ListObjectsV2/u);
+    await hearth.expectAllProfiles();
+
+    fail();
+    await hearth.until("the merged segments are removed", () => segments().length === orphans.length);
+    await hearth.expectAllProfiles();
+    expect(server.logs).not.toMatch(/quarantin|damaged/u);
+  },
+  600_000,
+);

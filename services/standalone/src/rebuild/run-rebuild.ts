@@ -13,6 +13,7 @@ import {
   summaryText,
   type RebuildObserver,
 } from "@hearth/metastore";
+import { bucketLocation } from "@hearth/object-store";
 import { retry, systemClock } from "@hearth/runtime";
 import { CompactionAdminService } from "@hearth/proto/hearth/metastore/v1";
 import type { ReadinessCheck } from "@hearth/server";
@@ -43,7 +44,7 @@ export async function runRebuild(
   const fail = (problem: string): void => failed.abort(new UnavailableError(problem));
   const context = new ProcessContext(withoutPeerPort(settings), logger, fail);
   await using _ = context.resources;
-  await expectBucket(context.storageDir);
+  if (settings.storage.backend === "filesystem") await expectBucket(bucketLocation(settings.storage));
   const objectStore = await context.openObjectStore();
   const stop = AbortSignal.any([signal, failed.signal]);
   const transport = await connectToOwner(context, { terminal, onFatal: fail }, stop);

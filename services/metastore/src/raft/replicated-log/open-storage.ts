@@ -1,5 +1,5 @@
 import { KvUnreadableError, type KvStore } from "@hearth/kv-store";
-import { diskErrorOf, invariant } from "@hearth/errors";
+import { diskErrorOf, FailedPreconditionError, invariant } from "@hearth/errors";
 import type { Directory } from "../disk/directory.ts";
 import { readDivergence } from "./divergence-mark.ts";
 import { HARD_STATE_FILE, HardStateFile, RECOVERING_HARD_STATE_FILE, type HardState } from "./hard-state.ts";
@@ -72,6 +72,7 @@ export type StorageOutcome =
 /**
  * Opens a node's files, and loads the snapshot that its log continues from into the state machine.
  *
+ * @throws {FailedPreconditionError} if the settings name other initial peers than before.
  * @throws {KvLockedError} if another process has the log open, and disk errors.
  */
 export async function openStorage(
@@ -84,7 +85,7 @@ export async function openStorage(
     return { type: "refused", reason: "UNREADABLE", cause: examined.cause };
   }
   try {
-    return await carryOut(examined, deps);
+    return await carryOut({ ...examined, membership: await checkedMembership(examined, cluster) }, deps);
   } catch (error) {
     // Otherwise, the files would still be locked at the next attempt.
     await closeExamined(examined);
@@ -193,6 +194,28 @@ async function planFrom(
   });
   const membership = header?.membership ?? bootstrapMembership(cluster.initialPeers);
   return { plan, snapshot, membership, isMembershipOfSettings: header === undefined, findings };
+}
+
+/**
+ * Until a snapshot or a log entry names the voters, only the settings do. A founder that is
+ * restarted with other peers could then form a majority of its own. The cluster id reveals this,
+ * because it is a hash of the founders' names.
+ */
+async function checkedMembership(examined: ExaminedStorage, cluster: ClusterSettings): Promise<Membership> {
+  const { plan, identity, log, membership } = examined;
+  const isFounder = identity.nodeId === firstIdentity(identityOf(cluster)).nodeId;
+  if (plan.type !== "start" || !examined.isMembershipOfSettings || !isFounder) return membership;
+  const founders = [cluster.initialPeers, [cluster.nodeName]].find(
+    (peers) => firstIdentity({ ...identityOf(cluster), peers }).clusterId === identity.clusterId,
+  );
+  if (founders) return bootstrapMembership(founders);
+  for await (const { index, entry } of log.entries(0)) {
+    if (entry?.type === "membership" && index <= plan.end.index) return membership;
+  }
+  throw new FailedPreconditionError(
+    "the metastore group was formed with other peers; restore the previous -metastore.raft.bootstrap-peers, " +
+      `and add or remove nodes while the group is running: got=${cluster.initialPeers.join(",")}`,
+  );
 }
 
 async function carryOut(examined: ExaminedStorage, deps: StorageDeps): Promise<StorageOutcome> {

@@ -18,7 +18,7 @@ interface Node extends AsyncDisposable {
   readonly machine: ListMachine;
 }
 
-async function startNode(folder: string): Promise<Node> {
+async function startNode(folder: string, initialPeers = ["node"]): Promise<Node> {
   const machine = new ListMachine();
   const directory = await openDirectory(folder);
   const snapshots = await openDirectory(join(folder, "snapshots"));
@@ -36,7 +36,7 @@ async function startNode(folder: string): Promise<Node> {
     {
       clusterName: "test",
       nodeName: "node",
-      initialPeers: ["node"],
+      initialPeers,
       trailingEntries: 5,
       retainedSnapshots: 2,
       snapshotCompression: "zstd",
@@ -140,5 +140,22 @@ describe("a node on a real disk", () => {
       }
     }
     expect([...outcomes].toSorted()).toEqual(["harmless", "refused"]);
+  });
+});
+
+describe("a node whose list of peers changes before its first snapshot", () => {
+  it("does not leave its group to lead alone", async () => {
+    const folder = join(workspace, "shrunk");
+    await (await startNode(folder, ["node", "second", "third"]))[Symbol.asyncDispose]();
+    await expect(startNode(folder)).rejects.toThrow("-metastore.raft.bootstrap-peers");
+    await using node = await startNode(folder, ["third", "second", "node"]);
+    expect(node.log.node?.membership.voters).toHaveLength(3);
+  });
+
+  it("remains the only voter until the new peers have joined", async () => {
+    const folder = join(workspace, "grown");
+    await (await startNode(folder))[Symbol.asyncDispose]();
+    await using node = await startNode(folder, ["node", "second", "third"]);
+    expect(node.log.node?.membership.voters).toEqual(["node/0"]);
   });
 });

@@ -48,9 +48,14 @@ function entriesOf(map, prefix) {
 function chartSchema() {
   const { children } = values.find(({ name }) => name === "pyroscope");
   const overridable = children.slice(children.findIndex(({ name }) => name === FIRST_COMPONENT_KEY));
-  const component = objectSchema(overridable, ({ name }) => ({ $ref: `#/properties/pyroscope/properties/${name}` }));
+  const component = objectSchema(overridable, ({ name }) => ({
+    $ref: `#/properties/pyroscope/properties/${name}`,
+  }));
   const root = objectSchema(values, schemaOf);
-  root.properties.enabled = { description: "Lets a parent chart turn this chart on and off.", type: "boolean" };
+  root.properties.enabled = {
+    description: "Lets a parent chart turn this chart on and off.",
+    type: "boolean",
+  };
   return {
     $schema: "http://json-schema.org/draft-07/schema#",
     ...root,

@@ -5,14 +5,15 @@ import { afterAll, describe, expect, it } from "@jest/globals";
 import { parse } from "yaml";
 
 import { findProgram, runProgram } from "../support/commands.ts";
-import { quickStart } from "../support/quick-start.ts";
 import { ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { CHART, DEPLOY } from "./render.ts";
 
 const RULES_PATH = join(CHART, "alerts.yaml");
 const START_TIMEOUT_MS = 180_000;
-const { groups } = parse(readFileSync(RULES_PATH, "utf8")) as { groups: { rules: { alert: string; expr: string }[] }[] };
+const { groups } = parse(readFileSync(RULES_PATH, "utf8")) as {
+  groups: { rules: { alert: string; expr: string }[] }[];
+};
 const rules = groups.flatMap((group) => group.rules);
 const folder = temporaryFolder("alerts");
 afterAll(() => folder.remove());
@@ -22,22 +23,32 @@ it("docs/operate.md explains every alert", () => {
   expect(page.match(/(?<=^\| `)Hearth\w+/gmu)).toEqual(rules.map(({ alert }) => alert));
 });
 
-it("the server exports every metric that the alerts use", async () => {
-  const overrides = join(folder.path, "overrides.yaml");
-  writeFileSync(overrides, "overrides: {}");
-  await using server = await ServerProcess.start({ dir: folder.path, env: quickStart, flags: [`-runtime-config.file=${overrides}`] });
-  const page = await (await fetch(`${server.url}/metrics`)).text();
-  const exported = [...page.matchAll(/^# TYPE (\w+) (\w+)/gmu)].flatMap(([, name, type]) =>
-    type === "histogram" ? [`${name}_bucket`, `${name}_count`] : name,
-  );
-  const used = rules.flatMap(({ expr }) => expr.match(/\w+(?=\{)/gu) ?? []);
-  // Prometheus itself records `up`.
-  expect(used.filter((name) => !exported.includes(name))).toEqual(["up"]);
-}, START_TIMEOUT_MS);
+it(
+  "the server exports every metric that the alerts use",
+  async () => {
+    const overrides = join(folder.path, "overrides.yaml");
+    writeFileSync(overrides, "overrides: {}");
+    await using server = await ServerProcess.start({
+      dir: folder.path,
+      flags: [`-runtime-config.file=${overrides}`],
+    });
+    const page = await (await fetch(`${server.url}/metrics`)).text();
+    const exported = [...page.matchAll(/^# TYPE (\w+) (\w+)/gmu)].flatMap(([, name, type]) =>
+      type === "histogram" ? [`${name}_bucket`, `${name}_count`] : name,
+    );
+    const used = rules.flatMap(({ expr }) => expr.match(/\w+(?=\{)/gu) ?? []);
+    // Prometheus itself records `up`.
+    expect(used.filter((name) => !exported.includes(name))).toEqual(["up"]);
+  },
+  START_TIMEOUT_MS,
+);
 
 (findProgram("promtool") === undefined ? describe.skip : describe)("promtool", () => {
   it("fires each alert for its symptom, and none for a healthy cluster", async () => {
-    const symptoms = parse(readFileSync(join(import.meta.dirname, "symptoms.yaml"), "utf8")) as Record<string, Record<string, string>>;
+    const symptoms = parse(readFileSync(join(import.meta.dirname, "symptoms.yaml"), "utf8")) as Record<
+      string,
+      Record<string, string>
+    >;
     expect(Object.keys(symptoms)).toEqual(["healthy", ...rules.map(({ alert }) => alert)]);
     const tests = Object.entries(symptoms).map(([name, changes]) => ({
       name,

@@ -17,7 +17,9 @@ const GATEWAY = "--set=httpRoute.enabled=true,httpRoute.gateway.name=public";
 
 /** `npm test` skips what needs a missing tool, whereas `npm run test:chart` fails. */
 function withTools(...names: string[]): typeof describe | typeof describe.skip {
-  return process.env["REQUIRE_CHART_TOOLS"] !== undefined || names.every(findProgram) ? describe : describe.skip;
+  return process.env["REQUIRE_CHART_TOOLS"] !== undefined || names.every(findProgram)
+    ? describe
+    : describe.skip;
 }
 
 it("the schema and the README of the chart match its values", async () => {
@@ -41,22 +43,35 @@ it("the server accepts the settings of the compose file, which runs every servic
 });
 
 withTools("helm")("the chart", () => {
-  it.each([...valueSets])("passes lint, and matches the golden file (npm run chart) of $name", async (set) => {
-    await runProgram("helm", ["lint", "--strict", CHART, "--values", set.valuesPath]);
-    expect(await renderGolden(set)).toBe(readFileSync(set.goldenPath, "utf8"));
-  });
+  it.each([...valueSets])(
+    "passes lint, and matches the golden file (npm run chart) of $name",
+    async (set) => {
+      await runProgram("helm", ["lint", "--strict", CHART, "--values", set.valuesPath]);
+      expect(await renderGolden(set)).toBe(readFileSync(set.goldenPath, "utf8"));
+    },
+  );
 
   it("sends every route to its service, through the Ingresses and the HTTPRoute", async () => {
     const manifests = parseManifests(await render(MICROSERVICES, GATEWAY, "--set=ingress.enabled=true"));
     const rulesOf = <Rule>(kind: string, name: string): Rule[] =>
-      (manifests.find((each) => each.kind === kind && each.metadata.name === name)!.spec as { rules: Rule[] }).rules;
+      (manifests.find((each) => each.kind === kind && each.metadata.name === name)!.spec as { rules: Rule[] })
+        .rules;
     for (const { path, service, grpc } of loadRoutes()) {
       const name = `hearth-${service}`;
-      const [ingress] = rulesOf<{ http: { paths: { path: string }[] } }>("Ingress", grpc ? "hearth-grpc" : "hearth");
-      expect(ingress?.http.paths.filter((each) => each.path === path)).toMatchObject([{ backend: { service: { name } } }]);
+      const [ingress] = rulesOf<{ http: { paths: { path: string }[] } }>(
+        "Ingress",
+        grpc ? "hearth-grpc" : "hearth",
+      );
+      expect(ingress?.http.paths.filter((each) => each.path === path)).toMatchObject([
+        { backend: { service: { name } } },
+      ]);
       const rules = rulesOf<{ matches: { path: { value: string } }[] }>("HTTPRoute", "hearth");
-      expect(rules.filter(({ matches }) => matches.some((match) => match.path.value === path))).toMatchObject([{ backendRefs: [{ name }] }]);
-      expect(manifests.filter((each) => each.kind === "Service" && each.metadata.name === name)).toHaveLength(1);
+      expect(rules.filter(({ matches }) => matches.some((match) => match.path.value === path))).toMatchObject(
+        [{ backendRefs: [{ name }] }],
+      );
+      expect(manifests.filter((each) => each.kind === "Service" && each.metadata.name === name)).toHaveLength(
+        1,
+      );
     }
   });
 
@@ -92,7 +107,11 @@ withTools("helm")("the chart", () => {
   });
 });
 
-withTools("helm", "kubeconform", "go")("kubeconform", () => {
+withTools(
+  "helm",
+  "kubeconform",
+  "go",
+)("kubeconform", () => {
   const folder = temporaryFolder("schemas");
   let location: string;
   beforeAll(async () => {
@@ -105,10 +124,15 @@ withTools("helm", "kubeconform", "go")("kubeconform", () => {
   }
 
   it.each([...valueSets])("accepts $name", async ({ valuesPath }) => {
-    expect(await validate(await render("--values", valuesPath))).toContain("Invalid: 0, Errors: 0, Skipped: 0");
+    expect(await validate(await render("--values", valuesPath))).toContain(
+      "Invalid: 0, Errors: 0, Skipped: 0",
+    );
   });
 
-  it.each(["pyroscope.securityContext.misspelled=1", "httpRoute.timeouts.misspelled=1s"])("finds %s", async (value) => {
-    await expect(validate(await render(GATEWAY, "--set", value))).rejects.toThrow("misspelled");
-  });
+  it.each(["pyroscope.securityContext.misspelled=1", "httpRoute.timeouts.misspelled=1s"])(
+    "finds %s",
+    async (value) => {
+      await expect(validate(await render(GATEWAY, "--set", value))).rejects.toThrow("misspelled");
+    },
+  );
 });

@@ -29,13 +29,19 @@ interface Schema {
 interface CustomResource {
   readonly group: string;
   readonly names: { readonly kind: string };
-  readonly versions: readonly { readonly name: string; readonly schema: { readonly openAPIV3Schema: Schema } }[];
+  readonly versions: readonly {
+    readonly name: string;
+    readonly schema: { readonly openAPIV3Schema: Schema };
+  }[];
 }
 
 /** @returns the value for kubeconform's `-schema-location`. */
 export async function writeSchemas(folder: string): Promise<string> {
   const write = (name: string, schema: object): void =>
-    writeFileSync(join(folder, `${name.toLowerCase()}.json`), JSON.stringify({ $schema: DRAFT, ...schema }, strict));
+    writeFileSync(
+      join(folder, `${name.toLowerCase()}.json`),
+      JSON.stringify({ $schema: DRAFT, ...schema }, strict),
+    );
 
   const openApi = await readFromModule(KUBERNETES, "api/openapi-spec/swagger.json");
   const { definitions } = JSON.parse(openApi) as { definitions: Record<string, Schema> };
@@ -47,7 +53,8 @@ export async function writeSchemas(folder: string): Promise<string> {
     }
   }
   for (const [module, path] of CUSTOM_RESOURCES) {
-    const { group, names, versions } = (parse(await readFromModule(module, path)) as { spec: CustomResource }).spec;
+    const { group, names, versions } = (parse(await readFromModule(module, path)) as { spec: CustomResource })
+      .spec;
     for (const { name, schema } of versions) write(`${group}-${name}-${names.kind}`, schema.openAPIV3Schema);
   }
   return join(folder, "{{.Group}}-{{.ResourceAPIVersion}}-{{.ResourceKind}}.json");

@@ -14,11 +14,13 @@ export interface ValueSet {
 
 /** The golden files of the first two sets are the plain manifests that users can apply. */
 export const valueSets: readonly ValueSet[] = [
-  ...Object.entries({ "single-binary": "values.yaml", microservices: "values-microservices.yaml" }).map(([name, file]) => ({
-    name,
-    valuesPath: join(CHART, file),
-    goldenPath: join(DEPLOY, "kubernetes", `${name}.yaml`),
-  })),
+  ...Object.entries({ "single-binary": "values.yaml", microservices: "values-microservices.yaml" }).map(
+    ([name, file]) => ({
+      name,
+      valuesPath: join(CHART, file),
+      goldenPath: join(DEPLOY, "kubernetes", `${name}.yaml`),
+    }),
+  ),
   ...readdirSync(join(import.meta.dirname, "values")).map((file) => ({
     name: basename(file, ".yaml"),
     valuesPath: join(import.meta.dirname, "values", file),

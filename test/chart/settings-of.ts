@@ -26,13 +26,27 @@ export function settingsOfWorkloads(manifests: readonly Manifest[]): HearthSetti
     const container = spec?.template?.spec.containers[0];
     if (container === undefined) return [];
     const argv = container.args.map((flag) => flag.replace("$(POD_NAME)", `${metadata.name}-0`));
-    return settingsOf(argv, Object.fromEntries(container.env.map(({ name, value }) => [name, value])), configFile);
+    return settingsOf(
+      argv,
+      Object.fromEntries(container.env.map(({ name, value }) => [name, value])),
+      configFile,
+    );
   });
 }
 
 /** @throws {SettingsError} if the server would refuse to start. */
-export function settingsOf(argv: readonly string[], env: Record<string, string | undefined>, configFile = ""): HearthSettings {
-  const outcome = loadSettings(schemas, { argv, env, readFile: () => configFile, versionText: "", modulesText: "" });
+export function settingsOf(
+  argv: readonly string[],
+  env: Record<string, string | undefined>,
+  configFile = "",
+): HearthSettings {
+  const outcome = loadSettings(schemas, {
+    argv,
+    env,
+    readFile: () => configFile,
+    versionText: "",
+    modulesText: "",
+  });
   if (outcome.type === "print") throw new Error("these flags do not start the server");
   return outcome.settings;
 }

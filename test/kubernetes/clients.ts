@@ -22,7 +22,13 @@ const GOLDEN_CASES = ["core-go-sdk", "core-python-push", "core-otlp", "core-rend
 export async function checkClients(namespace: Namespace, url: string): Promise<void> {
   const cases = loadGoldenCases();
   for (const name of GOLDEN_CASES) {
-    assert.deepEqual(await replayCase(url, cases.find((golden) => golden.name === name)!), []);
+    assert.deepEqual(
+      await replayCase(
+        url,
+        cases.find((golden) => golden.name === name)!,
+      ),
+      [],
+    );
   }
   assert.match(await (await fetch(url, CALL)).text(), /<title>.*Hearth/u);
 
@@ -38,7 +44,9 @@ export async function checkOverrides(release: Release, url: string): Promise<voi
   const pods = await release.namespace.pods();
   await release.apply({ "pyroscope.tenantOverrides": { [TENANT]: { max_query_length: "1m" } } });
   const grpc = createGrpcTransport({ baseUrl: url, idleConnectionTimeoutMs: 1_000 });
-  await eventually(() => assert.rejects(functionsOf(grpc, "sdk", "wall:wall:nanoseconds:wall:nanoseconds"), /max.query.length/u));
+  await eventually(() =>
+    assert.rejects(functionsOf(grpc, "sdk", "wall:wall:nanoseconds:wall:nanoseconds"), /max.query.length/u),
+  );
   assert.deepEqual(await release.namespace.pods(), pods);
 }
 
@@ -69,6 +77,8 @@ async function exportProfile(transport: Transport): Promise<void> {
     locationTable: [{}, { lines: [{ functionIndex: 1 }] }],
     stackTable: [{}, { locationIndices: [1] }],
   };
-  const resourceProfiles = [{ resource: { attributes: [service] }, scopeProfiles: [{ profiles: [profile] }] }];
+  const resourceProfiles = [
+    { resource: { attributes: [service] }, scopeProfiles: [{ profiles: [profile] }] },
+  ];
   await createClient(ProfilesService, transport).export({ resourceProfiles, dictionary }, CALL);
 }

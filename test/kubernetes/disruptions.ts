@@ -6,7 +6,8 @@ import type { Release } from "./release.ts";
 import { BUCKET_DIR } from "./tool-pods.ts";
 
 /** Prints the id of Hearth's process in its pod. */
-const FIND_SERVER = 'cd /proc; for id in [0-9]*; do if [ $id/exe -ef /usr/local/bin/node ]; then echo $id; fi; done';
+const FIND_SERVER =
+  "cd /proc; for id in [0-9]*; do if [ $id/exe -ef /usr/local/bin/node ]; then echo $id; fi; done";
 
 /**
  * Sends SIGKILL to a component's process; in the metastore, to the leader's. Deleting the pod would
@@ -52,7 +53,10 @@ export async function restoreBackup(release: Release): Promise<void> {
   await namespace.kubectl("delete", "pvc", "--selector=app.kubernetes.io/component=metastore");
   const extraArgs = { "metastore.raft.snapshots-import-key": await oldestBackup(namespace) };
   await release.apply({ [`${metastore}.replicaCount`]: 3, [`${metastore}.extraArgs`]: extraArgs });
-  assert.match(await namespace.get("hearth-metastore-0", "/metrics"), /^pyroscope_metastore_index_blocks [1-9]/mu);
+  assert.match(
+    await namespace.get("hearth-metastore-0", "/metrics"),
+    /^pyroscope_metastore_index_blocks [1-9]/mu,
+  );
   const address = "-metastore.address=dns:///hearth-metastore-headless:9095";
   await namespace.exec("hearth-metastore-0", "hearth", "rebuild-index", "-after-restore", address);
   await release.apply({ [`${metastore}.extraArgs`]: {}, [workerCount]: 2 });
@@ -60,9 +64,17 @@ export async function restoreBackup(release: Release): Promise<void> {
 
 /** The oldest backup is the hardest case: some of its blocks have been compacted and removed. */
 async function oldestBackup(namespace: Namespace): Promise<string> {
-  const listing = await namespace.exec("s3", "sh", "-c", `cd ${BUCKET_DIR} && ls metastore/snapshots/*/*.bin`);
+  const listing = await namespace.exec(
+    "s3",
+    "sh",
+    "-c",
+    `cd ${BUCKET_DIR} && ls metastore/snapshots/*/*.bin`,
+  );
   const indexOf = (key: string): number => Number.parseInt(basename(key), 10);
-  return listing.trim().split("\n").toSorted((a, b) => indexOf(a) - indexOf(b))[0]!;
+  return listing
+    .trim()
+    .split("\n")
+    .toSorted((a, b) => indexOf(a) - indexOf(b))[0]!;
 }
 
 function leaderOf(namespace: Namespace): Promise<string> {

@@ -54,7 +54,9 @@ async function buildPrepared(name: string, prepare: (folder: string) => unknown)
 function copyTools(folder: string): void {
   const s3Server = findProgram("versitygw");
   if (s3Server === undefined)
-    throw new Error("versitygw is not installed; run: go install github.com/versity/versitygw/cmd/versitygw@latest");
+    throw new Error(
+      "versitygw is not installed; run: go install github.com/versity/versitygw/cmd/versitygw@latest",
+    );
   cpSync(join(import.meta.dirname, "tools"), folder, { recursive: true });
   cpSync(s3Server, join(folder, "versitygw"), { dereference: true });
 }

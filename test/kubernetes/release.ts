@@ -30,7 +30,14 @@ export class Release {
   async submit(changes: Readonly<Record<string, unknown>>): Promise<void> {
     const values = Object.entries({ ...this.#values, ...changes });
     const flags = values.map(([path, value]) => `--set-json=${path}=${JSON.stringify(value)}`);
-    await this.#helm("upgrade", CHART, "--install", "--values", join(import.meta.dirname, "values.yaml"), ...flags);
+    await this.#helm(
+      "upgrade",
+      CHART,
+      "--install",
+      "--values",
+      join(import.meta.dirname, "values.yaml"),
+      ...flags,
+    );
     Object.assign(this.#values, changes);
   }
 
@@ -38,10 +45,22 @@ export class Release {
   async settle(): Promise<void> {
     await eventually(async () => {
       const pods = await this.namespace.pods();
-      assert.deepEqual(pods.filter(({ isReady }) => !isReady), []);
-      const workloads = await this.namespace.list<Workload>("deployments,statefulsets", "app.kubernetes.io/component");
-      assert.deepEqual(workloads.filter(isRollingOut).map(({ metadata }) => metadata.name), []);
-      assert.equal(pods.length, workloads.reduce((sum, { spec }) => sum + spec.replicas, 0));
+      assert.deepEqual(
+        pods.filter(({ isReady }) => !isReady),
+        [],
+      );
+      const workloads = await this.namespace.list<Workload>(
+        "deployments,statefulsets",
+        "app.kubernetes.io/component",
+      );
+      assert.deepEqual(
+        workloads.filter(isRollingOut).map(({ metadata }) => metadata.name),
+        [],
+      );
+      assert.equal(
+        pods.length,
+        workloads.reduce((sum, { spec }) => sum + spec.replicas, 0),
+      );
     });
   }
 
@@ -56,5 +75,7 @@ export class Release {
 
 function isRollingOut({ metadata, spec, status }: Workload): boolean {
   const { observedGeneration, updatedReplicas = 0, availableReplicas = 0 } = status;
-  return observedGeneration !== metadata.generation || Math.min(updatedReplicas, availableReplicas) < spec.replicas;
+  return (
+    observedGeneration !== metadata.generation || Math.min(updatedReplicas, availableReplicas) < spec.replicas
+  );
 }

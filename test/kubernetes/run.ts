@@ -20,7 +20,14 @@ import { Namespace } from "./namespace.ts";
 import { Release } from "./release.ts";
 import { startProxy, startS3Server } from "./tool-pods.ts";
 
-const COMPONENTS = ["distributor", "segment-writer", "metastore", "compaction-worker", "query-frontend", "query-backend"];
+const COMPONENTS = [
+  "distributor",
+  "segment-writer",
+  "metastore",
+  "compaction-worker",
+  "query-frontend",
+  "query-backend",
+];
 const SCENARIOS = { "single-binary": testSingleBinary, microservices: testMicroservices };
 
 const { values: options } = parseArgs({ options: { only: { type: "string" }, keep: { type: "boolean" } } });
@@ -82,7 +89,8 @@ async function upgrade(release: Release): Promise<void> {
 }
 
 async function disruptMicroservices(release: Release, load: SteadyLoad): Promise<void> {
-  for (const component of COMPONENTS) await disrupt(load, `kill a ${component}`, () => killProcess(release, component));
+  for (const component of COMPONENTS)
+    await disrupt(load, `kill a ${component}`, () => killProcess(release, component));
   const restartCount = (await release.namespace.pods()).reduce((sum, pod) => sum + pod.restartCount, 0);
   assert.equal(restartCount, COMPONENTS.length, "only the killed processes may have restarted");
   for (const count of [5, 2]) {
@@ -91,7 +99,8 @@ async function disruptMicroservices(release: Release, load: SteadyLoad): Promise
   }
   await disrupt(load, "delete the leader's pod", () => deleteLeader(release, { withVolume: false }));
   await disrupt(load, "delete the leader's volume", () => deleteLeader(release, { withVolume: true }));
-  for (const component of COMPONENTS) await disrupt(load, `evict a ${component}`, () => evictTwo(release, component));
+  for (const component of COMPONENTS)
+    await disrupt(load, `evict a ${component}`, () => evictTwo(release, component));
 }
 
 async function passes(name: string, scenario: (release: Release) => Promise<void>): Promise<boolean> {

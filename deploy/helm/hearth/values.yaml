@@ -172,15 +172,24 @@ pyroscope:
     behavior: {}
   # Security context of pods.
   podSecurityContext:
-    { runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, fsGroupChangePolicy: OnRootMismatch, seccompProfile: { type: RuntimeDefault } }
+    {
+      runAsNonRoot: true,
+      runAsUser: 10001,
+      runAsGroup: 10001,
+      fsGroup: 10001,
+      fsGroupChangePolicy: OnRootMismatch,
+      seccompProfile: { type: RuntimeDefault },
+    }
   # Security context of Hearth's container.
-  securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+  securityContext:
+    { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
   # Lets sidecars and debug containers see Hearth's process and send signals to it.
   shareProcessNamespace: false
   # Affinity of pods. Unless it has a `podAntiAffinity`, the pods of a component prefer different nodes.
   affinity: {}
   # How pods are spread. A constraint without a `labelSelector` applies to the pods of each component.
-  topologySpreadConstraints: [{ topologyKey: topology.kubernetes.io/zone, maxSkew: 1, whenUnsatisfiable: ScheduleAnyway }]
+  topologySpreadConstraints:
+    [{ topologyKey: topology.kubernetes.io/zone, maxSkew: 1, whenUnsatisfiable: ScheduleAnyway }]
   # Labels of the nodes on which pods may run.
   nodeSelector: {}
   # Taints that pods tolerate.
@@ -209,22 +218,46 @@ architecture:
     v2:
       # Accepts and decodes profiles.
       distributor:
-        { kind: Deployment, replicaCount: 2, resources: { requests: { cpu: 500m, memory: 384Mi }, limits: { memory: 1536Mi } } }
+        {
+          kind: Deployment,
+          replicaCount: 2,
+          resources: { requests: { cpu: 500m, memory: 384Mi }, limits: { memory: 1536Mi } },
+        }
       # Stores profiles in the bucket.
       segment-writer:
-        { kind: Deployment, replicaCount: 3, resources: { requests: { cpu: 250m, memory: 384Mi }, limits: { memory: 1Gi } } }
+        {
+          kind: Deployment,
+          replicaCount: 3,
+          resources: { requests: { cpu: 250m, memory: 384Mi }, limits: { memory: 1Gi } },
+        }
       # Keeps the index.
       metastore:
-        { kind: StatefulSet, replicaCount: 3, resources: { requests: { cpu: 250m, memory: 512Mi }, limits: { memory: 2Gi } } }
+        {
+          kind: StatefulSet,
+          replicaCount: 3,
+          resources: { requests: { cpu: 250m, memory: 512Mi }, limits: { memory: 2Gi } },
+        }
       # Merges small blocks into larger ones.
       compaction-worker:
-        { kind: Deployment, replicaCount: 2, resources: { requests: { cpu: 500m, memory: 512Mi }, limits: { memory: 2Gi } } }
+        {
+          kind: Deployment,
+          replicaCount: 2,
+          resources: { requests: { cpu: 500m, memory: 512Mi }, limits: { memory: 2Gi } },
+        }
       # Plans queries and serves the pages.
       query-frontend:
-        { kind: Deployment, replicaCount: 2, resources: { requests: { cpu: 100m, memory: 256Mi }, limits: { memory: 1Gi } } }
+        {
+          kind: Deployment,
+          replicaCount: 2,
+          resources: { requests: { cpu: 100m, memory: 256Mi }, limits: { memory: 1Gi } },
+        }
       # Reads blocks.
       query-backend:
-        { kind: Deployment, replicaCount: 2, resources: { requests: { cpu: 500m, memory: 640Mi }, limits: { memory: 1536Mi } } }
+        {
+          kind: Deployment,
+          replicaCount: 2,
+          resources: { requests: { cpu: 500m, memory: 640Mi }, limits: { memory: 1536Mi } },
+        }
     # Ignored, because Hearth has none of these components.
     v1: {}
     # Ignored, because Hearth does not gossip.

@@ -8,7 +8,8 @@ pyroscope:
   serviceAccount: { create: false, name: existing }
   extraLabels: { team: platform }
   podAnnotations: { example.com/owner: platform }
-  extraArgs: { query-backend.cache-size: 1073741824, metastore.min-ready-duration: 1s, tracing.enabled: false }
+  extraArgs:
+    { query-backend.cache-size: 1073741824, metastore.min-ready-duration: 1s, tracing.enabled: false }
   extraEnvVars: { HEARTH_LOG_FORMAT: json, UV_THREADPOOL_SIZE: 16 }
   extraCustomEnvVars:
     AWS_SECRET_ACCESS_KEY: { valueFrom: { secretKeyRef: { name: s3, key: secret } } }

@@ -47,8 +47,18 @@ install_system() {
   install -d -o 10001 -g 10001 "$root/data" "$root/home/hearth"
 }
 
+# Pruning too much must fail the build, even if it affects code that is loaded only on demand.
+check_imports() {
+  for module in ./libs/object-store/src/*/*-client.js ./libs/telemetry/src/tracing-sdk.js \
+    ./services/standalone/src/run-server.js @azure/identity node_modules/@aws-sdk/credential-provider-*; do
+    set -- "$@" --import "${module#node_modules/}"
+  done
+  "$root/usr/local/bin/node" "$@" --eval ''
+}
+
 install_commands
 prune_packages
 install_system
 "$root/usr/local/bin/node" --no-warnings deploy/image/strip-types.mjs
+check_imports
 rm -r deploy package-lock.json

@@ -33,12 +33,12 @@ it(
       flags: [`-runtime-config.file=${overrides}`],
     });
     const page = await (await fetch(`${server.url}/metrics`)).text();
-    const exported = [...page.matchAll(/^# TYPE (\w+) (\w+)/gmu)].flatMap(([, name, type]) =>
+    const exported = new Set([...page.matchAll(/^# TYPE (\w+) (\w+)/gmu)].flatMap(([, name, type]) =>
       type === "histogram" ? [`${name}_bucket`, `${name}_count`] : name,
-    );
+    ));
     const used = rules.flatMap(({ expr }) => expr.match(/\w+(?=\{)/gu) ?? []);
     // Prometheus itself records `up`.
-    expect(used.filter((name) => !exported.includes(name))).toEqual(["up"]);
+    expect(used.filter((name) => !exported.has(name))).toEqual(["up"]);
   },
   START_TIMEOUT_MS,
 );

@@ -24,7 +24,7 @@ const SAMPLES = 500;
 const PUSHES = 50;
 
 /**
- * Measures the way from pushed columns to acknowledged segments. Bucket and metastore are stubs
+ * Measures the path from pushed columns to acknowledged segments. Bucket and metastore are stubs
  * that take no time.
  */
 export function register(): void {

@@ -50,8 +50,8 @@ function endOfValue(message: Uint8Array, wireType: number, at: number): number {
 }
 
 /**
- * Reads a varint. The value is correct only for tags and lengths; for longer numbers, only the end
- * is.
+ * Reads a varint. The end position is always correct, but the value only for small numbers such as
+ * tags and lengths.
  */
 function readVarint(message: Uint8Array, start: number): { value: number; end: number } {
   let value = 0;

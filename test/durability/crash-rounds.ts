@@ -69,7 +69,7 @@ export async function settle(dir: string): Promise<readonly string[]> {
   return (await checkSettled(parts.stores)).map((problem) => `in the bucket: ${problem}`);
 }
 
-/** Kills a process before it is ready, in one of four rounds. */
+/** In one out of four rounds, kills a process before it is ready. */
 async function crashWhileStarting(options: ServerOptions, random: Random): Promise<void> {
   if (random.next() < 0.75) return;
   const starting = await ServerProcess.launch(options);

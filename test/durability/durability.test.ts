@@ -50,7 +50,7 @@ describe("a server killed under load", () => {
   it(
     "responds correctly or reports the loss when one of its files is damaged",
     async () => {
-      // Every other kind: each trial restarts the server.
+      // Test only every second kind of file, because each trial restarts the server.
       const files = oneOfEachKind(dataFilesIn(options.dir), random).filter((_, index) => index % 2 === 0);
       const trials = files.map((file, index) => ({ file, damage: DAMAGES[index % DAMAGES.length]! }));
       const offenses = [];

@@ -27,7 +27,10 @@ import { Version } from "@hearth/proto/version/v1";
 import { buildRequest } from "../conformance/build-request.ts";
 import { loadGoldenCases, type Step } from "../conformance/golden-case.ts";
 
-/** A request to be mutated. It is valid, or at least handwritten. */
+/**
+ * A request that the fuzzer mutates. Most seeds are valid requests; the rest are deliberately
+ * invalid ones from the golden cases.
+ */
 export interface Seed {
   readonly method: string;
   readonly path: string;

@@ -19,7 +19,10 @@ export interface DeleterDeps {
 
 const HOUR_MS = 3_600_000;
 const TRIES = 4;
-/** Maximum wait for a merge to start, so that a deletion comes too late for it. */
+/**
+ * The deleter waits up to this long for a merge to start, so that its deletion arrives in the
+ * middle of one.
+ */
 const MAX_WAIT_S = 120;
 /** Interval for checking whether a day is being summed. That is rarer than a merge. */
 const SUMS_LOOK_MS = 20_000;

@@ -19,7 +19,7 @@ import type { World } from "./world.ts";
 
 /** Number of commands between checks of all blocks, which are slow. */
 const LOOK_EVERY = 20;
-/** A command that changes blocks counts as this many in {@link LOOK_EVERY}. */
+/** A command that changes blocks counts as this many commands toward {@link LOOK_EVERY}. */
 const CHANGE = 6;
 
 /** Observes everything that happens, and throws as soon as a rule is broken. */

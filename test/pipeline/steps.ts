@@ -98,7 +98,7 @@ export class Machine {
     this.#queue.after(1_000, () => this.#thaw());
   }
 
-  /** Calls `goOn` at the end of the freeze, unless the machine crashes before. */
+  /** Calls `goOn` at the end of the freeze, unless the machine crashes first. */
   whenThawed(goOn: () => void): void {
     this.#frozen.push(goOn);
   }

@@ -67,7 +67,7 @@ export interface TierSettings {
   readonly settleMs: number;
   /** By tenant and tier: the age at which data is summed. Absent tiers are not used. */
   readonly ages: Readonly<Record<string, Readonly<Record<string, number>>>>;
-  /** What is gathered after each day; absent for nothing. */
+  /** The rule for gathering a day's small blocks. If it is absent, nothing is gathered. */
   readonly gather?: Omit<GatherRule, "sinceMs" | "beforeMs">;
   readonly maxJobs: number;
   readonly maxBlocks: number;

@@ -13,8 +13,8 @@ const MIN_FREEZE_MS = 1_000;
 const MAX_FREEZE_MS = 4_000;
 const SLOW_MS = 3_000;
 /**
- * Delays of a slow disk. With the shorter one, the leader stays. With the longer one, it steps
- * down.
+ * The range of delays of a slow disk. A leader keeps its role with the shortest delay, and steps
+ * down with the longest.
  */
 const MIN_SYNC_MS = 300;
 const MAX_SYNC_MS = 4_000;

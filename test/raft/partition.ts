@@ -25,7 +25,10 @@ export class Partition {
     return this.#cuts.get(`${from}>${to}`);
   }
 
-  /** The cut for an unknown sender. Its data is only blocked if that of all possible senders is. */
+  /**
+   * Returns the cut that applies to an unknown sender. Its data is blocked only if every possible
+   * sender is blocked.
+   */
   forUnknownSender(others: readonly string[], to: string): CutKind | undefined {
     const kinds = others.map((from) => this.between(from, to));
     return kinds.includes(undefined) ? undefined : kinds[0];

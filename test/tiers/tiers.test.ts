@@ -80,7 +80,7 @@ describe("days that are due for a tier", () => {
     }
   }
 
-  /** Returns the tiers of a tenant's blocks; undefined while some blocks are in none. */
+  /** Returns the tiers of a tenant's blocks, or undefined if some block is not in a tier yet. */
   const tiersOf = async (tenant: string): Promise<number[] | undefined> => {
     const response = await fetch(`${server.url}/compaction`, { headers: { accept: "application/json" } });
     const { tenants } = (await response.json()) as Report;

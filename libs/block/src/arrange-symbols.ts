@@ -50,7 +50,7 @@ function continueNames(symbols: Symbols, { names, nameOf }: KnownNames, memory: 
 class StringNumbers {
   readonly #strings: StringColumn;
   readonly #names: StringColumn;
-  /** New number + 1 for each old number; 0 if none is assigned yet. */
+  /** Maps each old number to its new number plus 1, or to 0 if none is assigned yet. */
   readonly #numbers: Uint32Array;
   /** Old numbers of the strings that are not names, in their new order. */
   readonly #others: number[] = [];

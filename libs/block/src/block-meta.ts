@@ -22,7 +22,7 @@ export interface BlockMeta {
   /** Size of the whole object. */
   readonly sizeBytes: number;
   readonly datasets: readonly DatasetMeta[];
-  /** Absent for segments, and in the index where it is not needed. */
+  /** Segments have no origin. The index also omits it unless it needs it. */
   readonly origin?: BlockOrigin;
 }
 

@@ -2,9 +2,10 @@ import { heap, type Memory } from "@hearth/arena";
 import type { RowColumns } from "@hearth/profile";
 
 /*
- * Marks of the profiles at both ends of a dataset. A retried push may put the same profile into two
- * consecutive blocks, which then overlap by a few seconds. Sums do not reveal which profiles they
- * contain, so a reader compares these marks before it adds the sums of two blocks.
+ * A mark is a short hash of a profile id. Datasets store the marks of their earliest and latest
+ * profiles. A retried push may put the same profile into two consecutive blocks, which then overlap
+ * by a few seconds. Sums do not reveal which profiles they contain, so a reader compares these
+ * marks before it adds the sums of two blocks.
  */
 
 /**

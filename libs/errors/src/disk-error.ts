@@ -1,9 +1,8 @@
 import { UnavailableError } from "./domain-error.ts";
 
 /**
- * System errors that do not mean that a file is damaged: once their cause is removed, the data is
- * readable again. They must never be treated as damage, since damaged files are refused or
- * replaced.
+ * These system errors leave files intact: once their cause is removed, the data is readable again.
+ * They must never be treated as damage, since damaged files are refused or replaced.
  */
 const PROBLEMS: Readonly<Record<string, string>> = {
   EACCES: "permission denied: give the server's user read and write access",
@@ -39,7 +38,7 @@ const NETWORK_CALLS: ReadonlySet<unknown> = new Set(["listen", "bind", "connect"
  * path: clients see it.
  */
 export class DiskError extends UnavailableError {
-  /** Error name of the system, such as `ENOSPC`. */
+  /** The system's error code, such as `ENOSPC`. */
   readonly errno: string;
   readonly path: string;
 

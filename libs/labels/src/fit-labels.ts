@@ -25,7 +25,8 @@ export interface FittedLabels {
 
 /**
  * Makes a label set fit the limits by truncating or dropping labels that programs attach to samples
- * at run time, such as the text of an SQL query. One such label must not cost a whole profile.
+ * at run time, such as the text of an SQL query. One such label must not cause the whole profile to
+ * be rejected.
  *
  * @param labels - must have distinct names.
  * @remarks A full set keeps the names that sort first, so that a program's series stay the same

@@ -18,8 +18,8 @@ export function sortLabels(labels: readonly Label[]): Label[] {
 }
 
 /**
- * Makes a label set: sorted bytewise by name, without empty values, and with the first of each
- * repeated name.
+ * Builds a label set: sorts the labels bytewise by name and drops empty values. If a name is
+ * repeated, the first label wins.
  */
 export function labelSet(labels: readonly Label[]): Labels {
   return keepFirst(sortLabels(labels));

@@ -12,8 +12,8 @@ const ADDED_MATCHERS = 10;
  */
 const MAX_INSTRUCTIONS = 10_000;
 /**
- * Limit on the length of all regular expressions of a request. It allows a list of some ten
- * thousand names, which takes 50 ms to parse.
+ * Limit on the length of all regular expressions of a request. It allows a list of tens of
+ * thousands of names, which takes 50 ms to parse.
  */
 const MAX_CHARACTERS = 256 * 2 ** 10;
 
@@ -50,7 +50,7 @@ export class MatcherBudget implements MatchWork {
     this.#limits = limits;
   }
 
-  /** For a user's matchers, in code that parses but does not evaluate them. */
+  /** Creates a budget for code that parses a user's matchers but does not evaluate them. */
   static ofUser(): MatcherBudget {
     return new MatcherBudget({
       matchers: MAX_MATCHERS,
@@ -61,7 +61,7 @@ export class MatcherBudget implements MatchWork {
   }
 
   /**
-   * For matchers received from another part of the server, which are evaluated here.
+   * Creates a budget for evaluating matchers that another part of the server has sent.
    *
    * @param matchingSteps - a {@link MatchingLimit}.
    */
@@ -74,7 +74,7 @@ export class MatcherBudget implements MatchWork {
     });
   }
 
-  /** For matchers that have been checked before. */
+  /** Creates a budget without limits, for matchers that have already been checked. */
   static unlimited(): MatcherBudget {
     return new MatcherBudget({
       matchers: Infinity,

@@ -41,7 +41,7 @@ interface Instruction {
   readonly op: number;
   /** The next position. */
   readonly out: number;
-  /** The second next position of an alternative, or the conditions of an assertion. */
+  /** For an alternative, the position of its second branch. For an assertion, its conditions. */
   readonly arg: number;
   /** False for instructions that consume no character. */
   matchRune(character: number): boolean;
@@ -50,7 +50,7 @@ interface Instruction {
 /** The set of positions that a pattern can be at after some characters. */
 interface State {
   readonly positions: readonly number[];
-  /** The last character, or one that assertions treat alike. */
+  /** The last character read, or a stand-in that assertions treat the same way. */
   readonly before: number;
   /** Known transitions by character. */
   readonly next: Map<number, State>;
@@ -64,11 +64,11 @@ const NEWLINE = 10;
 /** Estimated memory of a cached state or transition. */
 const STATE_BYTES = 400;
 const TRANSITION_BYTES = 50;
-/** Characters with a cached transition that cost one step together. */
+/** Following this many cached transitions counts as one step. */
 const CACHED_CHARACTERS_PER_STEP = 8;
 /** Steps to compute a new transition, in addition to those for its positions. */
 const TRANSITION_STEPS = 20;
-/** Words of the position bitmap that cost one step when a state is looked up. */
+/** When a state is looked up, this many words of the position bitmap count as one step. */
 const WORDS_PER_STEP = 16;
 
 export class PatternMachine {
@@ -122,8 +122,8 @@ export class PatternMachine {
   }
 
   /**
-   * The positions of a state, including those after assertions that hold before the character
-   * `next`.
+   * Returns the positions of a state, advancing past the assertions that hold when the next
+   * character is `next`.
    */
   #resolveAssertions({ positions, before }: State, next: number, work: MatchWork): readonly number[] {
     return this.#hasAssertions ? this.#closure(positions, conditionsBetween(before, next), work) : positions;
@@ -151,8 +151,8 @@ export class PatternMachine {
   }
 
   /**
-   * Follows instructions that consume no character, up to those that do and to assertions that do
-   * not hold.
+   * Returns the positions that are reachable without consuming a character. It stops at assertions
+   * that do not hold.
    */
   #closure(from: readonly number[], conditions: number, work: MatchWork): number[] {
     const reached: number[] = [];

@@ -15,7 +15,7 @@ export type PatternPredicate = (text: string, work: MatchWork) => boolean;
 const MAX_CONTAINED = 64;
 /** Maximum number of alternatives that are tried one by one. */
 const MAX_TRIED = 20;
-/** Characters that cost one step when a text is searched for a substring. */
+/** In a substring search, this many characters count as one step. */
 const SEARCHED_CHARACTERS_PER_STEP = 10;
 
 /** The predicate for a pattern, or `undefined` if it needs an engine. */
@@ -76,8 +76,8 @@ function containment({ before, text: wanted, after }: PlainText): PatternPredica
 
 /** Returns a function that finds out by binary search whether a text begins with a prefix. */
 function anyPrefix(prefixes: readonly string[]): (text: string) => boolean {
-  // Prefixes that begin with another prefix are redundant. Without them, only the last prefix that
-  // does not sort after the text can match.
+  // Prefixes that begin with another prefix are redundant. Once they are removed, the only
+  // candidate is the greatest prefix that is less than or equal to the text.
   const shortest: string[] = [];
   for (const prefix of [...prefixes].sort()) {
     const last = shortest.at(-1);

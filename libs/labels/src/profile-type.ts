@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import { briefQuote } from "./go-quote.ts";
 
-/** What a series measures, such as `process_cpu:cpu:nanoseconds:cpu:nanoseconds`. */
+/** Describes what a series measures, such as `process_cpu:cpu:nanoseconds:cpu:nanoseconds`. */
 export interface ProfileType {
   /** Value of the label `__name__`. */
   readonly name: string;

@@ -184,7 +184,7 @@ function codePoint(value: number, start: number): Buffer {
   return Buffer.from(String.fromCodePoint(value));
 }
 
-/** `U+0071 'q'` */
+/** Formats a character for an error message, as in `U+0071 'q'`. */
 function unicodeName(character: string): string {
   const digits = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0");
   return `U+${digits} '${character}'`;

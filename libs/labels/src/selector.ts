@@ -44,7 +44,7 @@ class SelectorParser {
     return this.#matchers;
   }
 
-  /** `{}`, `{a="b"}`, `{a="b",}`. */
+  /** Parses a list of matchers, such as `{}`, `{a="b"}` or `{a="b",}`. */
   #braces(): void {
     this.#advance();
     while (!this.#isAt("}")) {
@@ -56,7 +56,7 @@ class SelectorParser {
     this.#advance();
   }
 
-  /** `name="value"`, `"name"="value"`, or just a quoted metric name. */
+  /** Parses `name="value"`, `"name"="value"`, or just a quoted metric name. */
   #matcher(): void {
     const name = this.#token;
     if (name.type !== "identifier" && name.type !== "string") {

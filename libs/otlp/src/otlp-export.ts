@@ -2,8 +2,8 @@ import { SATURATED } from "@hearth/protobuf-wire";
 
 /**
  * An OTLP export of profiles in columns, independent of its encoding and layout. Only the encoding
- * has been checked: indexes are as received and may be out of range. Those that are negative or do
- * not fit in 32 bits are {@link OUT_OF_RANGE}.
+ * has been checked: indexes are as received and may be out of range. Indexes that are negative or
+ * do not fit in 32 bits are {@link OUT_OF_RANGE}.
  */
 export interface OtlpExport {
   readonly resources: readonly OtlpResource[];
@@ -17,9 +17,12 @@ export const OUT_OF_RANGE = SATURATED;
 
 /** Limits of one export, in addition to the size of its body. */
 export interface OtlpLimits {
-  /** Total number of table entries, profiles and samples. */
+  /** Limit on the total number of table entries, profiles and samples. */
   readonly maxEntryCount: number;
-  /** Total number of list elements, such as the locations of stacks and attributes of samples. */
+  /**
+   * Limit on the total number of list elements, such as the locations of stacks and attributes of
+   * samples.
+   */
   readonly maxListedCount: number;
 }
 

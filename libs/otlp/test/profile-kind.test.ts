@@ -2,8 +2,8 @@ import { describe, expect, it } from "@jest/globals";
 import { profileKind } from "../src/convert/profile-kind.ts";
 
 /**
- * `type:unit:period type:period unit`, as after the name in a profile type. The last two are empty
- * without a period.
+ * Each case has the form `type:unit:period type:period unit`, which is a profile type without its
+ * name. The last two parts are empty if there is no period.
  */
 const cases = [
   {

@@ -61,7 +61,7 @@ export interface PprofSamples {
   /** Location numbers, leaf first. */
   readonly location: Uint32Array;
   readonly valueEnd: Uint32Array;
-  /** Exact values. Those with a negative low part are negative. */
+  /** Exact values. The low part carries the sign. */
   readonly value: ExactColumn;
   /** Positions in `PprofProfile.labels`. */
   readonly labelEnd: Uint32Array;

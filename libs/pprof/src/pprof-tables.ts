@@ -76,12 +76,12 @@ export class PprofTables {
     this.#numberSymbols(input);
   }
 
-  /** Returns the string number of a text of the input. */
+  /** Returns the number of a string that does not come from the symbols, such as a sample type. */
   textNumber(text: string): number {
     return this.#texts.get(text) ?? 0;
   }
 
-  /** Returns the string number of a string of the symbols. */
+  /** Returns the number in the output for string `index` of the symbols. */
   stringNumber(index: number): number {
     return index === 0 ? 0 : this.#strings.numberOf(index);
   }

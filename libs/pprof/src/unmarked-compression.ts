@@ -9,8 +9,8 @@ const MIN_BYTES = 32;
 const MAX_OUTPUT_BYTES = 1 << 20;
 
 /**
- * Recognizes compression formats without a signature by decompressing the beginning. Anything else
- * fails at once, or yields less than the input.
+ * Recognizes compression formats without a signature by decompressing the beginning. Data in any
+ * other format fails to decompress, or comes out shorter than it went in.
  */
 export function unmarkedCompression(bytes: Uint8Array): string | undefined {
   const head = bytes.subarray(0, HEAD_BYTES);

@@ -1,4 +1,4 @@
-/** Number of frames that is always allowed. */
+/** An upload may always have this many frames, however few locations it refers to. */
 const SMALL_FRAME_COUNT = 100_000;
 /**
  * Maximum average number of frames per location. Real compilers inline less than half as many

@@ -87,7 +87,10 @@ export class ProfileMerger {
     return kept.subarray(0, count);
   }
 
-  /** Skips excluded rows, and does not intern series without other rows. */
+  /**
+   * Keeps the rows that are not excluded. A series is interned only when one of its rows is
+   * included, so fully excluded series do not appear in the result.
+   */
   #keepIncluded({ series, rows }: ProfileColumns, { isExcluded }: ExcludedRows): Uint32Array {
     const seriesMap: (number | undefined)[] = [];
     const source = this.#sources.length;

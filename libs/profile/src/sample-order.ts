@@ -24,8 +24,8 @@ export class SampleOrder {
   }
 
   /**
-   * Returns the positions in `numbers`, sorted by the numbers there. The sort is stable. The result
-   * is valid until the next call.
+   * Returns the indexes of `numbers`, ordered by their values. The sort is stable. The result is
+   * valid until the next call.
    */
   of(numbers: Uint32Array): Uint32Array {
     const count = numbers.length;

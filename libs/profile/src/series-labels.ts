@@ -7,7 +7,7 @@ export interface TypeAndUnit {
   readonly unit: string;
 }
 
-/** What the samples of a series measure. */
+/** Describes what the samples of a series measure. */
 export interface SeriesType {
   readonly sampleType: TypeAndUnit;
   /** If absent, the last two parts of the profile type are empty. */

@@ -84,7 +84,10 @@ function sortedIds({ profileId }: RowColumns, rows: readonly number[]): Uint8Arr
 class SampleSums {
   readonly #from: SampleColumns;
   readonly #values: ExactSums;
-  /** One of the summed samples for each sum. They differ only in their value. */
+  /**
+   * For each sum, the index of one sample that went into it. Any will do, since they differ only in
+   * their value.
+   */
   readonly #sample: Uint32Array;
   #count = 0;
   #firstOfRow = 0;

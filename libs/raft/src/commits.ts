@@ -25,7 +25,7 @@ export function appendMembership(raft: RaftState, membership: Membership): LogEn
   return entry;
 }
 
-/** Tracks the progress of exactly the other members of the current configuration. */
+/** Starts tracking the progress of new members, and stops tracking members that were removed. */
 export function syncProgress(raft: RaftState): void {
   const members = new Set(membersOf(raft.membership));
   members.delete(raft.id);

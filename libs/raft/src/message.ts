@@ -2,8 +2,8 @@ import type { LogEntry, LogPosition, NodeId } from "./entry.ts";
 import type { Membership } from "./membership.ts";
 
 /**
- * Messages between nodes. `term` is the sender's term, except in a pre-vote and its grant, where it
- * is the proposed term.
+ * Messages between nodes. `term` is the sender's term, except that pre-votes and responses that
+ * grant them carry the proposed term.
  */
 export type Message =
   | PreVote

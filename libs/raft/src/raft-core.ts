@@ -290,7 +290,7 @@ function stepHigherTerm(raft: RaftState, message: Message): void {
   const elapsed = raft.role === "leader" ? 0 : raft.electionElapsed;
   becomeFollower(raft, message.term, isLeaderMessage(message) ? message.from : undefined);
   // A vote request restarts the election timer only if it is granted. Otherwise, a candidate that
-  // cannot win could keep others from standing.
+  // cannot win could keep others from starting an election.
   if (message.type === "vote") raft.electionElapsed = elapsed;
 }
 

@@ -8,8 +8,9 @@ import { ReadQueue, type ConfirmedRead } from "./read-queue.ts";
 
 export interface RaftSettings {
   /**
-   * A node starts an election after one to two times this many ticks without hearing from a leader.
-   * Also the time limit for peers' responses, disk writes and leadership transfers.
+   * A node starts an election if it hears from no leader for a random time between this many ticks
+   * and twice as many. This is also the time limit for peers' responses, disk writes and leadership
+   * transfers.
    */
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
@@ -107,7 +108,7 @@ export class RaftState {
    */
   electionElapsed = 0;
   heartbeatElapsed = 0;
-  /** In ticks. Chosen at random on each change of role or term. */
+  /** Chosen at random on each change of role or term. */
   electionTimeout = 0;
   /** Responses in the current election. */
   votes = new Map<NodeId, boolean>();
@@ -187,10 +188,9 @@ export class RaftState {
   }
 
   /**
-   * Whether this node is a voter, or is leaving: it was a voter before the latest configuration,
-   * which is not committed yet. If only leaving voters have that configuration, no other node can
-   * win an election until one of them has led again and replicated it (Raft thesis §4.2.2). A
-   * leaving voter's own vote does not count.
+   * Whether this node is a voter, or a leaving voter whose removal is not committed yet. If only
+   * leaving voters have that configuration, no other node can win an election until one of them has
+   * led again and replicated it (Raft thesis §4.2.2). A leaving voter's own vote does not count.
    */
   get isNeededAsVoter(): boolean {
     const { current, currentIndex } = this.memberships;

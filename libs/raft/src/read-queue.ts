@@ -61,8 +61,8 @@ export class ReadQueue {
   }
 
   /**
-   * Returns true if heartbeats must be sent now for reads that no round covers yet, and counts them
-   * as sent. Only one round runs at a time.
+   * Starts a round of heartbeats if reads are waiting for one and no round is running. If this
+   * returns true, the caller must send the heartbeats now.
    */
   takeRound(): boolean {
     const [first] = this.#waiting;

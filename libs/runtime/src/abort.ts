@@ -67,5 +67,5 @@ export function abortReason(signal: AbortSignal): Error {
 }
 
 function ignore(): void {
-  // The caller already got the reason of its signal.
+  // The caller has already received the abort reason, so nobody needs this error.
 }

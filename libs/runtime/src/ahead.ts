@@ -30,8 +30,9 @@ export async function* mapAhead<T, U>(
 }
 
 /**
- * Reads up to `capacity` items from `source` before the consumer needs them. If the source fails,
- * the error is thrown after all earlier items.
+ * Reads up to `capacity` items from `source` before the consumer needs them. Unlike {@link
+ * mapAhead}, which pulls items only when its consumer asks for a result, this keeps a slow source
+ * busy while the consumer works. If the source fails, the error is thrown after all earlier items.
  */
 export async function* bufferAhead<T>(
   source: AsyncIterable<T>,

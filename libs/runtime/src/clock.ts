@@ -18,7 +18,8 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export const systemClock: Clock = {
   nowMs: () => Date.now(),
-  // `performance` is more precise, but ignores that the machine was suspended or its clock was set.
+  // `performance` is more precise, but drifts from the wall clock when the machine is suspended or
+  // its clock is set.
   nowNanos: () => BigInt(Date.now()) * 1_000_000n,
   monotonicMs: () => performance.now(),
   sleep,

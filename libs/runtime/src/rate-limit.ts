@@ -14,9 +14,9 @@ export class RateLimit {
   }
 
   /**
-   * Waits for as long as the bytes of earlier calls take at the allowed rate; the first call after
-   * a pause never waits. If `signal` aborts, it rejects with the signal's reason, but the bytes
-   * still count.
+   * Waits until earlier calls have had enough time to transfer their bytes at the allowed rate. The
+   * first call after a pause never waits. If `signal` aborts, it rejects with the signal's reason,
+   * but the bytes still count.
    */
   async take(sizeBytes: number, signal: AbortSignal): Promise<void> {
     const nowMs = this.#clock.monotonicMs();

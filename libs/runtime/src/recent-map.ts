@@ -13,9 +13,7 @@ export class RecentMap<K, V> {
   #old = new Map<K, Entry<V>>();
   #youngWeight = 0;
 
-  /**
-   * @param budget - maximum total weight. Only a single entry that is heavier by itself exceeds it.
-   */
+  /** @param budget - maximum total weight. It is exceeded only if a single entry weighs more. */
   constructor(budget: number) {
     this.#halfBudget = budget / 2;
   }

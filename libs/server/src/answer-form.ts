@@ -21,8 +21,8 @@ const PLAIN_JSON = /^application\/json(?:; ?charset=utf-?8)?$/iu;
 const MIN_COMPRESSED_BYTES = 1024;
 
 /**
- * Sets {@link answerFormKey} for the implementation. If the implementation writes JSON, sends that
- * instead of its message.
+ * Sets {@link answerFormKey} for the implementation. If the implementation writes JSON, that JSON
+ * is sent instead of the message it returns.
  */
 export function withAnswerForm(handler: UniversalHandler, compressions: Compression[]): UniversalHandler {
   const withForm = async (request: UniversalServerRequest): Promise<UniversalServerResponse> => {

@@ -121,7 +121,7 @@ class BoundedCall {
     const content = received.subarray(ENVELOPE_BYTES);
     if (content.length === 0 || lengthIn(received) !== content.length) {
       if (received.length > SMALL_BYTES) throw notOneMessage(received);
-      // Connect reports what is wrong.
+      // Pass the bytes on unchanged, so that Connect reports the problem.
       yield received;
       return;
     }

@@ -192,9 +192,9 @@ export class DualProtocolServer extends Http1Server {
   }
 
   /**
-   * A client that takes too long to send a request or to read a response loses the stream, not the
-   * connection. Data that arrives after the response is read and discarded, since unread data would
-   * keep the stream open.
+   * If a client takes too long to send a request or to read a response, only its stream is closed,
+   * not the connection. Data that arrives after the response is read and discarded, since unread
+   * data would keep the stream open.
    */
   #onStream(stream: ServerHttp2Stream): void {
     const cut = (): void => {

@@ -11,10 +11,10 @@ interface ConnectionState {
 
 /**
  * Chooses which connection to close when there are too many. It prefers connections from the
- * address that has the most. Among those it prefers, in this order, one that never had a request,
- * one without a pending request, and one whose request has not arrived completely; and within each
- * group, the one that has been in that state for longest. It never closes a connection whose
- * request has arrived completely and is being answered.
+ * address that has the most. Among those, it first looks for one that never had a request, then for
+ * an idle one, and then for one that is still receiving a request. Within each group, it picks the
+ * one that has been in that state longest. It never closes a connection whose request has arrived
+ * completely and is being answered.
  */
 export class OpenConnections {
   readonly #states = new Map<Connection, ConnectionState>();

@@ -85,7 +85,7 @@ class Pipeline {
     if (this.#hasMore) this.#socket.resume();
   }
 
-  /** Returns a number of bytes that certainly does not extend beyond the end of the request. */
+  /** Returns how many bytes can be parsed without reading past the end of the request. */
   #partLength(bytes: Buffer): number {
     if (this.#bodyBytesLeft > 0) {
       const length = Math.min(bytes.length, this.#bodyBytesLeft);

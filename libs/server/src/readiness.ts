@@ -39,8 +39,8 @@ export interface CheckResult {
 
 const CHECK_TIMEOUT_MS = 3_000;
 /**
- * Time for which the result of a check is reused, except for checks of the process itself, which
- * are cheap.
+ * How long the result of a check is reused. Checks of the process itself are cheap and run every
+ * time.
  */
 const RESULT_TTL_MS = 1_000;
 

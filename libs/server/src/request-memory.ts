@@ -5,8 +5,8 @@ import { ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
 /** Share of the limit that a single tenant may use. */
 const TENANT_SHARE = 0.5;
 /**
- * Share reserved for small tenants. Without it, several large ones could use up the limit
- * permanently.
+ * Share reserved for small tenants. Without it, a few large tenants could keep all of the memory
+ * occupied.
  */
 const RESERVED_SHARE = 0.25;
 /** Share up to which a tenant counts as small. */

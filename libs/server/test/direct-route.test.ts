@@ -116,8 +116,8 @@ describe("a binary push", () => {
 });
 
 /**
- * Error code and message, without messages about the size or content of the body, which come from
- * Connect on one route.
+ * Returns the error code and message. Messages about the size or content of the body are left out,
+ * because Connect words them differently than the direct route.
  */
 function shapeOf({ status, body }: Answer): unknown {
   if (status === 200) return body;

@@ -7,8 +7,8 @@ import { SlotTable } from "./slot-table.ts";
 export interface ForeignFunctions {
   readonly functions: FunctionColumns;
   /**
-   * Maps the string indexes of `functions` to the target's. A string that the target lacks maps to
-   * a number that the target does not use.
+   * Maps the string indexes of `functions` to the target's. Strings that are missing from the
+   * target map to an unused number, so they never match.
    */
   readonly stringMap: Uint32Array;
 }

@@ -9,8 +9,8 @@ export interface ForeignLocations {
   readonly locations: LocationColumns;
   readonly lines: LineColumns;
   /**
-   * Maps the mapping indexes of `locations` to the target's. A mapping that the target lacks maps
-   * to a number that the target does not use.
+   * Maps the mapping indexes of `locations` to the target's. Mappings that are missing from the
+   * target map to an unused number, so they never match.
    */
   readonly mappingMap: Uint32Array;
   /** Maps the function indexes of `lines` in the same way. */

@@ -19,7 +19,7 @@ const EMPTY: MappingColumns = {
 const WIDTH = 9;
 
 /**
- * Distinct mappings. Mapping 0 is empty. There are only few mappings, so each is simply stored as
+ * Distinct mappings. Mapping 0 is empty. There are only a few mappings, so each is simply stored as
  * nine consecutive numbers.
  */
 export class MappingTable {

@@ -10,8 +10,8 @@ export class PairInterner {
   second: Uint32Array;
   readonly #memory: Memory;
   /**
-   * Each slot holds the second number of a pair and its id + 1, which is 0 in a free slot. At most
-   * half of the slots are in use.
+   * Each slot holds two words: the pair's second number, and the pair's id plus 1. The latter is 0
+   * in a free slot. At most half of the slots are in use.
    */
   #slots: Uint32Array;
   #count = 0;

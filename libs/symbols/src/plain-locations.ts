@@ -1,7 +1,10 @@
 import type { Memory } from "@hearth/arena";
 import { finish, mix } from "./hash.ts";
 
-/** Numbers per slot: function, line, mapping, and id + 1, which is 0 in a free slot. */
+/**
+ * A slot consists of four numbers: function, line, mapping, and the id plus 1. The last is 0 in a
+ * free slot.
+ */
 const WIDTH = 4;
 
 /**
@@ -58,7 +61,7 @@ export class PlainLocations {
 
 /**
  * Returns the slot at which the search for a location starts. The hash leaves out the mapping,
- * because there are only few.
+ * because there are only a few mappings.
  */
 export function plainHome(slots: Int32Array, functionIndex: number, line: number): number {
   const hash = finish(mix(mix(0, functionIndex), line));

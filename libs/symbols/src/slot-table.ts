@@ -46,10 +46,7 @@ export class SlotTable {
     return this.#probe(hash, hash << 1);
   }
 
-  /**
-   * Returns the next id after the last {@link firstWith} or {@link nextWith} with the same hash, or
-   * -1.
-   */
+  /** Continues a search that {@link firstWith} began. Returns the next id with this hash, or -1. */
   nextWith(hash: number): number {
     return this.#probe(hash, this.#cursor + 2);
   }

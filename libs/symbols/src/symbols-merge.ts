@@ -91,7 +91,7 @@ export class SymbolsMerge {
 
   /**
    * Looks up the wanted symbols in the target tables. Missing mappings are added, since there are
-   * only few.
+   * only a few.
    */
   #find(wanted: Wanted): void {
     const { strings, functions, locations } = this.#from;
@@ -151,7 +151,10 @@ export class SymbolsMerge {
   }
 }
 
-/** Creates a map without any merged entries except entry 0, which is empty in every table. */
+/**
+ * Creates a map in which every entry is marked as not merged. The exception is entry 0, which is
+ * the same in every table.
+ */
 export function unmapped(count: number, memory: Memory): Uint32Array {
   const map = memory.uint32(count).fill(NOT_MERGED);
   map[0] = 0;

@@ -39,8 +39,9 @@ interface Side {
 /**
  * Draws two trees for comparison. A node that exists in only one tree has no width in the other.
  *
- * Keeps the `maxNodes` largest nodes, including the root, or more if totals are equal. The larger
- * of a node's two totals counts. The other children of each node are folded into one bar.
+ * Keeps the `maxNodes` largest nodes, including the root, plus any that tie with the smallest of
+ * them. Nodes are ranked by the larger of their two totals. The other children of each node are
+ * folded into one bar.
  *
  * @param maxNodes - below 1 keeps all nodes.
  */

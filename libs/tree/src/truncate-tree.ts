@@ -4,9 +4,9 @@ import { isAtLeast, kthLargest, type ExactValue } from "./kth-largest.ts";
 import { FOLDED, treeTotals, type Tree } from "./tree.ts";
 
 /**
- * Keeps the `maxNodes` nodes with the largest totals, or more if totals are equal. The other
- * children of each node are replaced by one {@link FOLDED} node with their sum. The root and folded
- * nodes do not count towards the limit, so truncating a tree again has no effect.
+ * Keeps the `maxNodes` nodes with the largest totals, plus any that tie with the smallest of them.
+ * The other children of each node are replaced by one {@link FOLDED} node with their sum. The root
+ * and folded nodes do not count towards the limit, so truncating a tree again has no effect.
  *
  * @param maxNodes - below 1 keeps everything.
  */

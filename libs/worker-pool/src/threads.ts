@@ -5,8 +5,8 @@ import { PATIENCE_MS, ThreadSchedule, type ScheduledTask } from "./thread-schedu
 
 export interface ThreadsSettings {
   /**
-   * Maximum number of threads, at least 1. One more thread may run while the tasks of some owners
-   * block others. Threads start when they are needed.
+   * Maximum number of threads, at least 1. A spare thread may run in addition if long tasks keep
+   * other owners waiting. Threads start when they are needed.
    */
   readonly maxThreads: number;
   /**

@@ -108,8 +108,8 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
       return await Promise.race([task, abandoned.promise]);
     } catch (error) {
       if (signal.aborted) throw signal.reason;
-      // A task returns its own errors. This one means that the thread ran out of memory, could not
-      // load its code, or was ended.
+      // Errors of a task arrive as its result, so a rejection means that the thread ran out of
+      // memory, could not load its code, or was terminated.
       throw new UnavailableError("worker thread failed", { cause: error });
     } finally {
       signal.removeEventListener("abort", giveUp);

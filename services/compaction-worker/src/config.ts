@@ -72,7 +72,10 @@ export const compactionWorkerSettings = defineSettings("Compaction worker", {
   }),
 });
 
-/** Returns the setting; for 0, a number that depends on the number of CPUs. */
+/**
+ * Returns the configured number of concurrent jobs. If the setting is 0, the number is derived from
+ * the CPU count.
+ */
 export function jobConcurrency(
   settings: Pick<CompactionWorkerSettings, "jobConcurrency">,
   isShared: boolean,
@@ -89,7 +92,7 @@ export function startDelayMs(
   return isShared ? settings.startDelayMs : 0;
 }
 
-/** Returns the setting; if it is empty, the system's folder for temporary files. */
+/** Returns the configured folder for temporary files, or the system's if none is set. */
 export function tempDir(settings: Pick<CompactionWorkerSettings, "tempDir">): string {
   return settings.tempDir || tmpdir();
 }

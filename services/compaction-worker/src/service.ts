@@ -28,7 +28,7 @@ export interface CompactionWorkerServiceDeps {
   readonly onFatal: (problem: string) => void;
 }
 
-/** The compaction worker as a process embeds it. It serves no RPC. */
+/** Runs the compaction worker as a part of a process. It serves no RPCs. */
 export class CompactionWorkerService implements AsyncDisposable {
   readonly #logger: Logger;
   readonly #files: TempFolder;

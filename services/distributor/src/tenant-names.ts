@@ -5,7 +5,7 @@ const MAX_TENANTS = 10_000;
 
 /**
  * Bounds the values of a metric label per tenant: the first `capacity` values of a tenant pass, all
- * others become `overflow`. No tenant can use up the values of others.
+ * others become `overflow`. One tenant cannot use up another tenant's allowance.
  */
 export class TenantNames {
   readonly #capacity: number;

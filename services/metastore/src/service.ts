@@ -78,7 +78,10 @@ export interface MetastoreServiceDeps {
 }
 
 const MB = 1_000_000;
-/** Size of the log entries to keep before a snapshot. Usually reaches back to the previous one. */
+/**
+ * Total size of the log entries that are kept although a snapshot covers them. This usually reaches
+ * back to the previous snapshot.
+ */
 const TRAILING_BYTES = 2 * SNAPSHOT_BYTES;
 /** A node that is behind by at most this many entries will catch up soon, and may serve. */
 const MAX_LAG_ENTRIES = 10_240;

@@ -49,7 +49,7 @@ const BUILD = { version, revision: "", branch: "", buildUser: "", buildDate: "" 
  */
 const UNSUPPORTED_SERVICES = [AdHocProfileService, DebuginfoService, VCSService];
 
-/** What a listener serves. */
+/** The services and routes that one listener serves, and how it identifies tenants. */
 type ListenerContent = Pick<ServerDeps, "services" | "routes" | "resolveTenants">;
 
 const PUBLIC_FLAGS = {

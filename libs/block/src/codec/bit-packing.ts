@@ -1,6 +1,6 @@
 /**
- * Maximum width of a value that always fits into one 32-bit word, at whichever bit of the first
- * byte it starts.
+ * A value of up to this width fits into one 32-bit word, no matter at which bit of a byte it
+ * starts.
  */
 const NARROW_BITS = 25;
 

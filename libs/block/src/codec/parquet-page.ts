@@ -6,7 +6,8 @@ import { decodeRuns, encodeRuns } from "./runs.ts";
 export type ColumnValues = Int32Array | Float64Array;
 
 /**
- * Encoding of a page's values before compression, by Parquet's names. Dictionary pages are PLAIN.
+ * The Parquet encoding that is applied to a page's values before compression. Dictionary pages are
+ * PLAIN.
  */
 export type PageEncoding = "PLAIN" | "DELTA_BINARY_PACKED" | "BYTE_STREAM_SPLIT";
 

@@ -43,7 +43,7 @@ function checkShape({ schema, row_groups: groups, num_rows: rowCount }: FileMeta
 
 function allocateColumns(metadata: FileMetaData, sizeBytes: number): Map<string, ColumnValues> {
   const rowCount = Number(metadata.num_rows);
-  // Zstandard shrinks data to no less than 1/2^15, and every file has a column with at least one
+  // Zstandard compresses by a factor of at most 2^15, and every file has a column with at least one
   // byte per row. A higher row count is a sign of damage.
   if (!(rowCount >= 0 && rowCount <= sizeBytes * 2 ** 15))
     throw new DataLossError(`implausible number of rows: count=${rowCount}`);

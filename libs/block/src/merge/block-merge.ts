@@ -54,7 +54,7 @@ export interface MergeInput<Sink extends PartSink> {
   readonly outputLevel?: number;
 }
 
-/** Deletions on request that a merge applies. */
+/** The user-requested deletions that a merge applies. */
 export interface MergeDeletions {
   /** All active deletions up to {@link upTo} that concern the sources. */
   readonly list: readonly DataDeletion[];
@@ -138,8 +138,8 @@ export class BlockMerge<Sink extends PartSink> {
       if (output) written.push(output);
     }
     if (this.#isFaulty) throw new FaultySourcesError([...this.#faults.values()].sort(byBlock));
-    // The outputs record how many there are, which is known only now: a tenant may have no rows
-    // left.
+    // Each output records the number of outputs. That number is known only now, because a tenant
+    // may have no rows left.
     return this.#result(written.map((output) => this.#finish(output, written.length)));
   }
 

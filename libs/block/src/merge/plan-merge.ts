@@ -79,7 +79,9 @@ function checkRewrite(sorted: readonly BlockMeta[], outputLevel: number): void {
   }
 }
 
-/** Only an explicit output level can lead to a tier; the next level cannot. */
+/**
+ * A merge may produce a tier only if `outputLevel` asks for one, never just by going up a level.
+ */
 function checkLevels(sorted: readonly BlockMeta[], outputLevel: number): void {
   const { level, tenant } = sorted[0]!;
   const isTier = tierOfLevel(outputLevel || level + 1) !== undefined;

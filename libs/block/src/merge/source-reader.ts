@@ -3,8 +3,8 @@ import { fetchStoredSections, type RangeReader, type StoredSection } from "../da
 import { DATASET_SECTIONS } from "../decode-dataset.ts";
 
 /**
- * Objects with several datasets are read as a whole up to this size: a request costs more than the
- * additional data.
+ * An object with several datasets is read in one piece if it is no larger than this, because extra
+ * requests would cost more than the extra bytes.
  */
 const WHOLE_READ_BYTES = 1 << 20;
 

@@ -67,7 +67,9 @@ const counts = fc.constantFrom<readonly bigint[]>(
   [2n ** 52n, 2n ** 52n, 2n ** 53n],
 );
 const unit = fc.constantFrom(1n, 2n, 3n, 10_000_000n, 2n ** 40n);
-/** Rows that may share nothing with others, or their stack traces, or also their values. */
+/**
+ * Generates rows that share either nothing, their stack traces, or both stack traces and values.
+ */
 const anyRow = fc
   .tuple(stacks, counts, unit, fc.option(fc.nat(2), { nil: undefined }))
   .map(([stack, values, by, span]): Row =>

@@ -13,7 +13,7 @@ import { finish, mix, SlotTable } from "@hearth/symbols";
  * after compression.
  */
 
-/** What rows share with earlier rows. */
+/** Records which rows reuse the stack traces or values of an earlier row. */
 export interface SampleSharing {
   /**
    * For each row, the distance to an earlier row with the same stack traces, spans and traces in

@@ -43,8 +43,8 @@ export function readStrings(reader: VarintReader, memory: Memory = heap): String
 }
 
 /**
- * Writes the distance to the parent and the name of each node, and then, for each stack trace, the
- * difference between its node and the previous one.
+ * For each node, writes the distance to its parent and its name. Then, for each stack trace, writes
+ * its node as the difference from that of the previous stack trace.
  */
 export function encodeTree(
   { parent, name, nodeOf }: Omit<CallTree, "names">,

@@ -5,7 +5,8 @@ import type { OtlpAttribute, OtlpStrings } from "../otlp-export.ts";
 export interface TextAttribute {
   readonly key: string;
   /**
-   * Empty if the value cannot be a label: only strings, integers and lists with one of them can.
+   * Empty if the value cannot be a label: only a string, an integer or a list with a single such
+   * element can.
    */
   readonly value: string;
 }

@@ -13,8 +13,8 @@ export interface BuildServicesOptions {
 }
 
 /**
- * Builds the rows of an export, one set of columns per service. All share the same symbols, of
- * which each uses a part.
+ * Builds the rows of an export, one set of columns per service. The services share one symbol
+ * table, and each uses only part of it.
  */
 export function buildServices(
   { profiles, symbols }: Pick<ConvertedExport, "profiles" | "symbols">,

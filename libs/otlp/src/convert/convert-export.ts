@@ -48,9 +48,9 @@ const DEFAULT_DURATION_NANOS = 10_000_000_000;
 const INT64_LIMIT = 2n ** 63n;
 
 /**
- * Converts an export to the parts of rows: the dictionary to symbols, once for all profiles, and
- * each profile to a head and groups of samples by label set. A profile that cannot be stored is
- * rejected without affecting the others.
+ * Converts an export to the input for building rows. The dictionary becomes symbols that all
+ * profiles share. Each profile becomes a head and one group of samples per label set. A profile
+ * that cannot be stored is rejected without affecting the others.
  */
 export function convertOtlpExport(exported: OtlpExport, options: ConvertOptions): ConvertedExport {
   return new ExportConverter(exported, options).convert();

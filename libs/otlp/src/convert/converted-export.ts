@@ -81,9 +81,9 @@ export interface ProfileRejection {
 export interface ConvertLimits {
   readonly maxSamplesPerProfile: number;
   readonly maxAttributesPerSample: number;
-  /** Deeper stacks keep the frames nearest the root. */
+  /** Deeper stacks are truncated to the frames nearest the root. */
   readonly maxStacktraceDepth: number;
-  /** Longer strings keep their end. */
+  /** Longer strings are truncated at the front. */
   readonly maxSymbolValueLengthBytes: number;
   /** Further attributes are dropped; see {@link ConvertCounts.trimmedLabels}. */
   readonly maxLabelNamesPerSeries: number;

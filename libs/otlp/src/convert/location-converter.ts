@@ -30,9 +30,9 @@ const HAS_LINE_NUMBERS = 4;
 const ALL_FLAGS = HAS_FUNCTIONS | HAS_FILENAMES | HAS_LINE_NUMBERS;
 
 /**
- * Converts locations and lines. An invalid reference must not cost the whole stack trace, so a
- * location shows its functions, otherwise its address, otherwise its binary, otherwise that it is
- * unknown.
+ * Converts locations and lines. An invalid reference must not discard the whole stack trace. A
+ * location without valid functions falls back to its address, then to its binary, and finally to an
+ * unknown frame.
  *
  * A mapping is flagged as having functions (or files, or line numbers) if all its locations have
  * them. The addresses of a mapping with functions are no longer needed. They are dropped, so that
@@ -193,7 +193,8 @@ class LocationTable {
   build(): Pick<ConvertedLocations, "locations" | "lines"> {
     return {
       locations: {
-        // Mapping 0 of the dictionary becomes mapping 1: it may have flags, but ours is empty.
+        // Mappings are shifted by one, because the dictionary's mapping 0 may have flags, whereas
+        // our mapping 0 must be empty.
         mapping: this.#mapping.build().map((mapping, index) => (index === 0 ? 0 : mapping + 1)),
         addressLow: this.#addressLow.build(),
         addressHigh: this.#addressHigh.build(),

@@ -51,9 +51,9 @@ const NAME_OF_PERIOD_TYPE: ReadonlyMap<string, string> = new Map([
 
 /**
  * Derives the name of a profile from its types. Counted CPU samples (`samples:count` per
- * `cpu:nanoseconds`) become CPU time, as in Go's own profiles. Otherwise the name is the period
- * type if that is the name of a profile, else a known name for the sample type or period type, else
- * the period type itself, else the sample type.
+ * `cpu:nanoseconds`) become CPU time, as in Go's own profiles. For other profiles, a period type
+ * that is itself a profile name wins. The fallbacks are, in order: a known name for the sample type
+ * or period type, the period type, and the sample type.
  *
  * @param sampleType - `type` must not be empty.
  * @param periodType - absent if the profile has no period.

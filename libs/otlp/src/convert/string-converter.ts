@@ -3,7 +3,7 @@ import type { OtlpStrings } from "../otlp-export.ts";
 
 /**
  * Copies the strings of the dictionary, keeping their numbers, and appends `more`. String 0 is
- * always empty. Strings above the limit keep their end, beginning at a whole character.
+ * always empty. Strings above the limit are truncated at the front, on a character boundary.
  *
  * @param maxLengthBytes - 0 means no limit.
  */

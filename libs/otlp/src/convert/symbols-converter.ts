@@ -27,7 +27,10 @@ const UNKNOWN_FRAME = "[unknown]";
 const UNSEEN = 0xff_ff_ff_ff;
 const MAX_EXPECTED_STACKTRACES = 1 << 16;
 
-/** Converts a dictionary to symbols: its tables at once, stacks when a sample first uses them. */
+/**
+ * Converts a dictionary to symbols. Its tables are converted immediately, but each stack only when
+ * a sample first uses it.
+ */
 export class SymbolsConverter {
   readonly #dictionary: OtlpDictionary;
   readonly #maxDepth: number;

@@ -25,7 +25,7 @@ export class NaiveLog {
     return this.start.index + this.#kept.length;
   }
 
-  /** The last entry that was written in its current form, like all entries before it. */
+  /** The highest index up to which all current entries have been written. */
   get stableIndex(): number {
     const open = this.#kept.findIndex(({ seq }) => seq === undefined || seq > this.#persistedSeq);
     return open < 0 ? this.lastIndex : this.start.index + open;

@@ -189,7 +189,7 @@ function takeOrLeave(
   change: { start: Job[]; stop: JobClaim[]; settled: Change["settled"][number][] },
 ): void {
   const known = jobs.get(job.claim.job);
-  // The same offer again, or one from an answer that arrived late.
+  // Ignore an offer that is repeated, or that comes from an outdated answer.
   if (known !== undefined && job.claim.token <= known.claim.token) return;
   if (known !== undefined) revoke(jobs, known.claim, change);
   // The previous run must end first.

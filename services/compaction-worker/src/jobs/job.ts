@@ -54,7 +54,7 @@ export type JobOutcome =
   /** All objects are gone. */
   | { readonly type: "removed" }
   | { readonly type: "failed"; readonly reason: string; readonly faults: readonly SourceFault[] }
-  /** Not done, but the job is not at fault: another worker may be able to do it. */
+  /** The worker gave up for a reason unrelated to the job, so another worker may succeed. */
   | { readonly type: "returned"; readonly why: ReturnReason; readonly detail?: string };
 
 /** `storage`: this machine currently cannot use the bucket, or its disk for temporary files. */

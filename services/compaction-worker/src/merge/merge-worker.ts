@@ -70,7 +70,10 @@ function openSources({ sources, storageDir, maxBytesPerSecond }: MergeTask): Mer
   });
 }
 
-/** Converts errors of the sources, the bucket and temporary files. Throws all others again. */
+/**
+ * Turns errors caused by the sources, the bucket or temporary files into a result, and rethrows all
+ * others.
+ */
 function resultOf(error: unknown): Merged {
   if (error instanceof FaultySourcesError) return { type: "faults", faults: error.faults };
   if (isRetryable(error)) return { type: "unavailable", reason: String(error) };

@@ -29,9 +29,9 @@ export class OutputStore {
   }
 
   /**
-   * Stores all outputs, or fails. Outputs of a failed job that are already stored stay: their ids
-   * are derived from their content, so another run of the job may already have registered the same
-   * objects.
+   * Stores all outputs, or fails. After a failure, outputs that were already stored are left in
+   * place: their ids are derived from their content, so another run of the job may already have
+   * registered the same objects.
    *
    * @throws the bucket's error after all retries, or the signal's reason.
    */

@@ -28,8 +28,8 @@ export function parseIngestParameters(query: URLSearchParams, nowNanos: bigint):
 }
 
 /**
- * Returns the labels of the series. Tags that start with two underscores are dropped, except the
- * session ID, since clients must not set them.
+ * Returns the labels of the series. Tags that start with two underscores are reserved for the
+ * server and are dropped, except for the session ID.
  */
 function seriesLabels(service: string, tags: readonly Label[], spyName: string): Label[] {
   const own = tags.filter(({ name }) => !name.startsWith("__") || name === SESSION_LABEL);

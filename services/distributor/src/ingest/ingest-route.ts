@@ -64,7 +64,8 @@ async function ingest(request: FastifyRequest, reply: FastifyReply, deps: Ingest
 /**
  * Reads the profile in the body.
  *
- * @returns undefined if the body is empty, which means no stacks in all formats except pprof.
+ * @returns undefined if the body is empty, which every format except pprof treats as a profile
+ * without stacks.
  * @throws {InvalidArgumentError} if the body is empty and the format is pprof, or if the format is
  * not supported.
  */

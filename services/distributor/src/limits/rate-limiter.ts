@@ -9,11 +9,11 @@ const MIB = 2 ** 20;
  */
 const INDEX_COST = 8;
 /**
- * Tokens that indexed text may take beyond those available: enough for the profile types of one
- * profile. Otherwise the largest profile could never pass.
+ * Indexed text may overdraw the bucket by this many tokens, which covers the profile types of one
+ * profile. Otherwise, the largest allowed profile could never pass.
  */
 const MAX_DEBT_BYTES = INDEX_COST * MAX_PROFILE_TYPES_BYTES;
-/** Number of buckets above which full ones are removed. */
+/** Once there are more buckets than this, the full ones are removed. */
 const MAX_IDLE_BUCKETS = 10_000;
 
 /** Rate limit of a tenant. Its settings count MiB. */

@@ -116,8 +116,8 @@ function checkFrameCount({ pprof, stackLocations }: WorkingProfile, tree: StackT
 }
 
 /**
- * Merges functions that became equal when they were renamed, and with them locations and stack
- * traces.
+ * Merges functions that became equal when they were renamed, and then any locations and stack
+ * traces that became equal as a result.
  */
 function mergeEqual({ symbols, stacktrace }: Stacks): Stacks {
   const builder = new SymbolsBuilder();

@@ -59,8 +59,8 @@ export type Relabel = (labels: Labels) => Labels | undefined;
 export interface Relabeling {
   readonly series?: Relabel | undefined;
   /**
-   * Gets the labels of the series with `__type__` and `__unit__`. Sample types it drops are not
-   * stored.
+   * Relabels the labels of the series plus `__type__` and `__unit__`. If it drops them, that sample
+   * type is not stored.
    */
   readonly sampleType?: Relabel | undefined;
 }

@@ -96,9 +96,10 @@ export function preparePprof(
 }
 
 /**
- * Sorts the labels that the client sent and adds a missing service name. If relabeling rules may
- * correct the labels, or the profile name is still to be derived, only duplicate names are refused
- * here; each resulting label set is validated later.
+ * Sorts the labels that the client sent and adds a missing service name. The labels may not be
+ * final yet, because relabeling rules can correct them or the profile name has yet to be derived.
+ * In that case, only duplicate names are refused here, and the final label sets are validated
+ * later.
  */
 function initialLabels({ labels, limits, ingest }: PrepareInput, relabel: Relabel | undefined): Labels {
   const hasService = labels.some(({ name }) => name === "service_name");

@@ -30,10 +30,10 @@ export function renameSampleTypes(profile: WorkingProfile): void {
 }
 
 /**
- * Returns whether the values of a sample are all valid or all invalid. This is so if one of them is
- * the number of `samples`, which counts the same events that the others measure: if one is
- * negative, all are wrong. Other profiles measure independent things, such as allocated memory and
- * memory in use, so some values can be wrong and others right.
+ * Returns whether one of the sample types is the count `samples`. All values of a sample then
+ * describe the same events, so if one is negative, all are wrong. Other profiles measure
+ * independent things, such as allocated memory and memory in use, so some values can be wrong and
+ * others right.
  */
 export function countsSamples(types: readonly string[]): boolean {
   return types.includes("samples");

@@ -5,8 +5,8 @@ import type { WorkingProfile } from "./working-profile.ts";
 
 /**
  * Reduces a profile to one sample with the totals of its values, without stack trace and labels.
- * Negative values are ignored, or their whole sample if {@link countsSamples} is true. Samples with
- * the wrong number of values are ignored as well.
+ * Negative values are ignored. If {@link countsSamples} is true, so is the rest of their sample.
+ * Samples with the wrong number of values are ignored as well.
  */
 export function stripSamples(profile: WorkingProfile): void {
   const { samples, sampleTypes } = profile.pprof;

@@ -46,8 +46,8 @@ export class SampleSummer {
   readonly #samples: SummableSamples;
   #negativeSums = 0;
   /**
-   * For the current group: slot of each stack trace plus one, or 0. Only used for samples without
-   * spans.
+   * Maps each stack trace to its slot in the current group plus 1, or to 0 if it has none. Only
+   * samples without spans use this.
    */
   readonly #slotOfStacktrace: Uint32Array;
 

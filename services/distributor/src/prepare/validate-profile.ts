@@ -9,7 +9,10 @@ import { ProfileRejectedError } from "./rejection.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
 const NANOS_PER_MS = 1_000_000n;
-/** Length of the year 1970. Profile times in it are missing or have the wrong unit. */
+/**
+ * Length of the year 1970. A profile dated in that year has no real timestamp, or one in the wrong
+ * unit.
+ */
 export const NANOS_OF_1970 = 365n * 86_400_000n * NANOS_PER_MS;
 /** Maximum number of sample types, far more than any profiler measures at once. */
 const MAX_SAMPLE_TYPES = 1000;

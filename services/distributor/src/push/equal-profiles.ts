@@ -17,10 +17,11 @@ import { ProfileNumbers } from "./profile-numbers.ts";
  *
  * Identical profiles are therefore numbered, and the number is part of a profile's ID. A retry
  * reuses a number, a new profile gets a new one. It does not matter which client gets which number,
- * since the profiles are identical; only the count of numbers must be right.
+ * as long as there is exactly one number for each distinct profile.
  *
- * A request may fail before its profiles are decoded and numbered. Its retry counts as started when
- * the first attempt started: an identical profile that was in flight then is a different one.
+ * A request may fail before its profiles are decoded and numbered. Its retry inherits the start
+ * time of the first attempt, so it is not mistaken for a retry of another request that was in
+ * flight back then.
  *
  * A profile without a time gets the time of its request. Its retry, recognized by an ID or as
  * above, must get the same time, because rows with different times count as different.
@@ -76,8 +77,8 @@ export class EqualProfiles {
   /** Failed requests that have not been retried yet, by the hash of their content. */
   readonly #failed = new ExpiringMap<string, Start[]>(MAX_FAILED_REQUESTS);
   /**
-   * For requests whose profiles all have IDs: when each was first received, by the hash of its
-   * content.
+   * Maps the content hash of a request to the time when it was first received. Only requests whose
+   * profiles all have IDs are recorded.
    */
   readonly #uploads = new ExpiringMap<string, bigint>(MAX_UPLOADS);
   /** Counts the starts and responses of requests. */

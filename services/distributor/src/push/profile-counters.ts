@@ -128,8 +128,8 @@ export class ProfileCounters {
   }
 
   /**
-   * Counts batches of an export that are not stored. Since they no longer show which rows belong to
-   * one profile, each row counts as a profile.
+   * Counts batches of an export that are not stored. Since a batch does not record which rows came
+   * from the same profile, each row counts as a profile.
    */
   refusedBatches(reason: string, tenant: string, batches: readonly PreparedBatch[]): void {
     for (const { rowCount, columns } of batches)

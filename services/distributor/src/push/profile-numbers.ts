@@ -1,15 +1,21 @@
-/** Numbers of profiles with identical content. At most one request uses a number at a time. */
+/**
+ * Hands out sequence numbers that tell identical profiles apart. At most one request holds a number
+ * at a time.
+ */
 export class ProfileNumbers {
   #count = 0;
   readonly #failed: number[] = [];
-  /** Numbers of answered requests, oldest first. Those before `#next` are in use again. */
+  /**
+   * Numbers that successful requests have released, oldest first. Entries before index `#next` have
+   * already been handed out again.
+   */
   readonly #answered: { readonly number: number; readonly step: number }[] = [];
   #next = 0;
 
   /**
-   * Takes a number for a request that started at `startStep`. Numbers of failed requests come
-   * first, since their profiles may be stored already; then those of requests that were answered
-   * before this one started; then new ones.
+   * Takes a number for a request that started at `startStep`. It prefers the number of a failed
+   * request, whose profile may already be stored. Next, it tries that of a request that was
+   * answered before this one started. Otherwise, it creates a new number.
    */
   take(startStep: number): number {
     const failed = this.#failed.pop();

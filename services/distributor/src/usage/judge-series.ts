@@ -30,8 +30,8 @@ export const SAMPLED_LABEL: Readonly<Record<string, string>> = { __sampled__: "t
 
 export interface UsageVerdict {
   /**
-   * What happens to the profile: `strip` keeps only its totals, `drop` discards it silently,
-   * `refuse` returns an error to the client.
+   * Determines what happens to the profile: `strip` keeps only its totals, `drop` discards it
+   * silently, `refuse` returns an error to the client.
    */
   readonly fate: "keep" | "strip" | "drop" | "refuse";
   /** Expanded names of the groups that the series belongs to. */

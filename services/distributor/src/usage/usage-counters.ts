@@ -2,8 +2,8 @@ import type { DistributorMetrics } from "../metrics.ts";
 import { TenantNames } from "../tenant-names.ts";
 
 /**
- * Limit of distinct groups per tenant. A tenant configures at most 50, but labels in names multiply
- * them.
+ * Limit of distinct groups per tenant. A tenant configures at most 50, but a name that contains
+ * labels can expand to many groups.
  */
 const MAX_GROUPS = 100;
 /**

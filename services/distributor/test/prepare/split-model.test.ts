@@ -7,8 +7,8 @@ import type { Relabeling } from "../../src/prepare/index.ts";
 import { prepared, rowsOf, type RowView } from "./prepared-view.ts";
 
 /**
- * Compares splitting and summing with a model of objects and maps: for each sample type and label
- * set, it has the sum of each stack trace and span if it is positive. The order of rows and samples
+ * Compares splitting and summing with a simple model. For each sample type and label set, the model
+ * sums values by stack trace and span, and keeps the positive sums. The order of rows and samples
  * is ignored.
  */
 

@@ -16,8 +16,8 @@ export interface TenantStats {
 }
 
 /**
- * A partition is rebuilt in memory once it has more removed rows than this, and more removed rows
- * than blocks.
+ * A partition is rebuilt in memory once its removed rows outnumber both this limit and its
+ * remaining blocks.
  */
 const VACUUM_ROWS = 1_024;
 

@@ -77,8 +77,8 @@ export class Partition {
   #isRemoved = new Uint8Array(INITIAL_ROWS);
   #removedCount = 0;
   /**
-   * By kind number: how many datasets have the kind now, and the time range (both ends inclusive)
-   * of all that ever had it.
+   * These arrays are indexed by kind number. They hold the current number of datasets of each kind,
+   * and the time range (both ends inclusive) of all datasets of that kind that were ever added.
    */
   readonly #kindCounts: number[] = [];
   readonly #kindMinTimes: number[] = [];
@@ -93,7 +93,10 @@ export class Partition {
     this.vocabulary = vocabulary;
   }
 
-  /** Covers rows and last registrations. The vocabulary has its own digest. */
+  /**
+   * The digest covers the rows and each tenant's last registration time. The vocabulary has its own
+   * digest.
+   */
   get digest(): HashWords {
     return this.#digest;
   }

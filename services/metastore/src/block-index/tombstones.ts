@@ -5,7 +5,7 @@ import { placeOf, type BlockPlace } from "./block-place.ts";
 /** A block that has left the index, and whose object is to be removed or was removed. */
 export interface Tombstone extends BlockPlace {
   /**
-   * When a worker reported that it removed the object; undefined before that. All times are log
+   * When a worker reported that it removed the object; undefined until then. All times are log
    * times.
    */
   readonly removedMs: number | undefined;
@@ -18,8 +18,8 @@ export interface Tombstone extends BlockPlace {
 }
 
 /**
- * Blocks that have left the index. They are remembered beyond the removal of their objects, so that
- * a late registration cannot bring them back.
+ * Blocks that have left the index. They are remembered even after their objects are removed, so
+ * that a late registration cannot bring them back.
  */
 export class Tombstones {
   /** Tombstones whose objects still exist, in the order in which the blocks left the index. */

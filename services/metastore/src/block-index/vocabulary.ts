@@ -10,8 +10,8 @@ export interface DatasetKind {
 }
 
 /**
- * Entries refer to each other by number. A label set consists of strings, names and values in turn.
- * A kind consists of two strings, tenant and service, followed by label sets.
+ * Entries refer to each other by number. A label set consists of alternating names and values. A
+ * kind consists of a tenant and a service, followed by label sets.
  */
 export interface VocabularyEntries {
   readonly strings: readonly string[];
@@ -40,7 +40,7 @@ export class Vocabulary {
   readonly #strings = new Interned<string>((value, number) =>
     this.#digest.add(this.#hash.begin(ELEMENT.string).word(number).text(value).end()),
   );
-  /** Names and values in turn, as string numbers. */
+  /** Each entry holds the string numbers of alternating names and values. */
   readonly #labelSets = new Interned<readonly number[]>((parts, number) =>
     this.#note(ELEMENT.labelSet, number, parts),
   );

@@ -29,8 +29,8 @@ import type { TierPlan } from "./tier-plan.ts";
 import { WaitingBlocks, type ReadyJob } from "./waiting-blocks.ts";
 
 /**
- * How long a tombstone is remembered after its object was removed, and after the time in its id;
- * see docs/compaction.md.
+ * A tombstone is kept until both the removal of its object and the time in its id are this far in
+ * the past; see docs/compaction.md.
  */
 const REMEMBERED_MS = 2 * 60 * 60 * 1_000;
 
@@ -82,8 +82,8 @@ export class Compaction {
   }
 
   /**
-   * Registers a block. Does nothing if it is already registered, or was and has left the index
-   * since.
+   * Registers a block. Does nothing if the block was registered before, even if it has since left
+   * the index.
    *
    * @returns why the block was refused; undefined when it is or was registered.
    */
@@ -114,7 +114,7 @@ export class Compaction {
     return { assigned: this.#unnamed(poll), revoked, refusals, deletionsDone };
   }
 
-  /** Whether a poll that names no jobs would do more than advance the log time. */
+  /** Whether a poll from an idle worker would change anything other than the log time. */
   hasWork(
     { worker, sumsRows }: Pick<Poll, "worker" | "sumsRows">,
     settings: CompactionSettings,
@@ -530,8 +530,8 @@ export class Compaction {
 const UNASSIGNED = { token: 0, worker: "", leaseEndsMs: 0, failures: 0 };
 
 /**
- * Reserves capacity of a worker for a job. A job larger than the whole capacity is only given to a
- * worker without other jobs.
+ * Reserves a worker's capacity for a job, and returns false if the job does not fit. A job larger
+ * than the whole capacity is only given to a worker without other jobs.
  */
 function takesRoom(room: { jobs: number; bytes: number; isEmpty: boolean }, sizeBytes: number): boolean {
   if (room.jobs === 0 || (sizeBytes > room.bytes && !room.isEmpty)) return false;

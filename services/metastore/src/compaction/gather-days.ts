@@ -75,10 +75,7 @@ class DatasetSizes {
     return Math.max(0, ...this.#bytes.values());
   }
 
-  /**
-   * Size of the largest dataset after merging with `others`, considering only the services in
-   * `others`.
-   */
+  /** Returns the largest combined size of any service that occurs in `others`. */
   largestWith(others: DatasetSizes): number {
     let largest = 0;
     for (const [service, sizeBytes] of others.#bytes)

@@ -18,9 +18,9 @@ export interface RewriteView {
 const COVERED_BATCH = 500;
 
 /**
- * Returns the blocks with deleted rows that no merge has picked up in time; each is rewritten by
- * itself. Low levels come first, then older blocks. Most blocks of low levels are merged before
- * they are due.
+ * Returns the blocks that still contain deleted rows because no merge picked them up in time. Each
+ * is rewritten by itself. Low levels come first, then older blocks. Most blocks of low levels are
+ * merged before they are due.
  */
 export function dueRewrites(view: RewriteView): BlockPlace[] {
   const { touched } = view;

@@ -43,7 +43,10 @@ const NONE: readonly KindScope[] = [];
  */
 export class DeletionScopes {
   readonly #table: DeletionTable;
-  /** By vocabulary, which survives when a partition is rebuilt, then by kind number. */
+  /**
+   * Cached by vocabulary and then by kind number. The vocabulary is the key because it survives
+   * when its partition is rebuilt.
+   */
   #decided = new WeakMap<Vocabulary, (readonly KindScope[] | undefined)[]>();
   #version = 0;
 

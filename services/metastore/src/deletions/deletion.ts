@@ -13,11 +13,14 @@ export interface Deletion extends CompiledDeletion {
   readonly requestedMs: number;
   readonly requestedBy: string;
   readonly reason: string;
-  /** Since when no registered block contains covered rows; undefined while one does. */
+  /**
+   * When the last block with covered rows left the index; undefined while such a block is
+   * registered.
+   */
   readonly clearedMs: number | undefined;
   /**
-   * Since when the bucket contains no covered rows either, because the old objects were removed.
-   * Implies {@link clearedMs}.
+   * When the last object with covered rows was removed from the bucket. If this is set, so is
+   * {@link clearedMs}.
    */
   readonly goneMs: number | undefined;
   /** When the deletion stopped being in force. It is then kept for audits only. */

@@ -60,8 +60,8 @@ export class Deletions {
       return { type: "rejected", reason: `start is not in the past: start=${request.startMs} now=${nowMs}` };
     }
     const { matchers, startMs, requestedBy, reason: why } = request;
-    // After the index was rebuilt, blocks can name deletions that are unknown here. Numbers that
-    // follow the log time are higher than theirs.
+    // After the index was rebuilt, blocks can name deletions that are unknown here. Deriving the
+    // new number from the log time keeps it above theirs.
     const number = Math.max(this.table.lastNumber + 1, nowMs);
     const range = { number, tenant, matchers, startMs, endMs };
     const audit = { requestId, requestedMs: nowMs, requestedBy, reason: why };

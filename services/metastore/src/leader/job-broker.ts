@@ -81,7 +81,7 @@ export class JobBroker {
     if (result.deletionsDone.length > 0) this.#deps.onDeletionsDone(result.deletionsDone);
     const order = workOrderOf(result, this.#deps.stateMachine.state, this.#settings.leaseMs);
     if (order.removals.length === 0 || (await ownership.confirm(signal))) return order;
-    // The worker may remove nothing now. It gets these jobs again with its next poll.
+    // The worker must not remove any objects now. It gets these jobs again with its next poll.
     return { ...order, removals: [] };
   }
 

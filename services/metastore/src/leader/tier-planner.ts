@@ -94,7 +94,7 @@ export async function planTiers(deps: TierDeps, signal: AbortSignal): Promise<Ti
   return { jobCount, isComplete: result.isComplete };
 }
 
-/** Plans tiers every `intervalMs` while this node leads, but not immediately. */
+/** Plans tiers every `intervalMs` while this node leads. The first run waits for one interval. */
 export async function planTiersUntil(
   deps: TierLoopDeps,
   intervalMs: number,

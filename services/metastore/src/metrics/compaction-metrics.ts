@@ -6,7 +6,7 @@ import type { CompactionSettings } from "../compaction/compaction-settings.ts";
 import type { JobEvent } from "../compaction/job-counts.ts";
 import { levelOf } from "../compaction/job-table.ts";
 
-/** Tenants with their own series. Further tenants are counted together. */
+/** Maximum number of tenants that get their own series. The rest are counted together. */
 const MAX_TENANTS = 1_000;
 
 /** Updates the compaction metrics on each scrape. */

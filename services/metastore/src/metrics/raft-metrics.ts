@@ -5,7 +5,7 @@ import type { MetastoreMetrics } from "./metrics.ts";
 import type { StateVerdict } from "../raft/check/judge-states.ts";
 import type { TransportObserver } from "../raft/transport/index.ts";
 
-/** Peers with their own series. Further peers are counted together. */
+/** Maximum number of peers that get their own series. The rest are counted together. */
 const MAX_PEERS = 32;
 /** Writes of the log that take longer are counted as late, whether or not they succeed. */
 export const LATE_WRITE_MS = 10_000;

@@ -23,7 +23,7 @@ export const NO_CLAIM: OwnerClaim = { ownerId: "", takesOver: false };
  */
 export const INHERITED_CLAIM: OwnerClaim = { ownerId: "", takesOver: true };
 
-/** The first ID stands, since two leaders in a row may each have proposed one. */
+/** The first ID wins, since two leaders in a row may each have proposed one. */
 export function applyClaim(before: OwnerClaim, next: OwnerClaim): OwnerClaim {
   return before.ownerId === "" || before.ownerId === next.ownerId ? next : before;
 }

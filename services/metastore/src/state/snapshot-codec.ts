@@ -204,8 +204,8 @@ function* encodeDeletions({ lastNumber, deletions }: DeletionsCapture): Generato
 }
 
 /**
- * Must follow the blocks: every block is restored as waiting, and jobs and notes then take theirs
- * out of the queues.
+ * This must be encoded after the blocks. Every block is restored as waiting, and restoring a job or
+ * note then takes its blocks out of the queues.
  */
 function* encodeCompaction({
   lastNumber,

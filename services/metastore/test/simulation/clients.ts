@@ -145,7 +145,11 @@ export class Clients {
     this.#think(client);
   }
 
-  /** Usually the assumed leader. Occasionally, or if there is none, a random node. */
+  /**
+   * Picks the node for a client's next request. This is usually the node that the client believes
+   * to be the leader. One time in ten, or if that node is unknown or down, it is a random running
+   * node.
+   */
   #target(client: number): Member | undefined {
     const { streams, running } = this.#cluster;
     const believed = this.#beliefs[client];

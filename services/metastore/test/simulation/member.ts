@@ -324,8 +324,8 @@ export class Member {
   }
 
   /**
-   * I5: a node may remove an entry that was committed after it planned the removal, if the others
-   * still have a quorum for it.
+   * I5: an entry may be committed after a node has decided to remove it. The removal is still
+   * allowed if a quorum of other nodes has the entry.
    */
   #checkRemoved(remove: { readonly from: number; readonly to: number }): void {
     const { node } = this;

@@ -9,8 +9,8 @@ export interface RegisterCommand {
 
 export interface RegisterResult {
   /**
-   * Position in the order of all commands. Equal on all nodes, and for retries equal to the first
-   * attempt.
+   * Position in the order of all commands. It is the same on all nodes, and a retry gets the
+   * position of the first attempt.
    */
   readonly position: number;
   readonly isRepeated: boolean;

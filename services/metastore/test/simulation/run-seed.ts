@@ -19,7 +19,7 @@ export interface SeedOutcome {
 }
 
 export interface SeedOptions {
-  /** Number of events with faults. */
+  /** Number of events to run while faults are being injected. */
   readonly events: number;
   /** Replaces the parameters that the seed would determine. */
   readonly swarm?: Swarm;

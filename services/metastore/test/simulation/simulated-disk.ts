@@ -18,7 +18,7 @@ type Page = { readonly sequence: number; readonly facts: HardFacts } | undefined
 
 interface Operation {
   readonly apply: () => void;
-  /** Applies what may be left if a crash interrupts the write. */
+  /** Applies the part of the write that survives if a crash interrupts it. */
   readonly tear?: () => void;
   readonly done: Done;
 }

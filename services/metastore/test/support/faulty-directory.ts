@@ -210,7 +210,8 @@ class FaultyFile implements DirectoryFile {
   }
 
   async writeAt(offset: number, bytes: Uint8Array): Promise<void> {
-    // The process of a dead handle no longer exists, only its promises do.
+    // The handle belongs to a simulated process that has crashed, although its promises are still
+    // running.
     if (!this.#disk.isAlive(this.#generation)) await never();
     const file = this.#file;
     const end = offset + bytes.length;

@@ -8,7 +8,10 @@ export type Fault = DataLossError | NotFoundError;
 const FAULT_TTL_MS = 15_000;
 const MAX_FAULTS = 10_000;
 
-/** Remembers damaged and missing data for a short time, so that not every query reads it again. */
+/**
+ * Remembers damaged and missing data for a short time, so that queries do not keep trying to read
+ * it.
+ */
 export class KnownFaults {
   readonly #clock: Clock;
   readonly #faults = new RecentMap<string, { readonly fault: Fault; readonly untilMs: number }>(MAX_FAULTS);

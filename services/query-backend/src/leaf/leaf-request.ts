@@ -91,7 +91,10 @@ export type LabelSet = readonly { readonly name: string; readonly value: string 
 export interface TimeSeries {
   /** In the order of `groupBy`. */
   readonly labels: LabelSet;
-  /** Ascending buckets, with the sum and the number of profiles of each. */
+  /**
+   * `buckets`, `sums` and `counts` are parallel arrays, sorted by bucket. Bucket `buckets[i]` has
+   * `counts[i]` profiles, whose values add up to `sums[i]`.
+   */
   readonly buckets: readonly number[];
   readonly sums: readonly number[];
   readonly counts: readonly number[];

@@ -14,7 +14,7 @@ export class Omissions {
     this.#faults = faults;
   }
 
-  /** All omissions in the order of the request, whichever read failed first. */
+  /** All omissions in the order of the request, regardless of which read failed first. */
   get all(): Omission[] {
     return this.#all.toSorted((a, b) => a.block - b.block || a.dataset - b.dataset);
   }

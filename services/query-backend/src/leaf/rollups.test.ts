@@ -82,7 +82,7 @@ const anyRange = fc.oneof(
     .map(([a, b]) => ({ startMs: START + Math.min(a, b), endMs: START + Math.max(a, b) })),
 );
 
-/** Usually none, otherwise deletions of one pod or service for some time. */
+/** Usually generates no deletions. Otherwise, each covers a time range of one pod or service. */
 const anyDeletions: fc.Arbitrary<DataDeletion[]> = fc.oneof(
   { weight: 2, arbitrary: fc.constant<DataDeletion[]>([]) },
   fc.array(

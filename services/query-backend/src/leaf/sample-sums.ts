@@ -5,7 +5,10 @@ import type { RowColumns, SampleColumns } from "@hearth/profile";
 import type { SampleSelector } from "./leaf-request.ts";
 import { spanPredicate, stacktracesBelowCallSite, type SamplePredicate } from "./select-samples.ts";
 
-/** Same as in `@hearth/exact-integers`. Looking up an import for each sample takes 10% longer. */
+/**
+ * Duplicates the constant in `@hearth/exact-integers`, because reading an import for each sample
+ * makes summing 10% slower.
+ */
 const WORD = 2 ** 52;
 const LARGEST_HIGH = 2 ** 11 - 1;
 

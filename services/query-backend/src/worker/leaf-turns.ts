@@ -11,10 +11,10 @@ interface WaitingLeaf {
 }
 
 /**
- * Divides the time of a thread among tenants, regardless of how many leaves each has. Only leaves
- * of one tenant run at a time, and only one of them while other tenants wait. A small leaf makes
- * many short reads; if it ran concurrently with those of others, it would wait for them after each
- * read.
+ * Divides the time of a thread among tenants, regardless of how many leaves each has. Only one
+ * tenant runs leaves at a time, and while others are waiting, it runs only one leaf. A small leaf
+ * makes many short reads; if it ran concurrently with those of others, it would wait for them after
+ * each read.
  */
 export class LeafTurns {
   readonly #clock: Pick<Clock, "monotonicMs">;

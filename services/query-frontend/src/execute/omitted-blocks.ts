@@ -47,13 +47,14 @@ export function omittedBlocks(
 }
 
 /**
- * The metastore selects datasets by these labels. If a query has matchers for no others, every
+ * The metastore selects datasets by these labels. If a query matches only on these labels, every
  * dataset that the metastore returns has a matching series.
  */
 const SELECTED_BY: ReadonlySet<string> = new Set([SERVICE_NAME_LABEL, PROFILE_TYPE_LABEL]);
 
 /**
- * Answers a query for service names for omitted datasets, from their metadata.
+ * Returns the service names of omitted datasets from their metadata, if that is what the query asks
+ * for.
  *
  * @returns undefined if metadata is not enough: for other queries, for matchers on other labels,
  * and if deletions touch the blocks.
@@ -70,8 +71,8 @@ export function omittedServices(
 }
 
 /**
- * Maximum number of blocks, and of services per block, that a warning names, since it is sent as a
- * header.
+ * A warning is sent as a header, so it names at most this many blocks, and this many services per
+ * block.
  */
 const MAX_NAMES = 3;
 

@@ -47,7 +47,8 @@ function mergeLabelSets(
     ? sets.map((labels) => labels.filter(({ name }) => isClassicLabelName(name)))
     : sets;
   const united = distinctLabelSets(shown);
-  // A series without any requested label appears as an empty set, unless no series has one.
+  // A series that has none of the requested labels appears as an empty set. If that is true of
+  // every series, the result is empty instead.
   const isEmpty = united.every((labels) => labels.length === 0);
   return isEmpty || onlyLabelled ? united.filter((labels) => labels.length > 0) : united;
 }

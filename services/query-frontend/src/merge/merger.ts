@@ -180,8 +180,9 @@ export class Merger implements AsyncDisposable {
 }
 
 /**
- * Returns the buffers that can be transferred to the thread instead of being copied. A part that
- * fills most of its buffer is its only user; the buffer of a smaller part may hold other data.
+ * Returns the buffers that can be transferred to the thread instead of being copied. If a part
+ * fills most of its buffer, nothing else uses that buffer. A smaller part may share its buffer with
+ * other data.
  */
 function ownBuffers(parts: readonly Uint8Array[]): ArrayBuffer[] {
   const own = parts.filter((part) => part.length * 2 > part.buffer.byteLength);

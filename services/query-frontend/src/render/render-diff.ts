@@ -27,7 +27,7 @@ export async function renderDiff(
   const maxNodes = allowedMaxNodes(requestedMaxNodes(parameters), limits);
   const fetchSide = async (matchers: typeof left.matchers, times: RequestedTimes): Promise<Uint8Array[]> => {
     const range = queriedRange(times, limits, nowMs);
-    // Complete trees, since a node that is small on one side may be large on the other.
+    // Fetch complete trees, since a node that is small on one side may be large on the other.
     return range ? fetchTrees(frontend, { range, matchers, selector: {}, maxNodes: 0 }, call) : [];
   };
   const [leftTrees, rightTrees] = await Promise.all([

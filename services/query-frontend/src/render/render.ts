@@ -35,7 +35,7 @@ export async function render(
   const grid = timelineGrid(drawn);
   checkPointCount(drawn, grid.stepMs, frontend.settings.maxPointsPerSeries);
   const seriesQuery = {
-    // The requested range, not that of the grid: points cover steps counted from the requested
+    // Use the requested range rather than the grid's, because steps are counted from the requested
     // start.
     range: drawn,
     stepMs: grid.stepMs,

@@ -12,8 +12,8 @@ import { PROFILE_TYPE_LABEL, profileTypeOrNone } from "../request/selectors.ts";
 import { lastHour, queriedRange } from "../request/time-range.ts";
 
 /**
- * Returns the profile types of datasets that overlap the range. Reads only metadata, so all
- * profiles of a type may lie outside the range. The default range is the last hour.
+ * Returns the profile types of datasets that overlap the range. It reads only metadata, so it may
+ * return a type that has no profile within the range itself. The default range is the last hour.
  */
 export async function profileTypes(
   frontend: QueryFrontend,

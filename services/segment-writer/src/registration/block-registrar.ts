@@ -20,8 +20,8 @@ export interface BlockIndex {
 }
 
 /**
- * The metastore refuses the block permanently. Callers may still push their profiles again: these
- * will be in another block then, probably without the profile that caused the refusal.
+ * The metastore refuses the block permanently. Callers may still push their profiles again: they
+ * will then go into another block, probably without the profile that caused the refusal.
  */
 export class BlockRefusedError extends UnavailableError {
   constructor(block: string, reason: string) {

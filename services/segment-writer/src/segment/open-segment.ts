@@ -44,7 +44,7 @@ export interface ClosedSegment {
   readonly pushes: readonly WaitingPush[];
 }
 
-/** Memory overhead of a batch. Without it, any number of empty batches would be free. */
+/** Memory overhead of a batch. Counting it keeps empty batches from bypassing the size limits. */
 const BATCH_OVERHEAD_BYTES = 256;
 
 /** Returns the size of a push, as counted by the limits of segments and of waiting pushes. */

@@ -31,9 +31,10 @@ export class WorkerSegmentBuilder implements SegmentBuilder, AsyncDisposable {
 }
 
 /**
- * Returns the owner of a segment for the worker pool, whose owners take turns: the tenant with more
- * than half of the segment's bytes, if any. Large segments of one tenant then do not delay those of
- * others. The tenant's other tasks have a different owner, so segments do not wait for them.
+ * Chooses the owner under which the worker pool schedules a segment. This is the tenant with more
+ * than half of the segment's bytes, if there is one. Large segments of one tenant then do not delay
+ * those of others. The tenant's other tasks have a different owner, so segments do not wait for
+ * them.
  */
 export function ownerOf(datasets: readonly SegmentDataset[]): string {
   const sizes = new Map<string, number>();

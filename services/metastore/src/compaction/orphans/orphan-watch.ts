@@ -146,9 +146,8 @@ export class OrphanWatch {
 
   /**
    * Whether an object can be removed. Its age is measured at the start of the sweep, not when the
-   * command is applied. So the sweep has seen every dead letter that was written within the grace
-   * period. If the bucket has another object with the same id, that one waits until this one is
-   * gone.
+   * command is applied. This guarantees that the sweep has seen every dead letter that was written
+   * within the grace period. If two objects share an id, they are removed one after the other.
    */
   #isDue(found: Candidate, object: BlockPlace, { graceMs, sweepStartMs }: OrphanNotes): boolean {
     const isSame = found.shard === object.shard && found.tenant === object.tenant;

@@ -1,6 +1,8 @@
 import type { BlockMeta } from "@hearth/block";
 
-/** Up to this many unknown objects are plausible, whatever their share. */
+/**
+ * Up to this many unknown objects never raise suspicion, even if they make up most of the bucket.
+ */
 const MAX_BELIEVED = 100;
 
 /**

@@ -16,7 +16,10 @@ export interface SweepLoopSettings extends SweepSettings {
   readonly orphanSweepIntervalMs: number;
 }
 
-/** Sweeps the bucket at regular intervals while this node leads, but not immediately. */
+/**
+ * Sweeps the bucket at regular intervals while this node leads. The first sweep waits for one
+ * interval.
+ */
 export async function sweepUntil(
   deps: SweepLoopDeps,
   settings: SweepLoopSettings,

@@ -61,9 +61,9 @@ const CONCURRENT_READS = 8;
  * Compares the bucket with the index, and notes unknown objects in the log. Call it on the leader.
  *
  * The order matters: first the bucket is listed, then the dead letters, and the state is read last.
- * It then contains the blocks of all letters that were removed before they could be listed, and the
- * sources of every listed output that a job may still register. Blocks that are registered later
- * are noticed when the command is applied.
+ * That way, the state includes the block of every letter that was removed before it could be
+ * listed. It also includes the sources of every listed output that a job may still register. Blocks
+ * that are registered later are noticed when the command is applied.
  *
  * @throws {UnavailableError} when the bucket or the log fails. Some objects may have been noted.
  */
@@ -151,8 +151,8 @@ async function judge(
 }
 
 /**
- * Notes the orphans in one or more commands, the last of which completes the sweep. Without
- * orphans, it is the only one.
+ * Notes the orphans in one or more commands, the last of which completes the sweep. That command is
+ * sent even if there are no orphans.
  */
 async function note(
   { proposer }: SweepDeps,

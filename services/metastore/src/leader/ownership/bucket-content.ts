@@ -19,9 +19,9 @@ const SAMPLES_OF_PARTITION = 4;
 
 /**
  * Checks whether the bucket holds blocks that the index knows. Looks up some indexed blocks first,
- * since that needs no listing. If none exists, it lists the bucket up to the first block without a
- * dead letter, which a metastore must have registered. Blocks with a dead letter prove nothing:
- * writers may have started before the first metastore.
+ * since that needs no listing. If none exists, it lists the bucket until it finds a block without a
+ * dead letter, because some metastore must have registered that block. Blocks with a dead letter
+ * prove nothing: writers may have started before the first metastore.
  *
  * @throws temporary errors of the bucket.
  */

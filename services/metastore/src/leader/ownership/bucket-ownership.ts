@@ -51,7 +51,10 @@ export const LOOK_AGAIN_MS = 3_000;
 const RETRY_MS = 500;
 /** Longer than {@link LOOK_AGAIN_MS}, because this check may list part of the bucket. */
 const LOOK_AT_FOREIGN_MS = 10_000;
-/** Checks per attempt. One follows every write, since another metastore may have written first. */
+/**
+ * Maximum number of ownership checks per attempt. Every write is followed by a check, since another
+ * metastore may have written first.
+ */
 const MAX_LOOKS = 4;
 
 /**

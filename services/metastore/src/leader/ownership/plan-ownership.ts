@@ -26,9 +26,9 @@ export type OwnershipPlan =
 
 /**
  * Decides who owns the bucket. If the owner record is missing, or was damaged by a power failure or
- * a full disk, the bucket belongs to the metastore whose index knows its blocks. So installations
- * from before owner records keep their bucket, and a metastore that lost its index does not get it.
- * An empty bucket belongs to the first metastore that claims it.
+ * a full disk, the bucket belongs to the metastore whose index knows its blocks. This way,
+ * installations that predate owner records keep their bucket, and a metastore that lost its index
+ * does not get it. An empty bucket belongs to the first metastore that claims it.
  *
  * @param content - called only when the bucket has no owner and is not being taken over.
  */

@@ -44,7 +44,7 @@ export interface Registration {
   /** The same {@link REQUEST_ID_BYTES} bytes for each retry, or empty. */
   readonly requestId: Uint8Array;
   /**
-   * Whether the caller has read the objects of the blocks within the last minutes. Then they need
+   * Whether the caller has read the objects of the blocks in the last few minutes. If so, they need
    * no lookup: if an object was removed since, its tombstone is still remembered.
    */
   readonly objectsWereRead: boolean;

@@ -116,7 +116,10 @@ export interface RetentionLoopDeps extends RetentionDeps {
   readonly onExpired: (blockCount: number) => void;
 }
 
-/** Removes expired blocks every `cleanupIntervalMs` while this node leads, but not immediately. */
+/**
+ * Removes expired blocks every `cleanupIntervalMs` while this node leads. The first run waits for
+ * one interval.
+ */
 export async function expireBlocksUntil(
   deps: RetentionLoopDeps,
   { cleanupIntervalMs, cleanupGraceMs }: { cleanupIntervalMs: number; cleanupGraceMs: number },

@@ -5,9 +5,9 @@ import { advanceCutoffs, type SteadyCutoffs } from "./steady-cutoffs.ts";
 const HOUR_MS = 3_600_000;
 
 interface Look {
-  /** Requested cutoff in hours; 0 for none. */
+  /** The cutoff that the settings ask for; 0 for none. */
   readonly wanted: number;
-  /** Monotonic hours since the previous look; 0 after a restart. */
+  /** Monotonic time since the previous look; 0 after a restart. */
   readonly elapsed: number;
 }
 

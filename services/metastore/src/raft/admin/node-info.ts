@@ -22,7 +22,7 @@ export interface NodeFacts {
   readonly term: number;
   /** Sorted by id. */
   readonly peers: readonly { readonly id: NodeId; readonly address: string; readonly suffrage: string }[];
-  /** Further facts as name and value, meant for people. */
+  /** Additional human-readable details, as pairs of name and value. */
   readonly stats: readonly (readonly [string, string])[];
   /** The newest command version that this node can apply. */
   readonly supportedFsmVersion: number;

@@ -19,7 +19,7 @@ export function planProof({ membership }: LeaderFacts, plan: ChangePlan): Change
   return isSame ? { type: "done" } : { type: "change", target: { voters, learners } };
 }
 
-/** Treats only peers as live that have acknowledged the entry at `index`. */
+/** Counts a peer as live only if it has acknowledged the entry at `index`. */
 export function provenBy(facts: LeaderFacts, index: number): LeaderFacts {
   const peers = facts.peers.map((peer) => ({
     ...peer,

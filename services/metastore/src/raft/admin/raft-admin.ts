@@ -193,7 +193,7 @@ export class RaftAdmin {
     throw new UnavailableError(`the leadership transfer did not finish in time: to=${to} leader=${leader}`);
   }
 
-  /** Retries for a moment if the reason for the refusal may pass by itself. */
+  /** Retries briefly if the refusal may be temporary. */
   async #attempt<T extends { readonly type: string }>(
     currentTerm: bigint,
     attempt: (lead: Leadership) => T | Refusal,

@@ -154,7 +154,7 @@ export class MemberCheck {
     onVerdict({ index, verdict, digests });
     if (verdict.type !== "diverged") return;
     const agreed = { stateVersion, index, agreedDigest: verdict.digest };
-    // A node that is not reached now is found again at the next checkpoint.
+    // If a node cannot be reached now, the next checkpoint reveals its divergence again.
     const stopping = verdict.nodes.map((node) =>
       node === self ? handleStateRequest(log, stateVersion, agreed) : requestState(node, agreed, signal),
     );

@@ -2,8 +2,8 @@ import { DiskError, diskErrorOf } from "@hearth/errors";
 import type { Directory, DiskSpace } from "./directory.ts";
 
 /**
- * Proposals are refused if the disk has less free space than this, or less than 5% if it is smaller
- * than 10 GiB. On a full disk, not even the log could be compacted.
+ * Proposals are refused if the disk has less free space than this. For disks smaller than 10 GiB,
+ * the threshold is 5% instead. On a full disk, not even the log could be compacted.
  */
 const MIN_FREE_BYTES = 512 * 1024 * 1024;
 const MIN_FREE_SHARE = 0.05;

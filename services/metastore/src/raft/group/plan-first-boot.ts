@@ -15,7 +15,7 @@ export type PeerState =
   | { readonly type: "silent" }
   /** Its disk is empty, too. */
   | { readonly type: "empty" }
-  /** It has created the initial state and waits for the others. Its term is still the first. */
+  /** It has created the initial state and waits for the others. It is still in the first term. */
   | { readonly type: "begun" }
   /** It belongs to an existing cluster. */
   | { readonly type: "member"; readonly clusterId: string };

@@ -66,8 +66,8 @@ export function planJoin(
   if (nodeId !== undefined && members.includes(nodeId)) return { type: "known", nodeId };
   if (!isCommitted || isJoint(membership))
     return { type: "wait", reason: "a membership change is in progress" };
-  // The index of the entry that adds the node. No earlier node can have had it, not even one that
-  // left long ago.
+  // The incarnation is the index of the entry that adds the node, so no earlier node can have used
+  // it, not even one that left long ago.
   const fresh = `${name}/${lastIndex + 1}`;
   // A learner of the same name never had a vote, so the new one replaces it.
   const learners = membership.learners.filter((node) => nameOf(node) !== name);

@@ -136,8 +136,8 @@ export class RaftGroup<Result> implements AsyncDisposable {
   }
 
   /**
-   * The version in which to encode new commands. As far as known, all members can apply it. It can
-   * change, so read it in the same turn as the proposal.
+   * The version in which to encode new commands. As far as this node knows, all members can apply
+   * it. It can change, so read it in the same turn as the proposal.
    */
   get commandVersion(): number {
     return this.#check.commandVersion;

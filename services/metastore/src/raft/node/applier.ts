@@ -46,7 +46,7 @@ const SLICE_MS = 10;
 const ENTRIES_AT_ONCE = 256;
 /**
  * Number of checkpoints to keep. The leader asks for a checkpoint up to 10 seconds after it was
- * reached, and even a busy log has fewer new ones in that time.
+ * reached, and even a busy log does not produce this many in that time.
  */
 export const KEPT_CHECKPOINTS = 16;
 

@@ -23,8 +23,8 @@ export interface NodeDisk {
   /** Removes all entries up to `start`. */
   compactLog(start: LogPosition, done: Done): void;
   /**
-   * Loads entries `[from, to)`, or only the first of them if they are large. Passes undefined if
-   * one is missing or damaged.
+   * Loads entries `[from, to)`, stopping early if they are large. Passes undefined if one is
+   * missing or damaged.
    */
   loadEntries(from: number, to: number, done: (entries: readonly LogEntry[] | undefined) => void): void;
   /**

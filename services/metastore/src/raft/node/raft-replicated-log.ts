@@ -256,8 +256,8 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
 
   async #run(storage: OpenStorage): Promise<void> {
     const { hardStateFile, snapshot, start, end } = storage;
-    // Move the witness to the end of the log: from now on, this node may acknowledge the entries
-    // that were found after it.
+    // Move the witness to the end of the log: from now on, this node may acknowledge entries beyond
+    // the old witness.
     const hardState = { ...storage.hardState, witness: end };
     const { clock, random, stateMachine, observer, network } = this.#deps;
     const entries: LogEntry[] = [];

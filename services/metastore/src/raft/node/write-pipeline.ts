@@ -38,8 +38,9 @@ interface Batch {
  *
  * Writes that arrive while a batch is in progress are collected in the next one (group commit,
  * without a timer). The witness of a batch is written while the log already processes the next
- * batch. A snapshot that replaces the log first moves the witness to itself. It is already on disk
- * and verified, so a restart can begin from it regardless of what is left of the log.
+ * batch. When a snapshot replaces the log, the witness is first moved to the snapshot's position.
+ * The snapshot is already on disk and verified, so a restart can begin from it regardless of what
+ * is left of the log.
  */
 export class WritePipeline {
   readonly #disk: Pick<NodeDisk, "writeLog" | "writeHardState" | "restoreSnapshot">;
@@ -256,8 +257,8 @@ function merge(batch: Batch, write: ReadyWrite): void {
 }
 
 /**
- * Whether the snapshot in the batch already covers this position, so the log on disk needs no
- * truncation.
+ * Whether the batch installs a snapshot and `position` is at or after it. Installing the snapshot
+ * empties the log on disk, so there is nothing left to truncate there.
  */
 function isWithinSnapshot(batch: Batch, place: LogPosition): boolean {
   return batch.snapshot !== undefined && place.index >= batch.snapshot.position.index;

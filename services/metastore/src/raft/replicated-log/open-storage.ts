@@ -100,7 +100,10 @@ export interface ExaminedStorage {
   readonly hardState: Stored<HardState>;
   /** Only set if the hard state is valid. */
   readonly hardStateFile: HardStateFile | undefined;
-  /** The identity in the hard state. Without a valid one, that of an initial member. */
+  /**
+   * The identity in the hard state. If there is no valid hard state, this is the identity that the
+   * node would have as an initial member.
+   */
   readonly identity: Identity;
   /** The snapshot that the state machine now contains. */
   readonly snapshot: LogPosition;

@@ -13,7 +13,7 @@ export interface RaftTransportSettings {
   readonly appendQueue: QueueLimits;
   /**
    * The delay after a failure is random, between 0 and `min(maxBackoffMs, minBackoffMs · 2^n)`,
-   * where `n` is the number of failures directly before it.
+   * where `n` is the number of consecutive earlier failures.
    */
   readonly minBackoffMs: number;
   readonly maxBackoffMs: number;

@@ -26,7 +26,10 @@ export interface SurvivorFindings {
    * one.
    */
   readonly isMembershipOfSettings: boolean;
-  /** Files set aside by earlier recoveries under names that this recovery needs. */
+  /**
+   * Files from earlier recoveries whose names this recovery would need for the files that it sets
+   * aside.
+   */
   readonly inTheWay: readonly string[];
 }
 

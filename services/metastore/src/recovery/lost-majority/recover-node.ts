@@ -166,7 +166,7 @@ async function finish(
 }
 
 /**
- * Checks that the new snapshot exists. It does not if an interrupted recovery is repeated with
+ * Checks that the new snapshot exists. It is missing if an interrupted recovery is repeated with
  * another snapshots folder.
  */
 async function expectSnapshot(

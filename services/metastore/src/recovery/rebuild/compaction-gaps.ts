@@ -5,9 +5,9 @@ import { unpackSources, type MergedBlock } from "./output-group.ts";
 type TimeRange = readonly [number, number];
 
 /**
- * Missing blocks of one shard: they were merged into blocks that still exist, but are gone
- * themselves. Their sources are unknown. If an existing block was one of them, its rows would be in
- * the index twice. Times show for which blocks this is possible:
+ * Tracks the blocks of one shard that existing blocks name as sources, but that are no longer in
+ * the bucket. Their sources are unknown. If an existing block was one of them, its rows would be in
+ * the index twice. Timestamps narrow down the blocks for which this is possible:
  *
  * - **Missing block of a higher level.** Its id has the time of its newest data, and the block that
  *   it was merged into starts no later than its oldest data. So it can contain an object only if

@@ -11,7 +11,9 @@ export interface RebuildCounts {
   readonly isListed: boolean;
   /** Blocks whose metadata was read. */
   readonly read: number;
-  /** Blocks that are registered now, including those that were before. */
+  /**
+   * Number of registered blocks, including those that were already registered before the rebuild.
+   */
   readonly registered: number;
   /**
    * Blocks left out because they were merged into others. This and the next two are known once the

@@ -77,7 +77,10 @@ function clientsOf(metastore: MetastoreService) {
   };
 }
 
-/** Starts a metastore and deletes the owner record, like one from before owner records. */
+/**
+ * Starts a metastore and deletes the owner record, to imitate an installation that predates owner
+ * records.
+ */
 async function startKnowing(name: string): Promise<void> {
   await using metastore = await startMetastore(name);
   await clientsOf(metastore).index.addBlocks({ blocks: objects.map(({ meta }) => wireBlock(meta.id, meta)) });

@@ -118,7 +118,8 @@ describe("the owner of a bucket", () => {
       "-storage.filesystem.dir",
       "-metastore.raft.bootstrap-peers",
       "npm run rebuild-index",
-      // It does not claim that nothing is stored: pushed profiles wait in the bucket for its owner.
+      // The message must not say that nothing is stored, because pushed profiles wait in the bucket
+      // for its owner.
       "answers no queries and removes nothing",
     ]) {
       expect(plan).toMatchObject({ reason: expect.stringContaining(part) });

@@ -214,7 +214,7 @@ describe("an Append that exceeds a frame", () => {
   });
 });
 
-/** Index of the entry before the first one, and of the last one. */
+/** Returns the index that precedes the message's entries, and the index of its last entry. */
 function rangeOf(message: FrameMessage): unknown {
   return message.type === "append" && [message.prev.index, message.entries.at(-1)?.index];
 }

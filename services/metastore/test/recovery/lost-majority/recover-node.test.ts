@@ -292,7 +292,7 @@ function killedAtLogRename(deps: RecoverNodeDeps): RecoverNodeDeps {
   return { ...deps, folders: { ...deps.folders, raft: { ...new Kill(Infinity).directory(raft), rename } } };
 }
 
-/** Describes in one word what a start makes of the files. */
+/** Starts a node on the files and describes the outcome in one word. */
 async function startAfter(own: SurvivorFiles): Promise<string> {
   const { storage, machine } = await own.open();
   if (storage.type === "refused") return storage.reason;

@@ -95,7 +95,9 @@ export class SmallGroups implements AsyncDisposable {
     return [...this.#nodes.values()];
   }
 
-  /** Starts a node on its existing files. @param version - of its program. */
+  /**
+   * Starts a node on its existing files. @param version - the program version that the node runs.
+   */
   async start(name: string, version = 1): Promise<SmallNode> {
     const folder = join(this.#folder, name.replace(":", "-"));
     await mkdir(folder, { recursive: true });

@@ -9,7 +9,7 @@ import {
 import type { AppendMessage, FrameMessage } from "../../../../src/raft/transport/frame-message.ts";
 import type { Identity } from "../../../../src/raft/replicated-log/identity.ts";
 
-/** Any function of all parts of an entry is suitable for these tests. */
+/** These tests work with any chain function that depends on every part of an entry. */
 export const chainOf: ChainFunction = (before, { index, term, type, payload }) =>
   crc32(payload, crc32(`${before} ${index} ${term} ${ENTRY_TYPES.indexOf(type)}`));
 

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { expect, it } from "@jest/globals";
 
 const ROOT = join(import.meta.dirname, "..");
-const FOLDERS = ["bench", "libs", "scripts", "services", "test"];
-const SOURCE = /\.(?:ts|mjs)$/u;
+const FOLDERS = ["bench", "libs", "proto", "scripts", "services", "test"];
+const SOURCE = /\.(?:ts|mjs|proto)$/u;
 const EXCLUDED = /node_modules|^libs\/proto\/src\/gen/u;
 const MAX_COLUMNS = 100;
 

@@ -2,8 +2,8 @@
 // @generated from file raft_node/raft_node.proto (package raft_node, syntax proto3)
 /* eslint-disable */
 
-// What operators ask the nodes of the metastore's group. Package, names and numbers are those that existing tools call;
-// all that is not marked as ours is common to them.
+// Lets operators inspect and change the metastore's Raft group. The package, names and field
+// numbers are those that existing tools use. Additions are marked "Hearth only".
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -16,7 +16,8 @@ export const file_raft_node_raft_node: GenFile = /*@__PURE__*/
   fileDesc("ChlyYWZ0X25vZGUvcmFmdF9ub2RlLnByb3RvEglyYWZ0X25vZGUiJwoIUmFmdE5vZGUSCgoCaWQYASABKAkSDwoHYWRkcmVzcxgCIAEoCSISChBSZWFkSW5kZXhSZXF1ZXN0IjcKEVJlYWRJbmRleFJlc3BvbnNlEhQKDGNvbW1pdF9pbmRleBgBIAEoBBIMCgR0ZXJtGAIgASgEIhEKD05vZGVJbmZvUmVxdWVzdCI1ChBOb2RlSW5mb1Jlc3BvbnNlEiEKBG5vZGUYASABKAsyEy5yYWZ0X25vZGUuTm9kZUluZm8i9wMKCE5vZGVJbmZvEhEKCXNlcnZlcl9pZBgBIAEoCRIaChJhZHZlcnRpc2VkX2FkZHJlc3MYAiABKAkSDQoFc3RhdGUYAyABKAkSEQoJbGVhZGVyX2lkGAQgASgJEhQKDGNvbW1pdF9pbmRleBgFIAEoBBIVCg1hcHBsaWVkX2luZGV4GAYgASgEEhIKCmxhc3RfaW5kZXgYByABKAQSKAoFc3RhdHMYCCABKAsyGS5yYWZ0X25vZGUuTm9kZUluZm8uU3RhdHMSJwoFcGVlcnMYCSADKAsyGC5yYWZ0X25vZGUuTm9kZUluZm8uUGVlchIbChNjb25maWd1cmF0aW9uX2luZGV4GAogASgEEhQKDGN1cnJlbnRfdGVybRgLIAEoBBIVCg1idWlsZF92ZXJzaW9uGAwgASgJEhYKDmJ1aWxkX3JldmlzaW9uGA0gASgJEh0KFXN1cHBvcnRlZF9mc21fdmVyc2lvbhgOIAEoDRIaChJhY3RpdmVfZnNtX3ZlcnNpb24YDyABKA0aJAoFU3RhdHMSDAoEbmFtZRgBIAMoCRINCgV2YWx1ZRgCIAMoCRpDCgRQZWVyEhEKCXNlcnZlcl9pZBgBIAEoCRIWCg5zZXJ2ZXJfYWRkcmVzcxgCIAEoCRIQCghzdWZmcmFnZRgDIAEoCSI8ChFSZW1vdmVOb2RlUmVxdWVzdBIRCglzZXJ2ZXJfaWQYASABKAkSFAoMY3VycmVudF90ZXJtGAIgASgEIhQKElJlbW92ZU5vZGVSZXNwb25zZSI5Cg5BZGROb2RlUmVxdWVzdBIRCglzZXJ2ZXJfaWQYASABKAkSFAoMY3VycmVudF90ZXJtGAIgASgEIhEKD0FkZE5vZGVSZXNwb25zZSI+ChNEZW1vdGVMZWFkZXJSZXF1ZXN0EhEKCXNlcnZlcl9pZBgBIAEoCRIUCgxjdXJyZW50X3Rlcm0YAiABKAQiFgoURGVtb3RlTGVhZGVyUmVzcG9uc2UiQQoWUHJvbW90ZVRvTGVhZGVyUmVxdWVzdBIRCglzZXJ2ZXJfaWQYASABKAkSFAoMY3VycmVudF90ZXJtGAIgASgEIhkKF1Byb21vdGVUb0xlYWRlclJlc3BvbnNlIhQKElNuYXBzaG90Tm93UmVxdWVzdCItChNTbmFwc2hvdE5vd1Jlc3BvbnNlEhYKDnNuYXBzaG90X2luZGV4GAEgASgEIlcKFFJlcGxhY2VNZW1iZXJSZXF1ZXN0EhEKCXNlcnZlcl9pZBgBIAEoCRIWCg5yZXBsYWNlbWVudF9pZBgCIAEoCRIUCgxjdXJyZW50X3Rlcm0YAyABKAQiFwoVUmVwbGFjZU1lbWJlclJlc3BvbnNlMogFCg9SYWZ0Tm9kZVNlcnZpY2USSAoJUmVhZEluZGV4EhsucmFmdF9ub2RlLlJlYWRJbmRleFJlcXVlc3QaHC5yYWZ0X25vZGUuUmVhZEluZGV4UmVzcG9uc2UiABJFCghOb2RlSW5mbxIaLnJhZnRfbm9kZS5Ob2RlSW5mb1JlcXVlc3QaGy5yYWZ0X25vZGUuTm9kZUluZm9SZXNwb25zZSIAEksKClJlbW92ZU5vZGUSHC5yYWZ0X25vZGUuUmVtb3ZlTm9kZVJlcXVlc3QaHS5yYWZ0X25vZGUuUmVtb3ZlTm9kZVJlc3BvbnNlIgASQgoHQWRkTm9kZRIZLnJhZnRfbm9kZS5BZGROb2RlUmVxdWVzdBoaLnJhZnRfbm9kZS5BZGROb2RlUmVzcG9uc2UiABJRCgxEZW1vdGVMZWFkZXISHi5yYWZ0X25vZGUuRGVtb3RlTGVhZGVyUmVxdWVzdBofLnJhZnRfbm9kZS5EZW1vdGVMZWFkZXJSZXNwb25zZSIAEloKD1Byb21vdGVUb0xlYWRlchIhLnJhZnRfbm9kZS5Qcm9tb3RlVG9MZWFkZXJSZXF1ZXN0GiIucmFmdF9ub2RlLlByb21vdGVUb0xlYWRlclJlc3BvbnNlIgASTgoLU25hcHNob3ROb3cSHS5yYWZ0X25vZGUuU25hcHNob3ROb3dSZXF1ZXN0Gh4ucmFmdF9ub2RlLlNuYXBzaG90Tm93UmVzcG9uc2UiABJUCg1SZXBsYWNlTWVtYmVyEh8ucmFmdF9ub2RlLlJlcGxhY2VNZW1iZXJSZXF1ZXN0GiAucmFmdF9ub2RlLlJlcGxhY2VNZW1iZXJSZXNwb25zZSIAYgZwcm90bzM");
 
 /**
- * Detail of the error of a node that does not lead: the one that does. Empty when none is known.
+ * An error detail that tells the caller which node is the leader. It is empty if no leader is
+ * known.
  *
  * @generated from message raft_node.RaftNode
  */
@@ -59,7 +60,8 @@ export const ReadIndexRequestSchema: GenMessage<ReadIndexRequest> = /*@__PURE__*
  */
 export type ReadIndexResponse = Message<"raft_node.ReadIndexResponse"> & {
   /**
-   * The state of the node that answers has everything up to here, and all that was acknowledged before the call.
+   * The responding node has applied the log up to this index, which includes everything that was
+   * acknowledged before the call.
    *
    * @generated from field: uint64 commit_index = 1;
    */
@@ -127,14 +129,14 @@ export type NodeInfo = Message<"raft_node.NodeInfo"> & {
   advertisedAddress: string;
 
   /**
-   * Leader, Candidate, Follower, Shutdown; ours: Corrupt, Failed.
+   * Leader, Candidate, Follower or Shutdown. Hearth only: Corrupt or Failed.
    *
    * @generated from field: string state = 3;
    */
   state: string;
 
   /**
-   * Server id; empty while none is known.
+   * The leader's server id; empty if no leader is known.
    *
    * @generated from field: string leader_id = 4;
    */
@@ -163,14 +165,14 @@ export type NodeInfo = Message<"raft_node.NodeInfo"> & {
   stats?: NodeInfo_Stats | undefined;
 
   /**
-   * Everybody who gets the log, this node included, in the order of their ids.
+   * All voters and learners, including this node, sorted by id.
    *
    * @generated from field: repeated raft_node.NodeInfo.Peer peers = 9;
    */
   peers: NodeInfo_Peer[];
 
   /**
-   * Entry of the log that names these peers; 0 when it is not known.
+   * Index of the log entry that lists these peers; 0 if unknown.
    *
    * @generated from field: uint64 configuration_index = 10;
    */
@@ -212,7 +214,7 @@ export const NodeInfoSchema: GenMessage<NodeInfo> = /*@__PURE__*/
   messageDesc(file_raft_node_raft_node, 5);
 
 /**
- * More for people to read: `value[i]` belongs to `name[i]`.
+ * Human-readable details: `value[i]` belongs to `name[i]`.
  *
  * @generated from message raft_node.NodeInfo.Stats
  */
@@ -250,7 +252,8 @@ export type NodeInfo_Peer = Message<"raft_node.NodeInfo.Peer"> & {
   serverAddress: string;
 
   /**
-   * Voter or Nonvoter; Staging is not used, since whoever has no vote gets one by catching up.
+   * Voter or Nonvoter. Staging is not used, because every learner becomes a voter once it has
+   * caught up.
    *
    * @generated from field: string suffrage = 3;
    */
@@ -339,7 +342,7 @@ export const AddNodeResponseSchema: GenMessage<AddNodeResponse> = /*@__PURE__*/
  */
 export type DemoteLeaderRequest = Message<"raft_node.DemoteLeaderRequest"> & {
   /**
-   * The leader.
+   * Must identify the current leader.
    *
    * @generated from field: string server_id = 1;
    */
@@ -443,14 +446,15 @@ export const SnapshotNowResponseSchema: GenMessage<SnapshotNowResponse> = /*@__P
  */
 export type ReplaceMemberRequest = Message<"raft_node.ReplaceMemberRequest"> & {
   /**
-   * Goes.
+   * The server to remove.
    *
    * @generated from field: string server_id = 1;
    */
   serverId: string;
 
   /**
-   * Comes: a server that AddNode took in, or that joined by itself, and that has caught up.
+   * The server that takes its place. It must already have joined, by itself or through AddNode, and
+   * caught up.
    *
    * @generated from field: string replacement_id = 2;
    */
@@ -487,7 +491,7 @@ export const ReplaceMemberResponseSchema: GenMessage<ReplaceMemberResponse> = /*
  */
 export const RaftNodeService: GenService<{
   /**
-   * Proves that the group has a leader which still leads. Answered by every node that takes part.
+   * Confirms that the group has a working leader. Any participating node can answer.
    *
    * @generated from rpc raft_node.RaftNodeService.ReadIndex
    */
@@ -497,7 +501,7 @@ export const RaftNodeService: GenService<{
     output: typeof ReadIndexResponseSchema;
   },
   /**
-   * What this node knows of itself and of the group. Answered by every node, one with damaged files included.
+   * Returns this node's view of itself and the group. A node answers even if its files are damaged.
    *
    * @generated from rpc raft_node.RaftNodeService.NodeInfo
    */
@@ -507,7 +511,8 @@ export const RaftNodeService: GenService<{
     output: typeof NodeInfoResponseSchema;
   },
   /**
-   * Takes a server out of the group. Not the leader: DemoteLeader or PromoteToLeader first.
+   * Removes a server from the group. To remove the leader, first call DemoteLeader or
+   * PromoteToLeader.
    *
    * @generated from rpc raft_node.RaftNodeService.RemoveNode
    */
@@ -517,7 +522,7 @@ export const RaftNodeService: GenService<{
     output: typeof RemoveNodeResponseSchema;
   },
   /**
-   * Takes a server in. It gets the log without a vote, and a vote once it has caught up.
+   * Adds a server as a learner. It becomes a voter once it has caught up.
    *
    * @generated from rpc raft_node.RaftNodeService.AddNode
    */
@@ -527,7 +532,7 @@ export const RaftNodeService: GenService<{
     output: typeof AddNodeResponseSchema;
   },
   /**
-   * Makes the leader hand the lead to the voter that is furthest.
+   * Transfers leadership to the most up-to-date voter.
    *
    * @generated from rpc raft_node.RaftNodeService.DemoteLeader
    */
@@ -537,7 +542,7 @@ export const RaftNodeService: GenService<{
     output: typeof DemoteLeaderResponseSchema;
   },
   /**
-   * Makes the leader hand the lead to a voter. Answers once that one leads.
+   * Transfers leadership to the given voter, and responds once that voter is the leader.
    *
    * @generated from rpc raft_node.RaftNodeService.PromoteToLeader
    */
@@ -547,7 +552,7 @@ export const RaftNodeService: GenService<{
     output: typeof PromoteToLeaderResponseSchema;
   },
   /**
-   * Ours. Writes a snapshot of this node's state, and lets go of the log that it covers.
+   * Hearth only. Takes a snapshot of this node's state and discards the log that it covers.
    *
    * @generated from rpc raft_node.RaftNodeService.SnapshotNow
    */
@@ -557,7 +562,8 @@ export const RaftNodeService: GenService<{
     output: typeof SnapshotNowResponseSchema;
   },
   /**
-   * Ours. Puts one server in the place of another, in one change: the number of voters stays.
+   * Hearth only. Replaces one server with another in a single change, so the number of voters stays
+   * the same.
    *
    * @generated from rpc raft_node.RaftNodeService.ReplaceMember
    */

@@ -2,7 +2,7 @@
 // @generated from file adhocprofiles/v1/adhocprofiles.proto (package adhocprofiles.v1, syntax proto3)
 /* eslint-disable */
 
-// Profiles that people upload to look at, apart from ingested ones.
+// Profiles that users upload for viewing. They are kept apart from ingested profiles.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -19,7 +19,7 @@ export const file_adhocprofiles_v1_adhocprofiles: GenFile = /*@__PURE__*/
  */
 export type AdHocProfilesUploadRequest = Message<"adhocprofiles.v1.AdHocProfilesUploadRequest"> & {
   /**
-   * File name; its extension tells the format, else the content does.
+   * File name. The format is detected from its extension or, failing that, from the content.
    *
    * @generated from field: string name = 1;
    */
@@ -67,21 +67,21 @@ export type AdHocProfilesGetResponse = Message<"adhocprofiles.v1.AdHocProfilesGe
   uploadedAt: bigint;
 
   /**
-   * The one that is shown.
+   * The profile type that `flamebearer_profile` shows.
    *
    * @generated from field: string profile_type = 4;
    */
   profileType: string;
 
   /**
-   * All in the file.
+   * All profile types in the file.
    *
    * @generated from field: repeated string profile_types = 5;
    */
   profileTypes: string[];
 
   /**
-   * JSON, the same form `/pyroscope/render` answers.
+   * JSON in the format that `/pyroscope/render` returns.
    *
    * @generated from field: string flamebearer_profile = 6;
    */
@@ -225,7 +225,7 @@ export type AdHocProfilesDiffResponse = Message<"adhocprofiles.v1.AdHocProfilesD
   profileTypes: string[];
 
   /**
-   * JSON, the same form `/pyroscope/render-diff` answers.
+   * JSON in the format that `/pyroscope/render-diff` returns.
    *
    * @generated from field: string flamebearer_profile = 2;
    */
@@ -244,7 +244,7 @@ export const AdHocProfilesDiffResponseSchema: GenMessage<AdHocProfilesDiffRespon
  */
 export const AdHocProfileService: GenService<{
   /**
-   * Stores a file and shows it.
+   * Stores a file and returns its flame graph.
    *
    * @generated from rpc adhocprofiles.v1.AdHocProfileService.Upload
    */
@@ -254,7 +254,7 @@ export const AdHocProfileService: GenService<{
     output: typeof AdHocProfilesGetResponseSchema;
   },
   /**
-   * Shows a stored file.
+   * Returns the flame graph of a stored file.
    *
    * @generated from rpc adhocprofiles.v1.AdHocProfileService.Get
    */
@@ -264,7 +264,7 @@ export const AdHocProfileService: GenService<{
     output: typeof AdHocProfilesGetResponseSchema;
   },
   /**
-   * Newest first.
+   * Lists the stored files, newest first.
    *
    * @generated from rpc adhocprofiles.v1.AdHocProfileService.List
    */

@@ -2,7 +2,7 @@
 // @generated from file capabilities/v1/feature_flags.proto (package capabilities.v1, syntax proto3)
 /* eslint-disable */
 
-// Which optional features the server has.
+// Tells clients which optional features the server supports.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";

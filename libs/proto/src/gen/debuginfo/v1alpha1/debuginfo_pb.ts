@@ -2,8 +2,9 @@
 // @generated from file debuginfo/v1alpha1/debuginfo.proto (package debuginfo.v1alpha1, syntax proto3)
 /* eslint-disable */
 
-// Upload of executables with debug information, by which addresses of native frames become names. The file itself is
-// the raw body of `POST /debuginfo.v1alpha1.DebuginfoService/Upload/{gnu_build_id}`, between ShouldInitiateUpload and
+// Uploads executables with debug information, which is used to resolve native addresses to function
+// names. The file itself is the raw body of `POST
+// /debuginfo.v1alpha1.DebuginfoService/Upload/{gnu_build_id}`, between ShouldInitiateUpload and
 // UploadFinished.
 
 import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
@@ -40,7 +41,7 @@ export const ShouldInitiateUploadRequestSchema: GenMessage<ShouldInitiateUploadR
  */
 export type FileMetadata = Message<"debuginfo.v1alpha1.FileMetadata"> & {
   /**
-   * 2 to 40 hexadecimal digits; names the file.
+   * Identifies the file with 2 to 40 hexadecimal digits.
    *
    * @generated from field: string gnu_build_id = 1;
    */
@@ -52,7 +53,7 @@ export type FileMetadata = Message<"debuginfo.v1alpha1.FileMetadata"> & {
   goBuildId: string;
 
   /**
-   * As the OpenTelemetry eBPF profiler computes it.
+   * The file id that the OpenTelemetry eBPF profiler computes.
    *
    * @generated from field: string otel_file_id = 3;
    */
@@ -119,7 +120,7 @@ export type ShouldInitiateUploadResponse = Message<"debuginfo.v1alpha1.ShouldIni
   shouldInitiateUpload: boolean;
 
   /**
-   * For people.
+   * A human-readable explanation.
    *
    * @generated from field: string reason = 2;
    */
@@ -293,7 +294,7 @@ export const DeleteDebuginfoResponseSchema: GenMessage<DeleteDebuginfoResponse> 
  */
 export const DebuginfoService: GenService<{
   /**
-   * Whether the server wants the file. If so it expects the upload to begin.
+   * Asks whether the server needs the file. If it does, it expects the upload to follow.
    *
    * @generated from rpc debuginfo.v1alpha1.DebuginfoService.ShouldInitiateUpload
    */
@@ -303,7 +304,7 @@ export const DebuginfoService: GenService<{
     output: typeof ShouldInitiateUploadResponseSchema;
   },
   /**
-   * Ends an upload. `not_found` or `failed_precondition` when none is under way.
+   * Completes an upload. Fails with `not_found` or `failed_precondition` if none is in progress.
    *
    * @generated from rpc debuginfo.v1alpha1.DebuginfoService.UploadFinished
    */

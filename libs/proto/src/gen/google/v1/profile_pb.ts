@@ -2,8 +2,8 @@
 // @generated from file google/v1/profile.proto (package google.v1, syntax proto3)
 /* eslint-disable */
 
-// The pprof profile format (perftools.profiles), as clients send and receive it. Strings are indexes into
-// `string_table`; ids start at 1 and 0 means none.
+// The pprof profile format (perftools.profiles), as clients send and receive it. Strings are
+// indexes into `string_table`; ids start at 1 and 0 means none.
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -20,7 +20,7 @@ export const file_google_v1_profile: GenFile = /*@__PURE__*/
  */
 export type Profile = Message<"google.v1.Profile"> & {
   /**
-   * What the values of each sample are, in order.
+   * Type and unit of each entry in `Sample.value`.
    *
    * @generated from field: repeated google.v1.ValueType sample_type = 1;
    */
@@ -54,14 +54,14 @@ export type Profile = Message<"google.v1.Profile"> & {
   stringTable: string[];
 
   /**
-   * Regular expression of frames to drop from stacks; not applied here.
+   * Regular expression that matches frames to drop. Hearth does not apply it.
    *
    * @generated from field: int64 drop_frames = 7;
    */
   dropFrames: bigint;
 
   /**
-   * Regular expression of frames to keep in spite of `drop_frames`; not applied here.
+   * Regular expression that matches frames to keep despite `drop_frames`. Hearth does not apply it.
    *
    * @generated from field: int64 keep_frames = 8;
    */
@@ -82,14 +82,14 @@ export type Profile = Message<"google.v1.Profile"> & {
   durationNanos: bigint;
 
   /**
-   * What passes between two samples, for example nanoseconds of CPU time.
+   * Type and unit of `period`, for example nanoseconds of CPU time.
    *
    * @generated from field: google.v1.ValueType period_type = 11;
    */
   periodType?: ValueType | undefined;
 
   /**
-   * How much of it, on average.
+   * Average interval between two samples.
    *
    * @generated from field: int64 period = 12;
    */
@@ -149,14 +149,15 @@ export type Sample = Message<"google.v1.Sample"> & {
   locationId: bigint[];
 
   /**
-   * As many as `Profile.sample_type`.
+   * One value for each entry in `Profile.sample_type`.
    *
    * @generated from field: repeated int64 value = 2;
    */
   value: bigint[];
 
   /**
-   * Series labels, or `span_id` (16 hexadecimal digits) and `trace_id` (32). Labels with numbers are not stored.
+   * Series labels, or `span_id` (16 hexadecimal digits) and `trace_id` (32). Labels with numbers
+   * are not stored.
    *
    * @generated from field: repeated google.v1.Label label = 3;
    */
@@ -205,7 +206,7 @@ export const LabelSchema: GenMessage<Label> = /*@__PURE__*/
   messageDesc(file_google_v1_profile, 3);
 
 /**
- * A part of the address space filled from one file.
+ * A range of the address space that is mapped from one file.
  *
  * @generated from message google.v1.Mapping
  */
@@ -238,14 +239,14 @@ export type Mapping = Message<"google.v1.Mapping"> & {
   filename: bigint;
 
   /**
-   * Names the build of the file, usually in hexadecimal.
+   * Identifies the build of the file, usually in hexadecimal.
    *
    * @generated from field: int64 build_id = 6;
    */
   buildId: bigint;
 
   /**
-   * Whether locations of this mapping carry function names already. So for the three below.
+   * This flag and the next three say which symbol information the mapping's locations already have.
    *
    * @generated from field: bool has_functions = 7;
    */
@@ -354,7 +355,7 @@ export type Function = Message<"google.v1.Function"> & {
   name: bigint;
 
   /**
-   * As the compiler spells it, for example mangled.
+   * The name that the compiler uses, which may be mangled.
    *
    * @generated from field: int64 system_name = 3;
    */

@@ -2,7 +2,7 @@
 // @generated from file push/v1/push.proto (package push.v1, syntax proto3)
 /* eslint-disable */
 
-// How clients push profiles in pprof form.
+// The API for pushing profiles in pprof format.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -78,7 +78,8 @@ export type RawSample = Message<"push.v1.RawSample"> & {
   rawProfile: Uint8Array;
 
   /**
-   * UUID of this upload, which a retry repeats: equal profiles with different IDs are all stored. Optional.
+   * Optional UUID of this upload. A retry must use the same ID, because identical profiles with
+   * different IDs are all stored.
    *
    * @generated from field: string ID = 2;
    */
@@ -106,13 +107,14 @@ export const PushResponseSchema: GenMessage<PushResponse> = /*@__PURE__*/
   messageDesc(file_push_v1_push, 3);
 
 /**
- * Takes profiles. A profile that is acknowledged is stored and found by queries.
+ * Accepts profiles. An acknowledged profile is stored and can be queried.
  *
  * @generated from service push.v1.PusherService
  */
 export const PusherService: GenService<{
   /**
-   * Stores all series it can. When some fail the call fails, although the others are stored.
+   * Stores as many series as possible. If any series fails, the call fails, but the others are
+   * still stored.
    *
    * @generated from rpc push.v1.PusherService.Push
    */

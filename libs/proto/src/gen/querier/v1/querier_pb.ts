@@ -2,7 +2,8 @@
 // @generated from file querier/v1/querier.proto (package querier.v1, syntax proto3)
 /* eslint-disable */
 
-// What Grafana, the web UI and command-line clients ask. Times are Unix milliseconds and ranges include both ends.
+// The query API for Grafana, the web UI and command-line clients. Times are Unix milliseconds and
+// ranges include both ends.
 
 import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -23,7 +24,7 @@ export const file_querier_v1_querier: GenFile = /*@__PURE__*/
  */
 export type ProfileTypesRequest = Message<"querier.v1.ProfileTypesRequest"> & {
   /**
-   * Both 0 means the last hour.
+   * If `start` and `end` are both 0, the range is the last hour.
    *
    * @generated from field: int64 start = 1;
    */
@@ -64,14 +65,14 @@ export const ProfileTypesResponseSchema: GenMessage<ProfileTypesResponse> = /*@_
  */
 export type SeriesRequest = Message<"querier.v1.SeriesRequest"> & {
   /**
-   * Selectors, all of which must match; every series when empty.
+   * A series must match all of these selectors. An empty list matches every series.
    *
    * @generated from field: repeated string matchers = 1;
    */
   matchers: string[];
 
   /**
-   * Only these labels of each set; all when empty.
+   * The labels to return. An empty list returns all of them.
    *
    * @generated from field: repeated string label_names = 2;
    */
@@ -165,7 +166,7 @@ export type SelectMergeStacktracesRequest = Message<"querier.v1.SelectMergeStack
   profileIdSelector: string[];
 
   /**
-   * Asks for the answer later, by request id.
+   * Runs the query in the background. The client polls for the result by request id.
    *
    * @generated from field: optional querier.v1.AsyncQueryRequest async = 9;
    */
@@ -198,7 +199,7 @@ export const SelectMergeStacktracesRequestSchema: GenMessage<SelectMergeStacktra
  */
 export type AsyncQueryRequest = Message<"querier.v1.AsyncQueryRequest"> & {
   /**
-   * Empty to submit; to poll, the id that submitting answered.
+   * Empty when submitting a query. When polling, this is the id that the submission returned.
    *
    * @generated from field: string request_id = 1;
    */
@@ -218,7 +219,7 @@ export const AsyncQueryRequestSchema: GenMessage<AsyncQueryRequest> = /*@__PURE_
   messageDesc(file_querier_v1_querier, 5);
 
 /**
- * Exactly one of the fields is set, by the format that was asked for.
+ * Exactly one field is set, depending on the requested format.
  *
  * @generated from message querier.v1.SelectMergeStacktracesResponse
  */
@@ -257,7 +258,7 @@ export const SelectMergeStacktracesResponseSchema: GenMessage<SelectMergeStacktr
   messageDesc(file_querier_v1_querier, 6);
 
 /**
- * Bars from the root down.
+ * The bars of a flame graph, level by level from the root.
  *
  * @generated from message querier.v1.FlameGraph
  */
@@ -277,7 +278,7 @@ export type FlameGraph = Message<"querier.v1.FlameGraph"> & {
   levels: Level[];
 
   /**
-   * In the unit of the profile type. So is `max_self`, the largest self value.
+   * `total` and `max_self`, the largest self value, are in the unit of the profile type.
    *
    * @generated from field: int64 total = 3;
    */
@@ -303,8 +304,9 @@ export const FlameGraphSchema: GenMessage<FlameGraph> = /*@__PURE__*/
  */
 export type Level = Message<"querier.v1.Level"> & {
   /**
-   * Four for each bar: distance from the end of the bar to the left, total, self, index into `names`. In a diff seven:
-   * distance, total and self of the left side, then of the right side, then the index.
+   * Each bar has four values: its distance from the end of the previous bar, its total, its self
+   * value and an index into `names`. In a diff, it has seven: distance, total and self value for
+   * the left side, the same for the right side, and the index.
    *
    * @generated from field: repeated int64 values = 1;
    */
@@ -520,14 +522,16 @@ export type SelectSeriesRequest = Message<"querier.v1.SelectSeriesRequest"> & {
   end: bigint;
 
   /**
-   * Label names, one series for each combination of their values; a single series when empty.
+   * The result has one series for each combination of values of these labels, or a single series if
+   * the list is empty.
    *
    * @generated from field: repeated string group_by = 5;
    */
   groupBy: string[];
 
   /**
-   * Width of a bucket in seconds, at least 0.001. Buckets end at `start`, `start + step`, and so on.
+   * Width of a bucket in seconds, at least 0.001. Buckets end at `start`, `start + step`, and so
+   * on.
    *
    * @generated from field: double step = 6;
    */
@@ -624,7 +628,7 @@ export type SelectHeatmapRequest = Message<"querier.v1.SelectHeatmapRequest"> & 
   queryType: HeatmapQueryType;
 
   /**
-   * None, or the same as `query_type`.
+   * Must be NONE or match `query_type`.
    *
    * @generated from field: types.v1.ExemplarType exemplar_type = 8;
    */
@@ -718,7 +722,7 @@ export type FlameGraphDiff = Message<"querier.v1.FlameGraphDiff"> & {
   levels: Level[];
 
   /**
-   * Of both sides together.
+   * Sum of the totals of both sides.
    *
    * @generated from field: int64 total = 3;
    */
@@ -803,7 +807,7 @@ export const AnalyzeQueryResponseSchema: GenMessage<AnalyzeQueryResponse> = /*@_
   messageDesc(file_querier_v1_querier, 22);
 
 /**
- * What one kind of component would read.
+ * The amount of data that one kind of component would read.
  *
  * @generated from message querier.v1.QueryScope
  */
@@ -907,7 +911,8 @@ export const ProfileFormat = {
   FLAMEGRAPH: 1,
 
   /**
-   * Tree bytes: nodes in pre-order, each as name length, name, self value and child count, all numbers varints.
+   * The tree in a binary format. Nodes appear in pre-order, each as name length, name, self value
+   * and child count. All numbers are varints.
    *
    * @generated from enum value: PROFILE_FORMAT_TREE = 2;
    */
@@ -942,7 +947,7 @@ export const ProfileFormatSchema: GenEnum<ProfileFormat> = /*@__PURE__*/
  */
 export const AsyncQueryType = {
   /**
-   * Answers in this call.
+   * The result is returned in the same call.
    *
    * @generated from enum value: ASYNC_QUERY_TYPE_DISABLED = 0;
    */
@@ -1002,7 +1007,7 @@ export const AsyncQueryStatusSchema: GenEnum<AsyncQueryStatus> = /*@__PURE__*/
   enumDesc(file_querier_v1_querier, 2);
 
 /**
- * What one point is. Required.
+ * Selects what each point of the heatmap represents. It must be specified.
  *
  * @generated from enum querier.v1.HeatmapQueryType
  */
@@ -1013,14 +1018,14 @@ export const HeatmapQueryType = {
   UNSPECIFIED: 0,
 
   /**
-   * A profile, by its total.
+   * Each point is the total of one profile.
    *
    * @generated from enum value: HEATMAP_QUERY_TYPE_INDIVIDUAL = 1;
    */
   INDIVIDUAL: 1,
 
   /**
-   * A span, by the sum of its samples.
+   * Each point is the sum of the samples in one span.
    *
    * @generated from enum value: HEATMAP_QUERY_TYPE_SPAN = 2;
    */
@@ -1028,7 +1033,7 @@ export const HeatmapQueryType = {
 } as const;
 
 /**
- * What one point is. Required.
+ * Selects what each point of the heatmap represents. It must be specified.
  *
  * @generated from enum querier.v1.HeatmapQueryType
  */
@@ -1041,13 +1046,13 @@ export const HeatmapQueryTypeSchema: GenEnum<HeatmapQueryType> = /*@__PURE__*/
   enumDesc(file_querier_v1_querier, 3);
 
 /**
- * Reads. No method changes anything.
+ * All methods are read-only.
  *
  * @generated from service querier.v1.QuerierService
  */
 export const QuerierService: GenService<{
   /**
-   * Profile types of the tenant in a time range, sorted by id.
+   * Returns the tenant's profile types in a time range, sorted by id.
    *
    * @generated from rpc querier.v1.QuerierService.ProfileTypes
    */
@@ -1057,7 +1062,7 @@ export const QuerierService: GenService<{
     output: typeof ProfileTypesResponseSchema;
   },
   /**
-   * Values of one label.
+   * Returns the values of one label.
    *
    * @generated from rpc querier.v1.QuerierService.LabelValues
    */
@@ -1067,8 +1072,8 @@ export const QuerierService: GenService<{
     output: typeof LabelValuesResponseSchema;
   },
   /**
-   * Names of labels. Names that are not plain ASCII identifiers are left out unless the request's `Accept` carries
-   * `allow-utf8-labelnames=true`.
+   * Returns label names. Names that are not plain ASCII identifiers are left out unless the
+   * request's `Accept` carries `allow-utf8-labelnames=true`.
    *
    * @generated from rpc querier.v1.QuerierService.LabelNames
    */
@@ -1078,7 +1083,7 @@ export const QuerierService: GenService<{
     output: typeof LabelNamesResponseSchema;
   },
   /**
-   * Distinct label sets.
+   * Returns the distinct label sets of matching series.
    *
    * @generated from rpc querier.v1.QuerierService.Series
    */
@@ -1108,7 +1113,8 @@ export const QuerierService: GenService<{
     output: typeof SelectMergeSpanProfileResponseSchema;
   },
   /**
-   * Superseded by the pprof format of SelectMergeStacktraces. The answer is the pprof profile itself.
+   * Superseded by the pprof format of SelectMergeStacktraces. The answer is the pprof profile
+   * itself.
    *
    * @generated from rpc querier.v1.QuerierService.SelectMergeProfile
    */
@@ -1118,7 +1124,7 @@ export const QuerierService: GenService<{
     output: typeof ProfileSchema;
   },
   /**
-   * Totals of profiles over time.
+   * Returns the totals of matching profiles as time series.
    *
    * @generated from rpc querier.v1.QuerierService.SelectSeries
    */
@@ -1128,7 +1134,7 @@ export const QuerierService: GenService<{
     output: typeof SelectSeriesResponseSchema;
   },
   /**
-   * How values are distributed over time.
+   * Returns the distribution of values over time.
    *
    * @generated from rpc querier.v1.QuerierService.SelectHeatmap
    */
@@ -1138,7 +1144,7 @@ export const QuerierService: GenService<{
     output: typeof SelectHeatmapResponseSchema;
   },
   /**
-   * A flame graph of two selections, aligned by stack.
+   * Returns a flame graph that compares two selections, aligned by stack trace.
    *
    * @generated from rpc querier.v1.QuerierService.Diff
    */
@@ -1148,7 +1154,7 @@ export const QuerierService: GenService<{
     output: typeof DiffResponseSchema;
   },
   /**
-   * Whether there is data, and from when to when. For one tenant only.
+   * Reports whether a single tenant has data, and the time range that it covers.
    *
    * @generated from rpc querier.v1.QuerierService.GetProfileStats
    */
@@ -1158,7 +1164,7 @@ export const QuerierService: GenService<{
     output: typeof GetProfileStatsResponseSchema;
   },
   /**
-   * What answering a query would touch, without running it.
+   * Estimates how much data a query would read, without running it.
    *
    * @generated from rpc querier.v1.QuerierService.AnalyzeQuery
    */

@@ -195,7 +195,7 @@ export type RecordingRule = Message<"settings.v1.RecordingRule"> & {
   profileType: string;
 
   /**
-   * Selectors; exactly one must be an equality of `__profile_type__`.
+   * Selectors. Exactly one of them must match `__profile_type__` with `=`.
    *
    * @generated from field: repeated string matchers = 4;
    */
@@ -216,14 +216,14 @@ export type RecordingRule = Message<"settings.v1.RecordingRule"> & {
   externalLabels: LabelPair[];
 
   /**
-   * Rises by one with each change.
+   * Increases by one with each change.
    *
    * @generated from field: int64 generation = 7;
    */
   generation: bigint;
 
   /**
-   * Sums only what runs in a function; whole profiles when unset.
+   * Sums only the samples that contain a given function. If unset, whole profiles are summed.
    *
    * @generated from field: optional settings.v1.StacktraceFilter stacktrace_filter = 8;
    */
@@ -322,7 +322,7 @@ export const GetRecordingRuleResponseSchema: GenMessage<GetRecordingRuleResponse
  */
 export type UpsertRecordingRuleRequest = Message<"settings.v1.UpsertRecordingRuleRequest"> & {
   /**
-   * Empty for a new rule, which then gets one.
+   * Empty for a new rule, whose id the server assigns.
    *
    * @generated from field: string id = 1;
    */
@@ -420,7 +420,7 @@ export const DeleteRecordingRuleResponseSchema: GenMessage<DeleteRecordingRuleRe
  */
 export const MetricType = {
   /**
-   * Everything below the function.
+   * The value of the function including its callees.
    *
    * @generated from enum value: TOTAL = 0;
    */
@@ -439,13 +439,13 @@ export const MetricTypeSchema: GenEnum<MetricType> = /*@__PURE__*/
   enumDesc(file_settings_v1_settings, 0);
 
 /**
- * Named values of a tenant. For one tenant at a time.
+ * Stores named values for each tenant. A request must name a single tenant.
  *
  * @generated from service settings.v1.SettingsService
  */
 export const SettingsService: GenService<{
   /**
-   * All settings, sorted by name.
+   * Returns all settings, sorted by name.
    *
    * @generated from rpc settings.v1.SettingsService.Get
    */
@@ -455,7 +455,7 @@ export const SettingsService: GenService<{
     output: typeof GetSettingsResponseSchema;
   },
   /**
-   * Creates or replaces one. Refused with `already_exists` when a later change is stored.
+   * Creates or replaces a setting. Fails with `already_exists` if the stored one is newer.
    *
    * @generated from rpc settings.v1.SettingsService.Set
    */
@@ -465,7 +465,7 @@ export const SettingsService: GenService<{
     output: typeof SetSettingsResponseSchema;
   },
   /**
-   * Removes one; removing what is not there succeeds.
+   * Removes a setting. Succeeds even if the setting does not exist.
    *
    * @generated from rpc settings.v1.SettingsService.Delete
    */
@@ -478,7 +478,7 @@ export const SettingsService: GenService<{
   serviceDesc(file_settings_v1_settings, 0);
 
 /**
- * Rules that turn profiles into metrics. Only there when it is enabled.
+ * Manages rules that turn profiles into metrics. The service is available only if it is enabled.
  *
  * @generated from service settings.v1.RecordingRulesService
  */
@@ -500,8 +500,8 @@ export const RecordingRulesService: GenService<{
     output: typeof GetRecordingRuleResponseSchema;
   },
   /**
-   * Creates a rule, or replaces the one with this id and generation; `already_exists` when the generation is no longer
-   * current.
+   * Creates a rule, or replaces the one with this id and generation. Fails with `already_exists` if
+   * the generation is no longer current.
    *
    * @generated from rpc settings.v1.RecordingRulesService.UpsertRecordingRule
    */

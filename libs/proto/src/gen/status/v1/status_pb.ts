@@ -2,9 +2,9 @@
 // @generated from file status/v1/status.proto (package status.v1, syntax proto3)
 /* eslint-disable */
 
-// What the process is and how it is configured. Only served as REST: GET `/api/v1/status/buildinfo`,
-// `/api/v1/status/config`, `/api/v1/status/config/diff` and `/api/v1/status/config/default`, the last three as YAML
-// text.
+// Reports the build and configuration of the process. It is served only as REST: GET
+// `/api/v1/status/buildinfo`, `/api/v1/status/config`, `/api/v1/status/config/diff` and
+// `/api/v1/status/config/default`, the last three as YAML text.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -36,7 +36,7 @@ export const GetBuildInfoRequestSchema: GenMessage<GetBuildInfoRequest> = /*@__P
  */
 export type GetBuildInfoResponse = Message<"status.v1.GetBuildInfoResponse"> & {
   /**
-   * `success`.
+   * Always `success`.
    *
    * @generated from field: string status = 1;
    */
@@ -85,7 +85,7 @@ export type GetBuildInfoData = Message<"status.v1.GetBuildInfoData"> & {
   buildDate: string;
 
   /**
-   * Version of the runtime; the name is what clients know.
+   * Version of the runtime. The field keeps the name that clients expect.
    *
    * @generated from field: string go_version = 6;
    */
@@ -125,7 +125,7 @@ export const StatusService: GenService<{
     output: typeof GetBuildInfoResponseSchema;
   },
   /**
-   * The whole configuration in effect.
+   * Returns the complete effective configuration.
    *
    * @generated from rpc status.v1.StatusService.GetConfig
    */
@@ -135,7 +135,7 @@ export const StatusService: GenService<{
     output: typeof HttpBodySchema;
   },
   /**
-   * Only what differs from the defaults.
+   * Returns only the settings that differ from their defaults.
    *
    * @generated from rpc status.v1.StatusService.GetDiffConfig
    */
@@ -145,7 +145,7 @@ export const StatusService: GenService<{
     output: typeof HttpBodySchema;
   },
   /**
-   * The defaults.
+   * Returns the default configuration.
    *
    * @generated from rpc status.v1.StatusService.GetDefaultConfig
    */

@@ -2,8 +2,9 @@
 // @generated from file types/v1/types.proto (package types.v1, syntax proto3)
 /* eslint-disable */
 
-// Messages that several client-facing services share. Times are Unix milliseconds, ranges include both ends, selectors
-// are PromQL-like text such as `{service_name="api",region=~"eu-.*"}`, unless a field says otherwise.
+// Messages that several client-facing services share. Times are Unix milliseconds, ranges include
+// both ends, selectors are PromQL-like text such as `{service_name="api",region=~"eu-.*"}`, unless
+// a field says otherwise.
 
 import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -65,8 +66,8 @@ export const LabelsSchema: GenMessage<Labels> = /*@__PURE__*/
  */
 export type ProfileType = Message<"types.v1.ProfileType"> & {
   /**
-   * `<name>:<sample type>:<sample unit>:<period type>:<period unit>`; the last two parts are empty when profiles have
-   * no period.
+   * `<name>:<sample type>:<sample unit>:<period type>:<period unit>`; the last two parts are empty
+   * when profiles have no period.
    *
    * @generated from field: string ID = 1;
    */
@@ -145,7 +146,7 @@ export type Series = Message<"types.v1.Series"> & {
   labels: LabelPair[];
 
   /**
-   * Ascending in time; only where there is data.
+   * Sorted by time. Buckets without data are omitted.
    *
    * @generated from field: repeated types.v1.Point points = 2;
    */
@@ -335,7 +336,7 @@ export type HeatmapSeries = Message<"types.v1.HeatmapSeries"> & {
   labels: LabelPair[];
 
   /**
-   * Ascending in time; only where there is data.
+   * Sorted by time. Slots without data are omitted.
    *
    * @generated from field: repeated types.v1.HeatmapSlot slots = 2;
    */
@@ -396,7 +397,7 @@ export const HeatmapSlotSchema: GenMessage<HeatmapSlot> = /*@__PURE__*/
  */
 export type LabelNamesRequest = Message<"types.v1.LabelNamesRequest"> & {
   /**
-   * Selectors, all of which must match; every series when empty.
+   * A series must match all of these selectors. An empty list matches every series.
    *
    * @generated from field: repeated string matchers = 1;
    */
@@ -451,7 +452,7 @@ export type LabelValuesRequest = Message<"types.v1.LabelValuesRequest"> & {
   name: string;
 
   /**
-   * Selectors, all of which must match; every series when empty.
+   * A series must match all of these selectors. An empty list matches every series.
    *
    * @generated from field: repeated string matchers = 2;
    */
@@ -520,14 +521,15 @@ export const LocationSchema: GenMessage<Location> = /*@__PURE__*/
  */
 export type StackTraceSelector = Message<"types.v1.StackTraceSelector"> & {
   /**
-   * Function names, root first: stacks that begin with them, they themselves included. All when empty.
+   * Function names, root first. Selects the stack traces that equal or start with this sequence. An
+   * empty list selects all.
    *
    * @generated from field: repeated types.v1.Location call_site = 1;
    */
   callSite: Location[];
 
   /**
-   * Only for pprof output; `call_site` is then ignored.
+   * Applies only to pprof output. If it is set, `call_site` is ignored.
    *
    * @generated from field: types.v1.GoPGO go_pgo = 2;
    */
@@ -584,7 +586,7 @@ export const ExemplarTypeSchema: GenEnum<ExemplarType> = /*@__PURE__*/
   enumDesc(file_types_v1_types, 0);
 
 /**
- * How the values that fall into one bucket become one.
+ * Determines how the values in one bucket are combined.
  *
  * @generated from enum types.v1.TimeSeriesAggregationType
  */
@@ -601,7 +603,7 @@ export const TimeSeriesAggregationType = {
 } as const;
 
 /**
- * How the values that fall into one bucket become one.
+ * Determines how the values in one bucket are combined.
  *
  * @generated from enum types.v1.TimeSeriesAggregationType
  */

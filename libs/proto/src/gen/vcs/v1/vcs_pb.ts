@@ -2,8 +2,9 @@
 // @generated from file vcs/v1/vcs.proto (package vcs.v1, syntax proto3)
 /* eslint-disable */
 
-// Source code beside a flame graph: GitHub, on behalf of the user. The session travels in the cookie
-// `pyroscope_git_session`. Without GitHub credentials on the server every call is `unimplemented`.
+// Fetches source code from GitHub on behalf of the user, to show it next to a flame graph. The
+// session is kept in the cookie `pyroscope_git_session`. If the server has no GitHub credentials,
+// every call fails with `unimplemented`.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -215,7 +216,7 @@ export type GetFileResponse = Message<"vcs.v1.GetFileResponse"> & {
   content: string;
 
   /**
-   * Where people can read it.
+   * The address at which the file can be viewed in a browser.
    *
    * @generated from field: string URL = 2;
    */
@@ -391,7 +392,7 @@ export const CommitInfoSchema: GenMessage<CommitInfo> = /*@__PURE__*/
  */
 export const VCSService: GenService<{
   /**
-   * Which GitHub application the user is to authorise.
+   * Returns the GitHub application that the user needs to authorize.
    *
    * @generated from rpc vcs.v1.VCSService.GithubApp
    */
@@ -421,7 +422,7 @@ export const VCSService: GenService<{
     output: typeof GithubRefreshResponseSchema;
   },
   /**
-   * A source file, found from what a profile says about it.
+   * Finds and returns a source file that a profile refers to.
    *
    * @generated from rpc vcs.v1.VCSService.GetFile
    */

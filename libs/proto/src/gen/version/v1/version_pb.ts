@@ -2,7 +2,7 @@
 // @generated from file version/v1/version.proto (package version.v1, syntax proto3)
 /* eslint-disable */
 
-// Which query API the cluster speaks.
+// Reports the version of the query API that the cluster supports.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -32,7 +32,7 @@ export const VersionRequestSchema: GenMessage<VersionRequest> = /*@__PURE__*/
  */
 export type VersionResponse = Message<"version.v1.VersionResponse"> & {
   /**
-   * 1 at present.
+   * Currently 1.
    *
    * @generated from field: uint64 QuerierAPI = 1;
    */
@@ -51,7 +51,7 @@ export const VersionResponseSchema: GenMessage<VersionResponse> = /*@__PURE__*/
  */
 export const Version: GenService<{
   /**
-   * The lowest number any querying member speaks. Needs no tenant.
+   * Returns the lowest version among the members that answer queries. No tenant is required.
    *
    * @generated from rpc version.v1.Version.Version
    */

@@ -2,7 +2,8 @@
 // @generated from file grpc/health/v1/health.proto (package grpc.health.v1, syntax proto3)
 /* eslint-disable */
 
-// The health protocol of gRPC, by which probes and load balancers ask whether a server takes requests.
+// The gRPC health protocol. Probes and load balancers use it to check whether a server accepts
+// requests.
 
 import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -70,7 +71,7 @@ export const HealthCheckResponse_ServingStatus = {
   NOT_SERVING: 2,
 
   /**
-   * Only from Watch.
+   * Only Watch returns this status.
    *
    * @generated from enum value: SERVICE_UNKNOWN = 3;
    */
@@ -93,7 +94,7 @@ export const HealthCheckResponse_ServingStatusSchema: GenEnum<HealthCheckRespons
  */
 export const Health: GenService<{
   /**
-   * The state now. `not_found` for a service the server does not know.
+   * Returns the current status. Fails with `not_found` if the service is unknown.
    *
    * @generated from rpc grpc.health.v1.Health.Check
    */
@@ -103,8 +104,8 @@ export const Health: GenService<{
     output: typeof HealthCheckResponseSchema;
   },
   /**
-   * The state now and after each change, until the caller ends the call. A service the server does not know is
-   * SERVICE_UNKNOWN, until it appears.
+   * Streams the current status and every change until the caller cancels. An unknown service is
+   * reported as SERVICE_UNKNOWN until it appears.
    *
    * @generated from rpc grpc.health.v1.Health.Watch
    */

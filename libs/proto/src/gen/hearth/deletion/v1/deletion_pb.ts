@@ -2,7 +2,7 @@
 // @generated from file hearth/deletion/v1/deletion.proto (package hearth.deletion.v1, syntax proto3)
 /* eslint-disable */
 
-// Deleting profiles on request. The tenant is that of the header `X-Scope-OrgID`.
+// Deletes profiles on request. The `X-Scope-OrgID` header names the tenant.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -19,14 +19,16 @@ export const file_hearth_deletion_v1_deletion: GenFile = /*@__PURE__*/
  */
 export type DeleteProfilesRequest = Message<"hearth.deletion.v1.DeleteProfilesRequest"> & {
   /**
-   * Which series: `{service_name="shop", pod=~"web-.*"}`; `{}` for all of the tenant.
+   * Selects the series, as in `{service_name="shop", pod=~"web-.*"}`. `{}` selects all of the
+   * tenant's series.
    *
    * @generated from field: string selector = 1;
    */
   selector: string;
 
   /**
-   * Unix milliseconds: from, inclusive, to, exclusive. 0: from the beginning, or up to now. Never beyond now.
+   * Time range in Unix milliseconds, including the start and excluding the end. A start of 0 means
+   * the beginning, and an end of 0 means now. The range never extends into the future.
    *
    * @generated from field: int64 start = 2;
    */
@@ -38,28 +40,28 @@ export type DeleteProfilesRequest = Message<"hearth.deletion.v1.DeleteProfilesRe
   end: bigint;
 
   /**
-   * For the audit; must not be empty.
+   * The reason is recorded for audits and must not be empty.
    *
    * @generated from field: string reason = 4;
    */
   reason: string;
 
   /**
-   * For the audit: who asks.
+   * The person who requested the deletion, recorded for audits.
    *
    * @generated from field: string requested_by = 5;
    */
   requestedBy: string;
 
   /**
-   * Changes nothing, and answers what would be touched.
+   * If set, nothing is deleted, and the response only estimates what would be affected.
    *
    * @generated from field: bool dry_run = 6;
    */
   dryRun: boolean;
 
   /**
-   * 16 bytes, the same for each retry of one request; or none.
+   * An optional id of 16 bytes. Retries of a request must use the same id.
    *
    * @generated from field: bytes request_id = 7;
    */
@@ -125,27 +127,27 @@ export const DeleteProfilesResponseSchema: GenMessage<DeleteProfilesResponse> = 
   messageDesc(file_hearth_deletion_v1_deletion, 2);
 
 /**
- * What has matching profiles, or may have.
+ * An estimate of the data that a deletion affects.
  *
  * @generated from message hearth.deletion.v1.Reach
  */
 export type Reach = Message<"hearth.deletion.v1.Reach"> & {
   /**
-   * Blocks that go as a whole.
+   * Number of blocks that are removed entirely.
    *
    * @generated from field: uint64 whole_blocks = 1;
    */
   wholeBlocks: bigint;
 
   /**
-   * Blocks that are written anew.
+   * Number of blocks that have to be rewritten.
    *
    * @generated from field: uint64 partial_blocks = 2;
    */
   partialBlocks: bigint;
 
   /**
-   * No more than so many profiles go.
+   * Upper bound on the number of deleted profiles.
    *
    * @generated from field: uint64 profiles = 3;
    */
@@ -243,7 +245,7 @@ export type Deletion = Message<"hearth.deletion.v1.Deletion"> & {
   selector: string;
 
   /**
-   * Unix milliseconds, as all times here; the end is exclusive.
+   * All times in this message are Unix milliseconds. The end is exclusive.
    *
    * @generated from field: int64 start = 3;
    */
@@ -277,7 +279,8 @@ export type Deletion = Message<"hearth.deletion.v1.Deletion"> & {
   state: string;
 
   /**
-   * Blocks that still hold rows, or may; of them, such that are quarantined and cannot be written anew.
+   * Number of blocks that may still contain deleted rows, and how many of them cannot be rewritten
+   * because they are quarantined.
    *
    * @generated from field: uint64 touched_blocks = 9;
    */
@@ -289,14 +292,16 @@ export type Deletion = Message<"hearth.deletion.v1.Deletion"> & {
   quarantinedBlocks: bigint;
 
   /**
-   * Objects that are to be deleted.
+   * Number of objects that have yet to be removed.
    *
    * @generated from field: uint64 pending_objects = 11;
    */
   pendingObjects: bigint;
 
   /**
-   * When no registered block held matching profiles any more, when no object did, and when it ended to be in force; 0 before.
+   * The times at which the last matching profile left the index (`cleared`) and the bucket
+   * (`gone`), and at which the deletion stopped applying to late data (`ended`). Each is 0 until
+   * then.
    *
    * @generated from field: int64 cleared = 12;
    */
@@ -325,7 +330,8 @@ export const DeletionSchema: GenMessage<Deletion> = /*@__PURE__*/
  */
 export const ProfileDeletionService: GenService<{
   /**
-   * Has profiles deleted. Queries that begin after the answer do not see them; their bytes go later.
+   * Deletes matching profiles. Queries that start after the response no longer see them. They are
+   * removed from storage later.
    *
    * @generated from rpc hearth.deletion.v1.ProfileDeletionService.DeleteProfiles
    */
@@ -335,7 +341,7 @@ export const ProfileDeletionService: GenService<{
     output: typeof DeleteProfilesResponseSchema;
   },
   /**
-   * Deletes all that the tenant has stored up to now.
+   * Deletes everything that the tenant has stored so far.
    *
    * @generated from rpc hearth.deletion.v1.ProfileDeletionService.DeleteTenant
    */
@@ -345,7 +351,7 @@ export const ProfileDeletionService: GenService<{
     output: typeof DeleteProfilesResponseSchema;
   },
   /**
-   * The newest first.
+   * Lists the tenant's deletions, newest first.
    *
    * @generated from rpc hearth.deletion.v1.ProfileDeletionService.ListDeletions
    */

@@ -19,7 +19,8 @@ export const file_hearth_metastore_v1_command: GenFile = /*@__PURE__*/
   fileDesc("CiFoZWFydGgvbWV0YXN0b3JlL3YxL2NvbW1hbmQucHJvdG8SE2hlYXJ0aC5tZXRhc3RvcmUudjEi0wQKB0NvbW1hbmQSDwoHdmVyc2lvbhgBIAEoDRITCgtzdGFtcF9uYW5vcxgCIAEoAxISCgpyZXF1ZXN0X2lkGAMgASgMEjsKCmFkZF9ibG9ja3MYBCABKAsyJS5oZWFydGgubWV0YXN0b3JlLnYxLkFkZEJsb2Nrc0NvbW1hbmRIABI5Cglwb2xsX2pvYnMYBSABKAsyJC5oZWFydGgubWV0YXN0b3JlLnYxLlBvbGxKb2JzQ29tbWFuZEgAEkEKDWV4cGlyZV9ibG9ja3MYBiABKAsyKC5oZWFydGgubWV0YXN0b3JlLnYxLkV4cGlyZUJsb2Nrc0NvbW1hbmRIABI/Cgxub3RlX29ycGhhbnMYByABKAsyJy5oZWFydGgubWV0YXN0b3JlLnYxLk5vdGVPcnBoYW5zQ29tbWFuZEgAEkMKDnJlbGVhc2VfYmxvY2tzGAogASgLMikuaGVhcnRoLm1ldGFzdG9yZS52MS5SZWxlYXNlQmxvY2tzQ29tbWFuZEgAEkcKEHJlcXVlc3RfZGVsZXRpb24YCCABKAsyKy5oZWFydGgubWV0YXN0b3JlLnYxLlJlcXVlc3REZWxldGlvbkNvbW1hbmRIABI7CgpwbGFuX3RpZXJzGAkgASgLMiUuaGVhcnRoLm1ldGFzdG9yZS52MS5QbGFuVGllcnNDb21tYW5kSAASPwoMY2xhaW1fYnVja2V0GAsgASgLMicuaGVhcnRoLm1ldGFzdG9yZS52MS5DbGFpbUJ1Y2tldENvbW1hbmRIAEIGCgRib2R5Ij4KEEFkZEJsb2Nrc0NvbW1hbmQSKgoGYmxvY2tzGAEgAygLMhouaGVhcnRoLmJsb2NrLnYxLkJsb2NrTWV0YSKDAQoPUG9sbEpvYnNDb21tYW5kEjUKB3JlcXVlc3QYASABKAsyJC5oZWFydGgubWV0YXN0b3JlLnYxLlBvbGxKb2JzUmVxdWVzdBI5CghzZXR0aW5ncxgCIAEoCzInLmhlYXJ0aC5tZXRhc3RvcmUudjEuQ29tcGFjdGlvblNldHRpbmdzIu8BChJDb21wYWN0aW9uU2V0dGluZ3MSNAoGbGV2ZWxzGAEgAygLMiQuaGVhcnRoLm1ldGFzdG9yZS52MS5Db21wYWN0aW9uTGV2ZWwSEAoIbGVhc2VfbXMYAiABKAMSFAoMbWF4X2ZhaWx1cmVzGAMgASgNEhoKEnRvbWJzdG9uZV9kZWxheV9tcxgEIAEoAxIWCg5kZWxldGlvbl9iYXRjaBgFIAEoDRIYChByZXdyaXRlX2RlbGF5X21zGAYgASgDEhgKEGRlbGV0aW9uX2tlZXBfbXMYByABKAMSEwoLbG9uZV9hZ2VfbXMYCCABKAMiTAoPQ29tcGFjdGlvbkxldmVsEhIKCm1heF9ibG9ja3MYASABKA0SEQoJbWF4X2J5dGVzGAIgASgEEhIKCm1heF9hZ2VfbXMYAyABKAMiXQoTRXhwaXJlQmxvY2tzQ29tbWFuZBIyCgdjdXRvZmZzGAEgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5UZW5hbnRDdXRvZmYSEgoKbWF4X2Jsb2NrcxgCIAEoDSKuAQoQUGxhblRpZXJzQ29tbWFuZBIwCgdjdXRvZmZzGAEgAygLMh8uaGVhcnRoLm1ldGFzdG9yZS52MS5UaWVyQ3V0b2ZmEhAKCG1heF9qb2JzGAIgASgNEhIKCm1heF9ibG9ja3MYAyABKA0SEQoJbWF4X2J5dGVzGAQgASgEEi8KBmdhdGhlchgFIAEoCzIfLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2F0aGVyRGF5cyJ5CgpHYXRoZXJEYXlzEhAKCHNpbmNlX21zGAEgASgDEhEKCWJlZm9yZV9tcxgCIAEoAxIZChFtYXhfZGF0YXNldF9ieXRlcxgDIAEoBBIXCg9tYXhfYmxvY2tfYnl0ZXMYBCABKAQSEgoKbWluX2Jsb2NrcxgFIAEoDSI+CgpUaWVyQ3V0b2ZmEg4KBnRlbmFudBgBIAEoCRINCgVsZXZlbBgCIAEoDRIRCgliZWZvcmVfbXMYAyABKAMiNwoUUmVsZWFzZUJsb2Nrc0NvbW1hbmQSDgoGYmxvY2tzGAEgAygJEg8KB2dpdmVfdXAYAiABKAgiMQoMVGVuYW50Q3V0b2ZmEg4KBnRlbmFudBgBIAEoCRIRCgliZWZvcmVfbXMYAiABKAMimgEKEk5vdGVPcnBoYW5zQ29tbWFuZBIzCgdvYmplY3RzGAEgAygLMiIuaGVhcnRoLm1ldGFzdG9yZS52MS5Vbmtub3duT2JqZWN0EhYKDnN3ZWVwX2JlZ2FuX21zGAIgASgDEg8KB2lzX2xhc3QYAyABKAgSEAoIZ3JhY2VfbXMYBCABKAMSFAoMaW5jbHVkZXNfb2xkGAUgASgIIjoKEkNsYWltQnVja2V0Q29tbWFuZBIQCghvd25lcl9pZBgBIAEoCRISCgp0YWtlc19vdmVyGAIgASgIIlEKDVVua25vd25PYmplY3QSDQoFYmxvY2sYASABKAkSDgoGdGVuYW50GAIgASgJEg0KBXNoYXJkGAMgASgNEhIKCnNpemVfYnl0ZXMYBCABKAQi2QEKFlJlcXVlc3REZWxldGlvbkNvbW1hbmQSDgoGdGVuYW50GAEgASgJEjMKCG1hdGNoZXJzGAIgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbE1hdGNoZXISFQoNc3RhcnRfdGltZV9tcxgDIAEoAxITCgtlbmRfdGltZV9tcxgEIAEoAxIUCgxyZXF1ZXN0ZWRfYnkYBSABKAkSDgoGcmVhc29uGAYgASgJEhIKCnJlcXVlc3RfaWQYByABKAwSFAoMbWF4X2luX2ZvcmNlGAggASgNYgZwcm90bzM", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
 
 /**
- * One log entry. Applying it is a total, deterministic function.
+ * One log entry. Applying it has a defined result for any input, and that result is the same on
+ * every node.
  *
  * @generated from message hearth.metastore.v1.Command
  */
@@ -144,7 +145,7 @@ export type PollJobsCommand = Message<"hearth.metastore.v1.PollJobsCommand"> & {
   request?: PollJobsRequest | undefined;
 
   /**
-   * Settings of the leader, so that every node plans alike.
+   * The leader's settings are part of the command, so that every node makes the same plan.
    *
    * @generated from field: hearth.metastore.v1.CompactionSettings settings = 2;
    */
@@ -163,7 +164,7 @@ export const PollJobsCommandSchema: GenMessage<PollJobsCommand> = /*@__PURE__*/
  */
 export type CompactionSettings = Message<"hearth.metastore.v1.CompactionSettings"> & {
   /**
-   * By level of the sources, starting at 0.
+   * Indexed by the level of the source blocks, starting at 0.
    *
    * @generated from field: repeated hearth.metastore.v1.CompactionLevel levels = 1;
    */
@@ -190,8 +191,7 @@ export type CompactionSettings = Message<"hearth.metastore.v1.CompactionSettings
   deletionBatch: number;
 
   /**
-   * Time from the request of a deletion until the affected blocks are rewritten, unless they were
-   * merged.
+   * Blocks that a deletion affects are rewritten after this delay, unless they are merged first.
    *
    * @generated from field: int64 rewrite_delay_ms = 6;
    */
@@ -205,7 +205,8 @@ export type CompactionSettings = Message<"hearth.metastore.v1.CompactionSettings
   deletionKeepMs: bigint;
 
   /**
-   * Since version 4. Age at which a block without others to merge with is merged alone. 0: never.
+   * Since version 4. A block that has nothing to merge with is compacted by itself at this age. 0
+   * disables this.
    *
    * @generated from field: int64 lone_age_ms = 8;
    */
@@ -260,7 +261,7 @@ export type ExpireBlocksCommand = Message<"hearth.metastore.v1.ExpireBlocksComma
   cutoffs: TenantCutoff[];
 
   /**
-   * Limit for this command.
+   * Maximum number of blocks that this command removes.
    *
    * @generated from field: uint32 max_blocks = 2;
    */
@@ -293,7 +294,7 @@ export type PlanTiersCommand = Message<"hearth.metastore.v1.PlanTiersCommand"> &
   maxJobs: number;
 
   /**
-   * Limits per job, set by the leader so that every node plans alike.
+   * Limits per job, set by the leader so that every node makes the same plan.
    *
    * @generated from field: uint32 max_blocks = 3;
    */
@@ -320,7 +321,7 @@ export const PlanTiersCommandSchema: GenMessage<PlanTiersCommand> = /*@__PURE__*
   messageDesc(file_hearth_metastore_v1_command, 6);
 
 /**
- * Which small blocks of past days are merged into fewer ones, with their rows unchanged.
+ * Selects small blocks of past days to merge into fewer blocks. Their rows stay unchanged.
  *
  * @generated from message hearth.metastore.v1.GatherDays
  */
@@ -338,8 +339,8 @@ export type GatherDays = Message<"hearth.metastore.v1.GatherDays"> & {
   beforeMs: bigint;
 
   /**
-   * Stored size of one service in all sources of a job. A query for a part of the day reads all of
-   * it.
+   * Limit on the stored size of one service across a job's sources. A query reads the whole dataset
+   * even if it covers only part of the day.
    *
    * @generated from field: uint64 max_dataset_bytes = 3;
    */
@@ -466,28 +467,30 @@ export type NoteOrphansCommand = Message<"hearth.metastore.v1.NoteOrphansCommand
   objects: UnknownObject[];
 
   /**
-   * Time of the log at the start of the sweep, Unix milliseconds.
+   * Log time at the start of the sweep, Unix milliseconds.
    *
    * @generated from field: int64 sweep_began_ms = 2;
    */
   sweepBeganMs: bigint;
 
   /**
-   * Whether the sweep is complete. Objects that it did not name are forgotten.
+   * Whether this is the last command of the sweep. If so, noted objects that the sweep did not
+   * report again are forgotten.
    *
    * @generated from field: bool is_last = 3;
    */
   isLast: boolean;
 
   /**
-   * Grace period set by the leader, so that every node decides alike.
+   * Grace period set by the leader, so that every node makes the same decision.
    *
    * @generated from field: int64 grace_ms = 4;
    */
   graceMs: bigint;
 
   /**
-   * Whether to include objects from before the index was watched.
+   * Whether to also remove objects that were created before the metastore began watching for
+   * orphans.
    *
    * @generated from field: bool includes_old = 5;
    */
@@ -502,7 +505,7 @@ export const NoteOrphansCommandSchema: GenMessage<NoteOrphansCommand> = /*@__PUR
   messageDesc(file_hearth_metastore_v1_command, 11);
 
 /**
- * Sets the ID under which the metastore owns its bucket. The first ID stands.
+ * Sets the ID under which the metastore owns its bucket. Once set, the ID never changes.
  *
  * @generated from message hearth.metastore.v1.ClaimBucketCommand
  */
@@ -530,7 +533,7 @@ export const ClaimBucketCommandSchema: GenMessage<ClaimBucketCommand> = /*@__PUR
   messageDesc(file_hearth_metastore_v1_command, 12);
 
 /**
- * What the key of an object says about its block.
+ * A block that is missing from the index, as described by its object key.
  *
  * @generated from message hearth.metastore.v1.UnknownObject
  */
@@ -582,7 +585,8 @@ export type RequestDeletionCommand = Message<"hearth.metastore.v1.RequestDeletio
   matchers: LabelMatcher[];
 
   /**
-   * Half-open range in Unix milliseconds. Data taken after the request is never deleted.
+   * Half-open range in Unix milliseconds. Profiles with a timestamp after the request are never
+   * deleted.
    *
    * @generated from field: int64 start_time_ms = 3;
    */
@@ -604,7 +608,7 @@ export type RequestDeletionCommand = Message<"hearth.metastore.v1.RequestDeletio
   reason: string;
 
   /**
-   * 16 bytes, the same for each retry of a request, or empty.
+   * An optional id of 16 bytes. Retries of a request must use the same id.
    *
    * @generated from field: bytes request_id = 7;
    */

@@ -43,7 +43,7 @@ export type RequestDeletionRequest = Message<"hearth.metastore.v1.RequestDeletio
   endTimeMs: bigint;
 
   /**
-   * For audits.
+   * The requester and the reason are recorded for audits.
    *
    * @generated from field: string requested_by = 5;
    */
@@ -55,7 +55,7 @@ export type RequestDeletionRequest = Message<"hearth.metastore.v1.RequestDeletio
   reason: string;
 
   /**
-   * 16 bytes, the same for each retry of a request, or empty.
+   * An optional id of 16 bytes. Retries of a request must use the same id.
    *
    * @generated from field: bytes request_id = 7;
    */
@@ -88,7 +88,7 @@ export type RequestDeletionResponse = Message<"hearth.metastore.v1.RequestDeleti
   deletion?: DeletionStatus | undefined;
 
   /**
-   * What the deletion may affect, as far as the index can tell.
+   * An estimate of the affected data, based on the index alone.
    *
    * @generated from field: hearth.metastore.v1.DeletionReach reach = 2;
    */
@@ -121,7 +121,7 @@ export type DeletionReach = Message<"hearth.metastore.v1.DeletionReach"> & {
   partialBlocks: bigint;
 
   /**
-   * Upper limit of the deleted rows: all rows of the affected datasets.
+   * Upper bound on the number of deleted rows. It counts all rows of the affected datasets.
    *
    * @generated from field: uint64 profiles = 3;
    */
@@ -201,7 +201,7 @@ export type DeletionStatus = Message<"hearth.metastore.v1.DeletionStatus"> & {
   reason: string;
 
   /**
-   * All times are times of the metastore's log in Unix milliseconds.
+   * All times are in the metastore's log time, as Unix milliseconds.
    *
    * @generated from field: int64 requested_ms = 4;
    */
@@ -220,7 +220,7 @@ export type DeletionStatus = Message<"hearth.metastore.v1.DeletionStatus"> & {
   touchedBlocks: bigint;
 
   /**
-   * Quarantined blocks among them, which cannot be rewritten.
+   * Number of touched blocks that cannot be rewritten because they are quarantined.
    *
    * @generated from field: uint64 quarantined_blocks = 7;
    */
@@ -234,21 +234,21 @@ export type DeletionStatus = Message<"hearth.metastore.v1.DeletionStatus"> & {
   pendingObjects: bigint;
 
   /**
-   * When the last registered block with deleted rows was gone; 0 before.
+   * When the last block with deleted rows left the index; 0 until then.
    *
    * @generated from field: int64 cleared_ms = 9;
    */
   clearedMs: bigint;
 
   /**
-   * When the last object with deleted rows was removed; 0 before.
+   * When the last object with deleted rows was removed; 0 until then.
    *
    * @generated from field: int64 gone_ms = 10;
    */
   goneMs: bigint;
 
   /**
-   * When the deletion stopped being in force; 0 before.
+   * When the deletion stopped being in force; 0 until then.
    *
    * @generated from field: int64 ended_ms = 11;
    */

@@ -280,7 +280,7 @@ export type TombstoneReport = Message<"hearth.metastore.v1.TombstoneReport"> & {
   oldestSinceMs: bigint;
 
   /**
-   * Blocks whose objects were removed, and which are still remembered.
+   * Number of tombstones whose objects have already been removed.
    *
    * @generated from field: uint32 deleted_count = 4;
    */
@@ -370,7 +370,7 @@ export type TenantTier = Message<"hearth.metastore.v1.TenantTier"> & {
   level: number;
 
   /**
-   * Age at which days are summed; 0 if no more days are.
+   * Age at which days are summed; 0 if the tenant has turned this tier off.
    *
    * @generated from field: int64 after_ms = 2;
    */
@@ -408,8 +408,8 @@ export type ReleaseBlocksRequest = Message<"hearth.metastore.v1.ReleaseBlocksReq
   blocks: string[];
 
   /**
-   * Removes the named blocks from the index instead, with everything that could still be read of
-   * them. Requires ids.
+   * Removes the named blocks from the index instead, including any data that is still readable.
+   * `blocks` must not be empty.
    *
    * @generated from field: bool give_up = 2;
    */
@@ -555,7 +555,7 @@ export type JobReport = Message<"hearth.metastore.v1.JobReport"> & {
     case: "deleted";
   } | {
     /**
-     * The worker gives the job back, because it stops or has no capacity.
+     * The worker gives the job back, because it is shutting down or has no capacity.
      *
      * @generated from field: hearth.metastore.v1.JobReturned returned = 5;
      */
@@ -890,7 +890,8 @@ export const DataDeletionSchema: GenMessage<DataDeletion> = /*@__PURE__*/
   messageDesc(file_hearth_metastore_v1_metastore, 22);
 
 /**
- * Deletions that affect a block. All numbers are positions in the neighboring lists.
+ * The deletions that affect one block. The numbers are indexes into `blocks` and `deletions` of the
+ * enclosing message.
  *
  * @generated from message hearth.metastore.v1.BlockDeletions
  */
@@ -914,7 +915,8 @@ export const BlockDeletionsSchema: GenMessage<BlockDeletions> = /*@__PURE__*/
   messageDesc(file_hearth_metastore_v1_metastore, 23);
 
 /**
- * Objects to be removed. Missing objects count as removed.
+ * An object removal job. Despite its name, it is unrelated to `DataDeletion`. Missing objects count
+ * as removed.
  *
  * @generated from message hearth.metastore.v1.DeletionJob
  */
@@ -988,8 +990,8 @@ export type AddBlocksRequest = Message<"hearth.metastore.v1.AddBlocksRequest"> &
   requestId: Uint8Array;
 
   /**
-   * Whether the caller has read the objects of all blocks within the last minutes. Then old blocks
-   * need not be looked up.
+   * Whether the caller has read the objects of all blocks in the last few minutes. If so, the
+   * metastore does not check that the objects of old blocks still exist.
    *
    * @generated from field: bool objects_were_read = 3;
    */
@@ -1270,8 +1272,8 @@ export type QueryMetadataLabelsResponse = Message<"hearth.metastore.v1.QueryMeta
   labelSets: LabelSet[];
 
   /**
-   * Whether some label sets occur only in partly deleted datasets. Only the series can tell whether
-   * any rows are left.
+   * Whether some label sets occur only in partly deleted datasets. The caller must read the series
+   * to find out whether any rows are left.
    *
    * @generated from field: bool may_be_deleted = 2;
    */
@@ -1662,7 +1664,7 @@ export const CompactionService: GenService<{
   serviceDesc(file_hearth_metastore_v1_metastore, 3);
 
 /**
- * For operators.
+ * Lets operators inspect compaction and release quarantined blocks.
  *
  * @generated from service hearth.metastore.v1.CompactionAdminService
  */

@@ -77,8 +77,8 @@ export type InvokeRequest = Message<"hearth.query.v1.InvokeRequest"> & {
   wholeEndMs: boolean;
 
   /**
-   * Which unreadable data may be omitted from the reports. Any other unreadable data fails the
-   * call. Callers that do not know this field allow no omissions.
+   * The kinds of unreadable data that may be omitted from the reports. Any other unreadable data
+   * fails the call. Callers that do not know this field allow no omissions.
    *
    * @generated from field: hearth.query.v1.AllowedOmissions allowed_omissions = 10;
    */
@@ -231,7 +231,7 @@ export type TimeSeriesQuery = Message<"hearth.query.v1.TimeSeriesQuery"> & {
   originMs: bigint;
 
   /**
-   * Maximum number of series to report, those with the largest sums. 0 means all.
+   * Reports only this many series, choosing those with the largest sums. 0 means all.
    *
    * @generated from field: uint32 max_series = 6;
    */

@@ -24,7 +24,7 @@ export type CompareStateRequest = Message<"hearth.raft.v1.CompareStateRequest"> 
   envelope?: Envelope | undefined;
 
   /**
-   * State machine version of the sender; see the response.
+   * State machine version of the sender; see `CompareStateResponse.state_version`.
    *
    * @generated from field: uint32 state_version = 2;
    */

@@ -142,8 +142,8 @@ export const NodeState = {
   EMPTY: 1,
 
   /**
-   * The node has the initial state of a new cluster and has never voted. Its term is still the
-   * first.
+   * The node has the initial state of a new cluster and has never voted. It is still in its first
+   * term.
    *
    * @generated from enum value: NODE_STATE_BEGUN = 2;
    */

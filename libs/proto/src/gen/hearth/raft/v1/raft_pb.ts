@@ -31,7 +31,7 @@ export type Envelope = Message<"hearth.raft.v1.Envelope"> & {
   clusterId: string;
 
   /**
-   * How often the cluster has been restarted from a single survivor.
+   * Number of times the cluster has been restarted from a single survivor.
    *
    * @generated from field: uint64 recovery_epoch = 2;
    */
@@ -126,7 +126,7 @@ export const FrameSchema: GenMessage<Frame> = /*@__PURE__*/
  */
 export type RaftMessage = Message<"hearth.raft.v1.RaftMessage"> & {
   /**
-   * The sender's term. In a pre-vote and its grant, the proposed term.
+   * The sender's term. Pre-votes and responses that grant them carry the proposed term instead.
    *
    * @generated from field: uint64 term = 1;
    */
@@ -356,8 +356,8 @@ export type Append = Message<"hearth.raft.v1.Append"> & {
   commit: bigint;
 
   /**
-   * The entries from `prev.index + 1` on, concatenated: at most 1 MiB, counting 32 bytes per entry in
-   * addition to its payload, or a single larger entry. Format of each entry:
+   * The entries from `prev.index + 1` on, concatenated: at most 1 MiB, counting 32 bytes per entry
+   * in addition to its payload, or a single larger entry. Format of each entry:
    *
    *     type            1 byte: 0 no-op, 1 command, 2 membership
    *     term            varint; at least the previous entry's term, at most the message's
@@ -391,7 +391,7 @@ export type AppendResponse = Message<"hearth.raft.v1.AppendResponse"> & {
   rejection?: AppendRejection | undefined;
 
   /**
-   * The logs match, and the follower's is durable, up to this index. 0 in a rejection.
+   * Up to this index, the follower's log is durable and matches the leader's. 0 in a rejection.
    *
    * @generated from field: uint64 match_index = 2;
    */

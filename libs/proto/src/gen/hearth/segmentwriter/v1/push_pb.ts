@@ -126,8 +126,9 @@ export const BatchFailureSchema: GenMessage<BatchFailure> = /*@__PURE__*/
  */
 export const SegmentWriterService: GenService<{
   /**
-   * Stores batches of one tenant and shard. Responds once the segment is in object storage and is registered with the
-   * metastore or has a dead letter. If a batch cannot be decoded, all batches of its service in the segment fail.
+   * Stores batches of one tenant and shard. Responds once the segment is in object storage and is
+   * registered with the metastore or has a dead letter. If a batch cannot be decoded, all batches
+   * of its service in the segment fail.
    *
    * @generated from rpc hearth.segmentwriter.v1.SegmentWriterService.Push
    */

@@ -2,7 +2,7 @@
 // @generated from file opentelemetry/proto/common/v1/common.proto (package opentelemetry.proto.common.v1, syntax proto3)
 /* eslint-disable */
 
-// Attributes of OpenTelemetry. As of OTLP 1.10.
+// OpenTelemetry attributes, as of OTLP 1.10.
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -29,8 +29,8 @@ export type KeyValue = Message<"opentelemetry.proto.common.v1.KeyValue"> & {
   value?: AnyValue | undefined;
 
   /**
-   * Index into the string table of the profiles dictionary, instead of `key`; 0 means unset. When both are set, `key`
-   * counts. Only in profiles.
+   * Index into the string table of the profiles dictionary, instead of `key`; 0 means unset. When
+   * both are set, `key` takes precedence. Only profiles use this field.
    *
    * @generated from field: int32 key_strindex = 3;
    */
@@ -45,7 +45,7 @@ export const KeyValueSchema: GenMessage<KeyValue> = /*@__PURE__*/
   messageDesc(file_opentelemetry_proto_common_v1_common, 0);
 
 /**
- * One value of any kind; none of the fields set means an empty value.
+ * A value of any type. If no field is set, the value is empty.
  *
  * @generated from message opentelemetry.proto.common.v1.AnyValue
  */
@@ -97,7 +97,8 @@ export type AnyValue = Message<"opentelemetry.proto.common.v1.AnyValue"> & {
     case: "bytesValue";
   } | {
     /**
-     * Index into the string table of the profiles dictionary, instead of `string_value`. Only in profiles.
+     * Index into the string table of the profiles dictionary, instead of `string_value`. Only
+     * profiles use this field.
      *
      * @generated from field: int32 string_value_strindex = 8;
      */
@@ -148,7 +149,7 @@ export const KeyValueListSchema: GenMessage<KeyValueList> = /*@__PURE__*/
   messageDesc(file_opentelemetry_proto_common_v1_common, 3);
 
 /**
- * Names which attributes of a resource identify an entity.
+ * Lists the attributes of a resource that identify an entity.
  *
  * @generated from message opentelemetry.proto.common.v1.EntityRef
  */

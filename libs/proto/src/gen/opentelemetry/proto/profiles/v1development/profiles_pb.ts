@@ -2,10 +2,9 @@
 // @generated from file opentelemetry/proto/profiles/v1development/profiles.proto (package opentelemetry.proto.profiles.v1development, syntax proto3)
 /* eslint-disable */
 
-// OpenTelemetry profiles, the layout of OTLP 1.10 and 1.11. Earlier releases used the same package name for other
-// field numbers.
-// What profiles have in common lies in the tables of one dictionary and is referred to by index; entry 0 of each table
-// is the empty entry.
+// OpenTelemetry profiles in the layout of OTLP 1.10 and 1.11. Earlier releases used the same
+// package name with different field numbers. Profiles refer to shared data by its index in the
+// tables of a dictionary.
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -22,7 +21,8 @@ export const file_opentelemetry_proto_profiles_v1development_profiles: GenFile =
   fileDesc("CjlvcGVudGVsZW1ldHJ5L3Byb3RvL3Byb2ZpbGVzL3YxZGV2ZWxvcG1lbnQvcHJvZmlsZXMucHJvdG8SKm9wZW50ZWxlbWV0cnkucHJvdG8ucHJvZmlsZXMudjFkZXZlbG9wbWVudCL2AwoSUHJvZmlsZXNEaWN0aW9uYXJ5EkoKDW1hcHBpbmdfdGFibGUYASADKAsyMy5vcGVudGVsZW1ldHJ5LnByb3RvLnByb2ZpbGVzLnYxZGV2ZWxvcG1lbnQuTWFwcGluZxJMCg5sb2NhdGlvbl90YWJsZRgCIAMoCzI0Lm9wZW50ZWxlbWV0cnkucHJvdG8ucHJvZmlsZXMudjFkZXZlbG9wbWVudC5Mb2NhdGlvbhJMCg5mdW5jdGlvbl90YWJsZRgDIAMoCzI0Lm9wZW50ZWxlbWV0cnkucHJvdG8ucHJvZmlsZXMudjFkZXZlbG9wbWVudC5GdW5jdGlvbhJECgpsaW5rX3RhYmxlGAQgAygLMjAub3BlbnRlbGVtZXRyeS5wcm90by5wcm9maWxlcy52MWRldmVsb3BtZW50LkxpbmsSFAoMc3RyaW5nX3RhYmxlGAUgAygJElQKD2F0dHJpYnV0ZV90YWJsZRgGIAMoCzI7Lm9wZW50ZWxlbWV0cnkucHJvdG8ucHJvZmlsZXMudjFkZXZlbG9wbWVudC5LZXlWYWx1ZUFuZFVuaXQSRgoLc3RhY2tfdGFibGUYByADKAsyMS5vcGVudGVsZW1ldHJ5LnByb3RvLnByb2ZpbGVzLnYxZGV2ZWxvcG1lbnQuU3RhY2sigAEKB01hcHBpbmcSFAoMbWVtb3J5X3N0YXJ0GAEgASgEEhQKDG1lbW9yeV9saW1pdBgCIAEoBBITCgtmaWxlX29mZnNldBgDIAEoBBIZChFmaWxlbmFtZV9zdHJpbmRleBgEIAEoBRIZChFhdHRyaWJ1dGVfaW5kaWNlcxgFIAMoBSKOAQoITG9jYXRpb24SFQoNbWFwcGluZ19pbmRleBgBIAEoBRIPCgdhZGRyZXNzGAIgASgEEj8KBWxpbmVzGAMgAygLMjAub3BlbnRlbGVtZXRyeS5wcm90by5wcm9maWxlcy52MWRldmVsb3BtZW50LkxpbmUSGQoRYXR0cmlidXRlX2luZGljZXMYBCADKAUiPAoETGluZRIWCg5mdW5jdGlvbl9pbmRleBgBIAEoBRIMCgRsaW5lGAIgASgDEg4KBmNvbHVtbhgDIAEoAyJuCghGdW5jdGlvbhIVCg1uYW1lX3N0cmluZGV4GAEgASgFEhwKFHN5c3RlbV9uYW1lX3N0cmluZGV4GAIgASgFEhkKEWZpbGVuYW1lX3N0cmluZGV4GAMgASgFEhIKCnN0YXJ0X2xpbmUYBCABKAMiKQoETGluaxIQCgh0cmFjZV9pZBgBIAEoDBIPCgdzcGFuX2lkGAIgASgMInYKD0tleVZhbHVlQW5kVW5pdBIUCgxrZXlfc3RyaW5kZXgYASABKAUSNgoFdmFsdWUYAiABKAsyJy5vcGVudGVsZW1ldHJ5LnByb3RvLmNvbW1vbi52MS5BbnlWYWx1ZRIVCg11bml0X3N0cmluZGV4GAMgASgFIiEKBVN0YWNrEhgKEGxvY2F0aW9uX2luZGljZXMYASADKAUivgEKEFJlc291cmNlUHJvZmlsZXMSOwoIcmVzb3VyY2UYASABKAsyKS5vcGVudGVsZW1ldHJ5LnByb3RvLnJlc291cmNlLnYxLlJlc291cmNlElEKDnNjb3BlX3Byb2ZpbGVzGAIgAygLMjkub3BlbnRlbGVtZXRyeS5wcm90by5wcm9maWxlcy52MWRldmVsb3BtZW50LlNjb3BlUHJvZmlsZXMSEgoKc2NoZW1hX3VybBgDIAEoCUoGCOgHEOkHIq4BCg1TY29wZVByb2ZpbGVzEkIKBXNjb3BlGAEgASgLMjMub3BlbnRlbGVtZXRyeS5wcm90by5jb21tb24udjEuSW5zdHJ1bWVudGF0aW9uU2NvcGUSRQoIcHJvZmlsZXMYAiADKAsyMy5vcGVudGVsZW1ldHJ5LnByb3RvLnByb2ZpbGVzLnYxZGV2ZWxvcG1lbnQuUHJvZmlsZRISCgpzY2hlbWFfdXJsGAMgASgJIrEDCgdQcm9maWxlEkoKC3NhbXBsZV90eXBlGAEgASgLMjUub3BlbnRlbGVtZXRyeS5wcm90by5wcm9maWxlcy52MWRldmVsb3BtZW50LlZhbHVlVHlwZRJDCgdzYW1wbGVzGAIgAygLMjIub3BlbnRlbGVtZXRyeS5wcm90by5wcm9maWxlcy52MWRldmVsb3BtZW50LlNhbXBsZRIWCg50aW1lX3VuaXhfbmFubxgDIAEoBhIVCg1kdXJhdGlvbl9uYW5vGAQgASgEEkoKC3BlcmlvZF90eXBlGAUgASgLMjUub3BlbnRlbGVtZXRyeS5wcm90by5wcm9maWxlcy52MWRldmVsb3BtZW50LlZhbHVlVHlwZRIOCgZwZXJpb2QYBiABKAMSEgoKcHJvZmlsZV9pZBgHIAEoDBIgChhkcm9wcGVkX2F0dHJpYnV0ZXNfY291bnQYCCABKA0SHwoXb3JpZ2luYWxfcGF5bG9hZF9mb3JtYXQYCSABKAkSGAoQb3JpZ2luYWxfcGF5bG9hZBgKIAEoDBIZChFhdHRyaWJ1dGVfaW5kaWNlcxgLIAMoBSI5CglWYWx1ZVR5cGUSFQoNdHlwZV9zdHJpbmRleBgBIAEoBRIVCg11bml0X3N0cmluZGV4GAIgASgFInoKBlNhbXBsZRITCgtzdGFja19pbmRleBgBIAEoBRIZChFhdHRyaWJ1dGVfaW5kaWNlcxgCIAMoBRISCgpsaW5rX2luZGV4GAMgASgFEg4KBnZhbHVlcxgEIAMoAxIcChR0aW1lc3RhbXBzX3VuaXhfbmFubxgFIAMoBmIGcHJvdG8z", [file_opentelemetry_proto_common_v1_common, file_opentelemetry_proto_resource_v1_resource]);
 
 /**
- * Tables that all profiles of one message share. Entry 0 of each is the empty entry, so that index 0 means none.
+ * Tables that all profiles of one message share. Entry 0 of each is the empty entry, so that index
+ * 0 means none.
  *
  * @generated from message opentelemetry.proto.profiles.v1development.ProfilesDictionary
  */
@@ -73,7 +73,7 @@ export const ProfilesDictionarySchema: GenMessage<ProfilesDictionary> = /*@__PUR
   messageDesc(file_opentelemetry_proto_profiles_v1development_profiles, 0);
 
 /**
- * A part of the address space filled from one file.
+ * A range of the address space that is mapped from one file.
  *
  * @generated from message opentelemetry.proto.profiles.v1development.Mapping
  */
@@ -101,7 +101,7 @@ export type Mapping = Message<"opentelemetry.proto.profiles.v1development.Mappin
   filenameStrindex: number;
 
   /**
-   * Among them the build ids: `process.executable.build_id.gnu`, `.go` or `.htlhash`.
+   * The attributes include the build ids: `process.executable.build_id.gnu`, `.go` or `.htlhash`.
    *
    * @generated from field: repeated int32 attribute_indices = 5;
    */
@@ -132,8 +132,8 @@ export type Location = Message<"opentelemetry.proto.profiles.v1development.Locat
   address: bigint;
 
   /**
-   * Inlined functions first: the last line is the function that has a frame of its own. Empty when the address is not
-   * resolved.
+   * Inlined functions first: the last line is the function that has a frame of its own. Empty when
+   * the address is not resolved.
    *
    * @generated from field: repeated opentelemetry.proto.profiles.v1development.Line lines = 3;
    */
@@ -162,7 +162,7 @@ export type Line = Message<"opentelemetry.proto.profiles.v1development.Line"> & 
   functionIndex: number;
 
   /**
-   * From 1; 0 means unknown. So does 0 as the column.
+   * Lines and columns start at 1; 0 means unknown.
    *
    * @generated from field: int64 line = 2;
    */
@@ -191,7 +191,7 @@ export type Function = Message<"opentelemetry.proto.profiles.v1development.Funct
   nameStrindex: number;
 
   /**
-   * As the compiler spells it, for example mangled.
+   * The name that the compiler uses, which may be mangled.
    *
    * @generated from field: int32 system_name_strindex = 2;
    */
@@ -203,7 +203,7 @@ export type Function = Message<"opentelemetry.proto.profiles.v1development.Funct
   filenameStrindex: number;
 
   /**
-   * From 1; 0 means unknown.
+   * Lines start at 1; 0 means unknown.
    *
    * @generated from field: int64 start_line = 4;
    */
@@ -380,21 +380,21 @@ export type Profile = Message<"opentelemetry.proto.profiles.v1development.Profil
   durationNano: bigint;
 
   /**
-   * What passes between two samples, for example nanoseconds of CPU time.
+   * Type and unit of `period`, for example nanoseconds of CPU time.
    *
    * @generated from field: opentelemetry.proto.profiles.v1development.ValueType period_type = 5;
    */
   periodType?: ValueType | undefined;
 
   /**
-   * How much of it, on average; 0 means unknown.
+   * Average interval between two samples; 0 means unknown.
    *
    * @generated from field: int64 period = 6;
    */
   period: bigint;
 
   /**
-   * 16 bytes, or none.
+   * 16 bytes, or empty.
    *
    * @generated from field: bytes profile_id = 7;
    */
@@ -413,7 +413,7 @@ export type Profile = Message<"opentelemetry.proto.profiles.v1development.Profil
   originalPayloadFormat: string;
 
   /**
-   * What the profile was made from; not stored.
+   * The data that the profile was converted from. Hearth does not store it.
    *
    * @generated from field: bytes original_payload = 10;
    */
@@ -459,8 +459,8 @@ export const ValueTypeSchema: GenMessage<ValueType> = /*@__PURE__*/
   messageDesc(file_opentelemetry_proto_profiles_v1development_profiles, 11);
 
 /**
- * One stack with its values. At least one of `values` and `timestamps_unix_nano` is not empty; when both are, they are
- * equally long and belong together.
+ * One stack with its values. `values`, `timestamps_unix_nano` or both must be set. If both are,
+ * they have one entry each per observation.
  *
  * @generated from message opentelemetry.proto.profiles.v1development.Sample
  */
@@ -476,14 +476,14 @@ export type Sample = Message<"opentelemetry.proto.profiles.v1development.Sample"
   attributeIndices: number[];
 
   /**
-   * The span during which it was taken; 0 means none.
+   * The span during which the sample was taken; 0 means none.
    *
    * @generated from field: int32 link_index = 3;
    */
   linkIndex: number;
 
   /**
-   * In the unit of the sample type. When empty, each timestamp counts 1.
+   * In the unit of the sample type. When empty, each timestamp counts as 1.
    *
    * @generated from field: repeated int64 values = 4;
    */

@@ -2,7 +2,7 @@
 // @generated from file opentelemetry/proto/resource/v1/resource.proto (package opentelemetry.proto.resource.v1, syntax proto3)
 /* eslint-disable */
 
-// Resource of OpenTelemetry: the entity that produced the data. As of OTLP 1.10.
+// An OpenTelemetry resource is the entity that produced the data. This is the layout of OTLP 1.10.
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";

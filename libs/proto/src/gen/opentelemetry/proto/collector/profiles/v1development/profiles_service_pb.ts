@@ -2,7 +2,8 @@
 // @generated from file opentelemetry/proto/collector/profiles/v1development/profiles_service.proto (package opentelemetry.proto.collector.profiles.v1development, syntax proto3)
 /* eslint-disable */
 
-// How OpenTelemetry senders export profiles, over gRPC or by POST to `/v1development/profiles`.
+// The service to which OpenTelemetry senders export profiles, over gRPC or with a POST to
+// `/v1development/profiles`.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -26,7 +27,7 @@ export type ExportProfilesServiceRequest = Message<"opentelemetry.proto.collecto
   resourceProfiles: ResourceProfiles[];
 
   /**
-   * What the indexes in all profiles of the request refer to.
+   * Lookup tables that all profiles in the request share.
    *
    * @generated from field: opentelemetry.proto.profiles.v1development.ProfilesDictionary dictionary = 2;
    */
@@ -60,7 +61,7 @@ export const ExportProfilesServiceResponseSchema: GenMessage<ExportProfilesServi
   messageDesc(file_opentelemetry_proto_collector_profiles_v1development_profiles_service, 1);
 
 /**
- * Senders must not repeat the request because of it.
+ * Reports rejected profiles. Senders must not retry a partially successful request.
  *
  * @generated from message opentelemetry.proto.collector.profiles.v1development.ExportProfilesPartialSuccess
  */
@@ -71,7 +72,7 @@ export type ExportProfilesPartialSuccess = Message<"opentelemetry.proto.collecto
   rejectedProfiles: bigint;
 
   /**
-   * For people: the first reason.
+   * A human-readable reason for the first rejection.
    *
    * @generated from field: string error_message = 2;
    */

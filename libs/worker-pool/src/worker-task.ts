@@ -19,7 +19,7 @@ export type Outcome<O> =
 export type WorkerTask<I, O> = (input: I) => Promise<unknown> & { readonly output?: O };
 
 /** A result with buffers that are transferred instead of copied. */
-class Transferring<O> {
+export class Transferring<O> {
   readonly value: O;
   readonly buffers: readonly ArrayBufferLike[];
 

@@ -1,0 +1,11 @@
+import type { Failure } from "./failure.ts";
+
+/** A message from `StatefulThreads` to `serveCalls`. */
+export type ToThread<Input> =
+  | { readonly type: "call"; readonly id: number; readonly input: Input }
+  | { readonly type: "cancel"; readonly id: number; readonly reason: Failure };
+
+/** The response to the call with the same id. */
+export type FromThread<Output> =
+  | { readonly type: "result"; readonly id: number; readonly output: Output }
+  | { readonly type: "failure"; readonly id: number; readonly failure: Failure };

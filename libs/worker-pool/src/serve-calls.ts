@@ -1,0 +1,44 @@
+import { parentPort } from "node:worker_threads";
+import { invariant } from "@hearth/errors";
+
+import type { FromThread, ToThread } from "./call-messages.ts";
+import { decodeFailure, encodeFailure } from "./failure.ts";
+import { Transferring } from "./worker-task.ts";
+
+/**
+ * Answers the calls of `StatefulThreads`. Call it once, in the entry file of the thread.
+ *
+ * @param handle - is started for each call in the order in which the calls were made, without
+ * waiting for earlier ones. Its signal aborts when the caller cancels.
+ */
+export function serveCalls<Input, Output>(handle: CallHandler<Input, Output>): void {
+  invariant(parentPort, "serveCalls must run in a worker thread");
+  const port = parentPort;
+  const running = new Map<number, AbortController>();
+
+  async function answer(id: number, input: Input): Promise<void> {
+    const abort = new AbortController();
+    running.set(id, abort);
+    try {
+      const result = await handle(input, abort.signal);
+      const { value, buffers } = result instanceof Transferring ? result : { value: result, buffers: [] };
+      const message: FromThread<Output> = { type: "result", id, output: value };
+      port.postMessage(message, buffers as readonly ArrayBuffer[]);
+    } catch (error) {
+      const message: FromThread<Output> = { type: "failure", id, failure: encodeFailure(error) };
+      port.postMessage(message);
+    } finally {
+      running.delete(id);
+    }
+  }
+
+  port.on("message", (message: ToThread<Input>) => {
+    if (message.type === "call") void answer(message.id, message.input);
+    else running.get(message.id)?.abort(decodeFailure(message.reason));
+  });
+}
+
+type CallHandler<Input, Output> = (
+  input: Input,
+  signal: AbortSignal,
+) => Promise<Output | Transferring<Output>>;

@@ -1,0 +1,33 @@
+/** Entry file for the tests of `StatefulThreads`. */
+import { once } from "node:events";
+import { type MessagePort, threadId, workerData } from "node:worker_threads";
+import { NotFoundError } from "@hearth/errors";
+
+import { serveCalls, transferring } from "../src/index.ts";
+
+const { port } = workerData as { port: MessagePort };
+const bytes = Uint8Array.of(1, 2, 3);
+const abortReasons: string[] = [];
+
+const commands = {
+  threadId: () => threadId,
+  receive: async (signal: AbortSignal): Promise<unknown> => {
+    signal.addEventListener("abort", () => abortReasons.push((signal.reason as Error).message));
+    return (await once(port, "message", { signal }))[0];
+  },
+  abortReasons: () => abortReasons.join(),
+  transfer: () => transferring(bytes, [bytes.buffer]),
+  bytesLeft: () => bytes.length,
+  fail: () => Promise.reject(new NotFoundError("no such block")),
+  exit: () => process.exit(1),
+  crash: () =>
+    new Promise(() => {
+      setImmediate(() => {
+        throw new Error("crashed");
+      });
+    }),
+};
+
+export type Command = keyof typeof commands;
+
+serveCalls((command: Command, signal) => Promise.resolve<unknown>(commands[command](signal)));

@@ -123,7 +123,7 @@ async function startMetastore(dir: string): Promise<Running> {
     requestMetrics: requestMetrics(new MetricRegistry()),
     logger: noopLogger,
     retentionMsOf: () => 0,
-    tierAgesOf: () => ({}),
+    tierAgesMsOf: () => ({}),
     onFatal: (problem) => {
       throw new Error(problem);
     },

@@ -47,8 +47,8 @@ export class TierPlanner {
 export function tierPlanOf(state: MetastoreState, { tiers }: Swarm): TierPlan | undefined {
   const { settleMs, maxJobs, maxBlocks, maxBytes } = tiers;
   const times = { nowMs: state.lastStampMs, settleMs };
-  const tierAgesOf = (tenant: string) => tiers.ages[tenant] ?? {};
-  const cutoffs = tierCutoffsOf(state.index.tenants(), { ...times, tierAgesOf });
+  const tierAgesMsOf = (tenant: string) => tiers.ages[tenant] ?? {};
+  const cutoffs = tierCutoffsOf(state.index.tenants(), { ...times, tierAgesMsOf });
   const gather = tiers.gather && gatherRuleOf(times, tiers.gather);
   if (cutoffs.length === 0 && !gather) return undefined;
   return { cutoffs, maxJobs, maxBlocks, maxBytes, ...(gather && { gather }) };

@@ -118,7 +118,7 @@ export class GroupTransport implements Transport {
         return { value };
       } catch (error) {
         this.#recordFailure(member, error);
-        if (!isWorthRetrying(error)) throw error;
+        if (!shouldTryNextMember(error)) throw error;
         signal.throwIfAborted();
         const named = this.#memberOf(error);
         next = [named, ...members].find((other) => other !== undefined && !asked.has(other));
@@ -173,7 +173,7 @@ function isAnswer(error: unknown): boolean {
 }
 
 /** Whether another member, or the same one later, may succeed. */
-function isWorthRetrying(error: unknown): boolean {
+function shouldTryNextMember(error: unknown): boolean {
   return error instanceof DomainError && isTemporary(error.code);
 }
 

@@ -44,6 +44,7 @@ const RETRY: RetryPolicy = {
   attempts: 6,
   minBackoffMs: 20,
   maxBackoffMs: 500,
+  // Narrower than `isRetryable`: the pool only routes around processes that are unavailable.
   isRetryable: (error) => error instanceof DomainError && error.code === Code.Unavailable,
 };
 

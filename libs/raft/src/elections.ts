@@ -94,7 +94,7 @@ export function stepVote(raft: RaftState, request: Vote): void {
     request.term === raft.term && isVoteFree && raft.log.isUpToDate(request.lastIndex, request.lastTerm);
   if (isGranted) {
     raft.vote = request.from;
-    raft.electionElapsed = 0;
+    raft.electionElapsedTicks = 0;
   }
   const response: VoteResponse = {
     type: "vote-response",

@@ -24,24 +24,24 @@ export function becomeLeader(raft: RaftState): void {
 }
 
 export function tickLeader(raft: RaftState): void {
-  raft.electionElapsed++;
-  raft.heartbeatElapsed++;
+  raft.electionElapsedTicks++;
+  raft.heartbeatElapsedTicks++;
   if (raft.isDiskStuck) {
     // The other nodes could still commit entries, but this one could not apply them, so its clients
     // would get no results.
     becomeFollower(raft, raft.term, undefined);
     return;
   }
-  if (++raft.transferElapsed >= raft.settings.electionTicks) raft.transferTarget = undefined;
+  if (++raft.transferElapsedTicks >= raft.settings.electionTicks) raft.transferTarget = undefined;
   const { electionTicks } = raft.settings;
   for (const progress of raft.progress.values()) progress.tick(electionTicks);
-  // `electionElapsed` counts from the election, so a new leader also has time to hear from a
-  // quorum.
-  if (raft.electionElapsed >= electionTicks && !isQuorumHeard(raft)) {
+  // `electionElapsedTicks` counts from the election, so a new leader also has time to hear from
+  // a quorum.
+  if (raft.electionElapsedTicks >= electionTicks && !isQuorumHeard(raft)) {
     becomeFollower(raft, raft.term, undefined);
     return;
   }
-  if (raft.heartbeatElapsed >= raft.settings.heartbeatTicks) sendHeartbeats(raft);
+  if (raft.heartbeatElapsedTicks >= raft.settings.heartbeatTicks) sendHeartbeats(raft);
 }
 
 /**

@@ -89,7 +89,8 @@ export class RaftCore {
     if (raft.halt) return;
     raft.ticks++;
     if (raft.role === "leader") tickLeader(raft);
-    else if (++raft.electionElapsed >= raft.electionTimeout && raft.isPromotable) startPreVote(raft);
+    else if (++raft.electionElapsedTicks >= raft.electionTimeoutTicks && raft.isPromotable)
+      startPreVote(raft);
   }
 
   /** Starts an election now, as if the election timeout had passed. */
@@ -287,11 +288,11 @@ function isElectionUnwanted(raft: RaftState, message: Message): boolean {
 function stepHigherTerm(raft: RaftState, message: Message): void {
   if (message.type === "pre-vote") return;
   if (message.type === "pre-vote-response" && message.isGranted) return;
-  const elapsed = raft.role === "leader" ? 0 : raft.electionElapsed;
+  const elapsed = raft.role === "leader" ? 0 : raft.electionElapsedTicks;
   becomeFollower(raft, message.term, isLeaderMessage(message) ? message.from : undefined);
   // A vote request restarts the election timer only if it is granted. Otherwise, a candidate that
   // cannot win could keep others from starting an election.
-  if (message.type === "vote") raft.electionElapsed = elapsed;
+  if (message.type === "vote") raft.electionElapsedTicks = elapsed;
 }
 
 /**
@@ -324,7 +325,7 @@ function acceptLeader(raft: RaftState, message: LeaderMessage): boolean {
     return false;
   }
   if (raft.role !== "follower" || raft.leader === undefined) becomeFollower(raft, raft.term, message.from);
-  raft.electionElapsed = 0;
+  raft.electionElapsedTicks = 0;
   return true;
 }
 

@@ -106,10 +106,10 @@ export class RaftState {
    * Ticks since this node heard from a leader or restarted the timer. On the leader: ticks since
    * its election.
    */
-  electionElapsed = 0;
-  heartbeatElapsed = 0;
+  electionElapsedTicks = 0;
+  heartbeatElapsedTicks = 0;
   /** Chosen at random on each change of role or term. */
-  electionTimeout = 0;
+  electionTimeoutTicks = 0;
   /** Responses in the current election. */
   votes = new Map<NodeId, boolean>();
   /**
@@ -123,7 +123,7 @@ export class RaftState {
   readonly reads = new ReadQueue();
   transferTarget: NodeId | undefined;
   /** Ticks since the transfer to `transferTarget` started. */
-  transferElapsed = 0;
+  transferElapsedTicks = 0;
   /** Only on the leader: uncommitted entries of its term, oldest first. */
   uncommitted: { readonly index: number; readonly sizeBytes: number }[] = [];
   /** Total size of `uncommitted`. */
@@ -206,7 +206,7 @@ export class RaftState {
   /** Whether this node leads, or heard from a leader within the last `electionTicks`. */
   get hasLiveLeader(): boolean {
     if (this.role === "leader") return true;
-    return this.leader !== undefined && this.electionElapsed < this.settings.electionTicks;
+    return this.leader !== undefined && this.electionElapsedTicks < this.settings.electionTicks;
   }
 }
 
@@ -233,11 +233,11 @@ export function enterTerm(raft: RaftState, term: number): void {
  */
 export function resetElectionTimer(raft: RaftState): void {
   const { electionTicks } = raft.settings;
-  raft.electionElapsed = 0;
-  raft.heartbeatElapsed = 0;
+  raft.electionElapsedTicks = 0;
+  raft.heartbeatElapsedTicks = 0;
   raft.votes.clear();
   raft.ownVoteSeq = undefined;
-  raft.electionTimeout = electionTicks + Math.floor(raft.deps.random() * electionTicks);
+  raft.electionTimeoutTicks = electionTicks + Math.floor(raft.deps.random() * electionTicks);
 }
 
 /** Fails all waiting reads. The caller must retry with a new id. */

@@ -14,7 +14,7 @@ export function broadcastAppend(raft: RaftState, options: { evenEmpty?: boolean 
  * Heartbeats assert leadership, carry the commit index and ask followers to confirm waiting reads.
  */
 export function sendHeartbeats(raft: RaftState): void {
-  raft.heartbeatElapsed = 0;
+  raft.heartbeatElapsedTicks = 0;
   raft.reads.noteSent();
   for (const [node, progress] of raft.progress) {
     raft.immediate.push({

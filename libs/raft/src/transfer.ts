@@ -17,7 +17,7 @@ export function startTransfer(raft: RaftState, target: NodeId): TransferRefusal 
   const progress = raft.progress.get(target);
   if (!progress || !isVoter(raft.membership, target)) return "not-a-voter";
   // Repeating the request does not extend the time limit.
-  if (raft.transferTarget !== target) raft.transferElapsed = 0;
+  if (raft.transferTarget !== target) raft.transferElapsedTicks = 0;
   raft.transferTarget = target;
   sendAppends(raft, target, progress, true);
   continueTransfer(raft, target, progress);

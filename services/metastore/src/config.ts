@@ -71,7 +71,7 @@ export const metastoreSettings = defineSettings(
       min: "1s",
       doc: "How often to check whether a snapshot is due.",
     }),
-    snapshotThreshold: setting.int({
+    snapshotThresholdEntries: setting.int({
       flag: "metastore.raft.snapshot-threshold",
       default: 8_192,
       min: 1,

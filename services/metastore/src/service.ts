@@ -74,7 +74,7 @@ export interface MetastoreServiceDeps {
    * run time.
    */
   readonly retentionMsOf: (tenant: string) => number;
-  readonly tierAgesOf: TierAges;
+  readonly tierAgesMsOf: TierAges;
 }
 
 const MB = 1_000_000;
@@ -274,11 +274,11 @@ export class MetastoreService implements AsyncDisposable {
     const broker = new JobBroker({ ...shared, proposer, ownership, onDeletionsDone }, plan);
     const ownerReader = ownerOnlyReader(reader, ownership);
     const { cleanupGraceMs: graceMs, deletionsPerTenant: maxInForce } = settings;
-    const { retentionMsOf, tierAgesOf, build = { version: "", revision: "" } } = this.#deps;
+    const { retentionMsOf, tierAgesMsOf, build = { version: "", revision: "" } } = this.#deps;
     this.#services = [
       indexService({ registry, reader: ownerReader, ownership }),
       compactionService({ broker }),
-      compactionAdminService({ reader, proposer, settings: { plan, graceMs, retentionMsOf, tierAgesOf } }),
+      compactionAdminService({ reader, proposer, settings: { plan, graceMs, retentionMsOf, tierAgesMsOf } }),
       metadataQueryService({ reader: ownerReader, newBlocksWait: () => log.isHeld }),
       tenantService({ reader: ownerReader, deletions, maxInForce }),
       deletionService({ registry: deletions, reader, maxInForce }),

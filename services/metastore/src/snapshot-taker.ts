@@ -15,7 +15,7 @@ export interface SnapshotTakerDeps {
 export interface SnapshotSchedule {
   readonly snapshotIntervalMs: number;
   /** A snapshot is due after this many log entries. */
-  readonly snapshotThreshold: number;
+  readonly snapshotThresholdEntries: number;
 }
 
 /** A snapshot is also due when the log entries since the last one have this size. */
@@ -35,7 +35,7 @@ export class SnapshotTaker {
     for (;;) {
       await clock.sleep(schedule.snapshotIntervalMs, stop);
       const { entryCount, sizeBytes } = log.sinceSnapshot;
-      if (entryCount < schedule.snapshotThreshold && sizeBytes < SNAPSHOT_BYTES) continue;
+      if (entryCount < schedule.snapshotThresholdEntries && sizeBytes < SNAPSHOT_BYTES) continue;
       await this.take(stop);
     }
   }

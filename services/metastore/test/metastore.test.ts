@@ -63,7 +63,7 @@ async function startMetastore(
       requestMetrics: requestMetrics(new MetricRegistry()),
       logger: noopLogger,
       retentionMsOf: () => 0,
-      tierAgesOf: () => ({}),
+      tierAgesMsOf: () => ({}),
       onFatal: (problem) => {
         throw new Error(problem);
       },

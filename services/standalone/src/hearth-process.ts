@@ -224,11 +224,11 @@ export class HearthProcess implements AsyncDisposable {
     const parts: Part[] = [];
     if (context.runs("metastore")) {
       const retentionMsOf = (tenant: string): number => limits.limitsFor(tenant).retentionPeriodMs;
-      const tierAgesOf = (tenant: string): Record<string, number> => {
+      const tierAgesMsOf = (tenant: string): Record<string, number> => {
         const { compactionDownsample5mAfterMs, compactionDownsample1hAfterMs } = limits.limitsFor(tenant);
         return { "5m": compactionDownsample5mAfterMs, "1h": compactionDownsample1hAfterMs };
       };
-      parts.push(await startMetastore(context, { retentionMsOf, tierAgesOf }, this.#fail));
+      parts.push(await startMetastore(context, { retentionMsOf, tierAgesMsOf }, this.#fail));
     }
     if (context.runs("segment-writer")) parts.push(await startSegmentWriter(context));
     if (context.runs("query-backend")) parts.push(await startQueryBackend(context));

@@ -80,7 +80,7 @@ async function pushToFirstAvailable(
       onAttempt(address);
       return await client.push({ tenant, shard, batches: [...batches] }, limit?.signal ?? signal);
     } catch (error) {
-      if (signal.aborted || isFinal(error) || isTransferred(batches)) throw error;
+      if (signal.aborted || failsOnAnyWriter(error) || isTransferred(batches)) throw error;
       lastError = error;
     }
   }
@@ -103,7 +103,7 @@ const FINAL_CODES: ReadonlySet<Code> = new Set([
   Code.Unauthenticated,
 ]);
 
-function isFinal(error: unknown): boolean {
+function failsOnAnyWriter(error: unknown): boolean {
   return error instanceof DomainError && FINAL_CODES.has(error.code);
 }
 

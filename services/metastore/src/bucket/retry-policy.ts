@@ -2,7 +2,7 @@ import { Code, DomainError, isRetryable } from "@hearth/errors";
 import type { RetryPolicy } from "@hearth/runtime";
 
 /** Timeouts are retried too, since all calls made with these policies are idempotent. */
-function isWorthRetrying(error: unknown): boolean {
+function isRetryableOrTimeout(error: unknown): boolean {
   return isRetryable(error) || (error instanceof DomainError && error.code === Code.DeadlineExceeded);
 }
 
@@ -13,7 +13,7 @@ export const OUTAGE_RETRIES: RetryPolicy = {
   attempts: 120,
   minBackoffMs: 100,
   maxBackoffMs: 2_000,
-  isRetryable: isWorthRetrying,
+  isRetryable: isRetryableOrTimeout,
 };
 
 /** Retries reading a single object only briefly, so that it does not hold up the others. */

@@ -436,7 +436,7 @@ export class Compaction {
     const holdWaiting = (isWanted: (job: Job) => boolean): void => {
       for (const job of this.jobs.all()) {
         if (job.worker !== "" || !isWanted(job) || !canDo(job.blocks)) continue;
-        if (takesRoom(room, job.type === "compaction" ? job.sizeBytes : 0)) hold(job);
+        if (tryReserve(room, job.type === "compaction" ? job.sizeBytes : 0)) hold(job);
       }
     };
     holdWaiting((job) => !isTierJob(job));
@@ -444,16 +444,16 @@ export class Compaction {
     for (let isNew = true; isNew && room.jobs > 0;) {
       isNew = false;
       for (const ready of this.readyJobs(settings, nowMs)) {
-        if (!canDo(ready.blocks.map(({ id }) => id)) || !takesRoom(room, ready.sizeBytes)) continue;
+        if (!canDo(ready.blocks.map(({ id }) => id)) || !tryReserve(room, ready.sizeBytes)) continue;
         hold(this.#beginCompaction(ready));
         isNew = true;
       }
     }
     const rewrites = appliesDeletions && room.jobs > 0 ? dueRewrites(this.#rewriteView(settings, nowMs)) : [];
-    for (const block of rewrites) if (takesRoom(room, block.sizeBytes)) hold(this.#beginRewrite(block));
+    for (const block of rewrites) if (tryReserve(room, block.sizeBytes)) hold(this.#beginRewrite(block));
     if (room.jobs > 0) {
       const removal = this.#beginRemoval(settings, nowMs);
-      if (removal && takesRoom(room, 0)) hold(removal);
+      if (removal && tryReserve(room, 0)) hold(removal);
     }
     // Tiers are not urgent, so they come last.
     if (sumsRows) holdWaiting(isTierJob);
@@ -533,7 +533,7 @@ const UNASSIGNED = { token: 0, worker: "", leaseEndsMs: 0, failures: 0 };
  * Reserves a worker's capacity for a job, and returns false if the job does not fit. A job larger
  * than the whole capacity is only given to a worker without other jobs.
  */
-function takesRoom(room: { jobs: number; bytes: number; isEmpty: boolean }, sizeBytes: number): boolean {
+function tryReserve(room: { jobs: number; bytes: number; isEmpty: boolean }, sizeBytes: number): boolean {
   if (room.jobs === 0 || (sizeBytes > room.bytes && !room.isEmpty)) return false;
   room.jobs--;
   room.bytes -= Math.min(room.bytes, sizeBytes);

@@ -24,7 +24,7 @@ export interface LeaderLoopDeps {
   readonly metrics: MetastoreMetrics;
   readonly logger: Logger;
   readonly retentionMsOf: (tenant: string) => number;
-  readonly tierAgesOf: TierAges;
+  readonly tierAgesMsOf: TierAges;
   /** Returns whether this node leads and the metastore still owns the bucket. */
   readonly mayCleanUp: (signal: AbortSignal) => Promise<boolean>;
 }

@@ -12,7 +12,7 @@ export interface TierDeps {
   readonly proposer: Pick<CommandProposer, "commandVersion" | "propose">;
   /** Returns the state as applied on this node. */
   readonly state: () => MetastoreState;
-  readonly tierAgesOf: TierAges;
+  readonly tierAgesMsOf: TierAges;
   /** See {@link GatherRule.maxDatasetBytes}. 0 disables gathering. */
   readonly gatherDatasetBytes: number;
 }
@@ -42,10 +42,10 @@ const NOTHING: TiersPlanned = { jobCount: 0, isComplete: true };
 /** Returns the days that are due for each tier. Tenants without tiers are omitted. */
 export function tierCutoffsOf(
   tenants: readonly string[],
-  { nowMs, settleMs, tierAgesOf }: { nowMs: number; settleMs: number; tierAgesOf: TierAges },
+  { nowMs, settleMs, tierAgesMsOf }: { nowMs: number; settleMs: number; tierAgesMsOf: TierAges },
 ): TierCutoff[] {
   return tenants.flatMap((tenant) => {
-    const ages = tierAgesOf(tenant);
+    const ages = tierAgesMsOf(tenant);
     return TIERS.flatMap((tier) => {
       const afterMs = ages[tier.name] ?? 0;
       const beforeMs = Math.floor(nowMs - afterMs - settleMs);
@@ -75,11 +75,11 @@ export function gatherRuleOf(
  *   that are missing.
  */
 export async function planTiers(deps: TierDeps, signal: AbortSignal): Promise<TiersPlanned> {
-  const { proposer, state, tierAgesOf, gatherDatasetBytes } = deps;
+  const { proposer, state, tierAgesMsOf, gatherDatasetBytes } = deps;
   if (proposer.commandVersion < TIERS_VERSION) return NOTHING;
   const { index, compaction, lastStampMs: nowMs } = state();
   const times = { nowMs, settleMs: TIER_SETTLE_MS };
-  const cutoffs = tierCutoffsOf(index.tenants(), { ...times, tierAgesOf });
+  const cutoffs = tierCutoffsOf(index.tenants(), { ...times, tierAgesMsOf });
   const gather = gatherRuleOf(times, { maxDatasetBytes: gatherDatasetBytes, ...GATHER_LIMITS });
   if (cutoffs.length === 0 && !gather) return NOTHING;
   const plan = { cutoffs, ...PLAN_LIMITS, ...(gather && { gather }) };

@@ -86,7 +86,7 @@ export interface ReportSettings {
   readonly plan: CompactionSettings;
   readonly graceMs: number;
   readonly retentionMsOf: (tenant: string) => number;
-  readonly tierAgesOf: TierAges;
+  readonly tierAgesMsOf: TierAges;
 }
 
 /**
@@ -179,7 +179,7 @@ function tombstoneReport({ tombstones }: Compaction): TombstoneReport {
 function tenantReport(
   tenant: string,
   { state, tiers }: { state: MetastoreState; tiers: ReadonlyMap<string, Blocks> },
-  { graceMs, retentionMsOf, tierAgesOf }: ReportSettings,
+  { graceMs, retentionMsOf, tierAgesMsOf }: ReportSettings,
 ): TenantReport[] {
   const stats = state.index.tenantStats(tenant);
   if (!stats) return [];
@@ -187,7 +187,7 @@ function tenantReport(
   const keptMs = retentionMs + graceMs;
   const expiry =
     retentionMs > 0 ? { beginsMs: stats.minTimeMs + keptMs, endsMs: stats.maxTimeMs + keptMs } : undefined;
-  const ages = tierAgesOf(tenant);
+  const ages = tierAgesMsOf(tenant);
   const ofTenant = SUMS.flatMap(({ level, name }) => {
     const afterMs = ages[name] ?? 0;
     const blocks = tiers.get(`${level}/${tenant}`);

@@ -18,20 +18,22 @@ describe("the cutoffs for sums", () => {
     globex: { "5m": 0, "1h": 2 * DAY_MS },
     umbrella: { "5m": 0, "1h": 0 },
   };
-  const tierAgesOf: TierAges = (tenant) => ages[tenant] ?? {};
+  const tierAgesMsOf: TierAges = (tenant) => ages[tenant] ?? {};
 
   it("exist per tenant and tier, and leave time for late data", () => {
     const settleMs = TIER_SETTLE_MS;
     const nowMs = START_MS + settleMs;
-    expect(tierCutoffsOf(["acme", "globex", "umbrella", "other"], { nowMs, settleMs, tierAgesOf })).toEqual([
-      { tenant: "acme", level: 5, beforeMs: START_MS - DAY_MS },
-      { tenant: "acme", level: 6, beforeMs: START_MS - 30 * DAY_MS },
-      { tenant: "globex", level: 6, beforeMs: START_MS - 2 * DAY_MS },
-    ]);
+    expect(tierCutoffsOf(["acme", "globex", "umbrella", "other"], { nowMs, settleMs, tierAgesMsOf })).toEqual(
+      [
+        { tenant: "acme", level: 5, beforeMs: START_MS - DAY_MS },
+        { tenant: "acme", level: 6, beforeMs: START_MS - 30 * DAY_MS },
+        { tenant: "globex", level: 6, beforeMs: START_MS - 2 * DAY_MS },
+      ],
+    );
   });
 
   it("do not reach back before 1970", () => {
-    expect(tierCutoffsOf(["acme"], { nowMs: DAY_MS, settleMs: 0, tierAgesOf })).toEqual([]);
+    expect(tierCutoffsOf(["acme"], { nowMs: DAY_MS, settleMs: 0, tierAgesMsOf })).toEqual([]);
   });
 });
 
@@ -79,7 +81,7 @@ describe("the tier planner", () => {
     const deps = {
       proposer: { commandVersion: version, propose },
       state: () => state,
-      tierAgesOf: () => ({ "5m": age }),
+      tierAgesMsOf: () => ({ "5m": age }),
       gatherDatasetBytes,
     };
     return { state, plan: () => planTiers(deps, signal), proposals: () => proposals };

@@ -12,7 +12,7 @@ const settings = {
   plan: defaultCompactionSettings,
   graceMs: HOUR_MS,
   retentionMsOf: () => 0,
-  tierAgesOf: () => ({}),
+  tierAgesMsOf: () => ({}),
 };
 
 function blockOf(level: number, { shard = 1, afterMs = 0 } = {}) {
@@ -125,15 +125,15 @@ describe("the compaction report", () => {
   it("describes the summed data of each tenant, and the tiers in use", () => {
     const state = stateOf([blockOf(3), blockOf(4), blockOf(5), blockOf(5), blockOf(6)]);
     const { sizeBytes } = blockOf(5);
-    const tierAgesOf = () => ({ "5m": 24 * HOUR_MS });
+    const tierAgesMsOf = () => ({ "5m": 24 * HOUR_MS });
     const tiersWith = (fields: object) =>
       compactionReport(state, { ...settings, ...fields }).tenants[0]?.tiers;
-    expect(tiersWith({ tierAgesOf })).toEqual([
+    expect(tiersWith({ tierAgesMsOf })).toEqual([
       { level: 5, afterMs: 24 * HOUR_MS, blockCount: 2, sizeBytes: 2 * sizeBytes },
       { level: 6, afterMs: 0, blockCount: 1, sizeBytes },
     ]);
     const unsummed = stateOf([blockOf(3)]);
-    expect(compactionReport(unsummed, { ...settings, tierAgesOf }).tenants[0]?.tiers).toEqual([
+    expect(compactionReport(unsummed, { ...settings, tierAgesMsOf }).tenants[0]?.tiers).toEqual([
       { level: 5, afterMs: 24 * HOUR_MS, blockCount: 0, sizeBytes: 0 },
     ]);
   });

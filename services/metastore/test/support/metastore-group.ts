@@ -138,7 +138,7 @@ export async function startMember(
     requestMetrics: requestMetrics(new MetricRegistry()),
     logger: noopLogger,
     retentionMsOf: () => 0,
-    tierAgesOf: () => ({}),
+    tierAgesMsOf: () => ({}),
     build: { version: "1.2.3", revision: "abc" },
     onFatal: (problem) => {
       throw new Error(problem);

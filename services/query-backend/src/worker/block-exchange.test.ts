@@ -58,8 +58,8 @@ describe("BlockSender and BlockReceiver", () => {
     const broken = { ...blockMetaToWire(block(1, [1])), createdBy: 99 };
     const sound = blockMetaToWire(block(2, [1]));
     for (const blocks of [[broken], [broken], [broken, sound]]) {
-      const parcel = sender.pack(blocks);
-      expect(() => receiver.unpack(parcel)).toThrow(/unknown string/);
+      const packed = sender.pack(blocks);
+      expect(() => receiver.unpack(packed)).toThrow(/unknown string/);
     }
     expect(receiver.unpack(sender.pack([sound]))).toEqual([block(2, [1])]);
   });

@@ -10,7 +10,7 @@ import { blockMetaFromWire, type BlockMeta } from "@hearth/block";
  */
 
 /** The blocks of a query in the form that is sent to a thread. */
-export interface BlockParcel {
+export interface PackedBlocks {
   /** Numbers of all blocks, in the order of the request. */
   readonly numbers: Uint32Array;
   /**
@@ -41,7 +41,7 @@ export class BlockSender {
     this.#limit = limit;
   }
 
-  pack(blocks: readonly WireBlockMeta[]): BlockParcel {
+  pack(blocks: readonly WireBlockMeta[]): PackedBlocks {
     const forget = this.#knownDatasets > this.#limit;
     if (forget) this.reset();
     const firstUnknown = this.#next;
@@ -87,7 +87,7 @@ export class BlockReceiver {
    *
    * @throws {DataLossError} if the metadata of one of the blocks is invalid.
    */
-  unpack({ numbers, unknown, firstUnknown, forget }: BlockParcel): BlockMeta[] {
+  unpack({ numbers, unknown, firstUnknown, forget }: PackedBlocks): BlockMeta[] {
     if (forget) this.#known.clear();
     for (const [index, block] of unknown.entries()) {
       this.#known.set(

@@ -1,5 +1,5 @@
 import type { Failure } from "@hearth/worker-pool";
-import type { BlockParcel } from "./block-exchange.ts";
+import type { PackedBlocks } from "./block-exchange.ts";
 
 /** A message from the main thread to a query worker. */
 export type ToWorker =
@@ -11,7 +11,7 @@ export type ToWorker =
       readonly type: "invoke";
       readonly id: number;
       readonly request: Uint8Array;
-      readonly blocks: Omit<BlockParcel, "unknown">;
+      readonly blocks: Omit<PackedBlocks, "unknown">;
     }
   | { readonly type: "cancel"; readonly id: number; readonly reason: Failure }
   | { readonly type: "close" };

@@ -55,12 +55,12 @@ port.on("message", (message: ToWorker) => {
   }
 });
 
-async function invoke({ id, request, blocks: parcel }: Extract<ToWorker, { type: "invoke" }>): Promise<void> {
+async function invoke({ id, request, blocks: packed }: Extract<ToWorker, { type: "invoke" }>): Promise<void> {
   const abort = new AbortController();
   running.set(id, abort);
   try {
     const wire = fromBinary(InvokeRequestSchema, request);
-    const blocks = known.unpack({ ...parcel, unknown: wire.blocks });
+    const blocks = known.unpack({ ...packed, unknown: wire.blocks });
     const leaf = leafRequestFromWire({ ...wire, blocks: [] });
     const leafAnswer = await leafTurns.run(
       leaf.tenants[0] ?? "",

@@ -81,13 +81,15 @@ export class DeletionApi {
     }
     if (!response.ok) {
       const message = messageOf(text) ?? `HTTP status ${response.status}: ${text}`;
-      throw isWorthRetrying(response) ? new UnavailableError(message) : new FailedPreconditionError(message);
+      throw hasTemporaryStatus(response)
+        ? new UnavailableError(message)
+        : new FailedPreconditionError(message);
     }
     return fromJson(schemas.response, JSON.parse(text), { ignoreUnknownFields: true });
   }
 }
 
-function isWorthRetrying({ status }: Response): boolean {
+function hasTemporaryStatus({ status }: Response): boolean {
   return status >= 500 || status === 408 || status === 429;
 }
 

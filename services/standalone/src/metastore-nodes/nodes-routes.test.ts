@@ -203,7 +203,7 @@ async function startMetastores(count: number, opened: AsyncDisposableStack): Pro
         requestMetrics: requestMetrics(new MetricRegistry()),
         logger: noopLogger,
         retentionMsOf: () => 0,
-        tierAgesOf: () => ({}),
+        tierAgesMsOf: () => ({}),
         onFatal: (problem) => {
           throw new Error(problem);
         },

@@ -122,7 +122,7 @@ async function startOwnMetastore(
     );
   }
   // No retention and no tiers: nothing may expire or be summed up during the rebuild.
-  const limits = { retentionMsOf: () => 0, tierAgesOf: () => ({}) };
+  const limits = { retentionMsOf: () => 0, tierAgesMsOf: () => ({}) };
   const { checks } = await startMetastore(context, { takesOverBucket: true, ...limits }, onFatal);
   return checks;
 }

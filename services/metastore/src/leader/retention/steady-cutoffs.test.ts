@@ -6,22 +6,26 @@ const HOUR_MS = 3_600_000;
 
 interface Look {
   /** The cutoff that the settings ask for; 0 for none. */
-  readonly wanted: number;
+  readonly requestedHours: number;
   /** Monotonic time since the previous look; 0 after a restart. */
-  readonly elapsed: number;
+  readonly elapsedHours: number;
 }
 
 /** Returns the cutoff after each look, in hours. */
 function cutoffsAfter(looks: readonly Look[]): number[] {
   let cutoffs: SteadyCutoffs = new Map();
-  return looks.map(({ wanted, elapsed }) => {
-    cutoffs = advanceCutoffs(new Map([["acme", wanted * HOUR_MS]]), cutoffs, elapsed * HOUR_MS);
+  return looks.map(({ requestedHours, elapsedHours }) => {
+    cutoffs = advanceCutoffs(new Map([["acme", requestedHours * HOUR_MS]]), cutoffs, elapsedHours * HOUR_MS);
     return cutoffs.get("acme")!.cutoffMs / HOUR_MS;
   });
 }
 
 describe("the cutoff of a tenant", () => {
-  it.each<{ name: string; looks: readonly (readonly [wanted: number, elapsed: number])[]; want: number[] }>([
+  it.each<{
+    name: string;
+    looks: readonly (readonly [requestedHours: number, elapsedHours: number])[];
+    want: number[];
+  }>([
     { name: "starts at the requested value", looks: [[1000, 0]], want: [1000] },
     {
       name: "advances with time, also after a short downtime",
@@ -76,6 +80,8 @@ describe("the cutoff of a tenant", () => {
       want: [0, 0, 0, 1024],
     },
   ])("$name", ({ looks, want }) => {
-    expect(cutoffsAfter(looks.map(([wanted, elapsed]) => ({ wanted, elapsed })))).toEqual(want);
+    expect(
+      cutoffsAfter(looks.map(([requestedHours, elapsedHours]) => ({ requestedHours, elapsedHours }))),
+    ).toEqual(want);
   });
 });

@@ -248,8 +248,8 @@ function merge(batch: Batch, write: ReadyWrite): void {
   const { truncateAfter } = write;
   if (truncateAfter) {
     while (batch.entries.length > 0 && batch.entries.at(-1)!.index > truncateAfter.index) batch.entries.pop();
-    const isBelow = batch.entries.length === 0 && !isWithinSnapshot(batch, truncateAfter);
-    if (isBelow && truncateAfter.index < (batch.truncateAfter?.index ?? Infinity)) {
+    const mayReachDisk = batch.entries.length === 0 && !isAtOrAfterSnapshot(batch, truncateAfter);
+    if (mayReachDisk && truncateAfter.index < (batch.truncateAfter?.index ?? Infinity)) {
       batch.truncateAfter = truncateAfter;
     }
   }
@@ -260,6 +260,6 @@ function merge(batch: Batch, write: ReadyWrite): void {
  * Whether the batch installs a snapshot and `position` is at or after it. Installing the snapshot
  * empties the log on disk, so there is nothing left to truncate there.
  */
-function isWithinSnapshot(batch: Batch, place: LogPosition): boolean {
-  return batch.snapshot !== undefined && place.index >= batch.snapshot.position.index;
+function isAtOrAfterSnapshot(batch: Batch, position: LogPosition): boolean {
+  return batch.snapshot !== undefined && position.index >= batch.snapshot.position.index;
 }

@@ -57,7 +57,7 @@ async function startMetastore(
       requestMetrics: requestMetrics(registry),
       logger: noopLogger,
       retentionMsOf: () => 1,
-      tierAgesOf: () => ({}),
+      tierAgesMsOf: () => ({}),
       onFatal: (problem) => {
         throw new Error(problem);
       },
@@ -224,7 +224,7 @@ describe("a metastore whose bucket belongs to another one", () => {
   it("takes the bucket over with an imported snapshot, once", async () => {
     const snapshotsImportDir = join(folder, "a", "snapshots");
     {
-      await using former = await startMetastore("a", { snapshotThreshold: 1, snapshotIntervalMs: 1 });
+      await using former = await startMetastore("a", { snapshotThresholdEntries: 1, snapshotIntervalMs: 1 });
       await clientsOf(former).index.addBlocks({ blocks: [wireBlock(ids[0]!)] });
       await until(async () => (former.status()?.snapshotIndex ?? 0) > 2);
     }

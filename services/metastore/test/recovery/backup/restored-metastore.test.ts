@@ -93,7 +93,7 @@ function metastoreAt(dir: string, registry: MetricRegistry, settings: Partial<Me
       requestMetrics: requestMetrics(registry),
       logger: noopLogger,
       retentionMsOf: () => 0,
-      tierAgesOf: () => ({}),
+      tierAgesMsOf: () => ({}),
       onFatal: (problem) => {
         throw new Error(problem);
       },

@@ -43,7 +43,7 @@ async function startMetastore(folder: string): Promise<MetastoreService> {
       requestMetrics: requestMetrics(registry),
       logger: noopLogger,
       retentionMsOf: () => 0,
-      tierAgesOf: () => ({}),
+      tierAgesMsOf: () => ({}),
       onFatal: (problem) => {
         throw new Error(problem);
       },

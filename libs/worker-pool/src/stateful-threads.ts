@@ -114,13 +114,13 @@ class StatefulThread<Request, Output> {
     }
   }
 
-  /** Does not wait for the thread to run out of work: any open port would keep it alive forever. */
+  /** Ends the thread at once, since a hanging call or an open port could keep it alive forever. */
   async terminate(): Promise<void> {
     await this.#worker.terminate();
   }
 
   #post(message: ToThread<unknown>): void {
-    this.#worker.postMessage(message);
+    this.#worker.postMessage(message, []);
   }
 
   #settle(message: FromThread<Output>): void {

@@ -53,7 +53,7 @@ export class BlockSender {
     return { numbers, unknown, firstUnknown, forget };
   }
 
-  /** Forgets which blocks the thread knows. Call this when the thread has ended. */
+  /** Forgets which blocks the thread knows. Call this if packed blocks were not delivered. */
   reset(): void {
     this.#knownDatasets = 0;
     this.#byName = new Map();

@@ -57,7 +57,7 @@ async function startMetastore(
       requestMetrics: requestMetrics(registry),
       logger: noopLogger,
       retentionMsOf: () => 1,
-      tierAgesOf: () => ({}),
+      tierAgesMsOf: () => ({}),
       onFatal: (problem) => {
         throw new Error(problem);
       },
@@ -77,7 +77,10 @@ function clientsOf(metastore: MetastoreService) {
   };
 }
 
-/** Starts a metastore and deletes the owner record, like one from before owner records. */
+/**
+ * Starts a metastore and deletes the owner record, to imitate an installation that predates owner
+ * records.
+ */
 async function startKnowing(name: string): Promise<void> {
   await using metastore = await startMetastore(name);
   await clientsOf(metastore).index.addBlocks({ blocks: objects.map(({ meta }) => wireBlock(meta.id, meta)) });
@@ -221,7 +224,7 @@ describe("a metastore whose bucket belongs to another one", () => {
   it("takes the bucket over with an imported snapshot, once", async () => {
     const snapshotsImportDir = join(folder, "a", "snapshots");
     {
-      await using former = await startMetastore("a", { snapshotThreshold: 1, snapshotIntervalMs: 1 });
+      await using former = await startMetastore("a", { snapshotThresholdEntries: 1, snapshotIntervalMs: 1 });
       await clientsOf(former).index.addBlocks({ blocks: [wireBlock(ids[0]!)] });
       await until(async () => (former.status()?.snapshotIndex ?? 0) > 2);
     }

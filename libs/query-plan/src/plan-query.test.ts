@@ -7,14 +7,15 @@ import { planBlocks, planQuery, type BlockToRead, type PlanBounds, type QueryLea
 const bounds: PlanBounds = { leafBytes: 100, blockCostBytes: 0, maxLeaves: 64, maxReadBytes: 0 };
 
 /**
- * Parses a block such as `"s1 10-20 30B"`: shard, first and last time, bytes. The text becomes its
- * id.
+ * Parses a block such as `"s1 10-20 30B"`: shard, first and last time, bytes, and optionally
+ * services. The text becomes its id.
  */
 function block(text: string): BlockToRead {
-  const [, shard, min, max, bytes] = /^s(\d+) (\d+)-(\d+) (\d+)B$/.exec(text) ?? [];
+  const [, shard, min, max, bytes, services] = /^s(\d+) (\d+)-(\d+) (\d+)B(?: (.+))?$/.exec(text) ?? [];
   return {
     id: text,
     shard: Number(shard),
+    services: services?.split(",") ?? [],
     minTimeMs: Number(min),
     maxTimeMs: Number(max),
     readBytes: Number(bytes),
@@ -84,6 +85,16 @@ describe("planQuery", () => {
       blocks: ["s1 0-9 90B", "s2 0-9 90B"],
       want: [["s1 0-9 90B"], ["s2 0-9 90B"]],
     },
+    {
+      name: "shards with a service in common stay together, since a repeated push may be in both",
+      blocks: ["s1 0-9 90B a", "s2 0-9 90B c", "s3 0-9 90B b", "s4 0-9 90B a,b"],
+      want: [["s1 0-9 90B a", "s3 0-9 90B b", "s4 0-9 90B a,b"], ["s2 0-9 90B c"]],
+    },
+    {
+      name: "shards with a service in common are separated if they are too large for one backend",
+      blocks: ["s1 0-9 201B a", "s2 0-9 200B a"],
+      want: [["s1 0-9 201B a"], ["s2 0-9 200B a"]],
+    },
   ])("$name", ({ blocks, want }) => {
     expect(plan(blocks)).toEqual(want);
   });
@@ -115,6 +126,7 @@ describe("planQuery", () => {
     const anyBlock = fc
       .record({
         shard: fc.integer({ min: 1, max: 4 }),
+        services: fc.subarray(["a", "b", "c", "d"], { maxLength: 1 }),
         minTimeMs: fc.nat(50),
         length: fc.nat(20),
         readBytes: fc.nat(150),

@@ -1,9 +1,13 @@
 import { ResourceExhaustedError } from "@hearth/errors";
 
+import { linkedShards } from "./linked-shards.ts";
+
 /** The properties of a block that planning needs. */
 export interface BlockToRead {
   readonly id: string;
   readonly shard: number;
+  /** Identifies the tenant and service of each dataset that the query reads. */
+  readonly services: readonly string[];
   /** Unix milliseconds; both ends are inclusive. */
   readonly minTimeMs: number;
   readonly maxTimeMs: number;
@@ -45,10 +49,13 @@ export interface QueryPlan<B extends BlockToRead> {
 
 /**
  * Divides blocks among leaves. If a profile was pushed twice, its copies have the same time and are
- * in different blocks of one shard. Only a backend that reads both copies can count the profile
+ * normally in one shard. Only a backend that reads both copies can count the profile
  * once, so all rows with the same shard and time must be in one leaf. Blocks of a shard that
  * overlap in time are therefore read together, or their time range is split. Both leaves next to a
  * split read the blocks that span it, but each uses only the rows in its own range.
+ *
+ * If placement changed between the two pushes, the copies are in different shards. Shards that
+ * have a service in common are therefore treated as one, up to {@link MAX_LINKED_GROWTH}.
  *
  * Blocks of one shard stay together where possible, since they share symbols.
  *
@@ -56,7 +63,9 @@ export interface QueryPlan<B extends BlockToRead> {
  * @throws {ResourceExhaustedError} if the query would read more than `maxReadBytes`.
  */
 export function planQuery<B extends BlockToRead>(blocks: readonly B[], bounds: PlanBounds): QueryPlan<B> {
-  const groups = [...byShard(blocks).values()].flatMap((ofShard) => overlapping(ofShard));
+  const groups = linkedShards([...byShard(blocks).values()]).flatMap((linked) =>
+    overlapping(linked.sort((a, b) => a.minTimeMs - b.minTimeMs)),
+  );
   return { readBytes: readBytesOf(blocks, bounds), leaves: pack(groups, bounds, divided) };
 }
 
@@ -123,9 +132,21 @@ interface Size {
   readonly blockCostBytes: number;
 }
 
+/**
+ * Factor by which a leaf may exceed its target size to keep several shards together. Beyond it,
+ * they are read separately: one thread cannot read a service that keeps many writers busy.
+ */
+const MAX_LINKED_GROWTH = 4;
+
 /** Splits a group of overlapping blocks if it exceeds the size of a leaf. */
 function divided<B extends BlockToRead>(group: readonly B[], size: Size): QueryLeaf<B>[] {
-  return costOf(group, size) <= size.leafBytes ? [uncut(group)] : cutTime(group, size);
+  if (costOf(group, size) <= size.leafBytes) return [uncut(group)];
+  const pieces = cutTime(group, size);
+  const fits = pieces.every(({ blocks }) => costOf(blocks, size) <= MAX_LINKED_GROWTH * size.leafBytes);
+  if (fits || group.every(({ shard }) => shard === group[0]?.shard)) return pieces;
+  return [...byShard(group).values()]
+    .flatMap((ofShard) => overlapping(ofShard))
+    .flatMap((part) => divided(part, size));
 }
 
 /**

@@ -17,7 +17,7 @@ interface TimeRange {
  * but a sum cannot be corrected for repeats. So rollups are used only if a dataset shares no
  * profile with another dataset of the leaf.
  *
- * Copies of a profile have the same tenant, service, shard and time, and the same mark, a short
+ * Copies of a profile have the same tenant, service, series and time, and the same mark, a short
  * hash. Rollups contain the marks of the first and last profiles. For other profiles, marks are
  * computed from the rows.
  *
@@ -58,6 +58,9 @@ async function sharesNoProfile(
   for (const other of others) {
     const common = overlap(source.meta, other.meta);
     if (other === source || !common) continue;
+    // The shards of a service overlap in time, but share series only if placement has changed.
+    if (other.shard !== source.shard && (await unlessUnreadable(sharesNoSeries(source, other, signal))))
+      continue;
     const own = marksWithin(candidates.get(source), common);
     if (!own) return false;
     const theirs =
@@ -66,6 +69,11 @@ async function sharesNoProfile(
     if (!theirs || intersects(own, theirs)) return false;
   }
   return true;
+}
+
+async function sharesNoSeries(a: DatasetSource, b: DatasetSource, signal: AbortSignal): Promise<boolean> {
+  const fingerprints = new Set((await a.series(signal)).fingerprints);
+  return !(await b.series(signal)).fingerprints.some((fingerprint) => fingerprints.has(fingerprint));
 }
 
 /** Awaits a read. @returns undefined if the data is damaged or missing. */
@@ -123,8 +131,8 @@ function overlap(a: TimeRange, b: TimeRange): TimeRange | undefined {
   return minTimeMs <= maxTimeMs ? { minTimeMs, maxTimeMs } : undefined;
 }
 
-function groupOf({ meta, shard }: DatasetSource): string {
-  return JSON.stringify([meta.tenant, meta.service, shard]);
+function groupOf({ meta }: DatasetSource): string {
+  return JSON.stringify([meta.tenant, meta.service]);
 }
 
 /**

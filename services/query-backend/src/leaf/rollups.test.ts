@@ -335,10 +335,19 @@ describe("rollups", () => {
       expect(usage.profileCount).toBe(COUNT + LATE);
     });
 
-    it("count a repeated profile once", async () => {
+    it("are used if the overlapping block is of another shard and has other series", async () => {
+      const labels = { ...row(0).labels, pod: "other" };
+      const others = Array.from({ length: LATE }, (_, i) => row(i, { labels, timeMs: START + i * 44 }));
+      const { read } = await runQueries([first, rolledUp(others, 2, { shard: 2 })], { matchers: cpu });
+      expect(read.has("samples")).toBe(false);
+    });
+
+    it.each([1, 2])("count a profile once that was repeated in shard %i", async (shard) => {
       const late = Array.from({ length: LATE }, (_, i) => row(i, { timeMs: START + COUNT + i - 1 }));
       const again = row((COUNT - 1) % 256, { timeMs: START + COUNT - 1 });
-      const { usage } = await runQueries([first, rolledUp([again, ...late.slice(1)], 2)], { matchers: cpu });
+      const { usage } = await runQueries([first, rolledUp([again, ...late.slice(1)], 2, { shard })], {
+        matchers: cpu,
+      });
       expect(usage.profileCount).toBe(COUNT + LATE - 1);
     });
   });
@@ -364,14 +373,14 @@ describe("rollups", () => {
 function rolledUp(
   rows: readonly RowSketch[],
   number: number,
-  { firstIdByte = 0 }: { firstIdByte?: number } = {},
+  { firstIdByte = 0, shard = 1 }: { firstIdByte?: number; shard?: number } = {},
 ): StoredBlock {
   const columns = buildProfileColumns(rows);
   for (let i = 0; i < rows.length; i++) columns.rows.profileId[i * 16] = firstIdByte;
   const merger = new ProfileMerger();
   merger.add(columns);
   const sink = new MemoryPartSink();
-  const identity = { tenant: "acme", shard: 1, level: 2, createdBy: "" };
+  const identity = { tenant: "acme", shard, level: 2, createdBy: "" };
   const writer = new BlockWriter(identity, sink, { rollups: true });
   writer.addDataset("acme", "shop", merger.build());
   return { meta: writer.finish(`block-${number}`), bytes: sink.build() };

@@ -96,6 +96,9 @@ function planBlock(meta: BlockMeta, sections: readonly SectionKind[]): PlannedBl
     datasetsKey: `${meta.id}/${meta.datasets.map(({ offset }) => offset).join()}`,
     id: meta.id,
     shard: meta.shard,
+    services: meta.datasets.map(
+      ({ tenant, name }) => `${meta.stringTable[tenant]}/${meta.stringTable[name]}`,
+    ),
     ...datasetTimes(meta),
     readBytes: meta.datasets.reduce((sum, dataset) => sum + sectionBytes(dataset, sections), 0),
   };

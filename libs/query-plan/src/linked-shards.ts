@@ -1,0 +1,27 @@
+/**
+ * Joins shards that have a service in common, directly or through other shards.
+ *
+ * @param shards - the blocks of each shard.
+ * @returns the blocks of each set of linked shards, in the given order.
+ */
+export function linkedShards<B extends { readonly services: readonly string[] }>(
+  shards: readonly B[][],
+): B[][] {
+  if (shards.length < 2) return [...shards];
+  // A disjoint-set forest over the indexes of the shards.
+  const parents = shards.map((_, index) => index);
+  const rootOf = (index: number): number => {
+    let at = index;
+    while (parents[at] !== at) at = parents[at] = parents[parents[at]!]!;
+    return at;
+  };
+  const firstShards = new Map<string, number>();
+  for (const [index, blocks] of shards.entries()) {
+    for (const service of new Set(blocks.flatMap(({ services }) => services))) {
+      const first = firstShards.get(service);
+      if (first === undefined) firstShards.set(service, index);
+      else parents[rootOf(index)] = rootOf(first);
+    }
+  }
+  return Array.from(Map.groupBy(shards, (_, index) => rootOf(index)).values(), (linked) => linked.flat());
+}

@@ -1,3 +1,5 @@
+import { checkServerIdentity, type PeerCertificate } from "node:tls";
+
 import { create, type DescMessage, fromBinary, type MessageShape, toBinary } from "@bufbuild/protobuf";
 import { ConnectError, type Transport } from "@connectrpc/connect";
 import { codeFromHttpStatus, errorFromJsonBytes } from "@connectrpc/connect/protocol-connect";
@@ -8,7 +10,7 @@ import {
   UnavailableError,
   UnimplementedError,
 } from "@hearth/errors";
-import { deadline, systemClock } from "@hearth/runtime";
+import { deadline, remainingMs, systemClock, untilAborted } from "@hearth/runtime";
 import { traceHeaders } from "@hearth/telemetry";
 import { type Dispatcher, Pool } from "undici";
 
@@ -44,6 +46,8 @@ export interface ClientTls {
   readonly cert: Uint8Array;
   /** Private key of `cert`. */
   readonly key: Uint8Array;
+  /** Name that the server's certificate must contain. Default: the host of the origin. */
+  readonly serverName?: string | undefined;
 }
 
 /** A transport that owns its connections. */
@@ -71,7 +75,7 @@ export function undiciTransport(settings: UndiciTransportSettings): ClosableTran
       const body = toBinary(method.input, create(method.input, input));
       const answer = await post(
         pool,
-        { path, body, header, timeoutMs: limitMs, signal: limit.signal },
+        { path, body, header, timeoutMs: Math.min(limitMs, remainingMs(signal)), signal: limit.signal },
         settings,
       );
       return {
@@ -95,7 +99,11 @@ export function undiciTransport(settings: UndiciTransportSettings): ClosableTran
 export function tlsOptions(tls: ClientTls | undefined) {
   if (tls === undefined) return {};
   const [ca, cert, key] = [tls.ca, tls.cert, tls.key].map((pem) => Buffer.from(pem));
-  return { ca, cert, key, minVersion: "TLSv1.3" as const, rejectUnauthorized: true };
+  const { serverName } = tls;
+  const identity = serverName !== undefined && {
+    checkServerIdentity: (_: string, peer: PeerCertificate) => checkServerIdentity(serverName, peer),
+  };
+  return { ca, cert, key, ...identity, minVersion: "TLSv1.3" as const, rejectUnauthorized: true };
 }
 
 /** Argument type of `new Headers()`, which has no name in Node's types. */
@@ -115,13 +123,15 @@ async function post(
   settings: UndiciTransportSettings,
 ): Promise<{ header: Headers; body: Uint8Array }> {
   try {
-    const response = await pool.request({
+    const sent = pool.request({
       method: "POST",
       path: request.path,
       headers: requestHeaders(request),
       body: request.body,
       signal: request.signal,
     });
+    // undici ignores the signal until it has a connection, which a vanished host never grants.
+    const response = await untilAborted(sent, request.signal);
     const body = await readBounded(response, settings.readMaxBytes);
     const header = webHeaders(response.headers);
     if (response.statusCode !== 200) throw errorOf(response.statusCode, header, body);

@@ -7,6 +7,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { Code } from "@hearth/errors";
 import { PushResponseSchema, SegmentWriterService } from "@hearth/proto/hearth/segmentwriter/v1";
+import { deadline, systemClock } from "@hearth/runtime";
 
 import { undiciTransport } from "../src/index.ts";
 
@@ -96,6 +97,31 @@ describe("a call over the network", () => {
     await using end = await against(() => undefined);
     const call = end.client.push({}, { timeoutMs: 30 });
     await expect(call).rejects.toMatchObject({ code: Code.DeadlineExceeded });
+  });
+
+  it("ends at its deadline while it waits for a connection", async () => {
+    await using end = await against(() => undefined);
+    const stop = new AbortController();
+    const blockers = Promise.allSettled(
+      [1, 2].map(() => end.client.push({}, { signal: stop.signal, timeoutMs: 60_000 })),
+    );
+    await expect(end.client.push({}, { timeoutMs: 30 })).rejects.toMatchObject({
+      code: Code.DeadlineExceeded,
+    });
+    stop.abort();
+    await blockers;
+  });
+
+  it("passes on the earliest deadline of its callers", async () => {
+    let timeoutMs = Infinity;
+    await using end = await against((request, response) => {
+      timeoutMs = Number(request.headers["connect-timeout-ms"]);
+      response.end();
+    });
+    using outer = deadline(20_000, systemClock);
+    using inner = deadline(40_000, systemClock, outer.signal);
+    await end.client.push({}, { signal: inner.signal, timeoutMs: 60_000 });
+    expect(timeoutMs).toBeLessThanOrEqual(20_000);
   });
 
   it("ends when its caller aborts", async () => {

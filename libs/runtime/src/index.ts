@@ -1,7 +1,7 @@
 export { bufferAhead, mapAhead } from "./ahead.ts";
 export { throwIfAborted, untilAborted, itemsUntilAborted } from "./abort.ts";
 export { systemClock, type Clock } from "./clock.ts";
-export { deadline } from "./deadline.ts";
+export { childController, deadline, remainingMs } from "./deadline.ts";
 export { hedged, type Runner } from "./hedge.ts";
 export { joinBytes } from "./join-bytes.ts";
 export { makeFolders } from "./make-folders.ts";

@@ -8,7 +8,7 @@ import {
   type Report,
 } from "@hearth/proto/hearth/query/v1";
 import { planBlocks, planQuery, type PlanBounds, type QueryLeaf, type QueryPlan } from "@hearth/query-plan";
-import { deadline, Semaphore, type Clock } from "@hearth/runtime";
+import { childController, deadline, Semaphore, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
 import { UNREGISTERED_WARNING, type QueryContext } from "../answer-warnings.ts";
@@ -203,8 +203,7 @@ export class QueryExecutor {
     { signal, allowedOmissions }: Attempt,
   ): Promise<InvokeResponse[]> {
     const slots = new Semaphore(this.#settings.maxConcurrentReads);
-    const stop = new AbortController();
-    const both = AbortSignal.any([signal, stop.signal]);
+    using stop = childController(signal);
     const readLeaf = ({ blocks, ...part }: QueryLeaf<PlannedBlock>): Promise<InvokeResponse> =>
       withServiceName(
         "query backend",
@@ -218,11 +217,13 @@ export class QueryExecutor {
             ...leafDeletions(blocks),
             allowedOmissions,
           },
-          both,
+          stop.signal,
         ),
       );
     try {
-      const responses = await Promise.all(plan.leaves.map((leaf) => slots.run(() => readLeaf(leaf), both)));
+      const responses = await Promise.all(
+        plan.leaves.map((leaf) => slots.run(() => readLeaf(leaf), stop.signal)),
+      );
       this.#countRead(scope.tenants, plan, responses);
       return responses;
     } catch (error) {

@@ -51,7 +51,7 @@ export interface SegmentWriterMember {
   readonly id: string;
   readonly address: string;
   readonly client: Client<typeof SegmentWriterService>;
-  /** False while the writer's circuit breaker is open. */
+  /** False while the writer is unhealthy or its circuit breaker is open. */
   readonly isAvailable: () => boolean;
 }
 

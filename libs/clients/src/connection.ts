@@ -13,29 +13,36 @@ import {
 } from "./circuit-breaker.ts";
 import type { Address } from "./target.ts";
 
+type MemberTransport = ClosableTransport & { readonly isHealthy?: boolean };
+
 /**
  * One process of a service. Unary calls go through a circuit breaker and fail immediately while it
  * is open; streams bypass it.
  */
 export class Connection implements Transport, AsyncDisposable {
   readonly address: Address;
-  readonly #transport: ClosableTransport;
+  readonly #transport: MemberTransport;
   readonly #clock: Clock;
   #breaker: Breaker = closedBreaker;
 
-  constructor(address: Address, transport: ClosableTransport, clock: Clock) {
+  constructor(address: Address, transport: MemberTransport, clock: Clock) {
     this.address = address;
     this.#transport = transport;
     this.#clock = clock;
   }
 
-  /** False while the circuit breaker is open. */
+  /** False while the process fails health checks, if its transport makes any. */
+  get isHealthy(): boolean {
+    return this.#transport.isHealthy ?? true;
+  }
+
+  /** False while the process is unhealthy or the circuit breaker is open. */
   get isAvailable(): boolean {
-    return admits(this.#breaker, this.#clock.monotonicMs());
+    return this.isHealthy && admits(this.#breaker, this.#clock.monotonicMs());
   }
 
   readonly unary: Transport["unary"] = async (...call) => {
-    if (!this.isAvailable) {
+    if (!admits(this.#breaker, this.#clock.monotonicMs())) {
       throw new UnavailableError(
         `circuit breaker is open after failed calls, retry later: address=${this.address.id}`,
       );
@@ -59,7 +66,8 @@ export class Connection implements Transport, AsyncDisposable {
   }
 }
 
-function outcomeOf(error: unknown): Outcome {
+/** What a failed call says about the process. */
+export function outcomeOf(error: unknown): Outcome {
   // A node that answers that it is not the leader is healthy.
   if (!(error instanceof DomainError) || error instanceof NotLeaderError) return "answered";
   if (error.code === Code.Unavailable) return "unavailable";

@@ -1,21 +1,42 @@
-import { lookup } from "node:dns/promises";
+import { lookup, resolveSrv } from "node:dns/promises";
 
 import type { Address, Target } from "./target.ts";
 
 /** Resolves a host name to all its IPv4 and IPv6 addresses. */
-export type Lookup = (host: string) => Promise<readonly string[]>;
+type Lookup = (host: string) => Promise<readonly string[]>;
 
-/** The resolver of the operating system. */
-export const systemLookup: Lookup = async (host) => {
+/** Replacements for the resolvers of the system. */
+export interface Resolvers {
+  readonly lookup?: Lookup;
+  readonly lookupSrv?: (name: string) => Promise<readonly { readonly name: string; readonly port: number }[]>;
+}
+
+const systemLookup: Lookup = async (host) => {
   const found = await lookup(host, { all: true });
   return found.map(({ address }) => address);
 };
 
 /** Returns the current addresses of a target, distinct and sorted by id. */
-export async function resolveTarget(target: Target, lookup: Lookup): Promise<Address[]> {
-  if (target.type === "static") return [...target.addresses].sort(byId);
-  const found = new Set(await lookup(target.host));
-  return [...found].map((ip) => addressOf(ip, target.port)).sort(byId);
+export async function resolveTarget(target: Target, resolvers: Resolvers): Promise<Address[]> {
+  const found = await addressesOf(target, resolvers);
+  return [...new Map(found.map((address) => [address.id, address])).values()].sort(byId);
+}
+
+async function addressesOf(
+  target: Target,
+  { lookup = systemLookup, lookupSrv = resolveSrv }: Resolvers,
+): Promise<readonly Address[]> {
+  const resolveHost = async (host: string, port: number): Promise<Address[]> =>
+    (await lookup(host)).map((ip) => ({ ...addressOf(ip, port), hostName: host.replace(/\.$/, "") }));
+  if (target.type === "static") return target.addresses;
+  if (target.type === "dns") return resolveHost(target.host, target.port);
+  const records = await lookupSrv(target.name);
+  if (!target.resolvesHosts) return records.map(({ name, port }) => addressOf(name, port));
+  // A record may outlive its host in a cache. That must not hide the other hosts.
+  const hosts = await Promise.allSettled(records.map(({ name, port }) => resolveHost(name, port)));
+  const addresses = hosts.flatMap((host) => (host.status === "fulfilled" ? host.value : []));
+  if (addresses.length === 0 && hosts[0]?.status === "rejected") throw hosts[0].reason;
+  return addresses;
 }
 
 function addressOf(ip: string, port: number): Address {

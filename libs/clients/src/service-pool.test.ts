@@ -6,6 +6,7 @@ import { TenantService } from "@hearth/proto/hearth/metastore/v1";
 import { type ClosableTransport, errorInterceptor, implement, inProcessTransport } from "@hearth/rpc";
 import { type Clock, seededRandom, systemClock } from "@hearth/runtime";
 import { noopLogger } from "@hearth/telemetry";
+import { ManualClock } from "@hearth/testing";
 
 import { defaultPoolSettings, type PoolDeps, ServicePool } from "./service-pool.ts";
 import type { Address } from "./target.ts";
@@ -58,8 +59,7 @@ function fakeClock(): Clock {
 function withoutRefresh(clock: Clock): Clock {
   return {
     ...clock,
-    sleep: (ms, signal) =>
-      ms < defaultPoolSettings.refreshMs ? clock.sleep(ms, signal) : systemClock.sleep(60_000, signal),
+    sleep: (ms, signal) => (ms < 1_000 ? clock.sleep(ms, signal) : systemClock.sleep(60_000, signal)),
   };
 }
 
@@ -150,26 +150,24 @@ describe("ServicePool", () => {
     await pool[Symbol.asyncDispose]();
   });
 
+  it("looks for processes every second while it knows none", async () => {
+    const clock = new ManualClock();
+    const lookup = async (): Promise<string[]> => (clock.monotonicMs() === 0 ? [] : ["10.0.0.1"]);
+    const { pool } = await startPool(new FakeProcesses(), "dns:///x:1", { clock, lookup });
+    await clock.advance(1_000);
+    expect(pool.members).toHaveLength(1);
+    await pool[Symbol.asyncDispose]();
+  });
+
   it("follows DNS changes: adds new processes, keeps existing connections, and closes others", async () => {
     const processes = new FakeProcesses();
     let addresses = ["10.0.0.1", "10.0.0.2"];
-    const waiting = Promise.withResolvers<void>();
-    const refreshed = Promise.withResolvers<void>();
-    let sleeps = 0;
-    const clock: Clock = {
-      ...fakeClock(),
-      async sleep(_, signal) {
-        if (sleeps++ === 0) return waiting.promise;
-        refreshed.resolve();
-        return systemClock.sleep(60_000, signal);
-      },
-    };
+    const clock = new ManualClock();
     const lookup = (): Promise<string[]> => Promise.resolve(addresses);
     const { pool } = await startPool(processes, "dns:///x:1", { clock, lookup });
     const [, staying] = pool.members;
     addresses = ["10.0.0.2", "10.0.0.3"];
-    waiting.resolve();
-    await refreshed.promise;
+    await clock.advance(defaultPoolSettings.refreshMs);
     expect(pool.members.map((member) => member.address.id)).toEqual(["10.0.0.2:1", "10.0.0.3:1"]);
     expect(pool.members[0]).toBe(staying);
     await pool[Symbol.asyncDispose]();

@@ -1,11 +1,12 @@
 import type { Transport } from "@connectrpc/connect";
 import { Code, DomainError, UnavailableError } from "@hearth/errors";
-import { abortReason, type ClosableTransport, undiciTransport } from "@hearth/rpc";
+import { abortReason, type ClientTls, type ClosableTransport, undiciTransport } from "@hearth/rpc";
 import { type Clock, deadline, type Random, retry, type RetryPolicy, TaskGroup } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
 import { Connection } from "./connection.ts";
-import { type Lookup, resolveTarget, systemLookup } from "./resolve.ts";
+import { HealthCheckedTransport } from "./health-checked-transport.ts";
+import { type Resolvers, resolveTarget } from "./resolve.ts";
 import type { Address, Target } from "./target.ts";
 import { UnavailabilityTracker } from "./unavailability.ts";
 
@@ -19,26 +20,30 @@ export interface PoolSettings {
   readonly readMaxBytes: number;
   /** How often a host name is resolved again. */
   readonly refreshMs: number;
+  /** Certificates for mutual TLS. If absent, connections are not encrypted. */
+  readonly tls?: ClientTls;
 }
 
-export interface PoolDeps {
+export interface PoolDeps extends Resolvers {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Default: the resolver of the operating system. */
-  readonly lookup?: Lookup;
-  /** Default: connects over the network. */
+  /** Default: connects over the network, with health checks. */
   readonly connect?: (address: Address) => ClosableTransport;
 }
 
 /** Settings for calls between processes in one data center. */
 export const defaultPoolSettings: PoolSettings = {
-  maxConnections: 64,
-  connectTimeoutMs: 5_000,
+  // A push occupies a connection until its segment is stored, for half a second or more.
+  maxConnections: 1_024,
+  connectTimeoutMs: 2_000,
   defaultTimeoutMs: 30_000,
   readMaxBytes: 100 << 20,
-  refreshMs: 10_000,
+  refreshMs: 5_000,
 };
+
+/** Interval of lookups while a process is missing, since its successor may have another address. */
+const QUICK_REFRESH_MS = 1_000;
 
 const RETRY: RetryPolicy = {
   attempts: 6,
@@ -60,6 +65,7 @@ export class ServicePool implements Transport, AsyncDisposable {
   readonly #tasks: TaskGroup;
   #members: readonly Connection[] = [];
   #turn = 0;
+  #hasLookupFailed = false;
 
   constructor(target: Target, settings: PoolSettings, deps: PoolDeps) {
     this.#target = target;
@@ -71,7 +77,7 @@ export class ServicePool implements Transport, AsyncDisposable {
   /** Resolves the target. If this fails, it is retried in the background. */
   async start(): Promise<void> {
     await this.#refresh();
-    if (this.#target.type === "dns") this.#tasks.spawn("refresh", (stop) => this.#refreshUntil(stop));
+    if (this.#target.type !== "static") this.#tasks.spawn("refresh", (stop) => this.#refreshUntil(stop));
   }
 
   /** The known processes, sorted by id. */
@@ -122,23 +128,42 @@ export class ServicePool implements Transport, AsyncDisposable {
   }
 
   async #refreshUntil(stop: AbortSignal): Promise<void> {
+    const { clock } = this.#deps;
     for (;;) {
-      await this.#deps.clock.sleep(this.#settings.refreshMs, stop);
+      const dueMs = clock.monotonicMs() + this.#settings.refreshMs;
+      do await clock.sleep(QUICK_REFRESH_MS, stop);
+      while (this.#isComplete && clock.monotonicMs() < dueMs);
       await this.#refresh();
     }
   }
 
+  get #isComplete(): boolean {
+    return this.#members.length > 0 && this.#members.every((member) => member.isAvailable);
+  }
+
   async #refresh(): Promise<void> {
     try {
-      this.#replaceMembers(await resolveTarget(this.#target, this.#deps.lookup ?? systemLookup));
+      this.#replaceMembers(await resolveTarget(this.#target, this.#deps));
+      this.#hasLookupFailed = false;
     } catch (error) {
-      this.#deps.logger.warn("cannot resolve the address of a service", { target: this.#target, error });
+      if (!this.#hasLookupFailed)
+        this.#deps.logger.warn("cannot resolve the address of a service; retrying", {
+          target: this.#target,
+          error,
+        });
+      this.#hasLookupFailed = true;
     }
   }
 
   /** Keeps existing connections. Removed processes are disconnected once their calls have ended. */
   #replaceMembers(addresses: readonly Address[]): void {
     const before = new Map(this.#members.map((member) => [member.address.id, member]));
+    if (addresses.length === before.size && addresses.every(({ id }) => before.has(id))) return;
+    if (this.#target.type !== "static")
+      this.#deps.logger.info("the processes of a service have changed", {
+        target: this.#target,
+        count: addresses.length,
+      });
     this.#members = addresses.map((address) => before.get(address.id) ?? this.#connect(address));
     const staying = new Set(this.#members);
     for (const member of before.values()) {
@@ -151,7 +176,17 @@ export class ServicePool implements Transport, AsyncDisposable {
     return new Connection(address, connect(address), this.#deps.clock);
   }
 
-  #dial({ host, port }: Address): ClosableTransport {
-    return undiciTransport({ ...this.#settings, origin: `http://${host}:${port}` });
+  #dial({ id, host, port, hostName }: Address): ClosableTransport {
+    const { tls } = this.#settings;
+    const settings = {
+      ...this.#settings,
+      origin: `${tls ? "https" : "http"}://${host}:${port}`,
+      ...(tls && { tls: { ...tls, serverName: tls.serverName ?? hostName } }),
+    };
+    return new HealthCheckedTransport(id, {
+      ...this.#deps,
+      dial: () => undiciTransport(settings),
+      hasAlternative: () => this.#members.some((member) => member.isHealthy),
+    });
   }
 }

@@ -1,4 +1,4 @@
-import { InvalidArgumentError, UnimplementedError } from "@hearth/errors";
+import { InvalidArgumentError } from "@hearth/errors";
 
 /** The address of one process. */
 export interface Address {
@@ -6,21 +6,22 @@ export interface Address {
   readonly id: string;
   readonly host: string;
   readonly port: number;
+  /** The name that was resolved to `host`, if any. A certificate must be valid for it. */
+  readonly hostName?: string;
 }
 
 /** The addresses of a service. */
 export type Target =
   | { readonly type: "static"; readonly addresses: readonly Address[] }
   /** All addresses of a host name, which is resolved periodically. */
-  | { readonly type: "dns"; readonly host: string; readonly port: number };
+  | { readonly type: "dns"; readonly host: string; readonly port: number }
+  /** The hosts and ports in the SRV records of a name, which is resolved periodically. */
+  | { readonly type: "srv"; readonly name: string; readonly resolvesHosts: boolean };
 
 /**
- * Parses the address of a service as configured: `host:port[/id],…`, `dns:///host:port` or
- * `dns+host:port`.
+ * Parses the address of a service as configured. docs/operate-cluster.md lists the formats.
  *
  * @throws {InvalidArgumentError} if the format is unknown.
- * @throws {UnimplementedError} for known but unsupported formats: `kubernetes:///`, `dnssrv+`,
- * `dnssrvnoa+`.
  */
 export function parseTarget(text: string): Target {
   const scheme = SCHEME.exec(text)?.[1];
@@ -29,18 +30,33 @@ export function parseTarget(text: string): Target {
       return { type: "static", addresses: parseList(text) };
     case "dns:///":
     case "dns+":
-      return { type: "dns", ...parseHostPort(text.slice(scheme.length), text) };
     case "kubernetes:///":
+      // The original's chart puts the labels of an SRV record before the name of the service.
+      return {
+        type: "dns",
+        ...parseHostPort(text.slice(scheme.length).replace(/^_[\w-]+\._tcp\./, ""), text),
+      };
     case "dnssrv+":
     case "dnssrvnoa+":
-      throw new UnimplementedError(
-        `this address format is not supported, use dns:///host:port or host:port,…: address=${text}`,
-      );
+      return {
+        type: "srv",
+        name: parseSrvName(text.slice(scheme.length)),
+        resolvesHosts: scheme === "dnssrv+",
+      };
     default:
       throw new InvalidArgumentError(
-        `unknown address format, use host:port,… or dns:///host:port: address=${text}`,
+        `unknown address format, use host:port,…, dns:///host:port, kubernetes:///service.namespace:port or dnssrv+name: address=${text}`,
       );
   }
+}
+
+/** A port after the name is ignored, since each record has its own. */
+function parseSrvName(text: string): string {
+  const name = /^([\w.-]+)(?::\d+)?$/.exec(text)?.[1];
+  if (name !== undefined) return name;
+  throw new InvalidArgumentError(
+    `expected one name of SRV records, such as _grpc._tcp.example.com: got=${text}`,
+  );
 }
 
 /** A scheme: `name:///` or `name+`. */

@@ -153,9 +153,15 @@ const IGNORED: readonly CompatRule[] = [
 
 const REFUSED: readonly CompatRule[] = [
   {
+    reason:
+      "-server.grpc-tls-ca-path, -server.grpc-tls-cert-path and -server.grpc-tls-key-path enable mutual TLS for all calls between parts",
+    flags: ["server.grpc-tls-*", "*.grpc-client-config.tls-*"],
+    yaml: ["server.grpc_tls_config"],
+  },
+  {
     reason: "TLS is not available yet; use a proxy",
-    flags: ["server.{http,grpc}-tls-*", "*.tls-*"],
-    yaml: ["server.{http,grpc}_tls_config", "*.tls_*"],
+    flags: ["server.http-tls-*", "*.tls-*"],
+    yaml: ["server.http_tls_config", "*.tls_*"],
   },
   {
     reason: "the PROXY protocol is not available",

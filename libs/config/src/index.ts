@@ -18,7 +18,7 @@ export {
   type Values,
 } from "./setting.ts";
 export { loggingSettings } from "./schemas/logging.ts";
-export { type Target } from "./schemas/process.ts";
+export { targetsOf, targetWarnings, type Target } from "./schemas/process.ts";
 export { sharedSchemas } from "./schemas/shared-schemas.ts";
 export { type StorageSettings } from "./schemas/storage.ts";
 export { type AzureSettings } from "./schemas/storage-azure.ts";

@@ -1,3 +1,5 @@
+export { AdaptivePlacement, type PlacementRule } from "./adaptive-placement.ts";
+export type { AdaptationLimits } from "./dataset-load.ts";
 export { jumpHash } from "./jump-hash.ts";
 export {
   hashKey,

@@ -28,7 +28,7 @@ export type LoadBalancing = "fingerprint" | "round-robin";
 export interface Placement {
   /** At least 1. The shard number does not depend on which writer receives the profiles. */
   readonly shard: number;
-  /** All slots, preferred first: those of the dataset, then of the tenant, then all others. */
+  /** Slots, preferred first: those of the dataset, then of the tenant, then all others. */
   readonly slots: readonly number[];
 }
 
@@ -44,13 +44,18 @@ export function hashKey(text: string): bigint {
  *
  * @param slotCount - at least 1.
  * @param randomUnit - uniform in `[0, 1)`. Only used for `round-robin`.
+ * @param maxSlots - number of slots to return, at least 1. Default: all.
  * @remarks The result must never change: if distributors placed profiles differently, series would
  * be spread over several shards.
  */
 export function place(
   key: PlacementKey,
   policy: PlacementPolicy,
-  { slotCount, randomUnit }: { slotCount: number; randomUnit: number },
+  {
+    slotCount,
+    randomUnit,
+    maxSlots = slotCount,
+  }: { slotCount: number; randomUnit: number; maxSlots?: number },
 ): Placement {
   const tenantSize = windowSize(policy.tenantShards, slotCount);
   const datasetSize = Math.min(tenantSize, Math.max(1, policy.datasetShards));
@@ -64,9 +69,10 @@ export function place(
   const slots: number[] = [];
   const slotAt = (offsetInTenant: number): number =>
     (tenantStart + (offsetInTenant % tenantSize)) % slotCount;
-  for (let i = 0; i < datasetSize; i++) slots.push(slotAt(datasetOffset + ((chosen + i) % datasetSize)));
-  for (let i = datasetSize; i < tenantSize; i++) slots.push(slotAt(datasetOffset + i));
-  for (let i = tenantSize; i < slotCount; i++) slots.push((tenantStart + i) % slotCount);
+  for (let i = 0; i < Math.min(slotCount, maxSlots); i++) {
+    if (i < datasetSize) slots.push(slotAt(datasetOffset + ((chosen + i) % datasetSize)));
+    else slots.push(i < tenantSize ? slotAt(datasetOffset + i) : (tenantStart + i) % slotCount);
+  }
   return { shard: slots[0]! + 1, slots };
 }
 

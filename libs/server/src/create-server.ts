@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Http2ServerRequest } from "node:http2";
 import { createServer as createTlsServer, type Server as TlsServer, type TlsOptions } from "node:tls";
 
 import { invariant } from "@hearth/errors";
@@ -19,6 +20,7 @@ import { browserGuard } from "./browser-guard.ts";
 import { limitByOpenFiles, reportConnectionLimit } from "./connection-limit.ts";
 import { type ConnectionLimits, DualProtocolServer } from "./dual-protocol-server.ts";
 import { directRoute } from "./direct-route.ts";
+import { Drain } from "./drain.ts";
 import { dropOverlongTimeouts } from "./overlong-timeouts.ts";
 import { type HealthStatus, healthService } from "./health.ts";
 import { countRequests, type RequestCounting } from "./http-metrics.ts";
@@ -32,6 +34,7 @@ import { requestPath } from "./request-path.ts";
 import { RequestMemory } from "./request-memory.ts";
 import { RequestTurns } from "./request-turns.ts";
 import { rpcRoutes, type RpcRoutesOptions } from "./rpc-routes.ts";
+import { tenantInterceptor } from "./tenant-interceptor.ts";
 import { traceRequests } from "./trace-requests.ts";
 import { typeUntypedBody } from "./untyped-bodies.ts";
 
@@ -108,6 +111,7 @@ export class HearthServer implements AsyncDisposable {
   readonly #clock: Clock;
   readonly #server: DualProtocolServer;
   readonly #app: FastifyInstance;
+  readonly #drain: Drain;
   readonly #closing = new AbortController();
   /** With TLS, this server listens instead, and passes decrypted connections to `#server`. */
   readonly #tls: TlsServer | undefined;
@@ -117,6 +121,7 @@ export class HearthServer implements AsyncDisposable {
   constructor(settings: ListenerSettings, deps: ServerDeps) {
     this.#settings = settings;
     this.#clock = deps.clock;
+    this.#drain = new Drain(deps.clock);
     acceptAnyUtf8();
     const maxConnections = limitByOpenFiles(settings.limits.maxConnections);
     this.#server = new DualProtocolServer({ ...settings.limits, maxConnections });
@@ -129,6 +134,8 @@ export class HearthServer implements AsyncDisposable {
     const guard = browserGuard({ trustedHosts: [], ...settings, ...rpc });
     const memory = deps.resolveTenants && new RequestMemory(settings.maxRequestMemoryBytes ?? 0);
     this.#app = createApp(this.#server, settings, nextRequestId, (request, response) => {
+      this.#drain.noteRequest(request.url ?? "");
+      if (this.#drain.hasBegun) closeAfterResponse(request, response);
       memory?.follow(request, response);
       // While the server is closing, new requests must go through Fastify, which refuses them.
       return guard(request, response) || (!this.#closing.signal.aborted && direct(request, response));
@@ -161,6 +168,14 @@ export class HearthServer implements AsyncDisposable {
   }
 
   /**
+   * Keeps serving until requests stop arriving, at most for `limitMs`. Clients are asked to
+   * reconnect, since a load balancer for TCP can only send new connections elsewhere.
+   */
+  drain(limitMs: number): Promise<void> {
+    return this.#drain.untilQuiet(limitMs);
+  }
+
+  /**
    * Stops listening, ends health watches, closes idle connections and waits for pending requests.
    * It aborts those that take longer than `gracefulShutdownTimeoutMs`. May be called more than
    * once.
@@ -173,16 +188,24 @@ export class HearthServer implements AsyncDisposable {
   async #close(): Promise<void> {
     this.#closing.abort();
     this.#closeLoopback();
-    this.#tls?.close();
+    // Fastify waits only for the connections of a server that listens itself.
+    const tlsClosed = this.#tls?.listening ? once(this.#tls.close(), "close") : undefined;
+    if (this.#tls) this.#server.closeIdleConnections();
     const drained = new AbortController();
     const cut = this.#clock
       .sleep(this.#settings.gracefulShutdownTimeoutMs, drained.signal)
       .then(() => this.#server.closeAllConnections())
       .catch(() => undefined);
     await this.#app.close();
+    await Promise.race([tlsClosed, cut]);
     drained.abort();
     await cut;
   }
+}
+
+function closeAfterResponse(request: IncomingMessage | Http2ServerRequest, response: ServerResponse): void {
+  if ("stream" in request) request.stream.session?.close();
+  else response.setHeader("connection", "close");
 }
 
 function tlsInFrontOf(server: DualProtocolServer, options: TlsOptions): TlsServer {
@@ -268,6 +291,7 @@ function rpcOptions(settings: ListenerSettings, deps: ServerDeps, closing: Abort
         maxDurationMs: settings.maxCallMs,
         ...(isInternal ? { metrics: deps.metrics } : {}),
       }),
+      ...(isInternal ? [tenantInterceptor()] : []),
     ],
     resolveTenants,
     readMaxBytes: settings.readMaxBytes,

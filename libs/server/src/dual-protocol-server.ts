@@ -107,7 +107,8 @@ export class DualProtocolServer extends Http1Server {
 
   /** Closes all connections, aborting pending requests. */
   override closeAllConnections(): void {
-    super.closeAllConnections();
+    // Node knows its connections only if this server listens itself, which it does not behind TLS.
+    this.#http1.destroy();
     this.#cutUndecided();
     for (const session of this.#sessions) session.destroy();
   }

@@ -47,6 +47,11 @@ export class Http1Connections {
     }
   }
 
+  /** Closes all connections, aborting pending requests. */
+  destroy(): void {
+    for (const socket of this.#readWhenIdle.keys()) socket.destroy();
+  }
+
   #onAnswered(socket: Socket): void {
     const left = (this.#answering.get(socket) ?? 1) - 1;
     if (!this.#readWhenIdle.has(socket)) return;

@@ -9,6 +9,7 @@ export {
 export { DualProtocolServer, type ConnectionLimits } from "./dual-protocol-server.ts";
 export { HealthStatus, PROCESS_ONLY } from "./health.ts";
 export { listenProblem, type ListenPlace } from "./listen-problem.ts";
+export { readTlsFiles, serverTls, type ServerTls, type TlsPaths } from "./mutual-tls.ts";
 export { operationsRoutes, type ConfigPages, type OperationsDeps } from "./operations-routes.ts";
 export { plainErrorHandler, sendPlainError } from "./plain-errors.ts";
 export { readBody } from "./read-body.ts";

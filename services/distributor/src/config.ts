@@ -3,33 +3,65 @@ import { defineSettings, setting, type SettingsOf } from "@hearth/config";
 
 export type DistributorSettings = SettingsOf<typeof distributorSettings>;
 
-export const distributorSettings = defineSettings("Distributor", {
-  pushTimeoutMs: setting.durationMs({
-    flag: "distributor.push.timeout",
-    default: "10s",
-    min: "1ms",
-    doc: "Time limit for storing a push. When it is exceeded, the request fails with an error that clients retry.",
-  }),
-  maxProfilesPerPush: setting.int({
-    flag: "distributor.push.max-profiles",
-    default: 3000,
-    min: 1,
-    doc: "Maximum number of profiles in one Push request. Each thousand profiles delays other requests by a few milliseconds.",
-  }),
-  workerThreads: setting.int({
-    flag: "distributor.worker-threads",
-    default: 0,
-    min: 0,
-    max: 1024,
-    doc: "Number of threads that decode profiles. 0: one less than the number of processors, at least one. If the segment writer runs in the same process, both share their threads, and the larger of the two numbers applies.",
-  }),
-  maxQueuedProfiles: setting.int({
-    flag: "distributor.max-queued-profiles",
-    default: 4096,
-    min: 1,
-    doc: "Maximum number of decoding tasks that wait for a thread. When it is exceeded, requests are refused and clients retry.",
-  }),
-});
+export const distributorSettings = defineSettings(
+  "Distributor",
+  {
+    pushTimeoutMs: setting.durationMs({
+      flag: "distributor.push.timeout",
+      default: "10s",
+      min: "1ms",
+      doc: "Time limit for storing a push. When it is exceeded, the request fails with an error that clients retry.",
+    }),
+    maxProfilesPerPush: setting.int({
+      flag: "distributor.push.max-profiles",
+      default: 3000,
+      min: 1,
+      doc: "Maximum number of profiles in one Push request. Each thousand profiles delays other requests by a few milliseconds.",
+    }),
+    workerThreads: setting.int({
+      flag: "distributor.worker-threads",
+      default: 0,
+      min: 0,
+      max: 1024,
+      doc: "Number of threads that decode profiles. 0: one less than the number of processors, at least one. If the segment writer runs in the same process, both share their threads, and the larger of the two numbers applies.",
+    }),
+    maxQueuedProfiles: setting.int({
+      flag: "distributor.max-queued-profiles",
+      default: 4096,
+      min: 1,
+      doc: "Maximum number of decoding tasks that wait for a thread. When it is exceeded, requests are refused and clients retry.",
+    }),
+    placementIntervalMs: setting.durationMs({
+      flag: "adaptive-placement.placement-rules-update-interval",
+      default: "15s",
+      min: "100ms",
+      doc: "How often the metastore's leader adapts placement to the load, and how often distributors ask it for the rules. Set the same value for both.",
+    }),
+    mirrorUrl: setting.secret({
+      flag: "distributor.mirror.url",
+      default: "",
+      doc: "URL of a second server, Hearth or Pyroscope, that gets a copy of each accepted request. Clients do not wait for it. It may contain user:password@ for basic authentication. Empty: no copies.",
+    }),
+    mirrorTimeoutMs: setting.durationMs({
+      flag: "distributor.mirror.timeout",
+      default: "10s",
+      min: "1ms",
+      doc: "Time limit for sending a copy. Failed copies are not repeated.",
+    }),
+    mirrorMaxInFlightBytes: setting.sizeBytes({
+      flag: "distributor.mirror.max-in-flight-bytes",
+      default: 64 << 20,
+      min: 64 << 10,
+      doc: "Memory for copies that are being sent; each counts as at least 64 KiB. Further copies are dropped.",
+    }),
+  },
+  ({ mirrorUrl }) =>
+    mirrorUrl === "" || /^https?:$/u.test(URL.parse(mirrorUrl)?.protocol ?? "")
+      ? []
+      : [
+          "-distributor.mirror.url must be a URL that starts with http:// or https://, such as http://pyroscope:4040",
+        ],
+);
 
 /**
  * Number of decoding threads. By default, one processor is left to the thread that receives

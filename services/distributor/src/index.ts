@@ -1,4 +1,5 @@
 export { decodingThreads, distributorSettings, type DistributorSettings } from "./config.ts";
-export { PlacementRouter } from "./delivery/placement-router.ts";
+export { adaptationLimitsOf, PlacementRouter } from "./delivery/placement-router.ts";
+export { followRulesUntil } from "./delivery/placement-rules.ts";
 export type { KnownWriter, Router, SegmentWriterClient, ShardWriters } from "./delivery/writer-client.ts";
 export { DistributorService, type DistributorServiceDeps } from "./service.ts";

@@ -64,6 +64,11 @@ export function distributorMetrics(registry: MetricRegistry) {
       "Size of discarded profiles, by usage group.",
       ["reason", "tenant", "usage_group"],
     ),
+    mirroredRequests: counter(
+      "distributor_mirrored_requests_total",
+      "Copies of requests for -distributor.mirror.url by outcome: sent, failed or dropped.",
+      ["outcome"],
+    ),
     backgroundFailures: counter(
       "distributor_background_failures_total",
       "Number of profiles that could not be stored after they were acknowledged or aggregated.",

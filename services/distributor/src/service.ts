@@ -12,6 +12,8 @@ import { BatchSender } from "./delivery/batch-sender.ts";
 import type { Router } from "./delivery/writer-client.ts";
 import { registerIngestRoutes } from "./ingest/ingest-route.ts";
 import { distributorMetrics } from "./metrics.ts";
+import { Mirror, MIRRORED_HEADER } from "./mirror/mirror.ts";
+import { pushCopy } from "./mirror/request-copy.ts";
 import { exportService } from "./otlp/grpc-export.ts";
 import { registerOtlpRoutes } from "./otlp/otlp-routes.ts";
 import { ArtificialDelay } from "./push/artificial-delay.ts";
@@ -48,6 +50,7 @@ export class DistributorService implements AsyncDisposable {
   readonly #aggregator: Aggregator;
   readonly #distributor: Distributor;
   readonly #delay: ArtificialDelay;
+  readonly #mirror: Mirror | undefined;
   readonly #stopping = new AbortController();
   /** Resolves when the aggregator has sent all held batches. Set once shutdown has begun. */
   #aggregatorClosed: Promise<void> | undefined;
@@ -70,16 +73,18 @@ export class DistributorService implements AsyncDisposable {
     this.#sender = sender;
     this.#aggregator = aggregator;
     this.#distributor = new Distributor(settings, parts);
+    this.#mirror = settings.mirrorUrl === "" ? undefined : new Mirror(settings, { clock, logger, metrics });
     this.#delay = new ArtificialDelay({ ...deps, stopping: this.#stopping.signal });
   }
 
   /** RPCs for clients, over Connect and gRPC. */
   get services(): readonly ServiceRegistration[] {
     const implementation: Partial<ServiceImpl<typeof PusherService>> = {
-      push: async (request, { values, signal, responseHeader }) => {
+      push: async (request, { values, signal, requestHeader, responseHeader }) => {
         const startMs = this.#delay.start();
         const tenant = onlyTenant(values.get(tenantsKey));
         await push(request, tenant, this.#distributor, signal);
+        if (!requestHeader.has(MIRRORED_HEADER)) this.#mirror?.send(tenant, pushCopy(request));
         const setHeader = (name: string, value: string): void => responseHeader.set(name, value);
         await this.#delay.wait({ tenant, startMs, signal, setHeader });
         return {};
@@ -88,14 +93,19 @@ export class DistributorService implements AsyncDisposable {
     const pusher = implement(PusherService, implementation, {
       jsonToBinary: (json, tenant, signal) => this.#preparer.pushRequestToBinary(json, tenant, signal),
     });
-    return [pusher, exportService(this.#distributor, this.#delay)];
+    return [pusher, exportService(this.#distributor, this.#delay, this.#mirror)];
   }
 
   /** Adds the routes of `/ingest` and of OTLP over HTTP. */
   async registerRoutes(app: FastifyInstance): Promise<void> {
     const { clock, resolveTenants } = this.#deps;
     const resolveTenant = (header: Headers): string => onlyTenant(resolveTenants(header));
-    const routeDeps = { distributor: this.#distributor, delay: this.#delay, resolveTenant };
+    const routeDeps = {
+      distributor: this.#distributor,
+      delay: this.#delay,
+      mirror: this.#mirror,
+      resolveTenant,
+    };
     await registerIngestRoutes(app, { ...routeDeps, clock });
     await registerOtlpRoutes(app, routeDeps);
     // The server waits for its requests to finish, and some of them wait for the shutdown to begin.
@@ -113,6 +123,7 @@ export class DistributorService implements AsyncDisposable {
     await this.#aggregatorClosed;
     await this.#preparer[Symbol.asyncDispose]();
     await this.#sender[Symbol.asyncDispose]();
+    await this.#mirror?.[Symbol.asyncDispose]();
     await this.#ownThreads?.[Symbol.asyncDispose]();
   }
 }

@@ -1,5 +1,6 @@
 import type { DiskError } from "@hearth/errors";
 import type { ObjectStore } from "@hearth/object-store";
+import type { AdaptivePlacement } from "@hearth/placement";
 import { nameOf } from "@hearth/raft";
 import {
   undiciTransport,
@@ -35,7 +36,7 @@ import { hasPeers, parseBindAddress } from "./raft/group/group-settings.ts";
 import { RaftGroup } from "./raft/group/raft-group.ts";
 import { HARD_STATE_FILE } from "./raft/replicated-log/hard-state.ts";
 import type { LogStatus } from "./raft/replicated-log/replicated-log.ts";
-import { readTlsFiles } from "./raft/transport/index.ts";
+import { readPeerTls } from "./raft/transport/index.ts";
 import { backupObserver } from "./recovery/backup/backup-observer.ts";
 import { importAtStart } from "./recovery/backup/import-at-start.ts";
 import { SnapshotBackup } from "./recovery/backup/snapshot-backup.ts";
@@ -44,6 +45,7 @@ import { compactionService } from "./rpc/compaction-service.ts";
 import { deletionService } from "./rpc/deletion-service.ts";
 import { indexService } from "./rpc/index-service.ts";
 import { metadataQueryService } from "./rpc/metadata-query-service.ts";
+import { observeSegments, placementService } from "./rpc/placement-service.ts";
 import { tenantService } from "./rpc/tenant-service.ts";
 import { SNAPSHOT_BYTES, SnapshotTaker } from "./snapshot-taker.ts";
 import { StateReader } from "./state-reader.ts";
@@ -75,6 +77,8 @@ export interface MetastoreServiceDeps {
    */
   readonly retentionMsOf: (tenant: string) => number;
   readonly tierAgesOf: TierAges;
+  /** If absent, this node makes no placement rules. */
+  readonly placement?: AdaptivePlacement;
 }
 
 const MB = 1_000_000;
@@ -271,9 +275,17 @@ export class MetastoreService implements AsyncDisposable {
     const broker = new JobBroker({ ...shared, proposer, ownership, onDeletionsDone }, plan);
     const ownerReader = ownerOnlyReader(reader, ownership);
     const { cleanupGraceMs: graceMs, deletionsPerTenant: maxInForce } = settings;
-    const { retentionMsOf, tierAgesOf, build = { version: "", revision: "" } } = this.#deps;
+    const { placement, retentionMsOf, tierAgesOf, build = { version: "", revision: "" } } = this.#deps;
     this.#services = [
-      indexService({ registry, reader: ownerReader, ownership }),
+      indexService({
+        registry,
+        reader: ownerReader,
+        ownership,
+        onAdded: (blocks) => placement && observeSegments(placement, blocks, clock.monotonicMs()),
+      }),
+      ...(placement
+        ? [placementService({ placement, clock, isLeader, leader: () => log.node?.status().leader })]
+        : []),
       compactionService({ broker }),
       compactionAdminService({ reader, proposer, settings: { plan, graceMs, retentionMsOf, tierAgesOf } }),
       metadataQueryService({ reader: ownerReader, newBlocksWait: () => log.isHeld }),
@@ -396,7 +408,7 @@ export class MetastoreService implements AsyncDisposable {
  * @throws {FailedPreconditionError} naming a file that cannot be read.
  */
 async function tlsOf({ tlsCaPath: caPath, tlsCertPath: certPath, tlsKeyPath: keyPath }: MetastoreSettings) {
-  return caPath === "" ? undefined : await readTlsFiles({ caPath, certPath, keyPath });
+  return caPath === "" ? undefined : await readPeerTls({ caPath, certPath, keyPath });
 }
 
 /** Returns why a node with peers is not up to date; undefined when it is. */

@@ -32,7 +32,7 @@ export interface QueryFrontendServiceDeps {
  * Cost of opening a block, as the number of bytes that could be read in that time: two requests
  * take about 20 ms, enough to read 1 MB at 50 MB/s.
  */
-const BLOCK_COST_BYTES = 2 ** 20;
+export const BLOCK_COST_BYTES = 2 ** 20;
 
 /** Answers queries. Stores nothing on disk. Closing it stops the merge threads. */
 export class QueryFrontendService implements AsyncDisposable {

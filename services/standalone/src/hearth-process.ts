@@ -1,5 +1,7 @@
 import { renderSettings } from "@hearth/config";
+import { adaptationLimitsOf } from "@hearth/distributor";
 import { diskErrorOf, type DiskError } from "@hearth/errors";
+import { AdaptivePlacement } from "@hearth/placement";
 import { VCSService } from "@hearth/proto/vcs/v1";
 import { AdHocProfileService } from "@hearth/proto/adhocprofiles/v1";
 import { DebuginfoService } from "@hearth/proto/debuginfo/v1alpha1";
@@ -13,6 +15,7 @@ import {
   operationsRoutes,
   PROCESS_ONLY,
   Readiness,
+  serverTls,
   type HearthServer,
   type ListenerSettings,
   type ListenPlace,
@@ -30,6 +33,7 @@ import {
 import { clientFeatures } from "./client-features.ts";
 import { startupMessage } from "./startup-message.ts";
 import { registerAdminHome } from "./home/admin-home.ts";
+import { readInternalTls } from "./internal-tls.ts";
 import { movedServices } from "./moved-services.ts";
 import type { Part } from "./parts/part.ts";
 import { startCompactionWorker } from "./parts/start-compaction-worker.ts";
@@ -93,6 +97,7 @@ export class HearthProcess implements AsyncDisposable {
   readonly #failed = Promise.withResolvers<PartFailure>();
   readonly #fail = (problem: string, cause?: unknown): void => this.#failed.resolve({ problem, cause });
   #readiness = new Readiness([], systemClock);
+  #publicServer: HearthServer | undefined;
 
   constructor(settings: HearthSettings, options: StartOptions) {
     this.#settings = settings;
@@ -117,12 +122,13 @@ export class HearthProcess implements AsyncDisposable {
     this.#readiness = new Readiness(checks, this.#context.clock);
     await this.#options.beforeListening?.();
     const publicServer = await this.#listen(PUBLIC_FLAGS, this.#publicListener(), this.#publicContent(parts));
+    this.#publicServer = publicServer;
     const adminServer =
       this.#settings.adminServer.mode === "disabled"
         ? undefined
         : await this.#listen(ADMIN_FLAGS, this.#adminListener(), this.#adminContent(parts));
     const internalServer = this.#hasInternalListener
-      ? await this.#listen(INTERNAL_FLAGS, this.#internalListener(), {
+      ? await this.#listen(INTERNAL_FLAGS, await this.#internalListener(), {
           services: this.#context.services,
           routes: [],
         })
@@ -165,7 +171,11 @@ export class HearthProcess implements AsyncDisposable {
       return 1;
     }
     this.#logger.info("stopping");
-    await this.#context.clock.sleep(this.#settings.process.shutdownDelayMs);
+    const { shutdownDelayMs, shutdownDrainTimeoutMs } = this.#settings.process;
+    await this.#context.clock.sleep(shutdownDelayMs);
+    // Clients of a single process have nowhere else to go. The internal port needs no such wait
+    // either: callers that find it closed turn to another process.
+    if (this.#hasInternalListener) await this.#publicServer?.drain(shutdownDrainTimeoutMs);
     return 0;
   }
 
@@ -228,7 +238,10 @@ export class HearthProcess implements AsyncDisposable {
         const { compactionDownsample5mAfterMs, compactionDownsample1hAfterMs } = limits.limitsFor(tenant);
         return { "5m": compactionDownsample5mAfterMs, "1h": compactionDownsample1hAfterMs };
       };
-      parts.push(await startMetastore(context, { retentionMsOf, tierAgesOf }, this.#fail));
+      const placement = new AdaptivePlacement(this.#settings.distributor.placementIntervalMs, (tenant) =>
+        adaptationLimitsOf(limits.limitsFor(tenant)),
+      );
+      parts.push(await startMetastore(context, { retentionMsOf, tierAgesOf, placement }, this.#fail));
     }
     if (context.runs("segment-writer")) parts.push(await startSegmentWriter(context));
     if (context.runs("query-backend")) parts.push(await startQueryBackend(context));
@@ -339,10 +352,17 @@ export class HearthProcess implements AsyncDisposable {
     return { ...this.#publicListener(), host, port, pathPrefix: "" };
   }
 
-  #internalListener(): ListenerSettings {
-    const { server } = this.#settings;
+  async #internalListener(): Promise<ListenerSettings> {
+    const { server, internalTls, metastore } = this.#settings;
+    const tls = await readInternalTls(internalTls);
+    if (tls && this.#context.metastoreHasPeers && metastore.tlsCaPath === "") {
+      this.#logger.warn(
+        "the metastore's Raft port accepts all calls without a certificate; set -metastore.raft.tls-ca-path, -tls-cert-path and -tls-key-path too",
+      );
+    }
     return {
       ...this.#publicListener(),
+      ...(tls && { tls: serverTls(tls) }),
       port: server.grpcListenPort,
       pathPrefix: "",
       readMaxBytes: server.maxReceivedMessageBytes,

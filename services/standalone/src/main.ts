@@ -1,4 +1,4 @@
-import { SettingsError } from "@hearth/config";
+import { SettingsError, targetWarnings } from "@hearth/config";
 import { planTracing } from "@hearth/telemetry";
 import { failureText } from "./failure-text.ts";
 import { ignoreOutputErrors } from "./ignore-output-errors.ts";
@@ -21,11 +21,16 @@ async function main(): Promise<number> {
   }
   const stop = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => stop.abort());
-  const { shutdownDelayMs } = outcome.settings.process;
-  const limitMs = shutdownDelayMs + outcome.settings.server.gracefulShutdownTimeoutMs + FLUSH_TIMEOUT_MS;
+  const { shutdownDelayMs, shutdownDrainTimeoutMs, target } = outcome.settings.process;
+  const limitMs =
+    shutdownDelayMs +
+    shutdownDrainTimeoutMs +
+    outcome.settings.server.gracefulShutdownTimeoutMs +
+    FLUSH_TIMEOUT_MS;
   stop.signal.addEventListener("abort", () => forceExitAfter(limitMs));
   const tracing = outcome.settings.tracing.enabled ? planTracing(process.env) : undefined;
-  return runServer(outcome.settings, { warnings: outcome.warnings, tracing }, stop.signal);
+  const warnings = [...outcome.warnings, ...targetWarnings(target)];
+  return runServer(outcome.settings, { warnings, tracing }, stop.signal);
 }
 
 /** Exits even if closing hangs, or if something keeps the event loop alive afterwards. */

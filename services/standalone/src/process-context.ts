@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import type { Transport } from "@connectrpc/connect";
 import { defaultPoolSettings, GroupTransport, parseTarget, ServicePool } from "@hearth/clients";
-import type { Target } from "@hearth/config";
+import { targetsOf, type Target } from "@hearth/config";
 import { decodingThreads } from "@hearth/distributor";
 import { hasPeers, type MetastoreService } from "@hearth/metastore";
 import {
@@ -25,6 +25,7 @@ import { MetricRegistry, type RootLogger } from "@hearth/telemetry";
 import { TENANT_HEADER, tenantResolver } from "@hearth/tenancy";
 import { RuntimeLimits } from "@hearth/tenant-limits";
 import { Threads } from "@hearth/worker-pool";
+import { readInternalTls } from "./internal-tls.ts";
 import { MetastoreGroup } from "./metastore-group.ts";
 import type { HearthSettings } from "./settings.ts";
 import { checkAtStartup } from "./storage/startup-check.ts";
@@ -54,6 +55,7 @@ export class ProcessContext {
   readonly tasks: TaskGroup;
   /** Services that the parts of this process offer to other parts, in start order. */
   readonly services: ServiceRegistration[] = [];
+  readonly #pools = new Map<string, ServicePool>();
   #ingestThreads: Threads | undefined;
   #objectStore: Promise<ObjectStore> | undefined;
   #metastoreGroup: MetastoreGroup | undefined;
@@ -79,12 +81,12 @@ export class ProcessContext {
   }
 
   runs(target: Target): boolean {
-    const targets = this.settings.process.target;
+    const targets = targetsOf(this.settings.process.target);
     return targets.includes("all") || targets.includes(target);
   }
 
   runsOnly(target: Target): boolean {
-    return this.settings.process.target.every((each) => each === target);
+    return targetsOf(this.settings.process.target).every((each) => each === target);
   }
 
   /**
@@ -201,13 +203,21 @@ export class ProcessContext {
     return inProcessTransport(this.services, interceptors);
   }
 
-  /** Opens connections to all processes behind an address. */
+  /** Opens connections to all processes behind an address, once for all parts. */
   async openPool(address: string): Promise<ServicePool> {
-    const pool = new ServicePool(parseTarget(address), defaultPoolSettings, {
-      clock: this.clock,
-      random: this.random,
-      logger: this.logger.child("clients"),
-    });
+    const known = this.#pools.get(address);
+    if (known) return known;
+    const tls = await readInternalTls(this.settings.internalTls);
+    const pool = new ServicePool(
+      parseTarget(address),
+      { ...defaultPoolSettings, ...(tls && { tls }) },
+      {
+        clock: this.clock,
+        random: this.random,
+        logger: this.logger.child("clients"),
+      },
+    );
+    this.#pools.set(address, pool);
     this.resources.use(pool);
     await pool.start();
     return pool;

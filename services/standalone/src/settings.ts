@@ -7,11 +7,13 @@ import { queryFrontendSettings } from "@hearth/query-frontend";
 import { segmentWriterSettings } from "@hearth/segment-writer";
 import { limitsSettings, runtimeConfigSettings } from "@hearth/tenant-limits";
 import { addressSettings } from "./address-settings.ts";
+import { internalTlsSettings } from "./internal-tls.ts";
 
 /** All settings, whichever parts a process runs. */
 export const schemas = {
   ...sharedSchemas,
   addresses: addressSettings,
+  internalTls: internalTlsSettings,
   distributor: distributorSettings,
   segmentWriter: segmentWriterSettings,
   metastore: metastoreSettings,

@@ -12,12 +12,46 @@ export const TARGETS = [
 ] as const;
 export type Target = (typeof TARGETS)[number];
 
+/** The original's other targets, each with the part that does its job here, if any. */
+const SUCCESSORS = {
+  ingester: "segment-writer",
+  compactor: "compaction-worker",
+  querier: "query-backend",
+  "store-gateway": "query-backend",
+  "query-scheduler": "query-frontend",
+  admin: "query-frontend",
+  "tenant-settings": "query-frontend",
+  "ad-hoc-profiles": undefined,
+  "overrides-exporter": undefined,
+} as const satisfies Record<string, Target | undefined>;
+type OriginalTarget = keyof typeof SUCCESSORS;
+
+/** Returns the parts that the names in `-target` stand for. */
+export function targetsOf(names: readonly (Target | OriginalTarget)[]): Target[] {
+  return names.flatMap((name) => (isOriginal(name) ? (SUCCESSORS[name] ?? []) : name));
+}
+
+/** Explains what becomes of each name in `-target` that only the original has. */
+export function targetWarnings(names: readonly (Target | OriginalTarget)[]): string[] {
+  return names
+    .filter(isOriginal)
+    .map((name) =>
+      SUCCESSORS[name] === undefined
+        ? `-target=${name} starts nothing, because Hearth does not have this feature; you can remove it`
+        : `-target=${name} starts the ${SUCCESSORS[name]}, which does this job in Hearth; you can remove it if that runs elsewhere`,
+    );
+}
+
+function isOriginal(name: string): name is OriginalTarget {
+  return Object.hasOwn(SUCCESSORS, name);
+}
+
 export const processSettings = defineSettings(
   "Process",
   {
     target: setting.list({
       flag: "target",
-      oneOf: TARGETS,
+      oneOf: [...TARGETS, ...(Object.keys(SUCCESSORS) as OriginalTarget[])],
       default: ["all"],
       common: true,
       doc: "Parts to run in this process, separated by commas.",
@@ -33,6 +67,11 @@ export const processSettings = defineSettings(
       flag: "shutdown-delay",
       default: "0s",
       doc: "How long to continue serving requests after the signal to stop, while reporting that the process is not ready.",
+    }),
+    shutdownDrainTimeoutMs: setting.durationMs({
+      flag: "shutdown-drain-timeout",
+      default: "10s",
+      doc: "After the signal to stop, a process of a cluster serves clients until none has sent a request for 2 seconds, but at most for this long. It should exceed the time that load balancers need to notice that the process is not ready.",
     }),
   },
   ({ target }) =>

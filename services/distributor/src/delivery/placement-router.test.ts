@@ -1,6 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { defaultsOf } from "@hearth/config";
-import { seededRandom } from "@hearth/runtime";
+import { encodeProfileColumns } from "@hearth/profile";
+import { buildProfileColumns } from "@hearth/testing";
 import { fixedLimits, limitsSettings, type TenantLimits } from "@hearth/tenant-limits";
 
 import { PlacementRouter } from "./placement-router.ts";
@@ -19,14 +20,21 @@ function routerOver(
   changes: Partial<TenantLimits> = {},
 ): PlacementRouter {
   const limits = fixedLimits({ ...defaultsOf(limitsSettings), ...changes });
-  return new PlacementRouter(knownWriters, { limits, random: seededRandom(1) });
+  return new PlacementRouter(knownWriters, { limits });
 }
 
 const TENANT = "acme";
 const batches = Array.from({ length: 64 }, (_, index) => ({
   serviceName: "api",
   fingerprint: BigInt(index),
+  columns: columnsWithId(index * 4),
 }));
+
+function columnsWithId(firstByte: number): Uint8Array {
+  const columns = buildProfileColumns([{ labels: { service_name: "api" }, timeMs: 1, id: 1, samples: [] }]);
+  columns.rows.profileId[0] = firstByte;
+  return encodeProfileColumns(columns);
+}
 
 describe("PlacementRouter", () => {
   it("returns every writer once, starting with the shard's", () => {
@@ -45,6 +53,28 @@ describe("PlacementRouter", () => {
     expect(shardsWith({})).toBe(1);
     expect(shardsWith({ placementDefaultDatasetShards: 3 })).toBe(3);
     expect(shardsWith({ placementDefaultDatasetShards: 8, placementTenantShards: 2 })).toBe(2);
+  });
+
+  it("keeps the shard if its writer is down, and tries that writer last", () => {
+    let down = "";
+    const writers = cluster(3).map((writer) => ({ ...writer, isAvailable: () => writer.id !== down }));
+    const router = routerOver(() => writers);
+    const {
+      shard,
+      writers: [first, ...rest],
+    } = router.route(TENANT, batches[0]!);
+    down = first!.id;
+    expect(router.route(TENANT, batches[0]!)).toEqual({ shard, writers: [...rest, first] });
+  });
+
+  it("follows a rule within the tenant's limit, and sends a repeated push to the same shard", () => {
+    const writers = cluster(8);
+    const router = routerOver(() => writers, { placementMaxDatasetShards: 4 });
+    router.setRules([{ tenant: TENANT, service: "api", shardCount: 6, isSkewed: true }]);
+    const shards = (): number[] =>
+      batches.map((batch) => router.route(TENANT, { ...batch, fingerprint: 1n }).shard);
+    expect(new Set(shards()).size).toBe(4);
+    expect(shards()).toEqual(shards());
   });
 
   it("uses new writers, but ignores an empty list once writers are known", () => {

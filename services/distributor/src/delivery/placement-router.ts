@@ -1,46 +1,60 @@
 import { RETRY_AFTER_MS, UnavailableError } from "@hearth/errors";
-import { hashKey, place, slotTable, type SlotTable } from "@hearth/placement";
-import type { Random } from "@hearth/runtime";
-import type { LimitsSource } from "@hearth/tenant-limits";
+import {
+  hashKey,
+  place,
+  slotTable,
+  type AdaptationLimits,
+  type PlacementPolicy,
+  type PlacementRule,
+  type SlotTable,
+} from "@hearth/placement";
+import { profileIdsIn } from "@hearth/profile";
+import type { LimitsSource, TenantLimits } from "@hearth/tenant-limits";
 import type { Batch } from "../batch.ts";
 import type { KnownWriter, Router, ShardWriters } from "./writer-client.ts";
+
+/** Enough to include an available writer even if most of a large cluster is down. */
+const MAX_CANDIDATES = 24;
 
 /** Spreads batches over the known segment writers by tenant, service and labels. */
 export class PlacementRouter implements Router {
   readonly #knownWriters: () => readonly KnownWriter[];
   readonly #limits: LimitsSource;
-  readonly #random: Random;
+  #rules: ReadonlyMap<string, PlacementRule> = new Map();
   #writers: readonly KnownWriter[] = [];
   #slots: SlotTable = slotTable([]);
   #byId: ReadonlyMap<string, KnownWriter> = new Map();
 
   /** @param knownWriters - returns the current writers, as the same array until they change. */
-  constructor(knownWriters: () => readonly KnownWriter[], deps: { limits: LimitsSource; random: Random }) {
+  constructor(knownWriters: () => readonly KnownWriter[], deps: { limits: LimitsSource }) {
     this.#knownWriters = knownWriters;
     this.#limits = deps.limits;
-    this.#random = deps.random;
   }
 
-  route(
-    tenant: string,
-    { serviceName, fingerprint }: Pick<Batch, "serviceName" | "fingerprint">,
-  ): ShardWriters {
+  /** Replaces the rules for busy datasets. */
+  setRules(rules: readonly PlacementRule[]): void {
+    this.#rules = new Map(rules.map((rule) => [`${rule.tenant}/${rule.service}`, rule]));
+  }
+
+  route(tenant: string, { serviceName, fingerprint, columns }: Batch): ShardWriters {
     this.#updateSlots(this.#knownWriters());
     if (this.#slots.slotCount === 0) {
       throw new UnavailableError("no segment writer is known; retry", { retryAfterMs: RETRY_AFTER_MS });
     }
-    const limits = this.#limits.limitsFor(tenant);
+    const policy = policyOf(this.#limits.limitsFor(tenant), this.#rules.get(`${tenant}/${serviceName}`));
+    const randomUnit = policy.balancing === "round-robin" ? profileUnit(columns) : 0;
     const { shard, slots } = place(
       { tenant: hashKey(tenant), dataset: hashKey(serviceName), fingerprint },
-      {
-        tenantShards: Math.max(limits.placementTenantShards, limits.ingestionTenantShardSize),
-        datasetShards: limits.placementDefaultDatasetShards,
-        balancing: "fingerprint",
-      },
-      { slotCount: this.#slots.slotCount, randomUnit: this.#random.next() },
+      policy,
+      { slotCount: this.#slots.slotCount, randomUnit, maxSlots: MAX_CANDIDATES },
     );
-    const ids = new Set(slots.map((slot) => this.#slots.writerOf(slot).id));
-    return { shard, writers: Array.from(ids, (id) => this.#byId.get(id)!) };
+    const available: KnownWriter[] = [];
+    const others: KnownWriter[] = [];
+    for (const slot of slots) {
+      const writer = this.#byId.get(this.#slots.writerOf(slot).id)!;
+      (writer.isAvailable?.() === false ? others : available).push(writer);
+    }
+    return { shard, writers: [...available, ...others] };
   }
 
   /**
@@ -52,4 +66,41 @@ export class PlacementRouter implements Router {
     this.#slots = slotTable(writers);
     this.#byId = new Map(writers.map((writer) => [writer.id, writer]));
   }
+}
+
+/** The limits of a tenant that its placement rules must respect. */
+export function adaptationLimitsOf(limits: TenantLimits): AdaptationLimits {
+  return {
+    unitBytes: limits.placementUnitSizeBytes,
+    maxShards: Math.min(limits.placementMaxDatasetShards || Infinity, tenantShardsOf(limits) || Infinity),
+    burstWindowMs: limits.placementBurstWindowMs,
+    decayWindowMs: limits.placementDecayWindowMs,
+  };
+}
+
+function policyOf(limits: TenantLimits, rule: PlacementRule | undefined): PlacementPolicy {
+  const wanted = Math.max(
+    rule?.shardCount ?? 1,
+    limits.placementDefaultDatasetShards,
+    limits.placementMinDatasetShards,
+  );
+  const dynamic = rule?.isSkewed ? "round-robin" : "fingerprint";
+  return {
+    tenantShards: tenantShardsOf(limits),
+    datasetShards: Math.min(wanted, limits.placementMaxDatasetShards || Infinity),
+    balancing: limits.placementLoadBalancing === "dynamic" ? dynamic : limits.placementLoadBalancing,
+  };
+}
+
+function tenantShardsOf(limits: TenantLimits): number {
+  return Math.max(limits.placementTenantShards, limits.ingestionTenantShardSize);
+}
+
+/**
+ * Derives a number in `[0, 1)` from the first profile's ID. Unlike a random one, it sends a
+ * repeated push to the same shard, where compaction drops the copy.
+ */
+function profileUnit(columns: Uint8Array): number {
+  const [high = 0, low = 0] = profileIdsIn(columns);
+  return (high * 256 + low) / 65_536;
 }

@@ -12,9 +12,11 @@ export interface KnownWriter {
   readonly id: string;
   readonly address: string;
   readonly client: SegmentWriterClient;
+  /** False while calls to the writer are expected to fail. */
+  readonly isAvailable?: () => boolean;
 }
 
-/** A shard and all segment writers that may receive its batches, preferred writer first. */
+/** A shard and the segment writers that may receive its batches, preferred writer first. */
 export interface ShardWriters {
   readonly shard: number;
   readonly writers: readonly KnownWriter[];
@@ -23,5 +25,5 @@ export interface ShardWriters {
 /** Decides which shard a batch belongs to. */
 export interface Router {
   /** @throws {UnavailableError} if no segment writer is known. */
-  route(tenant: string, batch: Pick<Batch, "serviceName" | "fingerprint">): ShardWriters;
+  route(tenant: string, batch: Batch): ShardWriters;
 }

@@ -2,6 +2,7 @@ import { CanceledError } from "@hearth/errors";
 import { readBody } from "@hearth/server";
 import { TENANT_HEADER } from "@hearth/tenancy";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { type Mirror, MIRRORED_HEADER } from "../mirror/mirror.ts";
 import type { ArtificialDelay } from "../push/artificial-delay.ts";
 import type { Distributor } from "../push/distributor.ts";
 
@@ -9,6 +10,7 @@ import type { Distributor } from "../push/distributor.ts";
 export interface WriteRouteDeps {
   readonly distributor: Distributor;
   readonly delay: ArtificialDelay;
+  readonly mirror?: Mirror | undefined;
   /**
    * Returns the tenant named by the request headers. @throws {UnauthenticatedError} unless there is
    * exactly one.
@@ -57,6 +59,11 @@ export function tenantOf(request: FastifyRequest, deps: Pick<WriteRouteDeps, "re
   const tenant = request.headers[TENANT_HEADER];
   if (typeof tenant === "string") headers.set(TENANT_HEADER, tenant);
   return deps.resolveTenant(headers);
+}
+
+/** Returns where to send a copy of the request; undefined if nowhere. */
+export function mirrorFor(request: FastifyRequest, { mirror }: WriteRouteDeps): Mirror | undefined {
+  return MIRRORED_HEADER in request.headers ? undefined : mirror;
 }
 
 /** Returns the body that {@link readBodiesAsBytes} read. @throws {BodyTooLargeError} */

@@ -6,11 +6,13 @@ import { delayResponses } from "../http/delay-responses.ts";
 import {
   bodyOf,
   clientSignal,
+  mirrorFor,
   readBodiesAsBytes,
   refuseByHeaders,
   tenantOf,
   type WriteRouteDeps,
 } from "../http/write-request.ts";
+import { bodyCopy, formCopy, type RequestCopy } from "../mirror/request-copy.ts";
 import type { PushedProfile } from "../prepare/index.ts";
 import { requestError } from "../push/push-outcome.ts";
 import { UnreadableProfileError } from "../push/unreadable-profile-error.ts";
@@ -20,6 +22,11 @@ import { parseIngestParameters, type IngestParameters } from "./ingest-parameter
 
 export interface IngestRouteDeps extends WriteRouteDeps {
   readonly clock: Clock;
+}
+
+interface Upload {
+  readonly profile: PushedProfile;
+  readonly copyTo: (path: string) => RequestCopy;
 }
 
 /**
@@ -49,16 +56,17 @@ export async function registerIngestRoutes(app: FastifyInstance, deps: IngestRou
 async function ingest(request: FastifyRequest, reply: FastifyReply, deps: IngestRouteDeps): Promise<void> {
   const { distributor, clock } = deps;
   const tenant = tenantOf(request, deps);
-  const { searchParams } = new URL(request.url, "http://localhost");
+  const { search, searchParams } = new URL(request.url, "http://localhost");
   const parameters = parseIngestParameters(searchParams, clock.nowNanos());
   const signal = clientSignal(reply);
-  const profile = await readProfile(request, parameters, {
+  const upload = await readProfile(request, parameters, {
     bodyBytes: distributor.maxBodyBytes(tenant),
     formBytes: distributor.maxFormBytes(tenant),
   });
-  if (profile === undefined) return;
-  const error = requestError(await distributor.push(tenant, [profile], signal), () => "profile");
+  if (upload === undefined) return;
+  const error = requestError(await distributor.push(tenant, [upload.profile], signal), () => "profile");
   if (error) throw error;
+  mirrorFor(request, deps)?.send(tenant, upload.copyTo(`/ingest${search}`));
 }
 
 /**
@@ -72,7 +80,7 @@ async function readProfile(
   request: FastifyRequest,
   parameters: IngestParameters,
   limits: { readonly bodyBytes: number; readonly formBytes: number },
-): Promise<PushedProfile | undefined> {
+): Promise<Upload | undefined> {
   const contentType = request.headers["content-type"] ?? "";
   const format = detectFormat(parameters.format, contentType);
   if (isForm(contentType)) {
@@ -85,14 +93,17 @@ async function readProfile(
   checkSupported(format, parameters.format);
   if (body.length === 0)
     throw new InvalidArgumentError("profile: body is empty, but format=pprof requires a profile");
-  return { ...profileOf(parameters, body), hasGzipEncoding: isCompressed };
+  return {
+    profile: { ...profileOf(parameters, body), hasGzipEncoding: isCompressed },
+    copyTo: (path) => bodyCopy(path, request.headers, body),
+  };
 }
 
 async function readFormProfile(
   request: FastifyRequest,
   parameters: IngestParameters,
   limitBytes: number,
-): Promise<PushedProfile> {
+): Promise<Upload> {
   const form = await readForm(request, limitBytes);
   if (form.prevProfile && form.prevProfile.length > 0) {
     throw new UnreadableProfileError(
@@ -104,7 +115,10 @@ async function readFormProfile(
       'profile: part is missing or empty; send the file in a part with name="profile" and a filename',
     );
   }
-  return profileOf(parameters, form.profile, form.sampleTypeConfig);
+  return {
+    profile: profileOf(parameters, form.profile, form.sampleTypeConfig),
+    copyTo: (path) => formCopy(path, { profile: form.profile, sample_type_config: form.sampleTypeConfig }),
+  };
 }
 
 function profileOf(

@@ -5,6 +5,8 @@ import {
   type ExportProfilesServiceResponse,
 } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 import { implement, receivedMessageKey, tenantsKey, type ServiceRegistration } from "@hearth/rpc";
+import { type Mirror, MIRRORED_HEADER } from "../mirror/mirror.ts";
+import { exportCopy } from "../mirror/request-copy.ts";
 import type { ArtificialDelay } from "../push/artificial-delay.ts";
 import type { Distributor } from "../push/distributor.ts";
 import { onlyTenant } from "../push/only-tenant.ts";
@@ -15,7 +17,11 @@ import { rawExportSchema, rawProfilesService } from "./raw-export.ts";
 const READ_MAX_BYTES = 100 * 2 ** 20;
 
 /** Creates `opentelemetry…ProfilesService/Export` for gRPC and Connect. */
-export function exportService(distributor: Distributor, delay: ArtificialDelay): ServiceRegistration {
+export function exportService(
+  distributor: Distributor,
+  delay: ArtificialDelay,
+  mirror?: Mirror,
+): ServiceRegistration {
   const exportProfiles = async (
     request: MessageShape<typeof rawExportSchema>,
     context: HandlerContext,
@@ -26,6 +32,8 @@ export function exportService(distributor: Distributor, delay: ArtificialDelay):
     const body = context.values.get(receivedMessageKey)?.bytes ?? toBinary(rawExportSchema, request);
     const pushed = { body, encoding: "protobuf", compression: "identity" } as const;
     const partialSuccess = partialSuccessOf(await distributor.pushExport(tenant, pushed, context.signal));
+    if (!context.requestHeader.has(MIRRORED_HEADER))
+      mirror?.send(tenant, exportCopy({ "content-type": "application/x-protobuf" }, body));
     await delay.wait({
       tenant,
       startMs,

@@ -7,11 +7,13 @@ import { delayResponses } from "../http/delay-responses.ts";
 import {
   bodyOf,
   clientSignal,
+  mirrorFor,
   readBodiesAsBytes,
   refuseByHeaders,
   tenantOf,
   type WriteRouteDeps,
 } from "../http/write-request.ts";
+import { exportCopy } from "../mirror/request-copy.ts";
 import { partialSuccessOf, type PartialSuccess } from "./partial-success.ts";
 import {
   compressionOf,
@@ -92,7 +94,9 @@ async function store(
   const body = bodyOf(request, distributor.maxBodyBytes(tenant));
   const compression = compressionOf(request.headers["content-encoding"]);
   const pushed = { body, encoding, compression };
-  return partialSuccessOf(await distributor.pushExport(tenant, pushed, clientSignal(reply)));
+  const partialSuccess = partialSuccessOf(await distributor.pushExport(tenant, pushed, clientSignal(reply)));
+  mirrorFor(request, deps)?.send(tenant, exportCopy(request.headers, body));
+  return partialSuccess;
 }
 
 /** OTLP requires errors as `google.rpc.Status` in the encoding of the request. */

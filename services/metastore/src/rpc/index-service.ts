@@ -27,11 +27,17 @@ export function indexService(deps: {
   registry: BlockRegistry;
   reader: Reader;
   ownership: Pick<BucketOwnership, "lossProblem" | "takeOver">;
+  /** Called after a request whose blocks were all registered. */
+  onAdded?: (blocks: AddBlocksRequest["blocks"]) => void;
 }): ServiceRegistration {
   return implement(
     IndexService,
     {
-      addBlocks: (request, context) => addBlocks(deps, request, context.signal),
+      async addBlocks(request, context) {
+        const response = await addBlocks(deps, request, context.signal);
+        if (response.refusals.length === 0) deps.onAdded?.(request.blocks);
+        return response;
+      },
       getBlocks: (request, context) => getBlocks(deps.reader, request, context.signal),
       takeOverBucket: async (_request, context) =>
         create(TakeOverBucketResponseSchema, { wasForeign: await deps.ownership.takeOver(context.signal) }),

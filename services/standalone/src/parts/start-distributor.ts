@@ -1,11 +1,15 @@
+import { createClient } from "@connectrpc/connect";
 import {
   segmentWriterClient,
   segmentWriterMembers,
   type SegmentWriterMember,
   type ServicePool,
 } from "@hearth/clients";
-import { DistributorService, PlacementRouter, type KnownWriter } from "@hearth/distributor";
+import { DistributorService, followRulesUntil, PlacementRouter, type KnownWriter } from "@hearth/distributor";
+import type { PlacementRule } from "@hearth/placement";
+import { PlacementService } from "@hearth/proto/hearth/metastore/v1";
 import { SegmentWriterService } from "@hearth/proto/hearth/segmentwriter/v1";
+import { TaskGroup } from "@hearth/runtime";
 import type { LimitsSource } from "@hearth/tenant-limits";
 import type { ProcessContext } from "../process-context.ts";
 import { partCheck } from "../readiness-checks.ts";
@@ -25,11 +29,13 @@ export async function startDistributor(context: ProcessContext, limits: LimitsSo
   const address = context.settings.addresses.segmentWriter;
   const pool = context.runs("segment-writer") ? undefined : await context.openPool(address);
   const knownWriters = pool ? remoteWriters(pool) : ownWriter(context);
+  const router = new PlacementRouter(knownWriters, { limits });
+  if (pool) await followRules(context, router, pool);
   const distributor = new DistributorService(context.settings.distributor, {
     ...context.shared,
     ...context.ingestThreads(),
     limits,
-    router: new PlacementRouter(knownWriters, { limits, random: context.random }),
+    router,
     logger: context.logger.child("distributor"),
   });
   context.resources.use(distributor);
@@ -39,6 +45,23 @@ export async function startDistributor(context: ProcessContext, limits: LimitsSo
     routes: [(app) => distributor.registerRoutes(app)],
     checks: pool ? [partCheck(pool, { ...SEGMENT_WRITER, address })] : [],
   };
+}
+
+async function followRules(
+  context: ProcessContext,
+  router: PlacementRouter,
+  writers: ServicePool,
+): Promise<void> {
+  const { addresses, distributor } = context.settings;
+  const leader = createClient(PlacementService, await context.transportTo("metastore", addresses.metastore));
+  const poll = async (rules: PlacementRule[], signal: AbortSignal): Promise<PlacementRule[]> =>
+    (await leader.pollRules({ rules, writerCount: writers.members.length }, { signal })).rules;
+  const logger = context.logger.child("distributor");
+  // Unlike `context.tasks`, this group stops before the connections close, which wait for calls.
+  const tasks = new TaskGroup((name, error) => logger.error("task failed", { name, error }));
+  context.resources.defer(() => tasks.stop());
+  const deps = { ...context.shared, router, poll, logger };
+  tasks.spawn("placement rules", (stop) => followRulesUntil(deps, distributor.placementIntervalMs, stop));
 }
 
 function ownWriter(context: ProcessContext): () => readonly KnownWriter[] {
@@ -69,6 +92,6 @@ function remoteWriters(pool: ServicePool): () => readonly KnownWriter[] {
   };
 }
 
-function toWriter({ id, address, client }: SegmentWriterMember): KnownWriter {
-  return { id, address, client: { push: (request, signal) => client.push(request, { signal }) } };
+function toWriter({ client, ...writer }: SegmentWriterMember): KnownWriter {
+  return { ...writer, client: { push: (request, signal) => client.push(request, { signal }) } };
 }

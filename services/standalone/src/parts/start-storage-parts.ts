@@ -17,7 +17,7 @@ import { internalPart, type Part } from "./part.ts";
 /** @param onFatal - called when the metastore can no longer register blocks. */
 export async function startMetastore(
   context: ProcessContext,
-  deps: Pick<MetastoreServiceDeps, "retentionMsOf" | "takesOverBucket" | "tierAgesOf">,
+  deps: Pick<MetastoreServiceDeps, "placement" | "retentionMsOf" | "takesOverBucket" | "tierAgesOf">,
   onFatal: (problem: string, cause?: unknown) => void,
 ): Promise<Part> {
   const metastore = new MetastoreService(context.settings.metastore, {

@@ -3,7 +3,14 @@ import { UnavailableError } from "@hearth/errors";
 import { RaftTransportService } from "@hearth/proto/hearth/raft/v1";
 import { implement, type ClientTls, type RequestMetrics, type ServiceRegistration } from "@hearth/rpc";
 import { TaskGroup, type Clock, type Random } from "@hearth/runtime";
-import { createServer, defaultLimits, HealthStatus, listenProblem, type HearthServer } from "@hearth/server";
+import {
+  createServer,
+  defaultLimits,
+  HealthStatus,
+  listenProblem,
+  type HearthServer,
+  serverTls,
+} from "@hearth/server";
 import type { Logger } from "@hearth/telemetry";
 
 import type { Directory } from "../disk/directory.ts";
@@ -22,7 +29,6 @@ import {
   defaultRaftTransportSettings,
   RaftTransport,
   raftTransportService,
-  serverTls,
   SnapshotReceiver,
   type TransportObserver,
 } from "../transport/index.ts";

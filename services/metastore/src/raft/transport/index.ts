@@ -19,4 +19,4 @@ export {
   type QueueLimits,
   type RaftTransportSettings,
 } from "./transport-settings.ts";
-export { readTlsFiles, serverTls, type ServerTls, type TlsPaths } from "./transport-tls.ts";
+export { readPeerTls } from "./transport-tls.ts";

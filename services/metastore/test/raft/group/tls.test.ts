@@ -8,7 +8,7 @@ import { UnavailableError } from "@hearth/errors";
 import { RaftMembershipService } from "@hearth/proto/hearth/raft/v1";
 import { undiciTransport, type ClientTls } from "@hearth/rpc";
 
-import { readTlsFiles } from "../../../src/raft/transport/index.ts";
+import { readPeerTls } from "../../../src/raft/transport/index.ts";
 import { MetastoreGroup } from "../../support/metastore-group.ts";
 
 const certificates = join(import.meta.dirname, "../transport/certificates");
@@ -51,9 +51,9 @@ describe("a group that uses certificates", () => {
   }, 60_000);
 
   it("only responds to clients with a certificate from its authority", async () => {
-    const { ca } = await readTlsFiles(pathsOf("node"));
-    await expect(statusAs("https", await readTlsFiles(pathsOf("node")))).resolves.toHaveLength(32);
-    await expect(statusAs("https", { ...(await readTlsFiles(pathsOf("stranger"))), ca })).rejects.toThrow(
+    const { ca } = await readPeerTls(pathsOf("node"));
+    await expect(statusAs("https", await readPeerTls(pathsOf("node")))).resolves.toHaveLength(32);
+    await expect(statusAs("https", { ...(await readPeerTls(pathsOf("stranger"))), ca })).rejects.toThrow(
       UnavailableError,
     );
     await expect(statusAs("http")).rejects.toThrow(UnavailableError);

@@ -1,7 +1,8 @@
 import { join } from "node:path";
 
 import { describe, expect, it } from "@jest/globals";
-import { readTlsFiles, serverTls, type TlsPaths } from "../../../src/raft/transport/transport-tls.ts";
+import { serverTls, type TlsPaths } from "@hearth/server";
+import { readPeerTls } from "../../../src/raft/transport/transport-tls.ts";
 import { listen } from "./support/listening-node.ts";
 import { ManualClock } from "./support/manual-clock.ts";
 import { heartbeat } from "./support/samples.ts";
@@ -20,7 +21,7 @@ function pathsOf(name: string): TlsPaths {
 
 describe("nodes with certificates", () => {
   it("can communicate if both were signed by the same authority", async () => {
-    const tls = await readTlsFiles(NODE);
+    const tls = await readPeerTls(NODE);
     await using peer = await listen({ tls: serverTls(tls) });
     const self = sender({ [peer.nodeId]: peer.origin }, { tls });
     await using _ = self.transport;
@@ -35,8 +36,8 @@ describe("nodes with certificates", () => {
     { name: "the sender has an untrusted certificate", own: STRANGER, other: NODE },
     { name: "the sender has no certificate", own: undefined, other: NODE },
   ])("cannot communicate if $name", async ({ own, other }) => {
-    await using peer = await listen({ tls: serverTls(await readTlsFiles(other)) });
-    const tls = own && (await readTlsFiles(own));
+    await using peer = await listen({ tls: serverTls(await readPeerTls(other)) });
+    const tls = own && (await readPeerTls(own));
     const self = sender({ [peer.nodeId]: peer.origin }, { clock: new ManualClock(), ...(tls && { tls }) });
     await using _ = self.transport;
     self.transport.send({ ...heartbeat(1), to: peer.nodeId });
@@ -47,7 +48,7 @@ describe("nodes with certificates", () => {
 
   it("report which file is missing", async () => {
     const paths = { ...NODE, keyPath: join(folder, "nowhere.key") };
-    await expect(readTlsFiles(paths)).rejects.toThrow(paths.keyPath);
+    await expect(readPeerTls(paths)).rejects.toThrow(paths.keyPath);
   });
 
   it.each([
@@ -56,8 +57,8 @@ describe("nodes with certificates", () => {
     { setting: "keyPath", flag: "-metastore.raft.tls-key-path" },
   ])("report $flag if it is a folder or not a PEM file", async ({ setting, flag }) => {
     const { dirname, filename } = import.meta;
-    await expect(readTlsFiles({ ...NODE, [setting]: dirname })).rejects.toThrow(`${flag} cannot be read`);
-    await expect(readTlsFiles({ ...NODE, [setting]: filename })).rejects.toThrow(
+    await expect(readPeerTls({ ...NODE, [setting]: dirname })).rejects.toThrow(`${flag} cannot be read`);
+    await expect(readPeerTls({ ...NODE, [setting]: filename })).rejects.toThrow(
       `${flag} must name a PEM file`,
     );
   });

@@ -1,9 +1,8 @@
-import type { ServerTls } from "../../../../src/raft/transport/transport-tls.ts";
 import type { RaftTransportServiceDeps } from "../../../../src/raft/transport/transport-service.ts";
 import { raftTransportService } from "../../../../src/raft/transport/transport-service.ts";
 import { requestMetrics, type ServiceRegistration } from "@hearth/rpc";
 import { systemClock } from "@hearth/runtime";
-import { createServer, defaultLimits, HealthStatus, type HearthServer } from "@hearth/server";
+import { createServer, defaultLimits, HealthStatus, type HearthServer, type ServerTls } from "@hearth/server";
 import { memoryLogger, MetricRegistry } from "@hearth/telemetry";
 import type { FrameMessage } from "../../../../src/raft/transport/frame-message.ts";
 import { Recorded, RecordingObserver } from "./recorded.ts";

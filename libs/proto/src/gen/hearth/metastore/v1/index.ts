@@ -3,3 +3,4 @@
 export * from "./command_pb.ts";
 export * from "./deletion_pb.ts";
 export * from "./metastore_pb.ts";
+export * from "./placement_pb.ts";

@@ -1,0 +1,14 @@
+import { describe, expect, it } from "@jest/globals";
+
+import { processSettings, targetsOf, targetWarnings } from "./process.ts";
+
+describe("-target", () => {
+  it("accepts the original's other names, and says what runs instead", () => {
+    const names = processSettings.fields.target.kind.parse("distributor,ingester,overrides-exporter");
+    expect(targetsOf(names)).toEqual(["distributor", "segment-writer"]);
+    expect(targetWarnings(names)).toEqual([
+      expect.stringContaining("-target=ingester starts the segment-writer"),
+      expect.stringContaining("-target=overrides-exporter starts nothing"),
+    ]);
+  });
+});

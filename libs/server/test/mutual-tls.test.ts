@@ -1,0 +1,69 @@
+import { join } from "node:path";
+
+import { createClient } from "@connectrpc/connect";
+import { describe, expect, it } from "@jest/globals";
+
+import { Code } from "@hearth/errors";
+import { QueryBackendService } from "@hearth/proto/hearth/query/v1";
+import { type ClientTls, implement, undiciTransport } from "@hearth/rpc";
+
+import { readTlsFiles, serverTls } from "../src/index.ts";
+import { startServer } from "./support/start-server.ts";
+
+const SELF = join(import.meta.dirname, "..", "..", "rpc", "test", "certificates", "self");
+const tls = await readTlsFiles(
+  { caPath: `${SELF}.crt`, certPath: `${SELF}.crt`, keyPath: `${SELF}.key` },
+  "-tls",
+);
+
+function listen(invoke = async () => ({}), gracefulShutdownTimeoutMs = 60_000) {
+  const settings = { tls: serverTls(tls), gracefulShutdownTimeoutMs, maxCallMs: 60_000 };
+  return startServer({
+    services: [implement(QueryBackendService, { invoke })],
+    settings,
+    resolveTenants: null,
+  });
+}
+
+async function call(port: number, changes: Partial<ClientTls> = {}, tenant = "acme"): Promise<Code | "ok"> {
+  const limits = {
+    maxConnections: 1,
+    connectTimeoutMs: 60_000,
+    defaultTimeoutMs: 60_000,
+    readMaxBytes: 1_000,
+  };
+  await using transport = undiciTransport({
+    ...limits,
+    origin: `https://127.0.0.1:${port}`,
+    tls: { ...tls, ...changes },
+  });
+  return await createClient(QueryBackendService, transport)
+    .invoke({ tenants: [tenant] })
+    .then(
+      () => "ok" as const,
+      ({ code }: { code: Code }) => code,
+    );
+}
+
+describe("an internal listener with mutual TLS", () => {
+  it.each([
+    { serverName: "localhost", tenant: "acme", want: "ok" },
+    { serverName: "other.example.com", tenant: "acme", want: Code.Unavailable },
+    { serverName: "localhost", tenant: "../acme", want: Code.InvalidArgument },
+  ])("is called as $serverName for $tenant: $want", async ({ serverName, tenant, want }) => {
+    await using server = await listen();
+    expect(await call(server.port, { serverName }, tenant)).toBe(want);
+  });
+
+  it("is not closed until its calls have ended, and aborts them at its time limit", async () => {
+    const entered = Promise.withResolvers<void>();
+    const server = await listen(() => {
+      entered.resolve();
+      return new Promise(() => {});
+    }, 10);
+    const outcome = call(server.port);
+    await entered.promise;
+    await server[Symbol.asyncDispose]();
+    expect(await outcome).toBe(Code.Unavailable);
+  });
+});

@@ -1,0 +1,53 @@
+import type { IncomingHttpHeaders } from "node:http";
+import { toBinary } from "@bufbuild/protobuf";
+import { PusherService, PushRequestSchema, type PushRequest } from "@hearth/proto/push/v1";
+import { methodPath } from "@hearth/rpc";
+import { FormData } from "undici";
+
+/** A client's request as plain HTTP. It never contains the client's credentials. */
+export interface RequestCopy {
+  /** Includes the query, but not this server's path prefix. */
+  readonly path: string;
+  readonly headers: Readonly<Record<string, string | undefined>>;
+  /** Approximate size of the body. */
+  readonly sizeBytes: number;
+  /** Encodes the body, which is not needed if the copy is dropped. */
+  readonly body: () => Uint8Array | FormData;
+}
+
+/** Copies a push as a Connect call, whichever protocol the client used. */
+export function pushCopy(request: PushRequest): RequestCopy {
+  const sizes = request.series.flatMap(({ labels, samples }) => [
+    ...labels.map(({ name, value }) => name.length + value.length),
+    ...samples.map(({ rawProfile, ID }) => rawProfile.length + ID.length),
+  ]);
+  return {
+    path: methodPath(PusherService.method.push),
+    headers: { "content-type": "application/proto" },
+    sizeBytes: sizes.reduce((sum, size) => sum + size, 0),
+    body: () => toBinary(PushRequestSchema, request),
+  };
+}
+
+export function exportCopy(headers: IncomingHttpHeaders, body: Uint8Array): RequestCopy {
+  return bodyCopy("/v1development/profiles", headers, body);
+}
+
+export function bodyCopy(path: string, headers: IncomingHttpHeaders, body: Uint8Array): RequestCopy {
+  return {
+    path,
+    headers: { "content-type": headers["content-type"], "content-encoding": headers["content-encoding"] },
+    sizeBytes: body.length,
+    body: () => body,
+  };
+}
+
+export function formCopy(path: string, files: Readonly<Record<string, Uint8Array | undefined>>): RequestCopy {
+  const body = (): FormData => {
+    const form = new FormData();
+    for (const [name, bytes] of Object.entries(files)) if (bytes) form.append(name, new Blob([bytes]), name);
+    return form;
+  };
+  const sizeBytes = Object.values(files).reduce((sum, bytes) => sum + (bytes?.length ?? 0), 0);
+  return { path, headers: {}, sizeBytes, body };
+}

@@ -1,0 +1,44 @@
+import type { AdaptivePlacement } from "@hearth/placement";
+import { type BlockMeta, SectionKind } from "@hearth/proto/hearth/block/v1";
+import { PlacementService } from "@hearth/proto/hearth/metastore/v1";
+import { implement, type ServiceRegistration } from "@hearth/rpc";
+import type { Clock } from "@hearth/runtime";
+import { notLeader } from "../raft/node/not-leader.ts";
+
+/** `PlacementService`: tells distributors which datasets need several shards. */
+export function placementService(deps: {
+  placement: AdaptivePlacement;
+  clock: Clock;
+  isLeader: () => boolean;
+  leader: () => Parameters<typeof notLeader>[0];
+}): ServiceRegistration {
+  return implement(PlacementService, {
+    pollRules(request) {
+      if (!deps.isLeader()) throw notLeader(deps.leader());
+      return { rules: deps.placement.poll(request, deps.clock.monotonicMs()) };
+    },
+  });
+}
+
+/**
+ * Counts the samples of new segments. Symbols are left out: each shard repeats them, so a dataset
+ * would seem to grow with every shard that it is given.
+ */
+export function observeSegments(
+  placement: AdaptivePlacement,
+  blocks: readonly BlockMeta[],
+  nowMs: number,
+): void {
+  if (!placement.isMeasuring(nowMs)) return;
+  for (const { shard, datasets, stringTable } of blocks.filter(({ level }) => level === 0)) {
+    for (const { tenant, name, sections } of datasets) {
+      const sizeBytes = Number(sections.find(({ kind }) => kind === SectionKind.SAMPLES)?.sizeBytes ?? 0);
+      placement.observe({
+        tenant: stringTable[tenant] ?? "",
+        service: stringTable[name] ?? "",
+        shard,
+        sizeBytes,
+      });
+    }
+  }
+}

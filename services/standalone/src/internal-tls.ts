@@ -1,0 +1,54 @@
+import { defineSettings, setting, type SettingsOf } from "@hearth/config";
+import type { ClientTls } from "@hearth/rpc";
+import { readTlsFiles } from "@hearth/server";
+
+/** A process presents the same certificate whether it calls or is called. */
+export const internalTlsSettings = defineSettings(
+  "Mutual TLS between parts",
+  {
+    caPath: setting.string({
+      flag: "server.grpc-tls-ca-path",
+      yaml: "server.grpc_tls_config.client_ca_file",
+      default: "",
+      doc: "PEM file with the certificate authorities of the cluster. Together with the next two settings, it enables mutual TLS on -server.grpc-listen-port and for calls to other parts.",
+    }),
+    certPath: setting.string({
+      flag: "server.grpc-tls-cert-path",
+      yaml: "server.grpc_tls_config.cert_file",
+      default: "",
+      doc: "PEM file with the certificate of this process, valid for both clients and servers.",
+    }),
+    keyPath: setting.string({
+      flag: "server.grpc-tls-key-path",
+      yaml: "server.grpc_tls_config.key_file",
+      default: "",
+      doc: "PEM file with the unencrypted private key of the certificate.",
+    }),
+    serverName: setting.string({
+      flag: "server.grpc-tls-server-name",
+      yaml: "server.grpc_tls_config.server_name",
+      default: "",
+      doc: "Name that the certificates of other parts must contain. Empty: the host name in their address or SRV record.",
+    }),
+  },
+  ({ caPath, certPath, keyPath }) =>
+    new Set([caPath === "", certPath === "", keyPath === ""]).size === 1
+      ? []
+      : [
+          "-server.grpc-tls-ca-path, -server.grpc-tls-cert-path and -server.grpc-tls-key-path must be given together",
+        ],
+);
+
+/**
+ * @returns undefined if calls between parts are not encrypted.
+ * @throws {FailedPreconditionError} naming the setting whose file is not usable.
+ */
+export async function readInternalTls(
+  settings: SettingsOf<typeof internalTlsSettings>,
+): Promise<ClientTls | undefined> {
+  if (settings.caPath === "") return undefined;
+  return {
+    ...(await readTlsFiles(settings, "-server.grpc-tls")),
+    serverName: settings.serverName || undefined,
+  };
+}

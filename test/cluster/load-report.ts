@@ -40,7 +40,8 @@ export function judgeLoad(
   const pushes = requests.filter(({ kind }) => kind === "push");
   for (const [name, records] of Object.entries({ all: pushes, repeated: pushes.filter(wasRepeated) })) {
     const { p99 } = figuresOf(records.map(({ durationMs }) => durationMs));
-    if (p99 > p99Ms) problems.push(`${name} pushes took ${seconds(p99)} at p99; the limit is ${seconds(p99Ms)}`);
+    if (p99 > p99Ms)
+      problems.push(`${name} pushes took ${seconds(p99)} at p99; the limit is ${seconds(p99Ms)}`);
   }
   for (const { kind, phase, durationMs } of requests) {
     if (durationMs > maxMs)
@@ -51,11 +52,16 @@ export function judgeLoad(
 
 /** Returns a line for each phase with its first error, and one for the whole run. */
 export function describeLoad({ acknowledgedCount, requests }: LoadReport): string {
-  const phases = Array.from(Map.groupBy(requests, ({ phase }) => phase), ([phase, records]) => {
-    const error = records.find(wasRepeated)?.errors[0]?.replaceAll(/\s+/gu, " ").slice(0, 200);
-    return describePhase(phase, records) + (error === undefined ? "" : `\n    ${error}`);
-  });
-  return [...phases, describePhase("total", requests), `${acknowledgedCount} profiles acknowledged`].join("\n");
+  const phases = Array.from(
+    Map.groupBy(requests, ({ phase }) => phase),
+    ([phase, records]) => {
+      const error = records.find(wasRepeated)?.errors[0]?.replaceAll(/\s+/gu, " ").slice(0, 200);
+      return describePhase(phase, records) + (error === undefined ? "" : `\n    ${error}`);
+    },
+  );
+  return [...phases, describePhase("total", requests), `${acknowledgedCount} profiles acknowledged`].join(
+    "\n",
+  );
 }
 
 function describePhase(name: string, requests: readonly RequestRecord[]): string {

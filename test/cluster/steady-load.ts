@@ -7,6 +7,8 @@ import type { LoadReport, RequestRecord } from "./load-report.ts";
 export interface LoadOptions {
   /** A proxy in front of a cluster, or a single process. The default limits are sufficient. */
   readonly url: string;
+  /** Where to send queries, if there is no proxy. */
+  readonly queryUrl?: string;
   /** Number of agents, each of which pushes one profile after another. Default: 6. */
   readonly agentCount?: number;
   /** Pause after each push. Default: 100 ms. */
@@ -22,7 +24,9 @@ const QUERY_PAUSE_MS = 300;
 const RETRY_PAUSE_MS = 100;
 const ATTEMPT_TIMEOUT_MS = 15_000;
 const GIVE_UP_MS = 60_000;
-/** A profile that was acknowledged during an election may wait for the next scan of dead letters. */
+/**
+ * A profile that was acknowledged during an election may wait for the next scan of dead letters.
+ */
 const VISIBLE_WITHIN_MS = 45_000;
 const RETRYABLE_STATUSES: ReadonlySet<number> = new Set([429, 502, 503, 504]);
 
@@ -45,6 +49,7 @@ interface Service {
  */
 export class SteadyLoad implements AsyncDisposable {
   readonly #url: string;
+  readonly #queryUrl: string;
   readonly #ledger = new Ledger();
   readonly #services: Service[] = [];
   readonly #records: RequestRecord[] = [];
@@ -54,14 +59,15 @@ export class SteadyLoad implements AsyncDisposable {
   #phase = "start";
   #isStopping = false;
 
-  static start({ url, agentCount = 6, pauseMs = 100 }: LoadOptions): SteadyLoad {
-    const load = new SteadyLoad(url);
+  static start({ url, queryUrl = url, agentCount = 6, pauseMs = 100 }: LoadOptions): SteadyLoad {
+    const load = new SteadyLoad({ url, queryUrl });
     for (let n = 0; n < agentCount; n++) load.#loops.push(load.#pushUntilStopped(pauseMs));
     load.#loops.push(load.#queryUntilStopped());
     return load;
   }
 
-  private constructor(url: string) {
+  private constructor({ url, queryUrl }: { url: string; queryUrl: string }) {
+    this.#queryUrl = queryUrl;
     this.#url = url;
   }
 
@@ -127,10 +133,11 @@ export class SteadyLoad implements AsyncDisposable {
   async #check({ name, originMs, acknowledgedMs }: Service): Promise<Stored | undefined> {
     const dueMs = systemClock.monotonicMs() - VISIBLE_WITHIN_MS;
     const stored = await this.#request("query", (signal) =>
-      queryStored(this.#url, name, PROFILES_PER_SERVICE, { originMs, signal }),
+      queryStored(this.#queryUrl, name, PROFILES_PER_SERVICE, { originMs, signal }),
     );
     if (stored === undefined) return undefined;
-    for (const offense of this.#ledger.check(name, stored.points, { isIncomplete: true })) this.#offend(offense);
+    for (const offense of this.#ledger.check(name, stored.points, { isIncomplete: true }))
+      this.#offend(offense);
     for (const [second, atMs] of acknowledgedMs) {
       if (atMs <= dueMs && !stored.points.has(second))
         this.#offend(`acknowledged profile is lost: service=${name} second=${second}`);
@@ -145,8 +152,13 @@ export class SteadyLoad implements AsyncDisposable {
       if (stored === undefined) return;
       const { points, flameGraphTotal, profileTotal } = stored;
       if (isLastTry || [...service.acknowledgedMs.keys()].every((second) => points.has(second))) {
-        const totals = [[...points.values()].reduce((sum, value) => sum + value, 0), flameGraphTotal, profileTotal];
-        if (new Set(totals).size > 1) this.#offend(`totals differ: service=${service.name} totals=${totals.join()}`);
+        const totals = [
+          [...points.values()].reduce((sum, value) => sum + value, 0),
+          flameGraphTotal,
+          profileTotal,
+        ];
+        if (new Set(totals).size > 1)
+          this.#offend(`totals differ: service=${service.name} totals=${totals.join()}`);
         return;
       }
       await systemClock.sleep(QUERY_PAUSE_MS);
@@ -154,7 +166,10 @@ export class SteadyLoad implements AsyncDisposable {
   }
 
   /** Repeats a request until it succeeds. Returns undefined, and records why, if it never does. */
-  async #request<T>(kind: RequestRecord["kind"], send: (signal: AbortSignal) => Promise<T>): Promise<T | undefined> {
+  async #request<T>(
+    kind: RequestRecord["kind"],
+    send: (signal: AbortSignal) => Promise<T>,
+  ): Promise<T | undefined> {
     const startMs = systemClock.monotonicMs();
     const errors: string[] = [];
     try {
@@ -171,7 +186,12 @@ export class SteadyLoad implements AsyncDisposable {
       this.#offend(`a ${kind} failed for good: ${errors.at(-1)}`);
       return undefined;
     } finally {
-      this.#records.push({ kind, phase: this.#phase, durationMs: systemClock.monotonicMs() - startMs, errors });
+      this.#records.push({
+        kind,
+        phase: this.#phase,
+        durationMs: systemClock.monotonicMs() - startMs,
+        errors,
+      });
     }
   }
 

@@ -24,7 +24,9 @@ export class RequestFailedError extends Error {
 }
 
 export interface RequestOptions {
-  /** Time of second 0. The default is a fixed date, which servers accept only without age limits. */
+  /**
+   * Time of second 0. The default is a fixed date, which servers accept only without age limits.
+   */
   readonly originMs?: number;
   readonly signal?: AbortSignal;
 }
@@ -72,8 +74,14 @@ export async function pushUntil(
 }
 
 /** Pushes profiles of one service. Resolves when they are acknowledged. */
-export async function push(url: string, keys: readonly ProfileKey[], { originMs = ORIGIN_MS, signal }: RequestOptions = {}): Promise<void> {
-  const samples = keys.map((key) => ({ rawProfile: Buffer.from(profileOf(key, originMs)).toString("base64") }));
+export async function push(
+  url: string,
+  keys: readonly ProfileKey[],
+  { originMs = ORIGIN_MS, signal }: RequestOptions = {},
+): Promise<void> {
+  const samples = keys.map((key) => ({
+    rawProfile: Buffer.from(profileOf(key, originMs)).toString("base64"),
+  }));
   const labels = [
     { name: "__name__", value: "process_cpu" },
     { name: "service_name", value: keys[0]?.service ?? "" },
@@ -90,7 +98,12 @@ export interface Stored {
   readonly warning?: string;
 }
 
-export async function queryStored(url: string, service: string, lastSecond: number, { originMs = ORIGIN_MS, signal }: RequestOptions = {}): Promise<Stored> {
+export async function queryStored(
+  url: string,
+  service: string,
+  lastSecond: number,
+  { originMs = ORIGIN_MS, signal }: RequestOptions = {},
+): Promise<Stored> {
   const query = {
     start: originMs,
     end: originMs + (lastSecond + 10) * 1000,
@@ -109,9 +122,7 @@ export async function queryStored(url: string, service: string, lastSecond: numb
   const points = (series.series ?? []).flatMap((each) => each.points ?? []);
   const values = (profile.sample ?? []).map(({ value }) => Number(value?.[0] ?? 0));
   return {
-    points: new Map(
-      points.map(({ timestamp, value = 0 }) => [(Number(timestamp) - originMs) / 1000, value]),
-    ),
+    points: new Map(points.map(({ timestamp, value = 0 }) => [(Number(timestamp) - originMs) / 1000, value])),
     flameGraphTotal: Number(flame.flamegraph?.total ?? 0),
     profileTotal: values.reduce((sum, value) => sum + value, 0),
     ...(typeof warning === "string" && { warning }),
@@ -160,7 +171,9 @@ async function call(url: string, method: string, body: unknown, signal?: AbortSi
     const text = await response.text();
     if (response.status === 200)
       return { body: JSON.parse(text), warning: response.headers.get("x-hearth-warning") };
-    throw new RequestFailedError(`${method} returned status ${response.status}: ${text.slice(0, 500)}`, { status: response.status });
+    throw new RequestFailedError(`${method} returned status ${response.status}: ${text.slice(0, 500)}`, {
+      status: response.status,
+    });
   } catch (error) {
     if (error instanceof RequestFailedError) throw error;
     const { cause } = error as Error;

@@ -20,6 +20,7 @@ routes:
   - { path: /settings.v1.RecordingRulesService, service: query-frontend, grpc: true }
   - { path: /adhocprofiles.v1.AdHocProfileService, service: query-frontend, grpc: true }
   - { path: /vcs.v1.VCSService, service: query-frontend, grpc: true }
+  - { path: /version.v1.Version, service: query-frontend, grpc: true }
   - { path: /hearth.deletion.v1.ProfileDeletionService, service: query-frontend, grpc: true }
   - { path: /grpc.health.v1.Health, service: query-frontend, grpc: true }
   # The home page, /pyroscope/render and its relatives, and the operator pages.

@@ -1,0 +1,74 @@
+import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
+import { S3TestServer } from "@hearth/testing";
+
+import { temporaryFolder } from "../support/temporary-folder.ts";
+import { waitUntil } from "../support/wait-until.ts";
+import { Cluster, metricOf, mutualTlsFlags } from "./cluster.ts";
+import { replayCoreCases } from "./core-cases.ts";
+import { loadRoutes, routeOf } from "./routes.ts";
+import { SteadyLoad } from "./steady-load.ts";
+
+const TIMEOUT_MS = 300_000;
+const routes = loadRoutes();
+
+/** The short version of `npm run test:cluster`. It has no proxy, and does not judge times. */
+describe("separate processes with mutual TLS", () => {
+  const folder = temporaryFolder("cluster");
+  let s3: S3TestServer;
+  let cluster: Cluster;
+  const urlOf = (path: string): string => cluster.members(routeOf(routes, path).service)[0]!.url;
+
+  beforeAll(async () => {
+    s3 = await S3TestServer.start();
+    const flags = [
+      ...s3.flags,
+      ...mutualTlsFlags,
+      // Every dataset counts as busy, so that placement changes during the tests.
+      "-adaptive-placement.unit-size-bytes=1",
+      "-adaptive-placement.placement-rules-update-interval=1s",
+      // The golden cases expect no retries and no dead letters, even on a busy machine.
+      "-distributor.push.timeout=60s",
+      "-query-backend.client-timeout=120s",
+      "-segment-writer.upload-timeout=50s",
+      "-segment-writer.metadata-update-timeout=50s",
+    ];
+    cluster = await Cluster.start({ dir: folder.path, sizes: { "segment-writer": 2 }, flags });
+  }, TIMEOUT_MS);
+
+  afterAll(async () => {
+    await cluster[Symbol.asyncDispose]();
+    await s3[Symbol.asyncDispose]();
+    folder.remove();
+  });
+
+  it(
+    "return the expected responses for the core golden cases",
+    async () => {
+      expect(await replayCoreCases(urlOf)).toEqual([]);
+    },
+    TIMEOUT_MS,
+  );
+
+  it(
+    "return each profile once while placement adapts and processes are replaced",
+    async () => {
+      await using load = SteadyLoad.start({ url: urlOf("/ingest"), queryUrl: urlOf("/") });
+      const hasRules = async (): Promise<boolean> =>
+        (await metricOf(cluster.members("distributor")[0]!, "pyroscope_adaptive_placement_rules")) > 0;
+      await load.during("start", () =>
+        waitUntil(hasRules, { timeoutMs: 60_000, what: () => "placement rules" }),
+      );
+      await load.during("kill", () =>
+        Promise.all([
+          cluster.restart("segment-writer", 0, "SIGKILL"),
+          cluster.restart("distributor", 0, "SIGKILL"),
+        ]),
+      );
+      await load.during("scale down", () => cluster.scale("segment-writer", 1));
+      const { offenses, acknowledgedCount } = await load.finish();
+      expect(offenses).toEqual([]);
+      expect(acknowledgedCount).toBeGreaterThan(0);
+    },
+    TIMEOUT_MS,
+  );
+});

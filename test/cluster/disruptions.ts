@@ -1,0 +1,94 @@
+import { systemClock } from "@hearth/runtime";
+
+import { type Part, PARTS } from "../durability/parts.ts";
+import { waitUntil } from "../support/wait-until.ts";
+import { type Cluster, metricOf } from "./cluster.ts";
+
+export interface Disruption {
+  readonly name: string;
+  /** Whether processes are stopped in an orderly way, so that no request may fail. */
+  readonly isGraceful: boolean;
+  readonly run: (cluster: Cluster) => Promise<void>;
+}
+
+/** Longer than any request may take, so that waiting for the process cannot pass the test. */
+const FREEZE_MS = 11_000;
+/** Time for callers to find a new process, like `minReadySeconds` in Kubernetes. */
+const MIN_READY_MS = 1_500;
+
+export const disruptions: readonly Disruption[] = [
+  ...PARTS.map((part) => ({
+    name: `restart each ${part}`,
+    isGraceful: true,
+    run: (cluster: Cluster) => restartEach(cluster, part),
+  })),
+  ...PARTS.map((part) => ({
+    name: `kill a ${part}`,
+    isGraceful: false,
+    run: async (cluster: Cluster) => cluster.restart(part, await busiest(cluster, part), "SIGKILL"),
+  })),
+  ...(["metastore", "segment-writer", "query-backend"] as const).map((part) => ({
+    name: `freeze a ${part}`,
+    isGraceful: false,
+    run: (cluster: Cluster) => freeze(cluster, part),
+  })),
+  ...(
+    [
+      ["segment-writer", 5],
+      ["segment-writer", 2],
+      ["query-backend", 3],
+      ["query-backend", 1],
+    ] as const
+  ).map(([part, count]) => ({
+    name: `scale ${part}s to ${count}`,
+    isGraceful: true,
+    run: (cluster: Cluster) => scale(cluster, part, count),
+  })),
+];
+
+/** Metrics that show whether a process has work to do. */
+const WORK: Partial<Record<Part, string>> = {
+  metastore: 'pyroscope_metastore_raft_state{state="Leader"}',
+  "segment-writer": "pyroscope_segment_writer_flushes_total",
+  "query-backend": "pyroscope_query_backend_read_duration_seconds_count",
+};
+
+async function restartEach(cluster: Cluster, part: Part): Promise<void> {
+  for (const index of cluster.members(part).keys()) {
+    await cluster.restart(part, index, "SIGTERM");
+    await systemClock.sleep(MIN_READY_MS);
+  }
+}
+
+/** To its callers, a frozen process looks like a lost machine: its connections stay open. */
+async function freeze(cluster: Cluster, part: Part): Promise<void> {
+  const index = await busiest(cluster, part);
+  process.kill(cluster.members(part)[index]!.pid, "SIGSTOP");
+  await systemClock.sleep(FREEZE_MS);
+  await cluster.restart(part, index, "SIGKILL");
+}
+
+async function scale(cluster: Cluster, part: Part, count: number): Promise<void> {
+  const before = cluster.members(part).length;
+  await cluster.scale(part, count);
+  if (count > before) await busiest(cluster, part, before);
+}
+
+/** Waits until a process from index `from` on has had work, and returns the one with the most. */
+async function busiest(cluster: Cluster, part: Part, from = 0): Promise<number> {
+  const metric = WORK[part];
+  if (metric === undefined) return from;
+  let work: number[] = [];
+  const hasWork = async (): Promise<boolean> => {
+    await systemClock.sleep(200);
+    work = await Promise.all(
+      cluster
+        .members(part)
+        .slice(from)
+        .map((member) => metricOf(member, metric)),
+    );
+    return Math.max(...work) > 0;
+  };
+  await waitUntil(hasWork, { timeoutMs: 60_000, what: () => `a ${part} from number ${from} on has work` });
+  return from + work.indexOf(Math.max(...work));
+}

@@ -1,0 +1,69 @@
+import { Agent, request } from "node:http";
+import { gzipSync } from "node:zlib";
+
+import { create, toBinary } from "@bufbuild/protobuf";
+import { PushRequestSchema } from "@hearth/proto/push/v1";
+import { systemClock } from "@hearth/runtime";
+import { goCpuProfile } from "@hearth/testing";
+
+export interface FloodOptions {
+  /** Distributors, which get the pushes in turn. */
+  readonly urls: readonly string[];
+  readonly durationMs: number;
+  /** Number of agents, each of which sends a push and waits for its answer. */
+  readonly agentCount: number;
+  /** Limit for all agents together. Default: none. */
+  readonly perSecond?: number;
+}
+
+const SERVICES = 16;
+const bodies = Array.from({ length: SERVICES }, (_, seed) =>
+  gzipSync(goCpuProfile({ samples: 540, seed, timeNanos: systemClock.nowNanos() })),
+);
+let pushCount = 0;
+
+/**
+ * Pushes profiles of 110 KB as cheaply as possible, without repeating failed ones.
+ *
+ * @returns the number of responses by status; 0 stands for none.
+ */
+export async function flood({
+  urls,
+  durationMs,
+  agentCount,
+  perSecond = Infinity,
+}: FloodOptions): Promise<Map<number, number>> {
+  const agent = new Agent({ keepAlive: true, maxFreeSockets: agentCount });
+  const statuses = new Map<number, number>();
+  const startMs = systemClock.monotonicMs();
+  let turn = 0;
+  const runAgent = async (): Promise<void> => {
+    for (;;) {
+      const elapsedMs = systemClock.monotonicMs() - startMs;
+      const dueMs = Math.max(elapsedMs, (1000 * turn++) / perSecond);
+      if (dueMs >= durationMs) return;
+      await systemClock.sleep(dueMs - elapsedMs);
+      const status = await push(urls[pushCount % urls.length]!, pushCount++, agent);
+      statuses.set(status, (statuses.get(status) ?? 0) + 1);
+    }
+  };
+  await Promise.all(Array.from({ length: agentCount }, runAgent));
+  agent.destroy();
+  return statuses;
+}
+
+function push(url: string, number: number, agent: Agent): Promise<number> {
+  const labels = [
+    { name: "__name__", value: "process_cpu" },
+    { name: "service_name", value: `service-${number % SERVICES}` },
+    { name: "pod", value: `pod-${number % 47}` },
+  ];
+  const samples = [{ rawProfile: bodies[number % SERVICES]!, ID: String(number) }];
+  const headers = { "content-type": "application/proto", "x-scope-orgid": "flood" };
+  return new Promise((resolve) => {
+    request(`${url}/push.v1.PusherService/Push`, { method: "POST", headers, agent })
+      .on("response", (response) => resolve(response.resume().statusCode ?? 0))
+      .on("error", () => resolve(0))
+      .end(toBinary(PushRequestSchema, create(PushRequestSchema, { series: [{ labels, samples }] })));
+  });
+}

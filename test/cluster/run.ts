@@ -1,0 +1,74 @@
+/**
+ * Runs a cluster of 14 processes on the S3 test server, behind haproxy:
+ *
+ *   npm run test:cluster -- [--only PATTERN] [--tls] [--logs]
+ *
+ * It replays the core group of the golden cases, and then restarts, kills, freezes and scales the
+ * processes under steady load. `--only` selects steps by name, `--tls` encrypts internal calls, and
+ * `--logs` prints the output of the processes. The exit code is 1 if a promise was broken.
+ */
+import { parseArgs } from "node:util";
+
+import { S3TestServer } from "@hearth/testing";
+
+import { temporaryFolder } from "../support/temporary-folder.ts";
+import { Cluster, mutualTlsFlags, REDUNDANT_SIZES } from "./cluster.ts";
+import { replayCoreCases } from "./core-cases.ts";
+import { disruptions } from "./disruptions.ts";
+import { findHaproxy, startHaproxy } from "./haproxy.ts";
+import { describeLoad, judgeLoad } from "./load-report.ts";
+import { print } from "./print.ts";
+import { trySlowBucket } from "./slow-bucket.ts";
+import { SteadyLoad } from "./steady-load.ts";
+
+const { values } = parseArgs({
+  options: { only: { type: "string", default: "" }, tls: { type: "boolean" }, logs: { type: "boolean" } },
+});
+const selection = new RegExp(values.only, "u");
+
+async function run(dir: string): Promise<string[]> {
+  const command = findHaproxy();
+  if (command === undefined)
+    return ["haproxy was not found; install it, for example with apt-get install haproxy"];
+  await using s3 = await S3TestServer.start();
+  const flags = [...s3.flags, "-compaction-worker.start-delay=0s", ...(values.tls ? mutualTlsFlags : [])];
+  await using cluster = await Cluster.start({ dir, sizes: REDUNDANT_SIZES, flags });
+  await using proxy = await startHaproxy(cluster, { command, dir });
+  print("the cluster is ready");
+  try {
+    return [
+      ...(selection.test("golden") ? await replayCoreCases(proxy.url) : []),
+      ...(await disruptUnderLoad(cluster, proxy.url)),
+      ...(selection.test("slow bucket") ? await trySlowBucket(cluster, s3) : []),
+    ];
+  } finally {
+    if (values.logs) print(cluster.logs);
+  }
+}
+
+async function disruptUnderLoad(cluster: Cluster, url: string): Promise<string[]> {
+  // With this many services, every writer is likely to get some.
+  await using load = SteadyLoad.start({ url, agentCount: 16 });
+  await load.during("start", async () => {});
+  for (const disruption of disruptions.filter(({ name }) => selection.test(name))) {
+    print(disruption.name);
+    await load.during(disruption.name, () => disruption.run(cluster));
+  }
+  const report = await load.finish();
+  print(`\n${describeLoad(report)}`);
+  const graceful = new Set(disruptions.filter(({ isGraceful }) => isGraceful).map(({ name }) => name));
+  const avoidable = report.requests.filter(({ phase, errors }) => graceful.has(phase) && errors.length > 0);
+  return [
+    ...judgeLoad(report),
+    ...avoidable.map(({ phase, errors }) => `${phase}: a request failed: ${errors[0]}`),
+  ];
+}
+
+const folder = temporaryFolder("cluster");
+try {
+  const problems = await run(folder.path);
+  print(problems.length === 0 ? "passed" : `FAILED\n${[...new Set(problems)].join("\n")}`);
+  process.exitCode = problems.length === 0 ? 0 : 1;
+} finally {
+  folder.remove();
+}

@@ -1,0 +1,49 @@
+import type { S3TestServer } from "@hearth/testing";
+
+import { waitUntil } from "../support/wait-until.ts";
+import { type Cluster, metricOf } from "./cluster.ts";
+import { flood } from "./flood.ts";
+import { print } from "./print.ts";
+
+const ROUND = { durationMs: 8_000, agentCount: 300, perSecond: 150 };
+/**
+ * Less than the profiles of the later rounds take, but enough for garbage that awaits collection.
+ */
+const MAX_GROWTH_MB = 100;
+
+/**
+ * Pushes while uploads hang. Clients must be told to retry, memory must stop growing, and pushes
+ * must succeed again afterwards.
+ *
+ * @returns a sentence for each broken promise.
+ */
+export async function trySlowBucket(cluster: Cluster, s3: S3TestServer): Promise<string[]> {
+  const urls = cluster.members("distributor").map(({ url }) => url);
+  const problems: string[] = [];
+  const sizesMb: number[] = [];
+  s3.plan = ({ operation, key }) => (operation === "put" && key.startsWith("segments/") ? "hang" : undefined);
+  for (let round = 0; round < 4; round++) {
+    const statuses = await flood({ urls, ...ROUND });
+    sizesMb.push(await memoryMb(cluster));
+    print(`slow bucket: responses ${JSON.stringify(Object.fromEntries(statuses))}, ${sizesMb.at(-1)} MB`);
+    for (const status of statuses.keys())
+      if (status !== 429 && status !== 503) problems.push(`slow bucket: a push got status ${status}`);
+  }
+  s3.plan = () => undefined;
+  if (sizesMb[3]! - sizesMb[1]! > MAX_GROWTH_MB)
+    problems.push(`slow bucket: memory keeps growing: ${sizesMb.join(", ")} MB`);
+  const succeeds = async (): Promise<boolean> =>
+    (await flood({ urls, durationMs: 100, agentCount: 1 })).has(200);
+  await waitUntil(succeeds, {
+    timeoutMs: 10_000,
+    what: () => "pushes succeed once the bucket is fast again",
+  });
+  return problems;
+}
+
+/** Resident memory of all distributors and segment writers. */
+async function memoryMb(cluster: Cluster): Promise<number> {
+  const members = [...cluster.members("distributor"), ...cluster.members("segment-writer")];
+  const sizes = await Promise.all(members.map((member) => metricOf(member, "process_resident_memory_bytes")));
+  return Math.round(sizes.reduce((sum, size) => sum + size, 0) / 1e6);
+}

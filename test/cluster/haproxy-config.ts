@@ -47,7 +47,7 @@ function routingRule(route: Route): string {
 
 function backendSection(route: Route, { servers, checksReadiness }: HaproxyOptions): string[] {
   const protocol = route.grpc ? " proto h2" : "";
-  const check = checksReadiness ? " check inter 500ms fall 1 rise 1" : "";
+  const check = checksReadiness ? " check check-proto h1 inter 500ms fall 1 rise 1" : "";
   return [
     `backend ${backendName(route)}`,
     ...(checksReadiness ? ["  option httpchk GET /ready?scope=process", "  timeout check 5s"] : []),

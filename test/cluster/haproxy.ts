@@ -36,7 +36,7 @@ export async function startHaproxy(
   const url = `http://${bind}`;
   try {
     const answers = (): Promise<boolean> =>
-      fetch(`${url}/live`).then(
+      fetch(`${url}/grpc.health.v1.Health/Check`, { method: "POST", headers: { "content-type": "application/json" }, body: "{}" }).then(
         ({ ok }) => ok,
         () => false,
       );

@@ -8,8 +8,9 @@ import { ReadQueue, type ConfirmedRead } from "./read-queue.ts";
 
 export interface RaftSettings {
   /**
-   * A node starts an election after one to two times this many ticks without hearing from a leader.
-   * Also the time limit for peers' responses, disk writes and leadership transfers.
+   * A node starts an election if it hears from no leader for a random time between this many ticks
+   * and twice as many. This is also the time limit for peers' responses, disk writes and leadership
+   * transfers.
    */
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
@@ -105,10 +106,10 @@ export class RaftState {
    * Ticks since this node heard from a leader or restarted the timer. On the leader: ticks since
    * its election.
    */
-  electionElapsed = 0;
-  heartbeatElapsed = 0;
-  /** In ticks. Chosen at random on each change of role or term. */
-  electionTimeout = 0;
+  electionElapsedTicks = 0;
+  heartbeatElapsedTicks = 0;
+  /** Chosen at random on each change of role or term. */
+  electionTimeoutTicks = 0;
   /** Responses in the current election. */
   votes = new Map<NodeId, boolean>();
   /**
@@ -122,7 +123,7 @@ export class RaftState {
   readonly reads = new ReadQueue();
   transferTarget: NodeId | undefined;
   /** Ticks since the transfer to `transferTarget` started. */
-  transferElapsed = 0;
+  transferElapsedTicks = 0;
   /** Only on the leader: uncommitted entries of its term, oldest first. */
   uncommitted: { readonly index: number; readonly sizeBytes: number }[] = [];
   /** Total size of `uncommitted`. */
@@ -187,10 +188,9 @@ export class RaftState {
   }
 
   /**
-   * Whether this node is a voter, or is leaving: it was a voter before the latest configuration,
-   * which is not committed yet. If only leaving voters have that configuration, no other node can
-   * win an election until one of them has led again and replicated it (Raft thesis §4.2.2). A
-   * leaving voter's own vote does not count.
+   * Whether this node is a voter, or a leaving voter whose removal is not committed yet. If only
+   * leaving voters have that configuration, no other node can win an election until one of them has
+   * led again and replicated it (Raft thesis §4.2.2). A leaving voter's own vote does not count.
    */
   get isNeededAsVoter(): boolean {
     const { current, currentIndex } = this.memberships;
@@ -206,7 +206,7 @@ export class RaftState {
   /** Whether this node leads, or heard from a leader within the last `electionTicks`. */
   get hasLiveLeader(): boolean {
     if (this.role === "leader") return true;
-    return this.leader !== undefined && this.electionElapsed < this.settings.electionTicks;
+    return this.leader !== undefined && this.electionElapsedTicks < this.settings.electionTicks;
   }
 }
 
@@ -233,11 +233,11 @@ export function enterTerm(raft: RaftState, term: number): void {
  */
 export function resetElectionTimer(raft: RaftState): void {
   const { electionTicks } = raft.settings;
-  raft.electionElapsed = 0;
-  raft.heartbeatElapsed = 0;
+  raft.electionElapsedTicks = 0;
+  raft.heartbeatElapsedTicks = 0;
   raft.votes.clear();
   raft.ownVoteSeq = undefined;
-  raft.electionTimeout = electionTicks + Math.floor(raft.deps.random() * electionTicks);
+  raft.electionTimeoutTicks = electionTicks + Math.floor(raft.deps.random() * electionTicks);
 }
 
 /** Fails all waiting reads. The caller must retry with a new id. */

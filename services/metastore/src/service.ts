@@ -76,13 +76,16 @@ export interface MetastoreServiceDeps {
    * run time.
    */
   readonly retentionMsOf: (tenant: string) => number;
-  readonly tierAgesOf: TierAges;
+  readonly tierAgesMsOf: TierAges;
   /** If absent, this node makes no placement rules. */
   readonly placement?: AdaptivePlacement;
 }
 
 const MB = 1_000_000;
-/** Size of the log entries to keep before a snapshot. Usually reaches back to the previous one. */
+/**
+ * Total size of the log entries that are kept although a snapshot covers them. This usually reaches
+ * back to the previous snapshot.
+ */
 const TRAILING_BYTES = 2 * SNAPSHOT_BYTES;
 /** A node that is behind by at most this many entries will catch up soon, and may serve. */
 const MAX_LAG_ENTRIES = 10_240;
@@ -275,7 +278,7 @@ export class MetastoreService implements AsyncDisposable {
     const broker = new JobBroker({ ...shared, proposer, ownership, onDeletionsDone }, plan);
     const ownerReader = ownerOnlyReader(reader, ownership);
     const { cleanupGraceMs: graceMs, deletionsPerTenant: maxInForce } = settings;
-    const { placement, retentionMsOf, tierAgesOf, build = { version: "", revision: "" } } = this.#deps;
+    const { placement, retentionMsOf, tierAgesMsOf, build = { version: "", revision: "" } } = this.#deps;
     this.#services = [
       indexService({
         registry,
@@ -287,7 +290,7 @@ export class MetastoreService implements AsyncDisposable {
         ? [placementService({ placement, clock, isLeader, leader: () => log.node?.status().leader })]
         : []),
       compactionService({ broker }),
-      compactionAdminService({ reader, proposer, settings: { plan, graceMs, retentionMsOf, tierAgesOf } }),
+      compactionAdminService({ reader, proposer, settings: { plan, graceMs, retentionMsOf, tierAgesMsOf } }),
       metadataQueryService({ reader: ownerReader, newBlocksWait: () => log.isHeld }),
       tenantService({ reader: ownerReader, deletions, maxInForce }),
       deletionService({ registry: deletions, reader, maxInForce }),

@@ -53,7 +53,7 @@ const BUILD = { version, revision: "", branch: "", buildUser: "", buildDate: "" 
  */
 const UNSUPPORTED_SERVICES = [AdHocProfileService, DebuginfoService, VCSService];
 
-/** What a listener serves. */
+/** The services and routes that one listener serves, and how it identifies tenants. */
 type ListenerContent = Pick<ServerDeps, "services" | "routes" | "resolveTenants">;
 
 const PUBLIC_FLAGS = {
@@ -234,14 +234,14 @@ export class HearthProcess implements AsyncDisposable {
     const parts: Part[] = [];
     if (context.runs("metastore")) {
       const retentionMsOf = (tenant: string): number => limits.limitsFor(tenant).retentionPeriodMs;
-      const tierAgesOf = (tenant: string): Record<string, number> => {
+      const tierAgesMsOf = (tenant: string): Record<string, number> => {
         const { compactionDownsample5mAfterMs, compactionDownsample1hAfterMs } = limits.limitsFor(tenant);
         return { "5m": compactionDownsample5mAfterMs, "1h": compactionDownsample1hAfterMs };
       };
       const placement = new AdaptivePlacement(this.#settings.distributor.placementIntervalMs, (tenant) =>
         adaptationLimitsOf(limits.limitsFor(tenant)),
       );
-      parts.push(await startMetastore(context, { retentionMsOf, tierAgesOf, placement }, this.#fail));
+      parts.push(await startMetastore(context, { retentionMsOf, tierAgesMsOf, placement }, this.#fail));
     }
     if (context.runs("segment-writer")) parts.push(await startSegmentWriter(context));
     if (context.runs("query-backend")) parts.push(await startQueryBackend(context));

@@ -26,9 +26,9 @@ export type OwnershipPlan =
 
 /**
  * Decides who owns the bucket. If the owner record is missing, or was damaged by a power failure or
- * a full disk, the bucket belongs to the metastore whose index knows its blocks. So installations
- * from before owner records keep their bucket, and a metastore that lost its index does not get it.
- * An empty bucket belongs to the first metastore that claims it.
+ * a full disk, the bucket belongs to the metastore whose index knows its blocks. This way,
+ * installations that predate owner records keep their bucket, and a metastore that lost its index
+ * does not get it. An empty bucket belongs to the first metastore that claims it.
  *
  * @param content - called only when the bucket has no owner and is not being taken over.
  */
@@ -61,7 +61,7 @@ const LOST =
 
 /** Kept short: readers only see the first line, and health probes truncate the text. */
 const WAYS_OUT =
-  "this server answers no queries and removes nothing. Use a separate directory (-storage.filesystem.dir), join the owner's cluster " +
+  "this server answers no queries and removes nothing. Use a separate directory (-storage.filesystem.dir or -storage.prefix), join the owner's cluster " +
   "(-metastore.raft.bootstrap-peers), or take over the bucket (npm run rebuild-index, or import a backup). " +
   "If this server's metastore directory was deleted, npm run rebuild-index restores the index.";
 

@@ -8,7 +8,7 @@ import { temporaryFolder } from "../support/temporary-folder.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
 /** The oldest commit from which a cluster can be upgraded. It has the tag `first-chart`. */
-const EARLIER_COMMIT = "HEAD";
+const EARLIER_COMMIT = "baade64bca1c1b5b4d83f59ef2cc244d31ba3af2";
 
 export interface Images {
   readonly current: string;

@@ -18,7 +18,7 @@ spec:
       image: {{ include "hearth.image" (list . $values) | quote }}
       imagePullPolicy: {{ $values.image.pullPolicy }}
       securityContext: {{- toYaml ($values.securityContext | default dict) | nindent 8 }}
-      resources: { requests: { cpu: 10m, memory: 64Mi }, limits: { memory: 256Mi } }
+      resources: { requests: { cpu: 50m, memory: 64Mi }, limits: { memory: 256Mi } }
       command: [hearth-ready]
       args:
         {{- range include "hearth.components" . | fromYaml }}

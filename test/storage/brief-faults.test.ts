@@ -15,12 +15,7 @@ const FAULTS: readonly S3Fault[] = [
 ];
 
 /** This test is about retries, so a busy machine must not make pushes run out of time. */
-const PATIENT = [
-  "-storage.max-retries=8",
-  "-segment-writer.upload-timeout=50s",
-  "-write-path.segment-writer-timeout=55s",
-  "-distributor.push.timeout=60s",
-];
+const PATIENT = ["-storage.max-retries=8", "-segment-writer.upload-timeout=50s"];
 
 it("clients notice no brief storage fault, whichever service and operation it hits", async () => {
   await using hearth = await S3Installation.start(PATIENT);

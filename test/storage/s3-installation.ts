@@ -55,6 +55,9 @@ export class S3Installation implements AsyncDisposable {
       "-target=distributor,segment-writer,metastore,query-frontend,query-backend",
       `-config.file=${join(dir, "hearth.yaml")}`,
       "-metastore.index.dlq-recovery-check-interval=300ms",
+      // The first push starts the worker threads, which may take long on a busy machine.
+      "-write-path.segment-writer-timeout=55s",
+      "-distributor.push.timeout=60s",
     );
     const worker = await start(
       "-target=compaction-worker",

@@ -21,9 +21,15 @@ export const gcsFields = {
   }),
 };
 
-export function* gcsProblems({ gcsBucketName, gcsServiceAccount }: GcsSettings): Generator<string> {
+export function* gcsProblems({
+  gcsBucketName,
+  gcsServiceAccount,
+  gcsEndpoint,
+}: GcsSettings): Generator<string> {
   if (!/^[\w.-]+$/u.test(gcsBucketName))
     yield "-storage.gcs.bucket-name must be the name of a bucket, without gs:// or a path; a path belongs in -storage.prefix";
+  if (gcsEndpoint !== "" && !URL.parse(gcsEndpoint)?.protocol.startsWith("http"))
+    yield "-storage.gcs.endpoint must be an http(s) URL";
   if (gcsServiceAccount !== "" && !isJsonObject(gcsServiceAccount))
     yield "-storage.gcs.service-account must be the contents of a JSON key; to name a file, set GOOGLE_APPLICATION_CREDENTIALS";
 }

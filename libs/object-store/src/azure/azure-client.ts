@@ -6,6 +6,7 @@ import type { ByteRange, ListEntry, ObjectInfo, PutOptions } from "../object-sto
 import { rangeOfResponse, readBody, slicesOf } from "../remote/body.ts";
 import {
   asRequestError,
+  expectGenuine,
   kindOfStatus,
   RequestError,
   type BucketClient,
@@ -62,13 +63,17 @@ class AzureClient implements BucketClient {
       .download(range?.offset, range?.length, { abortSignal, maxRetryRequests: 0 })
       .catch(throwRequestError);
     const body = await readBody(response.readableStreamBody as Readable);
+    expectGenuine(response.blobType !== undefined);
     return range ? rangeOfResponse(body, response.contentRange, range) : body;
   }
 
   async head(key: string, abortSignal: AbortSignal): Promise<ObjectInfo> {
-    return infoOf(
-      await this.#container.getBlobClient(key).getProperties({ abortSignal }).catch(throwRequestError),
-    );
+    const properties = await this.#container
+      .getBlobClient(key)
+      .getProperties({ abortSignal })
+      .catch(throwRequestError);
+    expectGenuine(properties.blobType !== undefined);
+    return infoOf(properties);
   }
 
   async delete(key: string, abortSignal: AbortSignal): Promise<void> {

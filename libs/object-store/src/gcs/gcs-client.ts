@@ -1,11 +1,10 @@
-import { pipeline } from "node:stream/promises";
-import { Storage, type Bucket, type FileMetadata, type GetFilesOptions } from "@google-cloud/storage";
 import type { GcsSettings } from "@hearth/config";
+import { GoogleAuth, type JWTInput } from "google-auth-library";
 
 import type { ByteRange, ListEntry, ObjectInfo, PutOptions } from "../object-store.ts";
-import { md5Of, rangeOfResponse, readBody, slicesOf } from "../remote/body.ts";
+import { md5Of, rangeOfResponse } from "../remote/body.ts";
 import {
-  asRequestError,
+  expectGenuine,
   kindOfStatus,
   PAGE_ENTRIES,
   RequestError,
@@ -15,6 +14,15 @@ import {
   type Page,
   type PageRequest,
 } from "../remote/bucket-client.ts";
+import {
+  encode,
+  HttpClient,
+  queryString,
+  rangeHeader,
+  type HeaderMap,
+  type HttpRequest,
+  type HttpResponse,
+} from "../remote/http-client.ts";
 
 const OPERATIONS = {
   put: { name: "objects.insert", permission: "storage.objects.create" },
@@ -23,84 +31,95 @@ const OPERATIONS = {
   list: { name: "objects.list", permission: "storage.objects.list" },
 };
 
-/** Backstop for abandoned uploads. The library's default of one minute is too short for blocks. */
-const UPLOAD_TIMEOUT_MS = 15 * 60_000;
+const SCOPE = "https://www.googleapis.com/auth/devstorage.read_write";
 
-/**
- * Google Cloud Storage. Canceled requests run to their end in the background: the library accepts
- * no signal, and destroying one of its streams closes the connections of all other requests.
- */
+type Request = Omit<HttpRequest, "origin" | "headers"> & { readonly headers?: HeaderMap };
+
+/** The fields that we read from objects, listings and errors of the JSON API. */
+interface Resource {
+  readonly kind?: string;
+  readonly name?: string;
+  readonly size?: string;
+  readonly updated?: string;
+  readonly items?: readonly Resource[];
+  readonly prefixes?: readonly string[];
+  readonly nextPageToken?: string;
+  readonly error?: { readonly message?: string };
+}
+
+/** Google Cloud Storage through its JSON API. Google's library finds and renews the credentials. */
 export class GcsClient implements BucketClient {
-  readonly #bucket: Bucket;
+  readonly #bucket: string;
+  readonly #origin: string;
+  readonly #objectsPath: string;
   readonly #identity: string;
+  readonly #auth: GoogleAuth;
+  readonly #http: HttpClient;
 
   constructor({ gcsBucketName, gcsServiceAccount, gcsEndpoint }: GcsSettings) {
-    const credentials =
-      gcsServiceAccount === "" ? undefined : (JSON.parse(gcsServiceAccount) as { client_email?: string });
-    const storage = new Storage({
-      retryOptions: { autoRetry: false },
-      ...(credentials ? { credentials } : {}),
-      ...(gcsEndpoint === ""
-        ? {}
-        : { apiEndpoint: gcsEndpoint, useAuthWithCustomEndpoint: !gcsEndpoint.startsWith("http://") }),
-    });
-    this.#bucket = storage.bucket(gcsBucketName);
+    const credentials = gcsServiceAccount === "" ? undefined : (JSON.parse(gcsServiceAccount) as JWTInput);
+    this.#bucket = gcsBucketName;
+    this.#origin = new URL(gcsEndpoint || "https://storage.googleapis.com").origin;
+    this.#objectsPath = `/storage/v1/b/${gcsBucketName}/o`;
     this.#identity = credentials
       ? (credentials.client_email ?? "the account in -storage.gcs.service-account")
       : "the application default credentials";
+    this.#auth = new GoogleAuth({ scopes: SCOPE, ...(credentials ? { credentials } : {}) });
+    this.#http = new HttpClient(this.#origin);
   }
 
-  async put(key: string, bytes: Uint8Array, { ifNoneMatch }: PutOptions): Promise<void> {
-    const metadata = {
-      contentType: "application/octet-stream",
-      md5Hash: (await md5Of(bytes)).toString("base64"),
+  async put(key: string, body: Uint8Array, { ifNoneMatch }: PutOptions, signal: AbortSignal): Promise<void> {
+    const query = queryString({ uploadType: "media", name: key, ifGenerationMatch: ifNoneMatch && "0" });
+    const headers = {
+      "content-type": "application/octet-stream",
+      "x-goog-hash": `md5=${(await md5Of(body)).toString("base64")}`,
     };
-    const upload = this.#bucket.file(key).createWriteStream({
-      resumable: false,
-      timeout: UPLOAD_TIMEOUT_MS,
-      // The server checks the MD5. The library's own check computes CRC32C in JavaScript.
-      validation: false,
-      metadata,
-      ...(ifNoneMatch ? { preconditionOpts: { ifGenerationMatch: 0 } } : {}),
-    });
-    await pipeline(slicesOf(bytes), upload).catch(throwRequestError);
+    const response = await this.#send(
+      { method: "POST", path: `/upload${this.#objectsPath}${query}`, headers, body },
+      signal,
+    );
+    expectGenuine(resourceOf(successful(response)).name === key);
   }
 
-  async get(key: string, range: ByteRange | undefined): Promise<Uint8Array> {
-    const download = this.#bucket.file(key).createReadStream({
-      validation: false,
-      ...(range ? { start: range.offset, end: range.offset + range.length - 1 } : {}),
-    });
-    let contentRange: string | undefined;
-    download.on("response", ({ headers }: { headers: Record<string, string> }) => {
-      contentRange = headers["content-range"];
-    });
-    const body = await this.#onObject(readBody(download));
-    return range ? rangeOfResponse(body, contentRange, range) : body;
+  async get(key: string, range: ByteRange | undefined, signal: AbortSignal): Promise<Uint8Array> {
+    const path = `${this.#pathOf(key)}?alt=media`;
+    const { headers, body } = await this.#sendToObject(
+      { method: "GET", path, headers: rangeHeader(range) },
+      signal,
+    );
+    expectGenuine("x-goog-generation" in headers);
+    return range ? rangeOfResponse(body, headers["content-range"], range) : body;
   }
 
-  async head(key: string): Promise<ObjectInfo> {
-    const [metadata] = await this.#onObject(this.#bucket.file(key).getMetadata());
-    return infoOf(metadata);
+  async head(key: string, signal: AbortSignal): Promise<ObjectInfo> {
+    const object = resourceOf(await this.#sendToObject({ method: "GET", path: this.#pathOf(key) }, signal));
+    expectGenuine(object.name === key);
+    return infoOf(object);
   }
 
-  async delete(key: string): Promise<void> {
-    await this.#onObject(this.#bucket.file(key).delete());
+  async delete(key: string, signal: AbortSignal): Promise<void> {
+    const { status, headers } = await this.#sendToObject(
+      { method: "DELETE", path: this.#pathOf(key) },
+      signal,
+    );
+    expectGenuine(status === 204 || headers["content-type"]?.includes("json") === true);
   }
 
-  async list({ prefix, delimiter, startAfter, token }: PageRequest): Promise<Page> {
-    const [files, , response] = await this.#getFiles({
+  async list({ prefix, delimiter, startAfter, token }: PageRequest, signal: AbortSignal): Promise<Page> {
+    const query = queryString({
       prefix,
-      maxResults: PAGE_ENTRIES,
-      ...(delimiter ? { delimiter } : {}),
-      ...(startAfter ? { startOffset: startAfter } : {}),
-      ...(token ? { pageToken: token } : {}),
+      delimiter,
+      startOffset: startAfter,
+      pageToken: token,
+      maxResults: String(PAGE_ENTRIES),
     });
-    const { prefixes = [], nextPageToken } = response as { prefixes?: string[]; nextPageToken?: string };
-    const objects = files.map(({ name, metadata }): ListEntry => ({
+    const response = await this.#send({ method: "GET", path: this.#objectsPath + query }, signal);
+    const { kind, items = [], prefixes = [], nextPageToken } = resourceOf(successful(response));
+    expectGenuine(kind === "storage#objects");
+    const objects = items.map((item): ListEntry => ({
       type: "object",
-      key: name,
-      ...infoOf(metadata),
+      key: item.name ?? "",
+      ...infoOf(item),
     }));
     const folders = prefixes.map((folder): ListEntry => ({ type: "prefix", prefix: folder }));
     return { entries: [...objects, ...folders], nextToken: nextPageToken || undefined };
@@ -112,44 +131,63 @@ export class GcsClient implements BucketClient {
       name,
       permission: `${permission} on the bucket, which roles/storage.objectUser includes`,
       identity: this.#identity,
-      bucket: this.#bucket.name,
-      endpoint: this.#bucket.storage.apiEndpoint,
+      bucket: this.#bucket,
+      endpoint: this.#origin,
     };
   }
 
-  /** The library shares its connections within the process, and idle ones don't keep it alive. */
-  async [Symbol.asyncDispose](): Promise<void> {}
-
-  #getFiles(options: GetFilesOptions) {
-    return this.#bucket.getFiles({ ...options, autoPaginate: false }).catch(throwRequestError);
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#http[Symbol.asyncDispose]();
   }
 
-  /** Waits for a request about an object, where a 404 can also mean that the bucket is missing. */
-  async #onObject<T>(request: Promise<T>): Promise<T> {
-    try {
-      return await request;
-    } catch (error) {
-      const { code, message } = error as ApiFailure;
-      if (code !== 404) throwRequestError(error);
-      if (!message.includes("No such object")) await this.#getFiles({ maxResults: 1 });
-      throw new RequestError("missing", "HTTP 404");
-    }
+  #pathOf(key: string): string {
+    return `${this.#objectsPath}/${encode(key)}`;
+  }
+
+  /** A 404 can also mean that the bucket is missing. If its text doesn't say, a listing does. */
+  async #sendToObject(request: Request, signal: AbortSignal): Promise<HttpResponse> {
+    const response = await this.#send(request, signal);
+    if (response.status !== 404) return successful(response);
+    if (!textOf(response).includes("No such object"))
+      await this.list({ prefix: "", delimiter: "/", token: undefined }, signal);
+    throw new RequestError("missing", "HTTP 404");
+  }
+
+  async #send(request: Request, signal: AbortSignal): Promise<HttpResponse> {
+    const credentials = this.#origin.startsWith("https:")
+      ? Object.fromEntries(await this.#auth.getRequestHeaders())
+      : {};
+    return this.#http.send(
+      { ...request, origin: this.#origin, headers: { ...request.headers, ...credentials } },
+      signal,
+    );
   }
 }
 
-interface ApiFailure {
-  /** The HTTP status, or the code of a system error. */
-  readonly code?: number | string;
-  readonly message: string;
+/** @throws {RequestError} unless the status is 2xx. */
+function successful(response: HttpResponse): HttpResponse {
+  const { status } = response;
+  if (status < 300) return response;
+  const explanation =
+    status === 404
+      ? "create the bucket, or correct -storage.gcs.bucket-name"
+      : (resourceOf(response).error?.message ?? textOf(response));
+  throw new RequestError(kindOfStatus(status), `HTTP ${status}`, explanation);
 }
 
-function throwRequestError(error: unknown): never {
-  const { code, message } = error as ApiFailure;
-  if (typeof code !== "number") throw asRequestError(error);
-  const explanation = code === 404 ? "create the bucket, or correct -storage.gcs.bucket-name" : message;
-  throw new RequestError(kindOfStatus(code), `HTTP ${code}`, explanation);
+/** Returns an empty resource if the body is not JSON. */
+function resourceOf(response: HttpResponse): Resource {
+  try {
+    return (JSON.parse(textOf(response)) as Resource | null) ?? {};
+  } catch {
+    return {};
+  }
 }
 
-function infoOf({ size = 0, updated = "" }: FileMetadata): ObjectInfo {
+function textOf({ body }: HttpResponse): string {
+  return new TextDecoder().decode(body);
+}
+
+function infoOf({ size = "0", updated = "" }: Resource): ObjectInfo {
   return { sizeBytes: Number(size), modifiedUnixMs: Date.parse(updated) };
 }

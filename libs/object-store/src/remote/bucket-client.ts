@@ -93,3 +93,15 @@ export function asRequestError(error: unknown): RequestError {
   const { code, message } = error as { code?: unknown; message?: string };
   return new RequestError("transient", typeof code === "string" ? code : "RequestFailed", message);
 }
+
+/**
+ * Guards against a proxy that sends a login or maintenance page with status 200, which must not
+ * pass for a stored, damaged or missing object.
+ *
+ * @param isGenuine - whether the response has something that only the storage service sends.
+ */
+export function expectGenuine(isGenuine: boolean): asserts isGenuine {
+  if (isGenuine) return;
+  const explanation = "the response did not come from the storage service; check the endpoint and any proxy";
+  throw new RequestError("transient", "InvalidResponse", explanation);
+}

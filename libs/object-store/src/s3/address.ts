@@ -1,5 +1,7 @@
 import type { S3Settings } from "@hearth/config";
 
+import { encode } from "../remote/http-client.ts";
+
 export interface BucketAddress {
   /** Scheme, host and port. */
   readonly origin: string;
@@ -39,12 +41,4 @@ export function regionOfEndpoint(endpoint: string): string | undefined {
   return /[.-]([a-z]{2}(?:-[a-z]+)+-\d+)\.(?:vpce\.)?(?:amazonaws|backblazeb2|wasabisys|oraclecloud)\.com/u.exec(
     endpoint,
   )?.[1];
-}
-
-/** Percent-encodes everything but the unreserved characters of RFC 3986, as signatures require. */
-export function encode(text: string): string {
-  return encodeURIComponent(text).replaceAll(
-    /[!'()*]/gu,
-    (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`,
-  );
 }

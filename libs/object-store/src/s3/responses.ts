@@ -4,6 +4,7 @@ import { XMLParser } from "fast-xml-parser";
 import type { ListEntry } from "../object-store.ts";
 import {
   asRequestError,
+  expectGenuine,
   kindOfStatus,
   RequestError,
   type FailureKind,
@@ -64,7 +65,7 @@ const KNOWN_CODES: ReadonlyMap<string, readonly [kind: FailureKind, advice?: str
 export function decodePage(body: Uint8Array): Page {
   const text = new TextDecoder().decode(body);
   const result = text.trimEnd().endsWith("</ListBucketResult>") ? parse(text).ListBucketResult : undefined;
-  if (result === undefined) throw notS3Error();
+  expectGenuine(result !== undefined);
   const { IsTruncated, NextContinuationToken, Contents = [], CommonPrefixes = [] } = result;
   const hasMore = IsTruncated === "true";
   if (hasMore && !NextContinuationToken)
@@ -92,10 +93,6 @@ export function responseError(status: number, { Code, Message }: ErrorDocument):
   }
   const [kind, advice] = KNOWN_CODES.get(Code) ?? [kindOfStatus(status)];
   return new RequestError(kind, Code, [advice, Message].filter(Boolean).join(": "));
-}
-
-export function notS3Error(): RequestError {
-  return new RequestError("transient", "InvalidResponse", NOT_S3);
 }
 
 export function connectionError(error: unknown): RequestError {

@@ -7,6 +7,7 @@ import type { ByteRange, ObjectInfo, PutOptions } from "../object-store.ts";
 import { md5Of, placeOfResponse, rangeOfResponse } from "../remote/body.ts";
 import {
   asRequestError,
+  expectGenuine,
   PAGE_ENTRIES,
   type BucketClient,
   type Operation,
@@ -14,9 +15,10 @@ import {
   type Page,
   type PageRequest,
 } from "../remote/bucket-client.ts";
+import { rangeHeader, type HttpResponse } from "../remote/http-client.ts";
 import { encryptionHeaders, type EncryptionHeaders } from "./encryption.ts";
-import { decodePage, notS3Error } from "./responses.ts";
-import { S3Connection, type S3Deps, type S3Response } from "./s3-connection.ts";
+import { decodePage } from "./responses.ts";
+import { S3Connection, type S3Deps } from "./s3-connection.ts";
 
 const NAMES = { put: "PutObject", get: "GetObject", delete: "DeleteObject", list: "ListObjectsV2" };
 
@@ -47,7 +49,6 @@ class S3Client implements BucketClient {
     const headers = {
       ...this.#encryption.put,
       "content-type": "application/octet-stream",
-      "content-length": String(body.length),
       ...(needsMd5 ? { "content-md5": (await md5Of(body)).toString("base64") } : {}),
       ...(ifNoneMatch ? { "if-none-match": ifNoneMatch } : {}),
     };
@@ -76,7 +77,7 @@ class S3Client implements BucketClient {
 
   async delete(key: string, signal: AbortSignal): Promise<void> {
     const { body } = await this.#connection.send({ method: "DELETE", key }, signal);
-    if (body.length > 0) throw notS3Error();
+    expectGenuine(body.length === 0);
   }
 
   async list({ prefix, delimiter, startAfter, token }: PageRequest, signal: AbortSignal): Promise<Page> {
@@ -100,20 +101,19 @@ class S3Client implements BucketClient {
     await this.#connection[Symbol.asyncDispose]();
   }
 
-  async #getObject(key: string, range: ByteRange | undefined, signal: AbortSignal): Promise<S3Response> {
+  async #getObject(key: string, range: ByteRange | undefined, signal: AbortSignal): Promise<HttpResponse> {
     const headers = {
       ...this.#encryption.get,
-      ...(range ? { range: `bytes=${range.offset}-${range.offset + range.length - 1}` } : {}),
+      ...rangeHeader(range),
     };
     return expectObject(await this.#connection.send({ method: "GET", key, headers }, signal));
   }
 }
 
-/** A proxy may send a login or maintenance page with status 200. That must not pass for success. */
-function expectObject(response: S3Response): S3Response {
+function expectObject(response: HttpResponse): HttpResponse {
   const { headers, body } = response;
   const isPage = body.length > 0 && headers["content-type"]?.startsWith("text/html") === true;
-  if (isPage || (headers["etag"] ?? headers["last-modified"]) === undefined) throw notS3Error();
+  expectGenuine(!isPage && ("etag" in headers || "last-modified" in headers));
   return response;
 }
 

@@ -1,16 +1,15 @@
 import { hash } from "node:crypto";
-import { Readable } from "node:stream";
 import type { S3Settings } from "@hearth/config";
 import type { Clock } from "@hearth/runtime";
-import { Agent, EnvHttpProxyAgent, type Dispatcher } from "undici";
 
-import { readBody, sha256Of, slicesOf } from "../remote/body.ts";
+import { sha256Of } from "../remote/body.ts";
 import { RequestError } from "../remote/bucket-client.ts";
-import { bucketAddress, encode, regionOfEndpoint, type BucketAddress } from "./address.ts";
+import { encode, HttpClient, queryString, type HeaderMap, type HttpResponse } from "../remote/http-client.ts";
+import { bucketAddress, regionOfEndpoint, type BucketAddress } from "./address.ts";
 import { fetchCredentials, regionOfEnvironment } from "./aws-environment.ts";
 import { CredentialCache } from "./credentials.ts";
 import { connectionError, decodeError, responseError } from "./responses.ts";
-import { signedHeaders, type HeaderMap, type Signer, type UnsignedRequest } from "./signature.ts";
+import { signedHeaders, type Signer, type UnsignedRequest } from "./signature.ts";
 
 export interface S3Request {
   readonly method: "GET" | "PUT" | "DELETE";
@@ -22,12 +21,6 @@ export interface S3Request {
   readonly body?: Uint8Array;
 }
 
-export interface S3Response {
-  readonly status: number;
-  readonly headers: HeaderMap;
-  readonly body: Uint8Array;
-}
-
 export interface S3Deps {
   readonly clock: Clock;
   /** Certificate authorities in PEM format that replace the built-in ones. */
@@ -36,9 +29,6 @@ export interface S3Deps {
 
 const EMPTY_HASH = hash("sha256", "");
 const CREDENTIAL_CODES = /Token|InvalidAccessKeyId|SignatureDoesNotMatch/u;
-const LOOPBACK = /^(?:localhost|127\.[\d.]+|\[::1\])(?::|$)/u;
-/** AWS closes idle connections after about 20 seconds. Closing first avoids failed requests. */
-const IDLE_CONNECTION_MS = 15_000;
 
 /**
  * Sends signed requests to one bucket over pooled connections. When the server complains about the
@@ -48,7 +38,7 @@ export class S3Connection implements AsyncDisposable {
   readonly #settings: S3Settings;
   readonly #clock: Clock;
   readonly #credentials: CredentialCache;
-  readonly #http: Dispatcher;
+  readonly #http: HttpClient;
   #region: string;
   #address: BucketAddress;
   /** The server's time minus ours. */
@@ -69,14 +59,7 @@ export class S3Connection implements AsyncDisposable {
       rejectUnauthorized: !settings.s3InsecureSkipVerify,
       timeout: settings.s3ConnectTimeoutMs,
     };
-    const options = {
-      connect,
-      connections: settings.s3MaxConnections || null,
-      keepAliveTimeout: IDLE_CONNECTION_MS,
-    };
-    this.#http = LOOPBACK.test(this.#address.host)
-      ? new Agent(options)
-      : new EnvHttpProxyAgent({ ...options, requestTls: connect });
+    this.#http = new HttpClient(this.#address.origin, { connect, maxConnections: settings.s3MaxConnections });
   }
 
   get endpoint(): string {
@@ -88,7 +71,7 @@ export class S3Connection implements AsyncDisposable {
   }
 
   /** @throws {RequestError} unless the status is 2xx. */
-  async send(request: S3Request, signal: AbortSignal): Promise<S3Response> {
+  async send(request: S3Request, signal: AbortSignal): Promise<HttpResponse> {
     const bodyHash = request.body ? (await sha256Of(request.body)).toString("hex") : EMPTY_HASH;
     const signer: Signer = {
       version: this.#settings.s3SignatureVersion,
@@ -97,46 +80,37 @@ export class S3Connection implements AsyncDisposable {
       date: new Date(this.#clock.nowMs() + this.#skewMs),
     };
     const unsigned = this.#addressed(request, bodyHash);
-    const response = await this.#exchange({
+    const { method, body } = request;
+    const signed = {
+      method,
       origin: this.#address.origin,
-      method: request.method,
       path: unsigned.path,
       headers: signedHeaders(unsigned, signer),
-      body: request.body?.length ? Readable.from(slicesOf(request.body)) : null,
-      signal,
+      body,
+    };
+    const response = await this.#http.send(signed, signal).catch((error: unknown) => {
+      throw connectionError(error);
     });
     if (response.status >= 300) throw this.#learnFrom(response, signer);
     return response;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#http.destroy();
+    await this.#http[Symbol.asyncDispose]();
   }
 
   #addressed({ method, key, query = {}, headers }: S3Request, bodyHash: string): UnsignedRequest {
     const object = key.split("/").map(encode).join("/");
-    const parameters = Object.entries(query).flatMap(([name, value]) =>
-      value ? [`${name}=${encode(value)}`] : [],
-    );
     return {
       method,
-      path: `${this.#address.path}/${object}${parameters.length > 0 ? `?${parameters.join("&")}` : ""}`,
+      path: `${this.#address.path}/${object}${queryString(query)}`,
       resource: `/${encode(this.#settings.s3BucketName)}/${object}`,
-      headers: { ...headers, host: this.#address.host, "user-agent": "hearth" },
+      headers: { ...headers, host: this.#address.host },
       bodyHash,
     };
   }
 
-  async #exchange(request: Dispatcher.RequestOptions): Promise<S3Response> {
-    try {
-      const { statusCode, headers, body } = await this.#http.request(request);
-      return { status: statusCode, headers: headers as HeaderMap, body: await readBody(body) };
-    } catch (error) {
-      throw connectionError(error);
-    }
-  }
-
-  #learnFrom({ status, headers, body }: S3Response, signer: Signer): RequestError {
+  #learnFrom({ status, headers, body }: HttpResponse, signer: Signer): RequestError {
     const document = decodeError(body);
     const error = responseError(status, document);
     if (CREDENTIAL_CODES.test(error.code)) this.#credentials.reject(signer.credentials);

@@ -1,10 +1,8 @@
 import { createHmac } from "node:crypto";
 import { signV4 } from "minio/dist/esm/signing.mjs";
 
+import type { HeaderMap } from "../remote/http-client.ts";
 import type { Credentials } from "./credentials.ts";
-
-/** Header names are in lowercase. */
-export type HeaderMap = Readonly<Record<string, string>>;
 
 export interface UnsignedRequest {
   readonly method: string;

@@ -1,0 +1,70 @@
+/** Covers the faults that emulators don't produce. `real-servers/` covers normal operation. */
+import { once } from "node:events";
+import { createServer, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { describe, expect, it } from "@jest/globals";
+
+import { names } from "./object-store-contract.ts";
+import { openStore, reportOf, signal } from "./open-store.ts";
+
+const PAGE = "<html>Please sign in</html>";
+
+function page(response: ServerResponse, status: number): void {
+  response
+    .writeHead(status, { "content-type": "text/html", "content-length": PAGE.length, etag: '"1"' })
+    .end(PAGE);
+}
+
+function truncated(response: ServerResponse, status: number): void {
+  response
+    .writeHead(status, { "content-length": 100, etag: '"1"' })
+    .write("{", () => response.socket?.resetAndDestroy());
+}
+
+describe.each([
+  {
+    backend: "gcs",
+    permission: "storage.objects.",
+    flags: (url: string) => ["gcs.bucket-name=b", `gcs.endpoint=${url}`],
+  },
+  {
+    backend: "azure",
+    permission: "the role",
+    flags: (url: string) => [
+      "azure.container-name=b",
+      `azure.connection-string=BlobEndpoint=${url}/a;SharedAccessSignature=sig=hunter2`,
+    ],
+  },
+])("$backend", ({ backend, permission, flags }) => {
+  it.each([
+    { status: 200, respond: page },
+    { status: 403, respond: page },
+    { status: 404, respond: page },
+    { status: 200, respond: truncated },
+    { status: 503, respond: truncated },
+  ])(
+    "is unavailable after status $status ($respond.name), and reveals no secret",
+    async ({ status, respond }) => {
+      await using server = createServer((request, response) =>
+        request.resume().on("end", () => respond(response, status)),
+      );
+      await once(server.listen(0, "127.0.0.1"), "listening");
+      const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+      await using store = await openStore(
+        [`backend=${backend}`, "max-retries=0", ...flags(url)].map((flag) => `-storage.${flag}`),
+      );
+      const operations = [
+        store.put("k", Uint8Array.of(1), {}, signal),
+        store.getRange("k", { offset: 0, length: 100 }, signal),
+        store.head("k", signal),
+        store.delete("k", signal),
+        names(store, "", {}),
+      ];
+      for (const report of await Promise.all(operations.map(reportOf))) {
+        expect(report).not.toContain("hunter2");
+        expect(report.includes(`needs ${permission}`)).toBe(status === 403);
+      }
+    },
+    120_000,
+  );
+});

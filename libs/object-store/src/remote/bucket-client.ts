@@ -30,7 +30,7 @@ export interface OperationFacts {
 }
 
 /** Entries per page of a listing. Pages are parsed on the main thread, so they must be small. */
-export const PAGE_ENTRIES = 500;
+export const PAGE_ENTRIES = 250;
 
 export interface PageRequest extends ListOptions {
   readonly prefix: string;

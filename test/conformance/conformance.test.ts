@@ -11,13 +11,13 @@ import { meaningOf } from "./meaning.ts";
 describe("responses agree with those of Grafana Pyroscope", () => {
   const folder = temporaryFolder("conformance");
   const running = process.env["CONFORMANCE_URL"];
-  let server: Pick<ServerProcess, "url" | typeof Symbol.asyncDispose>;
+  let server: Pick<ServerProcess, "url" | "logs" | typeof Symbol.asyncDispose>;
 
   beforeAll(async () => {
     server =
       running === undefined
         ? await ServerProcess.start({ dir: folder.path, flags: goldenFlags })
-        : { url: running, [Symbol.asyncDispose]: () => Promise.resolve() };
+        : { url: running, logs: "", [Symbol.asyncDispose]: () => Promise.resolve() };
   });
 
   afterAll(async () => {
@@ -27,6 +27,10 @@ describe("responses agree with those of Grafana Pyroscope", () => {
 
   it.each(loadGoldenCases())("$name: $about", async (golden) => {
     expect(await replayCase(server.url, golden)).toEqual([]);
+  });
+
+  it("none of the requests makes Node print a warning", () => {
+    expect(server.logs).not.toMatch(/^\(node:\d+\) \w*Warning/mu);
   });
 });
 

@@ -42,6 +42,8 @@ export interface ConnectionLimits {
 }
 
 const MAX_HEADER_BYTES = 16 << 10;
+/** Limits, metrics, tracing and Fastify all wait for `close`. Node would report a leak at 11. */
+const MAX_RESPONSE_LISTENERS = 20;
 /**
  * Large windows, so that a push of several megabytes need not wait for an acknowledgment every 64
  * KiB.
@@ -138,6 +140,7 @@ export class DualProtocolServer extends Http1Server {
   }
 
   #onRequest(request: IncomingMessage | Http2ServerRequest, response: ServerResponse): void {
+    response.setMaxListeners(MAX_RESPONSE_LISTENERS);
     if ("stream" in request) {
       const { session, endAfterHeaders } = request.stream;
       // For a request without a body, `complete` stays false until the request is read, although

@@ -63,6 +63,16 @@ describe("HealthCheckedTransport", () => {
     expect(await call()).toBe("answered after 1");
   });
 
+  it("is more patient for a while with a process that was only overloaded", async () => {
+    const { clock, peer, call } = setUp({ callMs: 5_000, checkMs: 2_000 });
+    expect(await call()).toBe("failed after 1750");
+    peer.checkMs = 1;
+    await clock.advance(2_000);
+    peer.checkMs = 2_000;
+    expect(await call()).toBe("answered after 5000");
+    expect(await call()).toBe("failed after 1750");
+  });
+
   it("keeps waiting if there is no other process", async () => {
     expect(await setUp({ callMs: 9_000, checkMs: 9_000 }, false).call()).toBe("answered after 9000");
   });

@@ -7,7 +7,7 @@
  * would cost a large cluster more than its idle processes do.
  */
 import { createClient, type Transport } from "@connectrpc/connect";
-import { UnavailableError } from "@hearth/errors";
+import { Code, DomainError, UnavailableError } from "@hearth/errors";
 import { Health } from "@hearth/proto/grpc/health/v1";
 import type { ClosableTransport } from "@hearth/rpc";
 import { childController, type Clock, TaskGroup } from "@hearth/runtime";
@@ -18,6 +18,11 @@ import { outcomeOf } from "./connection.ts";
 /** Longer than a segment stays open, so that ordinary pushes rarely cause a check. */
 const SILENCE_MS = 750;
 const CHECK_TIMEOUT_MS = 1_000;
+/**
+ * A process that answers after a check has timed out was only overloaded. Repeating its calls
+ * elsewhere adds to the load, so for a while, its checks may take longer.
+ */
+const OVERLOAD = { checkTimeoutMs: 4_000, durationMs: 30_000 };
 
 export interface HealthCheckDeps {
   readonly dial: () => ClosableTransport;
@@ -38,6 +43,8 @@ export class HealthCheckedTransport implements Transport, AsyncDisposable {
   #calls: ClosableTransport;
   #state: "healthy" | "suspected" | "unhealthy" = "healthy";
   #silentSinceMs = 0;
+  #hasTimedOut = false;
+  #overloadedUntilMs = -Infinity;
   #isWatching = false;
   #isClosing = false;
 
@@ -100,10 +107,11 @@ export class HealthCheckedTransport implements Transport, AsyncDisposable {
   /** Any status counts as an answer: a metastore may lead before it reports that it is ready. */
   async #check(stop: AbortSignal): Promise<void> {
     const silentSinceMs = this.#silentSinceMs;
+    const isOverloaded = this.#deps.clock.monotonicMs() < this.#overloadedUntilMs;
     try {
       await createClient(Health, this.#checks).check(
         { service: "process" },
-        { signal: stop, timeoutMs: CHECK_TIMEOUT_MS },
+        { signal: stop, timeoutMs: isOverloaded ? OVERLOAD.checkTimeoutMs : CHECK_TIMEOUT_MS },
       );
       this.#noteAnswer();
     } catch (error) {
@@ -117,6 +125,8 @@ export class HealthCheckedTransport implements Transport, AsyncDisposable {
     if (!this.isHealthy) this.#deps.logger.info("a process answers again", { address: this.#address });
     this.#state = "healthy";
     this.#silentSinceMs = this.#deps.clock.monotonicMs();
+    if (this.#hasTimedOut) this.#overloadedUntilMs = this.#silentSinceMs + OVERLOAD.durationMs;
+    this.#hasTimedOut = false;
   }
 
   #noteFailure(error: unknown): void {
@@ -125,6 +135,7 @@ export class HealthCheckedTransport implements Transport, AsyncDisposable {
       if (!this.#isClosing) this.#redial();
     }
     this.#state = "unhealthy";
+    this.#hasTimedOut = error instanceof DomainError && error.code === Code.DeadlineExceeded;
     this.#silentSinceMs = this.#deps.clock.monotonicMs();
     if (this.#deps.hasAlternative()) for (const call of this.#pending) call.abort(this.#unhealthyError());
   }

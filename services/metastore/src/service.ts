@@ -20,6 +20,7 @@ import { startLeaderLoops } from "./leader/leader-loops.ts";
 import { BucketOwnership } from "./leader/ownership/bucket-ownership.ts";
 import { ownerOnlyReader } from "./leader/ownership/owner-only-reader.ts";
 import { BlockRegistry } from "./leader/proposals/block-registry.ts";
+import { notLeader } from "./raft/node/not-leader.ts";
 import { CommandProposer } from "./leader/proposals/command-proposer.ts";
 import { DeletionRegistry } from "./leader/proposals/deletion-registry.ts";
 import { CompactionMetrics } from "./metrics/compaction-metrics.ts";
@@ -268,7 +269,10 @@ export class MetastoreService implements AsyncDisposable {
     const shared = { log, stateMachine, clock, commandVersion, metrics };
     const reader = new StateReader(shared);
     const expectOwner = (signal: AbortSignal): Promise<void> | undefined => ownership.expect(signal);
-    const proposer = new CommandProposer({ ...shared, expectOwner }, settings);
+    const expectLeader = (): void => {
+      if (!isLeader()) throw notLeader(log.node?.status().leader);
+    };
+    const proposer = new CommandProposer({ ...shared, expectLeader, expectOwner }, settings);
     const ownership = new BucketOwnership({ ...this.#deps, metrics, proposer, reader, state, isLeader });
     this.#ownership = ownership;
     const registry = new BlockRegistry({ ...shared, proposer, objectStore });

@@ -65,7 +65,7 @@ export class JobBroker {
   async poll(request: PollJobsRequest, signal: AbortSignal): Promise<WorkOrder> {
     const { proposer, metrics, ownership } = this.#deps;
     if (request.worker === "") throw new InvalidArgumentError("worker must not be empty");
-    if (proposer.commandVersion < COMPACTION_VERSION) {
+    if (!proposer.supports(COMPACTION_VERSION)) {
       throw new UnavailableError(
         "compaction is suspended while a metastore node runs an older version: upgrade all nodes",
       );

@@ -84,7 +84,7 @@ async function releaseBlocks(
   if (givesUp && ids.length === 0) {
     throw new InvalidArgumentError("blocks: name the blocks to give up, since their data will be deleted");
   }
-  if (proposer.commandVersion < (givesUp ? GIVE_UP_VERSION : RELEASE_VERSION)) {
+  if (!proposer.supports(givesUp ? GIVE_UP_VERSION : RELEASE_VERSION)) {
     throw new FailedPreconditionError(
       "blocks cannot be released or given up while a metastore node runs an older version: upgrade all of them",
     );

@@ -1,6 +1,6 @@
 import { access } from "node:fs/promises";
 import { createClient, type Transport } from "@connectrpc/connect";
-import { metastoreClients } from "@hearth/clients";
+import { GroupTransport, metastoreClients } from "@hearth/clients";
 import type { AllSettings } from "@hearth/config";
 import { FailedPreconditionError, UnavailableError } from "@hearth/errors";
 import {
@@ -98,7 +98,9 @@ async function connectToOwner(
   const { addresses } = context.settings;
   const isRemote = addresses.metastore !== "";
   const checks = isRemote ? [] : await startOwnMetastore(context, onFatal);
-  const transport = isRemote ? await context.openPool(addresses.metastore) : context.inProcess();
+  const transport = isRemote
+    ? new GroupTransport(await context.openPool(addresses.metastore), context)
+    : context.inProcess();
   const { index } = metastoreClients(transport);
   const takeOver = () => index.takeOverBucket({}, { signal });
   // A remote group may be electing a leader, so retry. A metastore in this process is the leader,

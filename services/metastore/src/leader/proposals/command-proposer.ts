@@ -14,6 +14,8 @@ export interface CommandProposerDeps {
   readonly clock: Clock;
   /** Returns the version to encode commands in. */
   readonly commandVersion: () => number;
+  /** Throws a `NotLeaderError` on a node that does not lead. If absent, the node leads. */
+  readonly expectLeader?: () => void;
   readonly metrics: MetastoreMetrics;
   /** See `BucketOwnership.expect`. If absent, commands are proposed without a check. */
   readonly expectOwner?: (signal: AbortSignal) => Promise<void> | undefined;
@@ -39,6 +41,17 @@ export class CommandProposer {
 
   get commandVersion(): number {
     return this.#deps.commandVersion();
+  }
+
+  /**
+   * Whether all nodes can apply commands of this version.
+   *
+   * @throws {NotLeaderError} on followers, which do not know their peers' versions.
+   */
+  supports(version: number): boolean {
+    if (this.commandVersion >= version) return true;
+    this.#deps.expectLeader?.();
+    return false;
   }
 
   /** Log time on this node, Unix milliseconds. */

@@ -42,7 +42,7 @@ export class DeletionRegistry {
   async request(request: DeletionRequest, signal: AbortSignal): Promise<Deletion> {
     const { proposer, stateMachine, logger } = this.#deps;
     checkRequest(request);
-    if (proposer.commandVersion < DELETION_VERSION) {
+    if (!proposer.supports(DELETION_VERSION)) {
       throw new FailedPreconditionError(
         "deletion is suspended while a metastore node runs an older version: upgrade all nodes",
       );

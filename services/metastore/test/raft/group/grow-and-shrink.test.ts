@@ -5,7 +5,12 @@ import { join } from "node:path";
 import { createClient } from "@connectrpc/connect";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { NotLeaderError, UnavailableError } from "@hearth/errors";
-import { IndexService } from "@hearth/proto/hearth/metastore/v1";
+import {
+  CompactionAdminService,
+  CompactionService,
+  IndexService,
+  TenantService,
+} from "@hearth/proto/hearth/metastore/v1";
 import { inProcessTransport } from "@hearth/rpc";
 import { seededRandom, systemClock } from "@hearth/runtime";
 
@@ -66,6 +71,18 @@ class Registering {
   }
 }
 
+/** A follower does not know its peers' versions, and must not conclude that they are too old. */
+async function expectReferralToLeader({ metastore }: GroupMember): Promise<void> {
+  const transport = inProcessTransport(metastore.services, []);
+  for (const call of [
+    () => createClient(CompactionAdminService, transport).releaseBlocks({}),
+    () => createClient(CompactionService, transport).pollJobs({ worker: "worker" }),
+    () => createClient(TenantService, transport).deleteTenant({ tenant: "acme" }),
+  ]) {
+    await expect(call()).rejects.toThrow(NotLeaderError);
+  }
+}
+
 describe("a metastore that grows from one node to three, and back", () => {
   let folder: string;
   const opened = new AsyncDisposableStack();
@@ -105,6 +122,7 @@ describe("a metastore that grows from one node to three, and back", () => {
       for (const member of members) {
         expect((await blocksOf(member, acknowledged)).toSorted()).toEqual(acknowledged.toSorted());
       }
+      await expectReferralToLeader(members[1]!);
 
       for (const name of others) {
         await leader.admin.removeNode({ serverId: name, currentTerm: 0xffff_ffff_ffff_ffffn });

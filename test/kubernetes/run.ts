@@ -28,6 +28,8 @@ const COMPONENTS = [
   "query-frontend",
   "query-backend",
 ];
+/** The load leaves most of two cores to the pods that start. */
+const LOAD = { agentCount: 4, pauseMs: 500 };
 const SCENARIOS = { "single-binary": testSingleBinary, microservices: testMicroservices };
 
 const { values: options } = parseArgs({ options: { only: { type: "string" }, keep: { type: "boolean" } } });
@@ -50,7 +52,7 @@ async function testSingleBinary(release: Release): Promise<void> {
   await step("push and query with each protocol", () => checkClients(namespace, proxy.url));
   await step("reload the overrides", () => checkOverrides(release, proxy.url));
 
-  await using load = SteadyLoad.start({ url: proxy.url });
+  await using load = SteadyLoad.start({ ...LOAD, url: proxy.url });
   await disrupt(load, "kill the process", () => killProcess(release, "all"));
   await disrupt(load, "grow to three pods", () => release.apply({ "pyroscope.replicaCount": 3 }));
   await assert.rejects(release.submit({ "pyroscope.replicaCount": 1 }), /3 metastore nodes are running/u);
@@ -67,7 +69,7 @@ async function testMicroservices(release: Release): Promise<void> {
   await step("helm test", () => release.test());
   using proxy = await startProxy(namespace, images.tools, (component) => `hearth-${component}`);
 
-  await using load = SteadyLoad.start({ url: proxy.url });
+  await using load = SteadyLoad.start({ ...LOAD, url: proxy.url });
   await disrupt(load, "run undisturbed", () => systemClock.sleep(20_000));
   await disrupt(load, "upgrade every component", () => upgrade(release));
   await disrupt(load, "push and query with each protocol", () => checkClients(namespace, proxy.url));

@@ -85,7 +85,11 @@ export async function openStorage(
     return { type: "refused", reason: "UNREADABLE", cause: examined.cause };
   }
   try {
-    return await carryOut({ ...examined, membership: await checkedMembership(examined, cluster) }, deps);
+    return await carryOut(
+      { ...examined, membership: await checkedMembership(examined, cluster) },
+      cluster,
+      deps,
+    );
   } catch (error) {
     // Otherwise, the files would still be locked at the next attempt.
     await closeExamined(examined);
@@ -206,12 +210,10 @@ async function planFrom(
  */
 async function checkedMembership(examined: ExaminedStorage, cluster: ClusterSettings): Promise<Membership> {
   const { plan, identity, log, membership } = examined;
+  if (plan.type !== "start" || !examined.isMembershipOfSettings) return membership;
+  const founding = foundingMembership(identity, cluster);
   const isFounder = identity.nodeId === firstIdentity(identityOf(cluster)).nodeId;
-  if (plan.type !== "start" || !examined.isMembershipOfSettings || !isFounder) return membership;
-  const founders = [cluster.initialPeers, [cluster.nodeName]].find(
-    (peers) => firstIdentity({ ...identityOf(cluster), peers }).clusterId === identity.clusterId,
-  );
-  if (founders) return bootstrapMembership(founders);
+  if (founding || !isFounder) return founding ?? membership;
   for await (const { index, entry } of log.entries(0)) {
     if (entry?.type === "membership" && index <= plan.end.index) return membership;
   }
@@ -221,7 +223,24 @@ async function checkedMembership(examined: ExaminedStorage, cluster: ClusterSett
   );
 }
 
-async function carryOut(examined: ExaminedStorage, deps: StorageDeps): Promise<StorageOutcome> {
+/**
+ * Finds the founders of a group among the peers in the settings, which may also list nodes that
+ * were added later. The log's first change of members is valid only after the true founders.
+ */
+function foundingMembership({ clusterId }: Identity, cluster: ClusterSettings): Membership | undefined {
+  const { initialPeers, nodeName } = cluster;
+  const guesses = initialPeers.flatMap((peer, index) => [[peer], initialPeers.slice(0, index + 1)]);
+  const founders = [...guesses, [nodeName]].find(
+    (peers) => firstIdentity({ ...identityOf(cluster), peers }).clusterId === clusterId,
+  );
+  return founders && bootstrapMembership(founders);
+}
+
+async function carryOut(
+  examined: ExaminedStorage,
+  cluster: ClusterSettings,
+  deps: StorageDeps,
+): Promise<StorageOutcome> {
   const { plan, log, membership } = examined;
   if (plan.type === "refuse") {
     await closeExamined(examined);
@@ -241,7 +260,7 @@ async function carryOut(examined: ExaminedStorage, deps: StorageDeps): Promise<S
       hardStateFile,
       hardState,
       snapshot,
-      membership,
+      membership: foundingMembership(identity, cluster) ?? membership,
       start: snapshot,
       end: snapshot,
     };

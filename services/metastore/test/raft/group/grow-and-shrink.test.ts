@@ -110,9 +110,13 @@ describe("a metastore that grows from one node to three, and back", () => {
       await until(async () => registering.acknowledged.length > 20);
 
       for (const [at, name] of others.entries()) {
-        // The settings name the existing node but not the new one, because it is not an initial
-        // member.
-        const joining = { name, names: [first], more: { bootstrapPeers: [first] }, bucket };
+        // One new node names only the founder. The other names all three, as the Helm chart does.
+        const joining = {
+          name,
+          names: [first],
+          more: { bootstrapPeers: at === 0 ? [first] : names },
+          bucket,
+        };
         members.push(await startMember(join(folder, String(at + 1)), joining, opened));
         await until(async () => (await votersOf(leader)).includes(name));
       }

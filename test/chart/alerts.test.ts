@@ -33,9 +33,11 @@ it(
       flags: [`-runtime-config.file=${overrides}`],
     });
     const page = await (await fetch(`${server.url}/metrics`)).text();
-    const exported = new Set([...page.matchAll(/^# TYPE (\w+) (\w+)/gmu)].flatMap(([, name, type]) =>
-      type === "histogram" ? [`${name}_bucket`, `${name}_count`] : name,
-    ));
+    const exported = new Set(
+      [...page.matchAll(/^# TYPE (\w+) (\w+)/gmu)].flatMap(([, name, type]) =>
+        type === "histogram" ? [`${name}_bucket`, `${name}_count`] : name,
+      ),
+    );
     const used = rules.flatMap(({ expr }) => expr.match(/\w+(?=\{)/gu) ?? []);
     // Prometheus itself records `up`.
     expect(used.filter((name) => !exported.has(name))).toEqual(["up"]);

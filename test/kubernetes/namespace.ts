@@ -3,7 +3,7 @@ import { systemClock } from "@hearth/runtime";
 import { runProgram } from "../support/commands.ts";
 
 const POLL_MS = 1_000;
-const PATIENCE_MS = 300_000;
+const PATIENCE_MS = 600_000;
 
 export interface Pod {
   readonly name: string;

@@ -48,17 +48,24 @@ async function run(dir: string): Promise<string[]> {
 
 async function disruptUnderLoad(cluster: Cluster, url: string): Promise<string[]> {
   // With this many services, every writer is likely to get some.
-  await using load = SteadyLoad.start({ url, agentCount: 16 });
+  await using load = SteadyLoad.start({ url, agentCount: 12, pauseMs: 500 });
   await load.during("start", async () => {});
+  const failures: string[] = [];
   for (const disruption of disruptions.filter(({ name }) => selection.test(name))) {
     print(disruption.name);
-    await load.during(disruption.name, () => disruption.run(cluster));
+    try {
+      await load.during(disruption.name, () => disruption.run(cluster));
+    } catch (error) {
+      failures.push(`${disruption.name}: ${(error as Error).message}`);
+      break;
+    }
   }
   const report = await load.finish();
   print(`\n${describeLoad(report)}`);
   const graceful = new Set(disruptions.filter(({ isGraceful }) => isGraceful).map(({ name }) => name));
   const avoidable = report.requests.filter(({ phase, errors }) => graceful.has(phase) && errors.length > 0);
   return [
+    ...failures,
     ...judgeLoad(report),
     ...avoidable.map(({ phase, errors }) => `${phase}: a request failed: ${errors[0]}`),
   ];

@@ -1,0 +1,120 @@
+import type { BlockMeta } from "@hearth/block";
+import { invariant } from "@hearth/errors";
+
+import { defaultCompactionSettings } from "../../services/metastore/src/compaction/compaction-settings.ts";
+import type { Job } from "../../services/metastore/src/compaction/job-table.ts";
+import type { JobOutcome, JobReport, Poll } from "../../services/metastore/src/compaction/poll.ts";
+import { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
+import { type FlushSettings, planFlush } from "../../services/segment-writer/src/flush/plan-flush.ts";
+import { segmentOf } from "./place-load.ts";
+import { blockOf, START_MS, type Stream, sum, WIRE_BYTES_PER_PROFILE } from "./workload.ts";
+
+export const HOUR_MS = 3_600_000;
+
+export interface ShardLoad {
+  readonly streams: readonly Stream[];
+  /** Time between two segments. */
+  readonly stepMs: number;
+}
+
+/** What happens in one shard during one hour. */
+export interface ShardHour {
+  /** Number, total size and total time span of new blocks, by level. */
+  readonly levels: readonly { count: number; sizeBytes: number; spanMs: number }[];
+  jobCount: number;
+  /** Datasets that compaction reads. */
+  readCount: number;
+}
+
+export const POLL: Poll = {
+  worker: "worker",
+  jobCapacity: 100,
+  byteCapacity: Number.MAX_SAFE_INTEGER,
+  held: [],
+  reports: [],
+  settings: defaultCompactionSettings,
+  appliesDeletions: true,
+  sumsRows: true,
+};
+
+/** Asks the segment writer's planner, millisecond by millisecond, when it closes a segment. */
+export function segmentDurationMs(streams: readonly Stream[], settings: FlushSettings): number {
+  const bytesPerMs = (sum(streams.map((stream) => stream.profilesPerSecond)) * WIRE_BYTES_PER_PROFILE) / 1000;
+  const shard = { openedAtMs: 0, lastClosedAtMs: 0, isBuilding: false, isDraining: false };
+  let nowMs = 1;
+  while (planFlush({ ...shard, bufferedBytes: nowMs * bytesPerMs }, nowMs, settings).type !== "flush")
+    nowMs++;
+  return nowMs;
+}
+
+/**
+ * Feeds the segments of one shard to a metastore, with a worker that finishes each job by its next
+ * poll. Tombstones are forgotten after 2.25 hours, so the state is steady after 2.5.
+ *
+ * @returns the figures of the last hour, and the final state.
+ */
+export function runShard({ streams, stepMs }: ShardLoad): { hour: ShardHour; state: MetastoreState } {
+  const state = new MetastoreState();
+  const [warmUp, hour] = [emptyHour(), emptyHour()];
+  let reports: JobReport[] = [];
+  for (let atMs = 0; atMs < 2.5 * HOUR_MS; atMs += stepMs) {
+    const tally = atMs < 1.5 * HOUR_MS ? warmUp : hour;
+    const nowMs = START_MS + atMs + stepMs;
+    const segment = segmentOf(streams, 1, nowMs - stepMs, stepMs);
+    state.compaction.addBlock(segment, nowMs);
+    count(tally, segment);
+    if (atMs % 2_000 >= stepMs) continue;
+    const { assigned, refusals } = state.compaction.poll({ ...POLL, reports }, nowMs);
+    invariant(refusals.length === 0, `a report was refused: ${refusals[0]?.reason}`);
+    reports = assigned.map((claim) => ({
+      claim,
+      outcome: runJob(state.compaction.jobs.get(claim.job)!, state, tally),
+    }));
+  }
+  return { hour, state };
+}
+
+function runJob(job: Job, { index }: MetastoreState, tally: ShardHour): JobOutcome {
+  if (job.type === "removal") return { type: "removed" };
+  const datasets = job.blocks.flatMap((id) => index.get(id)!.datasets);
+  tally.jobCount++;
+  tally.readCount += datasets.length;
+  const outputs = Array.from(
+    Map.groupBy(datasets, ({ tenant }) => tenant),
+    ([tenant, own]) => {
+      const block = blockOf({
+        tenant,
+        shard: job.shard,
+        level: job.level + 1,
+        minTimeMs: Math.min(...own.map(({ minTimeMs }) => minTimeMs)),
+        maxTimeMs: Math.max(...own.map(({ maxTimeMs }) => maxTimeMs)),
+        datasets: Array.from(
+          Map.groupBy(own, ({ service }) => service),
+          ([service, parts]) => ({
+            tenant,
+            service,
+            profileCount: sum(parts.map(({ profileCount }) => profileCount)),
+          }),
+        ),
+      });
+      count(tally, block);
+      return { type: "valid", block } as const;
+    },
+  );
+  return { type: "compacted", outputs, repeatedRows: 0, summedRows: 0, deletedRows: new Map() };
+}
+
+function count({ levels }: ShardHour, block: BlockMeta): void {
+  const level = levels[block.level]!;
+  level.count++;
+  level.sizeBytes += block.sizeBytes;
+  level.spanMs += block.maxTimeMs - block.minTimeMs + 1;
+}
+
+function emptyHour(): ShardHour {
+  return {
+    levels: [0, 1, 2, 3].map(() => ({ count: 0, sizeBytes: 0, spanMs: 0 })),
+    jobCount: 0,
+    readCount: 0,
+  };
+}

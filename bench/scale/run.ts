@@ -1,0 +1,144 @@
+/**
+ * Drives the production code for placement, flushes, compaction plans, the index and query plans
+ * with a simulated load. docs/scale.md explains the model.
+ *
+ *   npm run bench:scale -- [--writers 1000] [--segment-mib 64]
+ */
+import { parseArgs } from "node:util";
+
+import { defaultsOf } from "@hearth/config";
+import { segmentWriterSettings } from "@hearth/segment-writer";
+
+import { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
+import { placeLoad } from "./place-load.ts";
+import { HOUR_MS, POLL, runShard, segmentDurationMs, type ShardHour, type ShardLoad } from "./run-shard.ts";
+import { addMerged, applyOneSecond, planFlameGraph, timed } from "./whole-index.ts";
+import { servicesFor, START_MS, type Stream, sum, WIRE_BYTES_PER_PROFILE } from "./workload.ts";
+
+/** US dollars, as for S3 Standard without volume discounts. */
+const PRICES = { put: 0.005 / 1000, get: 0.0004 / 1000, byteMonth: 0.023 / 2 ** 30 };
+const HOURS_PER_MONTH = 720;
+const SAMPLED_SHARDS = 4;
+
+const { values } = parseArgs({
+  options: { writers: { type: "string", default: "1000" }, "segment-mib": { type: "string", default: "64" } },
+});
+const writerCount = Number(values.writers);
+const services = servicesFor(writerCount);
+
+function show(name: string, ...figures: number[]): void {
+  console.log(
+    name.padEnd(72),
+    figures.map((figure) => figure.toLocaleString("en-US", { maximumSignificantDigits: 3 })).join(" / "),
+  );
+}
+
+function rateOf(streams: readonly Stream[]): number {
+  return sum(streams.map(({ profilesPerSecond }) => profilesPerSecond));
+}
+
+function usedBytes(): number {
+  // The second collection waits for the buffers that the first one frees in the background.
+  globalThis.gc!();
+  globalThis.gc!();
+  const { heapUsed, arrayBuffers } = process.memoryUsage();
+  return heapUsed + arrayBuffers;
+}
+
+function showPlacement(): ShardLoad[] {
+  const { before, shards, rules, routeMicros, roundMs } = placeLoad(services, writerCount);
+  show(
+    "writers / series / profiles per second",
+    writerCount,
+    sum(services.map(({ seriesCount }) => seriesCount)),
+    sum(shards.map(rateOf)),
+  );
+  show("bytes per profile between distributor and writer", WIRE_BYTES_PER_PROFILE);
+  show(
+    "profiles per second of the busiest writer: without / with rules",
+    ...[before, shards].map((all) => Math.max(...all.map(rateOf))),
+  );
+  show("rules / ms per round of the leader / µs to route a profile", rules.length, roundMs, routeMicros);
+  const defaults = defaultsOf(segmentWriterSettings);
+  const settings = {
+    ...defaults,
+    maxSegmentBytes: Number(values["segment-mib"]) * 2 ** 20,
+  };
+  show("segments per second: default size / --segment-mib", ...[defaults, settings].map((each) => sum(shards.map((streams) => 1000 / segmentDurationMs(streams, each)))));
+  return shards.map((streams) => ({ streams, stepMs: segmentDurationMs(streams, settings) }));
+}
+
+/** Shards do not affect each other's compaction, so a few of them stand for all. */
+function showCompaction(shards: readonly ShardLoad[]): number[] {
+  const sorted = shards.toSorted((a, b) => rateOf(a.streams) - rateOf(b.streams));
+  const beforeBytes = usedBytes();
+  const runs = Array.from({ length: SAMPLED_SHARDS }, (_, n) =>
+    runShard(sorted[Math.floor(((n + 0.5) * writerCount) / SAMPLED_SHARDS)]!),
+  );
+  const factor = writerCount / SAMPLED_SHARDS;
+  const stateBytes = (usedBytes() - beforeBytes) * factor;
+  const hourly = (of: (hour: ShardHour) => number): number => factor * sum(runs.map(({ hour }) => of(hour)));
+  const counts = [0, 1, 2, 3].map((level) => hourly(({ levels }) => levels[level]!.count));
+  const keptBytes = HOURS_PER_MONTH * hourly(({ levels }) => levels[3]!.sizeBytes);
+  const readCount = hourly((hour) => hour.readCount);
+  show("objects per second: level 0 / 1 / 2 / 3", ...counts.map((count) => count / 3600));
+  show(
+    "compaction per second: jobs / datasets read",
+    hourly(({ jobCount }) => jobCount) / 3600,
+    readCount / 3600,
+  );
+  show(
+    "after 2.5 hours: tombstones / MB of state",
+    factor * sum(runs.map(({ state }) => state.compaction.tombstones.count)),
+    stateBytes / 1e6,
+  );
+  show("TB stored after 30 days", keptBytes / 1e12);
+  const dollars = [
+    sum(counts) * HOURS_PER_MONTH * PRICES.put,
+    readCount * HOURS_PER_MONTH * PRICES.get,
+    keptBytes * PRICES.byteMonth,
+  ];
+  show("dollars per month: PUT / GET / storage / total", ...dollars, sum(dollars));
+  return counts.map((count, level) => Math.round(hourly(({ levels }) => levels[level]!.spanMs) / count));
+}
+
+/** Builds the index of all shards for one hour, with compaction queues that are half full. */
+function showIndex(shards: readonly ShardLoad[], spansMs: readonly number[]): void {
+  const beforeBytes = usedBytes();
+  const state = new MetastoreState();
+  let nowMs = addMerged(state, shards, {
+    level: 3,
+    fromMs: START_MS,
+    spanMs: spansMs[3]!,
+    count: Math.round(HOUR_MS / spansMs[3]!),
+  });
+  const perDay = (24 * HOUR_MS) / (nowMs - START_MS);
+  show(
+    "growth of the index per day: blocks / MB",
+    state.index.blockCount * perDay,
+    ((usedBytes() - beforeBytes) * perDay) / 1e6,
+  );
+  for (const level of [2, 1])
+    nowMs = addMerged(state, shards, { level, fromMs: nowMs, spanMs: spansMs[level]!, count: 5 });
+  // The first second only warms up the compiler.
+  applyOneSecond(state, shards, nowMs);
+  const { count, sizeBytes, cpuMs } = applyOneSecond(state, shards, nowMs + 1000);
+  show("registrations per second: proposals / MB / ms to apply them", count, sizeBytes / 1e6, cpuMs);
+  show(
+    "ms to apply a poll for one job",
+    timed(() => state.compaction.poll({ ...POLL, jobCapacity: 1 }, nowMs + 2000)).cpuMs,
+  );
+  const queries = {
+    "median service": services[services.length >> 1]!,
+    "largest service": services[0]!,
+    "whole tenant": { tenant: "tenant-0" },
+  };
+  for (const [name, query] of Object.entries(queries)) {
+    const runs = Array.from({ length: 5 }, () => planFlameGraph(state, query));
+    const { blockCount, leafCount, lookupMs, planMs } = runs.sort((a, b) => a.lookupMs - b.lookupMs)[2]!;
+    show(`one hour, ${name}: blocks / leaves / lookup ms / plan ms`, blockCount, leafCount, lookupMs, planMs);
+  }
+}
+
+const placed = showPlacement();
+showIndex(placed, showCompaction(placed));

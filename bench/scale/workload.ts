@@ -1,0 +1,120 @@
+import { buildSegment, decodeBlockMeta, type BlockMeta, type DatasetMeta } from "@hearth/block";
+import { seededRandom, systemClock, UlidFactory } from "@hearth/runtime";
+
+import { Program } from "../program-segments.ts";
+
+export interface Service {
+  readonly tenant: string;
+  readonly name: string;
+  readonly seriesCount: number;
+}
+
+/** The part of a service that goes to one shard. */
+export interface Stream {
+  readonly service: Service;
+  readonly profilesPerSecond: number;
+}
+
+/** What a block contains, without the details of its format. */
+export interface BlockSketch extends Pick<
+  BlockMeta,
+  "tenant" | "shard" | "level" | "minTimeMs" | "maxTimeMs"
+> {
+  readonly datasets: readonly Pick<DatasetMeta, "tenant" | "service" | "profileCount">[];
+}
+
+export const START_MS = Date.UTC(2026, 0, 1);
+export const PUSH_INTERVAL_SECONDS = 10;
+const SERIES_PER_WRITER = 10_000;
+const SERVICES_PER_WRITER = 5;
+const TENANT_COUNT = 20;
+
+/** Returns services whose sizes follow Zipf's law, largest first. */
+export function servicesFor(writerCount: number): Service[] {
+  const weights = Array.from({ length: writerCount * SERVICES_PER_WRITER }, (_, rank) => 1 / (rank + 10));
+  const seriesPerWeight = (writerCount * SERIES_PER_WRITER) / sum(weights);
+  return weights.map((weight, rank) => ({
+    tenant: `tenant-${rank % TENANT_COUNT}`,
+    name: `service-${rank}`,
+    seriesCount: Math.round(weight * seriesPerWeight),
+  }));
+}
+
+export function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
+}
+
+const program = new Program({ service: "service", seed: 1, stacks: 3_000, pods: 16 });
+
+export const WIRE_BYTES_PER_PROFILE = program.profile(540).length;
+
+/** Real datasets of 1, 2, 4, … 1,024 profiles, from which all sizes are taken. */
+const measured = ((): DatasetMeta[] => {
+  const profiles = Array.from({ length: 1_024 }, () => program.profile(540));
+  return Array.from({ length: 11 }, (_, power) => {
+    const datasets = [{ tenant: "tenant", service: "service", batches: profiles.slice(0, 2 ** power) }];
+    const { meta } = buildSegment({ id: "01J2VJQPYDC160REPAD2VN0000", shard: 1, createdBy: "", datasets });
+    return decodeBlockMeta(meta).datasets[0]!;
+  });
+})();
+
+const random = seededRandom(1);
+
+/** Returns the metadata that a block with this content would have. */
+export function blockOf({ datasets: contents, ...sketch }: BlockSketch): BlockMeta {
+  let offset = 0;
+  const datasets = contents.map((content) => {
+    const dataset = datasetOf({
+      ...content,
+      minTimeMs: sketch.minTimeMs,
+      maxTimeMs: sketch.maxTimeMs,
+      offset,
+    });
+    offset += dataset.sizeBytes;
+    return dataset;
+  });
+  const id = new UlidFactory({ clock: { ...systemClock, nowMs: () => sketch.maxTimeMs }, random }).next();
+  return {
+    ...sketch,
+    id,
+    formatVersion: 1,
+    createdBy: `writer-${sketch.shard}`,
+    sizeBytes: offset + 4_096,
+    datasets,
+  };
+}
+
+/** Returns the datasets that streams produce between two times, at an even pace. */
+export function contentOf(
+  streams: readonly Stream[],
+  fromMs: number,
+  beforeMs: number,
+): BlockSketch["datasets"] {
+  return streams.flatMap(({ service, profilesPerSecond }) => {
+    const countAt = (timeMs: number): number => Math.floor((profilesPerSecond * (timeMs - START_MS)) / 1000);
+    const profileCount = countAt(beforeMs) - countAt(fromMs);
+    return profileCount > 0 ? [{ tenant: service.tenant, service: service.name, profileCount }] : [];
+  });
+}
+
+/** Rows and samples grow with the number of profiles. Symbols are those of the nearest model. */
+function datasetOf(
+  content: Omit<DatasetMeta, "sections" | "sizeBytes" | "labelSets" | "seriesCount" | "sampleCount">,
+): DatasetMeta {
+  const power = Math.min(measured.length - 1, Math.round(Math.log2(content.profileCount)));
+  const model = measured[power]!;
+  const factor = content.profileCount / 2 ** power;
+  let end = content.offset;
+  const sections = model.sections.map((section) => {
+    const scale = section.kind === "samples" || section.kind === "profiles" ? factor : 1;
+    const offset = end;
+    const sizeBytes = Math.ceil(section.sizeBytes * scale);
+    end += 8 * Math.ceil(sizeBytes / 8);
+    return { ...section, offset, sizeBytes, rawSizeBytes: Math.ceil(section.rawSizeBytes * scale) };
+  });
+  const labelSets = model.labelSets.map((labels) =>
+    labels.map((label) => (label.name === "service_name" ? { ...label, value: content.service } : label)),
+  );
+  const sampleCount = Math.ceil(model.sampleCount * factor);
+  return { ...model, ...content, sections, labelSets, sampleCount, sizeBytes: end - content.offset };
+}

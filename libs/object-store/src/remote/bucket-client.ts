@@ -30,7 +30,7 @@ export interface OperationFacts {
 }
 
 /** Entries per page of a listing. Pages are parsed on the main thread, so they must be small. */
-export const PAGE_ENTRIES = 500;
+export const PAGE_ENTRIES = 250;
 
 export interface PageRequest extends ListOptions {
   readonly prefix: string;
@@ -92,4 +92,16 @@ export function asRequestError(error: unknown): RequestError {
   if (error instanceof RequestError) return error;
   const { code, message } = error as { code?: unknown; message?: string };
   return new RequestError("transient", typeof code === "string" ? code : "RequestFailed", message);
+}
+
+/**
+ * Guards against a proxy that sends a login or maintenance page with status 200, which must not
+ * pass for a stored, damaged or missing object.
+ *
+ * @param isGenuine - whether the response has something that only the storage service sends.
+ */
+export function expectGenuine(isGenuine: boolean): asserts isGenuine {
+  if (isGenuine) return;
+  const explanation = "the response did not come from the storage service; check the endpoint and any proxy";
+  throw new RequestError("transient", "InvalidResponse", explanation);
 }

@@ -64,7 +64,12 @@ function showPlacement(): ShardLoad[] {
     ...defaults,
     maxSegmentBytes: Number(values["segment-mib"]) * 2 ** 20,
   };
-  show("segments per second: default size / --segment-mib", ...[defaults, settings].map((each) => sum(shards.map((streams) => 1000 / segmentDurationMs(streams, each)))));
+  show(
+    "segments per second: default size / --segment-mib",
+    ...[defaults, settings].map((each) =>
+      sum(shards.map((streams) => 1000 / segmentDurationMs(streams, each))),
+    ),
+  );
   return shards.map((streams) => ({ streams, stepMs: segmentDurationMs(streams, settings) }));
 }
 

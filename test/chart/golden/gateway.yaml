@@ -344,6 +344,7 @@ spec:
         - path: { type: PathPrefix, value: /profiles/settings.v1.RecordingRulesService }
         - path: { type: PathPrefix, value: /profiles/adhocprofiles.v1.AdHocProfileService }
         - path: { type: PathPrefix, value: /profiles/vcs.v1.VCSService }
+        - path: { type: PathPrefix, value: /profiles/version.v1.Version }
         - path: { type: PathPrefix, value: /profiles/hearth.deletion.v1.ProfileDeletionService }
         - path: { type: PathPrefix, value: /profiles/grpc.health.v1.Health }
         - path: { type: PathPrefix, value: /profiles/ }

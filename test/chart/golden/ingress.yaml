@@ -1423,6 +1423,9 @@ spec:
           - path: /vcs.v1.VCSService
             pathType: ImplementationSpecific
             backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
+          - path: /version.v1.Version
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
           - path: /hearth.deletion.v1.ProfileDeletionService
             pathType: ImplementationSpecific
             backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }

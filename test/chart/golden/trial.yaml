@@ -315,6 +315,9 @@ spec:
           - path: /vcs.v1.VCSService
             pathType: Prefix
             backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /version.v1.Version
+            pathType: Prefix
+            backend: { service: { name: hearth, port: { number: 4040 } } }
           - path: /hearth.deletion.v1.ProfileDeletionService
             pathType: Prefix
             backend: { service: { name: hearth, port: { number: 4040 } } }

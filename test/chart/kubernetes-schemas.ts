@@ -60,7 +60,7 @@ export async function writeSchemas(folder: string): Promise<string> {
   return join(folder, "{{.Group}}-{{.ResourceAPIVersion}}-{{.ResourceKind}}.json");
 }
 
-/** Forbids unknown fields, and allows numbers where the API server does although OpenAPI does not. */
+/** Forbids unknown fields, and allows numbers wherever the API server does. */
 function strict(key: string, value: Schema | null): unknown {
   if (key === "description" && typeof value === "string") return undefined;
   if (value?.format === "int-or-string" || key.endsWith(".Quantity")) return { type: ["string", "number"] };

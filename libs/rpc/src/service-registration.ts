@@ -1,6 +1,8 @@
 import type { DescMethod, DescService } from "@bufbuild/protobuf";
 import type { ConnectRouter, ServiceImpl } from "@connectrpc/connect";
 
+import { jsonOptions } from "./codec-options.ts";
+
 /**
  * A service and its implementation. A server can serve it on a port, and the in-process transport
  * can call it directly, with the same behavior.
@@ -16,6 +18,8 @@ export interface ServiceRegistration {
   readonly readMaxBytes: number | undefined;
   /** Set for services that accept large requests in JSON. */
   readonly jsonToBinary?: JsonToBinary | undefined;
+  /** Set for services where ignoring a misspelled field in JSON would do harm. */
+  readonly refusesUnknownFields?: boolean | undefined;
 }
 
 /**
@@ -55,8 +59,11 @@ export function mountServices(
   registrations: readonly ServiceRegistration[],
   readMaxBytes: number,
 ): void {
-  for (const { service, implementation, readMaxBytes: own } of registrations) {
-    router.service(service, implementation, { readMaxBytes: own ?? readMaxBytes });
+  for (const { service, implementation, readMaxBytes: own, refusesUnknownFields } of registrations) {
+    router.service(service, implementation, {
+      readMaxBytes: own ?? readMaxBytes,
+      ...(refusesUnknownFields && { jsonOptions: { ...jsonOptions, ignoreUnknownFields: false } }),
+    });
   }
 }
 

@@ -23,6 +23,9 @@ import type { DeletionClient } from "./deletion-client.ts";
 
 type Wire<T extends typeof DeletionSchema | typeof DeleteProfilesResponseSchema> = MessageInitShape<T>;
 
+/** Selectors are parsed on the main thread. */
+const MAX_REQUEST_BYTES = 2 ** 20;
+
 const STATE_NAMES: Readonly<Record<DeletionState, string>> = {
   [DeletionState.UNSPECIFIED]: "",
   [DeletionState.REWRITING]: "rewriting",
@@ -36,7 +39,7 @@ const STATE_NAMES: Readonly<Record<DeletionState, string>> = {
  * call.
  */
 export function profileDeletionService(metastore: DeletionClient): ServiceRegistration {
-  return implement(ProfileDeletionService, {
+  const registration = implement(ProfileDeletionService, {
     deleteProfiles: (request, context) => deleteProfiles(metastore, request, context),
     deleteTenant: (request, context) =>
       deleteProfiles(metastore, { ...request, selector: "{}", start: 0n, end: 0n, dryRun: false }, context),
@@ -50,6 +53,8 @@ export function profileDeletionService(metastore: DeletionClient): ServiceRegist
       return { deletion: deletionOf(found) };
     },
   });
+  // Ignoring a field such as `dryrun` or `from` would delete more than the caller intended.
+  return { ...registration, refusesUnknownFields: true, readMaxBytes: MAX_REQUEST_BYTES };
 }
 
 async function deleteProfiles(
@@ -60,6 +65,8 @@ async function deleteProfiles(
   const { selector, start, end, reason, requestedBy, requestId, dryRun } = request;
   if (selector === "") throw new InvalidArgumentError("selector is required; use {} to select everything");
   if (reason === "" && !dryRun) throw new InvalidArgumentError("reason is required: it is stored for audits");
+  checkMilliseconds("start", start);
+  checkMilliseconds("end", end);
   const tenant = tenantOf(context);
   const matchers = labelMatchers([selector], "failed to parse selector");
   const times = { startTimeMs: start, endTimeMs: end };
@@ -85,6 +92,12 @@ async function deleteProfiles(
       },
     }),
   };
+}
+
+/** Unix seconds would mean 1970, so a deletion would start at the oldest data or miss all of it. */
+function checkMilliseconds(field: string, time: bigint): void {
+  if (time < 1_000_000_000n || time >= 10_000_000_000n) return;
+  throw new InvalidArgumentError(`${field}=${time} looks like Unix seconds; send milliseconds: ${time}000`);
 }
 
 async function list(

@@ -74,7 +74,7 @@ class StringTable {
 
 /** Replaces invalid UTF-8 with U+FFFD. */
 function repaired({ count, bytes, offsets }: OtlpStrings): OtlpStrings {
-  const decoder = new TextDecoder();
+  const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
   const encoder = new TextEncoder();
   const table = new StringTable();
   for (let i = 0; i < count; i++) {

@@ -2,7 +2,8 @@ import { DataLossError } from "@hearth/errors";
 import type { Label, Labels } from "@hearth/labels";
 import type { Series } from "./profile-columns.ts";
 
-const decoder = new TextDecoder("utf-8", { fatal: true });
+// By default, a leading byte order mark is removed, which would make different labels equal.
+const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
  * Encodes series as `u64 fingerprint, u32 label count`, followed by `u32 length` and the bytes of

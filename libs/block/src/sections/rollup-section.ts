@@ -84,7 +84,7 @@ interface DirectoryEntry {
 
 function readEntry(reader: VarintReader): DirectoryEntry {
   return {
-    profileType: new TextDecoder().decode(reader.bytes(reader.uint())),
+    profileType: new TextDecoder("utf-8", { ignoreBOM: true }).decode(reader.bytes(reader.uint())),
     rowCount: reader.uint(),
     total: { low: reader.wide(), high: reader.wide() },
     count: reader.uint(),

@@ -1,7 +1,7 @@
 import { bytesTag, numberTag, type WireReader } from "@hearth/protobuf-wire";
 import type { OtlpAttribute, OtlpAttributeValue } from "../otlp-export.ts";
 
-const decoder = new TextDecoder();
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** Decodes the `KeyValue` message that ends at `end`. */
 export function readKeyValue(reader: WireReader, end: number): OtlpAttribute {

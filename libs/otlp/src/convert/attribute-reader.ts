@@ -17,7 +17,7 @@ export interface TextAttribute {
  */
 const MAX_TEXT_LENGTH = 16_384;
 
-const decoder = new TextDecoder();
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 const encoder = new TextEncoder();
 
 /** Resolves attributes against the string table. Each string is decoded at most once. */

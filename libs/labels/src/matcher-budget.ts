@@ -122,7 +122,7 @@ export class MatcherBudget implements MatchWork {
     if (this.#instructions <= this.#limits.instructions) return;
     throw new InvalidArgumentError(
       `regular expression is too complex: together with the others in the request it compiles to ${this.#instructions} instructions, ` +
-        `and the limit is ${this.#limits.instructions}. Repetitions such as {0,1000} multiply what they repeat: use * or + instead`,
+        `and the limit is ${this.#limits.instructions}. Repetitions such as {0,1000} multiply what they repeat: use * or + instead. Wide ranges of characters are expensive with (?i)`,
     );
   }
 

@@ -4,11 +4,20 @@
  */
 const UNICODE_CLASS_SIZE = 50;
 
+/**
+ * If case is ignored, the compiler visits each character of a range up to the last one that has a
+ * case. This many characters count as one instruction.
+ */
+const FOLDED_PER_INSTRUCTION = 50;
+const LAST_WITH_CASE = 0x1e943;
+const IGNORES_CASE = /\(\?[a-zA-Z]*i/u;
+const WIDE_RANGE_END = /-(?:\\x\{(?<hex>[\da-fA-F]+)\}|(?<literal>\P{ASCII}))/gu;
+
 const TOKEN = new RegExp(
   [
     String.raw`\\Q(?<quoted>.*?)(?:\\E|$)`,
     String.raw`\\(?:(?<unicode>[pP](?:\{[^}]*\}|.))|x\{[^}]*\}|.)`,
-    String.raw`(?<set>\[\^?\]?(?:\[:\w+:\]|\\.|[^\]\\])*(?:\]|$))`,
+    String.raw`(?<set>\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]\\])*(?:\]|$))`,
     // Compiles to nothing: a repetition after it applies to the element before it.
     String.raw`(?<flags>\(\?[a-zA-Z-]*\))`,
     String.raw`(?<open>\((?:\?(?:P?<\w+>|[a-zA-Z-]*:?))?)`,
@@ -45,7 +54,20 @@ export function patternSize(pattern: string): number {
     else if (groups["operator"] !== undefined) group.last += 2;
     else if (groups["flags"] === undefined) append(group, groups);
   }
-  return open.reduce((sum, { before, last }) => sum + before + last, 0);
+  return open.reduce((sum, { before, last }) => sum + before + last, foldingSize(pattern));
+}
+
+/** Cost of ignoring the case of ranges beyond ASCII, assuming that they all start at zero. */
+function foldingSize(pattern: string): number {
+  if (!IGNORES_CASE.test(pattern)) return 0;
+  let characters = 0;
+  for (const token of pattern.matchAll(TOKEN)) {
+    for (const { groups = {} } of (token.groups?.["set"] ?? "").matchAll(WIDE_RANGE_END)) {
+      const end = groups["literal"]?.codePointAt(0) ?? parseInt(groups["hex"] ?? "", 16);
+      characters += Math.min(end, LAST_WITH_CASE);
+    }
+  }
+  return Math.ceil(characters / FOLDED_PER_INSTRUCTION);
 }
 
 /** The closed group becomes the last element of the group around it. */

@@ -1,5 +1,5 @@
 import { RE2JS, RE2JSException } from "re2js";
-import { InvalidArgumentError } from "@hearth/errors";
+import { InvalidArgumentError, shorten } from "@hearth/errors";
 import { RecentMap } from "@hearth/runtime";
 import { MatcherBudget } from "./matcher-budget.ts";
 import { PatternMachine } from "./pattern-machine.ts";
@@ -91,7 +91,7 @@ function compileMeasured(pattern: string): RE2JS {
     return RE2JS.compile(pattern, RE2JS.DOTALL);
   } catch (error) {
     if (!(error instanceof RE2JSException)) throw error;
-    throw new InvalidArgumentError(error.message, { cause: error });
+    throw new InvalidArgumentError(shorten(error.message), { cause: error });
   }
 }
 

@@ -1,17 +1,24 @@
+import { InvalidArgumentError } from "@hearth/errors";
 import { FOLDED, FOLDED_TEXT, isEmptyTree, type Tree } from "./tree.ts";
 import { sortedChildren } from "./sorted-children.ts";
 import { VarintWriter } from "./varint.ts";
 
 const FOLDED_BYTES = new TextEncoder().encode(FOLDED_TEXT);
 
+/** The format repeats a name in every node, so a small tree can take gigabytes. */
+const MAX_NAME_BYTES = 32 * 2 ** 20;
+
 /**
  * Encodes a tree in the format TREE of Pyroscope: nodes depth-first from the virtual root, each
  * with the length and bytes of its name, its self value and its number of children. Siblings are
  * sorted by name, last name first. A tree without stacks is encoded as no bytes.
+ *
+ * @throws {InvalidArgumentError} if the names of all nodes are too long in total.
  */
 export function encodePyroscopeTree(tree: Tree): Uint8Array<ArrayBuffer> {
   const out = new VarintWriter();
   if (isEmptyTree(tree)) return out.finish();
+  checkNameBytes(tree);
   const { first, children } = sortedChildren(tree, "by-text");
   const stack = new Uint32Array(tree.parent.length);
   for (let depth = 1; depth > 0;) {
@@ -24,6 +31,16 @@ export function encodePyroscopeTree(tree: Tree): Uint8Array<ArrayBuffer> {
     for (let i = first[node]!; i < first[node + 1]!; i++) stack[depth++] = children[i]!;
   }
   return out.finish();
+}
+
+function checkNameBytes({ names: { offsets }, name }: Tree): void {
+  let sizeBytes = 0;
+  for (const index of name) if (index !== FOLDED) sizeBytes += offsets[index + 1]! - offsets[index]!;
+  if (sizeBytes <= MAX_NAME_BYTES) return;
+  throw new InvalidArgumentError(
+    `the tree is too large: the names of its ${name.length} nodes have ${sizeBytes} bytes, and the limit is ${MAX_NAME_BYTES}. ` +
+      "Lower max_nodes, or request a flame graph or pprof, which contain each name once",
+  );
 }
 
 function nameBytes({ names, name }: Tree, node: number): Uint8Array {

@@ -1,3 +1,5 @@
+import { InvalidArgumentError } from "@hearth/errors";
+
 import { TIME_SERIES_SECTIONS, TREE_SECTIONS } from "../execute/planned-blocks.ts";
 import type { TimeSeriesParts } from "../merge/series-answer.ts";
 import type { Aggregation } from "../merge/time-series.ts";
@@ -5,6 +7,9 @@ import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { checkPointCount } from "../request/query-step.ts";
 import { type Matcher, NOT_STRIPPED } from "../request/selectors.ts";
 import type { TimeRange } from "../request/time-range.ts";
+
+/** Each label is looked up in every series. */
+const MAX_GROUP_LABELS = 1000;
 
 export interface TimeSeriesQuery {
   readonly range: TimeRange;
@@ -30,7 +35,8 @@ export async function fetchTimeSeries(
   query: TimeSeriesQuery,
   call: QueryCall,
 ): Promise<TimeSeriesParts> {
-  const { range, matchers, stepMs, groupBy, callSite, exemplars, aggregation, limit, maxReported } = query;
+  const { range, matchers, stepMs, callSite, exemplars, aggregation, limit, maxReported } = query;
+  const groupBy = distinctGroupLabels(query.groupBy);
   checkPointCount(range, stepMs, frontend.settings.maxPointsPerSeries);
   const { includeStrippedProfiles } = frontend.limitsFor(call.tenants);
   const reports = await frontend.executor.run(
@@ -45,7 +51,7 @@ export async function fetchTimeSeries(
       value: {
         originMs: BigInt(range.startMs),
         stepMs: BigInt(stepMs),
-        groupBy: [...groupBy],
+        groupBy,
         callSite: [...callSite],
         exemplars,
         maxSeries: maxReported,
@@ -57,4 +63,12 @@ export async function fetchTimeSeries(
     reports: reports.flatMap(({ report }) => (report.case === "timeSeries" ? [report.value] : [])),
     options: { originMs: range.startMs, stepMs, aggregation, limit, groupBy },
   };
+}
+
+/** A repeated name would repeat its value in every series of the response. */
+function distinctGroupLabels(names: readonly string[]): string[] {
+  if (names.length <= MAX_GROUP_LABELS) return [...new Set(names)];
+  throw new InvalidArgumentError(
+    `group_by has ${names.length} labels, and the limit is ${MAX_GROUP_LABELS}; group by fewer labels`,
+  );
 }

@@ -10,7 +10,7 @@ export function parseRenderTime(text: string, nowMs: number): number | undefined
   if (/^\d{1,19}$/u.test(cleaned)) return parseDigits(cleaned);
   // An unescaped plus sign in a query string means a space, so the sign is optional.
   const relative = /^(?:now)?(?<sign>[+-]?)(?<offset>(?:\d{1,9}[a-zA-Z]+)*)$/u.exec(cleaned)?.groups;
-  if (!relative) return undefined;
+  if (!relative || /[+-]$/u.test(cleaned)) return undefined;
   const offset = offsetMs(relative["offset"] ?? "");
   return offset === undefined ? undefined : nowMs + (relative["sign"] === "-" ? -offset : offset);
 }

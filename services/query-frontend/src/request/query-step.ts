@@ -12,6 +12,11 @@ import type { TimeRange } from "./time-range.ts";
 export function queriedStepMs(stepSeconds: number): number {
   // Truncated to nanoseconds, then to milliseconds, as in Pyroscope.
   const stepMs = Math.floor(Math.trunc(stepSeconds * 1e9) / 1e6);
+  if (stepMs > Number.MAX_SAFE_INTEGER && Number.isFinite(stepSeconds)) {
+    throw new InvalidArgumentError(
+      `step is too large: got ${stepSeconds} seconds; use at most the length of the time range`,
+    );
+  }
   if (!Number.isSafeInteger(stepMs) || stepMs < 1) {
     throw new InvalidArgumentError(`step must be >= 1ms: got ${stepSeconds} seconds`);
   }

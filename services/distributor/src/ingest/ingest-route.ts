@@ -1,4 +1,4 @@
-import { Code, InvalidArgumentError } from "@hearth/errors";
+import { Code, InvalidArgumentError, shorten } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
 import { sendPlainError } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
@@ -126,5 +126,7 @@ function hasGzipEncoding(contentEncoding: string | undefined): boolean {
   const encoding = (contentEncoding ?? "identity").trim().toLowerCase();
   if (encoding === "gzip" || encoding === "x-gzip") return true; // synonyms: RFC 9110 §8.4.1.3
   if (encoding === "identity" || encoding === "") return false;
-  throw new InvalidArgumentError(`content-encoding is not supported: ${encoding}; use gzip or identity`);
+  throw new InvalidArgumentError(
+    `content-encoding is not supported: ${shorten(encoding)}; use gzip or identity`,
+  );
 }

@@ -70,6 +70,11 @@ export class RateLimiter {
     bucket.tokens -= sizeBytes + indexCost;
   }
 
+  /** Takes tokens even if there are too few, so that the tenant's next pushes have to wait. */
+  overdraw(tenant: string, sizeBytes: number, rate: Rate): void {
+    if (rate.ingestionRateMb > 0) this.#refilled(tenant, rate).tokens -= sizeBytes;
+  }
+
   #refilled(tenant: string, rate: Rate): Bucket {
     const nowMs = this.#clock.monotonicMs();
     let bucket = this.#buckets.get(tenant);

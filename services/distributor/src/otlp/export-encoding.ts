@@ -1,6 +1,6 @@
 import { create, toBinary, toJsonString } from "@bufbuild/protobuf";
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
-import { InvalidArgumentError } from "@hearth/errors";
+import { InvalidArgumentError, shorten } from "@hearth/errors";
 import { ExportProfilesServiceResponseSchema } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 import type { ExportCompression, ExportTask } from "../worker/prepare-export.ts";
 import type { PartialSuccess } from "./partial-success.ts";
@@ -34,7 +34,7 @@ export function compressionOf(contentEncoding: string | undefined): ExportCompre
       return name;
     default:
       throw new InvalidArgumentError(
-        `content-encoding is not supported: ${name}; use gzip, zstd or identity`,
+        `content-encoding is not supported: ${shorten(name)}; use gzip, zstd or identity`,
       );
   }
 }

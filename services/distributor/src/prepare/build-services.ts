@@ -3,6 +3,7 @@ import { SymbolsBuilder, type Symbols } from "@hearth/symbols";
 
 import { buildSymbols } from "./build-symbols.ts";
 import { canonicalLocations } from "./canonical-locations.ts";
+import { ExpansionBudget } from "./expansion-budget.ts";
 import { withOwnSymbols } from "./own-symbols.ts";
 import type { ServiceProfile } from "./prepared-profile.ts";
 import type { SampleLabels } from "./sample-labels.ts";
@@ -45,6 +46,8 @@ export function buildServices({
   rowRules,
 }: ServicesInput): BuiltServices {
   if (groups.every(({ positions }) => positions.length === 0)) return { services: [], negativeValues: 0 };
+  const budget = new ExpansionBudget();
+  for (const { labels } of groups) budget.addSeries(labels, head.sampleTypes.length);
   const { symbols, stacktrace } = buildStacks(profile, samples);
   const { value } = profile.pprof.samples;
   const summer = new SampleSummer({

@@ -14,6 +14,7 @@ import {
 } from "@hearth/labels";
 import { seriesKey, withoutReplacedLabels } from "@hearth/profile";
 
+import { ExpansionBudget } from "./expansion-budget.ts";
 import type { PrepareLimits, Relabel } from "./prepare-input.ts";
 import { ProfileRejectedError } from "./rejection.ts";
 
@@ -64,6 +65,7 @@ export function splitSamples({ labels, setOf, sets, relabel, limits }: SplitInpu
   const groups: OpenGroup[] = [];
   const groupByKey = new Map<string, number>();
   const profileNames = namesOf(labels, relabel);
+  const budget = new ExpansionBudget();
   let truncatedLabels = 0;
   let droppedLabels = 0;
   const groupOfSet = sets.map((set) => {
@@ -74,6 +76,7 @@ export function splitSamples({ labels, setOf, sets, relabel, limits }: SplitInpu
     truncatedLabels += fitted.truncatedCount;
     droppedLabels += fitted.droppedCount;
     const checked = checkLabels(fitted.labels, limits);
+    budget.addSeries(checked);
     const key = seriesKey(checked);
     const known = groupByKey.get(key);
     if (known !== undefined) return known;

@@ -6,6 +6,8 @@ import { RateLimiter } from "../limits/rate-limiter.ts";
 import type { ProfileCounters } from "./profile-counters.ts";
 
 const MIB = 2 ** 20;
+/** A push may grow by this factor, plus one MiB, before its growth counts against the rate. */
+const FREE_GROWTH = 10;
 
 /** A request that delivers profiles, and the limits that apply to it. */
 export interface Push {
@@ -60,15 +62,19 @@ export class Admission {
    * profiles.
    *
    * @param size - `indexedBytes` is the text of service names and profile types. The metastore
-   * keeps it in memory, so it costs more than bytes in object storage.
+   * keeps it in memory, so it costs more than bytes in object storage. `preparedBytes` is the
+   * size of the batches, in which labels and symbols may be repeated many times.
    * @throws as {@link checkEstimate}.
    */
-  charge(push: Push, { sizeBytes, indexedBytes }: { sizeBytes: number; indexedBytes: number }): void {
+  charge(push: Push, size: { sizeBytes: number; indexedBytes: number; preparedBytes: number }): void {
+    const { sizeBytes, indexedBytes, preparedBytes } = size;
     this.#checkSize(push, sizeBytes);
     const { tenant, limits } = push;
     this.#countRefusal("rate_limited", push, sizeBytes, () =>
       this.#rates.take(tenant, sizeBytes, limits, indexedBytes),
     );
+    const excessBytes = preparedBytes - FREE_GROWTH * sizeBytes - MIB;
+    if (excessBytes > 0) this.#rates.overdraw(tenant, excessBytes, limits);
   }
 
   #checkSize({ tenant, limits, profileCount }: Push, sizeBytes: number): void {

@@ -134,9 +134,7 @@ export class Distributor {
       const prepared = await this.#prepare(push, profiles, limited);
       this.#admission.charge(push, {
         sizeBytes: sum(prepared, decompressedSizeBytes) + sum(profiles, labelBytes),
-        indexedBytes: indexedBytesOf(
-          prepared.flatMap(({ outcome }) => (outcome.type === "rejected" ? [] : outcome.batches)),
-        ),
+        ...sizesOf(prepared.flatMap(({ outcome }) => (outcome.type === "rejected" ? [] : outcome.batches))),
       });
       const errors = this.#applyLimits(push, prepared);
       const accepted = prepared.flatMap(({ outcome }, index): Accepted[] =>
@@ -184,7 +182,7 @@ export class Distributor {
       const refused = this.#usage.chargeExport(push, prepared.judged);
       this.#admission.charge(push, {
         sizeBytes: prepared.decompressedSizeBytes,
-        indexedBytes: indexedBytesOf(prepared.batches),
+        ...sizesOf(prepared.batches),
       });
       numberProfiles(prepared.batches);
       await this.#sendExport(push, prepared.batches, limited);
@@ -393,6 +391,13 @@ function decompressedSizeBytes({ outcome }: Prepared): number {
 
 function labelBytes({ labels }: PushedProfile): number {
   return sum(labels, ({ name, value }) => Buffer.byteLength(name) + Buffer.byteLength(value));
+}
+
+function sizesOf(batches: readonly PreparedBatch[]): { indexedBytes: number; preparedBytes: number } {
+  return {
+    indexedBytes: indexedBytesOf(batches),
+    preparedBytes: sum(batches, ({ columns }) => columns.length),
+  };
 }
 
 /**

@@ -37,7 +37,8 @@ export function requestError(outcomes: PushOutcomes, describe: (index: number) =
   if (worst === undefined) return undefined;
   const error = outcomes[worst]!;
   if (outcomes.length === 1) return error;
-  const message = `${failed.length} of ${outcomes.length} profiles failed, the others are stored; ${describe(worst)}: ${error.message}`;
+  const others = failed.length < outcomes.length ? ", the others are stored" : "";
+  const message = `${failed.length} of ${outcomes.length} profiles failed${others}; ${describe(worst)}: ${error.message}`;
   return withMessage(error, message);
 }
 

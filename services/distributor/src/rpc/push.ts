@@ -1,8 +1,16 @@
-import { InvalidArgumentError } from "@hearth/errors";
+import { InvalidArgumentError, shorten } from "@hearth/errors";
 import type { PushRequest } from "@hearth/proto/push/v1";
 import type { PushedProfile } from "../prepare/index.ts";
 import type { Distributor } from "../push/distributor.ts";
 import { requestError } from "../push/push-outcome.ts";
+
+/**
+ * The main thread hashes and copies the labels of a series once for each of its profiles. This
+ * limit allows 3,000 profiles with 30 labels of 60 characters each.
+ */
+const MAX_LABEL_CHARACTERS = 8 * 2 ** 20;
+/** Cost of a label apart from its text. */
+const LABEL_OVERHEAD_CHARACTERS = 32;
 
 /** Handles `push.v1.PusherService/Push`. The response is empty. */
 export async function push(
@@ -11,14 +19,29 @@ export async function push(
   distributor: Distributor,
   signal: AbortSignal,
 ): Promise<void> {
+  checkLabelSize(request);
   const profiles = profilesOf(request);
   if (profiles.length === 0) throw new InvalidArgumentError("no profiles received");
   const outcomes = await distributor.push(tenant, profiles, signal);
   const error = requestError(outcomes, (index) => {
     const { id = "" } = profiles[index]!;
-    return id === "" ? `profile ${index}` : `profile ${index} (id ${id})`;
+    return id === "" ? `profile ${index}` : `profile ${index} (id ${shorten(id)})`;
   });
   if (error) throw error;
+}
+
+function checkLabelSize({ series }: PushRequest): void {
+  let characters = 0;
+  for (const { labels, samples } of series) {
+    for (const { name, value } of labels)
+      characters += samples.length * (name.length + value.length + LABEL_OVERHEAD_CHARACTERS);
+    for (const { ID } of samples) characters += ID.length;
+  }
+  if (characters <= MAX_LABEL_CHARACTERS) return;
+  throw new InvalidArgumentError(
+    `the labels and IDs of all profiles count as ${characters} characters, and the limit is ${MAX_LABEL_CHARACTERS} per request; ` +
+      "send fewer or shorter labels, or fewer profiles per request",
+  );
 }
 
 function profilesOf({ series }: PushRequest): PushedProfile[] {

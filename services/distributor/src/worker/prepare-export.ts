@@ -11,6 +11,7 @@ import {
   type ServiceColumns,
 } from "@hearth/otlp";
 import type { Labels } from "@hearth/labels";
+import { ExpansionBudget } from "../prepare/expansion-budget.ts";
 import { withOwnSymbols } from "../prepare/own-symbols.ts";
 import type { PrepareCounts, PrepareLimits, Relabel } from "../prepare/index.ts";
 import { ProfileRejectedError } from "../prepare/rejection.ts";
@@ -78,12 +79,13 @@ export function prepareExport(task: ExportTask, arena: Arena = new Arena()): Enc
   });
   const { profiles, rejections } = withinWindow(converted, task);
   const usage = task.usage ? judgeExport(profiles, judgeOf(task.usage)) : { profiles, judged: [] };
+  checkSeries(usage.profiles, new ExpansionBudget(payload.length));
   const services = buildServices(
     { profiles: usage.profiles, symbols: converted.symbols },
     { tenant: task.tenant, rules: { renameWallCpu: task.limits.renameWallCpu } },
   );
   return {
-    batches: encodeEach(services, arena),
+    batches: encodeEach(services, arena, new ExpansionBudget(payload.length)),
     rejections,
     receivedProfiles: converted.counts.receivedProfiles,
     receivedSamples: converted.counts.receivedSamples,
@@ -99,13 +101,24 @@ export function prepareExport(task: ExportTask, arena: Arena = new Arena()): Enc
   };
 }
 
+function checkSeries(profiles: readonly ConvertedProfile[], budget: ExpansionBudget): void {
+  for (const { groups, head } of profiles)
+    for (const { labels } of groups) budget.addSeries(labels, head.sampleTypes.length);
+}
+
 /**
  * All services share the symbols of the export. Each batch only contains the symbols that it uses.
  */
-function encodeEach(services: readonly ServiceColumns[], arena: Arena): PreparedBatch[] {
+function encodeEach(
+  services: readonly ServiceColumns[],
+  arena: Arena,
+  budget: ExpansionBudget,
+): PreparedBatch[] {
   return services.flatMap(({ serviceName, profile }) => {
     arena.reset();
-    return encodeBatches([{ serviceName, profile: withOwnSymbols(profile, arena) }]);
+    const batches = encodeBatches([{ serviceName, profile: withOwnSymbols(profile, arena) }]);
+    for (const { columns } of batches) budget.addService(columns.length);
+    return batches;
   });
 }
 

@@ -1,0 +1,45 @@
+import type { Labels } from "@hearth/labels";
+
+import { ProfileRejectedError } from "./rejection.ts";
+
+/** Allows 16,000 label sets of 800 bytes with two sample types. */
+const MIN_LIMIT_BYTES = 32 * 2 ** 20;
+const LIMIT_PER_UPLOADED_BYTE = 10;
+/** Approximate size of the labels that describe the profile type of a series. */
+const SERIES_OVERHEAD_BYTES = 200;
+/** Each service becomes a dataset, which takes milliseconds to build however small it is. */
+const SERVICE_OVERHEAD_BYTES = 8 * 1024;
+
+/**
+ * Limits how much an upload grows in one step of preparing it. An upload contains each string once,
+ * but every series gets a copy of its labels, and every service a copy of its symbols. The methods
+ * throw {@link ProfileRejectedError} once the limit is exceeded.
+ */
+export class ExpansionBudget {
+  readonly #limitBytes: number;
+  #sizeBytes = 0;
+
+  /** @param uploadBytes - decompressed size of an upload with many profiles. */
+  constructor(uploadBytes = 0) {
+    this.#limitBytes = Math.max(MIN_LIMIT_BYTES, LIMIT_PER_UPLOADED_BYTE * uploadBytes);
+  }
+
+  addSeries(labels: Labels, sampleTypeCount = 1): void {
+    const textBytes = labels.reduce((sum, { name, value }) => sum + name.length + value.length, 0);
+    this.#add(sampleTypeCount * (textBytes + SERIES_OVERHEAD_BYTES));
+  }
+
+  addService(encodedBytes: number): void {
+    this.#add(encodedBytes + SERVICE_OVERHEAD_BYTES);
+  }
+
+  #add(sizeBytes: number): void {
+    this.#sizeBytes += sizeBytes;
+    if (this.#sizeBytes <= this.#limitBytes) return;
+    throw new ProfileRejectedError(
+      "malformed_profile",
+      `the upload expands to more than the limit of ${this.#limitBytes} bytes, because labels are stored for each label set ` +
+        "and sample type, and symbols for each service; send fewer or shorter labels, or fewer sample types or services at once",
+    );
+  }
+}

@@ -6,9 +6,13 @@ import type {
 } from "@connectrpc/connect/protocol";
 import { errorToJsonBytes } from "@connectrpc/connect/protocol-connect";
 import { createAsyncIterable } from "@connectrpc/connect/protocol";
+import { shorten } from "@hearth/errors";
 
 /** Start of Connect's error message for a request that cannot be decoded. */
 const UNREADABLE = "parse binary: ";
+
+/** Connect quotes invalid values in full, and an oversized trailer ends the whole connection. */
+const MAX_TRAILER_CHARACTERS = 7000;
 
 /**
  * Corrects two responses of Connect.
@@ -73,6 +77,8 @@ async function* thenCorrectTrailer(
 ): AsyncIterable<Uint8Array> {
   yield* body;
   const message = trailer.get("grpc-message") ?? "";
+  if (message.length > MAX_TRAILER_CHARACTERS)
+    trailer.set("grpc-message", encodeURIComponent(shorten(decodeURIComponent(message))));
   if (
     trailer.get("grpc-status") === String(Code.Internal) &&
     message.startsWith(encodeURIComponent(UNREADABLE))

@@ -1,5 +1,5 @@
 import { Health, HealthCheckResponse_ServingStatus as ServingStatus } from "@hearth/proto/grpc/health/v1";
-import { NotFoundError, ResourceExhaustedError } from "@hearth/errors";
+import { NotFoundError, ResourceExhaustedError, shorten } from "@hearth/errors";
 import { deadline, systemClock } from "@hearth/runtime";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
 
@@ -7,6 +7,9 @@ import { implement, type ServiceRegistration } from "@hearth/rpc";
 const WHOLE_PROCESS = "";
 /** Service name for the process alone, like `/ready?scope=process`. */
 export const PROCESS_ONLY = "process";
+
+/** A request contains only the name of a service, and anybody may send one. */
+const MAX_REQUEST_BYTES = 4096;
 
 /** Interval at which the status is refreshed for watchers. */
 const WATCH_INTERVAL_MS = 5_000;
@@ -88,12 +91,12 @@ export class HealthStatus {
  */
 export function healthService(status: HealthStatus, closing: AbortSignal): ServiceRegistration {
   let watchCount = 0;
-  return implement(Health, {
+  const registration = implement(Health, {
     async check({ service }) {
       await status.refresh(service);
       const current = status.statusOf(service);
       if (current === ServingStatus.SERVICE_UNKNOWN) {
-        throw new NotFoundError(`unknown service: service=${service}`);
+        throw new NotFoundError(`unknown service: service=${shorten(service)}`);
       }
       return { status: current };
     },
@@ -109,4 +112,5 @@ export function healthService(status: HealthStatus, closing: AbortSignal): Servi
       }
     },
   });
+  return { ...registration, readMaxBytes: MAX_REQUEST_BYTES };
 }

@@ -13,6 +13,9 @@ export const DEFAULT_MAX_FIELDS = 50_000;
 /** Decoding JSON takes 40 ms per megabyte if it contains base64. */
 const MAX_JSON_BYTES = 2 ** 20;
 
+/** Parsing a million digits as an integer takes 250 ms. No number or label is nearly this long. */
+const MAX_DIGITS = 10_000;
+
 /** Messages up to this size cannot contain enough fields to matter. */
 export const SMALL_BYTES = 32 * 1024;
 
@@ -34,6 +37,18 @@ export function requireQuickJson(bytes: Uint8Array, maxFields: number): void {
     );
   }
   if (bytes.length > SMALL_BYTES && countJsonValues(bytes) > maxFields) throw tooManyFields(maxFields);
+  requireShortNumbers(bytes);
+}
+
+function requireShortNumbers(bytes: Uint8Array): void {
+  for (let i = 0, digits = 0; i < bytes.length; i++) {
+    digits = bytes[i]! >= ZERO && bytes[i]! <= NINE ? digits + 1 : 0;
+    if (digits > MAX_DIGITS) {
+      throw new InvalidArgumentError(
+        `JSON message has a number of more than ${MAX_DIGITS} digits; integers must fit in 64 bits`,
+      );
+    }
+  }
 }
 
 function tooManyFields(limit: number): InvalidArgumentError {
@@ -101,6 +116,8 @@ function contentOf(field: DescField): DescMessage | "numbers" | undefined {
   return field.fieldKind === "list" && field.packed ? "numbers" : undefined;
 }
 
+const ZERO = 0x30;
+const NINE = 0x39;
 const COMMA = 0x2c;
 const BRACKET = 0x5b;
 const BRACE = 0x7b;

@@ -5,6 +5,12 @@ import type { Socket } from "node:net";
 const BLANK_LINE = Buffer.from("\r\n\r\n", "latin1");
 const NOTHING = Buffer.alloc(0);
 
+/**
+ * After this many bytes of heads and chunked bodies, other connections get a turn. Node reads up to
+ * 2 MiB at once, which take seconds to parse if each chunk contains one byte.
+ */
+const TURN_BYTES = 32 * 1024;
+
 type Parse = (bytes: Buffer) => void;
 
 const pipelines = new WeakMap<Socket, Pipeline>();
@@ -48,6 +54,8 @@ class Pipeline {
   /** Last bytes of an incomplete head, which may contain the start of a blank line. */
   #tail: Buffer = NOTHING;
   #hasMore = false;
+  #turnBytesLeft = TURN_BYTES;
+  #isWaitingForTurn = false;
 
   constructor(socket: Socket, parse: Parse) {
     this.#socket = socket;
@@ -62,6 +70,10 @@ class Pipeline {
     const socket = this.#socket;
     let rest = bytes;
     while (rest.length > 0 && this.#current?.complete !== true && !socket.isPaused() && !socket.destroyed) {
+      if (this.#turnBytesLeft <= 0) {
+        this.#waitForTurn();
+        break;
+      }
       const part = rest.subarray(0, this.#partLength(rest));
       rest = rest.subarray(part.length);
       this.#parse(part);
@@ -80,6 +92,16 @@ class Pipeline {
     });
   }
 
+  #waitForTurn(): void {
+    if (this.#isWaitingForTurn) return;
+    this.#isWaitingForTurn = true;
+    setImmediate(() => {
+      this.#isWaitingForTurn = false;
+      this.#turnBytesLeft = TURN_BYTES;
+      this.#socket.resume();
+    });
+  }
+
   #end(): void {
     this.#current = undefined;
     if (this.#hasMore) this.#socket.resume();
@@ -94,6 +116,7 @@ class Pipeline {
     }
     const end = endOfBlankLine(this.#tail, bytes);
     this.#tail = end === undefined ? lastBytes(this.#tail, bytes) : NOTHING;
+    this.#turnBytesLeft -= end ?? bytes.length;
     return end ?? bytes.length;
   }
 }

@@ -1,3 +1,4 @@
+import { base64Decode } from "@bufbuild/protobuf/wire";
 import { type ContextValues, createContextValues, type Interceptor } from "@connectrpc/connect";
 import { fastifyConnectPlugin } from "@connectrpc/connect-fastify";
 import type { UniversalHandler } from "@connectrpc/connect/protocol";
@@ -91,9 +92,26 @@ function refuse(request: FastifyRequest, reply: FastifyReply, handler: Universal
     return true;
   }
   // Methods without side effects may be called with GET. Such a call has the parameter `encoding`.
-  if (handler.allowedMethods.includes(request.method) && isConnectGet(request)) return false;
+  if (handler.allowedMethods.includes(request.method) && isConnectGet(request))
+    return refuseInvalidBase64(request, reply);
   methodNotAllowed(reply, ["POST"]);
   return true;
+}
+
+/** Connect would report such a message as an internal error. */
+function refuseInvalidBase64(request: FastifyRequest, reply: FastifyReply): boolean {
+  const parameters = new URLSearchParams(request.url.slice(request.url.indexOf("?")));
+  const message = parameters.get("message") ?? "";
+  try {
+    if (parameters.get("base64") === "1") base64Decode(message);
+    return false;
+  } catch {
+    void reply.code(400).send({
+      code: "invalid_argument",
+      message: `message is not base64, although base64=1 says so: ${shorten(message)}`,
+    });
+    return true;
+  }
 }
 
 function isConnectGet(request: FastifyRequest): boolean {

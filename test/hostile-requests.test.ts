@@ -1,0 +1,237 @@
+import { once } from "node:events";
+import { writeFile } from "node:fs/promises";
+import { connect } from "node:http2";
+import { join } from "node:path";
+
+import { Code, ConnectError, createClient } from "@connectrpc/connect";
+import { createGrpcTransport } from "@connectrpc/connect-node";
+import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
+import { Health } from "@hearth/proto/grpc/health/v1";
+import { buildPprof } from "@hearth/testing";
+
+import { goldenFlags, ServerProcess } from "./support/server-process.ts";
+import { temporaryFolder } from "./support/temporary-folder.ts";
+
+jest.setTimeout(180_000);
+
+const TIME_MS = 1_700_000_000_000;
+const TIME_NANOS = BigInt(TIME_MS) * 1_000_000n;
+const QUERY = {
+  profileTypeID: "process_cpu:cpu:nanoseconds:cpu:nanoseconds",
+  labelSelector: "{}",
+  start: TIME_MS,
+  end: TIME_MS + 60_000,
+};
+
+const folder = temporaryFolder("hostile-requests");
+let server: ServerProcess;
+
+beforeAll(async () => {
+  const overrides = join(folder.path, "overrides.yaml");
+  await writeFile(overrides, "overrides: { slow: { ingestion_rate_mb: 0.001, ingestion_burst_size_mb: 4 } }");
+  // A busy machine may need more time than the default timeout.
+  const flags = [...goldenFlags, "-distributor.push.timeout=120s", `-runtime-config.file=${overrides}`];
+  server = await ServerProcess.start({ dir: folder.path, flags });
+});
+
+afterAll(async () => {
+  await server[Symbol.asyncDispose]();
+  folder.remove();
+});
+
+describe("a deletion that would remove more than intended", () => {
+  it.each([
+    { method: "DeleteTenant", request: { dryRun: true }, want: /^400 .*dryRun/ },
+    { method: "DeleteProfiles", request: { selector: "{}", from: TIME_MS }, want: /^400 .*from/ },
+    { method: "DeleteProfiles", request: { selector: "{}", start: TIME_MS / 1000 }, want: /^400 .*seconds/ },
+  ])("is refused: $method $request", async ({ method, request, want }) => {
+    const path = `hearth.deletion.v1.ProfileDeletionService/${method}`;
+    expect(await post("deleting", path, { ...request, reason: "test", requestedBy: "test" })).toMatch(want);
+  });
+});
+
+describe("a label that starts with a byte order mark", () => {
+  it("stays different from the label without it", async () => {
+    await push("marks", { service_name: "shop", "\ufeffservice_name": "other", pod: "\ufeffa" }, [profile()]);
+    const answer = await query("marks", "Series", { labelNames: ["pod", "service_name"] });
+    expect(answer).toContain('{"name":"pod","value":"\ufeffa"},{"name":"service_name","value":"shop"}');
+  });
+});
+
+describe("a small query with a large cost", () => {
+  it("is refused if its tree repeats a long name too often", async () => {
+    await push("tree", {}, [
+      profile({ samples: [{ stack: times(600, () => "x".repeat(60_000)), values: [1] }] }),
+    ]);
+    expect(await query("tree", "SelectMergeStacktraces", { format: 2 })).toMatch(/^400 .*max_nodes/);
+  });
+
+  it("groups by a repeated label once", async () => {
+    await push("groups", { pod: "a" }, [profile()]);
+    const answer = await query("groups", "SelectSeries", { step: 15, groupBy: ["pod", "pod"] });
+    expect(answer).toContain('"labels":[{"name":"pod","value":"a"}]');
+  });
+
+  it.each([
+    { name: "thousands of labels to group by", request: { groupBy: times(2000, String) }, want: "group_by" },
+    {
+      name: "wide ranges that ignore case",
+      request: { labelSelector: `{a=~\`(?i)${"[B-\\x{1E942}]".repeat(20)}\`}` },
+      want: "too complex",
+    },
+    { name: "a huge number", request: { start: "9".repeat(100_000) }, want: "digits" },
+    { name: "a huge step", request: { step: 1e300 }, want: "step is too large" },
+    {
+      name: "a long invalid pattern",
+      request: { labelSelector: `{a=~"(${"x".repeat(3000)}"}` },
+      want: 'characters)"}',
+    },
+  ])("is refused briefly with $name", async ({ request, want }) => {
+    const answer = await query("costly", "SelectSeries", { step: 15, ...request });
+    expect(answer).toMatch(/^400 /);
+    expect(answer).toContain(want);
+  });
+});
+
+describe("an invalid request", () => {
+  it("is refused if a relative time lacks its offset", async () => {
+    expect((await get(`pyroscope/render?query=${QUERY.profileTypeID}{}&from=now-`)).status).toBe(400);
+  });
+
+  it.each(["ingest?name=shop&format=pprof", "v1development/profiles"])(
+    "gets a short error for a long encoding at %s",
+    async (path) => {
+      const headers = {
+        "x-scope-orgid": "encoding",
+        "content-type": "application/x-protobuf",
+        "content-encoding": "x".repeat(3000),
+      };
+      const response = await fetch(`${server.url}/${path}`, { method: "POST", headers, body: "x" });
+      expect(await response.text()).toContain("(3000 characters)");
+    },
+  );
+
+  it("is refused if the message in its URL is not base64", async () => {
+    const response = await get("querier.v1.QuerierService/Series?encoding=proto&base64=1&message=!!!");
+    expect(response.status).toBe(400);
+  });
+
+  it("gets a gRPC status that fits in a trailer", async () => {
+    const message = Buffer.from(JSON.stringify({ start: "x".repeat(200_000) }));
+    const envelope = Buffer.alloc(5);
+    envelope.writeUInt32BE(message.length, 1);
+    const session = connect(server.url);
+    try {
+      const stream = session.request({
+        ":method": "POST",
+        ":path": "/querier.v1.QuerierService/Series",
+        "content-type": "application/grpc+json",
+        "x-scope-orgid": "reader",
+      });
+      stream.resume().end(Buffer.concat([envelope, message]));
+      expect(await once(stream, "trailers")).toContainEqual(expect.objectContaining({ "grpc-status": "3" }));
+    } finally {
+      session.destroy();
+    }
+  });
+
+  it("is not told that others are stored if all of its profiles fail", async () => {
+    const answer = await push("failing", {}, [Buffer.from("junk"), Buffer.from("junk")]);
+    expect(answer).toContain("2 of 2 profiles failed; profile 0");
+  });
+
+  it("is refused if it asks for the health of a huge name", async () => {
+    const client = createClient(
+      Health,
+      createGrpcTransport({ baseUrl: server.url, idleConnectionTimeoutMs: 1 }),
+    );
+    const error = await client.check({ service: "x".repeat(10_000) }).catch((cause: unknown) => cause);
+    expect(ConnectError.from(error).code).toBe(Code.ResourceExhausted);
+  });
+});
+
+describe("a small upload that grows when it is stored", () => {
+  it("is refused if many profiles share large labels", async () => {
+    const profiles = times(100, () => profile());
+    expect(await push("growing", { a: "x".repeat(100_000) }, profiles)).toMatch(/^400 .*labels and IDs/);
+  });
+
+  it("uses up the rate of its tenant", async () => {
+    const samples = times(1000, (index) => ({ stack: ["main"], values: [1], labels: { id: String(index) } }));
+    const long = "x".repeat(2000);
+    expect(await push("slow", { a: long, b: long, c: long }, [profile({ samples })])).toMatch(/^200 /);
+    expect(await push("slow", {}, [profile()])).toMatch(/^429 /);
+  });
+
+  it("is refused if sample types multiply its series", async () => {
+    const sampleTypes = times(100, (index) => [`type${index}`, "count"] as const);
+    const samples = times(200, (index) => ({
+      stack: ["main"],
+      values: times(100, () => 1),
+      labels: { id: String(index) },
+    }));
+    const answer = await push("growing", { a: "x".repeat(2000) }, [profile({ sampleTypes, samples })]);
+    expect(answer).toMatch(/^400 .*expands to/);
+  });
+
+  it("is refused if many services share long symbols", async () => {
+    const samples = times(600, (index) => ({ stackIndex: 1, values: [1], attributeIndices: [index + 1] }));
+    const profiles = [{ sampleType: { typeStrindex: 1, unitStrindex: 2 }, samples }];
+    const answer = await post("growing", "v1development/profiles", {
+      resourceProfiles: [{ scopeProfiles: [{ profiles }] }],
+      dictionary: {
+        stringTable: ["", "events", "count", "service.name", "x".repeat(60_000)],
+        mappingTable: [{}],
+        functionTable: [{}, { nameStrindex: 4 }],
+        locationTable: [{}, { lines: [{ functionIndex: 1 }] }],
+        stackTable: [{}, { locationIndices: [1] }],
+        attributeTable: [
+          {},
+          ...times(600, (index) => ({ keyStrindex: 3, value: { stringValue: `s${index}` } })),
+        ],
+      },
+    });
+    expect(answer).toMatch(/^400 .*expands to/);
+  });
+});
+
+function times<T>(length: number, create: (index: number) => T): T[] {
+  return Array.from({ length }, (_, index) => create(index));
+}
+
+function profile(changes: Partial<Parameters<typeof buildPprof>[0]> = {}): Uint8Array {
+  return buildPprof({
+    sampleTypes: [["cpu", "nanoseconds"]],
+    periodType: ["cpu", "nanoseconds"],
+    timeNanos: TIME_NANOS,
+    samples: [{ stack: ["main"], values: [1] }],
+    ...changes,
+  });
+}
+
+function push(tenant: string, own: Record<string, string>, profiles: readonly Uint8Array[]): Promise<string> {
+  const labels = Object.entries({ __name__: "process_cpu", ...own }).map(([name, value]) => ({
+    name,
+    value,
+  }));
+  const samples = profiles.map((bytes) => ({ rawProfile: Buffer.from(bytes).toString("base64") }));
+  return post(tenant, "push.v1.PusherService/Push", { series: [{ labels, samples }] });
+}
+
+function query(tenant: string, method: string, request: object): Promise<string> {
+  return post(tenant, `querier.v1.QuerierService/${method}`, { ...QUERY, ...request });
+}
+
+function get(path: string): Promise<Response> {
+  return fetch(`${server.url}/${path}`, { headers: { "x-scope-orgid": "reader" } });
+}
+
+/** @returns the status and the start of the response. */
+async function post(tenant: string, path: string, request: object): Promise<string> {
+  const response = await fetch(`${server.url}/${path}`, {
+    method: "POST",
+    headers: { "x-scope-orgid": tenant, "content-type": "application/json" },
+    body: JSON.stringify(request),
+  });
+  return `${response.status} ${(await response.text()).slice(0, 1000)}`;
+}

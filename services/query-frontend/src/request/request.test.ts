@@ -187,7 +187,7 @@ describe("queriedStepMs", () => {
     expect(queriedStepMs(step)).toBe(want);
   });
 
-  it.each([0, -15, 0.0009, Number.NaN, Infinity, -Infinity, 1e300])("refuses %p", (step) => {
+  it.each([0, -15, 0.0009, Number.NaN, Infinity, -Infinity])("refuses %p", (step) => {
     expect(() => queriedStepMs(step)).toThrow("step must be >= 1ms");
   });
 

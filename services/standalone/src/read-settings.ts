@@ -5,7 +5,7 @@ import { version } from "./version.ts";
 /**
  * Reads the settings of a command from its flags, the environment and the configuration file.
  *
- * @param from - `argv` without the program and script names.
+ * @param from - the arguments and environment. `argv` must omit the program and script names.
  * @throws {SettingsError}
  */
 export function readSettings<S extends Schemas>(

@@ -8,9 +8,9 @@ import { invariant } from "@hearth/errors";
 import { ProfilesService } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 
 /**
- * The export service of OpenTelemetry, except that requests are not decoded. Their layout changed
- * between releases without a new package name, so our own decoder needs the original bytes. On the
- * wire, a field of type `bytes` equals an embedded message.
+ * A variant of the OpenTelemetry export service that leaves decoding to us. The request layout
+ * changed between releases without a new package name, so our decoder needs the original bytes. To
+ * get them, we declare the embedded messages as `bytes` fields, which have the same wire encoding.
  */
 
 /** An `ExportProfilesServiceRequest` whose parts are not decoded. */

@@ -6,7 +6,10 @@ import { RateLimiter } from "../limits/rate-limiter.ts";
 import type { ProfileCounters } from "./profile-counters.ts";
 
 const MIB = 2 ** 20;
-/** A push may grow by this factor, plus one MiB, before its growth counts against the rate. */
+/**
+ * The batches prepared from a push may be this many times its size, plus one MiB, at no extra cost.
+ * Any excess counts against the tenant's rate limit.
+ */
 const FREE_GROWTH = 10;
 
 /** A request that delivers profiles, and the limits that apply to it. */

@@ -149,7 +149,7 @@ export interface TestBench {
   readonly writer: FakeWriter;
   readonly clock: ManualClock;
   readonly events: readonly LogEvent[];
-  /** Returns the value of a series by its name and labels in the metrics output. */
+  /** Returns the value of a series, given as `name{labels}` without the `pyroscope_` prefix. */
   metric(series: string): Promise<number | undefined>;
 }
 

@@ -55,7 +55,7 @@ export class RegisteringState {
   }
 }
 
-/** Returns the state after the writers registered all objects one by one, in their own order. */
+/** Simulates writers registering `objects` one by one, in reverse order, and returns the state. */
 export function registeredByWriters(objects: readonly BlockObject[]): MetastoreState {
   const index = new RegisteringState();
   for (const { meta } of objects.toReversed()) index.add([blockMetaToWire(meta)], new Uint8Array());

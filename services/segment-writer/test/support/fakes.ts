@@ -19,7 +19,7 @@ export function batch(serviceName: string, text: string): { serviceName: string;
   return { serviceName, columns: Buffer.from(text) };
 }
 
-/** Content of a segment of the fake builder. */
+/** The contents of a segment built by {@link TextSegmentBuilder}. */
 export interface SegmentText {
   readonly id: string;
   readonly shard: number;

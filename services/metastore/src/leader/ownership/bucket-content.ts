@@ -14,7 +14,10 @@ import type { BucketContent } from "./plan-ownership.ts";
 
 /** Number of indexed blocks to look up. */
 const SAMPLES = 16;
-/** Maximum per partition, since a whole partition may have been lost or compacted. */
+/**
+ * Maximum number of blocks to sample from one partition. The sample is spread over several
+ * partitions because any one of them may have been lost or compacted.
+ */
 const SAMPLES_OF_PARTITION = 4;
 
 /**

@@ -47,11 +47,11 @@ export type RecoveryOutcome =
   | { readonly type: "recovered"; readonly recovered: HardState; readonly survivor: Survivor | undefined };
 
 /**
- * Makes this node the only voter of its cluster, with everything in its log; see
- * `plan-survivor.ts`. The files are checked as on a normal start. An interrupted recovery leaves
- * either the old state, or one that refuses to start until the recovery is repeated.
+ * Makes this node the only voter of its cluster, continuing from the end of its log; see
+ * `plan-survivor.ts`. The files are checked as on a normal start. If recovery is interrupted, the
+ * node either keeps its old state or refuses to start until recovery is run again.
  *
- * @throws {FailedPreconditionError} when the recovery is not possible. Nothing was changed then.
+ * @throws {FailedPreconditionError} if recovery is impossible, in which case nothing is changed.
  * @throws {KvLockedError} when a server uses the files.
  * @throws {DataLossError} when written files do not read back correctly.
  * @throws errors of the disk, and the reason of `signal`.

@@ -54,6 +54,9 @@ export async function makeStaging(root: string): Promise<void> {
   await mkdir(join(root, STAGING_FOLDER), { recursive: true, mode: 0o700 });
 }
 
+/** A file or link with such a name takes the place of a folder that segments need. */
+const SEGMENT_FOLDER_NAME = /^(?:\d+|anonymous)$/u;
+
 /**
  * Checks that this process can write to a folder and its subfolders. Some may belong to another
  * user if the server previously ran as that user.
@@ -62,10 +65,12 @@ export async function makeStaging(root: string): Promise<void> {
  */
 export async function expectWritable(folder: string, depth: number): Promise<void> {
   try {
-    await access(folder, constants.W_OK | constants.X_OK);
+    // The slash makes this fail for a file.
+    await access(`${folder}/`, constants.W_OK | constants.X_OK);
     if (depth === 0) return;
     for (const entry of await readdir(folder, { withFileTypes: true })) {
-      if (entry.isDirectory()) await expectWritable(join(folder, entry.name), depth - 1);
+      if (entry.isDirectory() || SEGMENT_FOLDER_NAME.test(entry.name))
+        await expectWritable(join(folder, entry.name), depth - 1);
     }
   } catch (error) {
     // A missing folder is created when it is needed.

@@ -147,6 +147,11 @@ describe("FilesystemObjectStore", () => {
     await store.checkAccess(signal);
   });
 
+  it.each(["1", "1/anonymous"])("reports no access while a file is in place of segments/%s", async (path) => {
+    await store.put(`segments/${path}`, Uint8Array.of(1), {}, signal);
+    await expect(store.checkAccess(signal)).rejects.toThrow(DomainError);
+  });
+
   it("reports when a key is a folder", async () => {
     await store.put("a/b", Uint8Array.of(1), {}, signal);
     await expect(store.put("a", Uint8Array.of(1), {}, signal)).rejects.toThrow(FailedPreconditionError);

@@ -47,6 +47,12 @@ describe.each([
     expect((await fetch(server.url + DELETIONS, call)).status).toBe(deletions);
   });
 
+  it("the public port does not report the health of services that it does not serve", async () => {
+    const body = JSON.stringify({ service: "hearth.query.v1.QueryBackendService" });
+    const call = { method: "POST", headers: { "content-type": "application/json" }, body };
+    expect((await fetch(`${server.url}/grpc.health.v1.Health/Check`, call)).status).toBe(404);
+  });
+
   it("pushes are refused on the admin port", async () => {
     const response = await fetch(`${adminUrl}/ingest?name=shop`, { method: "POST", body: "x" });
     expect(response.status).toBe(404);

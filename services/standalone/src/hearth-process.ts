@@ -54,7 +54,9 @@ const BUILD = { version, revision: "", branch: "", buildUser: "", buildDate: "" 
 const UNSUPPORTED_SERVICES = [AdHocProfileService, DebuginfoService, VCSService];
 
 /** The services and routes that one listener serves, and how it identifies tenants. */
-type ListenerContent = Pick<ServerDeps, "services" | "routes" | "resolveTenants">;
+type ListenerContent = Pick<ServerDeps, "services" | "routes" | "resolveTenants"> & {
+  readonly health?: HealthStatus;
+};
 
 const PUBLIC_FLAGS = {
   addressFlag: "-server.http-listen-address",
@@ -94,6 +96,8 @@ export class HearthProcess implements AsyncDisposable {
   readonly #logger: RootLogger;
   readonly #context: ProcessContext;
   readonly #health = new HealthStatus((service) => this.#refreshHealth(service));
+  /** Only the internal port reports on internal services, so that callers notice a wrong port. */
+  readonly #internalHealth = new HealthStatus((service) => this.#refreshHealth(service));
   readonly #failed = Promise.withResolvers<PartFailure>();
   readonly #fail = (problem: string, cause?: unknown): void => this.#failed.resolve({ problem, cause });
   #readiness = new Readiness([], systemClock);
@@ -130,11 +134,12 @@ export class HearthProcess implements AsyncDisposable {
     const internalServer = this.#hasInternalListener
       ? await this.#listen(INTERNAL_FLAGS, await this.#internalListener(), {
           services: this.#context.services,
+          health: this.#internalHealth,
           routes: [],
         })
       : undefined;
     const services = this.#context.services.map(({ service }) => service.typeName);
-    for (const service of ["", PROCESS_ONLY, ...services]) this.#health.set(true, service);
+    for (const service of ["", PROCESS_ONLY, ...services]) this.#setHealth(true, service);
     this.#logger.info("listening", {
       port: publicServer.port,
       ...(internalServer ? { internalPort: internalServer.port } : {}),
@@ -164,7 +169,7 @@ export class HearthProcess implements AsyncDisposable {
     const outage = failure && diskErrorOf(failure.cause, this.#settings.metastore.raftDir);
     if (outage) await this.#waitForDisk(outage, stop);
     this.#readiness.beginShutdown();
-    for (const service of ["", PROCESS_ONLY]) this.#health.set(false, service);
+    for (const service of ["", PROCESS_ONLY]) this.#setHealth(false, service);
     if (outage && !stop.aborted) return "restart";
     if (failure && !outage) {
       this.#logger.error("stopping because a part failed", { problem: failure.problem });
@@ -204,7 +209,12 @@ export class HearthProcess implements AsyncDisposable {
    */
   async #refreshHealth(service: string): Promise<void> {
     const scope = service === "" ? "all" : service === PROCESS_ONLY ? "process" : "own";
-    this.#health.set(await this.#isReady(scope), service);
+    this.#setHealth(await this.#isReady(scope), service);
+  }
+
+  #setHealth(isServing: boolean, service: string): void {
+    this.#internalHealth.set(isServing, service);
+    if (service === "" || service === PROCESS_ONLY) this.#health.set(isServing, service);
   }
 
   /** Other processes call this one, unless it runs all parts and its metastore has no peers. */

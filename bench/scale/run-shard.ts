@@ -17,7 +17,7 @@ export interface ShardLoad {
   readonly stepMs: number;
 }
 
-/** What happens in one shard during one hour. */
+/** Summarizes one hour of activity in one shard. */
 export interface ShardHour {
   /** Number, total size and total time span of new blocks, by level. */
   readonly levels: readonly { count: number; sizeBytes: number; spanMs: number }[];

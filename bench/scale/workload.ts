@@ -15,7 +15,7 @@ export interface Stream {
   readonly profilesPerSecond: number;
 }
 
-/** What a block contains, without the details of its format. */
+/** Describes the contents of a block, without the details of its format. */
 export interface BlockSketch extends Pick<
   BlockMeta,
   "tenant" | "shard" | "level" | "minTimeMs" | "maxTimeMs"

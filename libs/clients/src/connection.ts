@@ -66,7 +66,7 @@ export class Connection implements Transport, AsyncDisposable {
   }
 }
 
-/** What a failed call says about the process. */
+/** Classifies a failed call by what it reveals about the health of the process. */
 export function outcomeOf(error: unknown): Outcome {
   // A node that answers that it is not the leader is healthy.
   if (!(error instanceof DomainError) || error instanceof NotLeaderError) return "answered";

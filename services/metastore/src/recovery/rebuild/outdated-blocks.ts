@@ -50,7 +50,7 @@ async function findReplaced(deps: Deps, inventory: BucketInventory, signal: Abor
     const { blocks } = await retry(lookUp, OUTAGE_RETRIES, deps, signal);
     for (const entry of entries) if (!blocks.some(({ id }) => id === entry.id)) entry.state = "left-out";
   }
-  // What remains open in the end has all its rows in confirmed blocks.
+  // A block that is still open at the end has all its rows in confirmed blocks.
   for (;;) {
     const { toRegister } = await inventory.plan(deps.clock, signal);
     if (toRegister.length === 0) return inventory.inState("open").map(({ id }) => id);

@@ -42,7 +42,6 @@ export class Invariants {
   readonly #committed: (Committed | undefined)[] = [];
   #committedIndex = 1;
   readonly #durableTerms = new Map<string, number>();
-  readonly #membershipAt = new Map<number, Membership>();
 
   /** The highest index applied by any node. */
   get committedIndex(): number {
@@ -139,7 +138,6 @@ export class Invariants {
   /** I9: consecutive configurations differ by one legal step. */
   membership(index: number, before: Membership, after: Membership): void {
     if (!isLegalStep(before, after)) throw new Violation("I9", `illegal configuration at ${index}`);
-    this.#membershipAt.set(index, after);
   }
 
   /** I10: a message that promises durability is only sent once the data is on disk. */

@@ -1,4 +1,5 @@
 import {
+  decodeMembership,
   defaultRaftSettings,
   isJoint,
   type LogEntry,
@@ -355,6 +356,11 @@ export class Member {
     if ([...this.disk.membershipIndexes(), ...together].some(isOther)) {
       throw new Violation("I9", `${this.id} has two membership changes in progress at ${entry.index}`);
     }
+    this.#world.invariants.membership(
+      entry.index,
+      node.membershipAt(entry.index - 1),
+      decodeMembership(entry.payload)!,
+    );
   }
 
   /** Checks I1 and I2 after each change, and records notable events. */

@@ -42,12 +42,8 @@ export async function runCrashSchedule(seed: number, outcome: ScheduleOutcome): 
   let known: readonly string[] = [];
   for (let life = 0; life < LIVES; life++) {
     outcome.lives++;
-    const isUp = await startWithCrashes(node, random, outcome);
-    check(
-      isUp && node.log.status().role === "leader",
-      seed,
-      `life ${life} does not lead: ${node.problems.join()}`,
-    );
+    await startWithCrashes(node, random, outcome);
+    check(node.log.status().role === "leader", seed, `life ${life} does not lead: ${node.problems.join()}`);
     check(node.log.status().term > lastTerm, seed, "the term did not increase");
     lastTerm = node.log.status().term;
     checkState(node.machine.applied, { acknowledged, proposed, known }, seed);
@@ -76,7 +72,7 @@ async function startWithCrashes(
   node: SimulatedNode,
   random: Random,
   outcome: ScheduleOutcome,
-): Promise<boolean> {
+): Promise<void> {
   while (random.next() < 0.3) {
     void node.log.start().catch(() => {});
     await turns(Math.floor(random.next() * 120));
@@ -85,7 +81,6 @@ async function startWithCrashes(
     outcome.crashesDuringStart++;
   }
   await node.log.start();
-  return true;
 }
 
 /**

@@ -18,7 +18,7 @@ export interface ColumnsHead {
  * @throws {DataLossError} if the bytes are not encoded columns.
  */
 export function readColumnsHead(bytes: Uint8Array): ColumnsHead {
-  const reader = new ColumnReader(bytes.byteOffset % 8 === 0 ? bytes : bytes.slice());
+  const reader = new ColumnReader(bytes.byteOffset % 8 === 0 ? bytes : new Uint8Array(bytes));
   const fingerprints = readFingerprints(reader.bytes());
   reader.uint32();
   const timeMs = reader.float64();

@@ -60,7 +60,7 @@ function unfilled(size: number): Uint8Array<ArrayBuffer> {
  * @throws {DataLossError} with the first problem found.
  */
 export function decodeProfileColumns(bytes: Uint8Array): ProfileColumns {
-  const aligned = bytes.byteOffset % 8 === 0 ? bytes : bytes.slice();
+  const aligned = bytes.byteOffset % 8 === 0 ? bytes : new Uint8Array(bytes);
   const reader = new ColumnReader(aligned);
   const series = decodeSeries(reader.bytes());
   const rows = readRows(reader);

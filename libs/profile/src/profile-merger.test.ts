@@ -67,7 +67,7 @@ describe("encoded profile columns", () => {
     fc.assert(
       fc.property(fc.array(anyRow), fc.integer({ min: 0, max: 8 }), (rows, shift) => {
         const bytes = encodeProfileColumns(buildProfileColumns(rows));
-        const shifted = new Uint8Array(bytes.length + shift);
+        const shifted = Buffer.alloc(bytes.length + shift);
         shifted.set(bytes, shift);
         expect(sketchRows(decodeProfileColumns(shifted.subarray(shift)))).toEqual(rows);
       }),

@@ -88,7 +88,7 @@ export class RunReader implements RangeReader {
       (await this.#loads.get(run, (loadSignal) => this.#hold(run, loadSignal), signal));
     // A copy, since decoded data may be cached and a view would keep the whole run in memory.
     return bytes
-      ? bytes.slice(offset - run.offset, offset - run.offset + length)
+      ? new Uint8Array(bytes.subarray(offset - run.offset, offset - run.offset + length))
       : this.#fetch(offset, length, signal);
   }
 

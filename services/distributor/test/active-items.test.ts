@@ -21,6 +21,20 @@ describe("ActiveItems", () => {
     expect(active.admit("other", 2, () => ["3"])).toBeUndefined();
   });
 
+  it("does not count the items of a profile that another limit refuses", () => {
+    const active = activeItems();
+    const refusal = new ResourceExhaustedError("another limit");
+    expect(
+      active.admit(
+        "acme",
+        1,
+        () => ["1"],
+        () => refusal,
+      ),
+    ).toBe(refusal);
+    expect(active.admit("acme", 1, () => ["2"])).toBeUndefined();
+  });
+
   it("does not look at the items if there is no limit", () => {
     const active = activeItems();
     const look = (): string[] => {

@@ -34,17 +34,23 @@ export class ActiveItems {
   }
 
   /**
-   * Admits either all items of a profile or none.
+   * Admits either all items of a profile or none of them.
    *
-   * @param limit - maximum number of active items; 0 means no limit.
-   * @param items - only called if there is a limit. Items are strings because JavaScript hashes
-   * numbers without a secret: a client could choose labels whose fingerprints all collide.
-   * @returns the error to refuse the profile with, or undefined.
+   * @param limit - the maximum number of active items; 0 means no limit.
+   * @param items - returns the items, and is called only if there is a limit. Items are strings
+   *   because JavaScript hashes numbers predictably, so a client could force hash collisions.
+   * @param admitRest - applies further limits. If it returns an error, the items are not recorded.
+   * @returns the error to refuse the profile with, or undefined if the profile is admitted.
    */
-  admit(tenant: string, limit: number, items: () => Iterable<string>): ResourceExhaustedError | undefined {
+  admit(
+    tenant: string,
+    limit: number,
+    items: () => Iterable<string>,
+    admitRest?: () => ResourceExhaustedError | undefined,
+  ): ResourceExhaustedError | undefined {
     if (limit === 0) {
       this.#tenants.delete(tenant);
-      return undefined;
+      return admitRest?.();
     }
     const nowMs = this.#clock.monotonicMs();
     this.#tenants.expire(nowMs, ACTIVE_MS);
@@ -55,6 +61,8 @@ export class ActiveItems {
     for (const item of distinct) if (active.get(item) === undefined) fresh++;
     if (fresh > 0 && active.size + fresh > limit)
       return this.#tooMany({ tenant, limit, active: active.size, fresh });
+    const refusal = admitRest?.();
+    if (refusal) return refusal;
     for (const item of distinct) active.set(item, true);
     this.#tenants.set(tenant, active);
     return undefined;

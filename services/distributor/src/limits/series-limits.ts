@@ -35,10 +35,10 @@ export class SeriesLimits {
       batches.flatMap(({ columns }) =>
         Array.from(readColumnsHead(columns).fingerprints, (fingerprint) => fingerprint.toString(36)),
       );
-    return (
-      this.#labelNames.admit(tenant, limits.maxLabelNamesPerTenant, labelNames) ??
-      this.#profileTypes.admit(tenant, limits.maxProfileTypesPerTenant, profileTypes) ??
-      this.#series.admit(tenant, limits.maxActiveSeriesPerTenant, fingerprints)
+    return this.#labelNames.admit(tenant, limits.maxLabelNamesPerTenant, labelNames, () =>
+      this.#profileTypes.admit(tenant, limits.maxProfileTypesPerTenant, profileTypes, () =>
+        this.#series.admit(tenant, limits.maxActiveSeriesPerTenant, fingerprints),
+      ),
     );
   }
 }

@@ -261,6 +261,11 @@ describe("loadSettings reports", () => {
       want: ['HEARTH_SERVER_HTTP_READ_TIMEOUT must be a duration, such as 1h30m, 500ms or 7d, not "5"'],
     },
     {
+      name: "a timeout that is too long for a timer",
+      given: { env: { HEARTH_SERVER_HTTP_READ_TIMEOUT: "30d" } },
+      want: [expect.stringContaining("24d")],
+    },
+    {
       name: "a misspelled flag",
       given: { argv: ["-server.http-listen-prot=1"] },
       want: ["unknown setting -server.http-listen-prot (did you mean -server.http-listen-port?)"],

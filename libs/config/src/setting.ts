@@ -70,9 +70,11 @@ export const setting = {
   /** The minimum is `0s` unless `min` is set. `0s` usually means "off". */
   durationMs: (options: Options<string> & Bounds<string>): Setting<number> => {
     const exact = durationKind({});
+    // Timeouts end up in Node's timers, which fire immediately if the delay exceeds 24.8 days.
+    const max = options.max ?? (options.flag?.endsWith("timeout") ? "24d" : undefined);
     const kind = durationKind({
       min: exact.parse(options.min ?? "0s"),
-      ...(options.max === undefined ? {} : { max: exact.parse(options.max) }),
+      ...(max === undefined ? {} : { max: exact.parse(max) }),
     });
     return make(kind, { ...options, default: exact.parse(options.default) });
   },

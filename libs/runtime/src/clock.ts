@@ -14,7 +14,7 @@ export interface Clock {
 }
 
 /** Longest delay that `setTimeout` supports, 24 days. With a longer one it fires immediately. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
+export const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export const systemClock: Clock = {
   nowMs: () => Date.now(),

@@ -1,7 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
 
-/** Longest delay of Node's timers. With a longer one, they fire immediately. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
+import { MAX_TIMER_MS } from "@hearth/runtime";
 
 const UNIT_MS: Readonly<Record<string, number>> = {
   H: 3_600_000,

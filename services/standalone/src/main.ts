@@ -1,3 +1,4 @@
+import { MAX_TIMER_MS } from "@hearth/runtime";
 import { SettingsError, targetWarnings } from "@hearth/config";
 import { planTracing } from "@hearth/telemetry";
 import { failureText } from "./failure-text.ts";
@@ -39,7 +40,7 @@ function forceExitAfter(limitMs: number): void {
     process.stderr.write(`hearth: shutdown did not finish within ${limitMs / 1000} s; exiting\n`);
     process.exit(1);
   };
-  setTimeout(exit, limitMs).unref();
+  setTimeout(exit, Math.min(limitMs, MAX_TIMER_MS)).unref();
 }
 
 function describe(error: unknown): string {

@@ -66,6 +66,30 @@ describe("a small query with a large cost", () => {
     expect(await query("tree", "SelectMergeStacktraces", { format: 2 })).toMatch(/^400 .*max_nodes/);
   });
 
+  it("returns a tree of several megabytes intact as JSON", async () => {
+    const name = "x".repeat(60_000);
+    await push("large-tree", {}, [profile({ samples: [{ stack: times(40, () => name), values: [1] }] })]);
+    const response = await send("large-tree", "querier.v1.QuerierService/SelectMergeStacktraces", {
+      ...QUERY,
+      format: 2,
+    });
+    const { tree } = (await response.json()) as { tree: string };
+    expect(Buffer.from(tree, "base64").toString("latin1").split(name)).toHaveLength(41);
+  });
+
+  it("is refused if it lists megabytes of label values", async () => {
+    const part = (prefix: number) =>
+      profile({
+        samples: times(1500, (index) => ({
+          stack: ["main"],
+          values: [1],
+          labels: { id: `${prefix}-${index}`.padEnd(2000, "x") },
+        })),
+      });
+    expect(await push("values", {}, times(3, part))).toMatch(/^200 /);
+    expect(await query("values", "LabelValues", { name: "id" })).toMatch(/^400 .*Add matchers/);
+  });
+
   it("groups by a repeated label once", async () => {
     await push("groups", { pod: "a" }, [profile()]);
     const answer = await query("groups", "SelectSeries", { step: 15, groupBy: ["pod", "pod"] });
@@ -80,6 +104,12 @@ describe("a small query with a large cost", () => {
       want: "too complex",
     },
     { name: "a huge number", request: { start: "9".repeat(100_000) }, want: "digits" },
+    {
+      name: "300,000 escape sequences",
+      request: { labelSelector: `{a="${"\\t".repeat(300_000)}"}` },
+      want: "backticks",
+    },
+    { name: "a long text for a number", request: { start: "x".repeat(3000) }, want: "characters)" },
     { name: "a huge step", request: { step: 1e300 }, want: "step is too large" },
     {
       name: "a long invalid pattern",
@@ -110,6 +140,24 @@ describe("an invalid request", () => {
       expect(await response.text()).toContain("(3000 characters)");
     },
   );
+
+  it("is refused if maxNodes is not a number", async () => {
+    const response = await get(`pyroscope/render?query=${QUERY.profileTypeID}{}&from=now-1h&maxNodes=abc`);
+    expect(await response.text()).toContain("not a number of nodes");
+  });
+
+  it.each([
+    { path: "v1development/profiles", type: "json", want: /^415 .*json; use / },
+    { path: "compaction", type: "application/x-www-form-urlencoded", want: /^413 .*4096 bytes/ },
+  ])("is told what is wrong with its body at $path", async ({ path, type, want }) => {
+    const headers = { "x-scope-orgid": "reader", "content-type": type };
+    const response = await fetch(`${server.url}/${path}`, {
+      method: "POST",
+      headers,
+      body: "x".repeat(5000),
+    });
+    expect(`${response.status} ${await response.text()}`).toMatch(want);
+  });
 
   it("is refused if the message in its URL is not base64", async () => {
     const response = await get("querier.v1.QuerierService/Series?encoding=proto&base64=1&message=!!!");
@@ -156,6 +204,18 @@ describe("a small upload that grows when it is stored", () => {
     expect(await push("growing", { a: "x".repeat(100_000) }, profiles)).toMatch(/^400 .*labels and IDs/);
   });
 
+  it("is refused if its profiles exceed the limit only together", async () => {
+    const samples = times(300, (index) => ({ stack: ["main"], values: [1], labels: { id: String(index) } }));
+    const labels = Object.fromEntries(times(20, (index) => [`a${index}`, "x".repeat(2000)]));
+    expect(
+      await push(
+        "growing",
+        labels,
+        times(4, () => profile({ samples })),
+      ),
+    ).toMatch(/^400 .*expands to/);
+  });
+
   it("uses up the rate of its tenant", async () => {
     const samples = times(1000, (index) => ({ stack: ["main"], values: [1], labels: { id: String(index) } }));
     const long = "x".repeat(2000);
@@ -195,6 +255,42 @@ describe("a small upload that grows when it is stored", () => {
   });
 });
 
+describe("identical OpenTelemetry profiles", () => {
+  it("count once for each profile_id", async () => {
+    const exportWith = (digit: string) =>
+      post("ids", "v1development/profiles", {
+        resourceProfiles: [
+          {
+            scopeProfiles: [
+              {
+                profiles: [
+                  {
+                    profileId: digit.repeat(32),
+                    timeUnixNano: String(TIME_NANOS),
+                    period: 1,
+                    sampleType: { typeStrindex: 4, unitStrindex: 5 },
+                    periodType: { typeStrindex: 1, unitStrindex: 2 },
+                    samples: [{ stackIndex: 1, values: [1] }],
+                  },
+                ],
+              },
+            ],
+          },
+        ],
+        dictionary: {
+          stringTable: ["", "cpu", "nanoseconds", "main", "samples", "count"],
+          mappingTable: [{}],
+          functionTable: [{}, { nameStrindex: 3 }],
+          locationTable: [{}, { lines: [{ functionIndex: 1 }] }],
+          stackTable: [{}, { locationIndices: [1] }],
+        },
+      });
+    await Promise.all(["1", "1", "1"].map(exportWith));
+    expect(await exportWith("2")).toBe("200 {}");
+    expect(await query("ids", "SelectMergeStacktraces", {})).toContain('"total":"2"');
+  });
+});
+
 function times<T>(length: number, create: (index: number) => T): T[] {
   return Array.from({ length }, (_, index) => create(index));
 }
@@ -228,10 +324,14 @@ function get(path: string): Promise<Response> {
 
 /** @returns the status and the start of the response. */
 async function post(tenant: string, path: string, request: object): Promise<string> {
-  const response = await fetch(`${server.url}/${path}`, {
+  const response = await send(tenant, path, request);
+  return `${response.status} ${(await response.text()).slice(0, 1000)}`;
+}
+
+function send(tenant: string, path: string, request: object): Promise<Response> {
+  return fetch(`${server.url}/${path}`, {
     method: "POST",
     headers: { "x-scope-orgid": tenant, "content-type": "application/json" },
     body: JSON.stringify(request),
   });
-  return `${response.status} ${(await response.text()).slice(0, 1000)}`;
 }

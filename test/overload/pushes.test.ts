@@ -64,6 +64,18 @@ const ATTACKS: readonly Attack[] = [
     times: 8,
   },
   { name: "a form with a profile of 30 MiB", path: INGEST, ...formOf(Buffer.alloc(30 * MIB)) },
+  { name: "a form with a million boundaries", path: INGEST, ...formOf(Buffer.from("\r\n--xa".repeat(1e6))) },
+  {
+    name: "a form with a million incomplete boundaries",
+    path: INGEST,
+    ...formOf(Buffer.from("\r\n--".repeat(1e6))),
+  },
+  {
+    name: "a Push whose labels are just below the size limit",
+    path: PUSH,
+    headers: PROTOBUF,
+    body: largeLabels,
+  },
   { name: "a Push with a million series", path: PUSH, headers: PROTOBUF, body: () => repeated([10, 0], MIB) },
   { name: "a Push with 100 profiles of 4 MiB each", path: PUSH, headers: PROTOBUF, body: manyLargeProfiles },
   {
@@ -216,6 +228,12 @@ function manyLargeProfiles(): Uint8Array {
 function manySmallProfiles(): Uint8Array {
   const samples = Array.from({ length: 3001 }, () => ({ rawProfile: small }));
   return toBinary(PushRequestSchema, create(PushRequestSchema, { series: [{ samples }] }));
+}
+
+function largeLabels(): Uint8Array {
+  const samples = Array.from({ length: 80 }, (_, index) => ({ rawProfile: small, ID: `id-${index}` }));
+  const labels = [{ name: "a", value: "\u0001".repeat(100_000) }];
+  return toBinary(PushRequestSchema, create(PushRequestSchema, { series: [{ labels, samples }] }));
 }
 
 const labelOfValue = (index: number): Record<string, string> => ({ request: String(index) });

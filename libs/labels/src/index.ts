@@ -42,3 +42,4 @@ export {
   type LabelReason,
   type LabelViolation,
 } from "./validate-labels.ts";
+export { checkLabelListSize, labelListEntrySize, MAX_LABEL_LIST_SIZE } from "./label-list.ts";

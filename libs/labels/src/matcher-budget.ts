@@ -16,6 +16,8 @@ const MAX_INSTRUCTIONS = 10_000;
  * thousands of names, which takes 50 ms to parse.
  */
 const MAX_CHARACTERS = 256 * 2 ** 10;
+/** The maximum number of escape sequences in the selectors of a request. Each takes up to 1 µs. */
+const MAX_ESCAPES = 30_000;
 
 /**
  * Limits on the work of matching label values against the regular expressions of a request, in
@@ -31,6 +33,7 @@ export const MatchingLimit = {
 interface Limits {
   readonly matchers: number;
   readonly characters: number;
+  readonly escapes: number;
   readonly instructions: number;
   readonly matchingSteps: number;
 }
@@ -43,6 +46,7 @@ export class MatcherBudget implements MatchWork {
   readonly #limits: Limits;
   #matchers = 0;
   #characters = 0;
+  #escapes = 0;
   #instructions = 0;
   #matchingSteps = 0;
 
@@ -54,6 +58,7 @@ export class MatcherBudget implements MatchWork {
   static ofUser(): MatcherBudget {
     return new MatcherBudget({
       matchers: MAX_MATCHERS,
+      escapes: MAX_ESCAPES,
       characters: MAX_CHARACTERS,
       instructions: MAX_INSTRUCTIONS,
       matchingSteps: Infinity,
@@ -68,6 +73,7 @@ export class MatcherBudget implements MatchWork {
   static ofServer(matchingSteps: number): MatcherBudget {
     return new MatcherBudget({
       matchers: MAX_MATCHERS + ADDED_MATCHERS,
+      escapes: MAX_ESCAPES,
       characters: MAX_CHARACTERS,
       instructions: MAX_INSTRUCTIONS,
       matchingSteps,
@@ -78,6 +84,7 @@ export class MatcherBudget implements MatchWork {
   static unlimited(): MatcherBudget {
     return new MatcherBudget({
       matchers: Infinity,
+      escapes: Infinity,
       characters: Infinity,
       instructions: Infinity,
       matchingSteps: Infinity,
@@ -90,6 +97,18 @@ export class MatcherBudget implements MatchWork {
     throw new InvalidArgumentError(
       `too many label matchers: the limit is ${this.#limits.matchers} per request. ` +
         'To select several values of one label, use one regular expression: name=~"a|b|c"',
+    );
+  }
+
+  /**
+   * Counts an escape sequence in a quoted string.
+   *
+   * @throws {InvalidArgumentError} if the request has too many escape sequences.
+   */
+  addEscape(): void {
+    if (++this.#escapes <= this.#limits.escapes) return;
+    throw new InvalidArgumentError(
+      `too many escape sequences: the limit is ${this.#limits.escapes} per request. A string in backticks needs none`,
     );
   }
 

@@ -114,7 +114,8 @@ function enginePattern(pattern: string, budget: MatcherBudget): CompiledPattern 
 function literalPrefix(pattern: string): string {
   if (pattern.includes("|")) return "";
   const plain = /^[^.+*?()|[\]{}^$\\]*/u.exec(pattern)?.[0] ?? "";
-  // A quantifier that allows zero repetitions makes the last character optional.
-  const isOptional = /^[*?{]/.test(pattern.slice(plain.length));
+  // A quantifier that allows zero repetitions makes the last character optional. The quantifier may
+  // also follow something that matches no text itself, such as `(?i)` or `\Q\E`.
+  const isOptional = /^(?:[*?{]|\(\?|\\Q)/.test(pattern.slice(plain.length));
   return isOptional ? Array.from(plain).slice(0, -1).join("") : plain;
 }

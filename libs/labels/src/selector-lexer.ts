@@ -1,4 +1,5 @@
 import { briefQuote, goQuote } from "./go-quote.ts";
+import type { MatcherBudget } from "./matcher-budget.ts";
 
 /** A token of a selector. `text` is the source text, or the content of a string. */
 export interface Token {
@@ -21,6 +22,9 @@ export class SelectorProblem extends Error {
   }
 }
 
+/** A string with one character per byte. Appending to it is much cheaper than joining buffers. */
+type ByteString = string;
+
 const BLANK_OR_COMMENT = /(?:[ \t\r\n]+|#[^\r\n]*)*/y;
 /**
  * Metric names may contain colons, so that a whole profile type is one name. Label names, inside
@@ -40,11 +44,14 @@ const PLAIN_IN_SINGLE_QUOTES = /[^'\\\n]*/y;
  */
 export class SelectorLexer {
   readonly #source: string;
+  readonly #budget: MatcherBudget;
   #position = 0;
   #isInside = false;
 
-  constructor(source: string) {
+  /** @param budget - limits the number of escape sequences. */
+  constructor(source: string, budget: MatcherBudget) {
     this.#source = source;
+    this.#budget = budget;
   }
 
   /** @throws {SelectorProblem} if no token begins here. */
@@ -99,17 +106,18 @@ export class SelectorLexer {
 
   #quoted(start: number, quote: string): Token {
     this.#position = start + 1;
-    const bytes: Buffer[] = [];
+    let bytes: ByteString = "";
     const plain = quote === '"' ? PLAIN_IN_DOUBLE_QUOTES : PLAIN_IN_SINGLE_QUOTES;
     for (;;) {
-      bytes.push(Buffer.from(this.#take(plain)));
+      bytes += utf8Bytes(this.#take(plain));
       const character = this.#character();
       if (character === "" || character === "\n") {
         throw new SelectorProblem("unterminated quoted string", start);
       }
       this.#position += character.length;
-      if (character === quote) return this.#string(start, Buffer.concat(bytes).toString());
-      bytes.push(this.#escape(start, quote));
+      if (character === quote) return this.#string(start, Buffer.from(bytes, "latin1").toString());
+      this.#budget.addEscape();
+      bytes += this.#escape(start, quote);
     }
   }
 
@@ -122,16 +130,16 @@ export class SelectorLexer {
    * Decodes an escape sequence after the backslash, as in Go. An escape may stand for a single byte
    * of a longer UTF-8 character.
    */
-  #escape(start: number, quote: string): Buffer {
+  #escape(start: number, quote: string): ByteString {
     const character = this.#character();
     if (character === "") throw new SelectorProblem("escape sequence not terminated", start);
     const short = SHORT_ESCAPES.get(character) ?? (character === quote ? quote : undefined);
     if (short === undefined) return this.#numeric(start, character);
     this.#position += 1;
-    return Buffer.from(short);
+    return short;
   }
 
-  #numeric(start: number, character: string): Buffer {
+  #numeric(start: number, character: string): ByteString {
     const octal = this.#take(OCTAL_ESCAPE);
     if (octal !== "") return byte(parseInt(octal, 8), start);
     const hex = this.#take(HEX_ESCAPE);
@@ -172,16 +180,21 @@ const SHORT_ESCAPES = new Map([
   ["\\", "\\"],
 ]);
 
-function byte(value: number, start: number): Buffer {
+function byte(value: number, start: number): ByteString {
   if (value > 0xff) throw new SelectorProblem("escape sequence is an invalid byte", start);
-  return Buffer.of(value);
+  return String.fromCharCode(value);
 }
 
-function codePoint(value: number, start: number): Buffer {
+function codePoint(value: number, start: number): ByteString {
   if (value > 0x10ffff || (value >= 0xd800 && value <= 0xdfff)) {
     throw new SelectorProblem("escape sequence is an invalid Unicode code point", start);
   }
-  return Buffer.from(String.fromCodePoint(value));
+  return utf8Bytes(String.fromCodePoint(value));
+}
+
+function utf8Bytes(text: string): ByteString {
+  const isAscii = Buffer.byteLength(text) === text.length;
+  return isAscii ? text : Buffer.from(text).toString("latin1");
 }
 
 /** Formats a character for an error message, as in `U+0071 'q'`. */

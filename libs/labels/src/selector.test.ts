@@ -179,6 +179,10 @@ function attempt(work: () => unknown[]): string {
 }
 
 describe("a matcher", () => {
+  it("applies a quantifier that follows a flag to the character before the flag", () => {
+    expect(parseSelector('{x=~"ab(?i)*"}')[0]!.matches("a")).toBe(true);
+  });
+
   it.each([
     { operator: "=", value: "", absent: true, present: false },
     { operator: "!=", value: "x", absent: true, present: true },

@@ -30,7 +30,7 @@ class SelectorParser {
 
   constructor(selector: string, budget: MatcherBudget) {
     this.#budget = budget;
-    this.#lexer = new SelectorLexer(selector);
+    this.#lexer = new SelectorLexer(selector, budget);
     this.#token = this.#lexer.next();
   }
 

@@ -68,7 +68,9 @@ class StringTable {
   build(): OtlpStrings {
     const bytes = this.#bytes.subarray(0, this.#sizeBytes);
     const strings = { count: this.#offsets.count - 1, bytes, offsets: this.#offsets.build() };
-    return isUtf8(bytes) ? strings : repaired(strings);
+    // The strings are validated together, so check that no character spans two of them.
+    const splitsCharacter = strings.offsets.some((at) => at < bytes.length && (bytes[at]! & 0xc0) === 0x80);
+    return isUtf8(bytes) && !splitsCharacter ? strings : repaired(strings);
   }
 }
 

@@ -48,6 +48,8 @@ export interface OtlpProfile {
   readonly period: bigint;
   readonly timeUnixNanos: bigint;
   readonly durationNanos: bigint;
+  /** The `profile_id` in hex, or undefined if the sender did not set a valid ID. */
+  readonly id: string | undefined;
   /** Size of the embedded original profile, which is not decoded. 0 if there is none. */
   readonly originalPayloadBytes: number;
   /** The profile has the samples `[firstSample, endSample)` of the export. */
@@ -152,4 +154,12 @@ export interface OtlpStacks {
   readonly count: number;
   readonly firstLocation: Uint32Array;
   readonly location: Uint32Array;
+}
+
+/**
+ * Converts a `profile_id` to hex. OTLP treats an ID as absent unless it has 16 bytes, not all
+ * zero.
+ */
+export function profileIdText(id: Uint8Array): string | undefined {
+  return id.length === 16 && id.some((byte) => byte !== 0) ? Buffer.from(id).toString("hex") : undefined;
 }

@@ -122,6 +122,17 @@ describe("decodeOtlpExport", () => {
     expect(decodeOtlpExport(new Uint8Array(0)).resources).toEqual([]);
   });
 
+  it("replaces both halves of a character that is split across two strings", () => {
+    const bytes = new ProtoWriter()
+      .message(2, (dictionary) =>
+        dictionary.string(5, "").bytes(5, Uint8Array.of(0xc3)).bytes(5, Uint8Array.of(0xb6)),
+      )
+      .finish();
+    expect(new TextDecoder().decode(decodeOtlpExport(bytes).dictionary.strings.bytes)).toBe(
+      "\u{fffd}\u{fffd}",
+    );
+  });
+
   it("replaces invalid UTF-8 and keeps other strings", () => {
     const bytes = new ProtoWriter()
       .message(2, (dictionary) =>
@@ -229,6 +240,19 @@ describe("refusals", () => {
     expect(() => decodeOtlpExport(bytes)).toThrow(
       /^otlp export has profiles, but its dictionary is missing or empty/,
     );
+  });
+
+  it.each([
+    { id: new Uint8Array(16).fill(0xab), want: "ab".repeat(16) },
+    { id: new Uint8Array(16), want: undefined },
+    { id: Uint8Array.of(1), want: undefined },
+  ])("do not arise from a profile_id, which is read as $want", ({ id, want }) => {
+    const bytes = new ProtoWriter()
+      .message(1, (resource) =>
+        resource.message(2, (scope) => scope.message(2, (p) => p.bytes(7, id).bytes(10, id))),
+      )
+      .finish();
+    expect(decodeOtlpExport(bytes).resources[0]!.scopes[0]!.profiles[0]!.id).toBe(want);
   });
 
   it("do not require a dictionary for a profile with only a payload", () => {

@@ -1,18 +1,25 @@
-import { Code, ConnectError } from "@connectrpc/connect";
+import { buffer } from "node:stream/consumers";
+import { promisify } from "node:util";
+import { gunzip } from "node:zlib";
+
+import { Code } from "@connectrpc/connect";
 import type {
   UniversalHandler,
   UniversalServerRequest,
   UniversalServerResponse,
 } from "@connectrpc/connect/protocol";
-import { errorToJsonBytes } from "@connectrpc/connect/protocol-connect";
+import { codeToString } from "@connectrpc/connect/protocol-connect";
 import { createAsyncIterable } from "@connectrpc/connect/protocol";
 import { shorten } from "@hearth/errors";
 
 /** Start of Connect's error message for a request that cannot be decoded. */
 const UNREADABLE = "parse binary: ";
 
-/** Connect quotes invalid values in full, and an oversized trailer ends the whole connection. */
-const MAX_TRAILER_CHARACTERS = 7000;
+/** Longer error messages are cut, because an oversized gRPC trailer ends the whole connection. */
+const MAX_MESSAGE_CHARACTERS = 7000;
+const MAX_WORD_CHARACTERS = 1000;
+
+const gunzipAsync = promisify(gunzip);
 
 /**
  * Corrects two responses of Connect.
@@ -43,22 +50,27 @@ async function* untilDisconnected(
 }
 
 async function correctConnect(response: UniversalServerResponse): Promise<UniversalServerResponse> {
-  const isInternal = response.status === 500 && response.header?.get("content-type") === "application/json";
-  if (!isInternal || response.body === undefined || response.header?.has("content-encoding")) return response;
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of response.body) chunks.push(chunk);
-  const body = Buffer.concat(chunks);
-  const message = messageOf(body);
-  if (!message.startsWith(UNREADABLE)) return { ...response, body: createAsyncIterable([body]) };
-  const error = errorToJsonBytes(new ConnectError(message, Code.InvalidArgument), undefined);
+  const { status } = response;
+  const isError = status >= 400 && response.header?.get("content-type") === "application/json";
+  if (!isError || response.body === undefined) return response;
   const header = new Headers(response.header);
-  header.set("content-length", String(error.length));
-  return { ...response, status: 400, header, body: createAsyncIterable([error]) };
+  const sent = await buffer(response.body);
+  const body = header.has("content-encoding") ? await gunzipAsync(sent) : sent;
+  const error = JSON.parse(body.toString("utf8")) as { code?: string; message?: string };
+  const { message = "" } = error;
+  const isUnreadable = status === 500 && message.startsWith(UNREADABLE);
+  if (isUnreadable) error.code = codeToString(Code.InvalidArgument);
+  if (message !== "") error.message = withoutLongValues(message);
+  const corrected = Buffer.from(JSON.stringify(error));
+  header.delete("content-encoding");
+  header.set("content-length", String(corrected.length));
+  return { ...response, status: isUnreadable ? 400 : status, header, body: createAsyncIterable([corrected]) };
 }
 
-function messageOf(body: Buffer): string {
-  const { message } = JSON.parse(body.toString("utf8")) as { message?: unknown };
-  return typeof message === "string" ? message : "";
+/** Shortens the invalid values that Connect quotes in full in its own error messages. */
+function withoutLongValues(message: string): string {
+  if (message.length > MAX_MESSAGE_CHARACTERS) return shorten(message);
+  return message.replaceAll(/\S+/gu, (word) => (word.length > MAX_WORD_CHARACTERS ? shorten(word) : word));
 }
 
 /**
@@ -77,7 +89,7 @@ async function* thenCorrectTrailer(
 ): AsyncIterable<Uint8Array> {
   yield* body;
   const message = trailer.get("grpc-message") ?? "";
-  if (message.length > MAX_TRAILER_CHARACTERS)
+  if (message.length > MAX_MESSAGE_CHARACTERS)
     trailer.set("grpc-message", encodeURIComponent(shorten(decodeURIComponent(message))));
   if (
     trailer.get("grpc-status") === String(Code.Internal) &&

@@ -14,4 +14,3 @@ export { operationsRoutes, type ConfigPages, type OperationsDeps } from "./opera
 export { plainErrorHandler, sendPlainError } from "./plain-errors.ts";
 export { readBody } from "./read-body.ts";
 export { Readiness, type CheckResult, type ReadinessCheck, type ReadinessScope } from "./readiness.ts";
-export { countBody } from "./request-memory.ts";

@@ -18,7 +18,7 @@ describe("answerOneByOne", () => {
     for (let count = 0; count < 30; count++) socket.write(packet);
     await once(socket.end(), "end");
 
-    expect(await parsedBeforeOthers).toBe(packet.length);
+    expect(await parsedBeforeOthers).toBeLessThan(packet.length / 3);
     expect(parsedBytes).toBe(30 * packet.length);
   });
 });

@@ -9,7 +9,7 @@ const NOTHING = Buffer.alloc(0);
  * After this many bytes of heads and chunked bodies, other connections get a turn. Node reads up to
  * 2 MiB at once, which take seconds to parse if each chunk contains one byte.
  */
-const TURN_BYTES = 32 * 1024;
+const TURN_BYTES = 16 * 1024;
 
 type Parse = (bytes: Buffer) => void;
 
@@ -114,10 +114,11 @@ class Pipeline {
       this.#bodyBytesLeft -= length;
       return length;
     }
-    const end = endOfBlankLine(this.#tail, bytes);
-    this.#tail = end === undefined ? lastBytes(this.#tail, bytes) : NOTHING;
-    this.#turnBytesLeft -= end ?? bytes.length;
-    return end ?? bytes.length;
+    const allowed = bytes.subarray(0, this.#turnBytesLeft);
+    const end = endOfBlankLine(this.#tail, allowed);
+    this.#tail = end === undefined ? lastBytes(this.#tail, allowed) : NOTHING;
+    this.#turnBytesLeft -= end ?? allowed.length;
+    return end ?? allowed.length;
   }
 }
 

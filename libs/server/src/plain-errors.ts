@@ -2,8 +2,8 @@ import { Code } from "@connectrpc/connect";
 import { codeToString } from "@connectrpc/connect/protocol-connect";
 import { httpStatusOf, isExpected, retryAfterSeconds, toConnectError } from "@hearth/rpc";
 import { activeTraceId, type Logger } from "@hearth/telemetry";
-import { DomainError } from "@hearth/errors";
-import type { FastifyReply, FastifyRequest } from "fastify";
+import { shorten, DomainError } from "@hearth/errors";
+import { errorCodes, type FastifyReply, type FastifyRequest } from "fastify";
 
 /** Sends an error from a plain route, in the format `{"code", "message"}`. */
 export function sendPlainError(
@@ -25,7 +25,7 @@ export function plainErrorHandler(
   logger: Logger,
 ): (error: unknown, request: FastifyRequest, reply: FastifyReply) => FastifyReply {
   return (error, request, reply) => {
-    const refusal = refusalOf(error);
+    const refusal = refusalOf(error, request);
     if (refusal !== undefined) return sendPlainError(reply, refusal);
     const { code, rawMessage: message } = toConnectError(error);
     if (!isExpected(error) || code === Code.Internal || code === Code.DataLoss) {
@@ -48,11 +48,27 @@ export function plainErrorHandler(
  * Converts errors of Fastify itself: the body is too large, cannot be parsed, or has an unsupported
  * type.
  */
-function refusalOf(error: unknown): { status: number; code: Code; message: string } | undefined {
+function refusalOf(
+  error: unknown,
+  request: FastifyRequest,
+): { status: number; code: Code; message: string } | undefined {
   if (!(error instanceof Error) || !("statusCode" in error) || isExpected(error)) return undefined;
   const status = error.statusCode;
   if (typeof status !== "number" || status < 400 || status >= 500) return undefined;
-  return { status, code: CODE_OF_STATUS.get(status) ?? Code.InvalidArgument, message: error.message };
+  return {
+    status,
+    code: CODE_OF_STATUS.get(status) ?? Code.InvalidArgument,
+    message: explain(error, request),
+  };
+}
+
+/** Replaces Fastify's terse messages with messages that say what was wrong with the request. */
+function explain(error: Error, { headers }: FastifyRequest): string {
+  if (!(error instanceof errorCodes.FST_ERR_CTP_INVALID_MEDIA_TYPE)) return error.message;
+  return (
+    `content-type is malformed or not supported here: ${shorten(headers["content-type"] ?? "none")}; ` +
+    "use the media type of the body, such as application/json or application/x-protobuf"
+  );
 }
 
 const CODE_OF_STATUS: ReadonlyMap<number, Code> = new Map([

@@ -172,7 +172,7 @@ describe("GET /pyroscope/render", () => {
   it.each([
     { parameters: { "max-nodes": 1 }, want: 1n },
     { parameters: { "max-nodes": 1, maxNodes: 2 }, want: 2n },
-    { parameters: { maxNodes: "many" }, want: 8192n },
+    { parameters: { maxNodes: "" }, want: 8192n },
   ])("keeps $want nodes for $parameters", async ({ parameters, want }) => {
     await render(parameters);
     const tree = test.backend.requests.find(({ queries = [] }) => queries[0]?.query?.case === "tree");

@@ -2,6 +2,7 @@ import { bytesTag, fixedTag, numberTag, WireReader } from "@hearth/protobuf-wire
 import { DictionaryBuilder } from "../dictionary-builder.ts";
 import { requireDictionary, unsupportedLayout } from "../layout-error.ts";
 import {
+  profileIdText,
   DEFAULT_OTLP_LIMITS,
   type OtlpAttribute,
   type OtlpExport,
@@ -128,6 +129,7 @@ class ExportDecoder {
       period: 0n,
       timeUnixNanos: 0n,
       durationNanos: 0n,
+      id: undefined as string | undefined,
       originalPayloadBytes: 0,
       firstSample: this.#sampleStart.count,
       endSample: 0,
@@ -153,6 +155,12 @@ class ExportDecoder {
         case numberTag(6):
           profile.period = reader.int64();
           break;
+        case bytesTag(7): {
+          const idEnd = reader.nestedEnd(end);
+          profile.id = profileIdText(reader.bytes.subarray(reader.position, idEnd));
+          reader.position = idEnd;
+          break;
+        }
         case bytesTag(10): {
           const payloadEnd = reader.nestedEnd(end);
           profile.originalPayloadBytes = payloadEnd - reader.position;

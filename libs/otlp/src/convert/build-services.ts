@@ -27,12 +27,12 @@ export function buildServices(
 }
 
 function addProfile(
-  { head, payload, groups }: ConvertedProfile,
+  { head, payload, groups, uploadId }: ConvertedProfile,
   tenant: string,
   builderOfService: (service: string) => RowBuilder,
 ): void {
   // The payload identifies resource and scope, so labels are not needed here.
-  const profileId = profileIdOf({ tenant, labels: [], timeNanos: head.timeNanos, payload });
+  const profileId = profileIdOf({ tenant, labels: [], timeNanos: head.timeNanos, payload, uploadId });
   for (const group of groups) {
     const service = group.labels.find(({ name }) => name === "service_name")?.value ?? "";
     builderOfService(service).add({ ...head, profileId }, group);

@@ -154,8 +154,13 @@ class ExportConverter {
         timeNanos,
         durationNanos: durationNanos === 0n ? DEFAULT_DURATION_NANOS : Number(durationNanos),
       },
+      uploadId: profile.id,
       labels: firstGroup.labels,
-      payload: this.#payloadOf(groups, labels, `${timeNanos} ${this.#reader.hashOf(kind.sampleType.type)}`),
+      payload: this.#payloadOf(
+        groups,
+        labels,
+        `${profile.id ?? ""} ${timeNanos} ${this.#reader.hashOf(kind.sampleType.type)}`,
+      ),
       groups: groups.map((group) => group.build()),
     };
   }

@@ -54,6 +54,8 @@ export interface ConvertedProfile {
   /** Index in the export. */
   readonly index: number;
   readonly head: Omit<ProfileHead, "profileId">;
+  /** The `profile_id` that the sender chose, if any. It tells identical profiles apart. */
+  readonly uploadId: string | undefined;
   /** Labels of the first group, for messages. */
   readonly labels: Labels;
   /**

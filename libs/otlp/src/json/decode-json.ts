@@ -1,6 +1,7 @@
 import { DictionaryBuilder } from "../dictionary-builder.ts";
 import { requireDictionary, unsupportedLayout } from "../layout-error.ts";
 import {
+  profileIdText,
   DEFAULT_OTLP_LIMITS,
   type OtlpAttribute,
   type OtlpExport,
@@ -16,6 +17,7 @@ import { readJsonAttribute } from "./json-attribute.ts";
 import { readJsonDictionary } from "./json-dictionary.ts";
 import {
   fieldOf,
+  idOf,
   indexOf,
   integerOf,
   type JsonObject,
@@ -100,6 +102,7 @@ class JsonExportDecoder {
       period: BigInt.asIntN(64, integerOf(fieldOf(profile, "period"), "period")),
       timeUnixNanos: unsigned(fieldOf(profile, "timeUnixNano", "time_unix_nano"), "timeUnixNano"),
       durationNanos: unsigned(fieldOf(profile, "durationNano", "duration_nano"), "durationNano"),
+      id: profileIdText(idOf(fieldOf(profile, "profileId", "profile_id"), "profileId", 16)),
       originalPayloadBytes: Buffer.byteLength(
         textOf(fieldOf(profile, "originalPayload", "original_payload"), "originalPayload"),
         "base64",

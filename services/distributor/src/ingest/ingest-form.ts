@@ -1,9 +1,8 @@
-import multipart from "@fastify/multipart";
+import { Readable } from "node:stream";
+import { Busboy, type BusboyInstance } from "@fastify/busboy";
 import { DomainError, InvalidArgumentError, shorten } from "@hearth/errors";
-import { countBody } from "@hearth/server";
-import type { FastifyInstance, FastifyRequest } from "fastify";
+import { type Clock, joinBytes, Turns } from "@hearth/runtime";
 import { UnreadableProfileError } from "../push/unreadable-profile-error.ts";
-import { BodyTooLargeError, checkBodySize } from "../http/write-request.ts";
 
 /** The parts of a form that `/ingest` uses. */
 export interface IngestForm {
@@ -14,8 +13,10 @@ export interface IngestForm {
 
 export type SampleTypeConfig = ReadonlyMap<string, { readonly displayName?: string }>;
 
-/** Maximum size of a form if the tenant has no limit. */
-const MAX_FORM_BYTES = 256 * 2 ** 20;
+const MAX_PARTS = 16;
+
+/** The parser gets this many bytes at a time, which take a few milliseconds in the worst case. */
+const SLICE_BYTES = 16 * 1024;
 
 /**
  * Limit of `sample_type_config`, which is parsed on the main thread. Real ones have a few hundred
@@ -23,42 +24,67 @@ const MAX_FORM_BYTES = 256 * 2 ** 20;
  */
 const MAX_CONFIG_BYTES = 64 * 1024;
 
-/** Enables the routes of `scope` to read forms. */
-export async function acceptForms(scope: FastifyInstance): Promise<void> {
-  const limits = { files: 8, fields: 8, parts: 16, headerPairs: 64 };
-  await scope.register(multipart, { attachFieldsToBody: false, limits });
+/**
+ * Extracts the files from a `multipart/form-data` body. A crafted form is slow to parse, so the
+ * function regularly lets other requests run.
+ *
+ * @throws {InvalidArgumentError} if the form is invalid.
+ */
+export async function parseForm(
+  body: Uint8Array,
+  contentType: string,
+  clock: Pick<Clock, "monotonicMs">,
+): Promise<IngestForm> {
+  const source = Readable.from(slicesOf(body, new Turns(clock)));
+  try {
+    const limits = { parts: MAX_PARTS, headerPairs: 64 };
+    const parser = new Busboy({ headers: { "content-type": contentType }, limits });
+    const files = await collectFiles(source.pipe(parser));
+    return {
+      profile: await contentOf(files.get("profile")),
+      prevProfile: await contentOf(files.get("prev_profile")),
+      sampleTypeConfig: await contentOf(files.get("sample_type_config")),
+    };
+  } catch (error) {
+    if (error instanceof DomainError) throw error;
+    throw new InvalidArgumentError(`invalid form: ${(error as Error).message}`, { cause: error });
+  } finally {
+    source.destroy();
+  }
 }
 
-/**
- * Reads the files of a form.
- *
- * @param limitBytes - maximum total size; 0 means the default limit.
- * @throws {InvalidArgumentError} if the form is invalid, {@link BodyTooLargeError} if it is too
- * large.
- */
-export async function readForm(request: FastifyRequest, limitBytes: number): Promise<IngestForm> {
-  const parts = new Map<string, Uint8Array>();
-  let sizeBytes = 0;
-  try {
-    for await (const part of request.files({ limits: { fileSize: Infinity } })) {
-      if (parts.has(part.fieldname)) throw repeatedPart(part.fieldname);
-      const chunks: Buffer[] = [];
-      for await (const chunk of part.file as AsyncIterable<Buffer>) {
-        checkBodySize((sizeBytes += chunk.length), limitBytes || MAX_FORM_BYTES);
-        countBody(request.raw, chunk.length);
-        chunks.push(chunk);
-      }
-      parts.set(part.fieldname, Buffer.concat(chunks));
-    }
-  } catch (error) {
-    if (error instanceof BodyTooLargeError || error instanceof DomainError) throw error;
-    throw new InvalidArgumentError(`invalid form: ${(error as Error).message}`, { cause: error });
+async function* slicesOf(body: Uint8Array, turns: Turns): AsyncIterable<Uint8Array> {
+  for (let at = 0; at < body.length; at += SLICE_BYTES) {
+    await turns.pass();
+    yield body.subarray(at, at + SLICE_BYTES);
   }
-  return {
-    profile: parts.get("profile"),
-    prevProfile: parts.get("prev_profile"),
-    sampleTypeConfig: parts.get("sample_type_config"),
-  };
+}
+
+/** Resolves to the chunks of each file, keyed by the name of its part. */
+function collectFiles(parser: BusboyInstance): Promise<Map<string, Buffer[]>> {
+  return new Promise((resolve, reject) => {
+    const files = new Map<string, Buffer[]>();
+    parser.on("file", (name, file) => {
+      if (files.has(name)) reject(repeatedPart(name));
+      const chunks: Buffer[] = [];
+      files.set(name, chunks);
+      file.on("data", (chunk: Buffer) => chunks.push(chunk)).on("error", reject);
+    });
+    parser.on("partsLimit", () =>
+      reject(new Error(`it has more than ${MAX_PARTS} parts; send one profile per request`)),
+    );
+    parser.on("error", reject).on("finish", () => resolve(files));
+  });
+}
+
+async function contentOf(chunks: readonly Buffer[] | undefined): Promise<Uint8Array | undefined> {
+  return (
+    chunks &&
+    joinBytes(
+      chunks,
+      chunks.reduce((sum, { length }) => sum + length, 0),
+    )
+  );
 }
 
 /** Creates the error for a repeated part. Accepting it would silently lose all parts but one. */

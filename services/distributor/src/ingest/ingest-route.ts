@@ -17,7 +17,7 @@ import type { PushedProfile } from "../prepare/index.ts";
 import { requestError } from "../push/push-outcome.ts";
 import { UnreadableProfileError } from "../push/unreadable-profile-error.ts";
 import { checkSupported, detectFormat, isForm } from "./formats.ts";
-import { acceptForms, parseSampleTypeConfig, readForm } from "./ingest-form.ts";
+import { type IngestForm, parseForm, parseSampleTypeConfig } from "./ingest-form.ts";
 import { parseIngestParameters, type IngestParameters } from "./ingest-parameters.ts";
 
 export interface IngestRouteDeps extends WriteRouteDeps {
@@ -36,7 +36,6 @@ interface Upload {
 export async function registerIngestRoutes(app: FastifyInstance, deps: IngestRouteDeps): Promise<void> {
   await app.register(async (scope) => {
     readBodiesAsBytes(scope, deps);
-    await acceptForms(scope);
     delayResponses(scope, deps);
     refuseByHeaders(scope, deps);
     for (const path of ["/ingest", "/pyroscope/ingest"]) {
@@ -59,10 +58,15 @@ async function ingest(request: FastifyRequest, reply: FastifyReply, deps: Ingest
   const { search, searchParams } = new URL(request.url, "http://localhost");
   const parameters = parseIngestParameters(searchParams, clock.nowNanos());
   const signal = clientSignal(reply);
-  const upload = await readProfile(request, parameters, {
-    bodyBytes: distributor.maxBodyBytes(tenant),
-    formBytes: distributor.maxFormBytes(tenant),
-  });
+  const upload = await readProfile(
+    request,
+    parameters,
+    {
+      bodyBytes: distributor.maxBodyBytes(tenant),
+      formBytes: distributor.maxFormBytes(tenant),
+    },
+    deps.clock,
+  );
   if (upload === undefined) return;
   const error = requestError(await distributor.push(tenant, [upload.profile], signal), () => "profile");
   if (error) throw error;
@@ -81,12 +85,13 @@ async function readProfile(
   request: FastifyRequest,
   parameters: IngestParameters,
   limits: { readonly bodyBytes: number; readonly formBytes: number },
+  clock: IngestRouteDeps["clock"],
 ): Promise<Upload | undefined> {
   const contentType = request.headers["content-type"] ?? "";
   const format = detectFormat(parameters.format, contentType);
   if (isForm(contentType)) {
     checkSupported(format, parameters.format);
-    return readFormProfile(request, parameters, limits.formBytes);
+    return formUpload(await parseForm(bodyOf(request, limits.formBytes), contentType, clock), parameters);
   }
   const body = bodyOf(request, limits.bodyBytes);
   const isCompressed = hasGzipEncoding(request.headers["content-encoding"]);
@@ -100,12 +105,7 @@ async function readProfile(
   };
 }
 
-async function readFormProfile(
-  request: FastifyRequest,
-  parameters: IngestParameters,
-  limitBytes: number,
-): Promise<Upload> {
-  const form = await readForm(request, limitBytes);
+function formUpload(form: IngestForm, parameters: IngestParameters): Upload {
   if (form.prevProfile && form.prevProfile.length > 0) {
     throw new UnreadableProfileError(
       "prev_profile: cumulative profiles are not supported; update github.com/grafana/pyroscope-go",

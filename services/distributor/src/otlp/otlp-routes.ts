@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import { DomainError } from "@hearth/errors";
+import { shorten, DomainError } from "@hearth/errors";
 import { ProfilesService } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 import { httpStatusOf, methodPath, retryAfterSeconds } from "@hearth/rpc";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
@@ -114,7 +114,7 @@ class UnsupportedTypeError extends Error {
 
   constructor(contentType: string | undefined) {
     super(
-      `content-type is not supported: ${contentType ?? "none"}; use application/x-protobuf or application/json`,
+      `content-type is not supported: ${shorten(contentType ?? "none")}; use application/x-protobuf or application/json`,
     );
   }
 }

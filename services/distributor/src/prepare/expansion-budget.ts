@@ -16,7 +16,7 @@ const SERVICE_OVERHEAD_BYTES = 8 * 1024;
  * throw {@link ProfileRejectedError} once the limit is exceeded.
  */
 export class ExpansionBudget {
-  readonly #limitBytes: number;
+  #limitBytes: number;
   #sizeBytes = 0;
 
   /** @param uploadBytes - decompressed size of an upload with many profiles. */
@@ -33,13 +33,22 @@ export class ExpansionBudget {
     this.#add(encodedBytes + SERVICE_OVERHEAD_BYTES);
   }
 
+  /**
+   * Counts one prepared profile of a push. The profile also raises the limit in proportion to its
+   * decompressed size, which is not known before it has been prepared.
+   */
+  addProfile(decompressedBytes: number, batches: readonly { readonly columns: Uint8Array }[]): void {
+    this.#limitBytes += LIMIT_PER_UPLOADED_BYTE * decompressedBytes;
+    for (const { columns } of batches) this.#add(columns.length);
+  }
+
   #add(sizeBytes: number): void {
     this.#sizeBytes += sizeBytes;
     if (this.#sizeBytes <= this.#limitBytes) return;
     throw new ProfileRejectedError(
       "malformed_profile",
       `the upload expands to more than the limit of ${this.#limitBytes} bytes, because labels are stored for each label set ` +
-        "and sample type, and symbols for each service; send fewer or shorter labels, or fewer sample types or services at once",
+        "and sample type, and symbols for each service; send fewer or shorter labels, or fewer profiles, sample types or services at once",
     );
   }
 }

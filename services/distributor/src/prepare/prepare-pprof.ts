@@ -118,7 +118,7 @@ function decompress({ body, hasGzipEncoding, limits }: PrepareInput, labels: Lab
   try {
     return gunzipBounded(hasGzipEncoding === true ? gunzipOnce(body, limit) : body, limit);
   } catch (error) {
-    throw error instanceof ProfileTooLargeError ? profileTooLarge(labels, limits) : error;
+    throw error instanceof ProfileTooLargeError ? profileTooLarge(labels, limit.maxSizeBytes) : error;
   }
 }
 

@@ -46,11 +46,11 @@ export function checkLimits(profile: WorkingProfile, labels: Labels, limits: Pre
 }
 
 /** Creates the error for a profile that is larger than the tenant's limit. */
-export function profileTooLarge(labels: Labels, limits: PrepareLimits): ProfileRejectedError {
+export function profileTooLarge(labels: Labels, limitBytes: number): ProfileRejectedError {
   return new ProfileRejectedError(
     "profile_size_limit",
     `the profile with labels '${formatLabels(labels)}' exceeds the uncompressed size limit ` +
-      `(max_profile_size_bytes, limit: ${limits.maxProfileSizeBytes}); send smaller profiles or raise the limit`,
+      `(max_profile_size_bytes, limit: ${limitBytes}); send smaller profiles or raise the limit`,
   );
 }
 

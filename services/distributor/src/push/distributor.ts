@@ -6,7 +6,7 @@ import {
   UnavailableError,
 } from "@hearth/errors";
 import { MAX_GZIP_OVERHEAD_BYTES } from "@hearth/pprof";
-import { deadline, untilAborted, type Clock, type Random } from "@hearth/runtime";
+import { childController, deadline, untilAborted, type Clock, type Random } from "@hearth/runtime";
 import type { LimitsSource } from "@hearth/tenant-limits";
 import type { Aggregator } from "../aggregation/aggregator.ts";
 import { isAggregated, keyedBatches } from "../aggregation/keyed-batch.ts";
@@ -17,6 +17,7 @@ import { IngestionQuota } from "../limits/ingestion-quota.ts";
 import { SeriesLimits } from "../limits/series-limits.ts";
 import { prepareLimitsOf, relabelConfigOf } from "../limits/tenant-rules.ts";
 import type { DistributorMetrics } from "../metrics.ts";
+import { ExpansionBudget } from "../prepare/expansion-budget.ts";
 import { uploadIdOf, type PrepareInput, type PushedProfile, type RejectedProfile } from "../prepare/index.ts";
 import type { EncodedExport, PushedExport } from "../worker/prepare-export.ts";
 import type { EncodedOutcome, EncodedProfile } from "../worker/prepare-profiles.ts";
@@ -184,7 +185,7 @@ export class Distributor {
         sizeBytes: prepared.decompressedSizeBytes,
         ...sizesOf(prepared.batches),
       });
-      numberProfiles(prepared.batches);
+      if (!prepared.hasUploadIds) numberProfiles(prepared.batches);
       await this.#sendExport(push, prepared.batches, limited);
       return exportOutcome(prepared, refused);
     });
@@ -226,6 +227,8 @@ export class Distributor {
     const relabel = relabelConfigOf(push.limits);
     const rules = this.#prepareRulesOf(push);
     const usage = this.#usage.taskOf(push);
+    const budget = new ExpansionBudget();
+    using stop = childController(signal);
     const prepareTask = async (task: readonly PushedProfile[]): Promise<Prepared[]> => {
       const inputs = task.map((profile): PrepareInput => ({
         ...profile,
@@ -233,14 +236,21 @@ export class Distributor {
         body: truncateOversized(profile.body, rules.limits),
       }));
       const startMs = clock.monotonicMs();
-      const outcomes = await preparer.prepareProfiles({ inputs, relabel, usage }, signal);
+      const outcomes = await preparer.prepareProfiles({ inputs, relabel, usage }, stop.signal);
       const elapsedSeconds = (clock.monotonicMs() - startMs) / 1000 / task.length;
       return outcomes.map((outcome, index) => {
         this.#countPrepared(push.tenant, task[index]!, outcome, elapsedSeconds);
+        if (outcome.type === "prepared")
+          budget.addProfile(outcome.counts.decompressedSizeBytes, outcome.batches);
         return { outcome, error: outcome.type === "rejected" ? rejectionError(outcome) : undefined };
       });
     };
-    return (await runInLanes(splitIntoTasks(profiles), concurrencyOf(push.limits), prepareTask)).flat();
+    try {
+      return (await runInLanes(splitIntoTasks(profiles), concurrencyOf(push.limits), prepareTask)).flat();
+    } catch (error) {
+      stop.abort(error);
+      throw error;
+    }
   }
 
   #countPrepared(

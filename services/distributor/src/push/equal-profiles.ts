@@ -170,7 +170,9 @@ function hashOf({ tenant, profiles }: PushContent): string {
   const hash = createHash("sha256").update(JSON.stringify([tenant, profiles.length]));
   for (const profile of profiles.slice(0, HASHED_PROFILES)) {
     const { labels, body } = profile;
-    hash.update(JSON.stringify([uploadIdOf(profile), labels, body.length]));
+    // The labels are not hashed as JSON, because escaping can make them six times as long.
+    const pairs = labels.map(({ name, value }) => `${name}\0${value}`);
+    hash.update([uploadIdOf(profile), body.length, ...pairs].join("\0"));
     hash.update(body.subarray(0, END_BYTES)).update(body.subarray(-END_BYTES));
   }
   return hash.digest("base64");

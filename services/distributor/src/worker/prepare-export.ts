@@ -59,6 +59,8 @@ export interface EncodedExport {
   readonly decompressedSizeBytes: number;
   /** Verdicts by the tenant's usage groups; empty if it has none. */
   readonly judged: readonly JudgedProfile[];
+  /** Whether every profile has a `profile_id`, in which case retries are recognized by that ID. */
+  readonly hasUploadIds: boolean;
 }
 
 /**
@@ -98,6 +100,7 @@ export function prepareExport(task: ExportTask, arena: Arena = new Arena()): Enc
     },
     decompressedSizeBytes: payload.length,
     judged: usage.judged,
+    hasUploadIds: profiles.every(({ uploadId }) => uploadId !== undefined),
   };
 }
 

@@ -1,4 +1,5 @@
 import { Arena } from "@hearth/arena";
+import { ExpansionBudget } from "../prepare/expansion-budget.ts";
 import {
   preparePprof,
   type PreparedProfile,
@@ -29,6 +30,7 @@ export type EncodedOutcome = EncodedProfile | RejectedProfile;
  *
  * @param arena - memory of the thread, reused for each profile. The result does not refer to it.
  * @returns the outcome of each profile, in order.
+ * @throws {InvalidArgumentError} if the profiles together expand too much.
  */
 export function prepareProfiles(
   { inputs, relabel, usage }: PrepareTask,
@@ -36,11 +38,14 @@ export function prepareProfiles(
 ): EncodedOutcome[] {
   const relabeling = relabelingOf(relabel);
   const judge = usage && judgeOf(usage);
+  const budget = new ExpansionBudget();
   return inputs.map((input) => {
     arena.reset();
     const outcome = preparePprof(input, relabeling, { memory: arena, judge });
     if (outcome.type === "rejected") return outcome;
     const { services, ...profile } = outcome;
-    return { ...profile, batches: encodeBatches(services) };
+    const batches = encodeBatches(services);
+    budget.addProfile(profile.counts.decompressedSizeBytes, batches);
+    return { ...profile, batches };
   });
 }

@@ -19,6 +19,7 @@ import type { Matcher } from "../request/selectors.ts";
 import type { TimeRange } from "../request/time-range.ts";
 import type { BackendClient, MetadataClient } from "../clients.ts";
 import { LabelCache, type LabelQuery, uncacheableLabels } from "./label-cache.ts";
+import { joinLabelLists } from "./join-label-lists.ts";
 import { leafDeletions, plannedBlocks, type PlannedBlock } from "./planned-blocks.ts";
 import { withServiceName, isMissingObject, queryError } from "./query-errors.ts";
 import { RunningQueries } from "./running-queries.ts";
@@ -177,7 +178,7 @@ export class QueryExecutor {
   async #attemptLabels(scope: QueryScope, query: LabelQuery, attempt: Attempt): Promise<string[]> {
     const cache = this.#labelCache.get(query, scope.matchers);
     const { known, unknown } = cache.lookUp(await this.#findBlocks(scope, attempt));
-    if (unknown.length === 0) return cache.union(known, []);
+    if (unknown.length === 0) return joinLabelLists([cache.union(known, [])], this.#deps.clock);
     const plan = planBlocks(unknown, this.#settings);
     const responses = await this.#read(scope, query, plan, attempt);
     const uncached: string[][] = [];
@@ -192,7 +193,7 @@ export class QueryExecutor {
     const omitted = omittedBlocks(plan, responses);
     const services = omittedServices(query, scope.matchers, omitted);
     await this.#reportOmissions(omitted, attempt, { isComplete: services !== undefined });
-    return [cache.union(known, fresh), services ?? [], ...uncached].flat();
+    return joinLabelLists([cache.union(known, fresh), services ?? [], ...uncached], this.#deps.clock);
   }
 
   /** Reads all leaves and counts the fetched bytes. The first failure cancels the other reads. */

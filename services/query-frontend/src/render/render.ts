@@ -96,10 +96,17 @@ export function timesOf(
 }
 
 /**
- * Parses `maxNodes`, or `max-nodes` if that is missing. @returns undefined if the value is not a
- * number.
+ * Parses the parameter `maxNodes`, which may also be spelled `max-nodes`.
+ *
+ * @returns undefined if the parameter is missing or empty.
+ * @throws {InvalidArgumentError} if the value is not an integer.
  */
 export function requestedMaxNodes(parameters: URLSearchParams): bigint | undefined {
-  const text = parameters.get("maxNodes") ?? parameters.get("max-nodes") ?? "";
-  return /^-?\d{1,18}$/u.test(text) ? BigInt(text) : undefined;
+  const name = parameters.has("maxNodes") ? "maxNodes" : "max-nodes";
+  const text = parameters.get(name) ?? "";
+  if (text === "") return undefined;
+  if (/^-?\d{1,18}$/u.test(text)) return BigInt(text);
+  throw new InvalidArgumentError(
+    `${goQuote(name)} is not a number of nodes: ${briefQuote(text)}. Use an integer such as 8192, or omit the parameter`,
+  );
 }

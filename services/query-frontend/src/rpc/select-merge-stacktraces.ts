@@ -62,7 +62,7 @@ async function stacksAnswer(
   if (!query) return {};
   const trees = await fetchTrees(frontend, query, call);
   return request.format === ProfileFormat.TREE
-    ? treeAnswer(await frontend.merger.tree(trees, query.maxNodes, call), call)
+    ? treeAnswer(await frontend.merger.tree(trees, query.maxNodes, call), call, frontend.clock)
     : flameGraphAnswer(frontend, trees, query.maxNodes, call);
 }
 

@@ -1,6 +1,7 @@
 import { create, type DescMessage, fromBinary, type MessageShape } from "@bufbuild/protobuf";
 import { assertNever } from "@hearth/errors";
 import { encodedMessage } from "@hearth/rpc";
+import { type Clock, Turns } from "@hearth/runtime";
 
 import type { MessageFormat } from "../merge/message-format.ts";
 import type { QueryCall } from "../query-frontend.ts";
@@ -41,8 +42,24 @@ export const FLAME_GRAPH_WRAPPER = ['{"flamegraph":', "}"] as const;
  * Returns an encoded tree. JSON is written here, because Connect takes fifty times as long to
  * encode base64.
  */
-export function treeAnswer(tree: Uint8Array, { answerForm }: QueryCall): { readonly tree?: Uint8Array } {
+export async function treeAnswer(
+  tree: Uint8Array,
+  { answerForm }: QueryCall,
+  clock: Clock,
+): Promise<{ readonly tree?: Uint8Array }> {
   if (answerForm.type !== "json" || tree.length === 0) return { tree };
-  answerForm.write(Buffer.from(`{"tree":"${Buffer.from(tree).toString("base64")}"}`));
+  const turns = new Turns(clock);
+  const bytes = Buffer.from(tree.buffer, tree.byteOffset, tree.length);
+  const json = Buffer.allocUnsafe('{"tree":""}'.length + 4 * Math.ceil(tree.length / 3));
+  let end = json.write('{"tree":"');
+  for (let at = 0; at < bytes.length; at += BASE64_SLICE_BYTES) {
+    await turns.pass();
+    end += json.write(bytes.toString("base64", at, at + BASE64_SLICE_BYTES), end, "latin1");
+  }
+  json.write('"}', end);
+  answerForm.write(json);
   return {};
 }
+
+/** The size must be a multiple of three, so that only the last slice ends in base64 padding. */
+const BASE64_SLICE_BYTES = 3 * 2 ** 18;

@@ -1,6 +1,6 @@
 import type { Code } from "@hearth/errors";
 import { httpStatusOf } from "@hearth/rpc";
-import { sendPlainError } from "@hearth/server";
+import { readBody, sendPlainError } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { PAGE_POLICY, renderErrorPage } from "./page-frame.ts";
@@ -9,11 +9,19 @@ const MAX_FORM_BYTES = 4096;
 
 /** Makes the routes of `scope` accept HTML forms, parsed into {@link URLSearchParams}. */
 export function acceptForms(scope: FastifyInstance): void {
-  scope.addContentTypeParser(
-    "application/x-www-form-urlencoded",
-    { parseAs: "string", bodyLimit: MAX_FORM_BYTES },
-    (_, body, parsed) => parsed(null, new URLSearchParams(String(body))),
-  );
+  scope.addContentTypeParser("application/x-www-form-urlencoded", async ({ raw }: FastifyRequest) => {
+    const body = await readBody(raw, MAX_FORM_BYTES, () => new FormTooLargeError());
+    return new URLSearchParams(new TextDecoder().decode(body));
+  });
+}
+
+class FormTooLargeError extends Error {
+  override readonly name = "FormTooLargeError";
+  readonly statusCode = 413;
+
+  constructor() {
+    super(`the form exceeds the limit of ${MAX_FORM_BYTES} bytes; shorten its fields`);
+  }
 }
 
 /** Returns the submitted form; empty if the request has none. */

@@ -1,0 +1,29 @@
+import { InvalidArgumentError } from "@hearth/errors";
+
+/**
+ * The size limit of a list of label names or values, in characters. Such lists pass through the
+ * main thread as strings, so a longer list would delay other clients. The limit fits about 100,000
+ * pod names.
+ */
+export const MAX_LABEL_LIST_SIZE = 8 * 2 ** 20;
+
+/** The fixed cost of handling one string, expressed as a number of characters. */
+const ENTRY_OVERHEAD = 32;
+
+/** Returns how much a label name or value counts towards {@link MAX_LABEL_LIST_SIZE}. */
+export function labelListEntrySize(text: string): number {
+  return text.length + ENTRY_OVERHEAD;
+}
+
+/**
+ * Checks the total size of the distinct label names or values that a query has found so far.
+ *
+ * @throws {InvalidArgumentError} if `size` exceeds {@link MAX_LABEL_LIST_SIZE}.
+ */
+export function checkLabelListSize(size: number): void {
+  if (size <= MAX_LABEL_LIST_SIZE) return;
+  throw new InvalidArgumentError(
+    `too many label names or values match: the list is limited to ${MAX_LABEL_LIST_SIZE} characters, counting ` +
+      `${ENTRY_OVERHEAD} extra for each entry. Add matchers or shorten the time range`,
+  );
+}

@@ -1,0 +1,31 @@
+import { checkLabelListSize, labelListEntrySize, MAX_LABEL_LIST_SIZE } from "@hearth/labels";
+import { type Clock, Turns } from "@hearth/runtime";
+
+/**
+ * Joins lists of label names or values. Duplicates are removed only if the result would otherwise
+ * exceed the size limit, because the merge step that follows removes them anyway.
+ *
+ * @throws {InvalidArgumentError} if the distinct strings alone exceed the size limit.
+ */
+export async function joinLabelLists(lists: readonly (readonly string[])[], clock: Clock): Promise<string[]> {
+  if (fitsWithDuplicates(lists)) return lists.flat();
+  const turns = new Turns(clock);
+  const distinct = new Set<string>();
+  let size = 0;
+  for (const list of lists) {
+    await turns.pass();
+    for (const text of list) {
+      if (distinct.has(text)) continue;
+      checkLabelListSize((size += labelListEntrySize(text)));
+      distinct.add(text);
+    }
+  }
+  return [...distinct];
+}
+
+function fitsWithDuplicates(lists: readonly (readonly string[])[]): boolean {
+  let size = 0;
+  return lists.every((list) =>
+    list.every((text) => (size += labelListEntrySize(text)) <= MAX_LABEL_LIST_SIZE),
+  );
+}

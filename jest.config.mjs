@@ -9,6 +9,8 @@ export default {
     "<rootDir>/test/**/*.test.ts",
   ],
   extensionsToTreatAsEsm: [".ts"],
+  testEnvironment: "<rootDir>/test/support/environment.mjs",
+  resolver: "<rootDir>/test/support/resolver.cjs",
   testEnvironmentOptions: { customExportConditions: ["node", "node-addons"] },
   transform: {
     "\\.ts$": [

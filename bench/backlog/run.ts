@@ -1,7 +1,8 @@
 /**
  * Measures how fast a backlog of segments is compacted, and how this affects pushes:
  *
- *   npm run bench:backlog -- [--segments 10000] [--rate 20] [--seconds 60] [--flag=-compaction-worker.niceness=0]...
+ * npm run bench:backlog -- [--segments 10000] [--rate 20] [--seconds 60]
+ * [--flag=-compaction-worker.niceness=0]...
  *
  * The benchmark first fills a server that does not compact, and measures a steady rate of pushes to
  * it. Then it restarts the server with compaction, and measures the same pushes until no segment of

@@ -1,6 +1,6 @@
 /**
- * Tests run the TypeScript sources as ES modules; types are checked by tsc beside jest, never
- * inside it.
+ * Jest runs the TypeScript sources as ES modules without type-checking them. Types are checked
+ * separately by tsc.
  */
 export default {
   testMatch: [
@@ -24,10 +24,10 @@ export default {
   },
   reporters: ["default", "<rootDir>/test/support/reporter.mjs"],
   testTimeout: 30_000,
-  // Many tests wait for processes and disks; with one worker on two processors half of the machine
-  // would idle.
+  // Many tests spend their time waiting for child processes or the disk. Use two workers, because a
+  // single worker would leave half of a two-core machine idle.
   maxWorkers: 2,
-  // ES modules of finished tests stay in memory. With gigabytes of them, garbage collection takes a
-  // good part of the time.
+  // The ES modules of finished tests are never freed, and garbage collection becomes slow once they
+  // add up to gigabytes. Restart a worker before it gets that large.
   workerIdleMemoryLimit: "1GB",
 };

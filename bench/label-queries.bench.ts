@@ -21,13 +21,14 @@ const metrics = queryFrontendMetrics(new MetricRegistry());
 const { SERIES, PROFILES, NAMES, TREE, SAMPLES, SYMBOLS } = SectionKind;
 
 /**
- * Measures the work of the query frontend, and of a query backend's main thread, for label queries.
- * Sockets and worker threads are not included.
+ * Measures how much time label queries take in the query frontend and on a query backend's main
+ * thread. Time spent in sockets and worker threads is not included.
  */
 export function register(): void {
   const kept = Array.from({ length: BLOCKS }, (_, n) => blockMeta(n));
   const sameMessages = (): BlockMeta[] => kept;
-  // The same blocks in new messages, as they arrive from another process.
+  // Creates new message objects for the same blocks, to imitate metadata that arrives from another
+  // process.
   const copies = (): BlockMeta[] => kept.map((block) => ({ ...block }));
   group(`values of a label, ${BLOCKS} blocks of ${DATASETS} datasets`, () => {
     const cached = executor(sameMessages);

@@ -8,9 +8,9 @@ const PODS = 4;
 
 interface Shape {
   readonly services: number;
-  /** Number of distinct stack traces of a program. */
+  /** The number of distinct stack traces that each simulated program can produce. */
   readonly stacks: number;
-  /** Profiles per service and segment. */
+  /** The number of profiles that each service contributes to a segment. */
   readonly profiles: number;
   /** Stack traces per profile. */
   readonly samples: number;
@@ -26,8 +26,8 @@ const SHAPES: readonly Shape[] = [
 const never = new AbortController().signal;
 
 /**
- * Measures a typical compaction job, 20 segments into one block of level 1, and a small job at the
- * next level.
+ * Measures two compaction jobs: a typical job that merges 20 segments into a level 1 block, and a
+ * small job that merges two level 1 blocks.
  */
 export async function register(): Promise<void> {
   for (const shape of SHAPES) await registerShape(shape);

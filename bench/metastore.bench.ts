@@ -37,8 +37,8 @@ const TYPES = [
 ];
 
 /**
- * Measures the registration of blocks on a real disk, and queries to an index of 100,000 segments
- * with three datasets each over seven days.
+ * Measures block registration on a real disk, as well as metadata queries. The queries run against
+ * an index of 100,000 segments, which are spread over seven days and have three datasets each.
  */
 export async function register(): Promise<void> {
   const dir = mkdtempSync(join(tmpdir(), "hearth-bench-metastore-"));
@@ -101,7 +101,10 @@ interface Running {
   readonly query: Client<typeof MetadataQueryService>;
 }
 
-/** Reports that every object exists. The metastore checks this before it registers an old block. */
+/**
+ * An object store that claims that every object exists. The benchmark needs this because the
+ * metastore checks for the object before it registers an old block.
+ */
 class EveryObjectStore extends MemoryObjectStore {
   override async head(): Promise<{ sizeBytes: number; modifiedUnixMs: number }> {
     return { sizeBytes: 1, modifiedUnixMs: 0 };
@@ -136,7 +139,7 @@ async function startMetastore(dir: string): Promise<Running> {
   };
 }
 
-/** Starts only the log, with a state machine that does nothing. */
+/** Starts a Raft log without the rest of the metastore, using a no-op state machine. */
 async function startLog(dir: string): Promise<RaftReplicatedLog<number>> {
   const log = new RaftReplicatedLog(
     {

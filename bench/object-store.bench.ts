@@ -7,7 +7,10 @@ import { FilesystemObjectStore } from "@hearth/object-store";
 import { systemClock, systemRandom } from "@hearth/runtime";
 import { bench, group } from "mitata";
 
-/** Measures storing a segment in a folder, including all syncs, and reading ranges of it. */
+/**
+ * Measures how long the filesystem object store takes to write a segment, including all fsyncs, and
+ * to read byte ranges from it.
+ */
 export function register(): void {
   const dir = mkdtempSync(join(tmpdir(), "hearth-bench-objects-"));
   process.once("exit", () => rmSync(dir, { recursive: true }));

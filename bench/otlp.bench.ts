@@ -16,8 +16,8 @@ const LOCATIONS = 1500;
 const STRINGS = ["", "samples", "count", "cpu", "nanoseconds", "libc.so.6"];
 
 /**
- * Measures decoding an export from a node-wide eBPF profiler: many small profiles of many processes
- * that share one dictionary.
+ * Measures the decoding of an OTLP export like those that a node-wide eBPF profiler sends. The
+ * export contains many small profiles from different processes, all sharing one dictionary.
  */
 export function register(): void {
   const body = nodeWideExport();

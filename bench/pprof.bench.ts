@@ -37,8 +37,9 @@ function queryResult(): EncodePprofInput {
 }
 
 /**
- * Measures encoding query results, and decoding pushed profiles: a small real one, and generated
- * ones of typical and large size.
+ * Measures how fast query results are encoded as pprof and how fast pushed profiles are decoded.
+ * Decoding is measured on a small real profile and on two generated profiles, one typical and one
+ * large.
  */
 export function register(): void {
   const small = gunzipBounded(

@@ -37,8 +37,8 @@ function inputOf(body: Uint8Array): PrepareInput {
 }
 
 /**
- * Measures what a worker thread does for one pushed profile with 540 samples, 1,840 locations and
- * 110 KB.
+ * Measures the time that a worker thread needs to prepare one pushed profile. The profile is 110 KB
+ * in size and has 540 samples and 1,840 locations.
  */
 export function register(): void {
   const plain = goCpuProfile({ samples: 540, seed: 1, timeNanos });

@@ -13,15 +13,16 @@ export interface ProgramOptions {
   readonly stacks: number;
   readonly pods: number;
   /**
-   * Time between two consecutive profiles, which come from different pods; 15 seconds by default.
+   * The time between consecutive profiles of the program, whose pods take turns producing them.
+   * Defaults to 15 seconds.
    */
   readonly intervalMs?: number;
 }
 
 /**
- * A program that is profiled repeatedly. Its profiles contain stack traces from one set, a few of
- * them often and most of them rarely. They therefore share symbols, like real profiles of the same
- * binary.
+ * Simulates a program that is profiled repeatedly. Every profile draws its stack traces from the
+ * same pool, in which a few are common and most are rare. The profiles therefore share symbols,
+ * like real profiles of the same binary.
  */
 export class Program {
   readonly service: string;
@@ -40,8 +41,8 @@ export class Program {
   }
 
   /**
-   * @returns the encoded columns of the next profile, with two sample types and `samples` stack
-   * traces.
+   * Generates the next profile and returns it as encoded columns. The profile has two sample types
+   * and `samples` stack traces.
    */
   profile(samples: number): Uint8Array {
     const number = this.#profileCount++;
@@ -74,7 +75,7 @@ export class Program {
     return this.#random.fill(new Uint8Array(16));
   }
 
-  /** Chooses distinct indexes, most of them small. */
+  /** Picks `count` distinct random indexes below `poolSize`, with a bias towards low indexes. */
   #choose(poolSize: number, count: number): number[] {
     const chosen = new Set<number>();
     while (chosen.size < count) chosen.add(Math.floor(poolSize * this.#random.next() ** 2));
@@ -85,7 +86,7 @@ export class Program {
 export interface SegmentsOptions {
   readonly programs: readonly Program[];
   readonly segments: number;
-  /** Number of profiles per program and segment. */
+  /** The number of profiles that each program contributes to a segment. */
   readonly profiles: number;
   readonly samples: number;
 }

@@ -21,7 +21,10 @@ export interface StoredBlock {
   readonly bytes: Uint8Array;
 }
 
-/** Runs a query for one profile type over the whole time range of all blocks, as a single leaf. */
+/**
+ * Runs a query over the CPU profiles in all the given blocks, with no time filter. The query is
+ * executed as a single leaf (one backend's share of a query).
+ */
 export async function runQuery(
   query: LeafQuery,
   blocks: readonly StoredBlock[],
@@ -40,7 +43,11 @@ export async function runQuery(
   return (await executeLeaf(request, deps, never)).usage;
 }
 
-/** @param cacheBytes - size limit of the cache for decoded sections; 0 disables it. */
+/**
+ * Creates the dependencies that `executeLeaf` needs to read the given blocks from memory.
+ *
+ * @param cacheBytes - the size limit of the cache for decoded sections, or 0 to disable the cache.
+ */
 export function depsOf(blocks: readonly StoredBlock[], cacheBytes: number): LeafDeps {
   const objects = new Map(blocks.map(({ meta, bytes }) => [meta.id, bytes]));
   return {
@@ -55,7 +62,10 @@ export function depsOf(blocks: readonly StoredBlock[], cacheBytes: number): Leaf
   };
 }
 
-/** Returns how much a query reads without any cached sections. */
+/**
+ * Runs a query with the section cache disabled, and returns how many bytes it read and how many
+ * read requests it made.
+ */
 export async function readsOf(
   query: LeafQuery,
   blocks: readonly StoredBlock[],
@@ -76,8 +86,8 @@ export async function readsOf(
 }
 
 /**
- * Builds consecutive blocks of level 2 that overlap slightly: the last profile of each block is
- * newer than the first one of the next.
+ * Builds consecutive level 2 blocks with rollups. Their time ranges overlap slightly, because the
+ * last profile in each block is newer than the first profile in the next block.
  */
 export function rolledUpBlocks({ blocks, profiles }: { blocks: number; profiles: number }): StoredBlock[] {
   const program = new Program({ service: "service-0", seed: 1, stacks: STACKS, pods: PODS });
@@ -96,7 +106,10 @@ export function rolledUpBlocks({ blocks, profiles }: { blocks: number; profiles:
   });
 }
 
-/** Returns the same blocks as a reader without support for rollups sees them. */
+/**
+ * Returns the blocks with the rollup sections removed from their metadata, which is how they look
+ * to a reader that does not support rollups.
+ */
 export function withoutRollups(blocks: readonly StoredBlock[]): StoredBlock[] {
   return blocks.map(({ meta, bytes }) => ({ meta: hideRollups(meta), bytes }));
 }

@@ -18,7 +18,10 @@ import { createServer, defaultLimits, HealthStatus } from "@hearth/server";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { bench, group } from "mitata";
 
-/** Number of concurrent calls, as between a distributor and a segment writer. */
+/**
+ * The number of concurrent calls, chosen to resemble the traffic from a distributor to a segment
+ * writer.
+ */
 const CONCURRENCY = 32;
 
 /**
@@ -39,7 +42,8 @@ export async function register(): Promise<void> {
       host: "127.0.0.1",
       port: 0,
       pathPrefix: "",
-      // Idle connections would keep the process alive after the last benchmark.
+      // Use a short idle timeout, so that idle connections do not keep the process alive after the
+      // last benchmark.
       limits: { ...defaultLimits, idleTimeoutMs: 1_000 },
       readMaxBytes: 1 << 20,
       maxCallMs: 30_000,

@@ -24,8 +24,8 @@ const SAMPLES = 500;
 const PUSHES = 50;
 
 /**
- * Measures the path from pushed columns to acknowledged segments. Bucket and metastore are stubs
- * that take no time.
+ * Measures the segment writer's work from receiving a push to acknowledging it. The bucket and the
+ * metastore are replaced with stubs that respond immediately.
  */
 export function register(): void {
   const batches = Array.from({ length: PUSHES }, (_, index) => profile(index));
@@ -66,7 +66,10 @@ function request(columns: Uint8Array) {
   });
 }
 
-/** Uses a segment duration of 1 ms, so that a shard never delays its flush. */
+/**
+ * Starts an in-process segment writer and returns a client for it. The segment duration is only 1
+ * ms, so that the benchmark does not spend its time waiting for the next flush.
+ */
 function startWriter(): Client<typeof SegmentWriterRpc> {
   const settings = { ...defaultsOf(segmentWriterSettings), segmentDurationMs: 1, lingerMs: 1 };
   const service = new SegmentWriterService(settings, {

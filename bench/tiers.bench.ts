@@ -5,7 +5,7 @@ import { bench, group } from "mitata";
 import { Program } from "./program-segments.ts";
 
 const HOURS = 6;
-/** Time range of a block of level 3. */
+/** The length of time that one level 3 block covers. */
 const BLOCK_SECONDS = 1_000;
 /** Time between two profiles of the same pod. */
 const PROFILE_SECONDS = 10;
@@ -16,8 +16,9 @@ const SAMPLES = 100;
 const never = new AbortController().signal;
 
 /**
- * Measures summing six hours of one service: blocks of level 3 into each tier, and 5-minute sums
- * into 1-hour sums.
+ * Measures how long it takes to compact six hours of one service's profiles into tiers. The
+ * benchmark merges level 3 blocks into each tier, and also merges the 5-minute tier into the 1-hour
+ * tier.
  */
 export async function register(): Promise<void> {
   const sources = blocksOfService();

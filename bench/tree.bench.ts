@@ -6,8 +6,8 @@ const NODE_COUNT = 300_000;
 const NAME_COUNT = 20_000;
 
 /**
- * Builds a tree with the shape of a large program's profile: each new node becomes a child of one
- * of the last few hundred.
+ * Builds a tree that is shaped like the profile of a large program. The parent of each new node is
+ * picked at random from a few hundred recently added nodes.
  */
 function largeTree(seed: number): Tree {
   const random = seededRandom(seed);

@@ -1,5 +1,6 @@
-// Installs the npm packages if they are missing or do not match the lock file. Plain JavaScript
-// without dependencies, since it must run on any Node version that comes with npm.
+// Installs the npm packages if they are missing or do not match the lock file. This script is plain
+// JavaScript with no dependencies, because it has to run on whichever Node version came with the
+// user's npm.
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { createHash } from "node:crypto";

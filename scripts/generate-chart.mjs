@@ -1,9 +1,10 @@
-// Writes the chart's values.schema.json, and the table in its README, from values.yaml. With
-// --check, it writes nothing and fails if one of them is stale.
+// Generates the Helm chart's values.schema.json and the table in its README from values.yaml. With
+// --check, the script writes nothing and fails if either file is stale.
 //
-// Every key of a block map needs a comment, and the map accepts no other keys. Maps in flow style,
-// `{…}`, are passed on to Kubernetes or Hearth and accept any key. A comment line `@schema {…}`
-// overrides what is derived from the default value.
+// In values.yaml, every key in a block-style map must have a comment, and the schema rejects
+// unknown keys in such maps. Flow-style maps (`{…}`) accept any key, because they are passed
+// through to Kubernetes or Hearth. A key's schema is derived from its default value, and can be
+// overridden with a comment line of the form `@schema {…}`.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isMap, isSeq, parse, parseDocument } from "yaml";
@@ -11,7 +12,10 @@ import { isMap, isSeq, parse, parseDocument } from "yaml";
 const CHART = join(import.meta.dirname, "..", "deploy", "helm", "hearth");
 const TABLE_MARK = "<!-- The rest is generated from values.yaml by `npm run chart`. -->";
 const ANNOTATION = "@schema ";
-/** A component can override this key of `pyroscope`, and all that follow it. */
+/**
+ * The first key under `pyroscope` in values.yaml that an individual component can override. All
+ * keys after it can be overridden too.
+ */
 const FIRST_COMPONENT_KEY = "replicaCount";
 
 const read = (name) => readFileSync(join(CHART, name), "utf8");
@@ -33,7 +37,8 @@ for (const [name, wanted] of Object.entries(files)) {
 function entriesOf(map, prefix) {
   return map.items.map(({ key, value }, index) => {
     const path = prefix + key.value;
-    // The parser attaches the comment of the first key to its map.
+    // The YAML parser attaches the comment above a map's first key to the map itself, so we look
+    // for it there.
     const comment = key.commentBefore ?? (index === 0 ? map.commentBefore : undefined) ?? "";
     const lines = comment.split("\n").map((line) => line.trim());
     const description = lines.filter((line) => !line.startsWith(ANNOTATION)).join(" ");

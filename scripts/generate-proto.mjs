@@ -1,12 +1,12 @@
 /**
  * Generates `libs/proto/src/gen` from `proto` with buf and protoc-gen-es. Each protobuf package
- * also gets an `index.ts` that exports all of its files, to which `@hearth/proto/<package path>`
- * resolves.
+ * also gets an `index.ts` that re-exports all of its files. Imports of `@hearth/proto/<package
+ * path>` resolve to that index.
  *
- *   node scripts/generate-proto.mjs           writes the files and removes stale ones
- *   node scripts/generate-proto.mjs --check   writes nothing; lists stale files and exits with 1 if there are any
+ *   node scripts/generate-proto.mjs           writes the files and removes stale files
+ *   node scripts/generate-proto.mjs --check   only lists stale files, and exits with 1 if any exist
  *
- * Plain JavaScript for Node 20 or later, without dependencies.
+ * This script is plain JavaScript with no dependencies, and runs on Node 20 or later.
  */
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
@@ -37,7 +37,9 @@ function main(args) {
   }
 }
 
-/** Runs buf, which writes to `gen` in the workspace. @returns whether it succeeded. */
+/**
+ * Runs buf to generate code into the workspace's `gen` folder, and returns whether it succeeded.
+ */
 function runBuf(workspace) {
   const env = { ...process.env, PATH: `${BINARIES}${delimiter}${process.env.PATH ?? ""}` };
   const run = spawnSync(join(BINARIES, "buf"), ["generate", "--output", workspace], {
@@ -50,8 +52,8 @@ function runBuf(workspace) {
 }
 
 /**
- * Writes an `index.ts` into each folder with generated files. Names within a protobuf package are
- * unique.
+ * Writes an `index.ts` into each folder that contains generated files. The re-exports cannot
+ * collide, because names are unique within a protobuf package.
  */
 function writeIndexFiles(folder) {
   const entries = readdirSync(folder, { withFileTypes: true });
@@ -86,7 +88,7 @@ function write(fresh) {
   return 0;
 }
 
-/** Returns the paths whose content differs between the two folders, and how. */
+/** Returns the files that differ between the two folders, each with the kind of difference. */
 function compare(fresh, committed) {
   const wanted = filesUnder(fresh);
   const present = filesUnder(committed);
@@ -100,7 +102,10 @@ function compare(fresh, committed) {
   });
 }
 
-/** Returns file contents by path relative to `folder`; empty if the folder does not exist. */
+/**
+ * Returns the contents of all files under `folder`, keyed by relative path. The map is empty if the
+ * folder does not exist.
+ */
 function filesUnder(folder) {
   const files = new Map();
   const entries = readdirIfPresent(folder);

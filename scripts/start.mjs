@@ -1,5 +1,6 @@
-// The `hearth` command: starts the server or a subcommand. `npm start` runs this with the Node 24
-// that is installed as a package, or else with the system's Node.
+// The entry point of the `hearth` command, which starts the server or a subcommand. `npm start`
+// runs this script with the copy of Node 24 in `node_modules`, and falls back to the system's Node
+// if there is none.
 import { enableCompileCache } from "node:module";
 import { join } from "node:path";
 
@@ -12,10 +13,11 @@ if (major < 24) {
   process.exit(1);
 }
 
-// By default, glibc keeps freed memory in per-thread arenas. Most of this process's data is in
-// short-lived arrays of about 100 KB, so a quarter of its memory would be held by the arenas. With
-// two arenas, and large arrays mapped individually, glibc returns that memory to the system. It
-// reads these settings only at process start, hence the `execve`, which keeps the process id.
+// By default, glibc holds on to freed memory in per-thread arenas. Most of our data lives in
+// short-lived arrays of about 100 KB, so the arenas would tie up a quarter of the process's memory.
+// To make glibc return that memory to the system, we limit it to two arenas and have it mmap large
+// arrays individually. glibc only reads these settings at startup, so we re-execute the process
+// with `execve`, which keeps the process id.
 const mallocSettings = { MALLOC_ARENA_MAX: "2", MALLOC_MMAP_THRESHOLD_: "131072" };
 const isMallocSet = Object.keys(mallocSettings).some((name) => process.env[name] !== undefined);
 if (process.platform === "linux" && process.execve !== undefined && !isMallocSet) {
@@ -23,15 +25,16 @@ if (process.platform === "linux" && process.execve !== undefined && !isMallocSet
   process.execve(process.execPath, command, { ...process.env, ...mallocSettings });
 }
 
-// Caches compiled code next to the packages, which halves the time of later starts. Worker threads
-// start faster too: they read the variable. If the folder is not writable, nothing is cached.
+// Cache compiled code in `node_modules`, which halves the startup time of later runs. Setting the
+// environment variable lets worker threads use the cache too. If the folder is not writable,
+// nothing is cached.
 const cache =
   process.env["NODE_COMPILE_CACHE"] ?? join(import.meta.dirname, "..", "node_modules", ".cache", "hearth");
 process.env["NODE_COMPILE_CACHE"] = cache;
 enableCompileCache(cache);
 
-// File syncs, compression and DNS lookups share these threads. The default of 4 is too few for a
-// log and a bucket.
+// File syncs, compression and DNS lookups all share libuv's thread pool. The default of 4 threads
+// is not enough for a process that writes to both the metastore's log and the bucket.
 process.env["UV_THREADPOOL_SIZE"] ??= "8";
 
 const commands = ["storage check", "delete-profiles", "rebuild-index", "recover-metastore"];

@@ -3,7 +3,8 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 
-// The tests start hundreds of processes and threads, which would each compile the same sources.
+// The tests start hundreds of processes and threads. A shared compile cache saves each of them from
+// compiling the same sources again.
 process.env["NODE_COMPILE_CACHE"] = join(import.meta.dirname, "..", "node_modules", ".cache", "hearth");
 
 const jestArguments = process.argv.slice(2);
@@ -12,7 +13,8 @@ const steps = [
   { name: "types", command: "tsc", args: ["--noEmit"] },
   { name: "lint", command: "oxlint", args: ["--type-aware", "--deny-warnings"] },
   { name: "format", command: "oxfmt", args: ["--check"] },
-  // Node writes the cache when a process exits, but many tests kill theirs.
+  // Warm up the compile cache. The tests cannot be relied on to fill it, because Node only writes
+  // the cache on a normal exit and many tests kill the processes they start.
   { name: "compile cache", command: "node", args: ["scripts/start.mjs", "-version"] },
   {
     name: "tests",
@@ -30,6 +32,6 @@ for (const { name, command, args } of steps) {
     if (name !== "tests") process.stdout.write("0 passed, 1 failed\n");
     process.exit(status ?? 1);
   }
-  // Jest's reporter prints the last line of the output, so nothing may follow it.
+  // Jest's summary must be the last line of the output, so we print no duration for that step.
   if (name !== "tests") process.stderr.write(`   ${((performance.now() - startMs) / 1000).toFixed(1)} s\n`);
 }

@@ -9,7 +9,7 @@ const SOURCE = /\.(?:ts|mjs|proto)$/u;
 const EXCLUDED = /node_modules|^libs\/proto\/src\/gen/u;
 const MAX_COLUMNS = 100;
 
-// The formatter wraps code, but leaves comments alone.
+// This needs a test because the formatter only wraps code, not comments.
 it(`comments are at most ${MAX_COLUMNS} columns wide`, () => {
   const offences = FOLDERS.flatMap((folder) =>
     readdirSync(join(ROOT, folder), { recursive: true, encoding: "utf8" })
@@ -26,8 +26,8 @@ function wideComments(path: string): string[] {
 }
 
 /**
- * Whether a line is prose that could be wrapped. Indented lines are examples or tables, and
- * directives for the linter must stay on one line.
+ * Returns whether a line is a comment that is too long and could be wrapped. Indented comment text
+ * (examples and tables) and linter directives are exempt, because they must stay on one line.
  */
 function isWideComment(line: string): boolean {
   return line.length > MAX_COLUMNS && /^\s*(?:\/\/|\/\*\*?|\*) (?!oxlint-)\S.* /u.test(line);

@@ -10,10 +10,13 @@ import { waitUntil } from "./support/wait-until.ts";
 
 const SERVICE = "cart";
 const TIMEOUT_MS = 180_000;
-/** The first push starts the worker threads, which may take long on a busy machine. */
+/**
+ * The push timeout is raised because the first push has to start the worker threads, which can be
+ * slow on a busy machine.
+ */
 const flags = [...goldenFlags, "-distributor.push.timeout=60s"];
 
-/** Paths and content types of pushes. */
+/** The kinds of push request to test, as pairs of path and content type. */
 const PUSHES = [
   ["/ingest?name=cart", "application/octet-stream"],
   ["/ingest?name=cart", "multipart/form-data; boundary=x"],
@@ -24,8 +27,8 @@ const PUSHES = [
 ] as const;
 
 /**
- * Simulates a disk that is full, inaccessible or not mounted, as far as that is possible without
- * root.
+ * These tests simulate a full, inaccessible or unmounted disk as closely as they can without root
+ * privileges.
  */
 describe("a server whose directories are temporarily unusable", () => {
   const folder = temporaryFolder("disk-outage");

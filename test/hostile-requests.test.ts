@@ -29,7 +29,7 @@ let server: ServerProcess;
 beforeAll(async () => {
   const overrides = join(folder.path, "overrides.yaml");
   await writeFile(overrides, "overrides: { slow: { ingestion_rate_mb: 0.001, ingestion_burst_size_mb: 4 } }");
-  // A busy machine may need more time than the default timeout.
+  // Raise the push timeout, because the default can be too short on a busy machine.
   const flags = [...goldenFlags, "-distributor.push.timeout=120s", `-runtime-config.file=${overrides}`];
   server = await ServerProcess.start({ dir: folder.path, flags });
 });
@@ -322,7 +322,10 @@ function get(path: string): Promise<Response> {
   return fetch(`${server.url}/${path}`, { headers: { "x-scope-orgid": "reader" } });
 }
 
-/** @returns the status and the start of the response. */
+/**
+ * Posts a JSON request, and returns the HTTP status followed by the first 1,000 characters of the
+ * response body.
+ */
 async function post(tenant: string, path: string, request: object): Promise<string> {
   const response = await send(tenant, path, request);
   return `${response.status} ${(await response.text()).slice(0, 1000)}`;

@@ -20,14 +20,15 @@ const TENANT = { "x-scope-orgid": "large" };
 const MIB = 2 ** 20;
 const nowMs = systemClock.nowMs();
 /**
- * Samples per profile. Each has its own function, with a name long enough to give the profile the
- * desired size.
+ * The number of samples in each profile. Every sample has a unique function name, which is padded
+ * to bring the profile to the desired size.
  */
 const SAMPLES = 10_000;
 
 /**
- * Tests the largest requests that legitimate clients send. Clients talk to a process without
- * storage, so that profiles and query results are also sent as large messages between processes.
+ * Tests the largest requests that legitimate clients send. The distributor and query frontend run
+ * in a different process from the storage parts, so the large profiles and query results also have
+ * to pass through internal RPCs.
  */
 describe("large requests", () => {
   const folder = temporaryFolder("large-requests");
@@ -49,7 +50,7 @@ describe("large requests", () => {
   });
 
   async function startParts(parts: readonly string[], ...addresses: string[]): Promise<ServerProcess> {
-    // A busy machine may need more time than the default timeout.
+    // Raise the push timeout, because the default can be too short on a busy machine.
     const flags = [...goldenFlags, "-distributor.push.timeout=120s", `-target=${parts.join()}`, ...addresses];
     const server = await ServerProcess.start({ dir: folder.path, flags });
     started.push(server);
@@ -109,8 +110,9 @@ describe("large requests", () => {
   }
 
   /**
-   * Queries the whole profile, which is as large as the pushed one. All samples have the value 1,
-   * so their sum is their number.
+   * Returns the number of samples stored for a service. It fetches the entire merged profile, so
+   * the response is as large as the pushed profile. Every pushed sample has the value 1, so summing
+   * the values gives the count.
    */
   async function storedSamples(service: string): Promise<number> {
     const querier = createClient(QuerierService, grpc());
@@ -138,7 +140,7 @@ async function push(transport: Transport, service: string, profiles: number): Pr
   await createClient(PusherService, transport).push({ series }, { headers: TENANT });
 }
 
-/** Returns a function name for each sample, `sizeBytes` in total. */
+/** Returns one function name per sample, padded so that the names add up to about `sizeBytes`. */
 function functionNames(sizeBytes: number): string[] {
   const length = Math.floor(sizeBytes / SAMPLES);
   return Array.from({ length: SAMPLES }, (_, n) => `function-${n}-`.padEnd(length, "x"));

@@ -12,8 +12,8 @@ const SERVICE = "cart";
 const TIMEOUT_MS = 120_000;
 
 /**
- * The metastores of the three processes form one group, and all processes share a bucket, so that
- * each can handle every push and query.
+ * The three processes share a bucket, and their metastores form a single Raft group. Any process
+ * can therefore handle any push or query.
  */
 describe("three processes with all parts", () => {
   const folder = temporaryFolder("three-whole");
@@ -25,13 +25,14 @@ describe("three processes with all parts", () => {
     const peers = peer.map((port) => `127.0.0.1:${port}`);
     const flags = [
       ...goldenFlags,
-      // On a busy machine, starting the worker threads for the first push may take long, and so may
-      // an election.
+      // Raise the timeouts to allow for a busy machine, where the first push may have a long wait
+      // for worker threads to start or for a leader to be elected.
       "-distributor.push.timeout=60s",
       "-segment-writer.metadata-update-timeout=50s",
       `-storage.filesystem.dir=${join(folder.path, "bucket")}`,
       `-metastore.raft.bootstrap-peers=${peers.join(",")}`,
-      // Nothing listens there. Processes that run a metastore ignore this setting.
+      // This address is deliberately unreachable. A process that runs its own metastore should
+      // ignore the setting.
       "-metastore.address=127.0.0.1:9",
     ];
     const starting = peers.map((name, n) =>

@@ -11,8 +11,8 @@ const STORAGE = "metastore,segment-writer,query-backend";
 const EDGE = "distributor,query-frontend";
 
 /**
- * Uses two processes, so that traces cross a process boundary. They are stopped first, which sends
- * their remaining spans.
+ * These tests run two servers so that traces cross a process boundary. Both servers are shut down
+ * before the assertions run, which flushes their remaining spans to the collector.
  */
 describe("spans sent to a collector", () => {
   let spans: readonly ReceivedSpan[];

@@ -7,7 +7,8 @@ const PROGRAMS = 64;
 const SAMPLES = 120;
 
 /**
- * Returns a profile with a new timestamp. Otherwise it would be a duplicate, which merging drops.
+ * Generates the profile for one push. Each profile gets a new timestamp, so that it is not dropped
+ * as a duplicate when profiles are merged.
  */
 function bodyOf(number: number): Uint8Array {
   const timeNanos = systemClock.nowNanos() + BigInt(number % 1_000_000);
@@ -41,8 +42,9 @@ export interface SteadyResult {
 }
 
 /**
- * Pushes `perSecond` profiles per second, whether or not earlier pushes have finished, until
- * `until` resolves. Latencies are measured from the scheduled time of each push.
+ * Pushes `perSecond` profiles per second until the `until` promise resolves. Each push starts on
+ * schedule, even if earlier pushes are still in flight, and its latency is measured from the
+ * scheduled time.
  */
 export async function pushSteadily(
   url: string,

@@ -36,17 +36,23 @@ const UNLIMITED = [
   "-distributor.ingestion-burst-size-mb=10000",
 ];
 const WITHOUT_WORKER = ["-target=distributor,segment-writer,metastore,query-frontend,query-backend"];
-/** Creates many small segments, so that filling does not take hours. */
+/**
+ * Flags that make the server write many small segments, so that building up the backlog does not
+ * take hours.
+ */
 const TINY_SEGMENTS = ["-segment-writer.segment-duration=10ms"];
 const FILLERS = 32;
 /**
- * The backlog counts as drained when fewer segments than this wait at level 0. There are always
- * some that wait until there are enough to merge.
+ * The backlog counts as drained once fewer than this many segments are waiting for compaction. We
+ * don't wait for zero, because new segments always queue up until there are enough of them to
+ * merge.
  */
 const MAX_WAITING_BLOCKS = 100;
 const POLL_INTERVAL_MS = 250;
 
-/** Lines of the second table, printed at the end. */
+/**
+ * The rows of the table of stage durations, which is printed after all measurements have finished.
+ */
 const stageLines: string[] = [];
 const folder = temporaryFolder("backlog");
 print(`segments=${segmentCount} pushes_per_second=${perSecond} profile_bytes=${profileBytes}`);
@@ -67,7 +73,8 @@ async function fill(): Promise<void> {
   let number = 0;
   let failures = 0;
   const fillers = Array.from({ length: FILLERS }, async () => {
-    // A failed push only makes the backlog slightly smaller.
+    // It is safe to carry on after a failed push, because the backlog just ends up slightly
+    // smaller.
     while (!filling.isOver) await push(server.url, number++).catch(() => failures++);
   });
   for (let count = 0; count < segmentCount;) {
@@ -110,7 +117,10 @@ async function noteStages(measurement: string, url: string): Promise<void> {
   stageLines.push(`| ${measurement} | event loop, max lag | | | ${loop.maxMs.toFixed(0)} |`);
 }
 
-/** Resolves when only newly pushed segments wait at level 0. */
+/**
+ * Waits until the backlog has been compacted and only recently written segments are left in the
+ * queue.
+ */
 async function drained(url: string): Promise<void> {
   for (;;) {
     await sleep(POLL_INTERVAL_MS * 4);
@@ -140,7 +150,7 @@ async function levelOf(url: string, level: number) {
   };
 }
 
-/** Resident set size in bytes. Linux only. */
+/** Returns the resident set size of a process, in bytes. This only works on Linux. */
 function rssOf(pid: number): number {
   const pages = Number(readFileSync(`/proc/${pid}/statm`, "utf8").split(" ")[1]);
   return pages * 4_096;

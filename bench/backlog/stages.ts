@@ -1,5 +1,6 @@
 /**
- * Stages that an acknowledgment waits for, each with the name of its histogram, without the prefix.
+ * The stages that a push goes through before it is acknowledged. Each entry holds a display name
+ * and the unprefixed name of the histogram that times the stage.
  */
 const STAGES = [
   ["segment: close to answer", "segment_flush_segment_duration_seconds"],
@@ -22,7 +23,11 @@ export interface Stage {
   readonly p99Ms: number;
 }
 
-/** @param exposition - the response of `/metrics`. */
+/**
+ * Extracts the duration of each stage and the event loop lag from a server's metrics.
+ *
+ * @param exposition - the response body of `/metrics`.
+ */
 export function stagesOf(exposition: string): { stages: Stage[]; loop: { p99Ms: number; maxMs: number } } {
   const lines = exposition.split("\n").map((line) => /^(\w+?)(?:\{(.*)\})? (\S+)$/u.exec(line));
   const series = lines.flatMap((match) =>

@@ -1,6 +1,7 @@
 /**
- * Compares one process with a cluster of 14 on the same S3 test server and the same load: CPU time
- * per profile, and PUT requests per hour. Both include compaction.
+ * Compares a single process with a cluster of 14 processes, running the same load against an S3
+ * test server. Reports the CPU time per profile and the number of PUT requests per hour, both
+ * including compaction.
  *
  *   npm run bench:cluster -- [--seconds 40] [--rate 200]
  */
@@ -29,7 +30,10 @@ const LOADS = [
 
 type Processes = Readonly<Record<string, readonly ServerProcess[]>>;
 
-/** Prints the figures of each load, and returns its CPU time per profile. */
+/**
+ * Runs each load and prints its results. Returns the CPU time per profile for each load, in
+ * milliseconds.
+ */
 async function measure(
   s3: S3TestServer,
   entries: readonly ServerProcess[],

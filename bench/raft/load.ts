@@ -1,11 +1,17 @@
 import type { ReplicatedLog } from "../../services/metastore/src/raft/replicated-log/replicated-log.ts";
 
-/** Operations that concurrent clients perform for some time. */
+/**
+ * Describes a benchmark workload: which operation to run, with how many concurrent clients, and for
+ * how long.
+ */
 export interface Load {
   readonly kind: "propose" | "read";
   readonly clients: number;
   readonly seconds: number;
-  /** Total rate of operations. If absent, clients send as many as they can. */
+  /**
+   * The target number of operations per second across all clients. If omitted, the clients run as
+   * fast as they can.
+   */
   readonly perSecond?: number;
 }
 
@@ -15,10 +21,13 @@ export interface LoadResult {
   readonly p99Ms: number;
   readonly p999Ms: number;
   readonly failures: number;
-  /** CPU time of the process, user and system. */
+  /** The user and system CPU time that the process used per successful operation. */
   readonly cpuMsPerOperation: number;
   readonly operations: number;
-  /** Set by the node process. */
+  /**
+   * The number of disk syncs during the run. This field is filled in by node.ts rather than by
+   * {@link runLoad}.
+   */
   readonly syncs?: number;
   readonly eventLoopDelayP99Ms?: number;
 }
@@ -26,8 +35,9 @@ export interface LoadResult {
 const PAYLOAD = new Uint8Array(512).fill(7);
 
 /**
- * Runs a load. Each client has one operation in flight. With a given rate, latencies are measured
- * from the scheduled time of each operation.
+ * Runs a workload against the log, with each client performing one operation at a time. If the
+ * workload has a target rate, each latency is measured from the time at which the operation was
+ * scheduled to start.
  */
 export async function runLoad(log: ReplicatedLog<unknown>, load: Load): Promise<LoadResult> {
   const { signal } = new AbortController();

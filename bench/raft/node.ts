@@ -1,6 +1,7 @@
 /**
  * A process that runs one node of a Raft group for the benchmark. It uses the real log, disk and
- * transport, with a state machine that only counts. The parent process controls it over IPC.
+ * transport, but its state machine only counts the applied commands. The parent process controls it
+ * over IPC.
  */
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { join } from "node:path";
@@ -18,7 +19,7 @@ import { runLoad, type Load, type LoadResult } from "./load.ts";
 export interface NodeSettings {
   readonly dir: string;
   readonly name: string;
-  /** All nodes of the group, including this one, which may be the only one. */
+  /** The names of all nodes in the group, including this node. A single-node group is allowed. */
   readonly peers: readonly string[];
 }
 
@@ -48,7 +49,7 @@ async function execute(command: Command): Promise<void> {
       delay.enable();
       const batchesBefore = batches;
       const result = await runLoad(group.log, command.load);
-      // Each batch syncs the log and the hard state once.
+      // Each batch causes two syncs: one for the log and one for the hard state.
       const syncs = 2 * (batches - batchesBefore);
       report({
         type: "load",

@@ -3,8 +3,8 @@
  *
  *    npm run bench:raft -- [--seconds 20] [--failovers 10]
  *
- * Entries have 512 bytes. Prints a table with one line per load. Each load is preceded by a warm-up
- * that takes a fifth of its time.
+ * Log entries are 512 bytes each. The output is a table with one row per workload. Every
+ * measurement is preceded by a warm-up run that lasts a fifth as long.
  */
 import { fork, type ChildProcess } from "node:child_process";
 import { once } from "node:events";

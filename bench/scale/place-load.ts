@@ -15,23 +15,34 @@ import {
 } from "./workload.ts";
 
 export interface PlacedLoad {
-  /** The streams of each shard, before the first rule and after the last round. */
+  /**
+   * The streams routed to each shard before any placement rules exist. `shards` holds the same
+   * information after the last round of rule updates.
+   */
   readonly before: readonly Stream[][];
   readonly shards: readonly Stream[][];
   readonly rules: readonly PlacementRule[];
   readonly routeMicros: number;
-  /** Duration of the leader's last round. */
+  /** How long the metastore leader took to compute the placement rules in the last round. */
   readonly roundMs: number;
 }
 
 const ROUND_MS = 15_000;
 const ROUNDS = 12;
-/** While the rules settle, only one series in this many is routed. In the end, all are. */
+/**
+ * While the placement rules are converging, the simulation routes only one in every `SAMPLING`
+ * series. The final pass routes all series.
+ */
 const SAMPLING = 20;
 
-/** Lets a distributor's router and the leader's rules work on each other for three minutes. */
+/**
+ * Simulates three minutes of adaptive placement. In each round, a distributor routes the load to
+ * shards, and the metastore leader then updates the placement rules based on the resulting
+ * segments.
+ */
 export function placeLoad(services: readonly Service[], writerCount: number): PlacedLoad {
-  // The simulated profiles have no IDs by which they could be spread.
+  // Balance the load by series fingerprint, because the simulated profiles have no IDs to balance
+  // by.
   const limits = { ...defaultsOf(limitsSettings), placementLoadBalancing: "fingerprint" } as const;
   const client = { push: () => Promise.reject(new Error("nothing is sent")) };
   const writers = Array.from({ length: writerCount }, (_, n) => ({ id: `writer-${n}`, address: "", client }));
@@ -58,7 +69,10 @@ export function placeLoad(services: readonly Service[], writerCount: number): Pl
   return { before, shards, rules, routeMicros, roundMs };
 }
 
-/** Returns the segment of a shard that is opened at `fromMs`. */
+/**
+ * Returns the metadata of the segment that a shard would write for the interval starting at
+ * `fromMs`.
+ */
 export function segmentOf(streams: readonly Stream[], shard: number, fromMs: number, durationMs = 500) {
   const datasets = contentOf(streams, fromMs, fromMs + durationMs);
   return blockOf({

@@ -22,7 +22,7 @@ export interface ShardHour {
   /** Number, total size and total time span of new blocks, by level. */
   readonly levels: readonly { count: number; sizeBytes: number; spanMs: number }[];
   jobCount: number;
-  /** Datasets that compaction reads. */
+  /** The number of datasets that compaction jobs read. */
   readCount: number;
 }
 
@@ -37,7 +37,10 @@ export const POLL: Poll = {
   sumsRows: true,
 };
 
-/** Asks the segment writer's planner, millisecond by millisecond, when it closes a segment. */
+/**
+ * Returns how long a segment stays open under the given load. We find out by advancing time one
+ * millisecond at a time until the segment writer's planner decides to flush.
+ */
 export function segmentDurationMs(streams: readonly Stream[], settings: FlushSettings): number {
   const bytesPerMs = (sum(streams.map((stream) => stream.profilesPerSecond)) * WIRE_BYTES_PER_PROFILE) / 1000;
   const shard = { openedAtMs: 0, lastClosedAtMs: 0, isBuilding: false, isDraining: false };
@@ -48,10 +51,11 @@ export function segmentDurationMs(streams: readonly Stream[], settings: FlushSet
 }
 
 /**
- * Feeds the segments of one shard to a metastore, with a worker that finishes each job by its next
- * poll. Tombstones are forgotten after 2.25 hours, so the state is steady after 2.5.
+ * Simulates one shard by feeding its segments to a metastore, while a compaction worker finishes
+ * every job before its next poll. The simulation covers 2.5 hours. That is long enough to reach a
+ * steady state, because tombstones are dropped after 2.25 hours.
  *
- * @returns the figures of the last hour, and the final state.
+ * @returns the statistics for the last hour, and the final state of the metastore.
  */
 export function runShard({ streams, stepMs }: ShardLoad): { hour: ShardHour; state: MetastoreState } {
   const state = new MetastoreState();

@@ -15,7 +15,7 @@ import { HOUR_MS, POLL, runShard, segmentDurationMs, type ShardHour, type ShardL
 import { addMerged, applyOneSecond, planFlameGraph, timed } from "./whole-index.ts";
 import { servicesFor, START_MS, type Stream, sum, WIRE_BYTES_PER_PROFILE } from "./workload.ts";
 
-/** US dollars, as for S3 Standard without volume discounts. */
+/** Prices in US dollars, based on S3 Standard without volume discounts. */
 const PRICES = { put: 0.005 / 1000, get: 0.0004 / 1000, byteMonth: 0.023 / 2 ** 30 };
 const HOURS_PER_MONTH = 720;
 const SAMPLED_SHARDS = 4;
@@ -38,7 +38,8 @@ function rateOf(streams: readonly Stream[]): number {
 }
 
 function usedBytes(): number {
-  // The second collection waits for the buffers that the first one frees in the background.
+  // Run the garbage collector twice. The first run frees buffers in the background, and the second
+  // run waits for that to finish.
   globalThis.gc!();
   globalThis.gc!();
   const { heapUsed, arrayBuffers } = process.memoryUsage();
@@ -73,7 +74,10 @@ function showPlacement(): ShardLoad[] {
   return shards.map((streams) => ({ streams, stepMs: segmentDurationMs(streams, settings) }));
 }
 
-/** Shards do not affect each other's compaction, so a few of them stand for all. */
+/**
+ * Prints compaction statistics and storage costs, and returns the average time span of a block at
+ * each level. Shards are compacted independently, so we simulate only a few and extrapolate.
+ */
 function showCompaction(shards: readonly ShardLoad[]): number[] {
   const sorted = shards.toSorted((a, b) => rateOf(a.streams) - rateOf(b.streams));
   const beforeBytes = usedBytes();
@@ -107,7 +111,10 @@ function showCompaction(shards: readonly ShardLoad[]): number[] {
   return counts.map((count, level) => Math.round(hourly(({ levels }) => levels[level]!.spanMs) / count));
 }
 
-/** Builds the index of all shards for one hour, with compaction queues that are half full. */
+/**
+ * Builds an index with one hour of blocks from all shards and half-full compaction queues. Then
+ * prints how fast the index grows and how long operations on it take.
+ */
 function showIndex(shards: readonly ShardLoad[], spansMs: readonly number[]): void {
   const beforeBytes = usedBytes();
   const state = new MetastoreState();
@@ -125,7 +132,7 @@ function showIndex(shards: readonly ShardLoad[], spansMs: readonly number[]): vo
   );
   for (const level of [2, 1])
     nowMs = addMerged(state, shards, { level, fromMs: nowMs, spanMs: spansMs[level]!, count: 5 });
-  // The first second only warms up the compiler.
+  // Apply one second's worth of commands to warm up the JIT compiler before measuring.
   applyOneSecond(state, shards, nowMs);
   const { count, sizeBytes, cpuMs } = applyOneSecond(state, shards, nowMs + 1000);
   show("registrations per second: proposals / MB / ms to apply them", count, sizeBytes / 1e6, cpuMs);

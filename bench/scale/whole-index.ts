@@ -13,7 +13,10 @@ import { segmentOf } from "./place-load.ts";
 import type { ShardLoad } from "./run-shard.ts";
 import { blockOf, contentOf, START_MS, sum } from "./workload.ts";
 
-/** Registers consecutive merged blocks for every shard and tenant, and returns when they end. */
+/**
+ * Registers `count` consecutive compacted blocks for every shard and tenant, and returns the end
+ * time of the last block.
+ */
 export function addMerged(
   { compaction }: MetastoreState,
   shards: readonly ShardLoad[],
@@ -33,7 +36,10 @@ export function addMerged(
   return endMs;
 }
 
-/** Applies the commands that all writers cause in one second. */
+/**
+ * Applies one second's worth of segment registrations from all writers. Returns the number of
+ * commands, their total size and the CPU time spent applying them.
+ */
 export function applyOneSecond(state: MetastoreState, shards: readonly ShardLoad[], fromMs: number) {
   const envelope = { version: 1, stampNanos: BigInt(fromMs) * 1_000_000n, requestId: new Uint8Array(0) };
   const commands = shards.flatMap(({ streams, stepMs }, n) => {
@@ -50,7 +56,11 @@ export function applyOneSecond(state: MetastoreState, shards: readonly ShardLoad
   return { count: commands.length, sizeBytes: sum(commands.map(({ length }) => length)), cpuMs };
 }
 
-/** Plans a flame graph over the whole index as metastore and frontend do, without their caches. */
+/**
+ * Looks up the blocks for a flame graph query over the index's whole time range, and plans the
+ * query. These are the same steps that the metastore and the query frontend perform, but without
+ * caching.
+ */
 export function planFlameGraph(
   { index, deletions }: MetastoreState,
   { tenant, name }: { tenant: string; name?: string },
@@ -76,7 +86,10 @@ export function planFlameGraph(
   };
 }
 
-/** Measures the CPU time of this thread, which other processes affect less than the real time. */
+/**
+ * Runs `work` and measures the CPU time that it uses on this thread. CPU time is less sensitive to
+ * other processes than wall-clock time.
+ */
 export function timed<T>(work: () => T): { value: T; cpuMs: number } {
   const before = process.threadCpuUsage();
   const value = work();

@@ -9,7 +9,7 @@ export interface Service {
   readonly seriesCount: number;
 }
 
-/** The part of a service that goes to one shard. */
+/** The portion of a service's profiles that is routed to one shard. */
 export interface Stream {
   readonly service: Service;
   readonly profilesPerSecond: number;
@@ -48,7 +48,10 @@ const program = new Program({ service: "service", seed: 1, stacks: 3_000, pods: 
 
 export const WIRE_BYTES_PER_PROFILE = program.profile(540).length;
 
-/** Real datasets of 1, 2, 4, … 1,024 profiles, from which all sizes are taken. */
+/**
+ * The metadata of real datasets built from 1, 2, 4, … 1,024 profiles. The sizes of all simulated
+ * datasets are estimated from these measurements.
+ */
 const measured = ((): DatasetMeta[] => {
   const profiles = Array.from({ length: 1_024 }, () => program.profile(540));
   return Array.from({ length: 11 }, (_, power) => {
@@ -84,7 +87,10 @@ export function blockOf({ datasets: contents, ...sketch }: BlockSketch): BlockMe
   };
 }
 
-/** Returns the datasets that streams produce between two times, at an even pace. */
+/**
+ * Returns the datasets that the streams produce between `fromMs` and `beforeMs`, assuming that
+ * profiles arrive at a constant rate.
+ */
 export function contentOf(
   streams: readonly Stream[],
   fromMs: number,
@@ -97,7 +103,11 @@ export function contentOf(
   });
 }
 
-/** Rows and samples grow with the number of profiles. Symbols are those of the nearest model. */
+/**
+ * Estimates a dataset's metadata from the measured dataset with the closest number of profiles. The
+ * `profiles` and `samples` sections are scaled to the actual number of profiles, while all other
+ * sections keep their measured size.
+ */
 function datasetOf(
   content: Omit<DatasetMeta, "sections" | "sizeBytes" | "labelSets" | "seriesCount" | "sampleCount">,
 ): DatasetMeta {

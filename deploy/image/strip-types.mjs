@@ -1,6 +1,7 @@
-// Replaces the TypeScript sources in the current directory with JavaScript. Node can run them as
-// they are, but on a read-only file system it cannot cache the result, so every thread would strip
-// the types again at each start. Types become spaces, so stack traces still match the sources.
+// Replaces the TypeScript sources in the current directory with JavaScript. Node can run TypeScript
+// directly, but it cannot cache the stripped code on a read-only file system, so every thread would
+// have to strip the types again on startup. Types are replaced with spaces, so line and column
+// numbers in stack traces still match the sources.
 import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { stripTypeScriptTypes } from "node:module";
 

@@ -39,7 +39,7 @@ it(
       ),
     );
     const used = rules.flatMap(({ expr }) => expr.match(/\w+(?=\{)/gu) ?? []);
-    // Prometheus itself records `up`.
+    // Hearth does not export `up`, because Prometheus generates that metric itself.
     expect(used.filter((name) => !exported.has(name))).toEqual(["up"]);
   },
   START_TIMEOUT_MS,

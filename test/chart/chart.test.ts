@@ -15,7 +15,10 @@ const MICROSERVICES = `--values=${join(CHART, "values-microservices.yaml")}`;
 const DOWNLOAD_TIMEOUT_MS = 300_000;
 const GATEWAY = "--set=httpRoute.enabled=true,httpRoute.gateway.name=public";
 
-/** `npm test` skips what needs a missing tool, whereas `npm run test:chart` fails. */
+/**
+ * Returns the `describe` function for a suite that needs the named tools. If a tool is missing, the
+ * suite is skipped under `npm test`, but fails under `npm run test:chart`.
+ */
 function withTools(...names: string[]): typeof describe | typeof describe.skip {
   return process.env["REQUIRE_CHART_TOOLS"] !== undefined || names.every(findProgram)
     ? describe

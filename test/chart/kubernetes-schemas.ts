@@ -1,6 +1,7 @@
 /**
- * Schemas for kubeconform, from the pinned Go modules that define the APIs. By default, kubeconform
- * downloads schemas from the head of a repository at each run, and knows no custom resources.
+ * Generates schemas for kubeconform from pinned versions of the Go modules that define the
+ * Kubernetes APIs. We avoid kubeconform's default schemas because they are downloaded from an
+ * unpinned branch on every run and do not cover custom resources.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -35,7 +36,10 @@ interface CustomResource {
   }[];
 }
 
-/** @returns the value for kubeconform's `-schema-location`. */
+/**
+ * Writes the JSON schemas to `folder`, and returns the value to pass to kubeconform's
+ * `-schema-location` flag.
+ */
 export async function writeSchemas(folder: string): Promise<string> {
   const write = (name: string, schema: object): void =>
     writeFileSync(
@@ -60,7 +64,10 @@ export async function writeSchemas(folder: string): Promise<string> {
   return join(folder, "{{.Group}}-{{.ResourceAPIVersion}}-{{.ResourceKind}}.json");
 }
 
-/** Forbids unknown fields, and allows numbers wherever the API server does. */
+/**
+ * A `JSON.stringify` replacer that adjusts a schema to reject unknown fields, and to accept numbers
+ * wherever the Kubernetes API server does.
+ */
 function strict(key: string, value: Schema | null): unknown {
   if (key === "description" && typeof value === "string") return undefined;
   if (value?.format === "int-or-string" || key.endsWith(".Quantity")) return { type: ["string", "number"] };

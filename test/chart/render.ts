@@ -12,7 +12,10 @@ export interface ValueSet {
   readonly goldenPath: string;
 }
 
-/** The golden files of the first two sets are the plain manifests that users can apply. */
+/**
+ * The sets of Helm values that the chart is tested with. The golden files for the first two sets
+ * double as the plain manifests that users can apply without Helm.
+ */
 export const valueSets: readonly ValueSet[] = [
   ...Object.entries({ "single-binary": "values.yaml", microservices: "values-microservices.yaml" }).map(
     ([name, file]) => ({
@@ -35,7 +38,7 @@ export function render(...flags: string[]): Promise<string> {
 
 export async function renderGolden({ valuesPath }: ValueSet): Promise<string> {
   const manifests = await render("--values", valuesPath, "--skip-tests");
-  // Versions of Helm differ in the empty lines that they keep.
+  // Remove blank lines, because they vary between Helm versions.
   const compact = manifests.replaceAll(/\n+/gu, "\n");
   return `# Generated from the chart and ${basename(valuesPath)} by \`npm run chart\`. Do not edit.\n${compact}`;
 }

@@ -19,7 +19,7 @@ export function parseManifests(text: string): Manifest[] {
   return parseAllDocuments(text).map((document) => document.toJS() as Manifest);
 }
 
-/** The settings with which the first pod of each workload would start. */
+/** Returns the settings that the first pod of each workload would start with. */
 export function settingsOfWorkloads(manifests: readonly Manifest[]): HearthSettings[] {
   const configFile = manifests.find(({ data }) => data?.["config.yaml"])?.data?.["config.yaml"];
   return manifests.flatMap(({ metadata, spec }) => {
@@ -34,7 +34,11 @@ export function settingsOfWorkloads(manifests: readonly Manifest[]): HearthSetti
   });
 }
 
-/** @throws {SettingsError} if the server would refuse to start. */
+/**
+ * Parses flags, environment variables and a configuration file as the server would.
+ *
+ * @throws {SettingsError} if the server would refuse to start.
+ */
 export function settingsOf(
   argv: readonly string[],
   env: Record<string, string | undefined>,

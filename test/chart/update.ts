@@ -1,4 +1,5 @@
-// Writes the golden files and the plain manifests. `npm run chart` runs it.
+// This script regenerates the golden files and the plain Kubernetes manifests. Run it with `npm run
+// chart`.
 import { writeFileSync } from "node:fs";
 
 import { renderGolden, valueSets } from "./render.ts";

@@ -11,7 +11,10 @@ import { SteadyLoad } from "./steady-load.ts";
 const TIMEOUT_MS = 300_000;
 const routes = loadRoutes();
 
-/** The short version of `npm run test:cluster`. It has no proxy, and does not judge times. */
+/**
+ * A shorter version of `npm run test:cluster` that runs without a proxy and makes no assertions
+ * about timing.
+ */
 describe("separate processes with mutual TLS", () => {
   const folder = temporaryFolder("cluster");
   let s3: S3TestServer;
@@ -23,10 +26,12 @@ describe("separate processes with mutual TLS", () => {
     const flags = [
       ...s3.flags,
       ...mutualTlsFlags,
-      // Every dataset counts as busy, so that placement changes during the tests.
+      // A unit size of one byte makes every dataset look busy, which forces placement to change
+      // during the tests.
       "-adaptive-placement.unit-size-bytes=1",
       "-adaptive-placement.placement-rules-update-interval=1s",
-      // The golden cases expect no retries and no dead letters, even on a busy machine.
+      // Use generous timeouts, so that a busy machine does not cause retries or dead letters. The
+      // golden cases assume that neither occurs.
       "-distributor.push.timeout=60s",
       "-query-backend.client-timeout=120s",
       "-segment-writer.upload-timeout=50s",

@@ -7,13 +7,13 @@ import { type NameServer, startNameServer } from "./name-server.ts";
 
 export interface ClusterOptions {
   readonly dir: string;
-  /** Number of processes of each part. Default: 1. */
+  /** How many processes to run for each part. Defaults to 1. */
   readonly sizes: Partial<Record<Part, number>>;
-  /** Flags for all processes. They must name a bucket. */
+  /** Flags passed to every process. They must include the bucket configuration. */
   readonly flags: readonly string[];
 }
 
-/** The sizes of a small installation that survives the loss of any process. */
+/** The process counts for a small cluster that can survive the loss of any one process. */
 export const REDUNDANT_SIZES = {
   distributor: 2,
   "segment-writer": 3,
@@ -32,8 +32,9 @@ export const mutualTlsFlags = ["-server.grpc-tls", "-metastore.raft.tls"].flatMa
 ]);
 
 /**
- * Separate processes that find each other by DNS. A restarted process keeps its folder and its
- * public port, but gets a new internal address, as a pod does.
+ * A Hearth cluster made up of separate processes that discover each other through DNS. Like a
+ * Kubernetes pod, a restarted process gets a new internal address. It keeps its data directory and
+ * its public port.
  */
 export class Cluster implements AsyncDisposable {
   readonly #options: ClusterOptions;
@@ -68,7 +69,10 @@ export class Cluster implements AsyncDisposable {
     return Array.from(this.#history, ([{ logs }, name]) => `--- ${name}\n${logs.slice(-3_000)}`).join("\n");
   }
 
-  /** Starts processes, or stops the last ones, until a part has `count` of them. */
+  /**
+   * Scales a part up or down to `count` processes. Scaling down stops the highest-numbered
+   * processes.
+   */
   async scale(part: Part, count: number): Promise<void> {
     const members = this.#members.get(part)!;
     await Promise.all(members.splice(count).map((member) => stop(member, "SIGTERM")));
@@ -76,7 +80,10 @@ export class Cluster implements AsyncDisposable {
     await Promise.all(members.map((member) => member.waitUntilReady()));
   }
 
-  /** Ends a process, starts its successor, and waits until that is ready. */
+  /**
+   * Stops a process with the given signal, starts a replacement, and waits for the replacement to
+   * become ready.
+   */
   async restart(part: Part, index: number, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
     await stop(this.members(part)[index]!, signal);
     await (await this.#launch(part, index)).waitUntilReady();
@@ -120,7 +127,10 @@ export class Cluster implements AsyncDisposable {
     return member;
   }
 
-  /** A port looks free until its process has started, so those given out are remembered. */
+  /**
+   * Returns a free port that this cluster has not used before. We track the ports already handed
+   * out, because a port still appears free until its process starts listening.
+   */
   async #newPort(): Promise<number> {
     const [port = 0] = await stablePorts(1);
     if (this.#usedPorts.has(port)) return this.#newPort();
@@ -129,7 +139,9 @@ export class Cluster implements AsyncDisposable {
   }
 }
 
-/** Returns the sum of the series of a metric whose lines begin with `prefix`. */
+/**
+ * Scrapes a process's `/metrics` page and sums the values on all lines that start with `prefix`.
+ */
 export async function metricOf({ url }: ServerProcess, prefix: string): Promise<number> {
   const lines = (await (await fetch(`${url}/metrics`)).text()).split("\n");
   const values = lines

@@ -3,9 +3,12 @@ import { Semaphore } from "@hearth/runtime";
 import { loadGoldenCases } from "../conformance/golden-case.ts";
 import { replayCase } from "../conformance/replay-case.ts";
 
-/** Replays the core group of the golden cases, and returns the differences. */
+/**
+ * Replays the golden cases named `core-*`, and returns any differences from the expected results.
+ */
 export async function replayCoreCases(server: Parameters<typeof replayCase>[0]): Promise<string[]> {
-  // Each case has its own tenant, and spends most of its time waiting for flushes.
+  // Run several cases concurrently, since they spend most of their time waiting for flushes. They
+  // cannot interfere with each other, because each case has its own tenant.
   const slots = new Semaphore(5);
   const cases = loadGoldenCases().filter(({ name }) => name.startsWith("core-"));
   const replays = cases.map(async (golden) =>

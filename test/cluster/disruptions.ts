@@ -6,14 +6,23 @@ import { type Cluster, metricOf } from "./cluster.ts";
 
 export interface Disruption {
   readonly name: string;
-  /** Whether processes are stopped in an orderly way, so that no request may fail. */
+  /**
+   * Whether the disruption shuts processes down gracefully. If it does, no request is allowed to
+   * fail.
+   */
   readonly isGraceful: boolean;
   readonly run: (cluster: Cluster) => Promise<void>;
 }
 
-/** Longer than any request may take, so that waiting for the process cannot pass the test. */
+/**
+ * How long a process stays frozen. This exceeds the maximum time allowed for a request, so callers
+ * cannot pass the test by simply waiting out the freeze.
+ */
 const FREEZE_MS = 11_000;
-/** Time for callers to find a new process, like `minReadySeconds` in Kubernetes. */
+/**
+ * How long to wait after a restart so that callers can discover the new process. It plays the same
+ * role as `minReadySeconds` in Kubernetes.
+ */
 const MIN_READY_MS = 1_500;
 
 export const disruptions: readonly Disruption[] = [
@@ -60,7 +69,10 @@ async function restartEach(cluster: Cluster, part: Part): Promise<void> {
   }
 }
 
-/** To its callers, a frozen process looks like a lost machine: its connections stay open. */
+/**
+ * Suspends the busiest process of a part for a while, and then replaces it. This simulates the loss
+ * of a machine: the process stops responding, but its connections stay open.
+ */
 async function freeze(cluster: Cluster, part: Part): Promise<void> {
   const index = await busiest(cluster, part);
   process.kill(cluster.members(part)[index]!.pid, "SIGSTOP");
@@ -74,7 +86,10 @@ async function scale(cluster: Cluster, part: Part, count: number): Promise<void>
   if (count > before) await busiest(cluster, part, before);
 }
 
-/** Waits until a process from index `from` on has had work, and returns the one with the most. */
+/**
+ * Returns the index of the part's busiest process, considering only indexes `from` and higher.
+ * Waits until at least one of these processes has done some work.
+ */
 async function busiest(cluster: Cluster, part: Part, from = 0): Promise<number> {
   const metric = WORK[part];
   if (metric === undefined) return from;

@@ -7,12 +7,14 @@ import { systemClock } from "@hearth/runtime";
 import { goCpuProfile } from "@hearth/testing";
 
 export interface FloodOptions {
-  /** Distributors, which get the pushes in turn. */
+  /** The URLs of the distributors. Pushes are sent to them round-robin. */
   readonly urls: readonly string[];
   readonly durationMs: number;
-  /** Number of agents, each of which sends a push and waits for its answer. */
+  /**
+   * The number of concurrent agents. Each agent waits for a response before sending its next push.
+   */
   readonly agentCount: number;
-  /** Limit for all agents together. Default: none. */
+  /** The maximum number of pushes per second across all agents. Unlimited by default. */
   readonly perSecond?: number;
 }
 
@@ -23,9 +25,11 @@ const bodies = Array.from({ length: SERVICES }, (_, seed) =>
 let pushCount = 0;
 
 /**
- * Pushes profiles of 110 KB as cheaply as possible, without repeating failed ones.
+ * Floods the distributors with 110 KB profiles, with as little client-side overhead as possible.
+ * Failed pushes are not retried.
  *
- * @returns the number of responses by status; 0 stands for none.
+ * @returns the number of responses for each HTTP status. Pushes that got no response are counted
+ *   under status 0.
  */
 export async function flood({
   urls,

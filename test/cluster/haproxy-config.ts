@@ -1,17 +1,23 @@
 import { loadRoutes, type PublicService, type Route } from "./routes.ts";
 
 export interface HaproxyOptions {
-  /** Where the proxy accepts HTTP/1.1 and cleartext HTTP/2, such as `:8080`. */
+  /**
+   * The address that the proxy listens on, such as `:8080`. It accepts both HTTP/1.1 and cleartext
+   * HTTP/2.
+   */
   readonly bind: string;
   /** `host:port` of each process, or of the Kubernetes service in front of them. */
   readonly servers: Readonly<Record<PublicService, readonly string[]>>;
-  /** Probes the readiness of each server. Leave it off for a Kubernetes service. */
+  /**
+   * Whether the proxy runs readiness checks against each server. Leave this off when `servers`
+   * lists Kubernetes services.
+   */
   readonly checksReadiness?: boolean;
 }
 
 /**
- * Generates a configuration from the chart's route table. The proxy tries another server only if
- * it cannot connect, so that it hides no failed request from a test.
+ * Generates an HAProxy configuration from the Helm chart's route table. The proxy only retries on
+ * another server when it cannot connect, so it never hides a failed request from a test.
  */
 export function haproxyConfig(options: HaproxyOptions): string {
   const routes = loadRoutes();

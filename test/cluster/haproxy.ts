@@ -9,7 +9,7 @@ import type { Cluster } from "./cluster.ts";
 import { haproxyConfig } from "./haproxy-config.ts";
 import type { PublicService } from "./routes.ts";
 
-/** Returns the command that runs haproxy; undefined if it is not installed. */
+/** Returns the command that runs haproxy, or undefined if haproxy is not installed. */
 export function findHaproxy(): string | undefined {
   return ["haproxy", "/usr/sbin/haproxy"].find((command) => spawnSync(command, ["-v"]).status === 0);
 }

@@ -1,11 +1,11 @@
 import { figuresOf } from "../raft/pauses.ts";
 
-/** A push, or a round of three queries, with all its attempts. */
+/** The outcome of one push, or of one round of three queries, including any retries. */
 export interface RequestRecord {
   readonly kind: "push" | "query";
-  /** The disruption during which it ended. */
+  /** The name of the disruption that was in progress when the request finished. */
   readonly phase: string;
-  /** From the start of the first attempt to the end of the last. */
+  /** The time from the start of the first attempt to the end of the last attempt. */
   readonly durationMs: number;
   /** One message per failed attempt. */
   readonly errors: readonly string[];
@@ -14,22 +14,29 @@ export interface RequestRecord {
 export interface LoadReport {
   readonly acknowledgedCount: number;
   readonly requests: readonly RequestRecord[];
-  /** Profiles that were lost, duplicated or altered, and errors that clients do not retry. */
+  /**
+   * The correctness violations that were found: lost, duplicated or altered profiles, and errors
+   * that clients would not retry.
+   */
   readonly offenses: readonly string[];
 }
 
 export interface InterruptionLimits {
-  /** Applies to all pushes, and separately to those that had to be repeated. */
+  /**
+   * The limit on the p99 latency of pushes. It is checked across all pushes, and again across only
+   * the pushes that were retried.
+   */
   readonly p99Ms: number;
-  /** Applies to every push and query. */
+  /** The longest that any single push or query may take. */
   readonly maxMs: number;
 }
 
 /**
- * An interruption is the time that a client needs to get a request through, whether the request
- * fails and is repeated, or merely hangs.
+ * Checks a load report for correctness violations and for interruptions that exceeded the limits.
+ * An interruption is measured as the total time a client needed to complete a request, whether that
+ * time was spent retrying or waiting for a response.
  *
- * @returns a sentence for each broken promise; none if the run passed.
+ * @returns a description of each problem, or an empty array if the run passed.
  */
 export function judgeLoad(
   { acknowledgedCount, requests, offenses }: LoadReport,
@@ -50,7 +57,10 @@ export function judgeLoad(
   return problems;
 }
 
-/** Returns a line for each phase with its first error, and one for the whole run. */
+/**
+ * Formats a load report as text. It shows the statistics and the first error of each phase,
+ * followed by the totals for the whole run.
+ */
 export function describeLoad({ acknowledgedCount, requests }: LoadReport): string {
   const phases = Array.from(
     Map.groupBy(requests, ({ phase }) => phase),

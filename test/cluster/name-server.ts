@@ -4,13 +4,14 @@ import { once } from "node:events";
 const HEADER_BYTES = 12;
 
 export interface NameServer extends AsyncDisposable {
-  /** Environment that makes a Node process ask this server for SRV records. */
+  /** Environment variables that make a Node.js process send its SRV lookups to this server. */
   readonly env: Readonly<Record<string, string>>;
 }
 
 /**
- * Starts a DNS server that answers every question with SRV records for 127.0.0.1. It plays the
- * part of headless services, with ports instead of the addresses of pods.
+ * Starts a DNS server that answers every query with SRV records for 127.0.0.1. It stands in for
+ * Kubernetes headless services, except that instances are distinguished by port rather than by pod
+ * address.
  */
 export async function startNameServer(portsOf: (name: string) => readonly number[]): Promise<NameServer> {
   const socket = createSocket("udp4", (query, from) =>
@@ -24,7 +25,7 @@ export async function startNameServer(portsOf: (name: string) => readonly number
   };
 }
 
-/** The format is in RFC 1035 §4.1. */
+/** Builds the response to a DNS query. See RFC 1035 §4.1 for the message format. */
 function answer(query: Buffer, portsOf: (name: string) => readonly number[]): Buffer {
   const labels: string[] = [];
   let at = HEADER_BYTES;
@@ -37,7 +38,8 @@ function answer(query: Buffer, portsOf: (name: string) => readonly number[]): Bu
 function srvRecord(port: number): Buffer {
   const host = ["127", "0", "0", "1", ""].map((label) => Buffer.from([label.length, ...Buffer.from(label)]));
   const data = Buffer.concat([words(0, 0, port), ...host]);
-  // The name of the question, type SRV, class IN, and a time to live of 0.
+  // The record starts with a pointer to the queried name, the type (33 = SRV), the class (1 = IN)
+  // and a TTL of 0.
   return Buffer.concat([words(0xc000 + HEADER_BYTES, 33, 1, 0, 0, data.length), data]);
 }
 

@@ -11,7 +11,10 @@ import { clientFeatures } from "../../services/standalone/src/client-features.ts
 import { loadRoutes, routeOf } from "./routes.ts";
 
 const routes = loadRoutes();
-/** The services handle no request here, so they need none of their other dependencies. */
+/**
+ * Returns just enough dependencies to construct a service. The rest can be omitted because these
+ * tests never send a request.
+ */
 const deps = () => ({ clock: systemClock, registry: new MetricRegistry(), logger: noopLogger }) as never;
 
 describe("the chart's route table", () => {

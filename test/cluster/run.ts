@@ -1,11 +1,12 @@
 /**
- * Runs a cluster of 14 processes on the S3 test server, behind haproxy:
+ * Tests a cluster of 14 processes that runs behind haproxy and stores its data on the S3 test
+ * server:
  *
  *   npm run test:cluster -- [--only PATTERN] [--tls] [--logs]
  *
- * It replays the core group of the golden cases, and then restarts, kills, freezes and scales the
+ * The test replays the `core-*` golden cases, and then restarts, kills, freezes and scales the
  * processes under steady load. `--only` selects steps by name, `--tls` encrypts internal calls, and
- * `--logs` prints the output of the processes. The exit code is 1 if a promise was broken.
+ * `--logs` prints the output of the processes. The exit code is 1 if any check fails.
  */
 import { parseArgs } from "node:util";
 
@@ -47,7 +48,8 @@ async function run(dir: string): Promise<string[]> {
 }
 
 async function disruptUnderLoad(cluster: Cluster, url: string): Promise<string[]> {
-  // With this many services, every writer is likely to get some.
+  // Each agent pushes under its own service name. Twelve services make it likely that every segment
+  // writer receives some traffic.
   await using load = SteadyLoad.start({ url, agentCount: 12, pauseMs: 500 });
   await load.during("start", async () => {});
   const failures: string[] = [];

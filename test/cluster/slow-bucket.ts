@@ -7,15 +7,16 @@ import { print } from "./print.ts";
 
 const ROUND = { durationMs: 8_000, agentCount: 300, perSecond: 150 };
 /**
- * Less than the profiles of the later rounds take, but enough for garbage that awaits collection.
+ * How much memory usage may grow over the last two rounds. The limit leaves room for uncollected
+ * garbage, but would be exceeded if the profiles pushed in those rounds stayed in memory.
  */
 const MAX_GROWTH_MB = 100;
 
 /**
- * Pushes while uploads hang. Clients must be told to retry, memory must stop growing, and pushes
- * must succeed again afterwards.
+ * Pushes profiles while all segment uploads hang. Checks that clients are told to retry, that
+ * memory usage levels off, and that pushes succeed again once the bucket recovers.
  *
- * @returns a sentence for each broken promise.
+ * @returns a description of each failed check.
  */
 export async function trySlowBucket(cluster: Cluster, s3: S3TestServer): Promise<string[]> {
   const urls = cluster.members("distributor").map(({ url }) => url);
@@ -41,7 +42,7 @@ export async function trySlowBucket(cluster: Cluster, s3: S3TestServer): Promise
   return problems;
 }
 
-/** Resident memory of all distributors and segment writers. */
+/** Returns the total resident memory of all distributors and segment writers. */
 async function memoryMb(cluster: Cluster): Promise<number> {
   const members = [...cluster.members("distributor"), ...cluster.members("segment-writer")];
   const sizes = await Promise.all(members.map((member) => metricOf(member, "process_resident_memory_bytes")));

@@ -5,19 +5,23 @@ import { Ledger } from "../durability/ledger.ts";
 import type { LoadReport, RequestRecord } from "./load-report.ts";
 
 export interface LoadOptions {
-  /** A proxy in front of a cluster, or a single process. The default limits are sufficient. */
+  /**
+   * The URL of a single server, or of a proxy in front of a cluster. The load stays within the
+   * server's default limits.
+   */
   readonly url: string;
-  /** Where to send queries, if there is no proxy. */
+  /** A separate URL for queries, for use with a cluster that has no proxy. Defaults to `url`. */
   readonly queryUrl?: string;
   /** Number of agents, each of which pushes one profile after another. Default: 6. */
   readonly agentCount?: number;
-  /** Pause after each push. Default: 100 ms. */
+  /** How long an agent pauses after each push. Defaults to 100 ms. */
   readonly pauseMs?: number;
 }
 
 /**
- * Each profile of a service has its own second. Agents push more often than that, so they move on
- * to a new service before their timestamps would lie in the future.
+ * How many profiles an agent pushes before it switches to a new service name. A service's profiles
+ * are timestamped one second apart, but agents push more than once per second. Without the switch,
+ * the timestamps would eventually run into the future.
  */
 const PROFILES_PER_SERVICE = 300;
 const QUERY_PAUSE_MS = 300;
@@ -25,7 +29,8 @@ const RETRY_PAUSE_MS = 100;
 const ATTEMPT_TIMEOUT_MS = 15_000;
 const GIVE_UP_MS = 60_000;
 /**
- * A profile that was acknowledged during an election may wait for the next scan of dead letters.
+ * How long an acknowledged profile may take to show up in queries. A profile pushed during a leader
+ * election may not become visible until the metastore next scans for dead letters.
  */
 const VISIBLE_WITHIN_MS = 45_000;
 const RETRYABLE_STATUSES: ReadonlySet<number> = new Set([429, 502, 503, 504]);
@@ -33,13 +38,16 @@ const RETRYABLE_STATUSES: ReadonlySet<number> = new Set([429, 502, 503, 504]);
 interface Service {
   readonly name: string;
   readonly originMs: number;
-  /** Monotonic time of each acknowledgement, by the profile's second. */
+  /**
+   * When each profile was acknowledged, on the monotonic clock. The key is the profile's timestamp
+   * in seconds since `originMs`.
+   */
   readonly acknowledgedMs: Map<number, number>;
 }
 
 /**
- * Pushes and queries without a break, and repeats failed requests as agents do. Every query result
- * is compared with what was acknowledged.
+ * Generates a continuous load of pushes and queries, retrying failed requests as real agents do.
+ * Every query result is checked against the profiles that the server has acknowledged.
  *
  * ```ts
  * await using load = SteadyLoad.start({ url });
@@ -53,7 +61,7 @@ export class SteadyLoad implements AsyncDisposable {
   readonly #ledger = new Ledger();
   readonly #services: Service[] = [];
   readonly #records: RequestRecord[] = [];
-  /** The phase in which each offense was first seen. */
+  /** Maps each correctness violation to the phase in which it was first seen. */
   readonly #offenses = new Map<string, string>();
   readonly #loops: Promise<void>[] = [];
   #phase = "start";
@@ -71,7 +79,10 @@ export class SteadyLoad implements AsyncDisposable {
     this.#url = url;
   }
 
-  /** Runs a disruption under a name for the report, and waits until requests complete again. */
+  /**
+   * Runs a disruption, and then waits until requests are completing again. The report lists the
+   * requests from this period under the name `phase`.
+   */
   async during(phase: string, disrupt: () => Promise<unknown>): Promise<void> {
     this.#phase = phase;
     await disrupt();
@@ -129,7 +140,10 @@ export class SteadyLoad implements AsyncDisposable {
     }
   }
 
-  /** Queries a service and records wrong points, and missing ones that are overdue. */
+  /**
+   * Queries a service and records a violation for each incorrect point, and for each acknowledged
+   * profile that is still missing after `VISIBLE_WITHIN_MS`.
+   */
   async #check({ name, originMs, acknowledgedMs }: Service): Promise<Stored | undefined> {
     const dueMs = systemClock.monotonicMs() - VISIBLE_WITHIN_MS;
     const stored = await this.#request("query", (signal) =>
@@ -165,7 +179,10 @@ export class SteadyLoad implements AsyncDisposable {
     }
   }
 
-  /** Repeats a request until it succeeds. Returns undefined, and records why, if it never does. */
+  /**
+   * Retries a request until it succeeds. If time runs out or the error is not retryable, it records
+   * the failure and returns undefined.
+   */
   async #request<T>(
     kind: RequestRecord["kind"],
     send: (signal: AbortSignal) => Promise<T>,

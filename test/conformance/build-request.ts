@@ -9,7 +9,7 @@ import { retimePprof } from "./retime-pprof.ts";
 
 export interface HttpRequest {
   readonly method: string;
-  /** Includes the query string. */
+  /** The request path, including the query string. */
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string | Uint8Array | FormData;
@@ -17,7 +17,7 @@ export interface HttpRequest {
 
 const JSON_TYPE = { "content-type": "application/json" } as const;
 
-/** Builds the request for a step. */
+/** Builds the HTTP request for one step of a golden case. */
 export function buildRequest(step: Step, defaultTenant: string): HttpRequest {
   const request = withoutTenant(step);
   const tenant = step.tenant === undefined ? defaultTenant : step.tenant;

@@ -7,7 +7,10 @@ import { loadGoldenCase, loadGoldenCases } from "./golden-case.ts";
 import { replayCase, recordedAnswer } from "./replay-case.ts";
 import { meaningOf } from "./meaning.ts";
 
-/** Set `CONFORMANCE_URL=http://host:port` to test a running server, which must be empty. */
+/**
+ * To run these tests against an existing server, set `CONFORMANCE_URL=http://host:port`. The server
+ * must not contain any data.
+ */
 describe("responses agree with those of Grafana Pyroscope", () => {
   const folder = temporaryFolder("conformance");
   const running = process.env["CONFORMANCE_URL"];

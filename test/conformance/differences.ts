@@ -1,6 +1,6 @@
 import type { Answer } from "./golden-case.ts";
 
-/** An intended difference from a recorded response. */
+/** A response in which Hearth deliberately differs from the one recorded from Pyroscope. */
 export interface Difference {
   readonly reason: string;
   readonly better: Answer;
@@ -12,13 +12,19 @@ const refused: Answer = {
   body: { code: "invalid_argument" },
 };
 
-/** Remove these entries when the formats are supported. */
+/**
+ * The expected difference for uploads in a format that Hearth does not support yet. When support
+ * for a format is added, remove its entries from `differences`.
+ */
 const laterFormat: Difference = {
   reason: "/ingest supports only pprof so far; other formats are refused instead of being dropped silently",
   better: refused,
 };
 
-/** Keys are `<case>/<step id>`. `docs/differences.md` explains each difference to users. */
+/**
+ * All deliberate differences from Pyroscope's recorded responses, keyed by `<case>/<step id>`. Each
+ * is explained for users in `docs/differences.md`.
+ */
 export const differences: Readonly<Record<string, Difference>> = {
   "errors-ingest/count-float": laterFormat,
   "errors-ingest/count-past-int64": laterFormat,

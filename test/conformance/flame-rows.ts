@@ -1,14 +1,18 @@
 /**
- * Converts flame graphs to sorted rows, one per node, with its path and values. The order of
- * siblings, the numbering of names and the start of each level carry no meaning.
+ * Converts flame graphs to a form that can be compared: a sorted list with one row per node, giving
+ * the node's path and values. This discards details that do not affect the meaning, namely sibling
+ * order, name indexes and horizontal offsets.
  */
 
 /**
- * Values per node: `[offset, total, self, name]`. Offsets are relative to the end of the previous
- * node.
+ * The number of values that encode a node in a regular flame graph: `[offset, total, self, name]`.
+ * The offset is relative to the end of the previous node.
  */
 const SINGLE_WIDTH = 4;
-/** Offset, total and self for each side, followed by the name. */
+/**
+ * The number of values that encode a node in a diff flame graph: offset, total and self for each of
+ * the two sides, followed by the name.
+ */
 const DIFF_WIDTH = 7;
 
 export function flameRows(names: readonly string[], levels: readonly (readonly number[])[]): string[] {
@@ -19,7 +23,10 @@ export function diffRows(names: readonly string[], levels: readonly (readonly nu
   return rowsOf(names, levels, { width: DIFF_WIDTH, read: readDiff });
 }
 
-/** A node with its position on its level. Its children lie within `[start, end)`. */
+/**
+ * A flame graph node and its horizontal position. The node's children all lie within `[start,
+ * end)`.
+ */
 interface PlacedNode {
   readonly start: number;
   readonly end: number;
@@ -28,7 +35,7 @@ interface PlacedNode {
 
 interface Layout {
   readonly width: number;
-  /** Reads a node's values and advances `position` to its end. */
+  /** Computes a node's start and extent from its values, and advances `position` past the node. */
   readonly read: (numbers: readonly number[], position: Position) => { start: number; extent: number };
 }
 
@@ -68,7 +75,7 @@ function covers(parent: PlacedNode, start: number, end: number): boolean {
   return start >= parent.start && end <= parent.end && (!isEmpty || start === parent.start);
 }
 
-/** Returns total and self for each side. */
+/** Returns a node's total and self values. For a diff, it returns them for both sides. */
 function numbersToCompare(numbers: readonly number[]): number[] {
   return [...numbers.slice(1, 3), ...(numbers.length === DIFF_WIDTH ? numbers.slice(4, 6) : [])];
 }

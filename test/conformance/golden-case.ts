@@ -2,14 +2,16 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 /**
- * A recorded exchange with Grafana Pyroscope 2.x: data that was sent, queries, and the responses.
- * Each case has its own tenant, so that all of them can run on one server.
+ * A session recorded against Grafana Pyroscope 2.x, consisting of pushes, queries and Pyroscope's
+ * responses. Each case uses its own tenant, so all cases can share one server.
  */
 export interface GoldenCase {
   readonly name: string;
   /** One-line description. */
   readonly about: string;
-  /** In the recorded order: first the data, then the queries. */
+  /**
+   * The requests in the order in which they were recorded. Pushes come first, followed by queries.
+   */
   readonly steps: readonly Step[];
   /** Recorded responses by step id. */
   readonly answers: ReadonlyMap<string, Answer>;
@@ -18,23 +20,32 @@ export interface GoldenCase {
 /** A request as described in the case file. `buildRequest` converts it to HTTP. */
 export interface Step {
   readonly id: string;
-  /** How to compare the response, if the method does not determine it: a key of `meanings`. */
+  /**
+   * The key in `meanings` that selects how the response is compared. If omitted, it is inferred
+   * from the RPC method.
+   */
   readonly as?: string;
-  /** The default is the name of the case; null sends no tenant. */
+  /**
+   * The tenant to send the request as. Defaults to the name of the case. Set it to null to omit the
+   * tenant header.
+   */
   readonly tenant?: string | null;
   readonly headers?: Readonly<Record<string, string | null>>;
 
-  /** A push as Connect JSON. */
+  /** A Push request, sent as JSON over the Connect protocol. */
   readonly push?: { readonly series: readonly PushedSeries[] };
   /** A request to `/ingest`. */
   readonly ingest?: Ingest;
-  /** An OTLP export as JSON. */
+  /** An OTLP export request, sent as JSON. */
   readonly otlp?: { readonly json: unknown };
-  /** Path of a Connect call such as `querier.v1.QuerierService/Diff`; `body` is sent as JSON. */
+  /**
+   * The Connect method to call, such as `querier.v1.QuerierService/Diff`. The request message is
+   * taken from `body` and sent as JSON.
+   */
   readonly rpc?: string;
   /**
-   * Any other request, such as `GET /path?query`, with an optional `body` (JSON), `bodyText` or
-   * `profile` (a file).
+   * A plain HTTP request, such as `GET /path?query`. Its body, if any, comes from `body` (JSON),
+   * `bodyText` (raw text) or `profile` (a file name).
    */
   readonly http?: string;
 
@@ -48,7 +59,10 @@ export interface PushedSeries {
   readonly samples: readonly PushedProfile[];
 }
 
-/** A profile from a file, with an optional new time, or literal base64 text. */
+/**
+ * A profile to push. It is either read from a file, optionally with its timestamp replaced, or
+ * given directly as base64 text.
+ */
 export type PushedProfile =
   | { readonly profile: string; readonly timeNanos?: string }
   | { readonly text: string };
@@ -56,7 +70,7 @@ export type PushedProfile =
 export interface Ingest {
   readonly query: Readonly<Record<string, string>>;
   readonly multipart?: readonly FormPart[];
-  /** The whole body, as text or from a file. */
+  /** The request body as literal text. To read the body from a file, set `profile` instead. */
   readonly text?: string;
   readonly profile?: string;
 }
@@ -70,9 +84,12 @@ export interface FormPart {
 
 export interface Answer {
   readonly status: number;
-  /** Without parameters such as the charset. */
+  /** The media type of the response, without parameters such as the charset. */
   readonly contentType: string;
-  /** Parsed JSON; `{ text }` if the body is not JSON; null if it is empty. */
+  /**
+   * The response body, parsed as JSON. A non-JSON body is represented as `{ text }`, and an empty
+   * body as null.
+   */
   readonly body: unknown;
 }
 
@@ -89,7 +106,7 @@ export function loadGoldenCase(name: string): GoldenCase {
   return { name, about: file.about, steps: [...sent, ...file.ask], answers: readAnswers(folder) };
 }
 
-/** Reads a profile file that the cases send. */
+/** Reads one of the profile files used by the golden cases. */
 export function goldenProfile(name: string): Buffer<ArrayBuffer> {
   return readFileSync(join(golden, "profiles", name));
 }

@@ -3,8 +3,8 @@ import { describe, expect, it } from "@jest/globals";
 import { meaningOf } from "./meaning.ts";
 
 /**
- * root → (a → leaf, b), as levels of `[offset, total, self, name]`. The other graph has `b` first
- * on the second level.
+ * A flame graph with the shape root → (a → leaf, b). Each node is encoded as `[offset, total, self,
+ * name]`. `reordered` below is the same graph with `b` placed before `a`.
  */
 const graph = {
   names: ["root", "a", "b", "leaf"],

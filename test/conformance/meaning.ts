@@ -3,9 +3,9 @@ import type { Answer, Step } from "./golden-case.ts";
 import { pprofMeaning, type PprofJson } from "./pprof-rows.ts";
 
 /**
- * Normalizes a response, so that responses with the same meaning become the same JSON. Errors are
- * reduced to status and Connect code. In other responses, differences in order and numbering that
- * carry no meaning are removed.
+ * Normalizes a response so that equivalent responses produce identical JSON. An error is reduced to
+ * its HTTP status and Connect code. A successful response is stripped of irrelevant differences in
+ * ordering and numbering.
  */
 export function meaningOf(step: Step, answer: Answer): unknown {
   const { status, contentType, body } = answer;
@@ -79,7 +79,7 @@ function renderMeaning(body: RenderBody): unknown {
   return { ...body, flamebearer: { numTicks, maxSelf, rows: rowsOf(names, levels) } };
 }
 
-/** Sorts one of the lists in a body. A missing list becomes an empty one. */
+/** Returns a copy of `body` with the list in `field` sorted. A missing list is treated as empty. */
 function sortList(
   body: unknown,
   field: string,
@@ -98,7 +98,7 @@ function byText(a: unknown, b: unknown): number {
   return left < right ? -1 : Number(left > right);
 }
 
-/** Copies a value with sorted keys and without undefined properties. */
+/** Returns a deep copy of a value, with object keys sorted and undefined properties removed. */
 function plain(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(plain);
   if (typeof value !== "object" || value === null) return value;

@@ -1,6 +1,6 @@
 /**
- * A profile in the JSON format of protobuf, with the fields that are compared. Missing numbers are
- * 0.
+ * A pprof profile in protobuf's JSON encoding. Only the fields that the tests compare are declared.
+ * An omitted numeric field means 0.
  */
 export interface PprofJson {
   readonly sampleType?: readonly ValueType[];
@@ -39,8 +39,8 @@ interface Location extends Numbered {
 }
 
 /**
- * Normalizes a profile: samples become sorted rows of the form `labels | leaf ; … ; root | values`,
- * without ids and table orders.
+ * Normalizes a profile so that it no longer depends on IDs or on the order of its tables. The
+ * samples become sorted rows of the form `labels | leaf ; … ; root | values`.
  */
 export function pprofMeaning(profile: PprofJson): unknown {
   const text = (index: Index = 0): string => profile.stringTable?.[Number(index)] ?? "";
@@ -62,7 +62,10 @@ export function pprofMeaning(profile: PprofJson): unknown {
   };
 }
 
-/** Returns a function that formats a location: its lines, innermost first, and its mapping. */
+/**
+ * Returns a function that formats a location as text, listing its source lines (innermost first)
+ * and then its mapping.
+ */
 function frameTexts(profile: PprofJson, text: (index?: Index) => string): (id: Index) => string {
   const functions = byId(profile.function);
   const locations = byId(profile.location);

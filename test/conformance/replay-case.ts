@@ -5,10 +5,11 @@ import type { Answer, GoldenCase, Step } from "./golden-case.ts";
 import { meaningOf } from "./meaning.ts";
 
 /**
- * Runs the steps of a case against a server and compares the responses with the recorded ones.
+ * Runs the steps of a golden case against a server and compares the responses with the recorded
+ * ones.
  *
- * @param server - URL of the server, or a function that returns the URL for a path.
- * @returns the first difference of each step that disagrees.
+ * @param server - the server's URL, or a function that chooses a server URL for each request path.
+ * @returns one message per mismatched response, describing its first difference.
  */
 export async function replayCase(
   server: string | ((path: string) => string),
@@ -28,7 +29,10 @@ export async function replayCase(
   return disagreements;
 }
 
-/** Ignores the error code if the recorded response has none. */
+/**
+ * Drops the body of the actual response if the expected response is an error without a code, so
+ * that only the HTTP status is compared.
+ */
 function withComparableCode(wanted: Answer, { body, ...answer }: Answer): Answer {
   const isBare = wanted.status >= 400 && (wanted.body as { code?: unknown } | null)?.code === undefined;
   return { ...answer, body: isBare ? null : body };

@@ -50,8 +50,8 @@ function endOfValue(message: Uint8Array, wireType: number, at: number): number {
 }
 
 /**
- * Reads a varint. The end position is always correct, but the value only for small numbers such as
- * tags and lengths.
+ * Reads a varint and returns its value and end position. Only the low 28 bits are decoded, which is
+ * enough for tags and lengths. The end position is correct for varints of any size.
  */
 function readVarint(message: Uint8Array, start: number): { value: number; end: number } {
   let value = 0;

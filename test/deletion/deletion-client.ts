@@ -8,7 +8,7 @@ const COMMAND = join(import.meta.dirname, "..", "..", "services", "standalone", 
 export const TYPE = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 const DELETION = "hearth.deletion.v1.ProfileDeletionService";
 
-/** A client for one tenant of a server. */
+/** A test client that sends all its requests as one tenant. */
 export class Tenant {
   readonly #url: string;
   readonly name: string;
@@ -37,8 +37,8 @@ export class Tenant {
   }
 
   /**
-   * Queries a service in every way, and returns the pods, functions and profile types in the
-   * responses.
+   * Runs each kind of query for a service, and returns the pods, functions and profile types that
+   * appear in the responses.
    */
   async seen(service: string, range: { start: number; end: number }): Promise<Seen> {
     const query = { ...range, profileTypeID: TYPE, labelSelector: `{service_name="${service}"}` };
@@ -82,7 +82,11 @@ export class Tenant {
     return answer.deletions ?? [];
   }
 
-  /** @throws unless the status is 200. */
+  /**
+   * Calls a Connect method with a JSON body and returns the parsed response.
+   *
+   * @throws if the HTTP status is not 200.
+   */
   async call(method: string, body: object): Promise<unknown> {
     const headers = { "content-type": "application/json", "x-scope-orgid": this.name };
     const request = { method: "POST", headers, body: JSON.stringify(body) };
@@ -92,7 +96,10 @@ export class Tenant {
     return JSON.parse(text);
   }
 
-  /** Runs `npm run delete-profiles` for this tenant, without npm. */
+  /**
+   * Runs the `delete-profiles` command for this tenant, invoking the script directly rather than
+   * through npm.
+   */
   async runCommand(...flags: string[]): Promise<{ exitCode: number | null; stdout: string; stderr: string }> {
     const argv = [COMMAND, "--url", this.#url, "--tenant", this.name, ...flags];
     const stdio = ["ignore", "pipe", "pipe"] as const;

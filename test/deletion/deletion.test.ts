@@ -9,10 +9,16 @@ import { storedData } from "./stored-data.ts";
 
 const START_TIMEOUT_MS = 90_000;
 const TEST_TIMEOUT_MS = 120_000;
-/** Time from the request until all bytes are gone, with the settings below. */
+/**
+ * How long to wait for deleted data to be physically removed from the bucket. This assumes the
+ * shortened delays configured below.
+ */
 const GONE_TIMEOUT_MS = 60_000;
 
-/** Reduces delays of half an hour to seconds. */
+/**
+ * Configuration that shortens the compaction and cleanup delays from about half an hour to a few
+ * seconds.
+ */
 const QUICK = `metastore:
   cleanupdelay: 1s
   levels:

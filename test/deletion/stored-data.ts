@@ -5,15 +5,18 @@ import { labelValue } from "@hearth/labels";
 import { stringAt } from "@hearth/symbols";
 import { readDataset } from "../../libs/block/test/support/read-dataset.ts";
 
-/** Everything that the blocks in a bucket contain, registered or not. */
+/**
+ * The contents of all blocks in a bucket, including blocks that are not registered with the
+ * metastore.
+ */
 export interface StoredData {
-  /** `tenant/service/pod` of every series, distinct and sorted. */
+  /** The stored series as `tenant/service/pod`, sorted and deduplicated. */
   readonly series: readonly string[];
-  /** `tenant/name` of every function, distinct and sorted. */
+  /** The stored functions as `tenant/name`, sorted and deduplicated. */
   readonly functions: readonly string[];
 }
 
-/** Reads all blocks of a bucket on disk. Skips blocks that are removed meanwhile. */
+/** Reads every block in a filesystem bucket, skipping any that are removed during the scan. */
 export async function storedData(folder: string): Promise<StoredData> {
   const files = await readdir(folder, { recursive: true });
   const series = new Set<string>();

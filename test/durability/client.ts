@@ -7,14 +7,17 @@ const ORIGIN_MS = Date.UTC(2026, 2, 2, 10);
 const TYPE = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 export const TENANT = "durability";
 
-/** Pause between two pushes. This test is not about speed. */
+/**
+ * The pause between consecutive pushes. These tests check durability, so they do not need maximum
+ * throughput.
+ */
 const PAUSE_MS = 20;
 const PAUSE_AFTER_FAILURE_MS = 100;
 
-/** The server returned an error or did not respond. */
+/** Thrown when the server returns an error or does not respond. */
 export class RequestFailedError extends Error {
   override readonly name = "RequestFailedError";
-  /** Undefined if there was no response. */
+  /** The HTTP status, or undefined if the server did not respond. */
   readonly status: number | undefined;
 
   constructor(message: string, options: ErrorOptions & { readonly status?: number }) {
@@ -25,15 +28,16 @@ export class RequestFailedError extends Error {
 
 export interface RequestOptions {
   /**
-   * Time of second 0. The default is a fixed date, which servers accept only without age limits.
+   * The base timestamp that `ProfileKey.second` counts from. It defaults to a fixed date, so the
+   * default only works if the server has no limit on the age of profiles.
    */
   readonly originMs?: number;
   readonly signal?: AbortSignal;
 }
 
 /**
- * Pushes one request after another until one fails, and records acknowledged profiles in the
- * ledger. A request contains one to three profiles.
+ * Keeps sending pushes of one to three profiles until a push fails, and returns the error.
+ * Acknowledged profiles are recorded in the ledger.
  */
 export async function pushUntilItFails(
   url: string,
@@ -53,8 +57,8 @@ export async function pushUntilItFails(
 }
 
 /**
- * Pushes one request after another until `isOver` returns true. Failed profiles are left to be
- * repeated later.
+ * Keeps sending pushes until `isOver` returns true. A failed push is not retried here. Its profiles
+ * stay unacknowledged in the ledger, so that they can be resent later.
  */
 export async function pushUntil(
   isOver: () => boolean,
@@ -89,12 +93,15 @@ export async function push(
   await call(url, "push.v1.PusherService/Push", { series: [{ labels, samples }] }, signal);
 }
 
-/** All stored profiles of a service, according to three queries whose totals must be equal. */
+/**
+ * The stored data of one service, as reported by three different queries. All three should add up
+ * to the same total.
+ */
 export interface Stored {
   readonly points: Points;
   readonly flameGraphTotal: number;
   readonly profileTotal: number;
-  /** Warning that responses are incomplete; undefined if there was none. */
+  /** The server's warning that the results are incomplete, if it sent one. */
   readonly warning?: string;
 }
 
@@ -158,7 +165,12 @@ interface Response {
   readonly warning: string | null;
 }
 
-/** @throws {RequestFailedError} unless the status is 200. */
+/**
+ * Calls a Connect method with a JSON body, and returns the parsed response along with any warning
+ * header.
+ *
+ * @throws {RequestFailedError} if there is no response or the status is not 200.
+ */
 async function call(url: string, method: string, body: unknown, signal?: AbortSignal): Promise<Response> {
   const request = {
     method: "POST",

@@ -11,25 +11,32 @@ import { verify } from "./verify.ts";
 
 const SERVICES = ["api", "billing", "cart", "delivery", "email", "fraud", "gateway", "home"] as const;
 /**
- * The server is killed after a random number of acknowledgements in a round, up to this maximum.
+ * In each round, the server is killed after it has acknowledged a random number of profiles. This
+ * is the upper bound for that number.
  */
 const MAX_ACKNOWLEDGEMENTS = 120;
-/** Maximum of the random delay before the kill. It covers a few flushes. */
+/**
+ * The upper bound for the random delay before the server is killed. It varies where the kill falls
+ * relative to segment flushes.
+ */
 const MAX_JITTER_MS = 60;
 const MAX_STARTUP_MS = 1_200;
-/** Long enough for a busy machine. */
+/**
+ * How long to wait for a round's pushes to be acknowledged. The value is generous to allow for a
+ * busy machine.
+ */
 const PUSH_TIMEOUT_MS = 60_000;
 
 export interface RoundReport {
   readonly offenses: readonly string[];
-  /** Profiles acknowledged in this round. */
+  /** The number of profiles acknowledged in this round. */
   readonly acknowledgedCount: number;
 }
 
 /**
- * Runs one crash. Starts the server on the data that the previous crash left behind, and checks all
- * profiles that were ever sent. Then it repeats pushes as clients do, checks again, and kills the
- * server under full load.
+ * Runs one round of the crash test. It starts the server on the data left by the previous crash and
+ * verifies every profile sent so far. It then retries pushes as real clients would, verifies the
+ * data again, and finally kills the server under full load.
  */
 export async function crashRound(
   options: ServerOptions,
@@ -53,7 +60,8 @@ export async function crashRound(
 }
 
 /**
- * Checks everything once more, without concurrent pushes, and then shuts the server down normally.
+ * Starts the server one last time, verifies every profile while no pushes are running, and shuts
+ * the server down cleanly.
  */
 export async function finalCheck(options: ServerOptions, ledger: Ledger): Promise<readonly string[]> {
   await using server = await ServerProcess.start(options);
@@ -61,15 +69,15 @@ export async function finalCheck(options: ServerOptions, ledger: Ledger): Promis
 }
 
 /**
- * Waits until compaction is finished, and checks every object in the bucket. No server may be using
- * the folder.
+ * Runs compaction to completion, and then checks that the objects in the bucket match the index.
+ * Stop any server that uses `dir` before calling this.
  */
 export async function settle(dir: string): Promise<readonly string[]> {
   await using parts = await Parts.start(dir, ["metastore", "compaction-worker"]);
   return (await checkSettled(parts.stores)).map((problem) => `in the bucket: ${problem}`);
 }
 
-/** In one out of four rounds, kills a process before it is ready. */
+/** With a probability of 25%, launches the server and kills it during startup. */
 async function crashWhileStarting(options: ServerOptions, random: Random): Promise<void> {
   if (random.next() < 0.75) return;
   const starting = await ServerProcess.launch(options);

@@ -8,7 +8,10 @@ import { copyDamaged, type Damage } from "./damage.ts";
 import type { Ledger } from "./ledger.ts";
 import { verify } from "./verify.ts";
 
-/** Result of damaging a file. Everything except an offense is acceptable. */
+/**
+ * How the server behaved after one of its files was damaged. Only the `offense` outcome fails the
+ * test.
+ */
 export type Outcome =
   | { readonly type: "harmless" }
   /** The process refused to start and logged the reason. */
@@ -20,7 +23,10 @@ export type Outcome =
   | { readonly type: "reported the loss"; readonly reason: string }
   | { readonly type: "offense"; readonly offenses: readonly string[] };
 
-/** Starts the server on a damaged copy of its folder and queries all data. */
+/**
+ * Copies the server's data directory and damages one file in the copy. It then starts a server on
+ * the copy and queries all the data.
+ */
 export async function tryDamage(
   source: { readonly dir: string; readonly flags: readonly string[]; readonly ledger: Ledger },
   target: { readonly file: string; readonly damage: Damage },
@@ -39,8 +45,9 @@ export async function tryDamage(
 async function outcomeOf(options: ServerOptions, ledger: Ledger): Promise<Outcome> {
   const server = await ServerProcess.launch(options);
   try {
-    // A process may exit, or keep running without being ready and log the reason. In both cases,
-    // all queries must fail.
+    // A server that cannot use its data may exit, or it may log an error and keep running without
+    // ever becoming ready, so we also stop waiting when an error is logged. In either case, all
+    // queries must fail.
     await server.waitUntilReady({ orLogs: /level=error/u });
     const { offenses, refusals } = await verify(server.url, ledger);
     if (offenses.length > 0) return { type: "offense", offenses: offenses.slice(0, 5) };

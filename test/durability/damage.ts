@@ -13,13 +13,13 @@ import { join } from "node:path";
 
 import type { Random } from "@hearth/runtime";
 
-/** Damage as caused by a failing disk or a crash during a write. */
+/** The kinds of file damage that a failing disk or an interrupted write can cause. */
 export const DAMAGES = ["bit flip", "truncated", "junk at the end", "missing"] as const;
 export type Damage = (typeof DAMAGES)[number];
 
 const MAX_DAMAGED_BYTES = 64;
 
-/** LevelDB's log messages, which are not data. */
+/** Matches LevelDB's diagnostic log files, which contain no data. */
 const LEVELDB_LOG = /\/LOG(?:\.old)?$/u;
 
 /** Returns all data files below a folder, sorted. */
@@ -31,8 +31,8 @@ export function dataFilesIn(folder: string): string[] {
 }
 
 /**
- * Chooses one file of each kind. Files are of the same kind if their paths only differ in numbers
- * and IDs.
+ * Picks one random file of each kind. Two files are of the same kind if their paths differ only in
+ * numbers and IDs.
  */
 export function oneOfEachKind(files: readonly string[], random: Random): string[] {
   const kinds = Map.groupBy(files, (path) => path.replaceAll(/[0-9A-HJKMNP-TV-Z]{26}|\d+/gu, "*"));

@@ -13,9 +13,15 @@ import { Parts } from "./parts.ts";
 import { durabilityFlags } from "./quick-flags.ts";
 import { checkSettled } from "./settled-bucket.ts";
 
-/** This is the short version. `npm run test:durability` runs the long one. */
+/**
+ * The fixed seed for this short version of the durability tests. Use `npm run test:durability` for
+ * the long version.
+ */
 const SEED = 20_261_123;
-/** A round takes seconds, but many times that on a busy machine. */
+/**
+ * The timeout for one round. A round normally takes a few seconds, but can take far longer on a
+ * busy machine.
+ */
 const TIMEOUT_MS = 180_000;
 const DAMAGE_TIMEOUT_MS = 300_000;
 
@@ -49,7 +55,8 @@ describe("a server killed under load", () => {
   it(
     "responds correctly or reports the loss when one of its files is damaged",
     async () => {
-      // Test only every second kind of file, because each trial restarts the server.
+      // Each trial has to restart the server, so we save time by testing only half of the kinds of
+      // file.
       const files = oneOfEachKind(dataFilesIn(options.dir), random).filter((_, index) => index % 2 === 0);
       const trials = files.map((file, index) => ({ file, damage: DAMAGES[index % DAMAGES.length]! }));
       const offenses = [];

@@ -9,29 +9,43 @@ import { repeatPushes } from "./repeat-pushes.ts";
 import { deadLettersIn, leaveOrphan } from "./settled-bucket.ts";
 import { verify } from "./verify.ts";
 
-/** The parts that could lose something when they are killed. */
+/**
+ * The parts that the test kills. They were chosen because a crash in any of them could lose data.
+ */
 const VICTIMS = ["segment-writer", "compaction-worker", "metastore"] as const satisfies readonly Part[];
 const SERVICES = ["api", "billing", "cart", "delivery"] as const;
-/** Parts are killed after a random number of acknowledgements in a round, up to this maximum. */
+/**
+ * In each round, parts are killed after a random number of profiles have been acknowledged. This is
+ * the upper bound for that number.
+ */
 const MAX_ACKNOWLEDGEMENTS = 40;
-/** Maximum of the random delay before a kill. It gives compaction workers time to become busy. */
+/**
+ * The upper bound for the random delay before a part is killed. The delay gives compaction workers
+ * time to pick up a job.
+ */
 const MAX_JITTER_MS = 700;
-/** Maximum time until a killed part is started again. Pushes continue in the meantime. */
+/**
+ * The longest that a killed part stays down before it is restarted. Clients keep pushing while it
+ * is down.
+ */
 const MAX_DOWN_MS = 500;
 const MAX_STARTUP_MS = 1_200;
-/** Long enough for a busy machine. */
+/**
+ * How long to wait for the cluster to make progress. The value is generous to allow for a busy
+ * machine.
+ */
 const PROGRESS_WITHIN_MS = 120_000;
 /**
- * Number of rounds after which an orphan is added, to prove that orphans are removed. Crashes leave
- * one only by chance.
+ * How often, in rounds, the test plants an orphaned object in the bucket. Crashes do not reliably
+ * produce orphans, so we create our own to verify that they get cleaned up.
  */
 const ORPHAN_EVERY = 5;
 const CHECK_EVERY = 3;
 
 /**
- * Runs one round. While clients push, some parts are killed at random times, alone or together. In
- * some rounds, pushes continue until the parts are back. Then clients repeat the pushes that were
- * not acknowledged. Every third round queries everything that was ever sent.
+ * Runs one round of the test, in which one or more parts are killed at random moments while clients
+ * are pushing. In some rounds, the clients keep pushing until the parts have restarted. Afterwards,
+ * they retry all unacknowledged pushes. Every third round also verifies every profile sent so far.
  */
 export async function killRound(
   parts: Parts,
@@ -62,7 +76,10 @@ export async function killRound(
   return { offenses, acknowledgedCount: ledger.acknowledgedCount - before, killed: victims };
 }
 
-/** Waits until all dead letters are registered, then queries everything that was ever sent. */
+/**
+ * Waits until the metastore has processed all dead letters, and then verifies every profile sent so
+ * far.
+ */
 export async function checkAll(parts: Parts, ledger: Ledger, when: string): Promise<string[]> {
   const { bucket } = parts.stores;
   await waitUntil(() => deadLettersIn(bucket).length === 0, {
@@ -78,7 +95,10 @@ function drawVictims(random: Random): Part[] {
   return chosen.length > 0 ? chosen : [VICTIMS[Math.floor(random.next() * VICTIMS.length)]!];
 }
 
-/** Kills and restarts a part. In one of four cases, it is killed again before it is ready. */
+/**
+ * Kills a part and restarts it. With a probability of 25%, the part is killed a second time during
+ * startup.
+ */
 async function killAndRestart(
   parts: Parts,
   victim: Part,

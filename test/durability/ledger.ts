@@ -1,25 +1,30 @@
 /**
- * Records which profiles were sent and acknowledged, and compares them with query results. Each
- * profile has its own second in its service, and a value derived from both. Each point of the time
- * series therefore stands for one profile, and shows whether that is present once, twice or not at
- * all.
+ * Records which profiles were sent and acknowledged, and compares them with query results.
+ *
+ * Within a service, every profile is timestamped with a different second, and its value is derived
+ * from the service name and that second. Each point in a time series therefore corresponds to
+ * exactly one profile, and the point's value reveals whether the profile was stored once, twice or
+ * not at all.
  */
 
-/** A profile, identified by its service and second. */
+/** Identifies a test profile by its service name and timestamp. */
 export interface ProfileKey {
   readonly service: string;
-  /** Seconds since the start of the run, at least 1. */
+  /**
+   * The profile's timestamp, in seconds since the run's base time. The first profile has the value
+   * 1.
+   */
   readonly second: number;
 }
 
-/** Sums of one service by second. */
+/** The time series of one service, as a map from each second to the total value at that second. */
 export type Points = ReadonlyMap<number, number>;
 
 export class Ledger {
   readonly #sent = new Map<string, Map<number, "sent" | "acknowledged">>();
   #acknowledged = 0;
 
-  /** Creates the next profile of a service. */
+  /** Allocates the key for a service's next profile, and records the profile as sent. */
   send(service: string): ProfileKey {
     const seconds = this.#sent.get(service) ?? new Map<number, "sent">();
     this.#sent.set(service, seconds);
@@ -28,7 +33,7 @@ export class Ledger {
     return { service, second };
   }
 
-  /** Records an acknowledgement. Repeated ones are ignored. */
+  /** Marks a profile as acknowledged. Does nothing if it is already marked. */
   acknowledge({ service, second }: ProfileKey): void {
     if (this.#sent.get(service)?.get(second) === "acknowledged") return;
     this.#sent.get(service)?.set(second, "acknowledged");
@@ -43,7 +48,7 @@ export class Ledger {
     return [...this.#sent.keys()].sort();
   }
 
-  /** Second of the last profile of a service. */
+  /** Returns the `second` of the last profile sent for a service, or 0 if none was sent. */
   lastSecond(service: string): number {
     return this.#sent.get(service)?.size ?? 0;
   }
@@ -57,12 +62,12 @@ export class Ledger {
   }
 
   /**
-   * Checks the points of a service. A profile that was not acknowledged may be missing, but must
-   * not be duplicated.
+   * Compares a service's time series with the ledger. An unacknowledged profile may be missing, but
+   * no profile may be duplicated.
    *
-   * @param options - `isIncomplete`: the server warned about missing data, so acknowledged profiles
-   * may be missing as well.
-   * @returns a sentence for each wrong point.
+   * @param options - set `isIncomplete` if the server warned about missing data. Acknowledged
+   *   profiles are then allowed to be missing too.
+   * @returns a description of each incorrect point.
    */
   check(service: string, points: Points, { isIncomplete } = { isIncomplete: false }): string[] {
     const states = this.#sent.get(service) ?? new Map<number, "sent" | "acknowledged">();
@@ -81,7 +86,10 @@ export class Ledger {
   }
 }
 
-/** Returns a value from 1000 to 1999, so that no value is the sum of two others. */
+/**
+ * Returns the sample value for a profile. Values range from 1000 to 1999, so the sum of two
+ * profiles can never be mistaken for a single profile.
+ */
 export function valueOf({ service, second }: ProfileKey): number {
   let hash = second;
   for (const letter of service) hash = Math.imul(hash, 31) + letter.codePointAt(0)!;

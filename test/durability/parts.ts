@@ -15,7 +15,10 @@ export const PARTS = [
 ] as const;
 export type Part = (typeof PARTS)[number];
 
-/** For each part, the flags with the addresses of the parts that it calls. */
+/**
+ * The dependencies of each part. Each inner entry maps an address flag to the part that the flag
+ * must point to.
+ */
 const CALLS: Partial<Record<Part, Partial<Record<string, Part>>>> = {
   "segment-writer": { "metastore.address": "metastore" },
   "compaction-worker": { "metastore.address": "metastore" },
@@ -30,8 +33,8 @@ interface Ports {
 }
 
 /**
- * The six parts as separate processes that share a folder. A restarted part keeps its folder and
- * ports.
+ * Runs Hearth's six parts as separate processes that share a data directory. A restarted part keeps
+ * its directory and ports.
  */
 export class Parts implements AsyncDisposable {
   readonly #dir: string;
@@ -39,7 +42,7 @@ export class Parts implements AsyncDisposable {
   readonly #ports: ReadonlyMap<Part, Ports>;
   readonly #running = new Map<Part, ServerProcess>();
 
-  /** Starts the parts, by default all of them, and waits until they are ready. */
+  /** Starts the parts listed in `only` (all six by default), and waits until they are ready. */
   static async start(dir: string, only: readonly Part[] = PARTS): Promise<Parts> {
     const ports = await stablePorts(2 * PARTS.length);
     const pairs = PARTS.map((part, n) => [part, { http: ports[2 * n]!, rpc: ports[2 * n + 1]! }] as const);
@@ -78,7 +81,7 @@ export class Parts implements AsyncDisposable {
     await Promise.all(parts.map((part) => this.#process(part).waitUntilReady()));
   }
 
-  /** Starts a part without waiting for it. */
+  /** Starts a part without waiting for it to become ready. */
   async launch(part: Part): Promise<void> {
     const flags = [...this.#flags, `-target=${part}`, ...this.#addressesFor(part)];
     const ports = this.#ports.get(part)!;

@@ -3,8 +3,8 @@ import { writeFileSync } from "node:fs";
 import { goldenFlags } from "../support/server-process.ts";
 
 /**
- * Reduces intervals of minutes or hours to seconds. The more often data is persisted, merged or
- * deleted, the more often a crash interrupts it.
+ * Configuration that makes compaction and cleanup run within seconds instead of minutes or hours.
+ * The more often these operations run, the more likely a crash is to interrupt one.
  */
 const SETTINGS = `
 metastore:
@@ -16,14 +16,16 @@ metastore:
 `;
 
 /**
- * Must exceed the time between the upload of a segment and its dead letter, even on a busy machine.
+ * How long an unregistered object is kept before it is removed as an orphan. Even on a busy
+ * machine, this must give a segment writer enough time to write a dead letter after uploading a
+ * segment.
  */
 export const ORPHAN_GRACE_MS = 15_000;
 
 /**
- * Returns the flags for all processes of a run.
+ * Returns the flags shared by all processes in a durability test.
  *
- * @param dir - data folder. A settings file is written next to it.
+ * @param dir - the data directory. This function writes a configuration file next to it.
  */
 export function durabilityFlags(dir: string): readonly string[] {
   const file = `${dir}-settings.yaml`;
@@ -39,8 +41,8 @@ export function durabilityFlags(dir: string): readonly string[] {
     "-metastore.index.dlq-recovery-check-interval=500ms",
     "-metastore.index.orphan-sweep-interval=1s",
     `-metastore.index.orphan-grace-period=${ORPHAN_GRACE_MS}ms`,
-    // Orphans that may be older than the index are normally kept. In a run this short, that would
-    // be all of them.
+    // By default, the metastore keeps orphans that might predate its index. In a run this short
+    // every orphan falls into that category, so none would be removed without this flag.
     "-metastore.index.orphan-include-old=true",
     "-compaction-worker.start-delay=0s",
     "-compaction-worker.job-poll-interval=300ms",

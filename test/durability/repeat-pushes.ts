@@ -5,17 +5,22 @@ import type { Ledger, ProfileKey } from "./ledger.ts";
 
 const REPEATED_ACKNOWLEDGED = 5;
 const CONCURRENT_PUSHES = 8;
-/** A server that has just started is slow on a busy machine. */
+/**
+ * How long to keep retrying pushes. The value is generous because a freshly started server can be
+ * slow on a busy machine.
+ */
 const ACCEPTED_WITHIN_MS = 120_000;
 const RETRY_AFTER_MS = 200;
 
 /**
- * Pushes profiles again until they are accepted, as clients do: all that were not acknowledged, and
- * some that were. The server cannot know which is which, and must recognize duplicates by their
- * content. Each profile is repeated by one client at a time, since identical profiles in flight at
- * the same time count as different ones.
+ * Resends every unacknowledged profile, plus a few acknowledged ones, retrying until the server
+ * accepts them. The server cannot tell the two groups apart, so it must detect duplicates by their
+ * content.
  *
- * @returns a sentence for each profile that was never accepted.
+ * We never send two copies of a profile concurrently, because the server treats identical profiles
+ * that are in flight at the same time as distinct.
+ *
+ * @returns an error message for each profile that was never accepted.
  */
 export async function repeatPushes(url: string, ledger: Ledger, random: Random): Promise<string[]> {
   const acknowledged = ledger.profiles("acknowledged");
@@ -38,7 +43,11 @@ export async function repeatPushes(url: string, ledger: Ledger, random: Random):
   return (await Promise.all(pushes)).flat();
 }
 
-/** @returns the last error if the profile was not accepted in time. */
+/**
+ * Retries a push until it is accepted or the deadline `endMs` passes.
+ *
+ * @returns the last error message, or undefined if the push was accepted.
+ */
 async function pushUntilAccepted(url: string, key: ProfileKey, endMs: number): Promise<string | undefined> {
   for (;;) {
     try {

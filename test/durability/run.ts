@@ -112,7 +112,10 @@ async function tryDamages(): Promise<Map<string, number>> {
   return counts;
 }
 
-/** Plans every kind of damage for every kind of file first, then random ones. */
+/**
+ * Chooses which files to damage and how. The plan first covers every combination of file kind and
+ * damage kind, and fills any remaining trials with random choices.
+ */
 function planDamages(random: Random): { file: string; damage: Damage }[] {
   const files = dataFilesIn(options.dir);
   const systematic = oneOfEachKind(files, random).flatMap((file) =>

@@ -10,26 +10,30 @@ import { systemClock, systemRandom, UlidFactory } from "@hearth/runtime";
 import { TENANT } from "./client.ts";
 import { ORPHAN_GRACE_MS } from "./quick-flags.ts";
 
-/** Addresses of the metastore and the folder of its bucket. */
+/** Where to find the metastore and the bucket under test. */
 export interface Stores {
-  /** `http://host:port`, for metrics. */
+  /** The metastore's HTTP address as `http://host:port`, used to fetch metrics. */
   readonly metastoreUrl: string;
-  /** `host:port`. */
+  /** The metastore's RPC address as `host:port`. */
   readonly metastoreRpc: string;
-  /** Folder of the bucket. */
+  /** The directory that holds the bucket. */
   readonly bucket: string;
 }
 
 /**
- * Includes compaction of all levels in turn, then the grace period of orphans, and then the delay
- * of object removal.
+ * How long to wait for background work to finish. This must be enough for compaction to run at
+ * every level, for the orphan grace period to expire, and for obsolete objects to be removed after
+ * their delay.
  */
 const SETTLED_WITHIN_MS = 60_000 + 3 * ORPHAN_GRACE_MS;
 const CHECK_AGAIN_MS = 500;
 const CALL_TIMEOUT_MS = 15_000;
 const MAX_RESPONSE_BYTES = 64 << 20;
 
-/** Metrics of the metastore that count pending work. All of them must become 0. */
+/**
+ * Patterns for the metastore metrics that count pending work. The bucket has not settled until they
+ * are all 0.
+ */
 const PENDING_WORK = [
   String.raw`metastore_compaction_scheduler_queue_jobs(?:\{.*\})?`,
   String.raw`metastore_compaction_global_queue_batches_current(?:\{.*\})?`,
@@ -38,10 +42,10 @@ const PENDING_WORK = [
 ] as const;
 
 /**
- * Waits until no work is pending, then compares the bucket with the index: every registered block
- * must have an object, and there must be no others.
+ * Waits for background work to finish, and then compares the bucket with the index. Every
+ * registered block must exist in the bucket, and every block in the bucket must be registered.
  *
- * @returns a sentence for each problem.
+ * @returns a description of each problem found.
  */
 export async function checkSettled(stores: Stores): Promise<string[]> {
   const endMs = systemClock.monotonicMs() + SETTLED_WITHIN_MS;
@@ -54,8 +58,8 @@ export async function checkSettled(stores: Stores): Promise<string[]> {
 }
 
 /**
- * Adds an object that nobody registers, as left behind by a segment writer that dies after its
- * upload.
+ * Writes an unregistered segment to the bucket, as if a segment writer had crashed right after
+ * uploading it.
  */
 export function leaveOrphan(bucket: string): void {
   const id = new UlidFactory({ clock: systemClock, random: systemRandom }).next();
@@ -64,7 +68,7 @@ export function leaveOrphan(bucket: string): void {
   writeFileSync(path, "uploaded data");
 }
 
-/** Returns the keys of dead letters that are not registered yet. */
+/** Returns the keys of the dead letters that the metastore has not processed yet. */
 export function deadLettersIn(bucket: string): string[] {
   return keysIn(bucket).filter((key) => parseObjectKey(key)?.type === "deadLetter");
 }
@@ -117,8 +121,8 @@ function isBlock(key: string): boolean {
 }
 
 /**
- * Returns the keys of all objects below a folder. Subfolders may appear and disappear in the
- * meantime.
+ * Recursively lists the keys of all objects in a directory. It tolerates subdirectories being
+ * created or removed during the scan.
  */
 function keysIn(folder: string, prefix = ""): string[] {
   return entriesOf(folder).flatMap((entry) => {
@@ -141,7 +145,7 @@ async function metricsOf({ metastoreUrl }: Stores): Promise<string> {
   return await response.text();
 }
 
-/** Sums all series that match a pattern. */
+/** Sums the values of all series in a `/metrics` page that match `pattern`. */
 function sumOf(text: string, pattern: string): number {
   const series = new RegExp(`^pyroscope_${pattern} (\\S+)$`, "gmu");
   return [...text.matchAll(series)].reduce((sum, [, value]) => sum + Number(value), 0);

@@ -2,13 +2,18 @@ import { queryStored, RequestFailedError, type Stored } from "./client.ts";
 import type { Ledger } from "./ledger.ts";
 
 export interface Verdict {
-  /** Wrong responses: data was lost, duplicated, altered or invented. */
+  /**
+   * Descriptions of incorrect query results, in which data was lost, duplicated, altered or made
+   * up.
+   */
   readonly offenses: readonly string[];
-  /** Errors and warnings about missing data that the server returned. */
+  /** The errors and missing-data warnings that the server returned. */
   readonly refusals: readonly string[];
 }
 
-/** Queries everything in the ledger. */
+/**
+ * Queries every service in the ledger and checks the results against the profiles that were sent.
+ */
 export async function verify(url: string, ledger: Ledger): Promise<Verdict> {
   const verdicts = await Promise.all(ledger.services.map((service) => verifyService(url, ledger, service)));
   return {
@@ -21,8 +26,8 @@ async function verifyService(url: string, ledger: Ledger, service: string): Prom
   try {
     const stored = await queryStored(url, service, ledger.lastSecond(service));
     const { warning } = stored;
-    // The queries read different parts of a block, so they may miss different data. Their totals
-    // are therefore not compared if there is a warning.
+    // Don't compare the totals if the server warned about missing data. The three queries read
+    // different sections of a block, so each may be missing different data.
     if (warning !== undefined) {
       return { offenses: ledger.check(service, stored.points, { isIncomplete: true }), refusals: [warning] };
     }

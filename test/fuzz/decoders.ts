@@ -28,7 +28,7 @@ import { decodeTree, encodeTree, TreeBuilder } from "@hearth/tree";
 /** A decoder of untrusted bytes. */
 export interface Decoder {
   readonly name: string;
-  /** Valid inputs. */
+  /** Valid inputs for the fuzzer to mutate. */
   readonly corpus: readonly Uint8Array[];
   readonly decode: (bytes: Uint8Array) => unknown;
 }
@@ -37,7 +37,7 @@ const MAX_PROFILE_BYTES = 4 << 20;
 const otlpFixtures = join(import.meta.dirname, "..", "..", "libs", "otlp", "test", "fixtures");
 const goldenProfiles = join(import.meta.dirname, "..", "golden", "profiles");
 
-/** Every decoder of the libraries. */
+/** Returns all the library decoders to fuzz, each with its corpus. */
 export async function loadDecoders(): Promise<Decoder[]> {
   const profile = profileColumns();
   const columns = encodeProfileColumns(profile);
@@ -82,8 +82,8 @@ export async function loadDecoders(): Promise<Decoder[]> {
 }
 
 /**
- * Decoders of block sections. Their input has passed a CRC, so damage is rare, but must not crash
- * the process either.
+ * Returns a decoder for each section of a block. In production, sections are CRC-checked first, so
+ * these decoders rarely see corrupt input. Even so, corrupt input must not crash the process.
  */
 async function sectionDecoders(block: Uint8Array): Promise<Decoder[]> {
   const [dataset] = readBlockMeta(block).datasets;
@@ -106,7 +106,8 @@ async function sectionDecoders(block: Uint8Array): Promise<Decoder[]> {
   const stored = decodeRows(sections.get("profiles")!);
   const decoders: Record<SectionKind, Decoder["decode"]> = {
     series: decodeSeriesSection,
-    // Decoding samples depends on the rows.
+    // The samples decoder relies on the rows in this section, so we also run it with the mutated
+    // rows.
     profiles: (bytes) => decodeSamples(sections.get("samples")!, decodeRows(bytes), { samples, stacktraces }),
     names: decodeNames,
     tree: (bytes) => decodeCallTree(bytes, names),
@@ -121,7 +122,7 @@ async function sectionDecoders(block: Uint8Array): Promise<Decoder[]> {
   }));
 }
 
-/** Builds a block with one dataset that has all kinds of sections. */
+/** Builds a block with a single dataset that contains every kind of section. */
 function blockWithRollups(profile: ReturnType<typeof profileColumns>): Uint8Array {
   const sink = new MemoryPartSink();
   const identity = { tenant: "acme", shard: 1, level: 2, createdBy: "" };

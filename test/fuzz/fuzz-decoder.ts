@@ -7,13 +7,18 @@ import { pick } from "./mutate-json.ts";
 
 const MAX_DECODE_MS = 1_000;
 const MAX_FAILURES = 5;
-/** Inputs between pauses, which let the event loop report unhandled rejections. */
+/**
+ * How many inputs to decode before yielding to the event loop, which gives Node.js a chance to
+ * report unhandled rejections.
+ */
 const INPUTS_PER_PAUSE = 200;
 
 /**
- * Decodes mutated bytes, and checks that this ends quickly and throws nothing but a `DomainError`.
+ * Feeds mutated inputs to a decoder, and checks that each call finishes quickly and either succeeds
+ * or throws a `DomainError`.
  *
- * @returns a description of each failure, at most five, with the seed and index to reproduce it.
+ * @returns descriptions of up to five failures, each with the seed and index needed to reproduce
+ *   it.
  */
 export async function fuzzDecoder(
   { name, corpus, decode }: Decoder,

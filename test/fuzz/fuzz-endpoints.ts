@@ -15,15 +15,20 @@ export interface FuzzRun {
   readonly url: string;
   readonly caller: Caller;
   readonly seeds: ReadonlyMap<string, readonly Seed[]>;
-  /** Each request is determined by this seed and its index; see `mutant`. */
+  /**
+   * The random seed. Together with a request's index, it determines how `mutant` generates that
+   * request.
+   */
   readonly seed: number;
-  /** The run covers the indexes `[first, first + count)`. */
+  /**
+   * The index of the first request to send. The run covers the indexes `[first, first + count)`.
+   */
   readonly first: number;
   readonly count: number;
 }
 
 export interface FuzzReport {
-  /** Descriptions with the seed and index to reproduce each failure. */
+  /** A description of each failure, including the seed and index needed to reproduce it. */
   readonly failures: readonly string[];
   /** Number of responses by status. */
   readonly statuses: ReadonlyMap<number, number>;
@@ -31,21 +36,30 @@ export interface FuzzReport {
   readonly slowestMs: number;
 }
 
-/** Enough concurrent requests to keep the server busy while pushes wait for their segments. */
+/**
+ * The number of concurrent requests. It is high enough to keep the server busy while some pushes
+ * are waiting for a segment flush.
+ */
 const CONCURRENCY = 16;
 const connections = new Agent({ keepAlive: true });
 const MAX_ANSWER_MS = 1_000;
-/** Slow requests are repeated alone, since a busy machine is not a defect of the server. */
+/**
+ * How many times a slow request is retried in isolation before it counts as a failure. The retries
+ * avoid blaming the server for delays caused by a busy machine.
+ */
 const SLOW_RETRIES = 3;
 /**
- * Number of requests sent as the same tenant. Every new tenant adds series to `/metrics`, which is
- * one of the tested pages.
+ * How many requests are sent before switching to a new tenant. We switch infrequently because every
+ * tenant adds series to `/metrics`, which is itself one of the pages under test.
  */
 const REQUESTS_PER_TENANT = 2_000;
 const REQUESTS_PER_MEMORY_CHECK = 200;
 const TIMEOUT_MS = 20_000;
 
-/** Sends mutated requests and checks the responses, while monitoring `server`. */
+/**
+ * Sends mutated requests and checks the responses. It also tracks the server's memory usage, and
+ * reports a failure if the server exits.
+ */
 export async function fuzzEndpoints(server: ServerProcess, run: FuzzRun): Promise<FuzzReport> {
   const failures: string[] = [];
   const slow: number[] = [];
@@ -78,7 +92,7 @@ export async function fuzzEndpoints(server: ServerProcess, run: FuzzRun): Promis
 interface Trial {
   readonly failure: string | undefined;
   readonly elapsedMs: number;
-  /** 0 if there was no response. */
+  /** The HTTP status, or 0 if the server did not respond. */
   readonly status: number;
 }
 
@@ -92,8 +106,8 @@ async function tryRequest(run: FuzzRun, index: number): Promise<Trial> {
     const elapsedMs = systemClock.monotonicMs() - startMs;
     return { failure: failure && `${name}: ${failure}`, elapsedMs, status: answer.status };
   } catch (error) {
-    // A timeout may be caused by a busy machine. It counts as slow, and the request is repeated
-    // alone.
+    // A timeout may just mean that the machine is busy. Report the request as slow rather than
+    // failed, so that it is retried in isolation later.
     if ((error as Error).name === "AbortError")
       return { failure: undefined, elapsedMs: TIMEOUT_MS, status: 0 };
     const { cause } = error as Error;

@@ -12,7 +12,7 @@ import { judgeAnswer, type Caller } from "./judge-answer.ts";
 import { mutant } from "./mutate-request.ts";
 import { INTERNAL_TARGETS, loadInternalSeeds, loadSeeds } from "./seeds.ts";
 
-/** A short run. `npm run fuzz` does a long one. */
+/** The fixed seed for this short fuzz run. Use `npm run fuzz` for a long run. */
 const SEED = 20_261_123;
 const INPUTS_PER_DECODER = 250;
 const REQUESTS = 2_000;
@@ -21,7 +21,8 @@ const MAX_MEMORY_BYTES = 800e6;
 const TIMEOUT_MS = 90_000;
 
 describe("decoding mutated bytes", () => {
-  // In a separate process, which detects unhandled rejections. Jest would not.
+  // Run the fuzzer in a separate process, because unhandled rejections would go unnoticed inside
+  // Jest.
   it("ends quickly and throws only domain errors", async () => {
     const args = ["--part", "decoders", "--count", String(INPUTS_PER_DECODER), "--seed", String(SEED)];
     expect(await outputOf([join(import.meta.dirname, "run.ts"), ...args])).toMatch(/^fuzz: 0 failures/mu);

@@ -7,10 +7,16 @@ export interface FuzzAnswer {
   readonly body: Uint8Array;
 }
 
-/** Sender of the request. Responses to other parts may also report damaged data. */
+/**
+ * Whether a request comes from an external client or from another part of Hearth. A `data_loss`
+ * error is only acceptable in response to another part.
+ */
 export type Caller = "client" | "part";
 
-/** Connect codes for which the client's request or a limit is the reason. */
+/**
+ * The Connect error codes that indicate a bad request or an exceeded limit, as opposed to a server
+ * fault.
+ */
 const CLIENT_CODES = new Set([
   "canceled",
   "invalid_argument",
@@ -26,22 +32,27 @@ const CLIENT_CODES = new Set([
   "unauthenticated",
 ]);
 /**
- * Numeric codes of unknown, internal, unavailable and data loss, which are never a client's fault.
+ * The numeric gRPC codes that indicate a server fault: `unknown`, `internal`, `unavailable` and
+ * `data_loss`.
  */
 const SERVER_STATUSES: ReadonlySet<number> = new Set([2, 13, 14, 15]);
 /**
- * gRPC itself uses `internal` for messages that cannot be decoded or have an unknown compression.
+ * Matches the errors for a message that cannot be decoded or uses an unknown compression. gRPC
+ * reports these as `internal`, but we do not count them as server faults.
  */
 const UNREADABLE_MESSAGE = /parse%20binary|received%20compressed%20envelope/u;
-/** `data_loss`, as a name or number. */
+/** Matches the `data_loss` error code, either by name or by number (15). */
 const DAMAGE = /^\{"code":"data_loss"|grpc-status: ?15\b|^15$/u;
 const UNIMPLEMENTED = 501;
-/** Invalid uploads to `/ingest` have the code `unknown`, as in the original. */
+/**
+ * The HTTP status for an invalid upload to `/ingest`. As in Pyroscope, these responses carry the
+ * error code `unknown`, so their code is not checked.
+ */
 const UNPROCESSABLE = 422;
 const DEADLINE = 504;
-/** Number of bytes to check at both ends of a large response. */
+/** How many bytes to inspect at each end of a large response. */
 const CHECKED_BYTES = 50_000;
-/** A stack trace, or the name of a source file. */
+/** Matches stack traces and source file paths, which must never leak into an error response. */
 const INTERNALS = /\n\s+at |\/src\/[\w/-]+\.ts|node:internal/u;
 
 /**
@@ -59,8 +70,8 @@ export function judgeAnswer(request: Seed, answer: FuzzAnswer, caller: Caller): 
 }
 
 /**
- * Returns both ends of a large body: errors are at the beginning, the status of gRPC-Web at the
- * end.
+ * Returns a response body as text, omitting the middle if the body is large. Only the two ends
+ * matter, because errors appear at the start and the gRPC-Web status appears at the end.
  */
 function textOf(body: Uint8Array): string {
   const isShort = body.length <= 2 * CHECKED_BYTES;
@@ -69,8 +80,9 @@ function textOf(body: Uint8Array): string {
 }
 
 /**
- * Checks the gRPC status. It is in the body for gRPC-Web; trailers of plain gRPC are not available
- * here.
+ * Checks that the gRPC status does not indicate a server fault. The status is read from the headers
+ * or, for gRPC-Web, from the body. A status sent in HTTP trailers is not available here and goes
+ * unchecked.
  */
 function judgeGrpc({ contentType, grpcStatus }: FuzzAnswer, text: string): string | undefined {
   const isWeb = /^application\/grpc-web(?:\+|$)/u.test(contentType);
@@ -91,7 +103,10 @@ function judgeJson({ method }: Seed, { status, contentType, body }: FuzzAnswer):
   return isRefusal ? undefined : `unexpected error: ${JSON.stringify(json).slice(0, 300)}`;
 }
 
-/** Connect uses names as codes; OTLP uses numbers, like `google.rpc.Status`. */
+/**
+ * Returns whether an error code indicates a client error. The code is a name in Connect responses,
+ * and a number (as in `google.rpc.Status`) in OTLP responses.
+ */
 function isClientCode(code: unknown): boolean {
   return typeof code === "number" ? !SERVER_STATUSES.has(code) : CLIENT_CODES.has(String(code));
 }

@@ -32,7 +32,10 @@ const ODD_VALUES: readonly unknown[] = [
   Array.from({ length: 2000 }, () => ""),
 ];
 
-/** Returns a copy in which one value has been replaced, removed, duplicated or nested in itself. */
+/**
+ * Returns a copy of `json` in which one random value has been replaced, removed, duplicated or
+ * wrapped in an object.
+ */
 export function mutateJson(json: unknown, random: Random): unknown {
   const copy = structuredCloneOf(json);
   const parents = parentsIn(copy);
@@ -61,7 +64,7 @@ export function mutateJson(json: unknown, random: Random): unknown {
 
 type Parent = Record<string, unknown>;
 
-/** All non-empty objects and lists in a value. */
+/** Recursively collects all non-empty objects and arrays in a JSON value. */
 function parentsIn(value: unknown): Parent[] {
   if (typeof value !== "object" || value === null) return [];
   const inside = Object.values(value).flatMap(parentsIn);

@@ -37,7 +37,8 @@ const ODD_HEADERS: readonly (readonly [string, readonly string[]])[] = [
 const BODILESS = new Set(["GET", "HEAD"]);
 
 /**
- * Returns request `index` of a run. The same seeds, seed and index always yield the same request.
+ * Generates the mutated request at position `index` of a fuzz run. The same arguments always
+ * produce the same request.
  */
 export function mutant(
   seeds: ReadonlyMap<string, readonly Seed[]>,
@@ -75,8 +76,8 @@ interface PushJson {
 }
 
 /**
- * Mutates one of the profiles in a push. Mutating the base64 text instead would rarely leave it
- * decodable.
+ * Mutates the decoded bytes of one profile in a push. Mutating the base64 text directly would
+ * usually just produce invalid base64.
  */
 function mutateProfile(json: unknown, random: Random): unknown {
   const series = (json as PushJson | null)?.series;
@@ -95,7 +96,7 @@ function compress(request: Seed, random: Random): Seed {
   return { ...request, body, headers: { ...request.headers, "content-encoding": "gzip" } };
 }
 
-/** Mutates a text and encodes it for a URL. */
+/** Mutates a string and URL-encodes the result. */
 function mutateText(text: string, random: Random): string {
   const bytes = mutateBytes(Buffer.from(text), random);
   return encodeURI(Buffer.from(bytes).toString("latin1")).replaceAll("#", "%23");

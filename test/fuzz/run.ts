@@ -1,16 +1,20 @@
 /**
- * Runs the fuzz tests for longer:
+ * Runs the long version of the fuzz tests:
  *
  *   npm run fuzz -- [--count 100000] [--seed N] [--part decoders|endpoints|internal] [--from INDEX] [--to INDEX]
  *                   [--only INDEX]
  *
- * Sends `count` mutated inputs to each decoder, and on average as many to each endpoint, both for
- * clients and for other parts. Each round of requests uses a new server with an empty directory. To
- * continue an interrupted run, set `--from` to the first index of the unfinished round. `--to` ends
- * the run before an index, so that several runs can share the work. `--only`, with `--part
- * endpoints` or `internal`, prints a single request, sends it and prints the result. Prints a
- * summary at the end. The exit code is 1 if anything crashed, hung or returned an incorrect
- * response.
+ * Each decoder receives `count` mutated inputs, and each public or internal endpoint receives
+ * `count` requests on average. Requests are sent in rounds, and every round starts a fresh server
+ * with an empty data directory.
+ *
+ * To resume an interrupted run, set `--from` to the first index of the unfinished round. `--to`
+ * stops the run before the given index, so the work can be split across several runs. `--only`
+ * sends a single request and prints it along with the result. Combine it with `--part endpoints` or
+ * `--part internal`.
+ *
+ * The run ends with a summary. The exit code is 1 if anything crashed, hung or returned an
+ * incorrect response.
  */
 import { parseArgs } from "node:util";
 
@@ -40,17 +44,17 @@ const from = Number(values.from ?? 0);
 const to = Number(values.to ?? Infinity);
 const only = values.only === undefined ? undefined : Number(values.only);
 const BATCH = 2_000;
-/** Requests per server. */
+/** The number of requests in a round. Each round runs against a fresh server. */
 const ROUND = 100_000;
 const MAX_MEMORY_BYTES = 1e9;
 /**
- * Length of the part of the server's log that is printed with failures. The log contains the
- * reasons of internal errors.
+ * How many characters from the end of the server's log to print after a failure. The log shows what
+ * caused any internal errors.
  */
 const LOG_CHARACTERS = 4_000;
 let failureCount = 0;
 
-// Unhandled rejections would terminate a server. Here they count as failures.
+// Count unhandled rejections as failures, because they would crash a real server.
 process.on("unhandledRejection", (reason) => {
   report([`unhandled rejection: ${String((reason as Error).stack ?? reason)}`]);
 });

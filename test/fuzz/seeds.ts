@@ -34,7 +34,7 @@ import { loadGoldenCases, type Step } from "../conformance/golden-case.ts";
 export interface Seed {
   readonly method: string;
   readonly path: string;
-  /** Without the question mark. */
+  /** The query string, without the leading question mark. */
   readonly query: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array;
@@ -47,7 +47,7 @@ const TEXTS: Readonly<Record<string, string>> = {
 };
 const MAX_NESTING = 5;
 
-/** Larger bodies would only take longer. */
+/** Seeds with a body larger than this are dropped, because they would only slow the fuzzer down. */
 const MAX_BODY_BYTES = 60_000;
 
 const SERVICES: readonly DescService[] = [
@@ -64,7 +64,7 @@ const SERVICES: readonly DescService[] = [
   Version,
 ];
 
-/** Services for calls between parts. */
+/** The RPC services that Hearth's parts use to call each other. */
 const INTERNAL_SERVICES: readonly DescService[] = [
   IndexService,
   MetadataQueryService,
@@ -73,10 +73,15 @@ const INTERNAL_SERVICES: readonly DescService[] = [
   TenantService,
 ];
 
-/** Runs the parts with these services in one process, with a port for other parts. */
+/**
+ * The flag that starts a process with only the parts that provide `INTERNAL_SERVICES`. Such a
+ * process exposes the services on its internal RPC port.
+ */
 export const INTERNAL_TARGETS = "-target=metastore,segment-writer,query-backend";
 
-/** Pages without parameters other than the tenant. Together they count as one endpoint. */
+/**
+ * Pages that take no input other than the tenant. The fuzzer treats them all as a single endpoint.
+ */
 const FIXED_PAGES = [
   "/",
   "/ready",
@@ -86,7 +91,7 @@ const FIXED_PAGES = [
   "/api/v1/status/config/diff",
   "/api/v1/tenant_limits",
 ];
-/** Paths of recorded requests to unknown endpoints. */
+/** Matches the paths of recorded requests that deliberately target a nonexistent endpoint. */
 const UNKNOWN = /nothing$|\.v9\./iu;
 const PAGES = [
   "/pyroscope/label-values?label=service_name",
@@ -95,8 +100,8 @@ const PAGES = [
 ];
 
 /**
- * Returns seeds by endpoint: every method of every service in every encoding, and every page. Most
- * come from recorded conversations.
+ * Returns the seed requests for the public API, grouped by endpoint. They cover every page, and
+ * every unary RPC method in each encoding. Most are taken from the golden cases.
  */
 export async function loadSeeds(): Promise<ReadonlyMap<string, readonly Seed[]>> {
   const steps = loadGoldenCases().flatMap(({ steps }) => steps);
@@ -112,8 +117,8 @@ export async function loadSeeds(): Promise<ReadonlyMap<string, readonly Seed[]>>
 }
 
 /**
- * Returns generated seeds for calls between parts, in which every field of each message has a
- * value.
+ * Generates the seed requests for the internal API, grouped by endpoint. Each method gets an empty
+ * request and a request with every field populated.
  */
 export function loadInternalSeeds(): ReadonlyMap<string, readonly Seed[]> {
   const methods = INTERNAL_SERVICES.flatMap(({ methods }) => methods);
@@ -137,7 +142,8 @@ function seedOf(method: string, url: string, headers: Record<string, string>, bo
 async function seedOfStep(step: Step): Promise<Seed> {
   const { method, path, headers, body } = buildRequest(step, "");
   const { "x-scope-orgid": _tenant, ...kept } = headers as Record<string, string>;
-  // `Response` encodes a form like a request does, including its boundary.
+  // Use `Response` to serialize the body. It encodes form data just as a real request would,
+  // including the multipart boundary.
   const encoded = new Response(body as ConstructorParameters<typeof Response>[0]);
   const type = body instanceof FormData ? { "content-type": encoded.headers.get("content-type") ?? "" } : {};
   return seedOf(method, path, { ...kept, ...type }, new Uint8Array(await encoded.arrayBuffer()));
@@ -156,7 +162,10 @@ function callWith(method: DescMethod, message: unknown): Seed {
   return seedOf("POST", path, { "content-type": "application/json" }, Buffer.from(JSON.stringify(message)));
 }
 
-/** Returns a JSON message with a value in every field, and in the first field of each oneof. */
+/**
+ * Returns a JSON message with every field populated. For a oneof, only the first alternative is
+ * set.
+ */
 function filledJson(message: DescMessage, nesting: number): Record<string, unknown> {
   const chosen = message.fields.filter(
     (field) => field.oneof === undefined || field.oneof.fields[0] === field,
@@ -185,7 +194,10 @@ function filledValue(field: DescField, nesting: number): unknown {
   }
 }
 
-/** Returns the seed, and if it is a message, also its encodings in binary and gRPC-Web. */
+/**
+ * Returns a seed in all its encodings. A valid JSON RPC request also gets binary protobuf and
+ * gRPC-Web variants. Any other seed is returned on its own.
+ */
 function encodings(seed: Seed): Seed[] {
   const binary = binaryOf(seed);
   if (binary === undefined) return [seed];

@@ -15,10 +15,16 @@ import { PROXY_PORT } from "./tool-pods.ts";
 const TENANT = "clients";
 const CALL = { headers: { "x-scope-orgid": TENANT } };
 const HOUR_MS = 3_600_000;
-/** These cover /ingest, Push, OTLP over HTTP and /pyroscope/render. */
+/**
+ * The golden cases to replay. Together they cover /ingest, Push, OTLP over HTTP and
+ * /pyroscope/render.
+ */
 const GOLDEN_CASES = ["core-go-sdk", "core-python-push", "core-otlp", "core-render"];
 
-/** Pushes and queries through the proxy with each protocol, and with the SDK for Node.js. */
+/**
+ * Checks that pushes and queries work through the proxy, using each supported protocol as well as
+ * the Node.js SDK.
+ */
 export async function checkClients(namespace: Namespace, url: string): Promise<void> {
   const cases = loadGoldenCases();
   for (const name of GOLDEN_CASES) {
@@ -39,7 +45,9 @@ export async function checkClients(namespace: Namespace, url: string): Promise<v
   assert.match(await functionsOf(grpc, "sdk", "wall:wall:nanoseconds:wall:nanoseconds"), /fibonacci/u);
 }
 
-/** Changes a tenant's limits, which must take effect in the pods that are already running. */
+/**
+ * Changes a tenant's limits, and checks that the change takes effect without restarting any pods.
+ */
 export async function checkOverrides(release: Release, url: string): Promise<void> {
   const pods = await release.namespace.pods();
   await release.apply({ "pyroscope.tenantOverrides": { [TENANT]: { max_query_length: "1m" } } });

@@ -5,27 +5,32 @@ import { eventually, type Namespace } from "./namespace.ts";
 import type { Release } from "./release.ts";
 import { BUCKET_DIR } from "./tool-pods.ts";
 
-/** Prints the id of Hearth's process in its pod. */
+/** A shell script that prints the PID of the Hearth process inside a pod. */
 const FIND_SERVER =
   "cd /proc; for id in [0-9]*; do if [ $id/exe -ef /usr/local/bin/node ]; then echo $id; fi; done";
 
 /**
- * Sends SIGKILL to a component's process; in the metastore, to the leader's. Deleting the pod would
- * not do, because Kubernetes sends SIGTERM first even without a grace period.
+ * Sends SIGKILL to one of a component's processes. For the metastore, it picks the leader. Deleting
+ * the pod would not simulate a crash, because Kubernetes sends SIGTERM first even when there is no
+ * grace period.
  */
 export async function killProcess(release: Release, component: string): Promise<void> {
   const { namespace } = release;
   const pods = await namespace.pods(component);
   const pod = component === "metastore" ? await leaderOf(namespace) : pods[0]!.name;
   const id = await namespace.exec(pod, "sh", "-c", FIND_SERVER);
-  // The shell may end with its container. The exit code below shows that the signal arrived.
+  // Ignore errors, because the shell may die along with the container. We confirm the kill below by
+  // checking the container's exit code.
   await namespace.exec(pod, "sh", "-c", `kill -KILL ${id}`).catch(() => undefined);
   const killed = "jsonpath={.status.containerStatuses[0].lastState.terminated.exitCode}=137";
   await namespace.kubectl("wait", `pod/${pod}`, `--for=${killed}`, "--timeout=2m");
   await release.settle();
 }
 
-/** Evicts two pods of a component at once. Its budget must let exactly one of them go. */
+/**
+ * Tries to evict two of a component's pods at once, and checks that the PodDisruptionBudget allows
+ * exactly one eviction.
+ */
 export async function evictTwo(release: Release, component: string): Promise<void> {
   const { namespace } = release;
   const [first, second] = await namespace.pods(component);
@@ -44,7 +49,10 @@ export async function deleteLeader(release: Release, { withVolume }: { withVolum
   assert.equal(isNew, withVolume, "a node joins as a new member if and only if it has lost its volume");
 }
 
-/** Deletes all volumes of the metastore, and follows "Restore" in docs/operate.md. */
+/**
+ * Deletes all the metastore's volumes, and then restores a backup by following the "Restore"
+ * procedure in docs/operate.md.
+ */
 export async function restoreBackup(release: Release): Promise<void> {
   const { namespace } = release;
   const metastore = "pyroscope.components.metastore";
@@ -62,7 +70,10 @@ export async function restoreBackup(release: Release): Promise<void> {
   await release.apply({ [`${metastore}.extraArgs`]: {}, [workerCount]: 2 });
 }
 
-/** The oldest backup is the hardest case: some of its blocks have been compacted and removed. */
+/**
+ * Returns the key of the oldest metastore backup. This is the hardest backup to restore, because it
+ * refers to blocks that have since been compacted and removed.
+ */
 async function oldestBackup(namespace: Namespace): Promise<string> {
   const listing = await namespace.exec(
     "s3",

@@ -16,7 +16,10 @@ export interface Images {
   readonly tools: string;
 }
 
-/** Builds the images that the environment does not name. */
+/**
+ * Returns the container images for the test, building any that are not specified by an environment
+ * variable.
+ */
 export async function provideImages(): Promise<Images> {
   const { env } = process;
   return {
@@ -26,7 +29,7 @@ export async function provideImages(): Promise<Images> {
   };
 }
 
-/** The chart's values for an image that is named `repository:tag`. */
+/** Returns the Helm values that select `image`, which must have the form `repository:tag`. */
 export function imageValues(image: string): Record<string, string> {
   const [, repository, tag] = /^(.+):([^:/]+)$/u.exec(image) ?? [];
   if (!repository || !tag) throw new Error(`an image must be named repository:tag: got=${image}`);
@@ -34,7 +37,7 @@ export function imageValues(image: string): Record<string, string> {
 }
 
 async function build(name: string, folder: string): Promise<string> {
-  // Nodes keep the image that they know under a tag, so every build gets a new one.
+  // Give every build a unique tag, because Kubernetes nodes cache images by tag.
   const image = `${name}:test-${systemClock.nowMs()}`;
   const command = (process.env["IMAGE_BUILD"] ?? "docker build").replace(/ build$/u, " build --tag");
   await runProgram("sh", ["-c", `${command} "$@"`, "sh", image, folder]);

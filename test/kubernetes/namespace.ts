@@ -17,11 +17,14 @@ interface PodObject {
   readonly status: { readonly containerStatuses?: readonly { ready: boolean; restartCount: number }[] };
 }
 
-/** A new namespace in the cluster of `KUBECONFIG`. The test touches nothing outside of it. */
+/**
+ * A temporary namespace in the cluster that `KUBECONFIG` points to. The test changes nothing
+ * outside this namespace.
+ */
 export class Namespace {
   readonly name = `hearth-test-${systemClock.nowMs().toString(36)}`;
 
-  /** Creates the namespace, which admits only pods that meet the strictest security standard. */
+  /** Creates the namespace with `restricted`, the strictest Pod Security Standard, enforced. */
   async create(): Promise<void> {
     const labels = { "pod-security.kubernetes.io/enforce": "restricted" };
     await this.add({ apiVersion: "v1", kind: "Namespace", metadata: { name: this.name, labels } });
@@ -44,7 +47,10 @@ export class Namespace {
     return this.kubectl("exec", pod, "--", ...command);
   }
 
-  /** Gets a page from a pod of Hearth, through the API server. */
+  /**
+   * Sends a GET request to a Hearth pod through the Kubernetes API server's proxy, and returns the
+   * body.
+   */
   get(pod: string, path: string): Promise<string> {
     return this.kubectl("get", "--raw", `/api/v1/namespaces/${this.name}/pods/${pod}:4040/proxy${path}`);
   }
@@ -67,7 +73,10 @@ export class Namespace {
     return (JSON.parse(text) as { items: T[] }).items;
   }
 
-  /** The pods of one of Hearth's components, or of all. A terminating pod is not ready. */
+  /**
+   * Lists the pods of the given component, or of all components if none is given. Terminating pods
+   * are reported as not ready.
+   */
   async pods(component?: string): Promise<Pod[]> {
     const selector = `app.kubernetes.io/component${component === undefined ? "" : `=${component}`}`;
     return (await this.list<PodObject>("pods", selector)).map(({ metadata, status }) => ({
@@ -79,7 +88,10 @@ export class Namespace {
   }
 }
 
-/** Repeats a check until it no longer throws. It polls slowly, since each check starts programs. */
+/**
+ * Retries a check until it stops throwing or time runs out. The polling interval is long because
+ * checks spawn external programs.
+ */
 export async function eventually<T>(check: () => Promise<T>): Promise<T> {
   const endMs = systemClock.monotonicMs() + PATIENCE_MS;
   for (;;) {

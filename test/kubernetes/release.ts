@@ -11,7 +11,7 @@ interface Workload {
   readonly status: Partial<Record<"observedGeneration" | "updatedReplicas" | "availableReplicas", number>>;
 }
 
-/** The Helm release `hearth`. */
+/** Manages the Helm release named `hearth`. */
 export class Release {
   readonly namespace: Namespace;
   readonly #values: Record<string, unknown> = {};
@@ -20,13 +20,17 @@ export class Release {
     this.namespace = namespace;
   }
 
-  /** Like {@link submit}, and waits until the change is rolled out. */
+  /** Calls {@link submit}, and then waits for the rollout to finish. */
   async apply(changes: Readonly<Record<string, unknown>>): Promise<void> {
     await this.submit(changes);
     await this.settle();
   }
 
-  /** Installs or upgrades the release. @param changes - values by their path, as for `--set`. */
+  /**
+   * Installs or upgrades the release.
+   *
+   * @param changes - the Helm values to change, keyed by dotted path as with `--set`.
+   */
   async submit(changes: Readonly<Record<string, unknown>>): Promise<void> {
     const values = Object.entries({ ...this.#values, ...changes });
     const flags = values.map(([path, value]) => `--set-json=${path}=${JSON.stringify(value)}`);

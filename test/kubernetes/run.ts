@@ -1,10 +1,10 @@
 /**
- * Installs the chart in the cluster of `KUBECONFIG`, and disrupts it under load. test/README.md
- * lists the tools and environment variables.
+ * Installs the Helm chart in the cluster that `KUBECONFIG` points to, and disrupts the installation
+ * under load. See test/README.md for the required tools and environment variables.
  *
  *   npm run test:kubernetes -- [--only single-binary|microservices] [--keep]
  *
- * With `--keep`, the namespace of a failed run stays for inspection.
+ * With `--keep`, a failed run leaves its namespace in place for inspection.
  */
 import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
@@ -28,7 +28,10 @@ const COMPONENTS = [
   "query-frontend",
   "query-backend",
 ];
-/** The load leaves most of two cores to the pods that start. */
+/**
+ * The load is kept light, so that a two-core machine still has most of its CPU available for
+ * starting pods.
+ */
 const LOAD = { agentCount: 4, pauseMs: 500 };
 const SCENARIOS = { "single-binary": testSingleBinary, microservices: testMicroservices };
 
@@ -58,7 +61,8 @@ async function testSingleBinary(release: Release): Promise<void> {
   await assert.rejects(release.submit({ "pyroscope.replicaCount": 1 }), /3 metastore nodes are running/u);
   const report = await load.finish();
   say(describeLoad(report));
-  // A single pod is unavailable while it restarts, but it must lose nothing.
+  // With a single pod, downtime during a restart is expected. We therefore disable the latency
+  // limits, but still check that no data was lost.
   assert.deepEqual(judgeLoad(report, { p99Ms: Infinity, maxMs: Infinity }), []);
 }
 

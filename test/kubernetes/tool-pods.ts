@@ -11,7 +11,7 @@ export const PROXY_PORT = 8080;
 const S3_PORT = 7070;
 
 export interface Proxy extends Disposable {
-  /** Where this machine reaches the proxy. */
+  /** The local URL that is port-forwarded to the proxy. */
   readonly url: string;
 }
 
@@ -23,7 +23,9 @@ interface Tool {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** Starts the pod `s3`, and stores its credentials in the Secret `s3`. */
+/**
+ * Starts an S3 server in a pod named `s3`, and stores its credentials in a Secret of the same name.
+ */
 export async function startS3Server(namespace: Namespace, image: string): Promise<void> {
   const env = { ROOT_ACCESS_KEY: "hearth", ROOT_SECRET_KEY: "only-for-this-test" };
   const stringData = { AWS_ACCESS_KEY_ID: env.ROOT_ACCESS_KEY, AWS_SECRET_ACCESS_KEY: env.ROOT_SECRET_KEY };
@@ -32,7 +34,10 @@ export async function startS3Server(namespace: Namespace, image: string): Promis
   await startTool(namespace, { name: "s3", image, port: S3_PORT, script, env });
 }
 
-/** Starts the pod `proxy` in front of existing Services, and forwards a local port to it. */
+/**
+ * Starts haproxy in a pod named `proxy`, and forwards a local port to it. The Kubernetes Services
+ * that it routes to must already exist.
+ */
 export async function startProxy(
   namespace: Namespace,
   image: string,

@@ -3,7 +3,8 @@ import { posix } from "node:path";
 import type { Package, SourceFile } from "./workspace.ts";
 
 /**
- * For each file or folder, the files or folders that it imports, each with an example of an import.
+ * Maps each file or folder to the files or folders that it imports. Each edge carries one example
+ * import for use in error messages.
  */
 type ImportGraph = ReadonlyMap<string, ReadonlyMap<string, string>>;
 
@@ -11,16 +12,16 @@ const REMEDY =
   "move what both sides need into a file or folder that imports neither, or pass it in as an argument";
 
 /**
- * Finds files of one package that import each other in a cycle. Such files can only be understood,
- * tested and moved together.
+ * Finds import cycles between the files of each package. Files in a cycle cannot be understood,
+ * tested or moved independently.
  */
 export function fileCycles(packages: readonly Package[]): string[] {
   return packages.flatMap((pack) => cyclesOf(pack, (path) => path));
 }
 
 /**
- * Finds folders of one package that import each other in a cycle, even if their files do not. A
- * file directly under `src/` counts as a separate folder.
+ * Finds import cycles between the folders of each package. Folders can form a cycle even when no
+ * individual files do. Each file directly under `src/` is treated as a folder of its own.
  */
 export function folderCycles(packages: readonly Package[]): string[] {
   return packages.flatMap((pack) =>
@@ -31,7 +32,12 @@ export function folderCycles(packages: readonly Package[]): string[] {
   );
 }
 
-/** @param unitOf - the file or folder that a file counts as. */
+/**
+ * Returns an error message for each import cycle in a package, ignoring test files.
+ *
+ * @param unitOf - maps a file to its node in the import graph, which is either the file itself or
+ *   its folder.
+ */
 function cyclesOf(pack: Package, unitOf: (path: string) => string): string[] {
   const graph = importGraph(
     pack.files.filter(({ isTest }) => !isTest),
@@ -62,7 +68,10 @@ function importGraph(files: readonly SourceFile[], unitOf: (path: string) => str
   return graph;
 }
 
-/** Returns the path from `start` back to `start`, including both; undefined if there is none. */
+/**
+ * Returns the shortest import path that begins and ends with `start`, or undefined if `start` is
+ * not part of a cycle.
+ */
 function shortestCycle(graph: ImportGraph, start: string): readonly string[] | undefined {
   const seen = new Set<string>();
   let paths: readonly (readonly string[])[] = [[start]];

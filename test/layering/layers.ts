@@ -1,6 +1,7 @@
 /**
- * All libraries by layer. A package may import packages from its own layer and those listed before
- * it. Services may import all layers except the last: `testing` is only for tests.
+ * All libraries, grouped by layer from lowest to highest. A library may import from its own layer
+ * and from lower layers. Services may import from any layer except `test`, which is reserved for
+ * tests.
  */
 export const LAYERS = {
   base: ["arena", "errors", "proto", "runtime"],
@@ -37,27 +38,27 @@ export const LAYERS = {
 
 export type Layer = keyof typeof LAYERS;
 
-/** The one service that may import services. */
+/** The only service that is allowed to import other services. */
 export const COMPOSITION_ROOT = "standalone";
 
 /**
- * Folders that could be separate packages: they import nothing else from their service except
- * `mayImport`.
+ * Folders that must stay as independent as a separate package. They may not import anything from
+ * the rest of their service, except for the folders listed in `mayImport`.
  */
 export const SELF_CONTAINED_FOLDERS: readonly {
   readonly folder: string;
   readonly mayImport: readonly string[];
 }[] = [{ folder: "services/metastore/src/raft", mayImport: ["services/metastore/src/encoding"] }];
 
-/** Modules of Node that the domain layer may use, since they do no I/O. */
+/** The Node.js built-in modules that the domain layer may use, because they perform no I/O. */
 export const DOMAIN_NODE_MODULES = ["node:assert", "node:buffer", "node:crypto", "node:util", "node:zlib"];
 
-/** Packages that any test may import, since the root's package.json declares them. */
+/** Packages that any test may import, because they are declared in the root package.json. */
 export const TEST_TOOLS = ["@jest/globals", "fast-check"];
 
 /**
- * Files that may use clocks, randomness, timers, the environment and the terminal directly, and
- * why.
+ * The files that are allowed direct access to clocks, randomness, timers, environment variables and
+ * the terminal. Each entry gives the reason for the exception.
  */
 export const AMBIENT_EXCEPTIONS: readonly { readonly path: RegExp; readonly reason: string }[] = [
   { path: /^libs\/runtime\/src\//u, reason: "provides them to all other code" },

@@ -13,7 +13,7 @@ import {
 import { fileCycles, folderCycles } from "./import-cycles.ts";
 import type { Package, SourceFile } from "./workspace.ts";
 
-/** Returns one message per violation. */
+/** A layering rule. It inspects all packages and returns one message for each violation. */
 export type Rule = (packages: readonly Package[]) => string[];
 
 const SCOPE = "@hearth/";
@@ -47,7 +47,10 @@ function everyLibraryHasItsLayer(packages: readonly Package[]): string[] {
   ];
 }
 
-/** `testing` depends on all layers, but tests of any package may import it. */
+/**
+ * Reports imports from a higher layer. Test files are exempt, so any package's tests can import the
+ * `testing` library even though it sits in the top layer.
+ */
 function importsPointDown(packages: readonly Package[]): string[] {
   return eachImport(packages, (pack, file, imported) => {
     const from = layerOf(pack.name);
@@ -104,7 +107,8 @@ function domainDoesNoIo(packages: readonly Package[]): string[] {
 }
 
 /**
- * Only `@hearth/proto/<package path>` may contain a path, since each protobuf package is exported
+ * Reports imports that reach into another package's files instead of using its package name.
+ * Subpaths of `@hearth/proto` are allowed, because that library exports each protobuf package
  * separately.
  */
 function packagesAreImportedByName(packages: readonly Package[]): string[] {
@@ -175,12 +179,18 @@ function layerOf(name: string): Layer | undefined {
   return LAYER_ORDER.find((layer) => (LAYERS[layer] as readonly string[]).includes(name));
 }
 
-/** Returns the package of this repository that an import refers to: `block` for `@hearth/block`. */
+/**
+ * Returns the workspace package that an import refers to, such as `block` for `@hearth/block`.
+ * Returns undefined for imports outside the `@hearth` scope.
+ */
 function packageOf(imported: string): string | undefined {
   return imported.startsWith(SCOPE) ? imported.slice(SCOPE.length).split("/")[0] : undefined;
 }
 
-/** Returns the name as in package.json, without a path inside the package. */
+/**
+ * Strips any subpath from an import specifier, leaving the package name as it appears in
+ * package.json.
+ */
 function nameOf(imported: string): string {
   return imported.split("/", imported.startsWith("@") ? 2 : 1).join("/");
 }

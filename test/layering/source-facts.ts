@@ -1,6 +1,6 @@
 import { parseSync } from "@swc/core";
 
-/** Facts about a source file that the rules need. */
+/** The information about a source file that the layering rules are checked against. */
 export interface SourceFacts {
   /**
    * Module specifiers of all imports and re-exports, including dynamic imports, in order of
@@ -29,7 +29,10 @@ const AMBIENT_IMPORTS: Readonly<Record<string, RegExp>> = {
   "node:timers/promises": /^set(?:Timeout|Interval)$/u,
 };
 
-/** Parses TypeScript, so that comments, strings and types are not mistaken for uses. */
+/**
+ * Finds a file's imports and its uses of ambient APIs such as `Date.now`. The source is parsed
+ * rather than searched, to avoid false matches in comments, strings and types.
+ */
 export function sourceFacts(source: string): SourceFacts {
   const imports: string[] = [];
   const ambientUses: string[] = [];

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { sourceFacts, type SourceFacts } from "./source-facts.ts";
 
 export interface Package {
-  /** Name without the scope, such as `block`. */
+  /** The package name without the `@hearth/` scope, such as `block`. */
   readonly name: string;
   /** Path from the repository root, such as `libs/block`. */
   readonly folder: string;
@@ -27,8 +27,8 @@ interface Manifest {
 }
 
 /**
- * Dependency versions by name, as declared by a package and as recorded in the lock file. `npm ci`
- * requires them to be equal.
+ * A package's dependency versions, both as declared in its package.json and as recorded in the lock
+ * file. `npm ci` fails if the two disagree.
  */
 export interface Declared {
   readonly folder: string;

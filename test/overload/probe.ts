@@ -1,22 +1,25 @@
 /**
- * Preloaded into a server process. Reports how long the main thread computes without interruption,
- * and the memory of the process.
+ * This probe is preloaded into a server process. It reports how long the main thread's event loop
+ * is blocked, and how much memory the process uses.
  *
- * The CPU time of the thread is measured, not the elapsed time: other processes on a busy machine
- * delay the event loop, but do not increase its CPU time.
+ * We measure the thread's CPU time rather than wall-clock time. On a busy machine, other processes
+ * can delay the event loop, but they do not add to its CPU time.
  */
 import { appendFileSync } from "node:fs";
 import { isMainThread } from "node:worker_threads";
 
-/** File that receives the reports, one line of JSON each. */
+/** The file that reports are appended to, as one JSON object per line. */
 const reportPath = process.env["OVERLOAD_REPORTS"];
 
-/** Turns of the event loop below this CPU time are only reported occasionally. */
+/**
+ * An event loop turn is always reported if it uses at least this much CPU time. Shorter turns are
+ * only sampled.
+ */
 const REPORTED_MS = 5;
 const QUIET_TURNS = 20;
 
 export interface ProbeReport {
-  /** Unix milliseconds at the end of the turn. */
+  /** When the event loop turn ended, in Unix milliseconds. */
   readonly atMs: number;
   /** CPU time that the main thread spent in one turn of the event loop. */
   readonly computedMs: number;
@@ -31,8 +34,8 @@ function cpuTimeMs(): number {
 }
 
 /**
- * A fixed amount of work, about 50 ms on an ordinary server. It makes measurements comparable
- * across machines.
+ * Performs a fixed amount of work that takes about 50 ms on a typical server. Its duration serves
+ * as a baseline, which makes measurements comparable across machines.
  */
 function referenceWork(): number {
   let hash = 1;
@@ -66,5 +69,5 @@ function watch(path: string): void {
   timer.unref();
 }
 
-// Worker threads load this file as well.
+// Worker threads also preload this file, but we only want to monitor the main thread.
 if (isMainThread && reportPath !== undefined) watch(reportPath);

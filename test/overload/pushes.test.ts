@@ -15,17 +15,20 @@ const START_TIMEOUT_MS = 90_000;
 const ATTACK_TIMEOUT_MS = 60_000;
 
 /**
- * Limit of the time for which the main thread may compute without interruption, in units of the
- * probe's reference work of 50 ms. The actual goal is 1; the rest is tolerance, since other
- * processes share the CPU caches.
+ * How long the main thread may be blocked, as a multiple of the probe's reference workload (about
+ * 50 ms). The real target is 1, but we allow some slack because other processes compete for the CPU
+ * caches.
  */
 const MAX_BLOCK = 2;
-/** Limit of the growth factor. A server that has just started uses about 170 MB. */
+/**
+ * The largest factor by which the server's memory usage may grow during an attack. For scale, a
+ * freshly started server uses about 170 MB.
+ */
 const MAX_MEMORY_GROWTH = 5;
 
 /**
- * On a busy machine, storing may time out. Refused pushes would hide faults here, so the time
- * limits are longer.
+ * Raises the timeouts for storing a push, which a busy machine could otherwise exceed. Pushes that
+ * fail with a timeout could mask the problems that these tests look for.
  */
 const longTimeouts = ["-distributor.push.timeout=55s", "-segment-writer.upload-timeout=50s"];
 
@@ -48,7 +51,10 @@ interface Attack {
   readonly times?: number;
 }
 
-/** The most expensive inputs within the limits, and the cheapest ones above them. */
+/**
+ * The attacks to test. Each is either the most expensive input that the limits allow, or the
+ * cheapest way to exceed a limit.
+ */
 const ATTACKS: readonly Attack[] = [
   {
     name: "a body of /ingest that decompresses from 100 KB to 100 MiB",
@@ -120,7 +126,7 @@ describe("while one tenant overloads the server with pushes", () => {
 
   beforeAll(async () => {
     server = await WatchedServer.start({ dir: folder.path, flags: [...goldenFlags, ...longTimeouts] });
-    // The first push compiles the code, which should not be measured.
+    // Warm up the server with one push, so that the measurements do not include compilation time.
     await pushAsNeighbor(server.url);
   }, START_TIMEOUT_MS);
 
@@ -136,7 +142,8 @@ describe("while one tenant overloads the server with pushes", () => {
       const send = (): Promise<number> =>
         post(server.url + path, { tenant: "attacker", headers, body: content });
       const statuses = await expectNoHarm(() => Promise.all(Array.from({ length: times }, send)));
-      // Whether the attacker's pushes are refused or time out depends on the machine.
+      // Depending on the machine, the attacker's pushes may be rejected or may time out, so we only
+      // check that none causes an internal error.
       expect(statuses).not.toContain(500);
     },
     ATTACK_TIMEOUT_MS,
@@ -147,7 +154,8 @@ describe("while one tenant overloads the server with pushes", () => {
     async () => {
       await expectNoHarm(async () => {
         const sockets = await Promise.all(Array.from({ length: 300 }, () => announceBody(server.url)));
-        // When this is answered, the server has processed the other requests.
+        // This push acts as a barrier: by the time it completes, the server has seen the 300
+        // requests above.
         await pushAsNeighbor(server.url);
         for (const socket of sockets) socket.destroy();
       });

@@ -7,7 +7,7 @@ import { temporaryFolder } from "../support/temporary-folder.ts";
 import { waitUntil } from "../support/wait-until.ts";
 import { WatchedServer } from "./watch.ts";
 
-/** Long enough for a busy machine. An idle one needs a few seconds. */
+/** A generous timeout to allow for a busy machine. On an idle machine, a few seconds are enough. */
 const TIMEOUT_MS = 180_000;
 const TYPE = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 const SERVICE = '{service_name="many"}';
@@ -15,9 +15,9 @@ const SERVICE = '{service_name="many"}';
 const VALUES = 16_000;
 
 /**
- * Limit of the time for which the main thread may compute without interruption, in units of the
- * probe's reference work of 50 ms. This tolerates code that runs for the first time; the problems
- * that these tests guard against took 10 to 500 units.
+ * How long the main thread may be blocked, as a multiple of the probe's reference workload (about
+ * 50 ms). The limit leaves room for code that has not warmed up yet. The bugs that these tests
+ * guard against measured between 10 and 500 on this scale.
  */
 const MAX_BLOCK = 2;
 const MAX_MEMORY_GROWTH = 3;
@@ -32,7 +32,8 @@ interface Response {
 }
 
 /**
- * One client sends the most expensive queries that the limits allow. The others must not notice.
+ * In these tests, one client sends the most expensive queries that the limits allow, and we check
+ * that other clients are unaffected.
  */
 describe("while one client sends expensive queries, others are still served", () => {
   const folder = temporaryFolder("overload-queries");
@@ -41,7 +42,8 @@ describe("while one client sends expensive queries, others are still served", ()
   beforeAll(async () => {
     server = await WatchedServer.start({ dir: folder.path, flags: goldenFlags });
     const body = manyValues();
-    // Storing this may time out on a busy machine, so it is repeated. Duplicates count once.
+    // This large push may time out on a busy machine, so we retry until it succeeds. Retrying is
+    // safe because the server deduplicates profiles.
     const isStored = async () => (await send("/ingest?name=many&format=pprof", body)).status === 200;
     await Promise.all(
       Array.from({ length: 20 }, (_, n) =>

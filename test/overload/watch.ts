@@ -14,18 +14,20 @@ import type { ProbeReport } from "./probe.ts";
 export interface Measured<T> {
   readonly result: T;
   /**
-   * Longest time for which the main thread computed without interruption, relative to a fixed
-   * amount of work of about 50 ms. If it is above 1, all clients had to wait longer than they
-   * should.
+   * The longest time that the main thread was blocked, as a multiple of a reference workload that
+   * takes about 50 ms. A value above 1 means that every client was kept waiting too long.
    */
   readonly longestBlock: number;
-  /** Maximum memory of the process, relative to its memory before the attack. */
+  /** The process's peak memory usage, divided by its memory usage before the attack. */
   readonly memoryGrowth: number;
-  /** Slowest response to another client, relative to the duration of the attack. */
+  /** The worst latency seen by a well-behaved client, as a fraction of the attack's duration. */
   readonly slowestNeighbor: number;
 }
 
-/** Sends a cheap request as another client. Throws if it fails. */
+/**
+ * Plays the role of a well-behaved client by sending one cheap request. Throws if the request
+ * fails.
+ */
 export type Neighbor = (url: string) => Promise<void>;
 
 /** The probe reports at least this often. */
@@ -33,7 +35,10 @@ const REPORT_INTERVAL_MS = 60;
 const NEIGHBOR_PAUSE_MS = 20;
 const MAX_RUNS = 3;
 
-/** A server process with a probe that shows whether one client delays the others. */
+/**
+ * A server process that is instrumented to measure whether one client's requests delay other
+ * clients.
+ */
 export class WatchedServer implements AsyncDisposable {
   readonly #server: ServerProcess;
   readonly #reportPath: string;
@@ -59,11 +64,13 @@ export class WatchedServer implements AsyncDisposable {
   }
 
   /**
-   * Repeats `attack` until the main thread stays responsive, at most {@link MAX_RUNS} times. Code
-   * that blocks the thread does so in every run; interference from other processes does not.
+   * Measures `attack` up to {@link MAX_RUNS} times, stopping after the first run in which the main
+   * thread stays responsive. The retries filter out noise from other processes, since code that
+   * really blocks the thread does so in every run.
    *
-   * @param maxBlock - limit of {@link Measured.longestBlock}.
-   * @returns the run with the shortest block.
+   * @param maxBlock - a run counts as responsive if {@link Measured.longestBlock} is below this
+   *   value.
+   * @returns the run with the lowest `longestBlock`.
    */
   async duringCalmest<T>(
     maxBlock: number,
@@ -78,7 +85,12 @@ export class WatchedServer implements AsyncDisposable {
     return calmest;
   }
 
-  /** Measures the server during `attack`. @param neighbor - called repeatedly in the meantime. */
+  /**
+   * Measures the server while `attack` runs.
+   *
+   * @param neighbor - called repeatedly during the attack to measure the latency that other clients
+   *   see.
+   */
   async during<T>(attack: () => Promise<T>, neighbor: Neighbor = checkLiveness): Promise<Measured<T>> {
     await systemClock.sleep(REPORT_INTERVAL_MS);
     const known = this.#reports().length;
@@ -104,7 +116,10 @@ export class WatchedServer implements AsyncDisposable {
     await this.#server[Symbol.asyncDispose]();
   }
 
-  /** @returns the duration of the slowest call. */
+  /**
+   * Calls `neighbor` repeatedly until the attack ends, and returns the duration of the slowest call
+   * in milliseconds.
+   */
   async #callUntilSettled(attack: Promise<unknown>, neighbor: Neighbor): Promise<number> {
     const over = new AbortController();
     const end = (): void => over.abort();

@@ -6,19 +6,22 @@ import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
 import { SERVICE, timeOfRow } from "./rows.ts";
 
 /**
- * Content of a simulated block. Rows are numbers, and equal numbers are the same row; see
- * `rows.ts`.
+ * The contents of a simulated block. Each row is represented by a number that uniquely identifies
+ * it (see `rows.ts`).
  */
 export interface BlockObject {
   readonly type: "block";
   readonly meta: BlockMeta;
-  /** By tenant; sorted. */
+  /** The rows of each tenant, in ascending order. */
   readonly rows: ReadonlyMap<string, readonly number[]>;
-  /** Ids of the segments that the rows come from. */
+  /** The IDs of the segments that this block's rows originally came from. */
   readonly segments: ReadonlySet<string>;
-  /** Every merge of this block fails for an unknown reason. */
+  /**
+   * If true, every merge that includes this block fails with an error that does not identify the
+   * cause.
+   */
   readonly isPoisoned: boolean;
-  /** The object cannot be read. */
+  /** Whether the object is corrupt and cannot be read. */
   readonly isDamaged: boolean;
 }
 
@@ -34,10 +37,11 @@ export const TENANTS = ["acme", "globex", "umbrella"] as const;
 const ROW_BYTES = 1_000;
 
 /**
- * Creates the dataset of one tenant.
+ * Creates the metadata for a dataset that holds one tenant's rows.
  *
- * @param rows - at least one.
- * @param maker - version of the code; different versions write different bytes for the same rows.
+ * @param rows - the rows in the dataset. Must not be empty.
+ * @param maker - identifies the code that wrote the dataset. It is included in the checksum, to
+ *   simulate different versions writing different bytes for the same rows.
  */
 export function datasetOf(tenant: string, rows: readonly number[], maker = ""): DatasetMeta {
   const sizeBytes = rows.length * ROW_BYTES;
@@ -74,7 +78,10 @@ export function metaOf(
   };
 }
 
-/** Identifies the bytes of an object. */
+/**
+ * Returns a string, built from the section checksums, that identifies the exact contents of a
+ * block.
+ */
 export function versionOf({ datasets }: BlockMeta): string {
   return datasets.map(({ tenant, sections }) => `${tenant}:${sections.map(({ crc }) => crc).join()}`).join();
 }

@@ -2,13 +2,16 @@ import type { StoredObject } from "./blocks.ts";
 import { wait, type Steps } from "./steps.ts";
 import type { World } from "./world.ts";
 
-/** Called for every change of an object at the moment it takes effect. */
+/** An observer that is notified at the moment each put or delete takes effect in the bucket. */
 export interface BucketObserver {
   put(key: string, object: StoredObject, before: StoredObject | undefined): void;
   deleted(key: string, object: StoredObject): void;
 }
 
-/** The operation failed, or its response was lost. It is unknown whether it took effect. */
+/**
+ * The result of an operation that failed or whose response was lost. The caller cannot tell whether
+ * the operation took effect.
+ */
 export const IN_DOUBT = Symbol("in doubt");
 export type InDoubt = typeof IN_DOUBT;
 
@@ -17,14 +20,15 @@ const TIMEOUT_MS = 5_000;
 const ATTEMPTS = 4;
 
 /**
- * Objects by key. Every operation takes effect at one moment between request and response, or
- * never.
+ * A simulated object store with atomic operations. A successful operation takes effect at some
+ * point between its request and its response. A failed operation may still take effect, even after
+ * the caller has given up.
  */
 export class Bucket {
   readonly objects = new Map<string, StoredObject>();
   readonly #world: World;
   readonly #observer: BucketObserver;
-  /** No operation succeeds before this time. */
+  /** When the current simulated outage ends. All operations fail until then. */
   outageUntilMs = 0;
 
   constructor(world: World, observer: BucketObserver) {
@@ -41,7 +45,7 @@ export class Bucket {
     });
   }
 
-  /** @returns undefined when there is no such object. */
+  /** Reads an object. Returns undefined if the key does not exist. */
   *get(key: string): Steps<StoredObject | undefined | InDoubt> {
     return yield* this.#operation(() => this.objects.get(key));
   }
@@ -63,9 +67,10 @@ export class Bucket {
   }
 
   /**
-   * Retries an operation.
+   * Runs an operation, retrying with exponential backoff while its outcome is in doubt.
    *
-   * @param withinMs - time limit, which also counts while the caller is frozen.
+   * @param withinMs - how long to keep retrying. Any time that the caller spends frozen counts
+   *   toward this limit.
    */
   *retried<T>(operation: () => Steps<T | InDoubt>, withinMs = Infinity): Steps<T | InDoubt> {
     const untilMs = this.#world.queue.nowMs + withinMs;
@@ -83,8 +88,8 @@ export class Bucket {
       const isOut = isRough && queue.nowMs < this.outageUntilMs;
       const kind = isRough ? dice.next() / swarm.bucketErrorRate : Infinity;
       const delayMs = dice.exponential(swarm.bucketDelayMs);
-      // Half of the failed operations never take effect. The others do, some only after the caller
-      // has given up.
+      // A `kind` below 1 means that the operation fails. Half of these failures have no effect. The
+      // other half do take effect, sometimes after the caller has already timed out.
       if (isOut || kind < 0.5) {
         queue.after(delayMs, () => resume(IN_DOUBT));
       } else if (kind < 0.75) {

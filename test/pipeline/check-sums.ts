@@ -7,8 +7,9 @@ import { timeOfRow } from "./rows.ts";
 import { bucketsOf, type SummedRows } from "./summed-rows.ts";
 
 /**
- * Checks P11 for a new tier block: its rows stand for exactly the rows of its sources in the same
- * interval, without deleted ones. A row must not have been summed after it was deleted.
+ * Checks that a new tier block was summed correctly (invariant P11). Each of its rows must
+ * represent exactly the source rows from the same series and interval, excluding any rows that were
+ * already deleted.
  */
 export function checkSums(
   { meta, rows }: BlockObject,
@@ -36,9 +37,10 @@ export function checkSums(
 }
 
 /**
- * Finds the rows of an interval that are in a summed row.
+ * Returns the source rows that went into a summed row. Throws if the sum omits a row that was not
+ * deleted, or includes a row that it should not.
  *
- * @param parts - the pushed rows that it stands for.
+ * @param parts - the originally pushed rows that the summed row represents.
  */
 function keptOf(
   rows: readonly number[],
@@ -63,7 +65,10 @@ function keptOf(
   return kept;
 }
 
-/** Subtracts numbers, which can occur several times; undefined when some of `taken` are missing. */
+/**
+ * Removes one occurrence of each element of `taken` from a copy of `from` (multiset subtraction).
+ * Returns undefined if any element is not found.
+ */
 function minus(from: readonly number[], taken: readonly number[]): number[] | undefined {
   const left = [...from];
   for (const one of taken) {

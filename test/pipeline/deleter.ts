@@ -13,22 +13,27 @@ export interface DeleterDeps {
   readonly deletions: DeletionBook;
   /** Returns whether a worker is currently merging blocks. */
   readonly isMerging: () => boolean;
-  /** Returns a tenant whose days are currently being summed. */
+  /** Returns a tenant for which a worker is currently running a tier job, if there is one. */
   readonly tenantOfSums: () => string | undefined;
 }
 
 const HOUR_MS = 3_600_000;
 const TRIES = 4;
 /**
- * The deleter waits up to this long for a merge to start, so that its deletion arrives in the
- * middle of one.
+ * How long the deleter waits for a merge to start when it wants a deletion to race with that merge.
  */
 const MAX_WAIT_S = 120;
-/** Interval for checking whether a day is being summed. That is rarer than a merge. */
+/**
+ * How often the deleter checks for a running tier job. The interval is long because tier jobs are
+ * much rarer than ordinary merges.
+ */
 const SUMS_LOOK_MS = 20_000;
 const MAX_SUMS_LOOKS = 540;
 
-/** Tenants that delete profiles: all of them, those in a time range, or those of some pods. */
+/**
+ * Simulates tenants that request deletions. A request can cover all of a tenant's profiles, a time
+ * range, or specific pods.
+ */
 export class Deleter {
   readonly #deps: DeleterDeps;
   readonly #machine: Machine;
@@ -71,7 +76,7 @@ export class Deleter {
     }
   }
 
-  /** Sends a request, and repeats it if there is no response. */
+  /** Sends a deletion request, retrying if there is no response. */
   *#delete(request: DeletionRequest): Steps<void> {
     const { deletions, metastore, world } = this.#deps;
     for (let attempt = 0; attempt < TRIES; attempt++) {
@@ -87,7 +92,10 @@ export class Deleter {
     }
   }
 
-  /** Draws a request to delete some of a tenant's rows, however old they are. */
+  /**
+   * Generates a request that deletes all of a tenant's rows for one random pod, regardless of their
+   * age.
+   */
   #drawOf(tenant: string): DeletionRequest {
     const matchers = [{ name: POD_LABEL, operator: "=" as const, value: podName(this.#dice.integer(0, 2)) }];
     return { ...this.#draw(), tenant, matchers, startMs: 0, endMs: 0 };

@@ -4,23 +4,26 @@ import { isCovered } from "./rows.ts";
 
 /** Tracks which deletions were applied, and which were acknowledged to their tenants. */
 export class DeletionBook {
-  /** By number: all deletions that were ever applied. */
+  /** Every deletion that has ever been applied, keyed by deletion number. */
   readonly #applied = new Map<number, Deletion>();
   readonly #acknowledged = new Set<number>();
 
-  /** Updates the deletions in force after an entry was applied. */
+  /**
+   * Copies the current state of each deletion from the metastore's table. Call this after applying
+   * a log entry.
+   */
   noteApplied(table: DeletionTable): void {
     for (const deletion of table.all()) this.#applied.set(deletion.number, deletion);
   }
 
-  /** Records that a tenant got the response. */
+  /** Records that the tenant has received the acknowledgement for a deletion. */
   acknowledged(number: number): void {
     this.#acknowledged.add(number);
   }
 
   /**
-   * Returns the acknowledged deletions in force. Queries that start now must not see what they
-   * cover.
+   * Returns a tenant's deletions that have been acknowledged and are still active. A query that
+   * starts now must not return any rows that these deletions cover.
    */
   acknowledgedNow(tenant: string): readonly Deletion[] {
     return this.#ofTenant(tenant).filter(
@@ -28,15 +31,19 @@ export class DeletionBook {
     );
   }
 
-  /** Whether a row may be missing because any deletion covers it, in force or not. */
+  /**
+   * Returns whether a row is allowed to be missing, which is the case if any active or expired
+   * deletion covers it.
+   */
   mayBeGone(tenant: string, row: number, upTo = Infinity): boolean {
     return this.#ofTenant(tenant).some((deletion) => deletion.number <= upTo && isCovered(row, deletion));
   }
 
   /**
-   * Whether a row must be missing because a deletion in force covers it.
+   * Returns whether a row is required to be missing, which is the case if an active deletion covers
+   * it.
    *
-   * @param upTo - highest deletion number to consider.
+   * @param upTo - the highest deletion number to consider.
    */
   mustBeGone(tenant: string, row: number, upTo = Infinity): boolean {
     return this.#ofTenant(tenant).some(

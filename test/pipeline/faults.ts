@@ -16,10 +16,13 @@ export interface FaultDeps {
 }
 
 const MINUTE_MS = 60_000;
-/** A leader that is frozen for longer is replaced. */
+/**
+ * The simulated election timeout. Freezing the leader for longer than this triggers a leader
+ * change.
+ */
 const ELECTION_MS = 10_000;
 
-/** Injects external faults until it is stopped. */
+/** Injects random faults into the metastore nodes and the bucket until it is stopped. */
 export class Faults {
   readonly #deps: FaultDeps;
 
@@ -38,7 +41,10 @@ export class Faults {
     });
   }
 
-  /** Stops all faults, and sets the clocks to the correct time, or to log time if that is later. */
+  /**
+   * Ends all ongoing faults and restarts any crashed nodes. Each node's clock is reset to the true
+   * time or the log time, whichever is later.
+   */
   end(): void {
     const { log, bucket, world } = this.#deps;
     bucket.outageUntilMs = 0;
@@ -69,7 +75,8 @@ export class Faults {
         this.#freeze(node, 1_000 * 10_000 ** dice.next());
         break;
       case "change-leader":
-        // Usually waits for the worst moment, which is the next registration.
+        // Most of the time, postpone the leader change until the worst possible moment: while the
+        // next block registration is in flight.
         if (dice.chance(0.2)) this.#changeLeader();
         else log.ambush(() => this.#changeLeader());
         break;
@@ -117,7 +124,7 @@ export class Faults {
     });
   }
 
-  /** Damages or removes the object of a registered block. */
+  /** Picks a random registered block, and corrupts or removes its object in the bucket. */
   #harm(kind: "damage-object" | "lose-object"): void {
     const { bucket, ledger, world } = this.#deps;
     const ids = [...ledger.live.keys()];

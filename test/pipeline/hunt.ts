@@ -3,8 +3,8 @@ import { parseArgs } from "node:util";
 import { runSeed } from "./run-seed.ts";
 
 /**
- * Runs seeds until one fails, and prints the failure as JSON. Started by `simulate:pipeline
- * --planted` with a bug planted.
+ * Runs the simulation with successive seeds until one fails, and prints the result as JSON.
+ * `simulate:pipeline --planted` launches this script once for each planted bug.
  */
 const { values } = parseArgs({
   options: {

@@ -21,11 +21,13 @@ export interface JobDeps {
 }
 
 const MEAN_MERGE_MS = 5_000;
-/** Summing a day takes longer than a merge. */
+/**
+ * The mean duration of a tier job. Summing a whole day of data takes longer than an ordinary merge.
+ */
 const MEAN_SUM_MS = 120_000;
 const STORAGE: JobOutcome = { type: "returned", why: "storage" };
 
-/** Executes a job like `JobRunner`. */
+/** Executes a job, simulating the production `JobRunner`. */
 export function runJob(job: Job, deps: JobDeps): Steps<JobOutcome> {
   return job.type === "compaction" ? compact(job, deps) : deleteObjects(job, deps);
 }

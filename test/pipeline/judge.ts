@@ -17,12 +17,18 @@ import type { Entry, LogObserver, ReplicatedLog } from "./replicated-log.ts";
 import { TierJudge } from "./tier-judge.ts";
 import type { World } from "./world.ts";
 
-/** Number of commands between checks of all blocks, which are slow. */
+/**
+ * How many commands are applied between full checks of the index. A full check visits every block,
+ * so it is too slow to run after each command.
+ */
 const LOOK_EVERY = 20;
 /** A command that changes blocks counts as this many commands toward {@link LOOK_EVERY}. */
 const CHANGE = 6;
 
-/** Observes everything that happens, and throws as soon as a rule is broken. */
+/**
+ * Observes the replicated log and the bucket, and throws as soon as an invariant is violated. The
+ * invariants P1 to P11 are listed in this folder's README.
+ */
 export class Judge implements LogObserver, BucketObserver {
   readonly #world: World;
   readonly #ledger: Ledger;
@@ -30,7 +36,10 @@ export class Judge implements LogObserver, BucketObserver {
   #bucket!: Bucket;
   #log!: ReplicatedLog;
   #sinceLook = 0;
-  /** Notes on blocks that have already been judged. */
+  /**
+   * The compaction notes (a block's quarantine or solo status) that have already been checked, as
+   * `<block id> <note type>`.
+   */
   readonly #judged = new Set<string>();
 
   constructor(world: World, ledger: Ledger) {
@@ -39,7 +48,9 @@ export class Judge implements LogObserver, BucketObserver {
     this.#tiers = new TierJudge(world, ledger);
   }
 
-  /** Call this once, before anything happens. */
+  /**
+   * Gives the judge access to the bucket and the log. Call this once, before the simulation starts.
+   */
   watch(parts: { bucket: Bucket; log: ReplicatedLog }): void {
     this.#bucket = parts.bucket;
     this.#log = parts.log;
@@ -125,8 +136,9 @@ export class Judge implements LogObserver, BucketObserver {
   }
 
   /**
-   * P10: when a deletion is done, no object contains a covered row of a formerly registered block,
-   * unless it was written again.
+   * Checks that a completed deletion has left none of its rows in the bucket (invariant P10).
+   * Objects that were never registered are exempt, as are objects that were removed and then
+   * uploaded again by a delayed writer.
    */
   #judgeFinished(deletion: Deletion): void {
     const { number, tenant } = deletion;
@@ -141,7 +153,10 @@ export class Judge implements LogObserver, BucketObserver {
     }
   }
 
-  /** P9: checks that an orphan may be removed. */
+  /**
+   * Returns a callback to run after an orphan sweep command has been applied. The callback checks
+   * that every object newly declared an orphan is safe to remove (invariant P9).
+   */
   #sweeping(state: MetastoreState, ids: readonly string[]): (result: CommandResult) => void {
     const { seen, swarm } = this.#world;
     const { compaction } = state;
@@ -164,7 +179,7 @@ export class Judge implements LogObserver, BucketObserver {
     };
   }
 
-  /** P8: only faulty blocks are quarantined. */
+  /** Checks that only faulty blocks have been quarantined (invariant P8). */
   #judgeNotes({ notes }: Compaction): void {
     for (const [id, note] of notes.all()) {
       const key = `${id} ${note.type}`;
@@ -181,7 +196,11 @@ export class Judge implements LogObserver, BucketObserver {
     }
   }
 
-  /** Checks P2, P3 and P6 for the blocks that an entry may have changed. */
+  /**
+   * Updates the ledger with the blocks that a log entry added or removed. This checks that no data
+   * was lost or duplicated (P2), that each new block matches its object (P3), and that no removed
+   * block has come back (P6).
+   */
   #changed(
     { compaction, deletions, index, lastStampMs }: MetastoreState,
     addedIds: readonly string[],
@@ -191,7 +210,8 @@ export class Judge implements LogObserver, BucketObserver {
     const { gone, live } = this.#ledger;
     const removed = removedIds.filter((id) => live.has(id) && !index.has(id));
     const added: BlockObject[] = [];
-    // Outputs that contain only deleted rows leave the index as soon as they are registered.
+    // Collects the outputs that were registered and then immediately removed from the index, which
+    // happens when all their rows have been deleted.
     const passing: string[] = [];
     for (const id of new Set(addedIds)) {
       const isPassing = !live.has(id) && !gone.has(id) && compaction.tombstones.get(id)?.isOrphan === false;
@@ -218,7 +238,10 @@ export class Judge implements LogObserver, BucketObserver {
     if (passing.length > 0) this.#ledger.changed({ added: [], removed: passing }, nowMs);
   }
 
-  /** Checks P4, and whether the index has the expected content. */
+  /**
+   * Periodically checks that the compaction state is consistent (invariant P4), and that the index
+   * has the same number of blocks as the ledger.
+   */
   #look(state: MetastoreState, isChanged: boolean): void {
     const { index } = state;
     this.#sinceLook += isChanged ? CHANGE : 1;
@@ -239,7 +262,10 @@ export class Judge implements LogObserver, BucketObserver {
     else if (index.has(id)) this.#world.seen.note("late registration found a registered block");
   }
 
-  /** P4: a report from a worker that does not hold the job is refused and changes nothing. */
+  /**
+   * Checks that when a worker reports on a job it does not hold, the metastore rejects the report
+   * without changing anything (invariant P4).
+   */
   #judgeClaims(before: ReadonlyMap<number, Job>, request: PollJobsRequest, result: PollResult): void {
     const { worker, held, reports } = request;
     const isHolder = ({ job: number, token }: WireClaim): boolean => {

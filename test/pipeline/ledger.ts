@@ -9,40 +9,58 @@ import type { SummedRows } from "./summed-rows.ts";
 /** The history of one block. */
 interface BlockLife {
   readonly id: string;
-  /** The object that was first registered. Others may have been written for the same block. */
+  /**
+   * The block's object as it was when first registered. The object in the bucket may have been
+   * overwritten since then.
+   */
   readonly object: BlockObject;
-  /** Stamp of the command that removed the block from the index. */
+  /**
+   * The timestamp of the command that removed the block from the index, or undefined while the
+   * block is still registered.
+   */
   removedMs: number | undefined;
-  /** A fault damaged or removed the object, so the pipeline is not to blame. */
+  /**
+   * Whether an injected fault corrupted or removed the object. If so, the damage does not count as
+   * a bug in the pipeline.
+   */
   isHarmed: boolean;
-  /** The object was removed once. A late writer may store it again. */
+  /**
+   * Whether the object has ever been removed from the bucket. It may exist again if a delayed
+   * writer uploaded it afterwards.
+   */
   isDeleted: boolean;
 }
 
 /**
- * Derives from past events what must be true. A share is the data of one tenant in one segment.
- * From its registration on, it is in exactly one registered block, unless it was completely
- * deleted.
+ * A model of the expected state, which is built from the simulation's events and used to check
+ * invariants.
+ *
+ * The ledger tracks data in shares, where a share is one tenant's data in one segment. Once its
+ * segment is registered, a share must always be in exactly one registered block, unless all its
+ * rows have been deleted.
  */
 export class Ledger {
   /** Registered blocks by id. */
   readonly live = new Map<string, BlockLife>();
-  /** Blocks that left the index, by id. */
+  /** The blocks that have been removed from the index, keyed by ID. */
   readonly gone = new Map<string, BlockLife>();
-  /** Ids of segments whose clients were told that they are stored. */
+  /** The IDs of the segments that have been acknowledged to clients as stored. */
   readonly acknowledged = new Set<string>();
-  /** Objects given up as orphans, with the stamp of the command. */
+  /** Maps the ID of each object that was declared an orphan to the log time of that decision. */
   readonly #givenUp = new Map<string, number>();
   /** Log time at which the object of each block was stored. */
   readonly #putMs = new Map<string, number>();
-  /** Segments that were registered at some time. */
+  /** The IDs of all segments that have ever been registered. */
   readonly registered = new Set<string>();
-  /** By share: the block that contains it. */
+  /**
+   * Maps each share (`segment/tenant`) to the ID of the registered block that currently contains
+   * it.
+   */
   readonly #homes = new Map<string, string>();
   readonly #segments = new Map<string, BlockObject>();
   readonly deletions: DeletionBook = new DeletionBook();
   readonly #sums: SummedRows;
-  /** By tenant and pushed row: the rows of tier blocks into which it was summed. */
+  /** Maps each pushed row (`tenant/row`) to the summed rows that include it. */
   readonly #sumsWith = new Map<string, Set<number>>();
 
   constructor(sums: SummedRows) {
@@ -54,17 +72,23 @@ export class Ledger {
     this.#segments.set(segment.meta.id, segment);
   }
 
-  /** Returns the registered block that contains a share. */
+  /**
+   * Returns the ID of the registered block that currently holds a tenant's data from the given
+   * segment.
+   */
   homeOf(segment: string, tenant: string): string | undefined {
     return this.#homes.get(`${segment}/${tenant}`);
   }
 
-  /** Yields the registered segments with rows of a tenant. */
+  /** Yields the ID of every segment that was ever registered and contains rows for `tenant`. */
   *registeredWith(tenant: string): Generator<string> {
     for (const id of this.registered) if (this.#segments.get(id)?.rows.has(tenant)) yield id;
   }
 
-  /** Checks P2, P3 and P6 for the changes of one command. */
+  /**
+   * Records the blocks that one command added to and removed from the index. Throws if data was
+   * lost or duplicated (invariant P2), or if a removed block was registered again (invariant P6).
+   */
   changed(
     { added, removed }: { added: readonly BlockObject[]; removed: readonly string[] },
     stampMs: number,
@@ -78,18 +102,21 @@ export class Ledger {
     }
   }
 
-  /** Records that waiting clients were told that the segment is stored. */
+  /** Records that a segment was acknowledged to the clients that were waiting for it. */
   acknowledge(id: string): void {
     this.acknowledged.add(id);
     this.#checkGivenUp(id);
   }
 
-  /** Records a new object. `logMs` is the log time. */
+  /** Records that a new object was written to the bucket at log time `logMs`. */
   stored(id: string, logMs: number): void {
     this.#putMs.set(id, logMs);
   }
 
-  /** P9: an object is given up as an orphan. */
+  /**
+   * Records that the metastore declared an object to be an orphan, and checks that it was safe to
+   * do so (invariant P9).
+   */
   gaveUp(id: string, stampMs: number, graceMs: number): void {
     this.#givenUp.set(id, stampMs);
     this.#checkGivenUp(id);
@@ -98,17 +125,21 @@ export class Ledger {
     if (this.live.has(id)) throw new Violation("P9", `the registered block ${id} was given up`);
   }
 
-  /** An acknowledged segment may be given up only if it was registered before. */
+  /**
+   * Throws if an acknowledged segment was declared an orphan without ever having been registered,
+   * since that would lose its data.
+   */
   #checkGivenUp(id: string): void {
     if (this.#givenUp.has(id) && this.acknowledged.has(id) && !this.registered.has(id))
       throw new Violation("P9", `the segment ${id} was acknowledged, but was given up`);
   }
 
   /**
-   * P3 and P5: an object is removed.
+   * Records that an object was removed from the bucket. Throws if its block is still registered
+   * (invariant P3), or if the object was removed too soon (invariant P5).
    *
-   * @param logMs - log time.
-   * @param delayMs - minimum time since the block left the index.
+   * @param logMs - the current log time.
+   * @param delayMs - how long an object must be kept after its block is removed from the index.
    */
   deleted(id: string, logMs: number, delayMs: number): void {
     if (this.live.has(id)) throw new Violation("P3", `the object of the registered block ${id} was removed`);
@@ -121,7 +152,10 @@ export class Ledger {
     if (ageMs < delayMs) throw new Violation("P5", `the object of ${id} was removed after ${ageMs} ms`);
   }
 
-  /** P3: an object is overwritten. */
+  /**
+   * Called when an object is overwritten. Throws if this changes the contents of a registered block
+   * (invariant P3).
+   */
   overwritten({ meta }: BlockObject): void {
     const life = this.live.get(meta.id);
     const isOther =
@@ -179,8 +213,9 @@ export class Ledger {
   }
 
   /**
-   * Whether a pushed row may be missing because a deletion covers it, or a row into which it was
-   * summed. The two can differ, since a summed row has the time of the latest row in it.
+   * Returns whether a pushed row is allowed to be missing. This is the case if a deletion covers
+   * either the row itself or a summed row that includes it. We have to check both because a summed
+   * row takes the timestamp of its latest input, and so can fall into a different time range.
    */
   mayBeGone(tenant: string, row: number): boolean {
     const sums = this.#sumsWith.get(`${tenant}/${row}`) ?? [];
@@ -193,7 +228,10 @@ export class Ledger {
     return rows.every((row) => this.mayBeGone(tenant, row));
   }
 
-  /** Checks P10 and P11 for a tier block, which is made from registered blocks. */
+  /**
+   * Checks a summed block against its source blocks. It must contain no deleted rows (invariant
+   * P10), and must account for all the remaining source rows (invariant P11).
+   */
   #checkSummed(object: BlockObject): void {
     const { id, origin, tenant } = object.meta;
     const rows = object.rows.get(tenant) ?? [];
@@ -219,8 +257,8 @@ export class Ledger {
   }
 
   /**
-   * Checks that a block contains each row of its segments once, except those covered by the
-   * deletions that it names as applied.
+   * Checks that a block contains every row from its source segments exactly once. The only
+   * exceptions are rows covered by a deletion that the block's metadata lists as applied.
    */
   #checkRows({ meta, rows, segments }: BlockObject): void {
     const applied = meta.origin?.deletionsApplied ?? 0;
@@ -242,7 +280,7 @@ export class Ledger {
   }
 }
 
-/** Returns all shares in a block. */
+/** Returns a `segment/tenant` key for each share of data that a block contains. */
 function sharesOf({ meta, rows, segments }: BlockObject): string[] {
   if (meta.level === 0) return [...rows.keys()].map((tenant) => `${meta.id}/${tenant}`);
   return [...segments].map((segment) => `${segment}/${meta.tenant}`);

@@ -15,17 +15,19 @@ export interface MergedObjects {
   readonly summedRows: number;
 }
 
-/** The code that executes a merge. */
+/** Describes the software version of the worker that runs a merge. */
 export interface MergeCode {
-  /** Version of the code. Each version writes different bytes. */
+  /** The name of the version. Different versions write different bytes for the same rows. */
   readonly maker: string;
-  /** Maps summed rows to their parts; absent in versions without tiers. */
+  /**
+   * Creates summed rows and tracks their inputs. Undefined if this version does not support tiers.
+   */
   readonly sums: SummedRows | undefined;
 }
 
 /**
- * Merges the sources of a job. Plan and ids come from the production code; rows are sets of
- * numbers.
+ * Simulates merging a job's source blocks. The merge plan and the output block IDs are computed by
+ * production code, but the data being merged is just sets of row numbers.
  */
 export function mergeObjects(
   job: Pick<CompactionJob, "sources" | "deletions" | "outputLevel">,
@@ -77,7 +79,10 @@ export function mergeObjects(
   return { outputs, repeatedRows, deletedRows, summedRows };
 }
 
-/** Treats each row as a series of its own. */
+/**
+ * Filters out the rows that the deletions cover. `deletedSpans` works on series, so we present each
+ * row to it as a separate series.
+ */
 function withoutDeleted(rows: readonly number[], deletions: readonly CompiledDeletion[]): readonly number[] {
   const spans = deletedSpans(
     rows.length,

@@ -22,19 +22,24 @@ import type { ReplicatedLog } from "./replicated-log.ts";
 import { wait, type Steps } from "./steps.ts";
 import type { World } from "./world.ts";
 
-/** A block as returned to a query. */
+/** A block returned by a metadata query, along with the deletions that apply to it. */
 export interface FoundBlock {
   readonly meta: BlockMeta;
   readonly deletions: readonly DataDeletion[];
 }
 
-/** The response that a client got. `unavailable` means that the outcome is unknown. */
+/**
+ * The result of a call, as seen by the client. With `unavailable`, the client cannot tell whether
+ * the call took effect.
+ */
 export type Answer<T> = { readonly type: "answered"; readonly value: T } | { readonly type: "unavailable" };
 
 const UNAVAILABLE = { type: "unavailable" } as const;
 const LETTERS_AT_ONCE = 64;
 
-/** The services of the metastore nodes, and the network to them. */
+/**
+ * Simulates the metastore's RPC services, and the network between the metastore and its clients.
+ */
 export class Metastore {
   readonly #world: World;
   readonly #log: ReplicatedLog;
@@ -71,7 +76,7 @@ export class Metastore {
     });
   }
 
-  /** Works like `BlockRegistry`. */
+  /** Registers blocks, simulating the production `BlockRegistry`. */
   *addBlocks(
     node: MetaNode,
     blocks: readonly WireBlockMeta[],
@@ -101,7 +106,7 @@ export class Metastore {
     return { type: "answered", value: [...refusals, ...proposed.result.refusals] };
   }
 
-  /** Works like `JobBroker`. */
+  /** Handles a worker's poll for jobs, simulating the production `JobBroker`. */
   *pollJobs(node: MetaNode, request: PollJobsRequest): Steps<Answer<PollJobsResponse>> {
     const { compaction } = this.#world.swarm;
     const about = { type: "poll" as const, request };
@@ -118,9 +123,10 @@ export class Metastore {
   }
 
   /**
-   * Works like `DeletionRegistry`.
+   * Handles a deletion request, simulating the production `DeletionRegistry`.
    *
-   * @returns the number of the deletion, or undefined when a limit is reached.
+   * @returns the number assigned to the deletion, or undefined if the request was rejected because
+   *   of a limit.
    */
   *requestDeletion(node: MetaNode, request: DeletionRequest): Steps<Answer<number | undefined>> {
     const proposed = yield* this.#log.propose(node, { type: "deletion" }, (envelope) =>
@@ -132,8 +138,8 @@ export class Metastore {
   }
 
   /**
-   * Returns the blocks of a tenant and the deletions that affect them, from a state with everything
-   * committed so far.
+   * Returns a tenant's blocks and the deletions that apply to them. It first waits for the node to
+   * apply every entry committed so far.
    */
   *blocksOf(node: MetaNode, tenant: string): Steps<Answer<readonly FoundBlock[]>> {
     const { committed } = this.#log;
@@ -151,7 +157,10 @@ export class Metastore {
     };
   }
 
-  /** Lets the leader register dead letters, like `recoverDeadLetters`. */
+  /**
+   * Periodically registers the segments in dead letters while `node` is the leader. This simulates
+   * the production `recoverDeadLetters`.
+   */
   *recoverUntilCrash(node: MetaNode): Steps<void> {
     for (;;) {
       if (this.#log.leader === node) yield* this.#recover(node);
@@ -168,7 +177,13 @@ export class Metastore {
     }
   }
 
-  /** @returns false after a failure; the next round starts over. */
+  /**
+   * Registers the segments in a batch of dead letters, and deletes the letters that are no longer
+   * needed.
+   *
+   * @returns false if a read or the registration failed. The next recovery pass then starts again
+   *   from the beginning.
+   */
   *#registerLetters(node: MetaNode, keys: readonly string[]): Steps<boolean> {
     const bucket = this.#bucket;
     const letters: { key: string; block: WireBlockMeta }[] = [];

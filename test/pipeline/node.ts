@@ -12,7 +12,7 @@ interface Snapshot {
   readonly applied: number;
 }
 
-/** A metastore node: the production state on a machine whose clock is wrong. */
+/** A simulated metastore node. It runs the production state machine with a skewed clock. */
 export class MetaNode {
   readonly machine: Machine;
   readonly clock: SkewedClock;
@@ -37,7 +37,7 @@ export class MetaNode {
     return this.isUp && !this.machine.isFrozen;
   }
 
-  /** Called after an entry was applied. */
+  /** Records that one more log entry has been applied, and takes a snapshot if one is due. */
   advance(): void {
     this.applied++;
     if (this.applied % SNAPSHOT_ENTRIES === 0) {
@@ -50,7 +50,7 @@ export class MetaNode {
     this.machine.crash();
   }
 
-  /** Starts from the last snapshot. */
+  /** Starts the node and restores its state from the latest snapshot, if there is one. */
   start(): void {
     this.isUp = true;
     this.leaderClock = new LeaderClock(this.clock, () => {});

@@ -9,13 +9,12 @@ import { runSeed } from "./run-seed.ts";
 
 const run = promisify(execFile);
 
-/** A short run. `npm run simulate:pipeline` does long ones. */
+/** The number of seeds in this short run. Use `npm run simulate:pipeline` for longer runs. */
 const SEEDS = 100;
 const TIMEOUT_MS = 240_000;
 
 describe("the simulated pipeline with faults", () => {
-  // Runs in its own process, where the sources are executed without a transform and therefore
-  // faster.
+  // Run the simulator in a separate process, because it is faster without Jest's source transform.
   it(
     "breaks no rule, and covers all required events",
     async () => {

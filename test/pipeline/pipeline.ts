@@ -25,10 +25,13 @@ import { World } from "./world.ts";
 import { Writer, type Clients } from "./writer.ts";
 
 const HOUR_MS = 3_600_000;
-/** Much longer than any client waits for a response. */
+/**
+ * An acknowledgement that takes longer than this is treated as never received. Any real client
+ * would have given up much earlier.
+ */
 const PATIENCE_MS = 10 * 60_000;
 
-/** Connects all parts of a run. */
+/** Creates and wires together all the simulated components for one run. */
 export class Pipeline implements Clients {
   readonly world: World;
   readonly ledger: Ledger;
@@ -75,7 +78,10 @@ export class Pipeline implements Clients {
     this.#faults.start();
   }
 
-  /** Ends all faults and pushes. */
+  /**
+   * Stops injecting faults and generating pushes, so that the pipeline can finish its remaining
+   * work.
+   */
   calm(): void {
     this.world.isRough = false;
     this.world.trace(() => "the faults end");
@@ -102,7 +108,10 @@ export class Pipeline implements Clients {
     return Array.from({ length: count }, () => rowAt(trueMs - lateMs - oldMs, ++this.#rowCount));
   }
 
-  /** P7: returns what is still unfinished; undefined when everything is done. */
+  /**
+   * Describes a piece of work that is still unfinished, or returns undefined if there is none.
+   * Invariant P7 requires all work to finish once the faults have stopped.
+   */
   unsettled(): string | undefined {
     const { nodes, entries, logMs } = this.log;
     if (this.#writers.some(({ openCount }) => openCount > 0)) return "a writer is busy";
@@ -129,7 +138,7 @@ export class Pipeline implements Clients {
     return left && `the object of ${left.meta.id} is an orphan that was not removed`;
   }
 
-  /** Checks what must be true when everything is done. */
+  /** Checks the invariants that must hold at the end of a run, after all work has finished. */
   judgeEnd(): void {
     const { ledger } = this;
     const lost = [...ledger.acknowledged].find((id) => !ledger.registered.has(id));
@@ -151,7 +160,10 @@ export class Pipeline implements Clients {
     }
   }
 
-  /** P10: no readable object contains deleted data. */
+  /**
+   * Checks that a block contains no deleted rows (invariant P10). Quarantined blocks are exempt,
+   * because compaction cannot rewrite them.
+   */
   #judgeDeleted({ meta, rows }: BlockObject): void {
     const [{ state }] = this.log.nodes as [MetaNode];
     if (state.compaction.notes.isQuarantined(meta.id)) return;
@@ -173,8 +185,9 @@ export class Pipeline implements Clients {
   }
 
   /**
-   * Whether an unknown object may remain: it is older than the index, a job may still register it,
-   * or it was stored again while its tombstone is remembered.
+   * Returns whether an unregistered object is allowed to stay in the bucket. This is the case if
+   * the object might predate the index, if a job could still register it, or if it was uploaded
+   * again while the metastore still has its tombstone.
    */
   #mayStay({ meta }: BlockObject): boolean {
     const { orphans, tombstones } = this.log.nodes[0]!.state.compaction;
@@ -195,7 +208,7 @@ function isMergingIn({ compaction }: MetastoreState): boolean {
   return Array.from(compaction.jobs.all()).some(({ type, worker }) => type === "compaction" && worker !== "");
 }
 
-/** Returns a tenant whose days are currently being summed. */
+/** Returns a tenant for which a worker is currently running a tier job, if there is one. */
 function summedIn(nodes: readonly MetaNode[]): string | undefined {
   for (const { state } of nodes) {
     for (const job of state.compaction.jobs.all()) {

@@ -1,8 +1,8 @@
 import type { SourceEdit } from "../../services/metastore/test/simulation/source-edit.ts";
 
 /**
- * A known bug that the simulated pipeline must find. Each one changes one or two places in the
- * production code.
+ * A bug that is deliberately introduced to prove that the simulation detects it. Each bug consists
+ * of a few small edits, usually to production code.
  */
 export interface PlantedBug {
   readonly name: string;
@@ -495,7 +495,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   },
 ];
 
-/** Returns the edits that plant a bug; undefined when there is no such bug. */
+/** Returns the source edits that plant the named bug, or undefined if no bug has that name. */
 export function editsOf(name: string): readonly SourceEdit[] | undefined {
   return PLANTED_BUGS.find((candidate) => candidate.name === name)?.edits;
 }

@@ -21,10 +21,16 @@ export interface ReaderDeps {
 
 /** Maximum duration of a query, in log time. */
 const QUERY_MS = 10 * 60_000;
-/** Number of objects to read per query; a sample is enough. */
+/**
+ * The maximum number of blocks that a simulated query reads. Checking a random sample of its blocks
+ * is sufficient.
+ */
 const MAX_READS = 8;
 
-/** Queries the metastore for blocks, and reads them much later. */
+/**
+ * Simulates slow queries, which get a list of blocks from the metastore and then take minutes to
+ * read them.
+ */
 export class Reader {
   readonly #machine: Machine;
   readonly #deps: ReaderDeps;
@@ -67,8 +73,9 @@ export class Reader {
   }
 
   /**
-   * Checks P2 and P10 for a query: every row registered before it started is in exactly one block,
-   * and no row deleted before is visible.
+   * Checks the blocks that a query found. Every row registered before the query started must be in
+   * exactly one block (invariant P2), and rows deleted before the query started must not be visible
+   * (invariant P10).
    */
   #checkComplete(
     tenant: string,
@@ -77,9 +84,9 @@ export class Reader {
   ): void {
     const { ledger, world } = this.#deps;
     const found = new Map<string, string>();
-    /** Rows of the blocks. */
+    /** The rows that the query can see after deletions have been applied. */
     const visible = new Set<number>();
-    /** The pushed rows that they stand for. */
+    /** The visible rows, with each summed row expanded into the pushed rows that it represents. */
     const pushed = new Set<number>();
     for (const { meta, deletions } of blocks) {
       const { id } = meta;
@@ -100,10 +107,11 @@ export class Reader {
         for (const part of world.sums.partsOf(row)) pushed.add(part);
       }
     }
-    // Rows that were deleted meanwhile may be missing.
+    // An expected row is allowed to be missing if it was deleted after the query started.
     const missing = expected.find((row) => !pushed.has(row) && !ledger.mayBeGone(tenant, row));
     if (missing !== undefined) throw new Violation("P2", `a query for ${tenant} did not find row ${missing}`);
-    // A deletion that ended meanwhile covers nothing any more.
+    // Ignore deletions that have expired since the query started, because they no longer hide any
+    // rows.
     const now = new Set(ledger.deletions.acknowledgedNow(tenant).map(({ number }) => number));
     for (const row of visible) {
       const deletion = deleted.find((one) => now.has(one.number) && isCovered(row, one));
@@ -115,7 +123,10 @@ export class Reader {
     }
   }
 
-  /** P5: all objects of a query exist for as long as it may run. */
+  /**
+   * Reads a block and checks that its object is still there. Objects must be kept for as long as a
+   * query that found them could still be running (invariant P5).
+   */
   *#read(block: BlockMeta, startMs: number): Steps<void> {
     const { bucket, ledger, log, world } = this.#deps;
     const object = yield* bucket.get(keyOf(block));

@@ -14,7 +14,9 @@ export type Proposed =
   | { readonly type: "not-leader" }
   | { readonly type: "in-doubt" };
 
-/** Summary of a command, so that judging it needs no decoding. */
+/**
+ * A summary of a command, which lets the invariant checks inspect the command without decoding it.
+ */
 export type About =
   | { readonly type: "blocks"; readonly ids: readonly string[] }
   | { readonly type: "orphans"; readonly ids: readonly string[] }
@@ -31,7 +33,8 @@ export interface Entry {
 }
 
 /**
- * Called before an entry is applied for the first time. The returned function is called afterwards.
+ * Observes log entries as they are applied. `applying` is called just before the first node applies
+ * an entry, and the callback that it returns is then called with the result.
  */
 export interface LogObserver {
   applying(state: MetastoreState, entry: Entry): (result: CommandResult) => void;
@@ -41,9 +44,9 @@ const DIGEST_EVERY = 8;
 const NANOS_PER_MS = 1_000_000n;
 
 /**
- * Simulates the log that Raft would produce: one order, one leader at a time, and committed entries
- * are permanent. Nodes apply entries late, each at its own pace. When the leader changes,
- * uncommitted entries are kept or lost.
+ * Simulates the guarantees of a Raft log: entries are totally ordered, there is one leader at a
+ * time, and committed entries are never lost. Each node applies entries with its own random lag.
+ * Uncommitted entries may or may not survive a leader change.
  */
 export class ReplicatedLog {
   readonly entries: Entry[] = [];
@@ -54,9 +57,12 @@ export class ReplicatedLog {
   #committed = 0;
   /** Highest number of entries that any node has applied. */
   #firstApplied = 0;
-  /** Latest stamp that was applied on any node. */
+  /** The current log time, which is the latest timestamp of any entry applied so far. */
   logMs = 0;
-  /** Called once, between the proposal and the commit of the next registration. */
+  /**
+   * A one-shot callback that runs after the next block registration is proposed, but before it is
+   * committed.
+   */
   #ambush: (() => void) | undefined;
   readonly #waiting = new Map<number, { node: MetaNode; done: (proposed: Proposed) => void }>();
   readonly #pumping = new Set<MetaNode>();
@@ -101,12 +107,18 @@ export class ReplicatedLog {
     });
   }
 
-  /** Calls `strike` between the proposal and the commit of the next registration. */
+  /**
+   * Schedules `strike` to run after the next block registration is proposed, but before it is
+   * committed.
+   */
   ambush(strike: () => void): void {
     this.#ambush = strike;
   }
 
-  /** Removes the leader. After a while another node takes over, or the same one again. */
+  /**
+   * Deposes the current leader and elects a leader again after `leaderlessMs`. The same node may be
+   * re-elected.
+   */
   changeLeader(leaderlessMs: number, next: () => MetaNode | undefined): void {
     const { queue, streams, seen } = this.#world;
     const { leader } = this;
@@ -125,7 +137,7 @@ export class ReplicatedLog {
     queue.after(leaderlessMs, () => this.#elect(next));
   }
 
-  /** Lets a node apply committed entries. */
+  /** Makes a node apply its backlog of committed entries, one at a time and with random delays. */
   pump(node: MetaNode): void {
     if (this.#pumping.has(node) || !node.isUp || node.applied >= this.#committed) return;
     if (node.machine.isFrozen) {
@@ -134,7 +146,7 @@ export class ReplicatedLog {
     }
     this.#pumping.add(node);
     const { queue, streams, swarm } = this.#world;
-    // The leader usually has the entries in memory.
+    // The leader applies entries faster than the followers, because it usually has them in memory.
     const lagMs = this.leader === node ? swarm.applyLagMs / 10 : swarm.applyLagMs;
     queue.after(streams.net.exponential(lagMs), () => {
       this.#pumping.delete(node);
@@ -156,7 +168,8 @@ export class ReplicatedLog {
   }
 
   #commit(position: number): void {
-    // Another entry may have taken this position since, and is committed by its own event.
+    // The log may have changed since this commit was scheduled. If the entry was dropped, there is
+    // nothing to do, because any entry that replaces it schedules its own commit.
     if (position > this.entries.length || position <= this.#committed || !this.leader) return;
     this.#committed = position;
     for (const node of this.nodes) this.pump(node);
@@ -183,7 +196,10 @@ export class ReplicatedLog {
     waiting.done({ type: "applied", result });
   }
 
-  /** Checks P1. */
+  /**
+   * Periodically checks that nodes that have applied the same entries have identical state
+   * (invariant P1).
+   */
   #compare({ name, state, applied }: MetaNode, entry: Entry): void {
     if (applied % DIGEST_EVERY !== 0) return;
     const digest = state.digest();

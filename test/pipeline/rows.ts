@@ -1,11 +1,17 @@
 import type { DataDeletion } from "@hearth/deletions";
 import type { Labels } from "@hearth/labels";
 
-/** Rows are numbers. The lower 20 bits are a counter, the others the time. */
+/**
+ * A row is encoded as a single number, with a counter in the low 20 bits and a timestamp in the
+ * remaining bits.
+ */
 const COUNTER = 2 ** 20;
-/** Counter values from here on belong to summed rows. */
+/** The lowest counter value used for summed rows. Pushed rows use the values below it. */
 const FIRST_SUMMED = 2 ** 19;
-/** Time 0 of rows, ten days before the first run, since clients also push old profiles. */
+/**
+ * The epoch for row timestamps. It lies ten days before the start of the simulation, because
+ * clients also push old profiles.
+ */
 const BASE_MS = 1_767_225_600_000 - 10 * 24 * 3_600_000;
 const PODS = 3;
 
@@ -17,16 +23,16 @@ export function rowAt(timeMs: number, counter: number): number {
 }
 
 /**
- * Creates the number of a summed row.
+ * Returns a unique row number for a new summed row with the given time and series.
  *
- * @param count - number of summed rows created before.
+ * @param count - how many summed rows have been created so far.
  */
 export function summedRowAt(timeMs: number, series: number, count: number): number {
   const first = rowAt(timeMs, FIRST_SUMMED + count * PODS);
   return first + ((series - (first % PODS) + PODS) % PODS);
 }
 
-/** Returns the series of a row, which is the number of its pod. */
+/** Returns the index of the series that a row belongs to. There is one series per pod. */
 export function seriesOf(row: number): number {
   return row % PODS;
 }
@@ -46,7 +52,10 @@ export function labelsOfRow(row: number): Labels {
   ];
 }
 
-/** Whether a deletion covers a row. A naive implementation that the rules are based on. */
+/**
+ * Returns whether a deletion covers a row. This deliberately naive implementation serves as the
+ * reference for the invariant checks.
+ */
 export function isCovered(row: number, { matchers, startMs, endMs }: DataDeletion): boolean {
   const timeMs = timeOfRow(row);
   if (timeMs < startMs || timeMs >= endMs) return false;

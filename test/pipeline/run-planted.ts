@@ -6,18 +6,21 @@ import { PLANTED_BUGS } from "./planted-bugs.ts";
 
 const run = promisify(execFile);
 
-/** Shared with the simulated metastore group. */
+/** The preload script that plants a bug. It is shared with the metastore's own simulator. */
 const PLANT = join(import.meta.dirname, "../../services/metastore/test/simulation/plant.ts");
 
 export interface Hunted {
   readonly bug: string;
   /** Number of seeds that were run. */
   readonly seeds: number;
-  /** The violation that revealed the bug; undefined if none did. */
+  /** The invariant violation that revealed the bug, or undefined if the bug went undetected. */
   readonly caught: string | undefined;
 }
 
-/** Plants each bug in a process of its own, and runs seeds until one fails. */
+/**
+ * For each planted bug, starts a separate process that runs the simulation with successive seeds
+ * until the bug is caught or `maxSeeds` is reached.
+ */
 export async function* huntPlanted(maxSeeds: number, only?: string): AsyncGenerator<Hunted> {
   const file = (name: string): string => join(import.meta.dirname, name);
   for (const { name } of PLANTED_BUGS) {

@@ -16,7 +16,7 @@ export interface SeedOutcome {
 }
 
 export interface SeedOptions {
-  /** Replaces the parameters that the seed would draw. */
+  /** The parameters for the run. By default, they are generated randomly from the seed. */
   readonly swarm?: Swarm;
   /** Whether to keep the last lines of the trace. */
   readonly isTraced?: boolean;
@@ -24,18 +24,20 @@ export interface SeedOptions {
 
 const HOUR_MS = 3_600_000;
 /**
- * After the faults end, all work must be finished within this time, even by a single worker that
- * executes one job at a time and polls every five minutes.
+ * How long the pipeline has to finish all its work after the faults stop. This is enough even for a
+ * single worker that runs one job at a time and polls every five minutes.
  */
 const SETTLED_WITHIN_MS = 24 * HOUR_MS;
 /**
- * Events between checks whether everything is finished. Prime, because idle events are periodic.
+ * How many events to process between checks for completion. An idle system produces events in a
+ * repeating cycle, so we use a prime to avoid always checking at the same point in that cycle.
  */
 const LOOK_EVERY_EVENTS = 31;
 
 /**
- * Runs one seed: hours of faults, during which every rule is checked at every step, and then a calm
- * phase in which everything must complete. The same seed repeats a run exactly.
+ * Runs the simulation for one seed. It first injects faults for several simulated hours, checking
+ * the invariants as it goes. It then stops the faults and requires all remaining work to complete.
+ * The same seed always reproduces the same run.
  */
 export function runSeed(seed: number, options: SeedOptions = {}): SeedOutcome {
   const swarm = options.swarm ?? drawSwarm(seed);
@@ -65,9 +67,10 @@ export function runSeed(seed: number, options: SeedOptions = {}): SeedOutcome {
 }
 
 /**
- * P7: runs until everything is finished.
+ * Runs the simulation until all work has finished, and throws if that takes too long (invariant
+ * P7).
  *
- * @returns the number of events.
+ * @returns the number of events processed.
  */
 function settle(pipeline: Pipeline): number {
   const { queue } = pipeline.world;

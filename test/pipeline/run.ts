@@ -1,11 +1,16 @@
 /**
- * Command line of the pipeline simulator:
+ * The command-line interface of the pipeline simulator:
  *
  *     npm run simulate:pipeline -- [--seeds 1000] [--first 0]
- *     npm run simulate:pipeline -- --seed N [--lines 200]     repeats one seed, with parameters and trace, and shrinks a failure
- *     npm run simulate:pipeline -- --planted [--only TEXT]    plants known bugs, and counts the seeds until each is found
+ *     npm run simulate:pipeline -- --seed N [--lines 200]
+ *     npm run simulate:pipeline -- --planted [--only TEXT]
  *
- * Exits with code 1 when a rule was broken, an event was too rare, or a planted bug was not found.
+ * `--seed` replays a single seed. If the run fails, it prints the parameters and trace, and shrinks
+ * the failure to a simpler run. `--planted` introduces known bugs one at a time, and reports how
+ * many seeds it took to catch each.
+ *
+ * The exit code is 1 if an invariant was violated, a required scenario occurred too rarely, or a
+ * planted bug was not caught.
  */
 import { parseArgs } from "node:util";
 

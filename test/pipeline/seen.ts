@@ -1,6 +1,9 @@
 import { Sightings } from "../../services/metastore/test/simulation/sightings.ts";
 
-/** Events that must occur in a set of runs, with the minimum per 1,000 seeds. */
+/**
+ * The scenarios that the simulation must cover, each with the minimum number of occurrences per
+ * 1,000 seeds.
+ */
 export const MUST_BE_SEEN = {
   "job reassigned after its lease ended": 200,
   "report of a worker that had lost its job refused": 200,
@@ -54,7 +57,7 @@ export const MUST_BE_SEEN = {
 
 export type Sight = keyof typeof MUST_BE_SEEN;
 
-/** Counts events in runs of the pipeline. */
+/** Counts how often each scenario in `MUST_BE_SEEN` occurs during simulation. */
 export class Seen extends Sightings<Sight> {
   constructor() {
     super(MUST_BE_SEEN);

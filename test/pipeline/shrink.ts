@@ -2,9 +2,9 @@ import { runSeed, type SeedOutcome } from "./run-seed.ts";
 import { FAULT_KINDS, RATES, type Swarm } from "./swarm.ts";
 
 /**
- * Looks for a smaller run of the same seed that breaks the same rule, by removing unnecessary kinds
- * of faults. Random decisions come from separate streams, so the remaining events largely stay the
- * same.
+ * Simplifies a failing run by disabling one kind of fault at a time, keeping each change if the
+ * same invariant still fails. Each component has its own random number stream, so disabling a fault
+ * leaves most of the other events unchanged.
  */
 export function shrink(outcome: SeedOutcome): SeedOutcome {
   let smallest = outcome;

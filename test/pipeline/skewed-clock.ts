@@ -2,10 +2,13 @@ import type { Clock } from "@hearth/runtime";
 
 import type { World } from "./world.ts";
 
-/** A wall clock that is wrong, drifts and jumps. Its monotonic time is correct. */
+/**
+ * A simulated clock whose wall time can be offset, drift and jump. Its monotonic time is always
+ * accurate.
+ */
 export class SkewedClock implements Clock {
   readonly #world: World;
-  /** Relative speed error of the clock. */
+  /** The drift rate. For example, 0.01 means that the clock runs 1% fast. */
   #drift: number;
   #setMs: number;
   #aheadMs: number;
@@ -17,12 +20,15 @@ export class SkewedClock implements Clock {
     this.#setMs = world.queue.nowMs;
   }
 
-  /** Difference to the correct time. */
+  /** How far the clock is ahead of the true time. The value is negative if the clock is behind. */
   get aheadMs(): number {
     return this.#aheadMs + (this.#world.queue.nowMs - this.#setMs) * this.#drift;
   }
 
-  /** Makes the clock jump. */
+  /**
+   * Makes the clock jump to `aheadMs` ahead of the true time, and optionally changes its drift
+   * rate.
+   */
   set(aheadMs: number, drift = this.#drift): void {
     this.#aheadMs = aheadMs;
     this.#drift = drift;

@@ -2,30 +2,37 @@ import type { EventQueue } from "../../services/metastore/test/simulation/event-
 import type { Dice } from "../../services/metastore/test/simulation/dice.ts";
 
 /**
- * The actions of a process as a generator. At every step it may be killed, or freeze for hours and
- * then continue as if nothing had happened.
+ * A simulated process, written as a generator. At every `yield`, the process may be killed, or it
+ * may be frozen for hours and then resume as if nothing had happened.
  */
 export type Steps<T> = Generator<Begin<unknown>, T, unknown>;
 
-/** Starts an operation. `resume` is called once, in a later event, with its result. */
+/**
+ * Starts an asynchronous operation. The operation must call `resume` with its result exactly once,
+ * from a later simulation event.
+ */
 type Begin<T> = (resume: (value: T) => void) => void;
 
 export function* wait<T>(begin: Begin<T>): Steps<T> {
   return (yield begin) as T;
 }
 
-/** How often a machine crashes or freezes, per step of a process. */
+/**
+ * The probabilities that a machine crashes or freezes each time one of its processes takes a step.
+ */
 export interface Mishaps {
   readonly crashRate: number;
   readonly freezeRate: number;
-  /** Maximum duration of a freeze. Some last only seconds, most last hours. */
+  /**
+   * The maximum duration of a freeze. Actual durations are random, and range from seconds to hours.
+   */
   readonly longestFreezeMs: number;
 }
 
 const NO_MISHAPS: Mishaps = { crashRate: 0, freezeRate: 0, longestFreezeMs: 0 };
 const SHORTEST_FREEZE_MS = 5_000;
 
-/** A machine with processes that crash and freeze together. */
+/** A simulated machine. When it crashes or freezes, so do all the processes running on it. */
 export class Machine {
   readonly name: string;
   readonly #queue: EventQueue;
@@ -35,7 +42,7 @@ export class Machine {
   mishaps = NO_MISHAPS;
   frozenUntilMs = 0;
   #life = 0;
-  /** Work to continue after a freeze. */
+  /** The callbacks to run when the current freeze ends. */
   #frozen: (() => void)[] = [];
 
   constructor(
@@ -53,7 +60,7 @@ export class Machine {
     return this.frozenUntilMs > this.#queue.nowMs;
   }
 
-  /** @returns a function that ends the process. */
+  /** Starts a process on this machine, and returns a function that stops it. */
   run<T>(body: Steps<T>, onEnd: (value: T) => void = () => {}): () => void {
     const life = this.#life;
     let isStopped = false;
@@ -90,7 +97,10 @@ export class Machine {
     this.#onFreeze(ms);
   }
 
-  /** Stops crashes and freezes. A frozen machine continues after a second. */
+  /**
+   * Disables random crashes and freezes. If the machine is currently frozen, it resumes after one
+   * second.
+   */
   calm(): void {
     this.mishaps = NO_MISHAPS;
     if (!this.isFrozen) return;
@@ -110,7 +120,10 @@ export class Machine {
     for (const goOn of frozen) goOn();
   }
 
-  /** @returns whether the machine failed instead of executing a step. */
+  /**
+   * Randomly crashes or freezes the machine according to `mishaps`. Returns true if either
+   * happened.
+   */
   #suffers(): boolean {
     const { crashRate, freezeRate, longestFreezeMs } = this.mishaps;
     if (crashRate + freezeRate === 0) return false;

@@ -1,22 +1,26 @@
 import { seriesOf, summedRowAt, timeOfRow } from "./rows.ts";
 
 /**
- * Rows of tiers. Like other rows, they are numbers with a time and a series. This class remembers
- * which rows each of them stands for. Summing the same rows gives the same number.
+ * Creates the summed rows stored in tier blocks, and remembers which pushed rows went into each.
+ * Like any other row, a summed row is a number that encodes a time and a series. Summing the same
+ * inputs again produces the same number.
  */
 export class SummedRows {
   readonly #parts = new Map<number, readonly number[]>();
   readonly #byParts = new Map<string, number>();
 
   /**
-   * Returns the pushed rows that a row stands for, sorted. Rows that were pushed twice can occur
-   * twice.
+   * Returns the pushed rows that went into a summed row, in ascending order. A row that was pushed
+   * twice may appear twice. For a row that is not a sum, returns just that row.
    */
   partsOf(row: number): readonly number[] {
     return this.#parts.get(row) ?? [row];
   }
 
-  /** Sums rows of one series into a row with the time of the latest. */
+  /**
+   * Combines rows from one series into a single summed row, which takes the timestamp of the latest
+   * input.
+   */
   sum(rows: readonly number[]): number {
     const parts = rows.flatMap((row) => this.partsOf(row)).toSorted((a, b) => a - b);
     const timeMs = Math.max(...rows.map(timeOfRow));
@@ -29,7 +33,7 @@ export class SummedRows {
     return row;
   }
 
-  /** Sums the rows of each series per interval. */
+  /** Downsamples rows to one summed row for each series and interval of `resolutionMs`. */
   sumByTime(rows: readonly number[], resolutionMs: number): number[] {
     return [...bucketsOf(rows, resolutionMs).values()]
       .map((bucket) => this.sum(bucket))

@@ -3,33 +3,42 @@ import type { CompactionSettings } from "../../services/metastore/src/compaction
 import type { GatherRule } from "../../services/metastore/src/compaction/tier-plan.ts";
 import { Dice } from "../../services/metastore/test/simulation/dice.ts";
 
-/** Parameters of one run. Each seed draws its own mixture, since average conditions hide bugs. */
+/**
+ * The parameters of one simulation run. Each seed gets its own random mix of parameters (swarm
+ * testing), because some bugs never appear under average conditions.
+ */
 export interface Swarm {
   readonly hours: number;
-  /** Time of day at the start. */
+  /** The time of day at which the run starts, in milliseconds since midnight UTC. */
   readonly startMs: number;
   readonly nodes: 1 | 2 | 3;
   readonly writers: number;
   readonly workers: number;
   readonly shards: number;
-  /** Mean pause of a writer between segments. */
+  /** The mean interval between two segments from the same writer. */
   readonly segmentEveryMs: number;
   readonly queryEveryMs: number;
-  /** Mean pause between deletion requests; 0 for none. */
+  /** The mean interval between deletion requests, or 0 to disable deletions. */
   readonly deleteEveryMs: number;
-  /** How often a tenant deletes rows while they are being summed. */
+  /** The probability that a deletion is timed to race with a tier job for the same tenant. */
   readonly sumsDeletedRate: number;
-  /** How often clients push rows that are hours old. */
+  /** The probability that a push contains rows that are hours old. */
   readonly lateRate: number;
-  /** How often clients push rows that are days old. */
+  /** The probability that a push contains rows that are days old. */
   readonly oldRate: number;
-  /** How often a client repeats a successful push. */
+  /** The probability that a push duplicates a recent push, even one that succeeded. */
   readonly repeatRate: number;
-  /** Share of blocks whose merges fail for an unknown reason. */
+  /**
+   * The fraction of segments that are poisoned, meaning that any merge that includes them fails
+   * with an unexplained error.
+   */
   readonly poisonRate: number;
-  /** Share of workers with the previous version, which cannot sum. */
+  /** The fraction of workers that run an older version, which does not support tier jobs. */
   readonly oldCodeRate: number;
-  /** Share of workers with the next version, which writes different bytes. */
+  /**
+   * The fraction of workers that run a newer version, which writes different bytes for the same
+   * rows.
+   */
   readonly newCodeRate: number;
 
   readonly rpcLossRate: number;
@@ -41,7 +50,7 @@ export interface Swarm {
 
   readonly writerSkewMs: number;
   readonly nodeSkewMs: number;
-  /** Maximum relative speed error of clocks. */
+  /** The maximum clock drift rate. For example, 0.01 lets a clock run up to 1% fast or slow. */
   readonly clockDrift: number;
   readonly writerCrashRate: number;
   readonly writerFreezeRate: number;
@@ -50,7 +59,9 @@ export interface Swarm {
 
   /** Mean time between faults. */
   readonly meanFaultMs: number;
-  /** Relative frequency of each kind of fault; 0 disables it for the run. */
+  /**
+   * The relative frequency of each kind of fault. A weight of 0 disables that fault for the run.
+   */
   readonly faults: Readonly<Record<FaultKind, number>>;
 
   readonly registerTimeoutMs: number;
@@ -65,9 +76,12 @@ export interface Swarm {
 export interface TierSettings {
   readonly planIntervalMs: number;
   readonly settleMs: number;
-  /** By tenant and tier: the age at which data is summed. Absent tiers are not used. */
+  /**
+   * The age in milliseconds at which data is summed into each tier, keyed by tenant and then by
+   * tier name. A tier without an entry is disabled.
+   */
   readonly ages: Readonly<Record<string, Readonly<Record<string, number>>>>;
-  /** The rule for gathering a day's small blocks. If it is absent, nothing is gathered. */
+  /** The rule for gathering a day's small blocks into larger ones. Omit it to disable gathering. */
   readonly gather?: Omit<GatherRule, "sinceMs" | "beforeMs">;
   readonly maxJobs: number;
   readonly maxBlocks: number;
@@ -91,7 +105,7 @@ export const FAULT_KINDS = [
 ] as const;
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
-/** Rates that can be removed from a run; see `shrink.ts`. */
+/** The parameters that `shrink.ts` tries setting to 0 when it simplifies a failing run. */
 export const RATES = [
   "deleteEveryMs",
   "lateRate",
@@ -125,7 +139,10 @@ export function drawSwarm(seed: number): Swarm {
   return dice.chance(0.4) ? calm : withTiers(calm, dice);
 }
 
-/** Makes a day end during or soon after the run, and lets clients push data of earlier days. */
+/**
+ * Enables tiers for a run. Tiers only apply to past days, so the run is scheduled close to midnight
+ * and clients also push data from earlier days.
+ */
 function withTiers(swarm: Swarm, dice: Dice): Swarm {
   const age = (...hours: readonly number[]): number => Math.round(dice.pick(hours) * HOUR);
   const ages = TENANTS.map(

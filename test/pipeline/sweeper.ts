@@ -15,10 +15,16 @@ interface Unknown extends BlockPlace {
 }
 
 const MAX_SHARE = 0.1;
-/** Small enough that a sweep takes several commands. */
+/**
+ * The number of orphans reported per command. It is kept small so that a sweep spans several
+ * commands.
+ */
 const BATCH = 3;
 
-/** Searches the bucket for orphans on the leader, like `sweepOrphans`. */
+/**
+ * Simulates the production `sweepOrphans` task, in which the leader scans the bucket for orphaned
+ * objects.
+ */
 export class Sweeper {
   readonly #world: World;
   readonly #log: ReplicatedLog;
@@ -54,7 +60,7 @@ export class Sweeper {
     if (orphans) yield* this.#note(node, orphans, sweepStartMs);
   }
 
-  /** Lists the objects that the index does not know. */
+  /** Lists the objects in the bucket that have neither an index entry nor a tombstone. */
   *#unknown(node: MetaNode): Steps<{ unknown: Map<string, Unknown>; objectCount: number } | undefined> {
     const unknown = new Map<string, Unknown>();
     let objectCount = 0;
@@ -103,9 +109,9 @@ export class Sweeper {
   }
 
   /**
-   * Waits until the node has applied everything committed before.
+   * Waits until the node has applied every entry that was committed before this call.
    *
-   * @returns false when that failed.
+   * @returns false if the node did not catch up in time.
    */
   *#catchUp(node: MetaNode): Steps<boolean> {
     const { committed } = this.#log;

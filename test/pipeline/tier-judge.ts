@@ -20,7 +20,11 @@ const REGISTERED: ReadonlyMap<string, Sight> = new Map([
   ["1h", "1h block registered"],
 ]);
 
-/** Checks P11 for jobs and lone blocks: what may be summed, when, and by which workers. */
+/**
+ * Checks that tier jobs only include blocks that are due, and only go to workers that support them.
+ * It also checks that single blocks are not compacted too early. Failures are reported as invariant
+ * P11.
+ */
 export class TierJudge {
   readonly #world: World;
   readonly #ledger: Ledger;
@@ -31,9 +35,10 @@ export class TierJudge {
   }
 
   /**
-   * Checks a plan.
+   * Called just before a tier planning command is applied.
    *
-   * @returns a function that checks the result, and then calls `look`.
+   * @returns a callback to run afterwards, which checks the newly created jobs and then calls
+   *   `look`.
    */
   planning(state: MetastoreState, look: () => void): () => void {
     const { compaction } = state;
@@ -51,7 +56,8 @@ export class TierJudge {
   }
 
   /**
-   * The day must have ended long enough ago, and the block must not have this resolution already.
+   * Checks that a block is eligible for a tier job. Enough time must have passed since the end of
+   * the block's day, and the block must not have reached the target tier already.
    */
   #judgeDue({ tenant, outputLevel }: CompactionJob, id: string, nowMs: number): void {
     const { ages, gather, settleMs } = this.#world.swarm.tiers;
@@ -71,8 +77,9 @@ export class TierJudge {
   }
 
   /**
-   * Checks the jobs of a worker. It may sum only if it supports that, and may get a job with a
-   * single block only if the block has waited long enough.
+   * Checks the jobs that a poll assigned to a worker. The worker may only receive tier jobs if it
+   * supports them. A merge job may only consist of a single block if that block has waited long
+   * enough.
    */
   judgePoll(
     before: ReadonlyMap<number, Job>,
@@ -97,8 +104,9 @@ export class TierJudge {
   ): void {
     const [id, second] = blocks;
     if (id === undefined || second !== undefined || isRewrite || outputLevel > 0) return;
-    // Single blocks are also allowed if they failed before, precede such a block, or are being
-    // rewritten.
+    // Skip the age check when there may be another reason for a single-block job. A block marked as
+    // solo after failed jobs is compacted alone, which can also isolate the block queued before it.
+    // A block may also be rewritten on its own to apply a deletion.
     if (compaction.notes.all().some(([, { type }]) => type === "solo") || deletions.touched.has(id)) return;
     const { loneAgeMs } = this.#world.swarm.compaction;
     const ageMs = lastStampMs - ulidTimeMs(id);
@@ -108,9 +116,9 @@ export class TierJudge {
   }
 
   /**
-   * Records a new block.
+   * Updates the tier coverage counters for a newly registered block.
    *
-   * @param levelOf - returns the level of a source.
+   * @param levelOf - returns the level of the source block with the given ID.
    */
   noteAdded({ level, origin }: BlockMeta, levelOf: (id: string) => number | undefined): void {
     const { seen } = this.#world;

@@ -13,7 +13,9 @@ import { wait, type Steps } from "./steps.ts";
 import type { Swarm } from "./swarm.ts";
 import type { World } from "./world.ts";
 
-/** Plans tiers on the leader, like `planTiers`. */
+/**
+ * Simulates the production `planTiers` task, in which the leader periodically creates tier jobs.
+ */
 export class TierPlanner {
   readonly #world: World;
   readonly #log: ReplicatedLog;
@@ -34,7 +36,8 @@ export class TierPlanner {
       const plan = tierPlanOf(node.state, swarm);
       const isDone = !plan || isPlanned(node.state, plan);
       if (!isDone) pauseMs = Math.min(planIntervalMs, BACKLOG_INTERVAL_MS);
-      // Sometimes proposes a finished plan again, like a new leader that has not applied it yet.
+      // Occasionally propose a plan even though its jobs already exist. This mimics a new leader
+      // that has not yet applied its predecessor's plan.
       if (!plan || (isDone && !streams.tiers.chance(0.2))) continue;
       yield* this.#log.propose(node, { type: "tiers" }, (envelope) =>
         encodePlanTiers(plan, { ...envelope, requestId: new Uint8Array() }),
@@ -43,7 +46,7 @@ export class TierPlanner {
   }
 }
 
-/** Returns what is due now; undefined when nothing is. */
+/** Returns the tier plan for the current log time, or undefined if there is nothing to plan. */
 export function tierPlanOf(state: MetastoreState, { tiers }: Swarm): TierPlan | undefined {
   const { settleMs, maxJobs, maxBlocks, maxBytes } = tiers;
   const times = { nowMs: state.lastStampMs, settleMs };
@@ -54,7 +57,7 @@ export function tierPlanOf(state: MetastoreState, { tiers }: Swarm): TierPlan | 
   return { cutoffs, maxJobs, maxBlocks, maxBytes, ...(gather && { gather }) };
 }
 
-/** Whether all jobs of a plan have been created. */
+/** Returns whether all the jobs that a plan calls for have already been created. */
 export function isPlanned({ index, compaction }: MetastoreState, plan: TierPlan): boolean {
   const { jobs, notes } = compaction;
   const { due, isComplete } = dueTierJobs({ index, jobs, notes }, plan);

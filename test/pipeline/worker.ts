@@ -37,14 +37,17 @@ interface RunningJob {
   readonly end: () => void;
 }
 
-/** A compaction worker. The production code decides, and the effects are simulated. */
+/**
+ * A simulated compaction worker. It uses the production code to make decisions, and simulates the
+ * I/O and the merging.
+ */
 export class Worker {
   readonly machine: Machine;
   readonly #world: World;
   readonly #metastore: Metastore;
   readonly #bucket: Bucket;
   #lives = 0;
-  /** Version of the code. */
+  /** The software version that this worker is running, which affects the bytes it writes. */
   #maker = "";
   #isOld = false;
   #held!: HeldJobs;
@@ -70,19 +73,23 @@ export class Worker {
     });
   }
 
-  /** Workers of the previous version are replaced when the faults end. */
+  /**
+   * Whether this worker supports tier jobs. Workers on the old version do not, but they are treated
+   * as upgraded once fault injection ends.
+   */
   get #sumsRows(): boolean {
     return !this.#isOld || !this.#world.isRough;
   }
 
-  /** Changes with each restart. */
+  /** The name that the worker reports to the metastore. It changes on every restart. */
   get #name(): string {
     return `${this.machine.name}-${this.#lives}`;
   }
 
   start(): void {
     const { swarm, isRough, streams } = this.#world;
-    // During an upgrade, workers of both versions are running.
+    // Pick a random version on each start, to simulate the mix of versions during a rolling
+    // upgrade.
     this.#maker = streams.workers.chance(swarm.newCodeRate) ? "next" : "";
     this.#isOld = streams.tiers.chance(swarm.oldCodeRate);
     this.#lives++;
@@ -194,7 +201,10 @@ export class Worker {
     this.#running.add(running);
   }
 
-  /** A stopped job ends after a short random delay, in the middle of any step. */
+  /**
+   * Cancels a job after a short random delay, so that the cancellation can interrupt any of the
+   * job's steps.
+   */
   #stop(running: RunningJob): void {
     this.#world.queue.after(this.#world.streams.workers.exponential(500), () => {
       if (!this.#running.delete(running)) return;

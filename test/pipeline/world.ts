@@ -4,11 +4,14 @@ import { Seen } from "./seen.ts";
 import { SummedRows } from "./summed-rows.ts";
 import type { Swarm } from "./swarm.ts";
 
-/** 2026-01-01T00:00:00Z, the day of every run. */
+/** Midnight on the day on which every simulation starts (2026-01-01T00:00:00Z). */
 const START_MS = 1_767_225_600_000;
 const KEPT_LINES = 4_000;
 
-/** Separate random streams, so that removing one kind of fault leaves the others unchanged. */
+/**
+ * A separate random number generator for each part of the simulation, so that disabling one kind of
+ * fault does not change the random choices made elsewhere.
+ */
 export interface Streams {
   readonly net: Dice;
   readonly bucket: Dice;
@@ -20,7 +23,10 @@ export interface Streams {
   readonly tiers: Dice;
 }
 
-/** Shared by all parts of a run: time, random decisions, and observed events. */
+/**
+ * The state shared by all components of a simulation run, including simulated time, random number
+ * generators and coverage counters.
+ */
 export class World {
   readonly queue = new EventQueue();
   readonly seen = new Seen();
@@ -29,7 +35,7 @@ export class World {
   readonly swarm: Swarm;
   /** Whether faults are still being injected. */
   isRough = true;
-  /** The last lines of {@link trace}; undefined when the trace is disabled. */
+  /** The most recent lines recorded by {@link trace}, or undefined if tracing is disabled. */
   lines: string[] | undefined;
 
   constructor(seed: number, swarm: Swarm) {
@@ -48,7 +54,7 @@ export class World {
     this.swarm = swarm;
   }
 
-  /** The correct time, Unix milliseconds. */
+  /** The current simulated time without any clock skew, in Unix milliseconds. */
   get trueMs(): number {
     return START_MS + this.swarm.startMs + this.queue.nowMs;
   }

@@ -17,14 +17,17 @@ export interface WriterDeps {
   readonly clients: Clients;
 }
 
-/** The clients of a writer: what they push, and what they are told. */
+/**
+ * The simulated clients of a segment writer. They supply the rows to write, and receive the
+ * acknowledgements.
+ */
 export interface Clients {
   /** Called when the writer has created a segment. */
   made(segment: BlockObject): void;
   /**
-   * Called when the segment is stored.
+   * Called when the writer acknowledges that a segment has been stored.
    *
-   * @param startMs - when its clients started to push.
+   * @param startMs - when the clients started pushing the segment's rows.
    */
   acknowledged(segment: BlockObject, how: "registered" | "dead letter", startMs: number): void;
   /** Returns rows that were never pushed before. */
@@ -34,19 +37,22 @@ export interface Clients {
 type Rows = Map<string, number[]>;
 
 const RESTART_MS = 60_000;
-/** Time limit for retries of an upload. */
+/** How long the writer keeps retrying a failed upload. */
 const UPLOAD_WITHIN_MS = 60_000;
-/** Number of recent pushes that can be repeated. */
+/** How many recent pushes are remembered so that they can be resent as duplicates. */
 const REMEMBERED_PUSHES = 6;
 
-/** A segment writer that processes several segments concurrently. */
+/** A simulated segment writer. It can have several segments in flight at once. */
 export class Writer {
   readonly machine: Machine;
   readonly #deps: WriterDeps;
   readonly #dice: Dice;
   readonly #clock: SkewedClock;
   #ulids: UlidFactory;
-  /** Recent pushes. Clients without a response repeat them. */
+  /**
+   * The most recent pushes. They are occasionally resent, to simulate a client that never received
+   * its response.
+   */
   readonly #pushes: Rows[] = [];
   readonly #failed: Rows[] = [];
   /** Number of segments in progress. */
@@ -101,7 +107,10 @@ export class Writer {
     }
   }
 
-  /** Returns the rows of the next push: new ones, or a repeated push. */
+  /**
+   * Returns the rows for the next push. A failed push is retried first. Otherwise, the rows are
+   * either new or a duplicate of a recent push.
+   */
   #push(): Rows {
     const failed = this.#failed.pop();
     if (failed) return failed;
@@ -118,10 +127,10 @@ export class Writer {
   }
 
   /**
-   * Stores and registers a segment, and writes a dead letter if registration fails, like
-   * `SegmentPipeline`.
+   * Uploads and registers a segment, simulating the production `SegmentPipeline`. If the metastore
+   * does not respond, it writes a dead letter instead.
    *
-   * @returns whether it is stored.
+   * @returns whether the segment was stored and acknowledged.
    */
   *#store(rows: Rows): Steps<boolean> {
     const { bucket, clients, world } = this.#deps;
@@ -162,7 +171,8 @@ export class Writer {
         return answer.value.some(({ block }) => block === meta.id) ? "refused" : "registered";
       }
       yield* wait<void>((resume) => queue.after(this.#dice.between(50, 500), resume));
-      // After a freeze, a writer can make one more attempt before it checks the time.
+      // Occasionally retry past the deadline. This mimics a writer that wakes from a freeze and
+      // makes one more attempt before checking the time.
     } while (queue.nowMs < untilMs || this.#dice.chance(0.2));
     return "unknown";
   }

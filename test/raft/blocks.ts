@@ -1,11 +1,12 @@
 import { blockMetaToWire } from "@hearth/block";
 import type { BlockMeta } from "@hearth/proto/hearth/block/v1";
 
-/** Start of the second that all blocks cover. */
+/** The start time of every test block. All blocks cover the same one-second range. */
 export const START_MS = 1_767_225_600_000;
 
 /**
- * Metadata of a segment with one small dataset. Its object does not exist, because nobody reads it.
+ * Returns the metadata for a segment with one small dataset. No object is written to the bucket,
+ * because these tests never read the segment.
  */
 export function blockMeta(id: string, tenant: string): BlockMeta {
   const times = { minTimeMs: START_MS, maxTimeMs: START_MS + 1_000 };

@@ -3,7 +3,7 @@ import type { Random } from "@hearth/runtime";
 import type { Load } from "./load.ts";
 import type { RaftCluster } from "./raft-cluster.ts";
 
-/** Context for faults. */
+/** The dependencies passed to each fault injector. */
 export interface FaultContext {
   readonly cluster: RaftCluster;
   /** Clients that run during the fault. */

@@ -7,23 +7,23 @@ import { replaceMember } from "./replace-member.ts";
 
 export type Fault = (context: FaultContext) => Promise<void>;
 
-/** Number of writes that must succeed during the fault if a majority remains. */
+/** How many writes must succeed during a fault that leaves a majority of the nodes working. */
 const PROGRESS = 10;
 const MIN_FREEZE_MS = 1_000;
 const MAX_FREEZE_MS = 4_000;
 const SLOW_MS = 3_000;
 /**
- * The range of delays of a slow disk. A leader keeps its role with the shortest delay, and steps
- * down with the longest.
+ * The range of fsync delays used to simulate a slow disk. A leader stays in office at the minimum
+ * delay, but steps down at the maximum.
  */
 const MIN_SYNC_MS = 300;
 const MAX_SYNC_MS = 4_000;
-/** A slow process is paused half of the time. */
+/** A slow process is simulated by alternately suspending and resuming it at this interval. */
 const PULSE_MS = 50;
 
 /**
- * Each fault may return while nodes are still starting. The caller waits until the group is
- * healthy.
+ * The faults that can be injected, keyed by name. A fault function may return while nodes are still
+ * starting, so the caller must wait for the group to become healthy.
  */
 export const faults = {
   "kill a node": async (context) => {
@@ -82,7 +82,9 @@ export const faults = {
 
 export type FaultName = keyof typeof faults;
 
-/** No operation may fail during these faults. */
+/**
+ * The faults that model planned maintenance. No client operation is allowed to fail during them.
+ */
 export const gracefulFaults: ReadonlySet<FaultName> = new Set([
   "rolling restart",
   "restart the leader",

@@ -16,7 +16,7 @@ const HOST = "127.0.0.1";
 const SLOW_DISK = join(import.meta.dirname, "slow-disk.ts");
 
 export interface NodeStatus {
-  /** `name/incarnation`. */
+  /** The node's ID, in the form `name/incarnation`. */
   readonly id: string;
   readonly state: string;
   readonly leaderId: string;
@@ -27,17 +27,23 @@ export interface NodeStatus {
   readonly learners: readonly string[];
 }
 
-/** A slot for a node. Its folder and ports stay the same while its process comes and goes. */
+/**
+ * Manages one metastore node of the test cluster. The node keeps the same data directory and ports
+ * across process restarts.
+ */
 export class GroupNode implements AsyncDisposable {
   readonly dir: string;
   readonly #ports: { readonly http: number; readonly rpc: number };
-  /** Port in the node's name. A proxy listens there and forwards to `bindPort`. */
+  /**
+   * The port that the node advertises to its peers as part of its name. A proxy listens on this
+   * port and forwards traffic to `bindPort`.
+   */
   readonly peerPort: number;
   /** Port where the node itself listens for peers. */
   readonly bindPort: number;
   readonly #transport: ClosableTransport;
   readonly admin: Client<typeof RaftNodeService>;
-  /** Clients that only use this node. */
+  /** Metastore clients that send every call to this particular node. */
   readonly metastore: MetastoreClients;
   #process: ServerProcess | undefined;
 
@@ -74,7 +80,10 @@ export class GroupNode implements AsyncDisposable {
     return this.#process?.logs ?? "";
   }
 
-  /** How the process ended unexpectedly. Undefined if it is running or was stopped on purpose. */
+  /**
+   * The exit code or signal if the process exited unexpectedly. It is undefined if the process is
+   * running or was stopped by the test.
+   */
   get exit(): number | NodeJS.Signals | undefined {
     return this.#process?.exit ?? undefined;
   }
@@ -91,13 +100,16 @@ export class GroupNode implements AsyncDisposable {
     });
   }
 
-  /** Delays each sync by this time from now on. */
+  /** Delays every subsequent fsync on this node by `delayMs`. Pass 0 to remove the delay. */
   slowDisk(delayMs: number): void {
     if (delayMs === 0) rmSync(this.#slowDiskFile, { force: true });
     else writeFileSync(this.#slowDiskFile, String(delayMs));
   }
 
-  /** Located next to the folder, which may be wiped. */
+  /**
+   * The file that tells the node how long to delay each fsync. It is kept outside the data
+   * directory, because tests may wipe that directory.
+   */
   get #slowDiskFile(): string {
     return `${this.dir}.slow-disk`;
   }
@@ -111,7 +123,7 @@ export class GroupNode implements AsyncDisposable {
     if (this.#process?.isRunning) process.kill(this.#process.pid, signal);
   }
 
-  /** Returns undefined if the node does not respond. */
+  /** Fetches the node's Raft status. Returns undefined if the node does not respond. */
   async status(): Promise<NodeStatus | undefined> {
     try {
       const { node } = await this.admin.nodeInfo({}, { timeoutMs: STATUS_TIMEOUT_MS });

@@ -1,16 +1,18 @@
 /**
- * Records what clients did and saw, and checks whether a single metastore that never fails could
- * have responded the same way. This is simple because the blocks of a tenant are a set that only
- * grows: reads are ordered by their results, and this order must be consistent with real time. All
- * times come from the same clock.
+ * Checks that a history of client operations is linearizable, meaning that a single metastore that
+ * never fails could have given the same responses.
+ *
+ * The check is simple because a tenant's set of blocks only grows. We can therefore order the reads
+ * by the blocks they returned, and verify that this order is consistent with real time. All
+ * timestamps come from the same clock.
  */
 
 export interface Registration {
   readonly block: string;
   readonly startMs: number;
   /**
-   * Time of the acknowledgement. Undefined if the registration failed, which means that it may take
-   * effect at any time or never.
+   * When the registration was acknowledged, or undefined if it failed. A failed registration may
+   * still take effect at any later time.
    */
   readonly endMs: number | undefined;
 }
@@ -27,7 +29,7 @@ export interface History {
   readonly reads: readonly Read[];
 }
 
-/** @returns a sentence for each response that a single metastore could not have given. */
+/** Checks a history for linearizability, and returns a description of each violation. */
 export function checkHistory({ registrations, reads }: History): string[] {
   const known = new Map(registrations.map((registration) => [registration.block, registration]));
   const violations = reads.flatMap((read) => [
@@ -38,7 +40,8 @@ export function checkHistory({ registrations, reads }: History): string[] {
 }
 
 /**
- * Checks the state after all faults and clients have ended.
+ * Checks that all nodes return the same blocks, including every acknowledged block. Call this after
+ * all faults and clients have stopped.
  *
  * @param seen - the blocks returned by each node.
  */
@@ -60,7 +63,8 @@ export function checkFinalState(
 }
 
 /**
- * Finds duplicate blocks, blocks that were never registered, and blocks that were registered later.
+ * Reports blocks that a read should not have returned: duplicates, blocks that no client
+ * registered, and blocks whose registration began only after the read ended.
  */
 function checkContent({ blocks, endMs }: Read, known: ReadonlyMap<string, Registration>): string[] {
   const seen = new Set<string>();
@@ -75,8 +79,9 @@ function checkContent({ blocks, endMs }: Read, known: ReadonlyMap<string, Regist
 }
 
 /**
- * Finds missing blocks. A read must include every block that was acknowledged before the read
- * started, or before the registration of another included block started.
+ * Reports blocks that are missing from a read. A read must include every block that was
+ * acknowledged before the read started. In addition, if it includes a block B, it must include
+ * every block that was acknowledged before B's registration started.
  */
 function checkPresence(
   { startMs, blocks }: Read,
@@ -96,17 +101,17 @@ function checkPresence(
 }
 
 /**
- * Finds contradicting reads. Of any two reads, one must include the other, and a later read must
- * include an earlier one.
+ * Reports reads that contradict each other. For any two reads, one result must be a superset of the
+ * other. If the reads did not overlap in time, the later result must be the superset.
  */
 function checkOrder(reads: readonly Read[]): string[] {
   const bySize = reads
     .map((read) => ({ ...read, set: new Set(read.blocks) }))
     .toSorted((a, b) => a.set.size - b.set.size || a.startMs - b.startMs);
   const violations: string[] = [];
-  /** Latest start of all reads that return fewer blocks. */
+  /** The latest start time among the reads that returned fewer blocks than the current read. */
   let latestStartMs = -Infinity;
-  /** Latest start of all reads up to this size. */
+  /** The latest start time among all the reads visited so far. */
   let reachedMs = -Infinity;
   for (const [index, read] of bySize.entries()) {
     const before = bySize[index - 1];

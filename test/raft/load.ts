@@ -14,10 +14,16 @@ import { blockMeta, START_MS } from "./blocks.ts";
 import type { History, Read, Registration } from "./history.ts";
 
 const WRITERS = 4;
-/** In addition, each node has one reader that only uses this node. */
+/**
+ * The number of readers that may use any node in the group. Each node also gets one extra reader
+ * that is pinned to it.
+ */
 const READERS = 1;
 const OPERATION_TIMEOUT_MS = 15_000;
-/** Shorter, because a node that is down or isolated cannot respond. */
+/**
+ * The timeout for reads that are pinned to one node. It is shorter than the usual timeout, because
+ * the node may be down or isolated and never respond.
+ */
 const SINGLE_NODE_READ_TIMEOUT_MS = 2_000;
 /** Maximum pause between two operations of a client. */
 const MAX_WRITE_PAUSE_MS = 50;
@@ -25,7 +31,10 @@ const MAX_READ_PAUSE_MS = 250;
 const PROGRESS_WITHIN_MS = 60_000;
 const REQUEST_ID_BYTES = 16;
 
-/** Ids must be recent, because the metastore would look for the objects of old blocks. */
+/**
+ * Generates block IDs with the current time. If an ID were old, the metastore would check the
+ * bucket for the block's object, which these tests never write.
+ */
 const ulids = new UlidFactory({ clock: systemClock, random: systemRandom });
 
 export interface FailedOperation {
@@ -36,8 +45,8 @@ export interface FailedOperation {
 }
 
 /**
- * Clients that register and read the blocks of a tenant. Each runs one operation at a time until it
- * is stopped.
+ * A set of concurrent clients that register and read one tenant's blocks. Each client performs one
+ * operation at a time until the load is stopped.
  */
 export class Load implements AsyncDisposable {
   readonly #tenant: string;
@@ -50,7 +59,11 @@ export class Load implements AsyncDisposable {
   #clients: Promise<unknown> = Promise.resolve();
   #isStopping = false;
 
-  /** @param addresses - possible addresses of the group's nodes. */
+  /**
+   * Connects the clients and starts generating load.
+   *
+   * @param addresses - every address at which a metastore node may be running.
+   */
   static async start(addresses: readonly string[], tenant: string, seed: number): Promise<Load> {
     const load = new Load(tenant, seededRandom(seed));
     const connect = (count: number): Promise<MetastoreClients[]> =>
@@ -78,7 +91,7 @@ export class Load implements AsyncDisposable {
     return this.#failures;
   }
 
-  /** Times of acknowledged writes, ascending. */
+  /** The times at which writes were acknowledged, in ascending order. */
   get acknowledgedMs(): readonly number[] {
     return this.#acknowledgedMs;
   }
@@ -100,7 +113,10 @@ export class Load implements AsyncDisposable {
     });
   }
 
-  /** Resolves when the last operation has ended. */
+  /**
+   * Stops the clients, waits for their in-flight operations to finish, and closes their
+   * connections.
+   */
   async stop(): Promise<void> {
     this.#isStopping = true;
     await this.#clients;
@@ -111,7 +127,7 @@ export class Load implements AsyncDisposable {
     return this.stop();
   }
 
-  /** Each client has its own connections, like a separate process. */
+  /** Creates a client with its own connection pool, as if it were running in a separate process. */
   async #connect(addresses: readonly string[]): Promise<MetastoreClients> {
     const deps = { clock: systemClock, random: systemRandom, logger: noopLogger };
     const pool = new ServicePool(parseTarget(addresses.join(",")), defaultPoolSettings, deps);
@@ -155,8 +171,8 @@ export class Load implements AsyncDisposable {
   }
 
   /**
-   * Reads from a single node. Its results must be as correct as any others, but it may fail to
-   * respond.
+   * Performs a read against one specific node. The read is allowed to fail, but if it succeeds, its
+   * result is checked like that of any other read.
    */
   async #tryRead({ metadataQuery }: MetastoreClients): Promise<void> {
     const startMs = systemClock.monotonicMs();
@@ -164,7 +180,7 @@ export class Load implements AsyncDisposable {
       const blocks = await readTenant(metadataQuery, this.#tenant, SINGLE_NODE_READ_TIMEOUT_MS);
       this.#reads.push({ startMs, endMs: systemClock.monotonicMs(), blocks });
     } catch {
-      // Failures are expected here.
+      // Ignore the error, since this node may be down or isolated.
     }
   }
 
@@ -183,7 +199,7 @@ export class Load implements AsyncDisposable {
   }
 }
 
-/** Ids of all blocks of the tenant, as returned by the metastore. */
+/** Queries the metastore for the IDs of all of a tenant's blocks. */
 export async function readTenant(
   client: MetastoreClients["metadataQuery"],
   tenant: string,

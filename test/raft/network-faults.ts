@@ -4,18 +4,21 @@ import { pick, type FaultContext } from "./fault-context.ts";
 import type { CutKind } from "./partition.ts";
 
 const KINDS: readonly CutKind[] = ["refused", "silent"];
-/** Number of writes that must succeed before the connection is restored. */
+/** How many writes must succeed during a network partition before the partition is healed. */
 const PROGRESS = 20;
 const MAX_LONGER_MS = 2_000;
 
-/** Clients can still reach the isolated leader, which must not answer from an outdated state. */
+/**
+ * Temporarily cuts the leader off from its peers. Clients can still reach it, which tests that an
+ * isolated leader does not serve stale reads.
+ */
 export async function isolateLeader(context: FaultContext, way: "both" | "in" | "out"): Promise<void> {
   const { cluster, random } = context;
   cluster.isolate(await cluster.leader(), pick(KINDS, random), way);
   await healAfterProgress(context);
 }
 
-/** Two nodes cannot reach each other, but both reach the third. */
+/** Temporarily cuts the link between two random nodes. Both can still reach the third node. */
 export async function cutPair(context: FaultContext): Promise<void> {
   const { cluster, random } = context;
   const outside = pick(cluster.members, random);

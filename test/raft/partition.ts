@@ -1,17 +1,17 @@
 /**
- * How the sender notices the cut: its connections are closed, or there is no response and the data
- * is delivered once the cut ends.
+ * How a cut link behaves. With `refused`, the sender's connections are reset. With `silent`, the
+ * sender gets no response, and its data is held back until the link is restored.
  */
 export type CutKind = "refused" | "silent";
 
 /**
- * Blocked connections between nodes. They are directed, so a node may be able to send but not to
- * receive.
+ * Tracks which links between nodes are cut. Each direction is cut separately, so a node may be able
+ * to send but not receive.
  */
 export class Partition {
   readonly #cuts = new Map<string, CutKind>();
 
-  /** Blocks what `from` sends to `to`. */
+  /** Blocks traffic sent by the node `from` to the node `to`. */
   cut(from: string, to: string, kind: CutKind): void {
     this.#cuts.set(`${from}>${to}`, kind);
   }
@@ -20,14 +20,14 @@ export class Partition {
     this.#cuts.clear();
   }
 
-  /** @returns undefined if the connection is not blocked. */
+  /** Returns how the link from one node to another is cut, or undefined if the link is working. */
   between(from: string, to: string): CutKind | undefined {
     return this.#cuts.get(`${from}>${to}`);
   }
 
   /**
-   * Returns the cut that applies to an unknown sender. Its data is blocked only if every possible
-   * sender is blocked.
+   * Returns the cut to apply to a connection whose sender could not be identified. Such a
+   * connection is only blocked if every possible sender is blocked.
    */
   forUnknownSender(others: readonly string[], to: string): CutKind | undefined {
     const kinds = others.map((from) => this.between(from, to));

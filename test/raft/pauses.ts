@@ -1,10 +1,10 @@
-/** Statistics about pauses. */
+/** Computes statistics about pauses, the periods in which no write was acknowledged. */
 
 /**
- * The longest time between two consecutive acknowledgements, the later of which came after
+ * Returns the longest gap between consecutive acknowledgements, ignoring gaps that ended before
  * `fromMs`.
  *
- * @param acknowledgedMs - ascending.
+ * @param acknowledgedMs - the acknowledgement times, in ascending order.
  */
 export function longestPauseMs(acknowledgedMs: readonly number[], fromMs: number): number {
   let longest = 0;
@@ -22,7 +22,10 @@ export interface Figures {
   readonly max: number;
 }
 
-/** Nearest-rank percentiles. All values are 0 if the list is empty. */
+/**
+ * Computes the median, p99 and maximum using the nearest-rank method. All results are 0 for an
+ * empty list.
+ */
 export function figuresOf(values: readonly number[]): Figures {
   const sorted = values.toSorted((a, b) => a - b);
   const rank = (share: number): number => sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? 0;

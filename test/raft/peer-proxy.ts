@@ -5,15 +5,20 @@ import type { CutKind } from "./partition.ts";
 import { senderOf } from "./request-sender.ts";
 
 export interface PeerProxyOptions {
-  /** Port where peers reach the node. */
+  /** The port on which the proxy accepts connections from the node's peers. */
   readonly port: number;
-  /** Port where the node listens. */
+  /** The node's real port, to which the proxy forwards traffic. */
   readonly nodePort: number;
-  /** Returns the current cut for data from this sender, if any. */
+  /**
+   * Returns how traffic from `sender` is currently blocked, or undefined if it is allowed through.
+   */
   readonly cutFor: (sender: string | undefined) => CutKind | undefined;
 }
 
-/** A proxy between a node and its peers. It listens on the port in the node's name. */
+/**
+ * A TCP proxy that sits between a node and its peers to simulate network partitions. It listens on
+ * the port that the node advertises.
+ */
 export class PeerProxy implements AsyncDisposable {
   readonly #server: Server;
   readonly #links = new Set<Link>();
@@ -33,8 +38,8 @@ export class PeerProxy implements AsyncDisposable {
   }
 
   /**
-   * Must be called when the results of `cutFor` have changed, so open connections are affected as
-   * well.
+   * Applies the current network cuts to connections that are already open. Call this whenever the
+   * results of `cutFor` change.
    */
   applyCuts(): void {
     for (const link of this.#links) link.applyCut();
@@ -47,14 +52,20 @@ export class PeerProxy implements AsyncDisposable {
   }
 }
 
-/** A connection from a peer, and the corresponding one to the node. */
+/**
+ * One proxied connection, consisting of the incoming socket from a peer and the outgoing socket to
+ * the node.
+ */
 class Link {
   readonly #peer: Socket;
   readonly #options: PeerProxyOptions;
   #node: Socket | undefined;
   #sender: string | undefined;
   #isSenderKnown = false;
-  /** Data received before the sender was known, or while the connection is blocked. */
+  /**
+   * Data from the peer that has not been forwarded yet, because the sender is still unidentified or
+   * the link is cut.
+   */
   #waiting: Buffer[] = [];
 
   constructor(peer: Socket, options: PeerProxyOptions, onClose: () => void) {
@@ -63,7 +74,8 @@ class Link {
     peer.setNoDelay(true);
     peer.on("error", () => {});
     peer.on("close", () => {
-      // Data that was sent before closing is still delivered, as in a real network.
+      // Close the socket gracefully so that data already sent still reaches the node, as it would
+      // on a real network.
       this.#node?.end();
       onClose();
     });

@@ -9,12 +9,12 @@ import { goldenFlags, ServerProcess } from "../support/server-process.ts";
 import { waitUntil } from "../support/wait-until.ts";
 import type { RaftCluster } from "./raft-cluster.ts";
 
-/** All components except the metastore. */
+/** The parts needed to push and query profiles, apart from the metastore. */
 const OTHER_PARTS = "distributor,segment-writer,query-frontend,query-backend";
 const SERVICES = 4;
 /** Pause between two pushes of a service. */
 const PAUSE_MS = 25;
-/** Number of pushes before and after the fault. */
+/** How many pushes must be acknowledged in each phase: before, during and after the fault. */
 const STEADY = 20;
 const PROGRESS_WITHIN_MS = 60_000;
 const FOUND_WITHIN_MS = 30_000;
@@ -24,19 +24,23 @@ export interface PushReport {
   readonly violations: readonly string[];
   readonly acknowledgedCount: number;
   readonly errorCount: number;
-  /** Time from the end of the pushes until queries returned all of them. */
+  /** How long it took after the last push for all profiles to become visible to queries. */
   readonly foundAfterMs: number;
-  /** The longest time from a first error to the next successful push. */
+  /**
+   * The longest time that any client spent retrying, measured from its first error to its next
+   * successful push.
+   */
   readonly errorsForMs: number;
-  /** The slowest push that ended after the leader was killed. */
+  /** The duration of the slowest push that finished after the leader was killed. */
   readonly slowestPushMs: number;
 }
 
 /**
- * Pushes profiles while the leader of the metastore is killed, then queries everything that was
- * acknowledged.
+ * Kills the metastore leader while clients are pushing profiles, and then checks that queries
+ * return every acknowledged profile.
  *
- * @param run - name for the pushed data. Must be different each time.
+ * @param run - a prefix for the service names of the pushed profiles. It must be unique for each
+ *   call.
  */
 export async function pushWhileLeaderIsKilled(cluster: RaftCluster, run: string): Promise<PushReport> {
   await using server = await startOtherParts(cluster, run);
@@ -73,10 +77,11 @@ function startOtherParts(cluster: RaftCluster, run: string): Promise<ServerProce
 }
 
 /**
- * Repeats the check until all profiles are found. Registrations that failed without a leader are in
- * the dead-letter queue, and become visible when the new leader has processed it.
+ * Keeps querying until all profiles are found or time runs out. Segments written while there was no
+ * leader can end up in the dead-letter queue, and only become visible once the new leader has
+ * processed that queue.
  *
- * @returns the remaining problems.
+ * @returns the problems found by the last attempt.
  */
 async function untilFound(url: string, ledger: Ledger): Promise<readonly string[]> {
   const endMs = systemClock.monotonicMs() + FOUND_WITHIN_MS;

@@ -11,17 +11,24 @@ import { type CutKind, Partition } from "./partition.ts";
 import { PeerProxy } from "./peer-proxy.ts";
 import { stablePorts } from "../support/stable-ports.ts";
 
-/** Slots for nodes. The group starts with the first three. The last one is for a replacement. */
+/**
+ * The number of node slots. The group starts out in the first three, and the fourth is a spare for
+ * replacing a member.
+ */
 const SLOTS = 4;
 const FIRST_MEMBERS = [0, 1, 2] as const;
 const PORTS_OF_A_NODE = 4;
 const LEADER_WITHIN_MS = 30_000;
 const HEALTHY_WITHIN_MS = 90_000;
-/** Avoids disturbing nodes that are starting. */
+/**
+ * The pause between health checks, which keeps the polling from slowing down nodes that are still
+ * starting.
+ */
 const RETRY_MS = 50;
 
 /**
- * Frequent snapshots and a short log, so a node that was away for long usually receives a snapshot.
+ * The flags for every node. They configure frequent snapshots and a short log, so that a node that
+ * has been down for a while usually has to catch up from a snapshot.
  */
 const raftFlags = [
   "-target=metastore",
@@ -32,13 +39,14 @@ const raftFlags = [
   "-log.level=info",
 ] as const;
 
-/** A node ended unexpectedly. */
+/** Thrown when a node's process exits unexpectedly. */
 export class NodeEndedError extends Error {
   override readonly name = "NodeEndedError";
 }
 
 /**
- * A metastore group of three separate processes. Nodes are identified by the number of their slot.
+ * A metastore group made up of three separate processes. The methods of this class identify nodes
+ * by their slot number.
  */
 export class RaftCluster implements AsyncDisposable {
   readonly dir: string;
@@ -47,7 +55,7 @@ export class RaftCluster implements AsyncDisposable {
   readonly #proxies: PeerProxy[] = [];
   #members: readonly number[] = FIRST_MEMBERS;
 
-  /** Resolves when the group is healthy. */
+  /** Starts a three-node group and waits until it is healthy. */
   static async start(dir: string): Promise<RaftCluster> {
     const ports = await stablePorts(SLOTS * PORTS_OF_A_NODE);
     const cluster = new RaftCluster(dir, ports);
@@ -65,12 +73,12 @@ export class RaftCluster implements AsyncDisposable {
     });
   }
 
-  /** Storage shared by all components. */
+  /** The directory that all processes share as their bucket. */
   get bucketDir(): string {
     return join(this.dir, "bucket");
   }
 
-  /** Addresses for clients. Includes slots without a running node. */
+  /** The RPC addresses of all node slots, including slots where no node is running. */
   get addresses(): readonly string[] {
     return this.#nodes.map(({ rpcAddress }) => rpcAddress);
   }
@@ -88,7 +96,10 @@ export class RaftCluster implements AsyncDisposable {
     return this.#nodes[slot]!;
   }
 
-  /** The leader of the latest term. Waits until there is one. */
+  /**
+   * Waits until the group has a leader, and returns the leader's slot. If several nodes claim to be
+   * the leader, it picks the node with the highest term.
+   */
   async leader(): Promise<number> {
     let leader: number | undefined;
     await waitUntil(async () => (leader = (await this.#leaderNow())?.slot) !== undefined, {
@@ -114,8 +125,8 @@ export class RaftCluster implements AsyncDisposable {
   }
 
   /**
-   * Starts a node on its folder, which may be empty. Does not wait for it. The previous process
-   * must have ended.
+   * Starts the node in `slot` without waiting for it to become ready. The node reuses the slot's
+   * data directory, which may be empty. Any previous process in the slot must have exited.
    */
   async restart(slot: number): Promise<void> {
     const peers = this.#members.map((member) => this.node(member).name);
@@ -142,13 +153,16 @@ export class RaftCluster implements AsyncDisposable {
     rmSync(this.node(slot).dir, { recursive: true, force: true });
   }
 
-  /** Adds a slot to the expected members, or removes it. Does not affect its process. */
+  /**
+   * Sets whether the test expects the node in `slot` to be a member of the group. This does not
+   * start or stop its process.
+   */
   setMember(slot: number, isMember: boolean): void {
     const others = this.#members.filter((member) => member !== slot);
     this.#members = isMember ? [...others, slot].toSorted((a, b) => a - b) : others;
   }
 
-  /** Blocks what `from` sends to `to`, until {@link heal}. */
+  /** Blocks traffic sent by the node `from` to the node `to`, until {@link heal} is called. */
   cut(from: number, to: number, kind: CutKind): void {
     this.#partition.cut(this.node(from).name, this.node(to).name, kind);
     for (const proxy of this.#proxies) proxy.applyCuts();
@@ -167,17 +181,22 @@ export class RaftCluster implements AsyncDisposable {
     for (const proxy of this.#proxies) proxy.applyCuts();
   }
 
-  /** Undefined for nodes that do not respond. */
+  /**
+   * Returns the status of each member. The entry is undefined for a member that does not respond.
+   */
   statuses(): Promise<(NodeStatus | undefined)[]> {
     return Promise.all(this.#members.map((slot) => this.node(slot).status()));
   }
 
   /**
-   * Waits until all members are running, follow the same leader, are voters and have applied almost
-   * everything that is committed. The group must also own the bucket. It could not determine the
-   * owner later, because the registered blocks do not exist in the bucket.
+   * Waits until every member is running, is a voter, follows the same leader and has nearly caught
+   * up with the commit index.
    *
-   * @throws {NodeEndedError} if a node ended unexpectedly.
+   * It also waits for the group to claim ownership of the bucket. That has to happen before the
+   * tests register any blocks. Their objects are never written, so the metastore would later refuse
+   * to claim a bucket that does not match its index.
+   *
+   * @throws {NodeEndedError} if a node has exited unexpectedly.
    */
   async untilHealthy(): Promise<void> {
     let statuses: (NodeStatus | undefined)[] = [];

@@ -7,11 +7,11 @@ import { pushWhileLeaderIsKilled } from "./pushes.ts";
 import { RaftCluster } from "./raft-cluster.ts";
 import { faultRound } from "./round.ts";
 
-/** A short run. Use `npm run test:raft` for long ones. */
+/** The fixed seed for this short run. Use `npm run test:raft` for longer runs. */
 const SEED = 20_261_127;
 const START_TIMEOUT_MS = 120_000;
 const ROUND_TIMEOUT_MS = 150_000;
-/** Time limit for errors while another node becomes leader. */
+/** How long pushes are allowed to keep failing while a new leader is elected. */
 const MAX_ERRORS_FOR_MS = 3_000;
 
 describe("a metastore of three processes", () => {

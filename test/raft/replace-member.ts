@@ -7,7 +7,10 @@ import type { RaftCluster } from "./raft-cluster.ts";
 const WITHIN_MS = 30_000;
 const ANY_TERM = 2n ** 64n - 1n;
 
-/** A node with a new name joins by itself. Then an old one is removed and stopped. */
+/**
+ * Replaces a random member of the group. It starts a node in the spare slot, waits for it to join
+ * automatically, and then removes and stops the old member.
+ */
 export async function replaceMember({ cluster, random }: FaultContext): Promise<void> {
   const coming = cluster.freeSlot;
   const leaving = pick(cluster.members, random);
@@ -31,7 +34,8 @@ async function remove(cluster: RaftCluster, leaving: number): Promise<void> {
       return leader !== leaving;
     } catch (error) {
       reason = String(error);
-      // An earlier attempt succeeded, but its response was lost.
+      // Treat `NotFound` as success. It means that an earlier attempt removed the node, but the
+      // response was lost.
       return error instanceof DomainError && error.code === Code.NotFound;
     }
   };

@@ -1,21 +1,30 @@
 /**
- * Finds out who opened a connection between nodes, based on its first bytes: an HTTP request whose
- * body starts with the envelope. There, the sender's node id precedes that of the receiver as plain
- * text.
+ * Identifies which node opened a peer connection by inspecting the first bytes sent. These bytes
+ * are an HTTP request whose body starts with the Raft message envelope. The envelope contains the
+ * sender's node ID in plain text, followed by the receiver's ID.
  */
 
 export type Sender =
-  /** More data is needed. */
+  /** Not enough data has arrived to identify the sender. */
   | { readonly type: "unknown yet" }
-  /** `host:port` without the incarnation, or undefined if the request does not name its sender. */
+  /**
+   * `name` is the sender's `host:port` without the incarnation, or undefined if the request does
+   * not identify its sender.
+   */
   | { readonly type: "known"; readonly name: string | undefined };
 
 const HEAD_END = "\r\n\r\n";
-/** The next field is the receiver, number 4, whose tag is `"`. */
+/**
+ * Matches the sender's ID (`host:port/incarnation`). The trailing `"` is the protobuf tag byte of
+ * the next field, which is the receiver (field 4).
+ */
 const SENDER = /([\d.]+:\d{1,5})\/\d+"/u;
-/** A node without an id joins with only its name. */
+/**
+ * Matches a bare `host:port`. A node that is joining the group has no ID yet, so it sends only this
+ * name.
+ */
 const NAME = /[\d.]+:\d{1,5}/u;
-/** Longer than any envelope. */
+/** An upper bound on the size of a message envelope. */
 const MAX_ENVELOPE_BYTES = 600;
 
 export function senderOf(bytes: Buffer): Sender {

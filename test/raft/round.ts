@@ -7,7 +7,7 @@ import { type FailedOperation, Load, readTenant } from "./load.ts";
 import { longestPauseMs } from "./pauses.ts";
 import type { RaftCluster } from "./raft-cluster.ts";
 
-/** Number of writes before and after the fault, to ensure that the group is working. */
+/** How many writes must succeed before and after the fault to show that the group is working. */
 const STEADY = 20;
 const ANSWER_WITHIN_MS = 30_000;
 const ANSWER_TIMEOUT_MS = 10_000;
@@ -18,7 +18,10 @@ export interface RoundReport {
   readonly registrations: readonly Registration[];
   readonly readCount: number;
   readonly acknowledgedCount: number;
-  /** Failed operations. They are only violations if the fault is graceful. */
+  /**
+   * The operations that failed. They only count as violations if the fault is listed in
+   * `gracefulFaults`.
+   */
   readonly failures: readonly FailedOperation[];
   /**
    * The longest time without an acknowledged write, from the start of the fault until the group was
@@ -60,7 +63,10 @@ export async function faultRound(
   };
 }
 
-/** The blocks of a tenant as returned by each individual member. */
+/**
+ * Queries each member directly for a tenant's blocks, and returns the block IDs keyed by the
+ * member's slot.
+ */
 export async function seenByEach(cluster: RaftCluster, tenant: string): Promise<Map<string, string[]>> {
   const seen = new Map<string, string[]>();
   for (const slot of cluster.members) {

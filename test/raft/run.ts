@@ -1,12 +1,12 @@
 /**
- * Tests a replicated metastore at length:
+ * Runs the long version of the tests for a replicated metastore:
  *
  *   npm run test:raft -- [--kills 500] [--partitions 50] [--wipes 20] [--restarts 20] [--freezes 20] [--replacements 10]
  *                        [--hangs 5] [--slow-disks 10] [--pushes 5] [--seed N]
  *
- * A group of three processes goes through all faults, one after another, under load. At the end,
- * there is a summary. The exit code is 1 if a response could not have come from a single metastore
- * that never fails.
+ * The script injects one fault after another into a three-process group under load, and prints a
+ * summary at the end. The exit code is 1 if any response violates linearizability, meaning that a
+ * single metastore that never fails could not have given it.
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -22,7 +22,7 @@ import { RaftCluster } from "./raft-cluster.ts";
 import { describeFailure, faultRound, seenByEach } from "./round.ts";
 import { Summary } from "./summary.ts";
 
-/** Time limit for failing pushes while another node becomes leader. */
+/** How long pushes are allowed to keep failing while a new leader is elected. */
 const MAX_ERRORS_FOR_MS = 3_000;
 
 const { values } = parseArgs({

@@ -3,9 +3,12 @@ import { open, type FileHandle } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 
 /**
- * Preloaded into the process of a node. Delays each sync by the number of milliseconds in the file
- * named by `SLOW_DISK_FILE`. Without that file, there is no delay. LevelDB's own syncs are not
- * affected, but no batch is acknowledged before the hard state is synced as well.
+ * This module is preloaded into a node's process to simulate a slow disk. It delays each fsync by a
+ * number of milliseconds, which it reads from the file named by `SLOW_DISK_FILE`. If that file does
+ * not exist, there is no delay.
+ *
+ * LevelDB's own fsyncs are not intercepted. Log writes are still slowed down, because a batch is
+ * only acknowledged once the Raft hard state has been synced too.
  */
 const path = process.env["SLOW_DISK_FILE"] ?? "";
 const handle = await open(process.execPath);

@@ -17,7 +17,7 @@ export class Summary {
     this.#failureCount += failures.length;
   }
 
-  /** One line per fault, and one with totals. */
+  /** The summary as text, with one line for each kind of fault and a final line of totals. */
   get lines(): string[] {
     const faults = [...this.#pauses].toSorted(([a], [b]) => (a < b ? -1 : 1));
     return [

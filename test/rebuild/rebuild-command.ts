@@ -13,8 +13,8 @@ export interface CommandResult {
 }
 
 /**
- * Runs `npm run rebuild-index` with these flags, without npm and without the settings of the user's
- * environment.
+ * Runs the `rebuild-index` command with the given flags. The script is invoked directly rather than
+ * through npm, and does not inherit any Hearth settings from the developer's environment.
  */
 export async function runRebuildCommand(flags: readonly string[]): Promise<CommandResult> {
   const env = cleanEnvironment();

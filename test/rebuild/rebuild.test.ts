@@ -12,7 +12,10 @@ import { runRebuildCommand } from "./rebuild-command.ts";
 const SERVICES = ["api", "billing", "cart"];
 const SECONDS = [1, 2, 3, 4, 5];
 const TIMEOUT_MS = 120_000;
-/** Names all parts one by one, which makes the process also listen for parts that run elsewhere. */
+/**
+ * Lists the parts explicitly instead of using `-target=all`, so that the server also opens its
+ * internal RPC port to other processes.
+ */
 const ALL_PARTS = "-target=metastore,segment-writer,query-backend,distributor,query-frontend";
 
 async function pushAll(url: string): Promise<void> {
@@ -32,8 +35,8 @@ const pushed = SERVICES.map((service) => {
 });
 
 /**
- * Parses the summary of the command. Some segments may have been compacted, and not been removed
- * yet.
+ * Parses the counts from the summary that `rebuild-index` prints. `superseded` counts the objects
+ * that were already compacted but are still in the bucket.
  */
 function countsOf(stdout: string): { listed: number; registered: number; superseded: number } {
   const [, registered, listed] =

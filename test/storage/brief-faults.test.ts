@@ -14,7 +14,10 @@ const FAULTS: readonly S3Fault[] = [
   { delayMs: 600 },
 ];
 
-/** This test is about retries, so a busy machine must not make pushes run out of time. */
+/**
+ * Generous retry and timeout settings. This test checks that retries work, and should not fail just
+ * because a push times out on a busy machine.
+ */
 const PATIENT = ["-storage.max-retries=8", "-segment-writer.upload-timeout=50s"];
 
 it("clients notice no brief storage fault, whichever service and operation it hits", async () => {

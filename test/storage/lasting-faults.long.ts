@@ -1,4 +1,7 @@
-/** Checks the table in docs/operate-storage.md. Each fault lasts until the service has given up. */
+/**
+ * The storage faults to inject. For each fault, the test verifies the behavior listed in the table
+ * in docs/operate-storage.md. A fault stays active until the affected service has stopped retrying.
+ */
 import { expect, it } from "@jest/globals";
 import type { S3Fault } from "@hearth/testing";
 
@@ -32,7 +35,8 @@ it.concurrent.each(FAULTS)(
 
     fail("writer put");
     await expect(hearth.push()).rejects.toThrow(/503.*segment upload/u);
-    // An upload whose response was lost leaves an orphan, which stays until a sweep removes it.
+    // If only the response was lost, the failed upload has left an orphaned segment in the bucket.
+    // Only an orphan sweep would remove it, so we allow for it in the final segment count.
     const orphans = segments();
 
     fail("backend get", "worker get");

@@ -9,7 +9,10 @@ import { goldenFlags, ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { waitUntil } from "../support/wait-until.ts";
 
-/** The ways in which services use the bucket for profiles. */
+/**
+ * The operations that Hearth performs on profile data in the bucket, each named as `<service>
+ * <operation>`.
+ */
 export const USES = [
   "writer put",
   "backend get",
@@ -24,7 +27,10 @@ const SERVICE = "cart";
 const WORKER_KEY = "compaction-worker";
 const QUICK_COMPACTION = "metastore: { cleanupdelay: 1s, levels: [{ maxblocks: 2, maxage: 1s }] }";
 
-/** Tells who sent a request. Returns undefined for health checks and the metastore's records. */
+/**
+ * Classifies an S3 request by the service that sent it and the operation. Returns undefined for
+ * requests that do not involve profile data, such as health checks and the metastore's own records.
+ */
 export function useOf({ operation, key, headers }: S3Call): Use | undefined {
   if (!/^(?:segments|blocks|dlq)\//u.test(key)) return undefined;
   if (operation === "list") return "metastore list";
@@ -32,7 +38,10 @@ export function useOf({ operation, key, headers }: S3Call): Use | undefined {
   return ({ put: "writer put", get: "backend get", delete: undefined } as const)[operation];
 }
 
-/** Hearth on the S3 test server. The compaction worker has its own process and access key. */
+/**
+ * A Hearth installation backed by the S3 test server. The compaction worker runs in a separate
+ * process with its own access key, so that its S3 requests can be told apart.
+ */
 export class S3Installation implements AsyncDisposable {
   readonly s3: S3TestServer;
   readonly server: ServerProcess;
@@ -55,7 +64,8 @@ export class S3Installation implements AsyncDisposable {
       "-target=distributor,segment-writer,metastore,query-frontend,query-backend",
       `-config.file=${join(dir, "hearth.yaml")}`,
       "-metastore.index.dlq-recovery-check-interval=300ms",
-      // The first push starts the worker threads, which may take long on a busy machine.
+      // Raise the timeouts, because the first push has to start the worker threads, which can be
+      // slow on a busy machine.
       "-write-path.segment-writer-timeout=55s",
       "-distributor.push.timeout=60s",
     );
@@ -80,7 +90,10 @@ export class S3Installation implements AsyncDisposable {
     this.#resources = resources;
   }
 
-  /** Pushes a new profile. After a failure, the next call repeats it, as an agent would. */
+  /**
+   * Pushes the next profile. If the push fails, the next call resends the same profile, as an agent
+   * would.
+   */
   async push(): Promise<void> {
     const key = { service: SERVICE, second: this.#pushCount + 1 };
     await push(this.server.url, [key]);

@@ -1,9 +1,15 @@
 import { join } from "node:path";
 
-/** The compile cache of `npm start`. Without it, every process and thread strips types again. */
+/**
+ * The compile cache directory, shared with `npm start`. Without the cache, every process and worker
+ * thread would have to strip the TypeScript types again.
+ */
 const NODE_COMPILE_CACHE = join(import.meta.dirname, "..", "..", "node_modules", ".cache", "hearth");
 
-/** Returns the environment without options of the test runner and settings of the developer. */
+/**
+ * Returns the environment for a child process. It omits the test runner's variables and any of the
+ * developer's own settings that could affect Hearth.
+ */
 export function cleanEnvironment(): NodeJS.ProcessEnv {
   const foreign = /^(?:NODE_|HEARTH_|JEST_|OTEL_|AWS_)/u;
   const kept = Object.entries(process.env).filter(([name]) => !foreign.test(name));

@@ -5,7 +5,10 @@ import { delimiter, join } from "node:path";
 
 const MAX_OUTPUT_BYTES = 64 * 2 ** 20;
 
-/** Looks for a program on the PATH, and where `go install` puts it. */
+/**
+ * Searches for a program on the PATH and in `~/go/bin`, where `go install` puts binaries. Returns
+ * its path, or undefined if it is not found.
+ */
 export function findProgram(name: string): string | undefined {
   const folders = [...(process.env["PATH"] ?? "").split(delimiter), join(homedir(), "go", "bin")];
   return folders.map((folder) => join(folder, name)).find((path) => existsSync(path));
@@ -14,7 +17,7 @@ export function findProgram(name: string): string | undefined {
 /**
  * Runs a program and returns its standard output.
  *
- * @throws with all its output, unless the exit code is 0.
+ * @throws if the exit code is not 0. The error message includes the program's output.
  */
 export function runProgram(name: string, args: readonly string[], input = ""): Promise<string> {
   const path = findProgram(name);
@@ -24,7 +27,8 @@ export function runProgram(name: string, args: readonly string[], input = ""): P
       if (error) reject(new Error(`${error.message}${stdout}`));
       else resolve(stdout);
     });
-    // A program that exits without reading its input is judged by its exit code.
+    // Ignore write errors, which occur if the program exits without reading its input. The exit
+    // code alone decides whether it succeeded.
     child.stdin?.on("error", () => undefined).end(input);
   });
 }

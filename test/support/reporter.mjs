@@ -1,11 +1,13 @@
 import { writeSync } from "node:fs";
 
 /**
- * Prints `N passed, N failed` as the last line of a test run, which continuous integration reads.
+ * A Jest reporter that prints `N passed, N failed` as the last line of a test run. CI reads the
+ * result from this line.
  */
 export default class ClosingLineReporter {
   onRunComplete(_contexts, results) {
-    // A test file that fails to load contains no failed tests, so it counts as one failure.
+    // Jest reports no failed tests for a file that fails to load, so we count each such file as one
+    // failure.
     const failed = results.numFailedTests + results.numRuntimeErrorTestSuites;
     // Other reporters print their summaries after this one, so wait until the process exits.
     process.once("exit", () => writeSync(1, `\n${results.numPassedTests} passed, ${failed} failed\n`));

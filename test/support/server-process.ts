@@ -7,8 +7,9 @@ import { freePorts } from "./free-ports.ts";
 import { waitUntil } from "./wait-until.ts";
 
 /**
- * Flags that match how the golden responses were recorded: multi-tenancy, no limits on age or time
- * range, and a high ingestion rate. All other limits have their defaults.
+ * Flags that reproduce the configuration under which the golden responses were recorded. They
+ * enable multi-tenancy, remove the limits on profile age and query range, and raise the ingestion
+ * rate limit. All other limits keep their defaults.
  */
 export const goldenFlags = [
   "-auth.multitenancy-enabled=true",
@@ -21,13 +22,13 @@ export const goldenFlags = [
 ] as const;
 
 export interface ServerOptions {
-  /** Directory for all files of the process. */
+  /** The directory in which the server stores all its data. */
   readonly dir: string;
-  /** Flags that take precedence over those that this module sets. */
+  /** Additional command-line flags. They override the default flags that this module sets. */
   readonly flags?: readonly string[];
-  /** Added to the environment of the process. */
+  /** Additional environment variables for the server process. */
   readonly env?: Readonly<Record<string, string>>;
-  /** Default: free ports. */
+  /** The ports to listen on. By default, free ports are chosen automatically. */
   readonly ports?: { readonly http: number; readonly rpc: number };
 }
 
@@ -37,7 +38,7 @@ const STOP_TIMEOUT_MS = 30_000;
 const KEPT_LOG_CHARACTERS = 200_000;
 const MAX_START_ATTEMPTS = 3;
 
-/** The process exited before it was ready. */
+/** Thrown when a server process exits before it becomes ready. */
 export class ServerDidNotStartError extends Error {
   override readonly name = "ServerDidNotStartError";
   readonly logs: string;
@@ -48,13 +49,16 @@ export class ServerDidNotStartError extends Error {
   }
 }
 
-/** A real server process, like that of `npm start`, with its own directory and ports. */
+/**
+ * Runs a real Hearth server as a child process, as `npm start` would, with its own data directory
+ * and ports.
+ */
 export class ServerProcess implements AsyncDisposable {
   readonly #child: ChildProcess;
   readonly #options: ServerOptions;
   /** Address for clients: `http://127.0.0.1:<port>`. */
   readonly url: string;
-  /** Address for other parts: `host:port`. */
+  /** The `host:port` address at which other Hearth processes can call this server. */
   readonly rpcAddress: string;
   #logs = "";
 
@@ -99,7 +103,7 @@ export class ServerProcess implements AsyncDisposable {
     }
   }
 
-  /** Last part of the process's output. */
+  /** The most recent output of the process, from both stdout and stderr. */
   get logs(): string {
     return this.#logs;
   }
@@ -112,7 +116,7 @@ export class ServerProcess implements AsyncDisposable {
     return this.#child.exitCode === null && this.#child.signalCode === null;
   }
 
-  /** Exit code or signal name; null while the process is running. */
+  /** The exit code or the name of the terminating signal, or null while the process is running. */
   get exit(): number | NodeJS.Signals | null {
     return this.#child.exitCode ?? this.#child.signalCode;
   }
@@ -129,8 +133,8 @@ export class ServerProcess implements AsyncDisposable {
   }
 
   /**
-   * Starts another process with the same options, on other ports unless the options set them. This
-   * one must have exited.
+   * Starts a new server with the same options. The current process must already have exited. The
+   * new server gets new ports unless the options specify fixed ones.
    */
   restart(): Promise<ServerProcess> {
     return ServerProcess.start(this.#options);
@@ -141,9 +145,11 @@ export class ServerProcess implements AsyncDisposable {
   }
 
   /**
-   * @param until - with `orLogs`, also returns once the server is listening and its output matches,
-   * even if it is not ready.
-   * @throws {ServerDidNotStartError} if the process exits before that.
+   * Waits until the server reports that it is ready.
+   *
+   * @param until - set `orLogs` to also stop waiting once the server is listening and its output
+   *   matches the pattern, even if it is not ready.
+   * @throws {ServerDidNotStartError} if the process exits during the wait.
    */
   async waitUntilReady(until: { readonly orLogs?: RegExp } = {}): Promise<void> {
     const isSettled = async (): Promise<boolean> => {
@@ -156,7 +162,9 @@ export class ServerProcess implements AsyncDisposable {
   }
 }
 
-/** Returns undefined if nothing is listening. */
+/**
+ * Returns the HTTP status of the server's `/ready` endpoint, or undefined if nothing is listening.
+ */
 async function readyStatus(url: string): Promise<number | undefined> {
   try {
     const { status } = await fetch(`${url}/ready`);

@@ -4,13 +4,14 @@ import { createServer } from "node:net";
 import { systemRandom } from "@hearth/runtime";
 
 /**
- * Range to choose from. Outgoing connections use ports from 32768 (Linux) or 49152, so lower ones
- * are likely to stay free while a node is down.
+ * The range of ports to choose from. It lies below the ephemeral port range, which starts at 32768
+ * on Linux and 49152 elsewhere. An outgoing connection is therefore unlikely to take a node's port
+ * while the node is down.
  */
 const LOWEST = 12_000;
 const HIGHEST = 32_000;
 
-/** Finds distinct free ports for processes that are restarted on the same ports. */
+/** Finds distinct free ports that are likely to remain available while a process restarts. */
 export async function stablePorts(count: number): Promise<number[]> {
   const ports = new Set<number>();
   while (ports.size < count) {

@@ -6,18 +6,18 @@ import { gunzipSync } from "node:zlib";
 
 import { bytesTag, WireReader } from "@hearth/protobuf-wire";
 
-/** Fields of an OTLP span that the tests need. Ids are in hex. */
+/** The fields of an OTLP span that the tests need. IDs are hex-encoded. */
 export interface ReceivedSpan {
-  /** `service.name` of the process that sent it. */
+  /** The `service.name` attribute of the process that sent the span. */
   readonly service: string;
   readonly name: string;
   readonly traceId: string;
   readonly spanId: string;
-  /** Empty for the root span of a trace. */
+  /** The ID of the parent span, or an empty string for the root span of a trace. */
   readonly parentSpanId: string;
 }
 
-/** A collector that records the spans it receives by OTLP over HTTP. */
+/** A fake OpenTelemetry collector that records the spans it receives over OTLP/HTTP. */
 export class TraceCollector implements AsyncDisposable {
   readonly #server: Server;
   readonly spans: ReceivedSpan[] = [];
@@ -39,7 +39,7 @@ export class TraceCollector implements AsyncDisposable {
     });
   }
 
-  /** Value for `OTEL_EXPORTER_OTLP_ENDPOINT`. */
+  /** The collector's URL, to be passed to a server as `OTEL_EXPORTER_OTLP_ENDPOINT`. */
   get endpoint(): string {
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
   }

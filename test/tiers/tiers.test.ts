@@ -10,11 +10,14 @@ const START_TIMEOUT_MS = 90_000;
 const SUMMED_TIMEOUT_MS = 90_000;
 
 /**
- * Without a compaction worker, nothing is merged while profiles are pushed, so each day is complete
- * when compaction starts.
+ * Runs every part except the compaction worker. The test pushes its profiles in this mode, so that
+ * all of a day's data is in place before compaction starts.
  */
 const WITHOUT_WORKER = "-target=distributor,segment-writer,metastore,query-frontend,query-backend";
-/** Reduces delays of days to seconds. */
+/**
+ * Configuration that shortens the compaction and cleanup delays to one second, so that blocks reach
+ * their tiers quickly.
+ */
 const QUICK = `metastore:
   cleanupdelay: 1s
   levels:
@@ -26,11 +29,14 @@ const OVERRIDES = `overrides:
   acme: { compaction_downsample_5m_after: 1d }
   archive: { compaction_downsample_5m_after: 1d, compaction_downsample_1h_after: 2d }
 `;
-/** Old enough for every tier. */
+/**
+ * The base timestamp for the test profiles. It is far enough in the past for them to qualify for
+ * every tier.
+ */
 const ORIGIN_MS = Date.UTC(2026, 2, 2, 10);
 const MINUTE_MS = 60_000;
 const DAY = { start: ORIGIN_MS - 600 * MINUTE_MS, end: ORIGIN_MS + 840 * MINUTE_MS };
-/** Times at which each pod's profiles are taken, in minutes after the origin. */
+/** The timestamps of each pod's profiles, in minutes after `ORIGIN_MS`. */
 const TAKEN: Readonly<Record<string, readonly number[]>> = { a: [0, 1, 4, 7, 61], b: [1] };
 
 interface Report {
@@ -80,7 +86,10 @@ describe("days that are due for a tier", () => {
     }
   }
 
-  /** Returns the tiers of a tenant's blocks, or undefined if some block is not in a tier yet. */
+  /**
+   * Returns the tier levels that a tenant's blocks are in, or undefined if any block has not
+   * reached a tier yet.
+   */
   const tiersOf = async (tenant: string): Promise<number[] | undefined> => {
     const response = await fetch(`${server.url}/compaction`, { headers: { accept: "application/json" } });
     const { tenants } = (await response.json()) as Report;
@@ -111,7 +120,7 @@ describe("days that are due for a tier", () => {
         step: 60,
         groupBy: ["pod"],
       });
-      // One point per pod and interval instead of six profiles.
+      // The six original profiles have been summed into one point per pod and interval.
       expect(JSON.stringify(series).match(/"timestamp"/gu)).toHaveLength(points);
     },
     SUMMED_TIMEOUT_MS + 30_000,

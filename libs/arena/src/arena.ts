@@ -1,12 +1,14 @@
 /**
- * Reusable memory for short-lived typed arrays. Decoding a profile takes about fifty arrays that
- * are garbage a millisecond later. Node.js allocates their contents outside of the JavaScript heap,
- * and the garbage collector knows only their total size. Whenever that reaches a threshold, it
- * marks the whole heap, up to fifty times a second in a busy thread. An arena places the arrays of
- * a task next to each other in a few large buffers, and reuses these for the next task.
+ * Reusable memory for short-lived typed arrays.
+ *
+ * Decoding a profile allocates about fifty arrays that become garbage a millisecond later. Node.js
+ * stores their contents outside the JavaScript heap, where the garbage collector tracks only the
+ * total size. Each time the total reaches a threshold, the collector marks the entire heap, which
+ * can happen fifty times a second in a busy thread. An arena avoids this cost by packing a task's
+ * arrays into a few large buffers and reusing the buffers for the next task.
  */
 
-/** Allocates typed arrays. All elements are zero. */
+/** An allocator of zero-initialized typed arrays. */
 export interface Memory {
   uint8(length: number): Uint8Array<ArrayBuffer>;
   uint32(length: number): Uint32Array<ArrayBuffer>;
@@ -22,31 +24,37 @@ export const heap: Memory = {
   float64: (length) => new Float64Array(length),
 };
 
-/** A buffer that is filled with arrays from start to end. */
+/** A buffer from which arrays are allocated sequentially. */
 interface Chunk {
   readonly buffer: ArrayBuffer;
   /** Number of bytes in use. */
   used: number;
   /**
-   * Number of bytes that may be non-zero. `used <= dirty`, except while an array is being
-   * allocated.
+   * The high-water mark of `used`. Bytes below this offset may hold old data and must be zeroed
+   * before they are reused. `used <= dirty` holds except during an allocation.
    */
   dirty: number;
 }
 
 export interface ArenaSettings {
-  /** Size of a buffer. A larger array gets a separate buffer. */
+  /**
+   * The size of each buffer that the arena allocates. An array that exceeds this size gets a buffer
+   * of its own.
+   */
   readonly chunkBytes?: number;
-  /** Maximum size of the buffers that are kept between tasks. Anything beyond it is freed. */
+  /**
+   * The maximum total size of the buffers that the arena keeps for reuse after a reset. Buffers
+   * beyond this limit are freed.
+   */
   readonly keptBytes?: number;
 }
 
 /**
- * Allocates arrays that are all released together.
+ * An allocator whose arrays are all released at once.
  *
- * @remarks Arrays must not be used after {@link Arena.reset}, because they would contain the data
- * of the next task. Only code that copies everything it returns may reset an arena. Data that is
- * kept, or transferred to another thread, must not be allocated from one.
+ * @remarks Do not use an array after {@link Arena.reset}, because the next task will overwrite its
+ *   contents. Any results must be copied out of the arena before it is reset. Never use an arena
+ *   for data that outlives the task or is transferred to another thread.
  */
 export class Arena implements Memory {
   readonly #chunkBytes: number;
@@ -60,7 +68,7 @@ export class Arena implements Memory {
     this.#keptBytes = keptBytes;
   }
 
-  /** Total size of the buffers, used or not. */
+  /** The total size of the arena's buffers, including unused space. */
   get sizeBytes(): number {
     return this.#chunks.reduce((sum, { buffer }) => sum + buffer.byteLength, 0);
   }
@@ -93,7 +101,9 @@ export class Arena implements Memory {
     this.#current = 0;
   }
 
-  /** Returns a chunk with enough space. */
+  /**
+   * Returns a chunk with at least `sizeBytes` of free space, allocating a new chunk if necessary.
+   */
   #reserve(sizeBytes: number): Chunk {
     for (; this.#current < this.#chunks.length; this.#current++) {
       const chunk = this.#chunks[this.#current]!;
@@ -105,7 +115,7 @@ export class Arena implements Memory {
     return chunk;
   }
 
-  /** Allocates space in a chunk and zeroes it. @returns its offset. */
+  /** Allocates a zeroed region in a chunk and returns the offset of the region. */
   #take(chunk: Chunk, sizeBytes: number): number {
     const start = chunk.used;
     const end = start + align8(sizeBytes);

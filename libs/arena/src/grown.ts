@@ -2,7 +2,7 @@ import { heap, type Memory } from "./arena.ts";
 
 type TypedArray = Uint8Array | Uint32Array | Int32Array | Float64Array;
 
-/** Minimum length of a copy when an empty array grows. */
+/** The minimum length that an empty array grows to. */
 const FIRST_LENGTH = 16;
 
 /**

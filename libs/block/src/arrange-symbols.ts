@@ -3,9 +3,10 @@ import type { StringColumn, Symbols } from "@hearth/symbols";
 import { orderByAddress } from "./order-by-address.ts";
 
 /**
- * Renumbers symbols for storage. Function names get the numbers that they have in the section
- * `names`, and the other strings follow. Locations are sorted by address, which keeps the
- * differences between neighbors small. Stack traces keep their numbers.
+ * Renumbers the symbols of a dataset to prepare them for storage. In the new string table, function
+ * names come first, with the same indexes as in the `names` section, followed by all other strings.
+ * Locations are sorted by address so that the deltas between them are small. Stack traces are not
+ * renumbered.
  */
 export function arrangeSymbols(symbols: Symbols, known: KnownNames, memory: Memory): Symbols {
   return sortLocations(continueNames(symbols, known, memory), memory);
@@ -44,15 +45,21 @@ function continueNames(symbols: Symbols, { names, nameOf }: KnownNames, memory: 
 }
 
 /**
- * Assigns new numbers to strings. Names have fixed numbers, and the other strings follow in the
- * order in which they are requested.
+ * Builds a renumbered string table. Function names keep the indexes that they have in `names`, and
+ * every other string is appended the first time it is looked up.
  */
 class StringNumbers {
   readonly #strings: StringColumn;
   readonly #names: StringColumn;
-  /** Maps each old number to its new number plus 1, or to 0 if none is assigned yet. */
+  /**
+   * Maps each string's old index to its new index plus 1. A value of 0 means that the string has no
+   * new index yet.
+   */
   readonly #numbers: Uint32Array;
-  /** Old numbers of the strings that are not names, in their new order. */
+  /**
+   * The old indexes of all strings other than function names, in the order in which they will
+   * appear in the new table.
+   */
   readonly #others: number[] = [];
   readonly #memory: Memory;
 
@@ -134,7 +141,7 @@ function sortLocations(symbols: Symbols, memory: Memory): Symbols {
   };
 }
 
-/** `column[index]` for each of `indexes`. */
+/** Returns a new array containing the elements of `column` at the given indexes. */
 function picked(column: Uint32Array, indexes: Uint32Array, memory: Memory): Uint32Array {
   const to = memory.uint32(indexes.length);
   for (let i = 0; i < to.length; i++) to[i] = column[indexes[i]!]!;

@@ -1,18 +1,21 @@
 import type { Labels } from "@hearth/labels";
 
 /**
- * Metadata of a block. It is stored at the end of the block, and the index has a copy. See
- * `docs/block-format.md`.
+ * The metadata of a block. It is stored at the end of the block, and the metastore keeps a copy in
+ * its index. See `docs/block-format.md`.
  */
 export interface BlockMeta {
   readonly formatVersion: number;
-  /** ULID. Its time is the block's creation time. */
+  /** The block's ID, which is a ULID. The timestamp in the ULID is the block's creation time. */
   readonly id: string;
-  /** Empty for a segment, which belongs to no tenant. */
+  /**
+   * The tenant that owns the block. This is an empty string for segments, because they can hold
+   * data from many tenants.
+   */
   readonly tenant: string;
-  /** At least 1. */
+  /** The shard that the block belongs to. Shards are numbered from 1. */
   readonly shard: number;
-  /** 0 for a segment. */
+  /** The block's compaction level. Segments are at level 0. */
   readonly level: number;
   /** Times of the earliest and the latest profile, in Unix milliseconds, both inclusive. */
   readonly minTimeMs: number;
@@ -22,7 +25,10 @@ export interface BlockMeta {
   /** Size of the whole object. */
   readonly sizeBytes: number;
   readonly datasets: readonly DatasetMeta[];
-  /** Segments have no origin. The index also omits it unless it needs it. */
+  /**
+   * Describes the merge that produced this block. Segments have no origin, because they are not
+   * produced by a merge. The metastore's index also drops this field when it is not needed.
+   */
   readonly origin?: BlockOrigin;
 }
 
@@ -30,11 +36,20 @@ export interface BlockMeta {
 export interface BlockOrigin {
   /** Ids of the source blocks, sorted. */
   readonly sources: readonly string[];
-  /** Number of blocks that the merge produced: one for each tenant that has rows left. */
+  /**
+   * The number of blocks that the merge produced. A merge produces one block per tenant, except for
+   * tenants whose rows were all deleted.
+   */
   readonly outputCount: number;
-  /** Number of the last deletion whose rows the merge left out; absent if none was applied. */
+  /**
+   * The sequence number of the latest deletion that the merge applied, or undefined if it applied
+   * no deletions.
+   */
   readonly deletionsApplied?: number;
-  /** The block is a copy of its only source, without deleted rows, and at the same level. */
+  /**
+   * Set if the block was produced by rewriting a single source block to remove deleted rows. A
+   * rewritten block stays at the level of its source.
+   */
   readonly isRewrite?: true;
 }
 
@@ -45,17 +60,18 @@ export interface DatasetMeta {
   /** Times of the earliest and the latest profile, in Unix milliseconds, both inclusive. */
   readonly minTimeMs: number;
   readonly maxTimeMs: number;
-  /** Position in the object. */
+  /** The byte offset of the dataset from the start of the block. */
   readonly offset: number;
   readonly sizeBytes: number;
-  /** {@link OPTIONAL_SECTIONS} come last. */
+  /** The dataset's sections, with any {@link OPTIONAL_SECTIONS} listed last. */
   readonly sections: readonly Section[];
   /**
-   * Distinct label sets, one per profile type: `service_name`, `__profile_type__` and its parts.
+   * The dataset's distinct label sets, one per profile type. Each set contains `service_name`,
+   * `__profile_type__`, and a label for each component of the profile type.
    */
   readonly labelSets: readonly Labels[];
   readonly seriesCount: number;
-  /** Number of rows: one per profile and sample type. */
+  /** The number of rows in the dataset. A profile has one row for each of its sample types. */
   readonly profileCount: number;
   readonly sampleCount: number;
 }
@@ -70,7 +86,7 @@ export const OPTIONAL_SECTIONS: readonly SectionKind[] = ["rollup"];
 
 export interface Section {
   readonly kind: SectionKind;
-  /** Relative to the start of the object; a multiple of 8. */
+  /** The byte offset of the section from the start of the block. It is always a multiple of 8. */
   readonly offset: number;
   /** Stored size, without padding. */
   readonly sizeBytes: number;
@@ -82,8 +98,8 @@ export interface Section {
 }
 
 /**
- * Series labels that the metadata includes, so that queries can be planned, and profile types
- * listed, without reading the block.
+ * The series labels that are copied into a block's metadata. They make it possible to plan queries
+ * and list profile types without reading the block itself.
  */
 export const INDEXED_LABELS: readonly string[] = [
   "__name__",

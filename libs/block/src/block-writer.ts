@@ -30,8 +30,8 @@ const ALIGNMENT = 8;
 const PADDING = new Uint8Array(ALIGNMENT);
 
 /**
- * Properties of a block that are known before it is written; the id and the origin are known only
- * at the end.
+ * The properties of a block that are known before it is written. The ID and the origin are not
+ * included, because they are only known once all datasets have been written.
  */
 export interface BlockIdentity extends Pick<BlockMeta, "tenant" | "shard" | "level" | "createdBy"> {}
 
@@ -41,8 +41,8 @@ export interface BlockWriterOptions {
 }
 
 /**
- * Writes a block to a sink: dataset after dataset, then metadata and trailer. Only metadata stays
- * in memory.
+ * Streams a block to a sink. The datasets are written one at a time, followed by the metadata and
+ * the trailer. The writer keeps only the metadata in memory.
  */
 export class BlockWriter {
   readonly #identity: BlockIdentity;
@@ -52,7 +52,7 @@ export class BlockWriter {
   /** Number of bytes written to the sink. */
   #sizeBytes = 0;
 
-  /** @param sink - receives the block. Must be empty. */
+  /** Creates a writer that writes a new block to `sink`, which must be empty. */
   constructor(identity: BlockIdentity, sink: PartSink, options: BlockWriterOptions = {}) {
     this.#identity = identity;
     this.#sink = sink;
@@ -65,14 +65,14 @@ export class BlockWriter {
   }
 
   /**
-   * Writes a dataset.
+   * Encodes a dataset and appends it to the block.
    *
-   * @param columns - at least one row, sorted by (series, time, profile id), as `ProfileMerger`
-   * builds them.
-   * @param memory - allocator for temporary data. Neither that data nor `columns` is used after the
-   * call.
-   * @throws {InvariantError} if rollups are enabled and the samples do not add up to the totals of
-   * their rows.
+   * @param columns - the profiles to write. There must be at least one row, and the rows must be
+   *   sorted by (series, time, profile ID), which is the order that `ProfileMerger` produces.
+   * @param memory - the allocator for temporary data. Once the call returns, the caller is free to
+   *   reuse both this memory and `columns`.
+   * @throws {InvariantError} if rollups are enabled and the sample values do not add up to the row
+   *   totals.
    */
   addDataset(tenant: string, service: string, columns: ProfileColumns, memory: Memory = heap): void {
     const offset = this.#sizeBytes;
@@ -111,7 +111,8 @@ export class BlockWriter {
 
   #append({ kind, raw, isCompressed }: EncodedSection): Section {
     const { bytes, codec } = isCompressed ? { bytes: raw, codec: "none" as const } : compressSection(raw);
-    // Copy a section that was stored uncompressed: the next dataset reuses its memory.
+    // If compression was skipped, `bytes` still points into temporary memory that the next dataset
+    // will reuse, so the sink needs a copy.
     this.#sink.write(bytes === raw && !isCompressed ? raw.slice() : bytes);
     const offset = this.#sizeBytes;
     const end = offset + bytes.length;
@@ -121,8 +122,8 @@ export class BlockWriter {
   }
 
   /**
-   * The metadata includes the size of the object, which in turn depends on the size of the
-   * metadata. A few iterations find the size that fits.
+   * Builds the block's metadata. The metadata records the total size of the block, which in turn
+   * depends on the size of the encoded metadata, so we re-encode it until the size stops changing.
    */
   #meta(id: string, origin: BlockOrigin | undefined): BlockMeta {
     const draft: BlockMeta = {
@@ -146,7 +147,10 @@ export class BlockWriter {
 interface EncodedSection {
   readonly kind: SectionKind;
   readonly raw: Uint8Array;
-  /** Parquet files compress their own pages. */
+  /**
+   * Whether `raw` is already compressed. This is true for Parquet sections, which compress their
+   * own pages.
+   */
   readonly isCompressed: boolean;
 }
 
@@ -169,7 +173,7 @@ function* encodeSections(
   yield { kind: "names", raw: encodeNames(tree.names, memory), isCompressed: false };
   yield { kind: "tree", raw: encodeTree(tree, memory), isCompressed: false };
   const types = options.rollups ? rollUp(columns, memory) : [];
-  // Stored next to the tree, because queries read both together.
+  // Write the rollup section right after the tree section, because queries read the two together.
   if (types.length > 0) {
     const ends = profileEnds(columns.rows, memory);
     yield { kind: "rollup", raw: encodeRollups({ types, ends }, memory), isCompressed: false };

@@ -50,7 +50,7 @@ const row = {
   samples: [["main", 1n]],
 } satisfies RowSketch;
 
-/** Builds a block with one tenant per entry of `datasets`. */
+/** Builds a block in which each of the given datasets belongs to a different tenant. */
 function blockOf(datasets: readonly ProfileColumns[]): { bytes: Uint8Array; meta: BlockMeta } {
   const sink = new MemoryPartSink();
   const writer = new BlockWriter(IDENTITY, sink);
@@ -59,7 +59,10 @@ function blockOf(datasets: readonly ProfileColumns[]): { bytes: Uint8Array; meta
   return { bytes: sink.build(), meta };
 }
 
-/** Function names from the root to a node, with inlined calls as separate frames. */
+/**
+ * Returns the function names on the path from the root to `node`, joined by semicolons. Inlined
+ * calls appear as separate frames.
+ */
 function nodePath({ names, parent, name }: CallTree, node: number): string {
   const frames: string[] = [];
   for (let at = node; at !== 0; at = parent[at]!) frames.unshift(stringAt(names, name[at]!));
@@ -132,7 +135,8 @@ describe("block", () => {
         ],
       },
       { labels: { service_name: "shop", pod: "b" }, timeMs: 6, id: 2, samples: [["main;0x7f01", 9n]] },
-      // Shares the samples of the previous row.
+      // This row has the same stack trace as the previous row, so the two rows share their stored
+      // samples.
       { labels: { service_name: "shop", pod: "c" }, timeMs: 6, id: 2, samples: [["main;0x7f01", 500n]] },
     ]);
     const { bytes } = blockOf([rows]);

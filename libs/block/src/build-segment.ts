@@ -20,7 +20,7 @@ export interface SegmentInput extends Pick<BlockMeta, "id" | "shard" | "createdB
 }
 
 export interface BuiltSegment {
-  /** The object; empty if no dataset could be built. */
+  /** The encoded segment, or an empty array if none of the datasets could be built. */
   readonly bytes: Uint8Array<ArrayBuffer>;
   /** The encoded metadata. */
   readonly meta: Uint8Array;
@@ -29,12 +29,12 @@ export interface BuiltSegment {
 }
 
 /**
- * Builds a segment: merges the profiles of each dataset and drops duplicates. If a dataset cannot
- * be decoded, or has names that the index does not accept, only that dataset fails. CPU-bound: call
- * it in a worker thread.
+ * Builds a segment by merging the profiles of each dataset and dropping duplicates. If a dataset
+ * cannot be decoded, or has names that the metastore would reject, it is reported in `failures` and
+ * the other datasets are still written. This function is CPU-bound, so call it in a worker thread.
  *
- * @param arena - reset for each dataset, so nothing else may use it. The result does not refer to
- * it.
+ * @param arena - scratch memory. The arena is reset before each dataset, so it must not be in use
+ *   elsewhere. The result holds no references into the arena.
  */
 export function buildSegment(input: SegmentInput, arena: Arena = new Arena()): BuiltSegment {
   const { id, shard, createdBy } = input;

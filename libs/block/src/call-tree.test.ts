@@ -4,7 +4,9 @@ import { describe, expect, it } from "@jest/globals";
 
 import { buildCallTree, functionNames } from "./call-tree.ts";
 
-/** A single stack trace with one location and no function. */
+/**
+ * Builds the symbols for a single stack trace, whose only location has an address but no function.
+ */
 function symbolsOf({ binary, address }: { binary: string; address: bigint }): Symbols {
   const bytes = Buffer.from(binary);
   const zeros = new Uint32Array(2);

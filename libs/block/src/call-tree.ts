@@ -4,27 +4,31 @@ import { PairInterner, type StringColumn, StringInterner, type Symbols } from "@
 const MAX_BINARY_NAME_BYTES = 128;
 
 /**
- * The stack traces of a dataset by function name, as flame graphs show them. Each inlined call is a
- * separate frame. Stack traces that differ only in line or address share a node.
+ * A dataset's stack traces merged into a tree of function names, as shown in a flame graph. Each
+ * inlined call is a separate frame. Stack traces that differ only in line numbers or addresses
+ * share a node.
  */
 export interface CallTree {
-  /** Names of the nodes; name 0 is empty. */
+  /** The string table for the node names. Entry 0 is the empty string. */
   readonly names: StringColumn;
   /**
-   * Node 0 is the root, which is not a frame. `parent[i] < i`, and siblings have different names.
+   * The parent of each node. Node 0 is the root and does not represent a frame. Parents always
+   * precede their children (`parent[i] < i`), and no two siblings have the same name.
    */
   readonly parent: Uint32Array;
   /** Index into `names` for each node. */
   readonly name: Uint32Array;
-  /** Node of each stack trace. */
+  /** Maps each stack trace to the node that represents its leaf frame. */
   readonly nodeOf: Uint32Array;
 }
 
 /**
  * Builds the call tree of all stack traces.
  *
- * @param names - function names of `symbols`. This function adds names for frames without symbols.
- * @returns columns that share memory with `names`, valid until another name is added.
+ * @param names - the function names in `symbols`. Names generated for unsymbolized frames are added
+ *   to this table.
+ * @returns the tree. It shares memory with `names`, so it is only valid until another name is
+ *   added.
  */
 export function buildCallTree(symbols: Symbols, names: FunctionNames, memory: Memory): CallTree {
   const framesOf = new FrameNames(symbols, names.interner, names.nameOf);
@@ -42,10 +46,10 @@ export function buildCallTree(symbols: Symbols, names: FunctionNames, memory: Me
   };
 }
 
-/** The distinct function names, numbered. */
+/** A deduplicated table of function names. */
 export interface FunctionNames {
   readonly interner: StringInterner;
-  /** Number of each function's name. */
+  /** Maps each function to the index of its name in `interner`. */
   readonly nameOf: Uint32Array;
 }
 
@@ -60,7 +64,7 @@ export function functionNames({ functions, strings }: Symbols, memory: Memory): 
   return { interner, nameOf };
 }
 
-/** Adds the frames of locations to the tree. */
+/** Resolves locations to named frames and adds those frames to the call tree. */
 class FrameNames {
   readonly #symbols: Symbols;
   readonly #names: StringInterner;
@@ -72,7 +76,10 @@ class FrameNames {
     this.#nameOf = nameOf;
   }
 
-  /** Returns the node reached from `from` by adding the frames of `location`, outermost first. */
+  /**
+   * Adds the frames of `location` below the node `from`, outermost frame first, and returns the
+   * node of the innermost frame.
+   */
   descend(nodes: PairInterner, from: number, location: number): number {
     const { locations, lines } = this.#symbols;
     const first = locations.firstLine[location]!;
@@ -84,8 +91,9 @@ class FrameNames {
   }
 
   /**
-   * Name of a frame without symbols: `binary!0xaddress`, or `[binary]` if the address is unknown
-   * too. Without a name, the cost of the frame would disappear from the flame graph.
+   * Generates a name for an unsymbolized frame and returns the name's index. The name is
+   * `binary!0xaddress`, or `[binary]` if the address is also unknown. Without a name, the frame's
+   * cost would disappear from the flame graph.
    */
   #addressName(location: number): number {
     const { locations, mappings, strings } = this.#symbols;
@@ -98,8 +106,9 @@ class FrameNames {
 }
 
 /**
- * Returns the file name of a path, limited to its last bytes. It is repeated in the name of every
- * address without symbols, so a long one would waste space.
+ * Returns the file name from a binary's path, keeping at most its last {@link
+ * MAX_BINARY_NAME_BYTES} bytes. The limit saves space, because the file name is repeated in the
+ * name of every unsymbolized frame.
  */
 function binaryName({ bytes, offsets }: StringColumn, path: number): string {
   const end = offsets[path + 1]!;

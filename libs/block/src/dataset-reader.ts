@@ -4,13 +4,13 @@ import { openSection } from "./codec/section-codec.ts";
 
 /** Reads ranges of one object. `@hearth/object-store` provides implementations. */
 export interface RangeReader {
-  /** @returns exactly `length` bytes. */
+  /** Reads exactly `length` bytes, starting at `offset`. */
   read(offset: number, length: number, signal: AbortSignal): Promise<Uint8Array>;
 }
 
 /**
- * Sections with a smaller gap between them are fetched together: an extra request costs more than
- * reading the gap.
+ * Sections that are at most this far apart are fetched in a single request, because reading the
+ * bytes between them is cheaper than making a second request.
  */
 const COALESCE_GAP_BYTES = 64 * 1024;
 
@@ -44,7 +44,8 @@ export interface StoredSection {
 }
 
 /**
- * Like {@link fetchSections}, but leaves the sections as they are stored, which takes less memory.
+ * Like {@link fetchSections}, but does not verify or decompress the sections, so the result takes
+ * less memory.
  */
 export async function fetchStoredSections(
   dataset: DatasetMeta,
@@ -63,7 +64,11 @@ export async function fetchStoredSections(
   return (await Promise.all(coalesce(sections).map(fetchRange))).flat();
 }
 
-/** @throws {DataLossError} if a section has a wrong checksum or cannot be decompressed. */
+/**
+ * Verifies and decompresses sections that were fetched with {@link fetchStoredSections}.
+ *
+ * @throws {DataLossError} if a section has the wrong checksum or cannot be decompressed.
+ */
 export function openSections(
   sections: readonly StoredSection[],
   block: string,
@@ -77,7 +82,7 @@ function sectionOf(dataset: DatasetMeta, kind: SectionKind, block: string): Sect
   return section;
 }
 
-/** Combines neighboring sections into ranges to read. */
+/** Groups nearby sections into byte ranges that can each be fetched with one request. */
 function coalesce(sections: readonly Section[]): Range[] {
   const ranges: Range[] = [];
   for (const section of sections.toSorted((a, b) => a.offset - b.offset)) {

@@ -10,8 +10,8 @@ import { decodeSymbols } from "./sections/symbols-section.ts";
 import { decodeNames } from "./sections/tree-section.ts";
 
 /**
- * Sections that {@link decodeDataset} needs: all except the call tree and the rollups, which can be
- * derived from the others.
+ * The sections that {@link decodeDataset} needs. The call tree and the rollups are not included,
+ * because they can be derived from these sections.
  */
 export const DATASET_SECTIONS: readonly SectionKind[] = ["series", "profiles", "names", "samples", "symbols"];
 

@@ -6,8 +6,8 @@ import { decodeTrailer, TRAILER_SIZE_BYTES, type Trailer } from "./codec/trailer
 import type { RangeReader } from "./dataset-reader.ts";
 
 /**
- * Size of the first read at the end of a block. It covers the trailer and, for most blocks, all of
- * the metadata.
+ * The number of bytes to fetch from the end of a block in the first request. This is enough for the
+ * trailer and, in most blocks, all of the metadata.
  */
 const TAIL_BYTES = 4096;
 
@@ -18,14 +18,15 @@ export interface FetchedBlockMeta {
 }
 
 /**
- * Reads only the metadata at the end of a block. This takes one read of 4 KiB, or two if the
- * metadata is longer.
+ * Fetches a block's metadata without downloading the whole block. It reads the last 4 KiB, and
+ * makes a second request only if the metadata does not fit in that range. Errors from `reader` are
+ * propagated unchanged.
  *
- * @param object.sizeBytes - size of the whole object.
- * @param object.maxMetaBytes - maximum size of the metadata. Larger metadata is refused without
- * reading it.
- * @throws {DataLossError} if the object is not a block, has the wrong length, or has a damaged end.
- * Errors of `reader` pass through.
+ * @param object.sizeBytes - the size of the whole object.
+ * @param object.maxMetaBytes - the size limit for the metadata. Larger metadata is rejected without
+ *   being fetched.
+ * @throws {DataLossError} if the object is not a block, has the wrong length, or has a damaged
+ *   trailer or damaged metadata.
  */
 export async function fetchBlockMeta(
   reader: RangeReader,

@@ -4,14 +4,14 @@ import type { ProfileColumns } from "@hearth/profile";
 import { type DatasetMeta, INDEXED_LABELS } from "./block-meta.ts";
 
 /**
- * Limits of the index for one dataset, far above what any service needs. `length` is the maximum
- * number of characters in a name or value.
+ * The limits that the metastore's index imposes on each dataset. They are far higher than any real
+ * service needs. `length` is the maximum number of characters in a name or label value.
  */
 const LIMITS = { labelSets: 4_096, labels: 256, length: 16_384 } as const;
 
 /**
- * Maximum total length of the distinct label values of one service in one segment. This is enough
- * for more than a thousand profile types.
+ * The limit on the combined length of a service's distinct label values within one segment. This is
+ * enough for more than a thousand profile types.
  */
 const MAX_SEGMENT_TEXT_LENGTH = 1 << 20;
 
@@ -28,10 +28,11 @@ export function indexedLabelSets({ series }: Pick<ProfileColumns, "series">): La
 }
 
 /**
- * Checks whether the names of a dataset may be stored in a segment.
+ * Checks whether a dataset's service name and labels may be stored in a segment.
  *
- * Stricter than {@link namesProblem}: a merged block combines the label sets of many segments, and
- * data that was stored once must remain acceptable.
+ * In addition to the checks in {@link namesProblem}, this limits the combined length of the label
+ * values. That limit does not apply to compacted blocks, because they combine the labels of many
+ * segments and we must not reject data that is already stored.
  *
  * @returns a description of the problem, or undefined if there is none.
  */
@@ -44,12 +45,13 @@ export function segmentNamesProblem(dataset: Pick<DatasetMeta, "service" | "labe
 }
 
 /**
- * Checks whether the index accepts the names of a dataset. A single invalid name would make it
- * refuse the whole block, including the profiles of other services.
+ * Checks whether the metastore would accept a dataset's service name and labels. A single invalid
+ * name makes the metastore reject the whole block, including the profiles of other services.
  *
- * @returns a description of the problem, or undefined if there is none. The metastore keeps it in
- * its replicated state, so the wording must never change: nodes of different versions would
- * diverge.
+ * Never change the wording of the returned messages. The metastore stores them in its replicated
+ * state, so nodes running different versions would diverge.
+ *
+ * @returns a description of the problem, or undefined if there is none.
  */
 export function namesProblem({
   service,

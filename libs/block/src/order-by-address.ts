@@ -1,17 +1,20 @@
 import { heap, type Memory } from "@hearth/arena";
 
-/** Three passes with 11 bits each cover 32 bits. */
+/**
+ * The number of bits that each pass of the radix sort handles. With 11 bits, a 32-bit word takes
+ * three passes.
+ */
 const DIGIT_BITS = 11;
 const DIGITS = 1 << DIGIT_BITS;
 
 /**
- * Returns the indexes of 64-bit addresses in ascending order. Equal addresses keep their order, and
- * entry 0 stays first.
+ * Returns the indexes of the given 64-bit addresses, sorted by ascending address. The sort is
+ * stable, and index 0 always stays first.
  *
- * @param low - lower halves of the addresses.
- * @param high - upper halves of the addresses.
- * @remarks A radix sort: linear, and without a comparison function, which would dominate the time
- * for writing a small block.
+ * @param low - the lower 32 bits of each address.
+ * @param high - the upper 32 bits of each address.
+ * @remarks We use a radix sort, which runs in linear time and needs no comparator. Calls to a
+ *   comparator would account for most of the time it takes to write a small block.
  */
 export function orderByAddress(low: Uint32Array, high: Uint32Array, memory: Memory = heap): Uint32Array {
   let order = memory.uint32(Math.max(0, low.length - 1));
@@ -32,11 +35,14 @@ export function orderByAddress(low: Uint32Array, high: Uint32Array, memory: Memo
 interface SortPass {
   readonly from: Uint32Array;
   readonly to: Uint32Array;
-  /** Temporary memory. */
+  /** Scratch space that tracks the next output position for each digit value. */
   readonly starts: Uint32Array;
 }
 
-/** @returns false if all digits are equal; nothing is written then. */
+/**
+ * Runs one pass of the radix sort, ordering the entries by the digit at bit offset `shift`. If all
+ * entries have the same digit, it returns false and leaves `to` untouched.
+ */
 function sortByDigit({ from, to, starts }: SortPass, keys: Uint32Array, shift: number): boolean {
   starts.fill(0);
   for (let i = 0; i < from.length; i++) starts[((keys[from[i]!]! >>> shift) & (DIGITS - 1)) + 1]!++;

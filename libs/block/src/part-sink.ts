@@ -1,6 +1,6 @@
 /**
- * Receives the bytes of a block part by part while it is written, for example into memory or a
- * file.
+ * The destination that a block is written to, such as memory or a file. It receives the block's
+ * bytes in consecutive chunks.
  */
 export interface PartSink {
   /**

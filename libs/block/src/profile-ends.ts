@@ -9,32 +9,39 @@ import type { RowColumns } from "@hearth/profile";
  */
 
 /**
- * Marked profiles at the start and at the end of a dataset. For a small dataset, `head` covers all
- * profiles.
+ * The marks (short hashes of profile IDs) of a dataset's earliest and latest profiles. In a small
+ * dataset, `head` covers all profiles.
  */
 export interface ProfileEnds {
   readonly head: MarkedProfiles;
   readonly tail: MarkedProfiles;
 }
 
-/** Marks of all profiles of a dataset in `[startMs, endMs)`. */
+/**
+ * The marks (short hashes of profile IDs) of all profiles in a dataset whose timestamps fall within
+ * `[startMs, endMs)`.
+ */
 export interface MarkedProfiles {
   readonly startMs: number;
   readonly endMs: number;
   /**
-   * Distinct 32-bit marks, ascending. Equal profiles have equal marks; different profiles rarely
-   * do.
+   * The distinct 32-bit marks, in ascending order. Copies of a profile always have the same mark,
+   * and collisions between different profiles are rare.
    */
   readonly marks: Uint32Array;
 }
 
 /**
- * Number of rows that are marked at each end: 40 seconds of data for a service with 100 rows per
- * second and shard.
+ * How many of a dataset's earliest rows, and how many of its latest rows, get a mark. This covers
+ * about 40 seconds at each end if a service writes 100 rows per second to the shard.
  */
 const END_ROWS = 4096;
 
-/** @param endRows - number of rows to mark at each end, at least 1. */
+/**
+ * Computes the marks (short hashes of profile IDs) of a dataset's earliest and latest profiles.
+ *
+ * @param endRows - the number of rows to include at each end, at least 1.
+ */
 export function profileEnds(
   rows: RowColumns,
   memory: Memory = heap,
@@ -54,7 +61,10 @@ export function profileEnds(
   };
 }
 
-/** Returns the distinct marks of the profiles in `[startMs, endMs)`, ascending. */
+/**
+ * Returns the marks (short hashes of profile IDs) of all profiles in `[startMs, endMs)`,
+ * deduplicated and in ascending order.
+ */
 export function profileMarks(
   { count, timeMs, profileId }: RowColumns,
   { startMs, endMs }: { startMs: number; endMs: number },
@@ -70,7 +80,10 @@ export function profileMarks(
   return sorted.slice(0, distinct);
 }
 
-/** Combines the four words of a profile id, which are random, with XOR. */
+/**
+ * Hashes a profile ID to 32 bits by XORing its four words. This is good enough because the bits of
+ * an ID are already random.
+ */
 function markOf(id: Uint8Array, at: number): number {
   let mark = 0;
   for (let byte = 0; byte < 16; byte++) mark ^= id[at + byte]! << ((byte % 4) * 8);

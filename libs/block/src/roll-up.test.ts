@@ -38,8 +38,8 @@ function merged(rows: readonly RowSketch[]): ProfileColumns {
 }
 
 /**
- * Sums all kept rows by type and stack trace, in a simple but slow way, capped at the largest
- * signed 64-bit integer.
+ * A slow but simple reference implementation that sums the samples by profile type and stack trace.
+ * Sums saturate at the largest signed 64-bit integer.
  */
 function slowSums({ series, rows, samples }: ProfileColumns): Map<string, Map<number, bigint>> {
   const types = new Map<string, Map<number, bigint>>();
@@ -191,7 +191,10 @@ describe("decodeRollups", () => {
     expect(() => decodeRollups(Uint8Array.of(...section, 0), ["cpu"])).toThrow(/section=rollup/);
   });
 
-  /** Result of decoding: the totals, undefined if a type is missing, or the name of the error. */
+  /**
+   * Decodes a rollup section and returns its totals. Returns undefined if a profile type is
+   * missing, or the name of the error if decoding throws.
+   */
   function outcomeOf(bytes: Uint8Array, total: (read: DatasetRollups) => bigint[]): unknown {
     try {
       const read = decodeRollups(bytes, ["cpu", "wall"]);

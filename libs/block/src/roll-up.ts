@@ -4,33 +4,37 @@ import { type ExactColumn, ExactSums } from "@hearth/exact-integers";
 import type { ProfileColumns, RowColumns, SampleColumns } from "@hearth/profile";
 
 /**
- * Sums over all rows of one profile type in a dataset, per stack trace. The sums are exact and
- * complete.
+ * The total value of each stack trace across all of a dataset's rows for one profile type. The sums
+ * are exact, and no stack traces are dropped.
  */
 export interface Rollup {
-  /** Value of the label `__profile_type__`; empty for series without it. */
+  /**
+   * The value of the `__profile_type__` label, or an empty string for series that do not have this
+   * label.
+   */
   readonly profileType: string;
   readonly rowCount: number;
-  /** Stack traces with a sum, in ascending order of their numbers in the dataset. */
+  /** The indexes of the stack traces that have a non-zero sum, in ascending order. */
   readonly stacktrace: Uint32Array;
-  /** Sum for each of these stack traces, greater than 0. */
+  /** The sum for each entry in `stacktrace`. Every sum is greater than 0. */
   readonly value: ExactColumn;
 }
 
 /**
- * Minimum average number of samples per sum. Below it, a rollup would save little reading and take
- * almost as much space as the samples.
+ * A rollup is only stored if each of its sums replaces at least this many samples on average.
+ * Otherwise, the rollup would be almost as large as the samples and would save queries little
+ * reading.
  */
 const MIN_SAMPLES_PER_SUM = 2;
 
 /**
- * Sums the samples of each profile type.
+ * Builds a rollup for each profile type by summing its samples per stack trace. Profile types that
+ * average fewer than two samples per stack trace are skipped.
  *
- * @param columns - rows sorted by series.
- * @param memory - allocator for the sums.
- * @returns rollups in the order of each type's first series. Types with fewer than two samples per
- * sum are left out.
- * @throws {InvariantError} if samples do not add up to the totals of their rows.
+ * @param columns - the dataset, with its rows sorted by series.
+ * @param memory - the allocator for the sums.
+ * @returns the rollups, in the order in which their profile types first appear among the series.
+ * @throws {InvariantError} if the sample values do not add up to the row totals.
  */
 export function rollUp(columns: ProfileColumns, memory: Memory): Rollup[] {
   const firstRow = firstRows(columns, memory);
@@ -45,7 +49,10 @@ export function rollUp(columns: ProfileColumns, memory: Memory): Rollup[] {
 interface TypeRows {
   readonly profileType: string;
   readonly series: readonly number[];
-  /** First row of each series in the dataset, followed by the number of rows. */
+  /**
+   * The index of the first row of each series. An extra entry at the end holds the total number of
+   * rows.
+   */
   readonly firstRow: Uint32Array;
 }
 
@@ -84,7 +91,10 @@ function addTotals(total: ExactSums, rows: RowColumns, { first, end }: Range): v
   for (let row = first; row < end; row++) total.add(0, rows.total.low[row]!, rows.total.high?.[row]);
 }
 
-/** @returns the number of samples. */
+/**
+ * Adds each sample in the range to the sum for its stack trace, and returns the number of samples
+ * added.
+ */
 function addSamples(sums: ExactSums, { stacktrace, value }: SampleColumns, { first, end }: Range): number {
   const { low, high } = value;
   if (!high) for (let i = first; i < end; i++) sums.add(stacktrace[i]!, low[i]!);
@@ -115,7 +125,10 @@ function pickSums(
   return { stacktrace, value: picked };
 }
 
-/** Verifies the sums against the totals of the rows, since queries read only the sums. */
+/**
+ * Checks that a rollup's sums add up to the total of the rows it was built from. Queries read the
+ * rollup instead of the rows, so they would not notice a mismatch.
+ */
 function checkTotal({ value, profileType }: Rollup, total: ExactSums): void {
   const sum = sumOf(value);
   const isSame = sum.low === total.low[0] && sum.high === (total.high?.[0] ?? 0);
@@ -129,7 +142,7 @@ export function sumOf({ low, high }: ExactColumn): { low: number; high: number }
   return { low: sum.low[0]!, high: sum.high?.[0] ?? 0 };
 }
 
-/** Series indexes, grouped by profile type. */
+/** Groups the indexes of a dataset's series by profile type. */
 function seriesByType({ series }: ProfileColumns): Map<string, number[]> {
   const types = new Map<string, number[]>();
   for (const [number, { labels }] of series.entries()) {
@@ -143,7 +156,10 @@ function seriesByType({ series }: ProfileColumns): Map<string, number[]> {
 
 export const PROFILE_TYPE_LABEL = "__profile_type__";
 
-/** First row of each series, followed by the number of rows. */
+/**
+ * Returns the index of the first row of each series. An extra entry at the end holds the total
+ * number of rows.
+ */
 function firstRows({ series, rows }: ProfileColumns, memory: Memory): Uint32Array {
   const first = memory.uint32(series.length + 1);
   for (let row = 0; row < rows.count; row++) first[rows.series[row]! + 1]!++;

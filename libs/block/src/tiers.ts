@@ -1,18 +1,23 @@
 /**
- * A level for the blocks of completed days. Compaction merges the blocks of a day into few blocks
- * of a tier, and may sum their rows per time bucket.
+ * A compaction level for data from past days. Once a day is over, compaction merges its blocks into
+ * a few large blocks in a tier. Some tiers also downsample the data by summing rows per time
+ * bucket.
  */
 export interface Tier {
   readonly level: number;
-  /** Length of the time buckets, which are aligned to the Unix epoch. 0: rows are not summed. */
+  /**
+   * The length of the time buckets in which rows are summed, or 0 if this tier does not sum rows.
+   * Buckets are aligned to the Unix epoch.
+   */
   readonly resolutionMs: number;
   /** Name used in limits, metrics and web pages. */
   readonly name: string;
 }
 
 /**
- * Ordered by level and by resolution. Entries must never change: a block stores only its level. All
- * tiers are above level 3, the highest level of ordinary merges.
+ * All tiers, in order of increasing level and bucket length. Their levels start above 3, which is
+ * the highest level that ordinary merges produce. Never change an existing entry, because blocks
+ * store only their level and rely on this table for its meaning.
  */
 export const TIERS: readonly Tier[] = [
   { level: 4, resolutionMs: 0, name: "day" },

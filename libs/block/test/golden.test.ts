@@ -38,7 +38,7 @@ const golden = [
     rows: rolledUpRows,
     origin: { sources: ["01J2VJ001DG3YCFGE2BX4S2VE7", "01J2VJ002DMDG9RJZ26NG5A937"], outputCount: 1 },
   },
-  // Values of samples are stored as BYTE_STREAM_SPLIT.
+  // In this block, the sample values use the BYTE_STREAM_SPLIT encoding.
   {
     file: "split-values-v1.bin",
     level: 1,
@@ -46,7 +46,7 @@ const golden = [
     rows: goldenRows,
     origin: { sources: ["01J2VJQPYDC160REPAD2VN88XN"], outputCount: 2 },
   },
-  // From version 2 on, rows share stack traces and values.
+  // Starting with format version 2, a row can reuse the stack traces and values of an earlier row.
   { file: "segment-v2.bin", level: 0, tenants: ["acme"], rows: sharedRows, origin: undefined },
   {
     file: "merged-v2.bin",
@@ -62,7 +62,7 @@ const golden = [
     rows: sharedRows,
     origin: { sources: ["01J2VJ001DG169R49V2DS59Q9B", "01J2VJ003D3M7BNZE6T1Y0EDYQ"], outputCount: 1 },
   },
-  // Blocks of tiers, made from `tierSources`.
+  // The remaining files contain one block per tier, built from the rows in `tierSources`.
   {
     file: "gathered-v2.bin",
     level: 4,
@@ -87,8 +87,8 @@ const golden = [
 ];
 
 /**
- * Blocks as each version wrote them. Never regenerate these files: stored data must remain readable
- * forever.
+ * The golden files are blocks that were written with each version of the format. Never regenerate
+ * them, because they prove that data written by older versions can still be read.
  */
 describe("a stored block", () => {
   it.each(golden)("can still be read: $file", async ({ file, level, tenants, rows: expected, origin }) => {
@@ -122,8 +122,8 @@ describe("a stored block", () => {
       return { rowCount, sums: sumByStack(samples) };
     });
     expect(read).toEqual(TYPES.map((type) => sumsOf(type)));
-    // These profile ids are 0 except for their last byte, which becomes the highest byte of the
-    // mark.
+    // A mark is a 32-bit hash of a profile ID. In these test IDs only the last byte is non-zero,
+    // and the hash turns that byte into the most significant byte of the mark.
     const marks = Uint32Array.from([1, 2, 11, 12, 21, 22], (id) => id * 2 ** 24);
     const times = rolledUpRows["acme"]!.map(({ timeMs }) => timeMs);
     const range = { startMs: Math.min(...times), endMs: Math.max(...times) + 1 };
@@ -146,8 +146,8 @@ function sumsOf(type: string): { rowCount: number; sums: Record<string, bigint> 
 }
 
 /**
- * Combines stack traces that differ only in their addresses, since they have the same text. Sums
- * are capped at the largest signed 64-bit integer.
+ * Adds up the samples whose stack traces have the same text, which combines stack traces that
+ * differ only in their addresses. Sums saturate at the largest signed 64-bit integer.
  */
 function sumByStack(samples: readonly (readonly [string, bigint, ...unknown[]])[]): Record<string, bigint> {
   const sums: Record<string, bigint> = {};

@@ -10,7 +10,10 @@ import {
   stepOutcome,
 } from "./circuit-breaker.ts";
 
-/** Applies one call after another, all at `nowMs`. Refused calls are skipped. */
+/**
+ * Returns the breaker's state after a sequence of calls with the given outcomes, all made at
+ * `nowMs`. Calls that the breaker rejects are skipped.
+ */
 function after(outcomes: readonly Outcome[], nowMs: number, from: Breaker = closedBreaker): Breaker {
   return outcomes.reduce(
     (breaker, outcome) =>

@@ -1,19 +1,24 @@
 import { assertNever } from "@hearth/errors";
 
 /**
- * Stops calls to a process that does not answer, so that callers turn to another one immediately.
- * After a while, a few trial calls check whether it is back. Pure: the time is an argument.
+ * The state of a circuit breaker. The breaker rejects calls to an unresponsive process, so that
+ * callers can fail over immediately. After a delay, it lets a few trial calls through to see
+ * whether the process has recovered. All state transitions are pure functions that never read the
+ * clock themselves.
  */
 export type Breaker =
-  /** `failureCount` calls in a row have failed. */
+  /** Calls are allowed. `failureCount` is the number of consecutive failures so far. */
   | { readonly type: "closed"; readonly failureCount: number }
   | { readonly type: "open"; readonly untilMs: number }
-  /** Trial phase: `inFlightCount + successCount` never exceeds {@link TRIAL_CALLS}. */
+  /**
+   * Only trial calls are allowed. `inFlightCount + successCount` never exceeds {@link TRIAL_CALLS}.
+   */
   | { readonly type: "half-open"; readonly inFlightCount: number; readonly successCount: number };
 
 /**
- * `answered` includes errors. `abandoned` means that the caller gave up first, which says nothing
- * about the process.
+ * How a call ended. `answered` means that the process responded, even if the response was an error.
+ * `abandoned` means that the caller gave up first, which tells us nothing about the health of the
+ * process.
  */
 export type Outcome = "answered" | "unavailable" | "abandoned";
 
@@ -21,10 +26,13 @@ const MAX_FAILURES = 3;
 const OPEN_MS = 1_000;
 const TRIAL_CALLS = 5;
 
-/** Initial state. */
+/** The initial state of a circuit breaker, in which all calls are allowed. */
 export const closedBreaker: Breaker = { type: "closed", failureCount: 0 };
 
-/** Whether a call may start now. If it does, apply {@link stepAdmit}. */
+/**
+ * Returns whether the breaker allows a call to start now. A caller that goes ahead must record the
+ * call with {@link stepAdmit}.
+ */
 export function admits(breaker: Breaker, nowMs: number): boolean {
   switch (breaker.type) {
     case "closed":
@@ -53,8 +61,9 @@ export function stepAdmit(breaker: Breaker): Breaker {
 }
 
 /**
- * Records the end of a call. While the breaker is open, outcomes are ignored. In the trial phase,
- * outcomes of calls that started before it count too.
+ * Records the outcome of a call and returns the breaker's new state. An open breaker ignores all
+ * outcomes. A half-open breaker treats every outcome as the result of a trial call, even if the
+ * call started earlier.
  */
 export function stepOutcome(breaker: Breaker, outcome: Outcome, nowMs: number): Breaker {
   switch (breaker.type) {

@@ -20,8 +20,10 @@ export interface MetastoreClients {
 }
 
 /**
- * @param transport - normally a `GroupTransport`, which finds the leader; the in-process transport
- * if the metastore runs in this process.
+ * Creates a client for each of the metastore's RPC services.
+ *
+ * @param transport - normally a `GroupTransport`, which routes calls to the leader. Pass the
+ *   in-process transport if the metastore runs in this process.
  */
 export function metastoreClients(transport: Transport): MetastoreClients {
   return {
@@ -33,25 +35,31 @@ export function metastoreClients(transport: Transport): MetastoreClients {
   };
 }
 
-/** @param transport - a {@link ServicePool}, or the in-process transport. */
+/**
+ * Creates a client for the query backend.
+ *
+ * @param transport - a {@link ServicePool}, or the in-process transport.
+ */
 export function queryBackendClient(transport: Transport): Client<typeof QueryBackendService> {
   return createClient(QueryBackendService, transport);
 }
 
 /**
- * @param transport - a member of a {@link ServicePool}, chosen by placement, or the in-process
- * transport.
+ * Creates a client for a single segment writer.
+ *
+ * @param transport - the {@link ServicePool} member that placement selected, or the in-process
+ *   transport.
  */
 export function segmentWriterClient(transport: Transport): Client<typeof SegmentWriterService> {
   return createClient(SegmentWriterService, transport);
 }
 
-/** A segment writer, as a candidate for placement. */
+/** A segment writer that the distributor can route profiles to. */
 export interface SegmentWriterMember {
   readonly id: string;
   readonly address: string;
   readonly client: Client<typeof SegmentWriterService>;
-  /** False while the writer is unhealthy or its circuit breaker is open. */
+  /** Returns whether the writer is healthy and its circuit breaker currently allows calls. */
   readonly isAvailable: () => boolean;
 }
 

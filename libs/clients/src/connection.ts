@@ -16,8 +16,8 @@ import type { Address } from "./target.ts";
 type MemberTransport = ClosableTransport & { readonly isHealthy?: boolean };
 
 /**
- * One process of a service. Unary calls go through a circuit breaker and fail immediately while it
- * is open; streams bypass it.
+ * A connection to one instance of a service. Unary calls go through a circuit breaker and fail
+ * immediately while the breaker is open. Streaming calls bypass the breaker.
  */
 export class Connection implements Transport, AsyncDisposable {
   readonly address: Address;
@@ -31,12 +31,15 @@ export class Connection implements Transport, AsyncDisposable {
     this.#clock = clock;
   }
 
-  /** False while the process fails health checks, if its transport makes any. */
+  /**
+   * Whether the remote process is passing its health checks. This is always true if the transport
+   * does not run health checks.
+   */
   get isHealthy(): boolean {
     return this.#transport.isHealthy ?? true;
   }
 
-  /** False while the process is unhealthy or the circuit breaker is open. */
+  /** Whether the remote process is healthy and the circuit breaker currently allows calls to it. */
   get isAvailable(): boolean {
     return this.isHealthy && admits(this.#breaker, this.#clock.monotonicMs());
   }
@@ -68,7 +71,8 @@ export class Connection implements Transport, AsyncDisposable {
 
 /** Classifies a failed call by what it reveals about the health of the process. */
 export function outcomeOf(error: unknown): Outcome {
-  // A node that answers that it is not the leader is healthy.
+  // `NotLeaderError` has the code `Unavailable`, but it comes from a working node, so it counts as
+  // an answer.
   if (!(error instanceof DomainError) || error instanceof NotLeaderError) return "answered";
   if (error.code === Code.Unavailable) return "unavailable";
   return error.code === Code.Canceled || error.code === Code.DeadlineExceeded ? "abandoned" : "answered";

@@ -12,10 +12,16 @@ import { systemClock, untilAborted, type Clock } from "@hearth/runtime";
 import { Connection } from "./connection.ts";
 import { defaultGroupTransportSettings, GroupTransport } from "./group-transport.ts";
 
-/** The only length of a pause, since the random number is fixed. Other waits are deadlines. */
+/**
+ * The length of every pause between retries, given that the test's random number is always 0.5. The
+ * fake clock treats a sleep of any other length as a deadline.
+ */
 const PAUSE_MS = defaultGroupTransportSettings.pauseMs / 2;
 
-/** Counts pauses, which take no time. Deadlines follow the real clock. */
+/**
+ * A clock that counts the pauses between retries and ends them immediately. Deadlines still run in
+ * real time.
+ */
 class PausingClock implements Clock {
   pauses = 0;
   onPause: () => void = () => {};
@@ -35,7 +41,8 @@ class PausingClock implements Clock {
 type Answer = "answers" | "is silent" | Error;
 
 /**
- * A group of three members with configurable answers. `asked` lists the called members in order.
+ * A fake group of three members whose responses the test controls. `asked` records which members
+ * were called, in order.
  */
 class Group {
   readonly clock = new PausingClock();

@@ -11,19 +11,19 @@ export interface GroupTransportSettings {
   /** Default deadline of a call, including retries. */
   readonly defaultTimeoutMs: number;
   /**
-   * Maximum pause after all members have failed to answer. The actual pause is random. An election
-   * takes one to two seconds.
+   * The upper bound of the random pause before retrying, after every member has been tried without
+   * success. For comparison, a leader election takes one to two seconds.
    */
   readonly pauseMs: number;
   /**
-   * Initial timeout per member, after which the next one is called. It doubles after each round. It
-   * is needed because a process that hangs, or whose machine is gone, does not close its
-   * connections.
+   * How long to wait for one member before trying the next. The timeout doubles after each pass
+   * through all members. We cannot rely on connection errors alone, because connections stay open
+   * when a process hangs or its machine disappears.
    */
   readonly attemptTimeoutMs: number;
   /**
-   * How long to retry while nobody answers. It covers several elections, but ends before clients
-   * give up, such as Grafana after 30 s.
+   * How long to keep retrying when no member can handle the call. This should be long enough for
+   * several leader elections, but shorter than client timeouts, such as Grafana's 30 seconds.
    */
   readonly patienceMs: number;
 }
@@ -36,10 +36,10 @@ export const defaultGroupTransportSettings: GroupTransportSettings = {
 };
 
 /**
- * Calls a group with a leader, such as the metastore. It calls the last known leader first, follows
- * answers that name another leader, and otherwise tries all members in turn until `patienceMs` or
- * the deadline has passed. Retries send the same request with the same request id, so that nothing
- * is applied twice.
+ * A transport that routes calls to the leader of a replicated group, such as the metastore. It
+ * tries the last known leader first and follows redirects to a new leader. Failing that, it cycles
+ * through all members until `patienceMs` has elapsed or the deadline expires. Retries reuse the
+ * same request ID, so a request is never applied twice.
  */
 export class GroupTransport implements Transport {
   readonly #pool: Pick<ServicePool, "members" | "stream">;
@@ -47,7 +47,10 @@ export class GroupTransport implements Transport {
   readonly #settings: GroupTransportSettings;
   /** The member that last answered successfully, presumably the leader. */
   #leader: Connection | undefined;
-  /** Members that did not answer their last call. They are called last. */
+  /**
+   * The members that failed to respond to their most recent call. They are only tried after all
+   * other members.
+   */
   readonly #unresponsive = new WeakSet<Connection>();
 
   constructor(
@@ -83,7 +86,11 @@ export class GroupTransport implements Transport {
 
   readonly stream: Transport["stream"] = (...call) => this.#pool.stream(...call);
 
-  /** @returns `undefined` if nobody has answered by `giveUpMs`. */
+  /**
+   * Cycles through the members until one of them handles the call, pausing briefly after each pass.
+   *
+   * @returns the response, or `undefined` if no attempt has succeeded by `giveUpMs`.
+   */
   async #retryUntilAnswered<T>(
     call: (member: Connection, attemptMs: number) => Promise<T>,
     giveUpMs: number,
@@ -97,9 +104,9 @@ export class GroupTransport implements Transport {
   }
 
   /**
-   * Calls each member at most once.
+   * Tries each member at most once, stopping at the first success.
    *
-   * @returns `undefined` if none of them can answer now.
+   * @returns the response, or `undefined` if no member can handle the call right now.
    */
   async #tryEach<T>(
     call: (member: Connection) => Promise<T>,
@@ -128,8 +135,8 @@ export class GroupTransport implements Transport {
   }
 
   /**
-   * Records whether a member answered. One that did not is no longer called first, since it may be
-   * gone.
+   * Updates a member's status after a failed call. If the member did not respond at all, it may be
+   * down, so we stop treating it as the leader and try it last in future.
    */
   #recordFailure(member: Connection, error: unknown): void {
     if (isAnswer(error)) {
@@ -141,8 +148,8 @@ export class GroupTransport implements Transport {
   }
 
   /**
-   * Members in the order in which to call them: the leader first, those that did not answer
-   * recently last.
+   * Returns the members in the order in which they should be tried. The last known leader comes
+   * first, and unresponsive members come last.
    */
   #inOrder(): readonly Connection[] {
     const { members } = this.#pool;
@@ -153,8 +160,9 @@ export class GroupTransport implements Transport {
   }
 
   /**
-   * The member that an answer names as the leader. It is found by its address, or by its host if
-   * members are configured with other ports.
+   * Returns the member that a `NotLeaderError` names as the leader, if any. We look for an exact
+   * address match first. If there is none, we match on the host alone, because the pool may be
+   * configured with different ports.
    */
   #memberOf(error: unknown): Connection | undefined {
     if (!(error instanceof NotLeaderError) || error.leader === undefined) return undefined;
@@ -167,19 +175,26 @@ export class GroupTransport implements Transport {
   }
 }
 
-/** Whether the member answered, even with an error. */
+/**
+ * Returns whether the error is a response from the member, as opposed to a timeout or a failure to
+ * reach it.
+ */
 function isAnswer(error: unknown): boolean {
   return error instanceof NotLeaderError || !(error instanceof DomainError) || !isTemporary(error.code);
 }
 
-/** Whether another member, or the same one later, may succeed. */
+/**
+ * Returns whether the call might succeed if it is retried, either on another member or later on the
+ * same member.
+ */
 function shouldTryNextMember(error: unknown): boolean {
   return error instanceof DomainError && isTemporary(error.code);
 }
 
 /**
- * `DeadlineExceeded` refers to the attempt. When the deadline of the whole call has passed, the
- * loop ends anyway.
+ * Returns whether an error code indicates a temporary failure. This includes `DeadlineExceeded`,
+ * which here means that a single attempt timed out. The retry loop checks the call's overall
+ * deadline separately.
  */
 function isTemporary(code: Code): boolean {
   return code === Code.Unavailable || code === Code.DeadlineExceeded;

@@ -10,7 +10,10 @@ import { ManualClock } from "@hearth/testing";
 
 import { HealthCheckedTransport } from "./health-checked-transport.ts";
 
-/** A process that takes the given times to answer calls and health checks. */
+/**
+ * Creates a transport to a fake process, which responds to calls after `callMs` and to health
+ * checks after `checkMs`.
+ */
 function setUp(times: { callMs: number; checkMs: number }, hasAlternative = true) {
   const clock = new ManualClock();
   const peer = { ...times, refuses: false, checkCount: 0, openCount: 0 };
@@ -30,7 +33,10 @@ function setUp(times: { callMs: number; checkMs: number }, hasAlternative = true
   };
   const deps = { dial, clock, logger: noopLogger, hasAlternative: () => hasAlternative };
   const transport = new HealthCheckedTransport("a:1", deps);
-  /** Calls the process, lets a minute pass, and says how and when the call ended. */
+  /**
+   * Makes a call and advances the clock by a minute. Returns a string that says whether the call
+   * succeeded and how long it took.
+   */
   const call = async (): Promise<string> => {
     const startMs = clock.monotonicMs();
     const ended = (how: string) => () => `${how} after ${clock.monotonicMs() - startMs}`;

@@ -1,10 +1,12 @@
 /**
- * A process that hangs, or whose machine or pod is gone, does not close its connections. Its calls
- * look like slow ones, and would last until their deadlines. A health check tells the two apart.
+ * When a process hangs, or its machine or pod disappears, its connections stay open. Calls to it
+ * just look slow, and would wait until their deadlines. We use health checks to tell a dead process
+ * from a slow call.
  *
- * Answers already prove that a process is alive, so it is checked only after a call has failed, or
- * while calls wait and nothing arrives. Periodic checks between all callers and all processes
- * would cost a large cluster more than its idle processes do.
+ * Any response proves that a process is alive, so we only send a health check after a call has
+ * failed, or when pending calls have received no response for a while. We avoid periodic checks
+ * because every caller would have to poll every process, which would dominate the idle load of a
+ * large cluster.
  */
 import { createClient, type Transport } from "@connectrpc/connect";
 import { Code, DomainError, UnavailableError } from "@hearth/errors";
@@ -15,30 +17,41 @@ import type { Logger } from "@hearth/telemetry";
 
 import { outcomeOf } from "./connection.ts";
 
-/** Longer than a segment stays open, so that ordinary pushes rarely cause a check. */
+/**
+ * How long a process may go without responding before we send it a health check. A push normally
+ * waits for its segment to be flushed, so this is longer than the flush interval to avoid needless
+ * checks.
+ */
 const SILENCE_MS = 750;
 const CHECK_TIMEOUT_MS = 1_000;
 /**
- * A process that answers after a check has timed out was only overloaded. Repeating its calls
- * elsewhere adds to the load, so for a while, its checks may take longer.
+ * If a process responds after a health check has timed out, it was overloaded rather than dead.
+ * Retrying its calls on other processes would only add load, so we give its health checks a longer
+ * timeout for the next `durationMs`.
  */
 const OVERLOAD = { checkTimeoutMs: 4_000, durationMs: 30_000 };
 
 export interface HealthCheckDeps {
   readonly dial: () => ClosableTransport;
-  /** Whether any process of the service is healthy. If none is, a slow one is the best chance. */
+  /**
+   * Returns whether any instance of the service is healthy. When none is, we keep waiting for a
+   * slow instance, because there is nowhere better to send the call.
+   */
   readonly hasAlternative: () => boolean;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-/** Calls one process, and fails its calls as `unavailable` while it fails health checks. */
+/**
+ * A transport that monitors the health of the process it calls. While the process is failing its
+ * health checks, calls are rejected as `unavailable`, provided that another instance is healthy.
+ */
 export class HealthCheckedTransport implements Transport, AsyncDisposable {
   readonly #address: string;
   readonly #deps: HealthCheckDeps;
   readonly #tasks: TaskGroup;
   readonly #pending = new Set<{ abort(reason: unknown): void }>();
-  /** Checks have their own connection, so that they never queue behind calls. */
+  /** A separate connection for health checks, so that they never queue behind regular calls. */
   readonly #checks: ClosableTransport;
   #calls: ClosableTransport;
   #state: "healthy" | "suspected" | "unhealthy" = "healthy";
@@ -56,7 +69,10 @@ export class HealthCheckedTransport implements Transport, AsyncDisposable {
     this.#checks = deps.dial();
   }
 
-  /** False from a failed check until the next answer. */
+  /**
+   * Whether the process is considered healthy. This becomes false when a health check fails, and
+   * true again as soon as the process responds to any request.
+   */
   get isHealthy(): boolean {
     return this.#state !== "unhealthy";
   }
@@ -82,7 +98,10 @@ export class HealthCheckedTransport implements Transport, AsyncDisposable {
 
   readonly stream: Transport["stream"] = (...call) => this.#calls.stream(...call);
 
-  /** Waits for pending calls. Checks continue until then, since the process may be gone. */
+  /**
+   * Closes the transport once all pending calls have finished. Health checks keep running in the
+   * meantime, so that we still notice if those calls are waiting for a dead process.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosing = true;
     await this.#calls[Symbol.asyncDispose]();
@@ -104,7 +123,11 @@ export class HealthCheckedTransport implements Transport, AsyncDisposable {
     this.#isWatching = false;
   }
 
-  /** Any status counts as an answer: a metastore may lead before it reports that it is ready. */
+  /**
+   * Sends one health check and records the result. Any response counts as healthy, whatever status
+   * it reports, because a metastore node may already be the leader before it reports itself as
+   * ready.
+   */
   async #check(stop: AbortSignal): Promise<void> {
     const silentSinceMs = this.#silentSinceMs;
     const isOverloaded = this.#deps.clock.monotonicMs() < this.#overloadedUntilMs;
@@ -140,7 +163,10 @@ export class HealthCheckedTransport implements Transport, AsyncDisposable {
     if (this.#deps.hasAlternative()) for (const call of this.#pending) call.abort(this.#unhealthyError());
   }
 
-  /** Drops idle connections, which lead nowhere if the host name gets another IP address. */
+  /**
+   * Switches to fresh connections for future calls. The host name may now resolve to a different IP
+   * address, in which case the existing idle connections are dead.
+   */
   #redial(): void {
     const stale = this.#calls;
     this.#calls = this.#deps.dial();

@@ -5,7 +5,7 @@ import type { Address, Target } from "./target.ts";
 /** Resolves a host name to all its IPv4 and IPv6 addresses. */
 type Lookup = (host: string) => Promise<readonly string[]>;
 
-/** Replacements for the resolvers of the system. */
+/** Optional overrides for the system's DNS lookup functions. */
 export interface Resolvers {
   readonly lookup?: Lookup;
   readonly lookupSrv?: (name: string) => Promise<readonly { readonly name: string; readonly port: number }[]>;
@@ -16,7 +16,7 @@ const systemLookup: Lookup = async (host) => {
   return found.map(({ address }) => address);
 };
 
-/** Returns the current addresses of a target, distinct and sorted by id. */
+/** Resolves a target to its current addresses, deduplicated and sorted by ID. */
 export async function resolveTarget(target: Target, resolvers: Resolvers): Promise<Address[]> {
   const found = await addressesOf(target, resolvers);
   return [...new Map(found.map((address) => [address.id, address])).values()].sort(byId);
@@ -32,7 +32,8 @@ async function addressesOf(
   if (target.type === "dns") return resolveHost(target.host, target.port);
   const records = await lookupSrv(target.name);
   if (!target.resolvesHosts) return records.map(({ name, port }) => addressOf(name, port));
-  // A record may outlive its host in a cache. That must not hide the other hosts.
+  // A cached SRV record may point to a host that no longer exists. Skip hosts that fail to resolve,
+  // so that the remaining hosts can still be used.
   const hosts = await Promise.allSettled(records.map(({ name, port }) => resolveHost(name, port)));
   const addresses = hosts.flatMap((host) => (host.status === "fulfilled" ? host.value : []));
   if (addresses.length === 0 && hosts[0]?.status === "rejected") throw hosts[0].reason;

@@ -12,7 +12,7 @@ import { defaultPoolSettings, type PoolDeps, ServicePool } from "./service-pool.
 import type { Address } from "./target.ts";
 import { parseTarget } from "./target.ts";
 
-/** Processes that answer with their own id, or fail as configured. */
+/** Fake service instances that respond with their own ID, unless the test makes them fail. */
 class FakeProcesses {
   readonly calls: string[] = [];
   readonly closed: string[] = [];
@@ -39,8 +39,9 @@ class FakeProcesses {
 }
 
 /**
- * A clock that advances only by sleeping. Deadlines, which are the longest waits, follow the real
- * clock.
+ * Returns a fake clock on which `sleep` advances the time and returns immediately. Sleeps that are
+ * long enough to be call deadlines use the real clock instead, so that calls do not time out at
+ * once.
  */
 function fakeClock(): Clock {
   let nowMs = 0;
@@ -55,7 +56,7 @@ function fakeClock(): Clock {
   };
 }
 
-/** Prevents host names from being resolved again. */
+/** Wraps a clock so that the pool's periodic DNS refresh never fires during a test. */
 function withoutRefresh(clock: Clock): Clock {
   return {
     ...clock,

@@ -11,14 +11,17 @@ import type { Address, Target } from "./target.ts";
 import { UnavailabilityTracker } from "./unavailability.ts";
 
 export interface PoolSettings {
-  /** Maximum number of connections per process, and thus of concurrent calls. */
+  /**
+   * The maximum number of connections to each process. This also limits the number of concurrent
+   * calls to that process.
+   */
   readonly maxConnections: number;
   readonly connectTimeoutMs: number;
   /** Default deadline of a call, including retries. */
   readonly defaultTimeoutMs: number;
   /** Maximum size of a response. */
   readonly readMaxBytes: number;
-  /** How often a host name is resolved again. */
+  /** The interval between DNS lookups for the service's addresses. */
   readonly refreshMs: number;
   /** Certificates for mutual TLS. If absent, connections are not encrypted. */
   readonly tls?: ClientTls;
@@ -28,13 +31,17 @@ export interface PoolDeps extends Resolvers {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Default: connects over the network, with health checks. */
+  /**
+   * Creates the transport for an address. By default, the pool opens a network connection with
+   * health checks.
+   */
   readonly connect?: (address: Address) => ClosableTransport;
 }
 
 /** Settings for calls between processes in one data center. */
 export const defaultPoolSettings: PoolSettings = {
-  // A push occupies a connection until its segment is stored, for half a second or more.
+  // The limit is high because each push holds a connection until its segment is stored, which can
+  // take half a second or more.
   maxConnections: 1_024,
   connectTimeoutMs: 2_000,
   defaultTimeoutMs: 30_000,
@@ -42,22 +49,26 @@ export const defaultPoolSettings: PoolSettings = {
   refreshMs: 5_000,
 };
 
-/** Interval of lookups while a process is missing, since its successor may have another address. */
+/**
+ * The shorter interval between DNS lookups that applies while the pool is empty or a process is
+ * unavailable. It lets us quickly find a replacement process, which may have a different address.
+ */
 const QUICK_REFRESH_MS = 1_000;
 
 const RETRY: RetryPolicy = {
   attempts: 6,
   minBackoffMs: 20,
   maxBackoffMs: 500,
-  // Narrower than `isRetryable`: the pool only routes around processes that are unavailable.
+  // Retry only `Unavailable` errors. This is stricter than the shared `isRetryable` helper, because
+  // the pool's job is only to fail over when a process is down.
   isRetryable: (error) => error instanceof DomainError && error.code === Code.Unavailable,
 };
 
 /**
- * The processes of one service. As a `Transport`, it distributes calls round-robin and skips
- * processes that do not answer. Unavailable calls are retried with the same request until the
- * deadline, so all methods must be idempotent, as ours are. Callers that choose a process
- * themselves use `members`.
+ * A pool of connections to all instances of a service. When used as a `Transport`, it distributes
+ * calls round-robin and skips unresponsive instances. Calls that fail with `Unavailable` are
+ * retried within their deadline, so every method must be idempotent, as Hearth's methods are. To
+ * call a specific instance, use `members`.
  */
 export class ServicePool implements Transport, AsyncDisposable {
   readonly #target: Target;
@@ -75,7 +86,10 @@ export class ServicePool implements Transport, AsyncDisposable {
     this.#tasks = new TaskGroup((name, error) => deps.logger.error("task failed", { name, error }));
   }
 
-  /** Resolves the target. If this fails, it is retried in the background. */
+  /**
+   * Looks up the addresses of the service. A failed lookup does not throw and is retried in the
+   * background.
+   */
   async start(): Promise<void> {
     await this.#refresh();
     if (this.#target.type !== "static") this.#tasks.spawn("refresh", (stop) => this.#refreshUntil(stop));
@@ -114,8 +128,8 @@ export class ServicePool implements Transport, AsyncDisposable {
   }
 
   /**
-   * Returns the next available member. If none is available, returns any of them: its circuit
-   * breaker then fails the call.
+   * Returns the next available member in round-robin order. If no member is available, it returns
+   * an unavailable one and leaves it to that member's circuit breaker to reject the call.
    */
   #next(): Connection {
     const { length } = this.#members;
@@ -156,7 +170,10 @@ export class ServicePool implements Transport, AsyncDisposable {
     }
   }
 
-  /** Keeps existing connections. Removed processes are disconnected once their calls have ended. */
+  /**
+   * Updates the pool to match a new list of addresses. Connections to addresses that are still
+   * listed are reused, and all other connections are closed once their pending calls have finished.
+   */
   #replaceMembers(addresses: readonly Address[]): void {
     const before = new Map(this.#members.map((member) => [member.address.id, member]));
     if (addresses.length === before.size && addresses.every(({ id }) => before.has(id))) return;

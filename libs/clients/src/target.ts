@@ -2,24 +2,35 @@ import { InvalidArgumentError } from "@hearth/errors";
 
 /** The address of one process. */
 export interface Address {
-  /** Name of the process, stable over restarts: as configured, or `host:port`. */
+  /**
+   * A name for the process that stays the same across restarts. It defaults to `host:port` if no
+   * name is configured.
+   */
   readonly id: string;
   readonly host: string;
   readonly port: number;
-  /** The name that was resolved to `host`, if any. A certificate must be valid for it. */
+  /**
+   * The DNS name that `host` was resolved from, if any. The server's TLS certificate must be valid
+   * for this name.
+   */
   readonly hostName?: string;
 }
 
-/** The addresses of a service. */
+/**
+ * Describes how to find the instances of a service: from a fixed list of addresses or through DNS.
+ */
 export type Target =
   | { readonly type: "static"; readonly addresses: readonly Address[] }
-  /** All addresses of a host name, which is resolved periodically. */
+  /** Looks up `host` periodically and uses every IP address that it resolves to. */
   | { readonly type: "dns"; readonly host: string; readonly port: number }
-  /** The hosts and ports in the SRV records of a name, which is resolved periodically. */
+  /**
+   * Looks up the SRV records for `name` periodically and uses the hosts and ports that they list.
+   */
   | { readonly type: "srv"; readonly name: string; readonly resolvesHosts: boolean };
 
 /**
- * Parses the address of a service as configured. docs/operate-cluster.md lists the formats.
+ * Parses a service address from the configuration. See docs/operate-cluster.md for the supported
+ * formats.
  *
  * @throws {InvalidArgumentError} if the format is unknown.
  */
@@ -31,7 +42,8 @@ export function parseTarget(text: string): Target {
     case "dns:///":
     case "dns+":
     case "kubernetes:///":
-      // The original's chart puts the labels of an SRV record before the name of the service.
+      // Pyroscope's Helm chart puts an SRV prefix such as `_grpc._tcp.` before the service name.
+      // Strip the prefix to get a plain host name.
       return {
         type: "dns",
         ...parseHostPort(text.slice(scheme.length).replace(/^_[\w-]+\._tcp\./, ""), text),
@@ -50,7 +62,10 @@ export function parseTarget(text: string): Target {
   }
 }
 
-/** A port after the name is ignored, since each record has its own. */
+/**
+ * Parses the DNS name for an SRV lookup. A trailing port is ignored, because each SRV record
+ * specifies its own port.
+ */
 function parseSrvName(text: string): string {
   const name = /^([\w.-]+)(?::\d+)?$/.exec(text)?.[1];
   if (name !== undefined) return name;
@@ -59,7 +74,7 @@ function parseSrvName(text: string): string {
   );
 }
 
-/** A scheme: `name:///` or `name+`. */
+/** Matches the scheme at the start of an address, such as `dns:///` or `dnssrv+`. */
 const SCHEME = /^([a-z]+(?::\/\/\/?|\+))/;
 
 function parseList(text: string): Address[] {

@@ -2,15 +2,16 @@ import { DeadlineExceededError, type DomainError, UnavailableError } from "@hear
 import type { Clock } from "@hearth/runtime";
 
 /**
- * Maximum time to connect. An attempt that has taken longer has reached the process, which is busy
- * with the response.
+ * The longest that we expect connecting to take. If an attempt has been running for longer than
+ * this, we assume that it reached the process and that the process is still working on the
+ * response.
  */
 const CONNECT_WITHIN_MS = 5_000;
 
 /**
- * Remembers during a retried call that no process could be reached, and reports this as the reason
- * when the deadline passes. Otherwise callers would assume that the request took too long, and try
- * a smaller one, which cannot help.
+ * Tracks the `Unavailable` errors seen while a call is being retried. If the deadline expires
+ * because no process could be reached, we report that instead of a timeout. A timeout would suggest
+ * that the request was too expensive, and callers would try a smaller request in vain.
  */
 export class UnavailabilityTracker {
   readonly #clock: Pick<Clock, "monotonicMs">;
@@ -32,8 +33,8 @@ export class UnavailabilityTracker {
   }
 
   /**
-   * @param reason - the error with which the call ended.
-   * @returns a better error if no process could be reached.
+   * Chooses the error to report for an aborted call. Returns an `UnavailableError` if the call
+   * timed out without reaching any process, and the original `reason` otherwise.
    */
   explain(reason: DomainError): DomainError {
     const isBusy = this.#clock.monotonicMs() - this.#attemptStartMs > CONNECT_WITHIN_MS;
@@ -41,7 +42,7 @@ export class UnavailabilityTracker {
     return this.toError();
   }
 
-  /** Returns the error for a call that reached no process. */
+  /** Creates the error to report when no process could be reached. */
   toError(): UnavailableError {
     const last = this.#last ? `: ${this.#last.message}` : "";
     return new UnavailableError(`no answer in time${last}`, { cause: this.#last });

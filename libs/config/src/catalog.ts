@@ -1,20 +1,23 @@
 import { invariant } from "@hearth/errors";
 import { environmentName, type Setting, type SettingsOf, type SettingsSchema } from "./setting.ts";
 
-/** The schemas of a process, by the name of their settings: `{ server: serverSettings, … }`. */
+/**
+ * All settings schemas that a process uses, keyed by name. For example: `{ server: serverSettings,
+ * … }`.
+ */
 export type Schemas = Readonly<Record<string, SettingsSchema>>;
 
-/** The values of all schemas. */
+/** The loaded setting values, grouped under the same names as their schemas. */
 export type AllSettings<S extends Schemas> = { readonly [K in keyof S]: SettingsOf<S[K]> };
 
-/** A setting with its schema and field. */
+/** A setting, together with the names of the schema and the field that declare it. */
 export interface Entry {
   readonly schema: string;
   readonly field: string;
   readonly setting: Setting<unknown>;
 }
 
-/** All settings of a process, indexed by each of their names. */
+/** All settings of a process, indexed by flag, by environment variable and by YAML path. */
 export interface Catalog {
   readonly entries: readonly Entry[];
   readonly byFlag: ReadonlyMap<string, Entry>;
@@ -24,7 +27,11 @@ export interface Catalog {
   readonly yamlSections: ReadonlySet<string>;
 }
 
-/** @throws {InvariantError} if two settings share a name. */
+/**
+ * Collects the settings from all schemas and indexes them by name.
+ *
+ * @throws {InvariantError} if two settings share a name.
+ */
 export function buildCatalog(schemas: Schemas): Catalog {
   const entries = Object.entries(schemas).flatMap(([schema, { fields }]) =>
     Object.entries(fields).map(([field, setting]): Entry => ({ schema, field, setting })),
@@ -54,7 +61,9 @@ function indexBy(
   return index;
 }
 
-/** `a.b.c` → `a`, `a.b`. */
+/**
+ * Returns the ancestors of a YAML path. For example, the ancestors of `a.b.c` are `a` and `a.b`.
+ */
 function sectionsAbove(path: string): string[] {
   const keys = path.split(".");
   return keys.slice(1).map((_, index) => keys.slice(0, index + 1).join("."));

@@ -1,4 +1,7 @@
-/** Returns the candidate closest to a misspelled name, if at most a third of the letters differ. */
+/**
+ * Returns the candidate that is most similar to a misspelled name, or undefined if every candidate
+ * differs from the name in more than a third of its characters.
+ */
 export function closest(name: string, candidates: Iterable<string>): string | undefined {
   let best: string | undefined;
   let bestDistance = Math.floor(name.length / 3) + 1;

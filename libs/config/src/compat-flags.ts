@@ -1,11 +1,11 @@
 /**
- * Settings of the original that have no meaning here. Since existing command lines, charts and
- * configuration files contain them, they are accepted with a warning. Those that would be dangerous
- * to ignore are refused, unless their value is empty or turns them off. Settings declared by a
- * schema are never looked up here.
+ * A rule that matches Pyroscope settings that Hearth does not have. Most of these settings are
+ * ignored with a warning, so that existing command lines, Helm charts and configuration files keep
+ * working. A setting that would be dangerous to ignore is rejected, unless it is empty or turned
+ * off. The rules never apply to settings that a Hearth schema declares.
  *
- * Patterns: `*` matches any text, `{a,b}` matches either. A YAML pattern also covers everything
- * below its path.
+ * In a pattern, `*` matches any text and `{a,b}` matches either `a` or `b`. A YAML pattern also
+ * matches all keys nested under its path.
  */
 interface CompatRule {
   readonly reason: string;
@@ -187,18 +187,18 @@ export type CompatVerdict =
   | { readonly type: "refused"; readonly reason: string };
 
 /**
- * Judges a flag that no schema declares.
+ * Decides whether to ignore or reject a Pyroscope flag that Hearth does not have.
  *
- * @returns `undefined` if the original has no such flag either.
+ * @returns the verdict, or `undefined` if the name is not a known Pyroscope flag.
  */
 export function judgeFlag(name: string, value: string | undefined): CompatVerdict | undefined {
   return judge(name, value ?? "true", { refused: REFUSED_FLAGS, ignored: IGNORED_FLAGS });
 }
 
 /**
- * Like {@link judgeFlag}, for a path in the configuration file.
+ * Like {@link judgeFlag}, but for a key in the configuration file.
  *
- * @param value - the value at the path, as plain data.
+ * @param value - the key's value, converted from YAML to a plain JavaScript value.
  */
 export function judgeYamlPath(path: string, value: unknown): CompatVerdict | undefined {
   return judge(path, value, { refused: REFUSED_YAML, ignored: IGNORED_YAML });

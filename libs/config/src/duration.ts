@@ -1,4 +1,7 @@
-/** Milliseconds per unit, in the order in which durations are written. */
+/**
+ * The length of each unit in milliseconds. The units are listed from largest to smallest, because
+ * durations are formatted in that order.
+ */
 const UNIT_MS = {
   y: 31_536_000_000,
   w: 604_800_000,
@@ -8,7 +11,10 @@ const UNIT_MS = {
   s: 1000,
   ms: 1,
 } as const;
-/** All units that can be parsed. Those below a millisecond are never written. */
+/**
+ * All units that the parser accepts. Units smaller than a millisecond are valid in input but are
+ * never used for formatting.
+ */
 const READABLE_UNIT_MS: Readonly<Record<string, number>> = {
   ...UNIT_MS,
   us: 0.001,
@@ -20,10 +26,11 @@ const PART = /(\d+(?:\.\d+)?|\.\d+)(ms|us|µs|μs|ns|[ywdhms])/gu;
 const DURATION = /^([+-]?)((?:(?:\d+(?:\.\d+)?|\.\d+)(?:ms|us|µs|μs|ns|[ywdhms]))+|0)$/u;
 
 /**
- * Parses durations such as `1h30m`, `500ms`, `1.5s`, `7d`, `1w` or `0`: Go's format, plus days,
- * weeks, and years of 365 days.
+ * Parses a duration such as `1h30m`, `500ms`, `1.5s`, `7d`, `1w` or `0`. The syntax is Go's
+ * duration format, extended with days, weeks and 365-day years.
  *
- * @returns milliseconds, possibly with a fraction, or `undefined` if the text is not a duration.
+ * @returns the duration in milliseconds (which may be fractional), or `undefined` if the text is
+ *   not a valid duration.
  */
 export function parseDuration(text: string): number | undefined {
   const match = DURATION.exec(text.trim());
@@ -36,8 +43,9 @@ export function parseDuration(text: string): number | undefined {
 }
 
 /**
- * Formats a duration like Prometheus: `1w`, `31d`, `1d12h`, `1h30m`, `1.5ms` (and `0s`). Years and
- * weeks are only used for exact multiples, so that 8 days are `8d`.
+ * Formats a duration the way Prometheus does, for example `1w`, `31d`, `1d12h`, `1h30m`, `1.5ms` or
+ * `0s`. Years and weeks are only used if they divide the duration exactly, so eight days is written
+ * as `8d` rather than `1w1d`.
  */
 export function formatDuration(durationMs: number): string {
   if (durationMs === 0) return "0s";

@@ -1,9 +1,9 @@
 const VARIABLE = /\$\{([A-Za-z_]\w*)(?::-([^}]*))?\}/gu;
 
 /**
- * Replaces `${NAME}` and `${NAME:-default}` with environment variables, for `-config.expand-env`. A
- * variable that is not set and has no default becomes empty. `$1`, `${1}` and a single `$` are
- * kept, since relabeling rules use them.
+ * Implements `-config.expand-env` by replacing `${NAME}` and `${NAME:-default}` with the values of
+ * environment variables. An unset variable with no default expands to an empty string. `$1`, `${1}`
+ * and a lone `$` are left unchanged, because relabeling rules use them.
  */
 export function expandVariables(text: string, env: Readonly<Record<string, string | undefined>>): string {
   return text.replaceAll(

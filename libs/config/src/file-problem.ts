@@ -9,10 +9,10 @@ const PROBLEMS: Readonly<Record<string, string>> = {
 };
 
 /**
- * Explains why a file named by a setting cannot be read: `-config.file cannot be read: the file
- * does not exist: "a.yaml"`.
+ * Builds the error message for a setting that points to an unreadable file. For example:
+ * `-config.file cannot be read: the file does not exist: "a.yaml"`.
  *
- * @param name - name of the setting, with its dash.
+ * @param name - the name of the flag, including the leading dash.
  */
 export function fileProblem(name: string, path: string, error: unknown): string {
   const { code = "", message } = error as NodeJS.ErrnoException;

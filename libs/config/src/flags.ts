@@ -3,19 +3,21 @@ import { received } from "./received.ts";
 /** A flag as given on the command line. */
 export interface GivenFlag {
   readonly name: string;
-  /** `undefined` if no value was given, as in `-version`. */
+  /** The flag's value, or `undefined` if the flag was given without a value, as in `-version`. */
   readonly value: string | undefined;
 }
 
 /**
- * Whether a flag takes the next argument as its value. An unknown flag does, unless that argument
- * begins with a dash.
+ * Determines whether a flag consumes the next argument as its value. A `value` flag does and a
+ * `bool` flag does not. An `unknown` flag consumes the next argument unless the argument starts
+ * with a dash.
  */
 export type FlagShape = "bool" | "value" | "unknown";
 
 /**
- * Parses a command line like Go programs do: flags begin with one or two dashes, as `-name=value`
- * or `-name value`. Boolean flags never take the next argument; `-enabled=false` disables one.
+ * Parses a command line using Go's flag syntax. A flag starts with one or two dashes and is written
+ * as `-name=value` or `-name value`. Boolean flags never consume the next argument, so they must be
+ * turned off with `-name=false`.
  */
 export function parseFlags(
   argv: readonly string[],

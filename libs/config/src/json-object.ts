@@ -1,4 +1,7 @@
-/** Whether `text` is a JSON object. The parser's error is dropped, since it may quote a secret. */
+/**
+ * Returns whether `text` is a valid JSON object. Parse errors are deliberately discarded, because
+ * their messages may quote a secret from the input.
+ */
 export function isJsonObject(text: string): boolean {
   try {
     const value: unknown = JSON.parse(text);

@@ -4,32 +4,46 @@ import { formatDuration, parseDuration } from "./duration.ts";
 import { received } from "./received.ts";
 
 /**
- * A type of values: parses them from text (flags and environment variables) or YAML, and prints
- * them.
+ * The data type of a setting. It knows how to print a value, and how to parse one from a flag, an
+ * environment variable or YAML.
  */
 export interface Kind<T> {
-  /** Name in help texts: `int`, `duration`, … */
+  /** The type name shown in help output, such as `int` or `duration`. */
   readonly name: string;
   /** Whether values are masked wherever settings are shown. */
   readonly isSecret: boolean;
-  /** @throws {BadValue} */
+  /**
+   * Parses the value of a flag or an environment variable.
+   *
+   * @throws {BadValue} if the value is invalid.
+   */
   parse(text: string): T;
-  /** @throws {BadValue} */
+  /**
+   * Reads a value from a node in a YAML document.
+   *
+   * @throws {BadValue} if the value is invalid.
+   */
   read(node: Node, document: Document): T;
-  /** Formats a value for help texts and the reference. */
+  /** Formats a value for the help output and the settings documentation. */
   print(value: T): string;
-  /** Converts a value for a configuration file. Secrets are masked. */
+  /**
+   * Converts a value to the form in which it is written in a YAML configuration file. Secrets are
+   * masked.
+   */
   toYaml(value: T): unknown;
 }
 
 /**
- * An invalid value. The message says what is expected and what was given: `must be an integer, not
- * "x"`.
+ * Thrown when a setting has an invalid value. The message states what was expected and what was
+ * given, for example `must be an integer, not "x"`.
  */
 export class BadValue extends Error {
   override readonly name = "BadValue";
 
-  /** @param value - the given value, unless `expected` already describes it. */
+  /**
+   * Builds the message from the requirement and the offending value. Omit `value` if `expected`
+   * already mentions it.
+   */
   constructor(expected: string, value?: unknown) {
     super(value === undefined ? expected : `${expected}, not ${received(value)}`);
   }
@@ -40,7 +54,10 @@ interface Bounds {
   readonly max?: number;
 }
 
-/** Default maximums. No setting needs more, and the system and libraries refuse larger values. */
+/**
+ * The upper bounds for settings that do not declare their own maximum. No setting needs a larger
+ * value, and the operating system and our libraries would reject one.
+ */
 const MAX_INT = 2 ** 31 - 1;
 const MAX_FLOAT = 1e9;
 const MAX_SIZE_BYTES = 2 ** 50;
@@ -56,7 +73,7 @@ export const boolKind: Kind<boolean> = scalarKind({
   toYaml: (value) => value,
 });
 
-/** Integers within bounds. */
+/** Returns a setting type that accepts integers within the given bounds. */
 export function intKind(bounds: Bounds): Kind<number> {
   return scalarKind({
     name: "int",
@@ -68,7 +85,7 @@ export function intKind(bounds: Bounds): Kind<number> {
   });
 }
 
-/** Numbers within bounds. */
+/** Returns a setting type that accepts floating-point numbers within the given bounds. */
 export function floatKind(bounds: Bounds): Kind<number> {
   return scalarKind({
     name: "float",
@@ -81,7 +98,10 @@ export function floatKind(bounds: Bounds): Kind<number> {
   });
 }
 
-/** A number of bytes, either plain or with a unit (`64MiB`, `1GB`). */
+/**
+ * Returns a setting type for sizes in bytes, written either as a plain number or with a unit, such
+ * as `64MiB` or `1GB`.
+ */
 export function sizeKind(bounds: Bounds): Kind<number> {
   const units: Readonly<Record<string, number>> = {
     "": 1,
@@ -108,7 +128,9 @@ export function sizeKind(bounds: Bounds): Kind<number> {
   });
 }
 
-/** Durations. Values and bounds are in milliseconds. */
+/**
+ * Returns a setting type for durations. Both the parsed values and the bounds are in milliseconds.
+ */
 export function durationKind(bounds: Bounds): Kind<number> {
   return scalarKind({
     name: "duration",
@@ -123,33 +145,39 @@ export function durationKind(bounds: Bounds): Kind<number> {
 
 export const stringKind: Kind<string> = textKind((text) => text);
 
-/** @param parse - normalizes a text, or throws {@link BadValue}. */
+/**
+ * Returns a setting type for strings that need custom validation.
+ *
+ * @param parse - returns the normalized string, or throws {@link BadValue} if it is invalid.
+ */
 export function textKind(parse: (text: string) => string): Kind<string> {
   return scalarKind({ name: "string", parse });
 }
 
 /**
- * A path prefix such as `/hearth`, or an empty string. Slashes at either end may be missing or
- * repeated.
+ * The setting type for a URL path prefix such as `/hearth`, which may also be empty. A missing
+ * leading slash is added, and trailing or repeated slashes are removed.
  */
 export const pathPrefixKind: Kind<string> = textKind((text) => {
   const segments = text.split("/").filter((segment) => segment !== "");
-  // Other characters, such as `:` and `*`, have a special meaning in routes.
+  // Allow only a safe set of characters, because characters such as `:` and `*` have a special
+  // meaning in route patterns.
   if (!segments.every((segment) => /^[\w.~-]+$/u.test(segment) && !/^\.+$/u.test(segment)))
     throw new BadValue("must be a path of letters, digits and the characters _ - . ~, such as /hearth", text);
   return segments.map((segment) => `/${segment}`).join("");
 });
 
-/** A string that is never printed. */
+/** The setting type for secret strings, which are masked whenever they are printed. */
 export const secretKind: Kind<string> = {
   ...scalarKind({ name: "string", parse: (text) => text, print: mask }),
   isSecret: true,
 };
 
 /**
- * One of the given strings.
+ * Returns a setting type that accepts only the strings in `oneOf`.
  *
- * @param advice - says what to use instead of values that people may expect to work.
+ * @param advice - hints for unsupported values that users are likely to try, keyed by value. Each
+ *   hint tells the user what to use instead.
  */
 export function choiceKind<const C extends string>(
   oneOf: readonly C[],
@@ -167,13 +195,14 @@ export function choiceKind<const C extends string>(
 }
 
 /**
- * Strings separated by commas, or a YAML sequence. Surrounding spaces and empty items are dropped.
+ * Returns a setting type for a list of strings, written either as a YAML sequence or as
+ * comma-separated text. In the text form, items are trimmed and empty items are dropped.
  */
 export function listKind<const C extends string>(oneOf: readonly C[] | undefined): Kind<readonly C[]> {
   return listOf<C>(oneOf ? choiceKind(oneOf) : (stringKind as Kind<C>));
 }
 
-/** Host names, converted to lowercase. */
+/** The setting type for a list of host names. The names are converted to lowercase. */
 export const hostNamesKind: Kind<readonly string[]> = listOf(
   textKind((text) => {
     const name = text.toLowerCase();
@@ -205,7 +234,10 @@ function listOf<C extends string>(item: Kind<C>): Kind<readonly C[]> {
   };
 }
 
-/** A structured value, validated by `schema`. As text, it is YAML or JSON. */
+/**
+ * Returns a setting type for structured values that are validated against `schema`. In a flag or an
+ * environment variable, the value is written as YAML or JSON.
+ */
 export function structuredKind<T>(schema: ZodType<T>, parseYaml: (text: string) => unknown): Kind<T> {
   const check = (value: unknown): T => {
     const result = schema.safeParse(value);
@@ -223,8 +255,8 @@ export function structuredKind<T>(schema: ZodType<T>, parseYaml: (text: string) 
 }
 
 /**
- * A kind whose values are YAML scalars. They are parsed from the source text, so that `0123` keeps
- * its zero.
+ * Creates a setting type whose values are scalars in YAML. We parse the scalar's source text
+ * instead of using the YAML parser's result, so that a value such as `0123` keeps its leading zero.
  */
 function scalarKind<T>(parts: {
   name: string;
@@ -257,12 +289,16 @@ function resolved(node: Node, document: Document): Node {
 }
 
 interface Range {
-  /** Maximum if the bounds have none. */
+  /** The maximum to enforce if the setting does not declare its own. */
   readonly largest: number;
   readonly print: (value: number) => string;
 }
 
-/** @param text - the value as given. */
+/**
+ * Returns `value` if it is within bounds, and throws {@link BadValue} otherwise.
+ *
+ * @param text - the user's original input, which is quoted in the error message.
+ */
 function checkBounds(value: number, bounds: Bounds, { largest, print }: Range, text: string): number {
   const { min = -Infinity, max = largest } = bounds;
   if (value >= min && value <= max) return value;
@@ -285,14 +321,18 @@ interface SchemaIssue {
   readonly keys?: readonly string[];
 }
 
-/** Describes a validation issue, with its path and the given value. */
+/**
+ * Formats a schema validation issue as a message that includes the field's path and the offending
+ * value.
+ */
 function describeIssue(issue: SchemaIssue, value: unknown): string {
   const { code, path } = issue;
   const place = path.length === 0 ? "" : `${path.map(String).join(".")}: `;
   const given = path.reduce<unknown>((inner, key) => (inner as Record<PropertyKey, unknown>)[key], value);
   if (given === undefined) return `${place}is missing`;
   const text = expectedBy(issue);
-  // The given value only completes texts such as "must be at least 1". Custom messages may differ.
+  // Append ", not <value>" only to messages such as "must be at least 1". The suffix might not make
+  // sense after a custom message.
   const isComplete = code === "invalid_type" || typeof given === "object" || !text.startsWith("must ");
   return `${place}${text}${isComplete ? "" : `, not ${received(given)}`}`;
 }

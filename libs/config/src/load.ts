@@ -12,7 +12,10 @@ import { isServiceLink } from "./service-link.ts";
 import { defineSettings, setting } from "./setting.ts";
 import { YamlFile, type UnknownKey } from "./yaml-settings.ts";
 
-/** All problems with the settings, one per line. The process must not start. */
+/**
+ * Thrown when the settings are invalid and the process must not start. The message lists every
+ * problem on its own line.
+ */
 export class SettingsError extends InvalidArgumentError {
   readonly problems: readonly string[];
 
@@ -36,11 +39,14 @@ export interface LoadInput {
 
 export type LoadOutcome<S extends Schemas> =
   | { readonly type: "run"; readonly settings: AllSettings<S>; readonly warnings: readonly string[] }
-  /** For `-help` and similar flags: print the text and exit with code 0. */
+  /**
+   * Returned for `-help` and similar flags. The caller should print the text and exit with code 0.
+   */
   | { readonly type: "print"; readonly text: string };
 
 /**
- * Settings for reading the configuration file, which therefore cannot contain them.
+ * The settings that control how the configuration file is loaded. They cannot be set in the file
+ * itself.
  */
 export const sourceSettings = defineSettings("Configuration file", {
   configFile: setting.string({
@@ -60,12 +66,14 @@ export const sourceSettings = defineSettings("Configuration file", {
 });
 
 /**
- * Loads the settings of a process. Flags override `HEARTH_…` variables, which override the YAML
- * file, which overrides the defaults. Settings of the original that have no meaning here are
- * accepted with a warning, so that existing command lines, charts and files work. All other unknown
- * settings are refused.
+ * Loads the settings of a process. In order of decreasing precedence, values come from flags,
+ * `HEARTH_…` environment variables, the YAML file and the defaults.
  *
- * @throws {SettingsError} listing all problems.
+ * Pyroscope settings that do not apply to Hearth are accepted with a warning, so that existing
+ * command lines, Helm charts and configuration files keep working. Any other unknown setting is an
+ * error.
+ *
+ * @throws {SettingsError} if the settings are invalid. The error lists all problems.
  */
 export function loadSettings<S extends Schemas>(schemas: S, input: LoadInput): LoadOutcome<S> {
   const loader = new Loader({ source: sourceSettings, ...schemas });
@@ -77,7 +85,10 @@ export function loadSettings<S extends Schemas>(schemas: S, input: LoadInput): L
   return { type: "run", settings, warnings: loader.warnings() };
 }
 
-/** Precedence of the sources, independent of the order in which they are read. */
+/**
+ * The precedence of each source of settings. The higher rank wins, regardless of which source is
+ * read first.
+ */
 const RANK = { default: 0, file: 1, environment: 2, flag: 3 } as const;
 
 class Loader {
@@ -85,11 +96,12 @@ class Loader {
   readonly #catalog: Catalog;
   readonly #values = new Map<Entry, { value: unknown; rank: number }>();
   readonly #problems: string[] = [];
-  /** Names of ignored settings by reason. */
+  /** The names of the ignored settings, grouped by the reason for ignoring them. */
   readonly #ignored = new Map<string, string[]>();
   /**
-   * Hint that the file contains a variable but `-config.expand-env` is not set, which is the likely
-   * cause of other problems.
+   * A hint to show if the configuration file contains a `${NAME}` reference but
+   * `-config.expand-env` is off. The unexpanded reference is then the likely cause of any other
+   * errors.
    */
   #literalVariable: string | undefined;
 
@@ -99,7 +111,10 @@ class Loader {
     for (const entry of this.#catalog.entries) this.#assign(entry, entry.setting.default, RANK.default);
   }
 
-  /** Returns the text to print if a flag such as `-help` requests one. */
+  /**
+   * Reads the settings from the command line. If a flag such as `-help` or `-version` is present,
+   * returns the text to print instead.
+   */
   readFlags(input: LoadInput): string | undefined {
     const { flags, problems } = parseFlags(input.argv, (name) => this.#shapeOf(name));
     const asked = new Set(flags.map((flag) => flag.name));
@@ -180,7 +195,10 @@ class Loader {
     else if (verdict !== "ignored") this.#problems.push(`-${name} ${verdict.problem}`);
   }
 
-  /** Records ignored settings for the warnings. */
+  /**
+   * Translates a compatibility verdict into the action to take for an undeclared setting. Ignored
+   * settings are recorded so that we can warn about them later.
+   */
   #judged(name: string, verdict: CompatVerdict | undefined): UnknownKey {
     if (verdict === undefined) return "unknown";
     if (verdict.type === "refused") return { problem: `is not supported: ${verdict.reason}` };

@@ -1,6 +1,6 @@
 import { TARGETS } from "./schemas/process.ts";
 
-/** Output of `-modules`: the values of `-target`, one per line. */
+/** Returns the output of `-modules`, which lists the valid values for `-target`, one per line. */
 export function modulesText(): string {
   return `${TARGETS.map((target) => (target === "all" ? target : `${target} *`)).join("\n")}\n\nParts marked with * are included in the target all.\n`;
 }

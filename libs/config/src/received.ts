@@ -1,10 +1,13 @@
 /**
- * Longer values are truncated: their beginning usually shows the problem, and a log should not
- * contain a whole file.
+ * The maximum number of characters of a value to quote in an error message. The start of a value is
+ * usually enough to spot the problem, and the limit keeps entire files out of the log.
  */
 const MAX_SHOWN = 60;
 
-/** Formats a value for error messages: quoted, on one line, and never long. */
+/**
+ * Formats a value for an error message. The result fits on one line, with strings quoted and long
+ * values truncated.
+ */
 export function received(value: unknown): string {
   const text = typeof value === "string" ? value : (JSON.stringify(value) ?? String(value));
   if (text.length <= MAX_SHOWN) return typeof value === "string" ? JSON.stringify(text) : text;

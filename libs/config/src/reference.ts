@@ -11,7 +11,7 @@ A setting can be given as a flag (\`-server.http-listen-port=4040\`), as an envi
 Durations are written \`1h30m\`, \`500ms\`, \`7d\` or \`1w\`; bytes \`1048576\` or \`1MiB\`; lists \`a,b\`.
 `;
 
-/** Returns the reference of all settings in Markdown, with a list per schema. */
+/** Generates the Markdown reference documentation for all settings, with one section per schema. */
 export function settingsReference(schemas: Schemas): string {
   const sections = Object.values({ source: sourceSettings, ...schemas }).map((schema) => section(schema));
   return [INTRODUCTION, ...sections].join("\n");

@@ -3,7 +3,10 @@ import { stringify } from "yaml";
 import type { AllSettings, Entry, Schemas } from "./catalog.ts";
 import { buildCatalog } from "./catalog.ts";
 
-/** Which settings to show: all, those that differ from their defaults, or the defaults. */
+/**
+ * Selects what to render: all current values (`current`), only the values that differ from their
+ * defaults (`diff`), or the default values (`default`).
+ */
 export type RenderMode = "current" | "diff" | "default";
 
 /**

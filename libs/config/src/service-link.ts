@@ -1,15 +1,18 @@
 /**
- * Variable names that only Kubernetes generates: a host, a port with or without its name, and the
- * variables for each port.
+ * Matches the suffixes of the environment variables that Kubernetes generates for a service, such
+ * as `_SERVICE_HOST`, `_SERVICE_PORT_HTTP` and `_PORT_9095_TCP_ADDR`.
  */
 const LINK =
   /_(?:SERVICE_HOST|SERVICE_PORT(?:_[A-Z0-9_]+)?|PORT_\d+_(?:TCP|UDP|SCTP)(?:_(?:PROTO|PORT|ADDR))?)$/u;
 
 /**
- * Whether an environment variable was set by Kubernetes, which adds the addresses of services to
- * every container: a service named `hearth` or `hearth-…` creates `HEARTH_SERVICE_HOST`,
- * `HEARTH_METASTORE_PORT_9095_TCP_ADDR` and so on. A name that merely ends in `_PORT` could also be
- * a misspelled setting; Kubernetes sets it to the URL of the service.
+ * Returns whether an environment variable was injected by Kubernetes rather than meant as a
+ * setting. Kubernetes passes service addresses to every container, so services named `hearth` or
+ * `hearth-…` produce variables such as `HEARTH_SERVICE_HOST` and
+ * `HEARTH_METASTORE_PORT_9095_TCP_ADDR`.
+ *
+ * A name that simply ends in `_PORT` could also be a misspelled setting, so we attribute it to
+ * Kubernetes only if its value is a service URL such as `tcp://…`.
  */
 export function isServiceLink(name: string, value: string): boolean {
   return LINK.test(name) || (name.endsWith("_PORT") && /^(?:tcp|udp|sctp):\/\//u.test(value));

@@ -21,22 +21,24 @@ import {
 export interface Setting<T> {
   readonly kind: Kind<T>;
   readonly default: T;
-  /** One or two sentences. */
+  /** The help text for the setting, in one or two sentences. */
   readonly doc: string;
-  /** Name without the leading dash, such as `server.http-listen-port`. */
+  /**
+   * The name of the command-line flag without its leading dash, such as `server.http-listen-port`.
+   */
   readonly flag: string | undefined;
   /** Path in the configuration file, such as `server.http_listen_port`. */
   readonly yaml: string | undefined;
-  /** Other accepted spellings, which are not documented. */
+  /** Alternative names for the setting that are accepted but not documented. */
   readonly flagAliases: readonly string[];
   readonly yamlAliases: readonly string[];
-  /** Whether `-help` lists the setting. `-help-all` lists all. */
+  /** Whether the setting appears in `-help`. If false, it only appears in `-help-all`. */
   readonly isCommon: boolean;
 }
 
 /**
- * Names of a setting. `yaml` is derived from the flag by default; `false` excludes the setting from
- * the file.
+ * The flag name and YAML path of a setting. The YAML path is derived from the flag name by default.
+ * Use `yaml: false` for a setting that must not appear in the configuration file.
  */
 type SettingNames =
   | { readonly flag: string; readonly yaml?: string | false }
@@ -56,8 +58,8 @@ interface Bounds<N> {
 }
 
 /**
- * Creates settings of each kind. Durations are declared as text (`"30s"`) and have values in
- * milliseconds; sizes are in bytes.
+ * Factory functions for declaring settings of each type. Durations are declared as strings such as
+ * `"30s"` and are parsed into milliseconds. Sizes are in bytes.
  */
 export const setting = {
   bool: (options: Options<boolean>): Setting<boolean> => make(boolKind, options),
@@ -67,7 +69,10 @@ export const setting = {
   string: (options: Options<string>): Setting<string> => make(stringKind, options),
   pathPrefix: (options: Options<string>): Setting<string> => make(pathPrefixKind, options),
   secret: (options: Options<string>): Setting<string> => make(secretKind, options),
-  /** The minimum is `0s` unless `min` is set. `0s` usually means "off". */
+  /**
+   * Declares a duration setting. The minimum defaults to `0s`, a value that usually turns the
+   * feature off.
+   */
   durationMs: (options: Options<string> & Bounds<string>): Setting<number> => {
     const exact = durationKind({});
     // Timeouts end up in Node's timers, which fire immediately if the delay exceeds 24.8 days.
@@ -84,13 +89,16 @@ export const setting = {
       readonly advice?: Readonly<Record<string, string>>;
     },
   ): Setting<C> => make(choiceKind(options.oneOf, options.advice), options),
-  /** Several values, separated by commas. */
+  /** Declares a setting that takes a comma-separated list of values. */
   list: <const C extends string = string>(
     options: Options<readonly NoInfer<C>[]> & { readonly oneOf?: readonly C[] },
   ): Setting<readonly C[]> => make(listKind(options.oneOf), options),
   hostNames: (options: Options<readonly string[]>): Setting<readonly string[]> =>
     make(hostNamesKind, options),
-  /** A YAML structure, validated by a zod schema. If it has a flag, the value is YAML or JSON. */
+  /**
+   * Declares a setting whose value is a YAML structure, validated by a zod schema. On the command
+   * line, the value can be written as YAML or JSON.
+   */
   structured: <T>(options: Options<NoInfer<T>> & { readonly schema: ZodType<T> }): Setting<T> =>
     make(structuredKind(options.schema, readYamlText), options),
 };
@@ -118,26 +126,32 @@ function readYamlText(text: string): unknown {
 
 export type Fields = Readonly<Record<string, Setting<unknown>>>;
 
-/** The types of a schema's values. */
+/** Maps each field of a schema to the type of its parsed value. */
 export type Values<F extends Fields> = { readonly [K in keyof F]: F[K] extends Setting<infer T> ? T : never };
 
 /** The settings of one package. */
 export interface SettingsSchema<F extends Fields = Fields> {
-  /** Heading in the reference. */
+  /** The heading under which these settings appear in the generated documentation. */
   readonly title: string;
   readonly fields: F;
-  /** Returns problems with combinations of values that are valid individually. */
+  /**
+   * Checks for settings that are valid on their own but conflict with each other, and returns a
+   * message for each problem.
+   */
   check(values: Values<F>): readonly string[];
 }
 
 /**
- * The settings type of a schema: `export type ServerSettings = SettingsOf<typeof serverSettings>`.
+ * Infers the type of the loaded settings from a schema. For example:
+ * `export type ServerSettings = SettingsOf<typeof serverSettings>`.
  */
 export type SettingsOf<S> = S extends SettingsSchema<infer F> ? Values<F> : never;
 
 /**
- * @param check - returns one message per invalid combination of values, each beginning with the
- * flag.
+ * Defines the schema for a group of related settings.
+ *
+ * @param check - validates the settings against each other. It returns one message per problem, and
+ *   each message should start with the name of the offending flag.
  */
 export function defineSettings<F extends Fields>(
   title: string,
@@ -148,7 +162,8 @@ export function defineSettings<F extends Fields>(
 }
 
 /**
- * Returns the default of every setting. Tests use it as in `{ ...defaultsOf(schema), port: 1 }`.
+ * Returns the default value of every setting in a schema. Tests use this as a base for overrides,
+ * for example `{ ...defaultsOf(schema), port: 1 }`.
  */
 export function defaultsOf<F extends Fields>(schema: SettingsSchema<F>): Values<F> {
   const values = Object.entries(schema.fields).map(([name, field]) => [name, field.default]);

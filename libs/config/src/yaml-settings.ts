@@ -14,7 +14,7 @@ import { closest } from "./closest.ts";
 import { BadValue } from "./kind.ts";
 import { received } from "./received.ts";
 
-/** A setting with a value from some source. */
+/** A setting paired with the value that was read for it. */
 export interface Assignment {
   readonly entry: Entry;
   readonly value: unknown;
@@ -53,8 +53,8 @@ export class YamlFile {
   }
 
   /**
-   * Returns the node as a mapping. Reports a problem and returns `undefined` if it is something
-   * else. An empty value is allowed, and also gives `undefined`.
+   * Returns the node as a YAML mapping, or `undefined` if it is not a mapping. A node of the wrong
+   * type is also reported as a problem, unless it is empty.
    */
   asMap(node: unknown, what: string): YAMLMap | undefined {
     const target = this.#resolve(node);
@@ -68,10 +68,11 @@ export class YamlFile {
   }
 
   /**
-   * Reads the settings in `map`. Its keys are relative to `basePath`, which is `""` at the top of a
-   * configuration file and `limits` for a tenant's overrides. An empty value leaves a setting
+   * Recursively reads the settings in a YAML mapping. A key with an empty value leaves its setting
    * unchanged.
    *
+   * @param basePath - the path that the keys are relative to. Use `""` for the top level of a
+   *   configuration file and `limits` for a tenant's overrides.
    * @param judge - decides how to treat an unknown key.
    */
   readSettings(
@@ -98,7 +99,9 @@ export class YamlFile {
   }
 
   /**
-   * Looks inside unknown mappings, since a rule may ignore only the settings in them.
+   * Handles a key that is not in the catalog. If `judge` does not recognize the key and its value
+   * is a mapping, we check the nested keys one by one, because a compatibility rule may match them
+   * without matching their parent.
    */
   #readUnknown(
     { key, value, path }: { key: unknown; value: unknown; path: string },

@@ -4,16 +4,23 @@ import { createMatcher, labelValue, type Labels, type Matcher, MatcherBudget } f
 export type LabelCondition = Pick<Matcher, "name" | "operator" | "value">;
 
 /**
- * A request to delete rows of a tenant. It is a predicate on data, not a list of blocks, so it also
- * covers data that arrives later. Row times are compared in whole milliseconds.
+ * A request to delete some of a tenant's rows. It selects rows by labels and time rather than by
+ * block, so it also applies to matching data that arrives later. Timestamps are compared at
+ * millisecond precision.
  */
 export interface DataDeletion {
-  /** Increases with each request. */
+  /** The deletion's sequence number, which increases with each new request. */
   readonly number: number;
   readonly tenant: string;
-  /** All matchers must hold for the labels of a series. Empty for all series. */
+  /**
+   * The label matchers that select the series to delete. A series must satisfy all of them, and an
+   * empty list selects every series.
+   */
   readonly matchers: readonly LabelCondition[];
-  /** Covered times in Unix milliseconds: `startMs` is included, `endMs` is not. */
+  /**
+   * The time range to delete, in Unix milliseconds. `startMs` is inclusive and `endMs` is
+   * exclusive.
+   */
   readonly startMs: number;
   readonly endMs: number;
 }
@@ -24,10 +31,11 @@ export interface CompiledDeletion extends DataDeletion {
 }
 
 /**
- * Compiles the matchers of a deletion. Their cost is not limited here: the metastore checks it for
- * new requests, and an accepted deletion must remain readable.
+ * Compiles the label matchers of a deletion. We apply no cost limit here, because the metastore
+ * already checked the cost when the deletion was requested, and a deletion that was accepted must
+ * always compile.
  *
- * @throws {InvalidArgumentError} when a regular expression is invalid.
+ * @throws {InvalidArgumentError} if a regular expression is invalid.
  */
 export function compileDeletion<D extends DataDeletion>(deletion: D): D & CompiledDeletion {
   const budget = MatcherBudget.unlimited();

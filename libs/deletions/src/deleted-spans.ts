@@ -1,23 +1,36 @@
-/** A deletion resolved for one dataset, so that its matchers need not be evaluated for each row. */
+/**
+ * A deletion whose label matchers have been resolved to a list of series in one dataset. This
+ * avoids evaluating the matchers for every row.
+ */
 export interface SeriesDeletion {
-  /** Numbers of the covered series. */
+  /** The indexes of the series that the deletion matches. */
   readonly series: Iterable<number>;
-  /** Covered times in Unix milliseconds: `startMs` is included, `endMs` is not. */
+  /**
+   * The time range to delete, in Unix milliseconds. `startMs` is inclusive and `endMs` is
+   * exclusive.
+   */
   readonly startMs: number;
   readonly endMs: number;
 }
 
-/** Tells which rows of a dataset are deleted, by series and time. */
+/** The deleted time ranges of each series in a dataset, used to check whether a row is deleted. */
 export interface DeletedSpans {
-  /** @param timeMs - time of the row in whole milliseconds. */
+  /**
+   * Returns whether the row with the given series and timestamp is deleted.
+   *
+   * @param timeMs - the row's timestamp in whole milliseconds.
+   */
   isDeleted(series: number, timeMs: number): boolean;
-  /** Whether any row of the series may be deleted. */
+  /** Returns whether the series has any deleted time ranges. */
   concerns(series: number): boolean;
   /** Whether every row of the series between the two times (inclusive) is deleted. */
   isWholeDeleted(series: number, minTimeMs: number, maxTimeMs: number): boolean;
 }
 
-/** Combines the deletions of a dataset; undefined when they cover nothing. */
+/**
+ * Combines the deletions that apply to a dataset into one lookup structure. Returns undefined if no
+ * series ends up with a deleted time range.
+ */
 export function deletedSpans(
   seriesCount: number,
   deletions: readonly SeriesDeletion[],
@@ -34,9 +47,15 @@ export function deletedSpans(
   return bySeries.size === 0 ? undefined : new SpanColumns(seriesCount, bySeries);
 }
 
-/** The spans of all series in shared columns. Spans of one series are sorted and never touch. */
+/**
+ * Stores the deleted time ranges (spans) of all series in flat arrays. Within a series, the spans
+ * are sorted, and overlapping or adjacent spans are merged.
+ */
 class SpanColumns implements DeletedSpans {
-  /** Series `i` has the spans `[first[i], first[i + 1])`. */
+  /**
+   * Offsets into `#starts` and `#ends`. The spans of series `i` are at the indexes `[first[i],
+   * first[i + 1])`.
+   */
   readonly #first: Uint32Array;
   readonly #starts: number[] = [];
   readonly #ends: number[] = [];
@@ -62,7 +81,10 @@ class SpanColumns implements DeletedSpans {
     return span >= 0 && maxTimeMs < this.#ends[span]!;
   }
 
-  /** Returns the position of the span that contains a time; -1 if there is none. */
+  /**
+   * Searches the spans of a series for the one that contains `timeMs`. Returns its index, or -1 if
+   * there is none.
+   */
   #spanOf(series: number, timeMs: number): number {
     const first = this.#first[series]!;
     let low = first;

@@ -21,7 +21,11 @@ const MATCH_TYPES: Readonly<Record<MatchOperator, MatchType>> = {
   "!~": MatchType.NOT_REGEX,
 };
 
-/** @throws {InvalidArgumentError} when this version does not know the match type. */
+/**
+ * Converts a protobuf label matcher to a {@link LabelCondition}.
+ *
+ * @throws {InvalidArgumentError} if the match type is unknown to this version of Hearth.
+ */
 export function conditionFromWire({ name, value, type }: WireMatcher): LabelCondition {
   const operator = OPERATORS.get(type);
   if (!operator) throw new InvalidArgumentError(`unknown match type: type=${type}`);
@@ -32,7 +36,11 @@ export function conditionToWire({ name, operator, value }: LabelCondition): Wire
   return { $typeName: "hearth.metastore.v1.LabelMatcher", name, value, type: MATCH_TYPES[operator] };
 }
 
-/** @throws {InvalidArgumentError} when a match type is unknown or a number is out of range. */
+/**
+ * Converts a protobuf message to a {@link DataDeletion}.
+ *
+ * @throws {InvalidArgumentError} if a match type is unknown or a number is out of range.
+ */
 export function deletionFromWire(wire: WireDeletion): DataDeletion {
   return {
     number: exact("number", wire.number),
@@ -57,8 +65,8 @@ export function deletionToWire({ number, tenant, matchers, startMs, endMs }: Dat
 /**
  * Looks up the deletions that affect each block.
  *
- * @returns deletions by position of the block. Blocks without deletions are absent.
- * @throws {InvalidArgumentError} when a position is out of range.
+ * @returns a map from each block's index to its deletions. Blocks with no deletions have no entry.
+ * @throws {InvalidArgumentError} if a link refers to an index outside of `deletions`.
  */
 export function deletionsOfBlock<D>(
   links: readonly BlockDeletions[],

@@ -1,6 +1,6 @@
 /**
- * Error codes of Connect and gRPC, with their wire values. Defined here so that worker threads,
- * which make no calls, need not load Connect.
+ * The Connect and gRPC error codes, with their wire values. We define our own copy so that worker
+ * threads, which never make RPCs, do not have to load the Connect library.
  */
 export const Code = {
   Canceled: 1,

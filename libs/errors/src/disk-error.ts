@@ -1,8 +1,9 @@
 import { UnavailableError } from "./domain-error.ts";
 
 /**
- * These system errors leave files intact: once their cause is removed, the data is readable again.
- * They must never be treated as damage, since damaged files are refused or replaced.
+ * Messages for the system errors that make a file inaccessible without damaging it. The data is
+ * readable again once the cause is fixed. Never treat these errors as corruption, or we would
+ * reject or replace an intact file.
  */
 const PROBLEMS: Readonly<Record<string, string>> = {
   EACCES: "permission denied: give the server's user read and write access",
@@ -25,7 +26,7 @@ const PROBLEMS: Readonly<Record<string, string>> = {
   ENOTCONN: "the file system is not connected: mount it again",
 };
 
-/** Errors of `mkdir` that mean that the directory cannot exist at this path. */
+/** Messages for the `mkdir` errors that mean a directory cannot be created at the given path. */
 const MKDIR_PROBLEMS: Readonly<Record<string, string>> = {
   EEXIST: "a file with this name exists: choose another directory",
   ENOENT: "the directory cannot be created: create it yourself, or mount its disk for writing",
@@ -34,8 +35,8 @@ const MKDIR_PROBLEMS: Readonly<Record<string, string>> = {
 const NETWORK_CALLS: ReadonlySet<unknown> = new Set(["listen", "bind", "connect", "getaddrinfo"]);
 
 /**
- * The disk is unusable at the moment, but the data is not damaged: retry. The message contains no
- * path: clients see it.
+ * Thrown when the disk is temporarily unusable. The data is not damaged, so the operation can be
+ * retried. The message omits the file path because it is shown to clients.
  */
 export class DiskError extends UnavailableError {
   /** The system's error code, such as `ENOSPC`. */
@@ -48,7 +49,7 @@ export class DiskError extends UnavailableError {
     this.path = failure.path;
   }
 
-  /** Message including the path, for operators. */
+  /** A version of the message for operators, which includes the file path. */
   get report(): string {
     return `cannot use ${this.path}: ${this.message}`;
   }

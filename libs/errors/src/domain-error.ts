@@ -1,8 +1,9 @@
 import { Code } from "./code.ts";
 
 /**
- * An expected failure. Clients see its code and message, so the message must not contain paths,
- * stack traces or names of other tenants. Any other error reaches clients as `internal error`.
+ * The base class for expected failures. The code and message are sent to clients, so the message
+ * must not contain file paths, stack traces or the names of other tenants. Errors that do not
+ * extend this class are reported to clients as `internal error`.
  */
 export abstract class DomainError extends Error {
   /** Determines the HTTP status, the gRPC status, and whether clients retry. */
@@ -22,7 +23,7 @@ export class InvalidArgumentError extends DomainError {
   readonly code = Code.InvalidArgument;
 }
 
-/** The request names no tenant, or an invalid one. */
+/** The request's tenant ID is missing or invalid. */
 export class UnauthenticatedError extends DomainError {
   readonly code = Code.Unauthenticated;
 }
@@ -51,7 +52,10 @@ export class UnavailableError extends DomainError {
   readonly code = Code.Unavailable;
 }
 
-/** Only the leader can do this. Retry there, or on any other node if `leader` is unknown. */
+/**
+ * The request must be handled by the leader, but was sent to another node. Retry it on `leader`, or
+ * on any other node if the leader is unknown.
+ */
 export class NotLeaderError extends UnavailableError {
   readonly leader: GroupMember | undefined;
 
@@ -64,7 +68,7 @@ export class NotLeaderError extends UnavailableError {
 /** A node of a metastore group. */
 export interface GroupMember {
   readonly id: string;
-  /** `host:port` at which the other nodes reach it. */
+  /** The `host:port` address that other nodes use to connect to this node. */
   readonly address: string;
 }
 
@@ -88,7 +92,10 @@ export class DataLossError extends DomainError {
   readonly code = Code.DataLoss;
 }
 
-/** An unexpected failure. Its cause is for the log; the message must be safe to show to clients. */
+/**
+ * An unexpected failure. The message must be safe to show to clients, so put the details in
+ * `cause`, which is only logged.
+ */
 export class InternalError extends DomainError {
   readonly code = Code.Internal;
 }

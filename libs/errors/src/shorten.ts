@@ -1,6 +1,9 @@
 const SHOWN_CHARACTERS = 100;
 
-/** Truncates a value that a client sent, for use in a message, and adds its length. */
+/**
+ * Shortens a client-supplied value so that it can be quoted in a message. If the value has to be
+ * truncated, its original length is appended.
+ */
 export function shorten(value: string): string {
   if (value.length <= SHOWN_CHARACTERS) return value;
   // Do not split a surrogate pair.

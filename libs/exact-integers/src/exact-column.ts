@@ -1,28 +1,33 @@
 import { heap, type Memory } from "@hearth/arena";
 
 /**
- * Exact non-negative integers below 2^63 in typed arrays. A double represents integers exactly only
- * up to 2^53. Therefore, a value is stored as `high · 2^52 + low` with `0 <= low < 2^52`. The high
- * column is absent if no value needs it, which is nearly always the case. Two low parts add up to
- * less than 2^53, so the addition is exact before the carry.
+ * Stores non-negative integers below 2^63 in typed arrays without losing precision. A double is
+ * only exact up to 2^53, so each value is split as `high · 2^52 + low`, with `0 <= low < 2^52`. The
+ * sum of two low parts stays below 2^53, so we can add them exactly and then carry into the high
+ * part. The high column is omitted if all high parts are zero, which is nearly always the case.
  *
- * Responses use signed 64-bit integers, and larger sums are capped at the largest of these. Sums
- * can therefore neither overflow nor fail, and they do not depend on the order of the additions.
+ * API responses use signed 64-bit integers, so sums saturate at 2^63 - 1. As a result, addition
+ * never overflows or fails, and the result does not depend on the order of the operands.
  */
 
-/** 2^52: the value of one unit in the high column. */
+/**
+ * The base (2^52) at which values are split into two parts, so that `value = high * WORD + low`.
+ */
 export const WORD = 2 ** 52;
 
 /** High part of {@link LARGEST}. Its low part is `WORD - 1`. */
 export const LARGEST_HIGH = 2 ** 11 - 1;
 
-/** 2^63 - 1, at which sums are capped. */
+/** The largest supported value, 2^63 - 1. Sums are capped at this value. */
 export const LARGEST = 2n ** 63n - 1n;
 
 export interface ExactColumn {
   /** Low parts of the values: `0 <= low < 2^52`. */
   readonly low: Float64Array;
-  /** High parts of the values, as many as in `low`; absent if all are zero. */
+  /**
+   * The high part of each value, or undefined if all high parts are zero. The array has the same
+   * length as `low`.
+   */
   readonly high: Float64Array | undefined;
 }
 
@@ -38,7 +43,8 @@ export function exactToBigInt(column: ExactColumn, index: number): bigint {
 }
 
 /**
- * Builds a column from values with `0 <= value < 2^63`. Slow: for tests and rarely executed code.
+ * Builds a column from bigints in the range `0 <= value < 2^63`. This is slow, so use it only in
+ * tests and rarely executed code.
  */
 export function exactColumnFromBigInts(values: readonly bigint[]): ExactColumn {
   const sums = new ExactSums(values.length);
@@ -48,16 +54,13 @@ export function exactColumnFromBigInts(values: readonly bigint[]): ExactColumn {
   return sums;
 }
 
-/** Exact sums by index, capped at {@link LARGEST}. */
+/** A fixed-size array of exact running totals, each capped at {@link LARGEST}. */
 export class ExactSums implements ExactColumn {
   readonly low: Float64Array;
   readonly #memory: Memory;
   #high: Float64Array | undefined;
 
-  /**
-   * @param count - number of sums, all initially zero.
-   * @param memory - allocator for the sums.
-   */
+  /** Allocates `count` sums from `memory`, all starting at zero. */
   constructor(count: number, memory: Memory = heap) {
     this.#memory = memory;
     this.low = memory.float64(count);
@@ -67,7 +70,7 @@ export class ExactSums implements ExactColumn {
     return this.#high;
   }
 
-  /** Adds `high · 2^52 + low`, where `0 <= low < 2^52`. */
+  /** Adds the value `high · 2^52 + low` to the sum at `index`. Requires `0 <= low < 2^52`. */
   add(index: number, low: number, high = 0): void {
     const sum = this.low[index]! + low;
     if (sum < WORD && high === 0) {

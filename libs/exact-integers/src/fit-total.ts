@@ -3,20 +3,25 @@ import { ExactSums, exactToBigInt, LARGEST, WORD, type ExactColumn } from "./exa
 export interface Fitted {
   readonly column: ExactColumn;
   /**
-   * Whether the total was reduced to the limit, or was at the limit already and may have been
-   * capped earlier.
+   * Whether the values may have been reduced. This is true if the total exceeded the limit. It is
+   * also true if the total equals the limit exactly, because an earlier step may already have
+   * capped it.
    */
   readonly isCut: boolean;
 }
 
 /**
- * Keeps the total of a column within the range of signed 64-bit integers. This matters because
- * viewers add up the values, and because a flame graph draws each call as wide as its callees. If
- * the total is too large, the largest values are reduced to a common level so that the total
- * becomes {@link LARGEST}. Smaller values, which are likely to be real, stay exact.
+ * Ensures that the total of a column fits in a signed 64-bit integer. Limiting each value
+ * separately is not enough, because viewers add the values up, for example to compute the width of
+ * a parent frame in a flame graph.
+ *
+ * If the total is too large, the largest values are clamped to a common ceiling so that the total
+ * equals {@link LARGEST}. Smaller values are more likely to be real measurements and are left
+ * unchanged.
  */
 export function fitTotal(column: ExactColumn): Fitted {
-  // Nearly all totals are far below the limit. Doubles are precise enough to recognize these.
+  // Fast path: nearly all totals are so far below the limit that an approximate floating-point sum
+  // is enough to rule out overflow.
   if (roughTotal(column) < 2 ** 62) return { column, isCut: false };
   const values = Array.from(column.low, (_, index) => exactToBigInt(column, index));
   const total = values.reduce((sum, value) => sum + value, 0n);
@@ -32,8 +37,9 @@ function roughTotal({ low, high }: ExactColumn): number {
 }
 
 /**
- * Distributes {@link LARGEST} over the values in ascending order. Each value keeps its size unless
- * it exceeds an equal share of what is left.
+ * Clamps the largest values so that the total equals {@link LARGEST}. We treat that total as a
+ * budget and visit the values from smallest to largest, limiting each value to an equal share of
+ * the remaining budget.
  */
 function cutLargest(values: readonly bigint[]): ExactColumn {
   const ascending = Uint32Array.from(values.keys()).sort((a, b) => Number(values[a]! - values[b]!));

@@ -4,13 +4,14 @@ import { crc32c } from "./crc32c.ts";
 import { KvUnreadableError } from "./kv-store.ts";
 
 /**
- * Checks the tables of a LevelDB store before LevelDB opens them. When used through `level`,
- * LevelDB does not verify them: it returns a flipped bit as data, or fails an assertion that ends
- * the process.
+ * Verifies the table files of a LevelDB store before it is opened. We have to do this ourselves,
+ * because LevelDB does not verify them when used through the `level` package. A flipped bit would
+ * either be returned as valid data or trigger an assertion that crashes the process.
  *
- * A table consists of blocks and a footer of 48 bytes, which locates the index and the meta index.
- * These two are blocks themselves and list all others. Every block is followed by its compression
- * type (1 byte) and a masked CRC-32C of block and type (4 bytes).
+ * A table file consists of blocks followed by a 48-byte footer. The footer points to the index
+ * block and the meta index block, which together list all other blocks. Every block is followed by
+ * its compression type (1 byte) and a masked CRC-32C that covers both the block and the type (4
+ * bytes).
  * Source: LevelDB, doc/table_format.md.
  */
 
@@ -29,12 +30,14 @@ interface BlockHandle {
 }
 
 /**
- * Checks all tables. The directory may be missing or empty.
+ * Verifies all table files in a directory. A missing or empty directory is not an error.
  *
- * @returns the names of truncated tables. A full disk or a killed process can leave them behind.
- * LevelDB deletes them on opening if it does not need them. If one still exists afterwards, the
- * store is damaged.
- * @throws {KvUnreadableError} naming the file, if a table is damaged in any other way.
+ * A truncated table is not necessarily a problem. It may have been left behind by a full disk or a
+ * killed process, and LevelDB deletes unneeded tables when it opens the store. The store is only
+ * damaged if a truncated table still exists after that.
+ *
+ * @returns the file names of the truncated tables.
+ * @throws {KvUnreadableError} if a table is damaged in any other way. The message names the file.
  */
 export async function checkLevelTables(directory: string): Promise<string[]> {
   const torn: string[] = [];
@@ -78,8 +81,9 @@ async function tableNames(directory: string): Promise<string[]> {
 }
 
 /**
- * The blocks listed in an index block. Its entries consist of a prefix-compressed key and a handle;
- * restart points follow.
+ * Yields the handle (offset and size) of every block that an index block lists. Each index entry
+ * consists of a prefix-compressed key and a handle. The entries are followed by LevelDB's restart
+ * points, which we skip.
  */
 function* handlesIn(table: Uint8Array, handle: BlockHandle): Generator<BlockHandle> {
   const block = checkedBlock(table, handle);
@@ -98,7 +102,11 @@ function* handlesIn(table: Uint8Array, handle: BlockHandle): Generator<BlockHand
   }
 }
 
-/** @throws {RangeError} if the block exceeds the table or its checksum is wrong. */
+/**
+ * Returns the contents of a block after verifying its checksum.
+ *
+ * @throws {RangeError} if the block extends past the end of the table or its checksum is wrong.
+ */
 function checkedBlock(table: Uint8Array, { offset, sizeBytes }: BlockHandle): Uint8Array {
   const end = offset + sizeBytes + TRAILER_BYTES;
   if (end > table.length - FOOTER_BYTES) throw new RangeError("block out of range");
@@ -107,7 +115,10 @@ function checkedBlock(table: Uint8Array, { offset, sizeBytes }: BlockHandle): Ui
   return table.subarray(offset, offset + sizeBytes);
 }
 
-/** LevelDB masks stored checksums, because the CRC of data that contains CRCs is weak. */
+/**
+ * Applies LevelDB's mask to a CRC. LevelDB masks the checksums that it stores, because a CRC is
+ * less reliable when computed over data that itself contains CRCs.
+ */
 function masked(crc: number): number {
   return (((crc >>> 15) | (crc << 17)) + CRC_MASK) >>> 0;
 }

@@ -1,5 +1,6 @@
 /**
- * CRC-32 with the Castagnoli polynomial, as used by LevelDB. `node:zlib` has a different CRC-32.
+ * Implements CRC-32C (the Castagnoli polynomial), which LevelDB uses for its checksums. We cannot
+ * use `crc32` from `node:zlib`, because it is based on a different polynomial.
  */
 
 const POLYNOMIAL = 0x82f6_3b78;
@@ -11,7 +12,7 @@ for (let byte = 0; byte < 256; byte++) {
   TABLE[byte] = crc;
 }
 
-/** @returns an unsigned 32-bit number. */
+/** Returns the CRC-32C of `bytes` as an unsigned 32-bit integer. */
 export function crc32c(bytes: Uint8Array): number {
   let crc = 0xffff_ffff;
   for (let at = 0; at < bytes.length; at++) crc = (crc >>> 8) ^ TABLE[(crc ^ bytes[at]!) & 0xff]!;

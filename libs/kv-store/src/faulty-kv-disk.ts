@@ -9,13 +9,16 @@ interface Pending {
   readonly reject: (error: Error) => void;
 }
 
-/** A write takes a random number of microtask turns below this limit. */
+/**
+ * To simulate latency, each write is delayed by a random number of microtask turns, up to but
+ * excluding this number.
+ */
 const MAX_TURNS = 8;
 
 /**
- * A simulated disk with a key-value store, for tests. A crash keeps all acknowledged writes and a
- * random prefix of those in progress. As in LevelDB, each write is stored completely or not at
- * all. Stored bytes can be damaged, and writes can be made to fail.
+ * A simulated disk for tests, holding a single key-value store. After a crash, all acknowledged
+ * writes survive, along with a random prefix of the pending writes. As in LevelDB, each write is
+ * atomic. Tests can also corrupt stored values and make writes fail.
  */
 export class FaultyKvDisk {
   readonly #random: { next(): number };
@@ -36,8 +39,8 @@ export class FaultyKvDisk {
   }
 
   /**
-   * Simulates a power failure: calls on open handles never settle. Also ends a failure set with
-   * {@link failAfter}.
+   * Simulates a power failure, after which calls on existing handles hang forever. This also clears
+   * any failure that was set up with {@link failAfter}.
    */
   crash(): void {
     this.#generation++;
@@ -48,10 +51,11 @@ export class FaultyKvDisk {
   }
 
   /**
-   * Lets `count` more commits succeed. All later ones fail until {@link crash} or the next call of
-   * this method. A failed commit may still have been stored.
+   * Lets the next `count` commits succeed and makes every commit after that fail. The failures
+   * continue until {@link crash} or this method is called again. A commit that fails may still have
+   * been stored.
    *
-   * @param errno - system error code of the failure.
+   * @param errno - the system error code to report for the failed commits.
    */
   failAfter(count: number, errno?: string): void {
     this.#commitsUntilFailure = count;
@@ -142,7 +146,7 @@ class FaultyKvStore implements KvStore {
   }
 }
 
-/** A call on a crashed machine never settles. */
+/** Returns a promise that never settles, to simulate a call on a machine that has crashed. */
 function never(): Promise<never> {
   return new Promise(() => {});
 }

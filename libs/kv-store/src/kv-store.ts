@@ -6,29 +6,34 @@ export type KvWrite =
 
 export type KvEntry = readonly [key: Uint8Array, value: Uint8Array];
 
-/** Keys in `[from, to)`, ordered by their bytes. */
+/** The range of keys from `from` (inclusive) to `to` (exclusive). Keys are compared bytewise. */
 export interface KvRange {
   readonly from: Uint8Array;
   readonly to: Uint8Array;
 }
 
-/** Iterates over a snapshot of a range. Must be closed before the store. */
+/** An iterator over a snapshot of a key range. It must be closed before the store is closed. */
 export interface KvScan extends AsyncDisposable {
-  /** Returns up to `maxCount` further entries, or none at the end. */
+  /**
+   * Returns the next batch of at most `maxCount` entries, or an empty array once the scan is
+   * complete.
+   */
   next(maxCount: number): Promise<readonly KvEntry[]>;
 }
 
-/** An ordered, durable key-value store, reduced to what a write-ahead log needs. */
+/**
+ * An ordered, durable key-value store that offers only the operations needed by a write-ahead log.
+ */
 export interface KvStore extends AsyncDisposable {
-  /** @returns the value, or undefined if the key does not exist. */
+  /** Returns the value stored under `key`, or undefined if the key does not exist. */
   get(key: Uint8Array): Promise<Uint8Array | undefined>;
   /**
-   * Applies all writes or none. Once the promise resolves, they survive a crash. Commits take
-   * effect in the order of the calls.
+   * Applies a batch of writes atomically. The writes are durable once the promise resolves, and
+   * commits take effect in the order in which they were called.
    *
-   * @throws {KvWriteError} if the outcome is unknown. The store then refuses all further writes,
-   * because LevelDB has been seen to acknowledge writes after a failed one and lose them in a
-   * restart.
+   * @throws {KvWriteError} if the commit fails, in which case it may or may not have been stored.
+   *   The store rejects all further writes, because we have seen LevelDB acknowledge writes after a
+   *   failure and then lose them on restart.
    */
   commit(writes: readonly KvWrite[]): Promise<void>;
   scan(range: KvRange): KvScan;

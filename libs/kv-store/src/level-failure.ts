@@ -1,6 +1,6 @@
 /** LevelDB reports system errors as text. This file translates them back to error codes. */
 
-/** Messages from `strerror` for the errors that a disk can cause. */
+/** Maps the `strerror` text of each disk-related error to its error code. */
 const ERRNO_OF_TEXT: Readonly<Record<string, string>> = {
   "Permission denied": "EACCES",
   "Operation not permitted": "EPERM",
@@ -20,8 +20,8 @@ const ERRNO_OF_TEXT: Readonly<Record<string, string>> = {
 const MISSING = "No such file or directory";
 
 /**
- * A system error reported by LevelDB, with `code` and `path` like the errors of Node's file
- * functions.
+ * A system error reported by LevelDB. It has the same `code` and `path` properties as errors from
+ * `node:fs`.
  */
 export class LevelDiskError extends Error {
   override readonly name = "LevelDiskError";
@@ -36,8 +36,9 @@ export class LevelDiskError extends Error {
 }
 
 /**
- * @returns undefined if the disk did not cause the error. A missing file, for example, means that
- * LevelDB's files are damaged.
+ * Converts a LevelDB I/O error to a {@link LevelDiskError}, or returns undefined if the error is
+ * not a disk problem. A missing file does not count as a disk problem, because it means that the
+ * store itself is damaged.
  */
 export function levelDiskError(error: unknown): LevelDiskError | undefined {
   if (!(error instanceof Error) || Reflect.get(error, "code") !== "LEVEL_IO_ERROR") return undefined;

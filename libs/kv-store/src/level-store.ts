@@ -15,12 +15,13 @@ type Bytes = Level<Uint8Array, Uint8Array>;
 const DEFAULTS: LevelStoreOptions = { writeBufferBytes: 64 * 1024 * 1024 };
 
 /**
- * Opens the LevelDB store in `directory`, creating it if necessary. Compression is off, because the
- * stored values are already compressed or too small to benefit.
+ * Opens the LevelDB store in `directory`, creating it if necessary. Compression is turned off,
+ * because the values are either already compressed or too small to benefit.
  *
- * @throws {KvLockedError} if another process has it open.
+ * @throws {KvLockedError} if another process has the store open.
  * @throws {KvUnreadableError} if LevelDB cannot read its files, or a table is damaged.
- * @throws disk errors with `code` and `path`. They say nothing about the state of the files.
+ * @throws a system error with `code` and `path` if the disk fails. This does not imply that the
+ *   files are damaged.
  */
 export async function openLevelStore(
   directory: string,
@@ -47,8 +48,8 @@ export async function openLevelStore(
 }
 
 /**
- * LevelDB deletes unneeded tables on opening, so a truncated table that still exists is part of the
- * data.
+ * Returns the truncated table files that still exist. LevelDB deletes unneeded tables when it opens
+ * the store, so any file that remains holds live data.
  */
 async function existingNames(directory: string, torn: readonly string[]): Promise<string[]> {
   if (torn.length === 0) return [];
@@ -60,8 +61,8 @@ class LevelStore implements KvStore {
   readonly #level: Bytes;
   #writeFailure: KvWriteError | undefined;
   /**
-   * Settles when all commits so far have finished. Commits run one at a time, because LevelDB runs
-   * on threads that may overtake each other.
+   * A promise that settles when all commits issued so far have finished. Each new commit waits for
+   * it, because LevelDB calls run on a thread pool and could otherwise be applied out of order.
    */
   #written: Promise<void> = Promise.resolve();
 
@@ -82,7 +83,8 @@ class LevelStore implements KvStore {
   async #commit(writes: readonly KvWrite[]): Promise<void> {
     if (this.#writeFailure) throw this.#writeFailure;
     try {
-      // `level` also supports browsers, so its types lack LevelDB's `sync` option.
+      // The `sync` option is missing from the types of `level`, which also targets browsers, so we
+      // pass it as a plain `object`.
       const durable: object = { sync: true };
       await this.#level.batch(writes.map(toBatchOperation), durable);
     } catch (error) {

@@ -1,7 +1,10 @@
 import type { KvEntry, KvRange, KvScan, KvStore, KvWrite } from "./kv-store.ts";
 import { SortedEntries } from "./sorted-entries.ts";
 
-/** Keeps everything in memory: for tests, and as the model that other stores are compared with. */
+/**
+ * An in-memory key-value store for tests. It also serves as the reference implementation that other
+ * stores are compared against.
+ */
 export class MemoryKvStore implements KvStore {
   readonly #entries = new SortedEntries();
 

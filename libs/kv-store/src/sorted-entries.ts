@@ -2,10 +2,14 @@ import { Buffer } from "node:buffer";
 import type { KvEntry, KvRange, KvWrite } from "./kv-store.ts";
 
 /**
- * An ordered map of bytes in memory. Copies what it stores, so callers may modify their buffers.
+ * An in-memory sorted map whose keys and values are byte arrays. It stores copies, so callers are
+ * free to modify their buffers afterwards.
  */
 export class SortedEntries {
-  /** Keys are stored as Latin-1 strings, which sort like their bytes. */
+  /**
+   * The entries, with each key converted to a Latin-1 string. Such strings sort in the same order
+   * as the original bytes.
+   */
   readonly #values = new Map<string, Uint8Array>();
 
   get(key: Uint8Array): Uint8Array | undefined {
@@ -27,8 +31,8 @@ export class SortedEntries {
   }
 
   /**
-   * Replaces the value of `key` with the result of `change`, or removes the entry if that is
-   * undefined.
+   * Corrupts an entry by replacing its value with `change(value)`. If `change` returns undefined,
+   * the entry is removed.
    */
   damage(key: Uint8Array, change: (value: Uint8Array) => Uint8Array | undefined): void {
     const value = this.get(key);

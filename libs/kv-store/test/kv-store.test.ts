@@ -79,7 +79,8 @@ describe.each([
 
   it("applies concurrent commits in the order of the calls", async () => {
     await using store = await open();
-    // Many rounds, because threads rarely overtake each other.
+    // Repeat the test many times, because a race between threads would only rarely reorder the
+    // commits.
     for (let round = 0; round < 100; round++) {
       await Promise.all([1, 2, 3, 4, 5].map((n) => store.commit([put(bytes(1), bytes(n))])));
       expect(await readAll(store)).toEqual([[1, 5]]);
@@ -111,7 +112,10 @@ describe("openLevelStore", () => {
 });
 
 describe("tables of a LevelDB store", () => {
-  /** Reopening the store moves the content of LevelDB's log into a table. */
+  /**
+   * Creates a store with a table file and returns the file's path. The store is opened twice,
+   * because reopening makes LevelDB flush its log into a table.
+   */
   async function storeWithTable(): Promise<string> {
     for (let life = 0; life < 2; life++) {
       await using store = await openLevelStore(directory);

@@ -1,7 +1,10 @@
 import xxhash from "xxhash-wasm";
 import type { Label } from "./label.ts";
 
-/** WebAssembly loads asynchronously; awaiting it here keeps hashing synchronous everywhere else. */
+/**
+ * The hasher is a WebAssembly module, which loads asynchronously. We await it once at import time
+ * so that hashing itself can be synchronous.
+ */
 const hasher = await xxhash();
 
 const SEPARATOR = 0xff;
@@ -9,10 +12,11 @@ const SEPARATOR = 0xff;
 let scratch: Buffer<ArrayBuffer> = Buffer.alloc(4096);
 
 /**
- * xxHash64 (seed 0) over `name 0xff value 0xff …`, in the order given. Series are fingerprinted in
- * stored order ({@link storedLabels}); placement uses plain bytewise order ({@link labelSet}).
+ * Returns an unsigned 64-bit hash of the labels, computed as xxHash64 (seed 0) of `name 0xff value
+ * 0xff …`.
  *
- * @returns unsigned 64 bits.
+ * The hash depends on the order of the labels. Sort them with {@link storedLabels} to get a series
+ * fingerprint, or with {@link labelSet} to get the hash used for shard placement.
  */
 export function fingerprint(labels: readonly Label[]): bigint {
   let position = 0;

@@ -4,33 +4,37 @@ import { isSanitizableName, type LabelLimits } from "./validate-labels.ts";
 
 export interface FitOptions {
   /**
-   * Names of labels that are left unchanged, so that validation reports a violation to the sender.
+   * The names of labels that must never be truncated or dropped. If such a label exceeds a limit,
+   * validation later reports the error to the client.
    */
   readonly fixed: ReadonlySet<string>;
   readonly limits: LabelLimits;
   /**
-   * Whether label names will be sanitized, which refuses characters other than letters, digits, `_`
-   * and `.`: see `sanitizeLabels`.
+   * Whether the labels will later go through `sanitizeLabels`, which only accepts names made of
+   * letters, digits, `_` and `.`.
    */
   readonly isSanitized: boolean;
 }
 
 export interface FittedLabels {
   readonly labels: Labels;
-  /** Labels whose value was truncated to the limit. */
+  /** The number of labels whose values were truncated to the length limit. */
   readonly truncatedCount: number;
-  /** Labels that were dropped because of their name, or because the set was full. */
+  /**
+   * The number of labels that were dropped, either because the name was unusable or because there
+   * were too many labels.
+   */
   readonly droppedCount: number;
 }
 
 /**
- * Makes a label set fit the limits by truncating or dropping labels that programs attach to samples
- * at run time, such as the text of an SQL query. One such label must not cause the whole profile to
- * be rejected.
+ * Truncates or drops labels so that a label set stays within the limits. This is meant for labels
+ * that programs attach to samples at run time, such as the text of an SQL query. We don't want one
+ * oversized label to get the whole profile rejected.
  *
- * @param labels - must have distinct names.
- * @remarks A full set keeps the names that sort first, so that a program's series stay the same
- * from one profile to the next.
+ * @param labels - the labels to adjust. Their names must be distinct.
+ * @remarks If there are too many labels, we keep those whose names sort first. Making the same
+ *   choice every time keeps a program's series stable from one profile to the next.
  */
 export function fitLabels(labels: Labels, options: FitOptions): FittedLabels {
   const { limits, isSanitized } = options;
@@ -77,7 +81,8 @@ function isValidName(name: string, { limits, isSanitized }: FitOptions): boolean
 }
 
 /**
- * Whether `text` certainly fits in `maxBytes` of UTF-8: a UTF-16 unit takes at most three bytes.
+ * Returns true if `text` is guaranteed to fit in `maxBytes` when encoded as UTF-8. This quick check
+ * assumes the worst case of three bytes per UTF-16 code unit.
  */
 function isShort(text: string, maxBytes: number): boolean {
   return text.length * 3 <= maxBytes;
@@ -85,7 +90,7 @@ function isShort(text: string, maxBytes: number): boolean {
 
 const encoder = new TextEncoder();
 
-/** The longest prefix of whole characters that fits in `maxBytes` of UTF-8. */
+/** Truncates `text` to at most `maxBytes` bytes of UTF-8 without splitting a character. */
 function truncate(text: string, maxBytes: number): string {
   if (isShort(text, maxBytes)) return text.toWellFormed();
   return text.slice(0, encoder.encodeInto(text, new Uint8Array(maxBytes)).read).toWellFormed();

@@ -11,20 +11,20 @@ const SHORT_ESCAPES = new Map([
 ]);
 
 /**
- * Characters to escape: quotes, backslashes, and everything except letters, marks, numbers,
- * punctuation, symbols and the plain space.
+ * Matches the characters that must be escaped: double quotes, backslashes and non-printable
+ * characters. Letters, marks, numbers, punctuation, symbols and the ASCII space count as printable.
  */
 const NEEDS_ESCAPE = /[^\p{L}\p{M}\p{N}\p{P}\p{S} ]|["\\]/gu;
 
-/** Puts `text` in double quotes, with the escapes of Go's `%q`. */
+/** Wraps `text` in double quotes and escapes it in the same way as Go's `%q`. */
 export function goQuote(text: string): string {
   return `"${text.replace(NEEDS_ESCAPE, escapeOf)}"`;
 }
 
-/** Longest text that a message quotes in full. */
+/** Strings longer than this are truncated when they are quoted in a message. */
 const MAX_QUOTED_LENGTH = 200;
 
-/** Like {@link goQuote}, but shortens a long text to its beginning and its length. */
+/** Like {@link goQuote}, but truncates a long string and appends its original length. */
 export function briefQuote(text: string): string {
   if (text.length <= MAX_QUOTED_LENGTH) return goQuote(text);
   return `${goQuote(text.slice(0, MAX_QUOTED_LENGTH))}… (${text.length} characters)`;

@@ -4,14 +4,14 @@ import { goQuote } from "./go-quote.ts";
 import type { Label, Labels } from "./label.ts";
 
 /**
- * Names that come first in stored order, so that series of one profile type and service are
- * adjacent.
+ * These labels are placed first in a stored label set, so that series with the same profile type
+ * and service sort next to each other.
  */
 const FIRST_STORED_NAMES: readonly string[] = ["__profile_type__", "__service_name__"];
 
 /**
- * Sorts labels bytewise by name and drops empty values. Repeated names stay, in the order received,
- * so that validation can report them; {@link labelSet} drops them.
+ * Sorts labels bytewise by name and drops labels with empty values. Unlike {@link labelSet}, this
+ * keeps duplicate names (in their original order), so that validation can report them.
  */
 export function sortLabels(labels: readonly Label[]): Label[] {
   return labels.filter(({ value }) => value !== "").sort(byName);
@@ -26,8 +26,8 @@ export function labelSet(labels: readonly Label[]): Labels {
 }
 
 /**
- * Makes a label set in the order in which series are stored: `__profile_type__`,
- * `__service_name__`, then bytewise by name.
+ * Builds a label set in the order used for storage. `__profile_type__` and `__service_name__` come
+ * first, followed by the other labels sorted bytewise by name.
  */
 export function storedLabels(labels: readonly Label[]): Labels {
   const stored = labels
@@ -36,7 +36,7 @@ export function storedLabels(labels: readonly Label[]): Labels {
   return keepFirst(stored);
 }
 
-/** The value of label `name`. An absent label counts as empty. */
+/** Returns the value of the named label, or an empty string if there is no such label. */
 export function labelValue(labels: readonly Label[], name: string): string {
   return labels.find((label) => label.name === name)?.value ?? "";
 }
@@ -49,8 +49,8 @@ export function withLabels(labels: Labels, changes: Readonly<Record<string, stri
 }
 
 /**
- * Limits for label sets in messages: the number of labels, and the number of characters after which
- * no more labels are added.
+ * Limits on how much of a label set is shown in a message. Formatting stops after `SHOWN_LABELS`
+ * labels, or once the output is longer than `SHOWN_CHARACTERS`.
  */
 const SHOWN_LABELS = 40;
 const SHOWN_CHARACTERS = 1000;
@@ -70,7 +70,8 @@ export function formatLabels(labels: readonly Label[]): string {
 }
 
 /**
- * Compares label sets label by label, by name, then value. A prefix of another set sorts before it.
+ * Compares two label sets one label at a time, first by name and then by value. If one set is a
+ * prefix of the other, the shorter set sorts first.
  */
 export function compareLabels(a: Labels, b: Labels): number {
   for (let index = 0; index < a.length; index++) {
@@ -92,7 +93,10 @@ function storedRank(name: string): number {
   return index < 0 ? FIRST_STORED_NAMES.length : index;
 }
 
-/** @param sorted - equal names must be adjacent. */
+/**
+ * Removes duplicate label names, keeping the first occurrence of each. The input must be sorted so
+ * that duplicates are adjacent.
+ */
 function keepFirst(sorted: readonly Label[]): Labels {
   return sorted.filter((label, index) => label.name !== sorted[index - 1]?.name);
 }

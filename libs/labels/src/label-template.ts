@@ -6,15 +6,23 @@ import { labelValue } from "./label-set.ts";
 export interface LabelTemplate {
   /** True if the text has no placeholders. */
   readonly isStatic: boolean;
-  /** @returns the text for a series, or `undefined` if the series lacks one of the labels. */
+  /**
+   * Replaces the placeholders with the values from `labels`. Returns `undefined` if a referenced
+   * label is missing.
+   */
   expand(labels: readonly Label[]): string | undefined;
 }
 
 const PLACEHOLDER = /\$\{labels\.([^}]+)\}/gu;
 
-/** @throws {InvalidArgumentError} if a `${` does not begin a valid placeholder. */
+/**
+ * Parses a template that may contain `${labels.name}` placeholders.
+ *
+ * @throws {InvalidArgumentError} if a `${` does not begin a valid placeholder.
+ */
 export function parseLabelTemplate(text: string): LabelTemplate {
-  // Literal text and label names alternate, beginning and ending with text.
+  // The pattern has a capture group, so `split` returns literal text at the even indexes and label
+  // names at the odd indexes.
   const parts = text.split(PLACEHOLDER);
   if (parts.some((part, index) => index % 2 === 0 && part.includes("${"))) {
     throw new InvalidArgumentError(

@@ -3,5 +3,7 @@ export interface Label {
   readonly value: string;
 }
 
-/** A label set: sorted by name (UTF-8 bytes), names distinct, no empty values. */
+/**
+ * A set of labels, sorted by name in UTF-8 byte order. Names are unique and values are never empty.
+ */
 export type Labels = readonly Label[];

@@ -1,32 +1,44 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import type { MatchWork } from "./pattern-machine.ts";
 
-/** More matchers than any Grafana view creates, and few enough to check against every series. */
+/**
+ * The maximum number of label matchers in a request. This is more than any Grafana view needs, but
+ * still cheap enough to evaluate against every series.
+ */
 const MAX_MATCHERS = 100;
-/** Matchers that the server may add to the user's, such as one for the profile type. */
+/**
+ * Extra headroom for matchers that the server adds to a user's request, such as the matcher for the
+ * profile type.
+ */
 const ADDED_MATCHERS = 10;
 /**
- * Limit on the compiled size of all regular expressions of a request, in instructions. Compiling a
- * thousand instructions takes some milliseconds. A pattern of 4 KiB stays below the limit unless it
- * has counted repetitions or many classes such as `\pL`.
+ * The maximum total number of instructions that a request's regular expressions may compile to.
+ * Compiling takes a few milliseconds per thousand instructions. Even a 4 KiB pattern stays within
+ * the limit, unless it uses counted repetitions or many Unicode classes such as `\pL`.
  */
 const MAX_INSTRUCTIONS = 10_000;
 /**
- * Limit on the length of all regular expressions of a request. It allows a list of tens of
- * thousands of names, which takes 50 ms to parse.
+ * The maximum combined length of the regular expressions in a request. This is enough for a pattern
+ * that lists tens of thousands of names, which takes 50 ms to parse.
  */
 const MAX_CHARACTERS = 256 * 2 ** 10;
 /** The maximum number of escape sequences in the selectors of a request. Each takes up to 1 µs. */
 const MAX_ESCAPES = 30_000;
 
 /**
- * Limits on the work of matching label values against the regular expressions of a request, in
- * steps of up to 0.1 µs. An ordinary regular expression takes one to five steps per value.
+ * Limits on how much work a request may spend on matching label values against regular expressions.
+ * Work is measured in steps, each of which takes up to 0.1 µs. A typical expression needs one to
+ * five steps per value.
  */
 export const MatchingLimit = {
-  /** For the main thread, which serves all clients. */
+  /**
+   * The limit on the main thread. It is low because slow matching there would delay all clients.
+   */
   mainThread: 400_000,
-  /** For worker threads, which block nobody else. */
+  /**
+   * The limit in worker threads. It is higher because matching there does not block the main
+   * thread.
+   */
   workerThread: 20_000_000,
 } as const;
 
@@ -39,8 +51,8 @@ interface Limits {
 }
 
 /**
- * Limits the total cost of the matchers of one request. They are evaluated for every series, before
- * anything else limits the query.
+ * Limits the total cost of the label matchers in one request. Matchers need their own budget
+ * because they run against every series before any other query limit applies.
  */
 export class MatcherBudget implements MatchWork {
   readonly #limits: Limits;
@@ -66,9 +78,9 @@ export class MatcherBudget implements MatchWork {
   }
 
   /**
-   * Creates a budget for evaluating matchers that another part of the server has sent.
+   * Creates a budget for evaluating matchers that were sent by another Hearth service.
    *
-   * @param matchingSteps - a {@link MatchingLimit}.
+   * @param matchingSteps - the limit on matching work, taken from {@link MatchingLimit}.
    */
   static ofServer(matchingSteps: number): MatcherBudget {
     return new MatcherBudget({
@@ -91,7 +103,11 @@ export class MatcherBudget implements MatchWork {
     });
   }
 
-  /** @throws {InvalidArgumentError} if the request has too many matchers. */
+  /**
+   * Counts one more matcher against the budget.
+   *
+   * @throws {InvalidArgumentError} if the request has too many matchers.
+   */
   addMatcher(): void {
     if (++this.#matchers <= this.#limits.matchers) return;
     throw new InvalidArgumentError(
@@ -113,7 +129,10 @@ export class MatcherBudget implements MatchWork {
   }
 
   /**
-   * @throws {InvalidArgumentError} if the regular expressions of the request are too long in total.
+   * Counts the length of a regular expression against the budget.
+   *
+   * @throws {InvalidArgumentError} if the combined length of the request's regular expressions
+   *   exceeds the limit.
    */
   addPattern(pattern: string): void {
     this.#characters += pattern.length;
@@ -125,16 +144,18 @@ export class MatcherBudget implements MatchWork {
   }
 
   /**
-   * Compiled size of the regular expressions so far, in instructions. Simple ones, such as prefixes
-   * and lists of names, do not count.
+   * The total number of instructions in the regular expressions added so far. Simple patterns, such
+   * as prefixes and lists of names, are not compiled and add nothing to this count.
    */
   get instructionCount(): number {
     return this.#instructions;
   }
 
   /**
-   * @throws {InvalidArgumentError} if the regular expressions of the request are too large in
-   * total.
+   * Counts the compiled size of a regular expression against the budget.
+   *
+   * @throws {InvalidArgumentError} if the request's regular expressions have too many instructions
+   *   in total.
    */
   addInstructions(count: number): void {
     this.#instructions += count;
@@ -145,7 +166,11 @@ export class MatcherBudget implements MatchWork {
     );
   }
 
-  /** @throws {InvalidArgumentError} if matching label values takes too many steps. */
+  /**
+   * Charges `steps` units of matching work to the budget.
+   *
+   * @throws {InvalidArgumentError} if the request has used too many steps.
+   */
   spend(steps: number): void {
     this.#matchingSteps += steps;
     if (this.#matchingSteps <= this.#limits.matchingSteps) return;

@@ -4,7 +4,7 @@ import { compilePattern, type TextPredicate } from "./pattern.ts";
 
 export type MatchOperator = "=" | "!=" | "=~" | "!~";
 
-/** A condition on one label. An absent label counts as empty. */
+/** A condition on the value of one label. A missing label is treated as having an empty value. */
 export interface Matcher {
   readonly name: string;
   readonly operator: MatchOperator;
@@ -13,15 +13,17 @@ export interface Matcher {
   matches(value: string): boolean;
 }
 
-/** A name that needs no quotes in a selector. */
+/** Matches label names that can be written in a selector without quotes. */
 const CLASSIC_NAME = /^[a-zA-Z_][a-zA-Z0-9_]*$/;
 
-/** A matcher as data, before it is compiled. */
+/** The plain, uncompiled form of a matcher. */
 export type MatcherCondition = Pick<Matcher, "name" | "operator" | "value">;
 
 /**
- * @throws {InvalidArgumentError} if `value` is not a valid regular expression where one is
- * required, or exceeds the budget.
+ * Compiles a condition into a matcher and charges its cost to `budget`.
+ *
+ * @throws {InvalidArgumentError} if the condition has an invalid regular expression or the budget
+ *   is exceeded.
  */
 export function createMatcher(
   { name, operator, value }: MatcherCondition,
@@ -32,17 +34,22 @@ export function createMatcher(
 }
 
 /**
- * Compiles the matchers of a request received from another part of the server.
+ * Compiles the matchers in a request from another Hearth service.
  *
- * @param maxSteps - a {@link MatchingLimit}. Matchers throw once they have exceeded it.
- * @throws {InvalidArgumentError} if a matcher is invalid, or if together they exceed the budget.
+ * @param maxSteps - the limit on matching work, taken from {@link MatchingLimit}. The returned
+ *   matchers share this limit and throw once it is exceeded.
+ * @throws {InvalidArgumentError} if a matcher is invalid, or if the matchers together exceed the
+ *   budget.
  */
 export function createMatchers(conditions: readonly MatcherCondition[], maxSteps: number): Matcher[] {
   const budget = MatcherBudget.ofServer(maxSteps);
   return conditions.map((condition) => createMatcher(condition, budget));
 }
 
-/** Whether a label name matches `[a-zA-Z_][a-zA-Z0-9_]*`. Older clients support no others. */
+/**
+ * Returns whether a label name matches `[a-zA-Z_][a-zA-Z0-9_]*`. Older clients only support names
+ * of this form.
+ */
 export function isClassicLabelName(name: string): boolean {
   return CLASSIC_NAME.test(name);
 }

@@ -1,26 +1,28 @@
 import type { RE2JS } from "re2js";
 
 /**
- * Matches whole texts against a compiled pattern and counts the work. RE2JS, which compiles the
- * patterns, could match them too, but may take up to a second for one text and cannot be
- * interrupted.
+ * A regular expression engine that matches entire strings and keeps track of how much work it does.
+ * We use RE2JS to compile patterns but not to run them, because it can spend up to a second on one
+ * string and cannot be interrupted.
  *
- * This is a lazy DFA: a state is a set of positions in the program, and each character leads to
- * another state. States and transitions are cached, so that a character usually costs one table
- * lookup. A new state costs a step for each of its positions. Patterns can be crafted to reach new
- * states all the time; {@link MatchWork} limits them.
+ * The engine is a lazy DFA. Each state is a set of positions in the compiled program, and each
+ * input character leads to another state. States and transitions are cached, so most characters
+ * cost a single table lookup, while building a new state costs one step per position. A malicious
+ * pattern can force a new state for every character, so all steps are charged to a {@link
+ * MatchWork} budget.
  */
 
-/** Counts matching work. */
+/** Tracks the work spent on matching, so that expensive patterns can be stopped. */
 export interface MatchWork {
   /**
-   * @param steps - up to 0.1 µs each.
+   * Records that `steps` units of work were done. One step takes up to 0.1 µs.
+   *
    * @throws {InvalidArgumentError} if the budget is exhausted.
    */
   spend(steps: number): void;
 }
 
-/** RE2JS instructions that consume no character. */
+/** The opcodes of the RE2JS instructions that do not consume a character. */
 const ALTERNATIVE = 1;
 const ALTERNATIVE_WITH_MATCH = 2;
 const CAPTURE = 3;
@@ -29,7 +31,10 @@ const FAILURE = 5;
 const MATCH = 6;
 const NO_OPERATION = 7;
 
-/** Conditions of an assertion: bits of its `arg`. */
+/**
+ * Bit flags for the conditions that an assertion instruction can require. They are stored in the
+ * instruction's `arg` field.
+ */
 const LINE_BEGINS = 1;
 const LINE_ENDS = 2;
 const TEXT_BEGINS = 4;
@@ -39,36 +44,60 @@ const NOT_AT_WORD_BOUNDARY = 32;
 
 interface Instruction {
   readonly op: number;
-  /** The next position. */
+  /** The position of the next instruction in the program. */
   readonly out: number;
-  /** For an alternative, the position of its second branch. For an assertion, its conditions. */
+  /**
+   * The instruction's operand. For an alternation, it is the position of the second branch. For an
+   * assertion, it is a bit mask of the required conditions.
+   */
   readonly arg: number;
-  /** False for instructions that consume no character. */
+  /**
+   * Returns whether the instruction accepts the given character. This is always false for
+   * instructions that do not consume input.
+   */
   matchRune(character: number): boolean;
 }
 
-/** The set of positions that a pattern can be at after some characters. */
+/**
+ * A DFA state, which is the set of program positions that are reachable after the input read so
+ * far.
+ */
 interface State {
   readonly positions: readonly number[];
-  /** The last character read, or a stand-in that assertions treat the same way. */
+  /**
+   * The previous input character, which assertions such as `\b` depend on. It may be replaced by a
+   * placeholder that gives the same result for every assertion.
+   */
   readonly before: number;
-  /** Known transitions by character. */
+  /** The cached transitions out of this state, keyed by input character. */
   readonly next: Map<number, State>;
-  /** Whether a text that ends in this state matches; `undefined` until it is needed. */
+  /**
+   * Whether the pattern matches if the input ends in this state. It is computed lazily and is
+   * `undefined` until then.
+   */
   accepts: boolean | undefined;
 }
 
-/** Pseudo-character before and after a text. */
+/** A sentinel character that represents the start or the end of the input. */
 const EDGE = -1;
 const NEWLINE = 10;
 /** Estimated memory of a cached state or transition. */
 const STATE_BYTES = 400;
 const TRANSITION_BYTES = 50;
-/** Following this many cached transitions counts as one step. */
+/**
+ * The number of input characters that are charged as one step of work when their transitions are
+ * already cached.
+ */
 const CACHED_CHARACTERS_PER_STEP = 8;
-/** Steps to compute a new transition, in addition to those for its positions. */
+/**
+ * The fixed cost, in steps, of computing a transition that is not cached. Each program position
+ * involved is charged on top of this.
+ */
 const TRANSITION_STEPS = 20;
-/** When a state is looked up, this many words of the position bitmap count as one step. */
+/**
+ * Looking up a state requires a pass over the bitmap of visited positions. We charge one step of
+ * work per this many words of the bitmap.
+ */
 const WORDS_PER_STEP = 16;
 
 export class PatternMachine {
@@ -79,11 +108,16 @@ export class PatternMachine {
   readonly #states = new Map<string, State>();
   #stateBytes = 0;
   #first: State | undefined;
-  /** One bit per position. */
+  /** A bitmap of the program positions that the latest `#closure` call visited. */
   readonly #visited: Uint32Array;
   readonly #visitedBytes: Buffer;
 
-  /** @param maxStateBytes - memory for states; when it is full, all states are dropped. */
+  /**
+   * Creates a matcher for a pattern that was compiled by RE2JS.
+   *
+   * @param maxStateBytes - the memory limit for cached states. The whole cache is cleared when it
+   *   reaches this limit.
+   */
   constructor(pattern: RE2JS, maxStateBytes: number) {
     const program = pattern.re2().prog as { readonly inst: readonly Instruction[]; readonly start: number };
     this.#program = program.inst;
@@ -122,8 +156,8 @@ export class PatternMachine {
   }
 
   /**
-   * Returns the positions of a state, advancing past the assertions that hold when the next
-   * character is `next`.
+   * Returns the state's program positions after stepping over every assertion (such as `\b` or `$`)
+   * that is satisfied when the upcoming character is `next`.
    */
   #resolveAssertions({ positions, before }: State, next: number, work: MatchWork): readonly number[] {
     return this.#hasAssertions ? this.#closure(positions, conditionsBetween(before, next), work) : positions;
@@ -140,7 +174,9 @@ export class PatternMachine {
     return state;
   }
 
-  /** Drops all states if `sizeBytes` more would exceed the limit. */
+  /**
+   * Reserves `sizeBytes` in the state cache, clearing the cache first if it would exceed its limit.
+   */
   #makeRoom(sizeBytes: number): void {
     if (this.#stateBytes + sizeBytes > this.#maxStateBytes) {
       this.#states.clear();
@@ -151,8 +187,8 @@ export class PatternMachine {
   }
 
   /**
-   * Returns the positions that are reachable without consuming a character. It stops at assertions
-   * that do not hold.
+   * Returns the program positions that can be reached from `from` without consuming a character.
+   * The search stops at any assertion that `conditions` does not satisfy.
    */
   #closure(from: readonly number[], conditions: number, work: MatchWork): number[] {
     const reached: number[] = [];
@@ -185,8 +221,9 @@ function conditionsBetween(before: number, next: number): number {
 }
 
 /**
- * One representative for all characters that assertions treat alike, to keep the number of states
- * small.
+ * Maps a character to a fixed representative of its class: newline, word character or other.
+ * Assertions only depend on the class, so this avoids creating a separate state for every
+ * character.
  */
 function representative(character: number): number {
   if (character === NEWLINE) return NEWLINE;

@@ -3,7 +3,10 @@ import fc from "fast-check";
 import { RE2JS, RE2JSException } from "re2js";
 import { patternSize } from "./pattern-size.ts";
 
-/** Elements of patterns, including those that are hard to measure: literal brackets and braces. */
+/**
+ * The fragments from which random patterns are built. They include cases that are tricky for the
+ * size estimator, such as literal brackets and braces.
+ */
 const PIECES =
   "a b . * + ? | ( ) (?: (?P<n> (?i) {3} {2,} {0,9} {4,5} { } [ ] [^ [ab] []a{9}] [[:alpha:]{5}] - \\ \\Q \\E \\] \\{ \\pL \\p{Greek} \\P{L} \\x{41} \\b ^ $ , : 9".split(
     " ",
@@ -33,7 +36,10 @@ describe("patternSize", () => {
   });
 });
 
-/** Returns the number of instructions that RE2JS compiles a pattern to, 0 if it is invalid. */
+/**
+ * Returns the number of instructions that RE2JS generates for a pattern, or 0 if the pattern is
+ * invalid.
+ */
 function compiledSize(pattern: string): number {
   try {
     return RE2JS.compile(pattern, RE2JS.DOTALL).programSize();

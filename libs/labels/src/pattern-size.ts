@@ -1,12 +1,13 @@
 /**
- * Assumed size of a class such as `\pL`, in instructions. It compiles to one, but its hundreds of
- * ranges take time and memory to prepare.
+ * The number of instructions that we charge for a Unicode class such as `\pL`. The class compiles
+ * to a single instruction, but building its hundreds of character ranges takes extra time and
+ * memory.
  */
 const UNICODE_CLASS_SIZE = 50;
 
 /**
- * If case is ignored, the compiler visits each character of a range up to the last one that has a
- * case. This many characters count as one instruction.
+ * In a case-insensitive pattern, the compiler case-folds every character in a range, up to the last
+ * Unicode character that has a case. We charge one instruction per this many folded characters.
  */
 const FOLDED_PER_INSTRUCTION = 50;
 const LAST_WITH_CASE = 0x1e943;
@@ -18,7 +19,8 @@ const TOKEN = new RegExp(
     String.raw`\\Q(?<quoted>.*?)(?:\\E|$)`,
     String.raw`\\(?:(?<unicode>[pP](?:\{[^}]*\}|.))|x\{[^}]*\}|.)`,
     String.raw`(?<set>\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]\\])*(?:\]|$))`,
-    // Compiles to nothing: a repetition after it applies to the element before it.
+    // A flag group such as `(?i)` generates no instructions, so a repetition operator that follows
+    // the group applies to the preceding element.
     String.raw`(?<flags>\(\?[a-zA-Z-]*\))`,
     String.raw`(?<open>\((?:\?(?:P?<\w+>|[a-zA-Z-]*:?))?)`,
     String.raw`(?<close>\))`,
@@ -29,20 +31,27 @@ const TOKEN = new RegExp(
   "gsu",
 );
 
-/** Sizes of the parts of an open group, in instructions. */
+/**
+ * The running size estimate, in instructions, for a group whose closing parenthesis has not been
+ * reached yet.
+ */
 interface Group {
-  /** Size of everything before `last`. */
+  /** The total size of the group so far, excluding its last element. */
   before: number;
-  /** Size of the last element, which a following repetition would multiply. */
+  /**
+   * The size of the group's last element. It is tracked separately because a repetition operator
+   * may follow and multiply it.
+   */
   last: number;
 }
 
 /**
- * Estimates from the text of a regular expression how large it becomes when it is compiled.
- * Repetitions multiply: `((.{0,100}b){0,100}c){0,100}` is short but compiles to a million
- * instructions.
+ * Estimates the compiled size of a regular expression without compiling it. The length of the
+ * pattern is not a good guide, because nested repetitions multiply. For example,
+ * `((.{0,100}b){0,100}c){0,100}` compiles to a million instructions.
  *
- * @returns number of instructions, never too low; an arbitrary number for invalid expressions.
+ * @returns an upper bound on the number of instructions. The result is meaningless if the
+ *   expression is invalid.
  */
 export function patternSize(pattern: string): number {
   const open: Group[] = [{ before: 3, last: 0 }];
@@ -57,7 +66,10 @@ export function patternSize(pattern: string): number {
   return open.reduce((sum, { before, last }) => sum + before + last, foldingSize(pattern));
 }
 
-/** Cost of ignoring the case of ranges beyond ASCII, assuming that they all start at zero. */
+/**
+ * Estimates the cost, in instructions, of case-folding the non-ASCII ranges in a case-insensitive
+ * pattern. We assume the worst case, in which every range starts at code point 0.
+ */
 function foldingSize(pattern: string): number {
   if (!IGNORES_CASE.test(pattern)) return 0;
   let characters = 0;
@@ -70,7 +82,10 @@ function foldingSize(pattern: string): number {
   return Math.ceil(characters / FOLDED_PER_INSTRUCTION);
 }
 
-/** The closed group becomes the last element of the group around it. */
+/**
+ * Handles a closing parenthesis by popping the innermost group and making it the last element of
+ * the enclosing group.
+ */
 function close(open: Group[]): void {
   if (open.length === 1) return; // Unbalanced parenthesis: not a valid regular expression.
   const closed = open.pop()!;
@@ -87,7 +102,10 @@ function append(group: Group, { quoted = "", unicode, set = "" }: TokenGroups): 
   group.last = 1 + unicodeClasses * UNICODE_CLASS_SIZE;
 }
 
-/** How many copies of the preceding element `{3}`, `{3,}` or `{3,5}` compiles to. */
+/**
+ * Returns how many copies of an element the compiler generates for a counted repetition such as
+ * `{3}`, `{3,}` or `{3,5}`.
+ */
 function repetitions({ least, comma, most }: TokenGroups): number {
   return Math.max(1, Number(least) + (comma === undefined ? 0 : 1), Number(most ?? 0));
 }

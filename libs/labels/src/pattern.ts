@@ -7,19 +7,28 @@ import { patternSize } from "./pattern-size.ts";
 import { type PatternPredicate, plainPredicate } from "./plain-pattern.ts";
 
 /**
- * Regular expressions that users write: RE2 syntax, linear time, anchored at both ends, dot matches
- * newline.
+ * Compiles user-supplied regular expressions. Patterns use RE2 syntax and match in linear time.
+ * They are anchored at both ends, and `.` also matches newlines.
  */
 
-/** Longest pattern that is compiled by RE2JS, in bytes of UTF-8. */
+/** The maximum length, in UTF-8 bytes, of a pattern that we pass to RE2JS. */
 const MAX_PATTERN_BYTES = 4096;
 
-/** Memory for compiled patterns. A query has few; a relabeling configuration has more. */
+/**
+ * The memory budget for the cache of compiled patterns. A query only uses a few patterns, but a
+ * relabeling configuration can contain many more.
+ */
 const CACHE_BYTES = 32 * 2 ** 20;
-/** Estimated memory of a cached pattern, and of each of its instructions. */
+/**
+ * The estimated memory usage of a cached pattern, made up of a fixed overhead and a cost per
+ * instruction.
+ */
 const ENTRY_BYTES = 500;
 const INSTRUCTION_BYTES = 500;
-/** Memory for the cached states of one pattern. */
+/**
+ * These constants set the memory budget for one pattern's cached DFA states. The budget starts at
+ * the minimum and grows with each instruction, up to the maximum.
+ */
 const MIN_STATE_BYTES = 64 * 2 ** 10;
 const STATE_BYTES_PER_INSTRUCTION = 1024;
 const MAX_STATE_BYTES = 8 * 2 ** 20;
@@ -28,21 +37,24 @@ export type TextPredicate = (text: string) => boolean;
 
 interface CompiledPattern {
   readonly matches: PatternPredicate;
-  /** 0 for a pattern that is not compiled by RE2JS. */
+  /**
+   * The estimated number of instructions in the compiled pattern, or 0 if the pattern is simple
+   * enough not to need RE2JS.
+   */
   readonly instructionCount: number;
-  /** Memory in addition to the pattern's text. */
+  /** The estimated memory usage of the compiled pattern, not counting its source text. */
   readonly sizeBytes: number;
 }
 
 const cache = new RecentMap<string, CompiledPattern>(CACHE_BYTES);
 
 /**
- * Compiles a pattern to a predicate. Recent patterns are cached.
+ * Compiles a regular expression into a predicate. Recently used patterns are cached.
  *
- * @param budget - limits the total cost of all patterns of a request, for compiling and for
- * matching.
- * @throws {InvalidArgumentError} if the pattern is invalid, longer than 4 KiB, or exceeds the
- * budget.
+ * @param budget - the request's budget, which is charged both for compiling the pattern and for
+ *   every match.
+ * @throws {InvalidArgumentError} if the pattern is invalid, exceeds the budget, or needs RE2JS and
+ *   is longer than 4 KiB.
  */
 export function compilePattern(pattern: string, budget = MatcherBudget.ofUser()): TextPredicate {
   budget.addPattern(pattern);
@@ -58,8 +70,8 @@ export function compilePattern(pattern: string, budget = MatcherBudget.ofUser())
 }
 
 /**
- * Compiles a pattern for callers that need its groups. Dot matches newline; the pattern is not
- * anchored.
+ * Compiles a pattern with RE2JS, for callers that need capture groups. The pattern is not anchored,
+ * and `.` also matches newlines.
  *
  * @throws {InvalidArgumentError} if the pattern is invalid or too large.
  */
@@ -69,9 +81,10 @@ export function compileEngine(pattern: string): RE2JS {
 }
 
 /**
- * Estimates the size of a pattern from its text, since compiling a large one takes seconds.
+ * Estimates the compiled size of a pattern and charges it to the budget. We do this before
+ * compiling, because compiling a huge pattern can take seconds.
  *
- * @returns the number of instructions.
+ * @returns the estimated number of instructions.
  * @throws {InvalidArgumentError} if the pattern is too large.
  */
 function measurePattern(pattern: string, budget: MatcherBudget): number {
@@ -110,7 +123,10 @@ function enginePattern(pattern: string, budget: MatcherBudget): CompiledPattern 
   return { instructionCount, matches, sizeBytes: instructionCount * INSTRUCTION_BYTES + stateBytes };
 }
 
-/** Text that every match begins with. Checking it first saves running the engine on most texts. */
+/**
+ * Returns the literal prefix that every match must start with. Checking the prefix first lets us
+ * reject most strings without running the regex engine.
+ */
 function literalPrefix(pattern: string): string {
   if (pattern.includes("|")) return "";
   const plain = /^[^.+*?()|[\]{}^$\\]*/u.exec(pattern)?.[0] ?? "";

@@ -1,24 +1,32 @@
 import type { MatchWork } from "./pattern-machine.ts";
 
 /**
- * Most regular expressions that users write are a literal, a list of literals, a prefix or a
- * suffix. These need no engine. Every form recognized here means the same in RE2.
+ * Fast paths for simple regular expressions. Most patterns that users write are a literal, a list
+ * of literals, a prefix or a suffix, all of which can be matched without a regex engine. The
+ * results are the same as with RE2.
  */
 
-/** Returns whether a text matches, and counts the work. */
+/** Returns whether `text` matches a pattern, and charges the cost of matching to `work`. */
 export type PatternPredicate = (text: string, work: MatchWork) => boolean;
 
 /**
- * Longest text to search for. Searching for a longer one may take time proportional to the product
- * of both lengths.
+ * The longest literal for which `.*literal.*` is handled with a plain substring search. We limit
+ * the length because the search can take time proportional to the literal's length times the
+ * input's length.
  */
 const MAX_CONTAINED = 64;
-/** Maximum number of alternatives that are tried one by one. */
+/**
+ * The maximum number of alternatives, such as `.*suffix`, that we are willing to test one by one.
+ * Patterns with more of them fall back to the regex engine.
+ */
 const MAX_TRIED = 20;
-/** In a substring search, this many characters count as one step. */
+/** The number of input characters that are charged as one step of work in a substring search. */
 const SEARCHED_CHARACTERS_PER_STEP = 10;
 
-/** The predicate for a pattern, or `undefined` if it needs an engine. */
+/**
+ * Returns a fast predicate for a simple pattern, or `undefined` if the pattern needs the full regex
+ * engine.
+ */
 export function plainPredicate(pattern: string): PatternPredicate | undefined {
   if (pattern === ".*") return () => true;
   if (pattern === ".+") return (text) => text !== "";
@@ -32,7 +40,11 @@ interface PlainText {
   readonly after: string;
 }
 
-/** Handles patterns such as `a.*|b|.*c`. Lists of services can be long. */
+/**
+ * Builds a predicate for an alternation such as `a.*|b|.*c`, or returns `undefined` if it is too
+ * complex. Such patterns may list many services, so literals and prefixes are looked up rather than
+ * tested one by one.
+ */
 function alternatives(patterns: readonly string[]): PatternPredicate | undefined {
   const exact = new Set<string>();
   const prefixes: string[] = [];
@@ -74,10 +86,13 @@ function containment({ before, text: wanted, after }: PlainText): PatternPredica
   return (text) => text.length >= minLength && text.endsWith(wanted);
 }
 
-/** Returns a function that finds out by binary search whether a text begins with a prefix. */
+/**
+ * Returns a function that uses binary search to test whether a string starts with any of the given
+ * prefixes.
+ */
 function anyPrefix(prefixes: readonly string[]): (text: string) => boolean {
-  // Prefixes that begin with another prefix are redundant. Once they are removed, the only
-  // candidate is the greatest prefix that is less than or equal to the text.
+  // Drop redundant prefixes, such as "ab" when "a" is also present. After that, only one prefix can
+  // match a given string: the last prefix that sorts at or before the string.
   const shortest: string[] = [];
   for (const prefix of [...prefixes].sort()) {
     const last = shortest.at(-1);
@@ -95,7 +110,7 @@ function anyPrefix(prefixes: readonly string[]): (text: string) => boolean {
   };
 }
 
-/** Removes the group around `(a|b)` or `(?:a|b)`. */
+/** Strips the outer parentheses from a pattern such as `(a|b)` or `(?:a|b)`. */
 function withoutGroup(pattern: string): string {
   return /^\((?:\?:)?([^()?][^()]*)\)$/.exec(pattern)?.[1] ?? pattern;
 }
@@ -103,7 +118,10 @@ function withoutGroup(pattern: string): string {
 const OPERATOR = /[\\.+*?()|[\]{}^$]/;
 const ESCAPED = /\\([\\.+*?()|[\]{}^$/-])/g;
 
-/** The text that a pattern matches, or `undefined` if it contains operators. */
+/**
+ * Returns the literal string that a pattern matches, with escapes removed, or `undefined` if the
+ * pattern contains regex operators.
+ */
 function literalOf(pattern: string): string | undefined {
   if (!pattern.isWellFormed() || OPERATOR.test(pattern.replace(ESCAPED, ""))) return undefined;
   return pattern.replace(ESCAPED, "$1");

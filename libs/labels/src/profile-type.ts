@@ -7,15 +7,19 @@ export interface ProfileType {
   readonly name: string;
   readonly sampleType: string;
   readonly sampleUnit: string;
-  /** Empty, like `periodUnit`, if the profile has no period type. */
+  /**
+   * The type of the sampling period, such as `cpu`. If the profile has no period type, both this
+   * field and `periodUnit` are empty.
+   */
   readonly periodType: string;
   readonly periodUnit: string;
 }
 
 /**
- * Parses `<name>:<sample type>:<sample unit>:<period type>:<period unit>`. A sixth part is ignored.
+ * Parses a profile type of the form `<name>:<sample type>:<sample unit>:<period type>:<period
+ * unit>`. An optional sixth part is accepted and ignored.
  *
- * @throws {InvalidArgumentError} for any other number of parts.
+ * @throws {InvalidArgumentError} if the string does not have five or six parts.
  */
 export function parseProfileType(id: string): ProfileType {
   const parts = id.split(":");
@@ -29,14 +33,18 @@ export function parseProfileType(id: string): ProfileType {
   return { name, sampleType, sampleUnit, periodType, periodUnit };
 }
 
-/** The stored name of a sample type: `cpu-time` becomes `cpu_time`, the spelling of most agents. */
+/**
+ * Normalizes the name of a sample type for storage by replacing hyphens with underscores. For
+ * example, `cpu-time` becomes `cpu_time`, which is how most agents spell it.
+ */
 export function storedTypeName(type: string): string {
   return type.replaceAll("-", "_");
 }
 
 /**
- * Value of the label `__profile_type__`. Colons within a part become underscores, otherwise no
- * query could select the type.
+ * Formats a profile type as the value of the `__profile_type__` label. Colons inside a component
+ * are replaced with underscores, because queries would mistake them for separators and could never
+ * select the type.
  */
 export function formatProfileType(type: ProfileType): string {
   const { name, sampleType, sampleUnit, periodType, periodUnit } = type;

@@ -22,24 +22,36 @@ export type RelabelAction =
 export interface RelabelRule {
   readonly action?: RelabelAction;
   readonly sourceLabels?: readonly string[];
-  /** Joins the values of the source labels. Default: `;`. */
+  /**
+   * The string placed between the values of the source labels when they are concatenated. Defaults
+   * to `;`.
+   */
   readonly separator?: string;
   readonly targetLabel?: string;
-  /** RE2, anchored, dot matches newline. Default: `(.*)`. */
+  /**
+   * The regular expression to match, in RE2 syntax. It is anchored at both ends, and `.` also
+   * matches newlines. Defaults to `(.*)`.
+   */
   readonly regex?: string;
-  /** May refer to groups as `$1` or `${name}`. Default: `$1`. */
+  /**
+   * The replacement text, which may refer to capture groups as `$1` or `${name}`. Defaults to `$1`.
+   */
   readonly replacement?: string;
   readonly modulus?: number;
 }
 
-/** Where the built-in rules run, relative to the tenant's own. */
+/**
+ * Whether the built-in relabeling rules run before the tenant's rules, after them, or not at all.
+ */
 export type DefaultRulesPosition = "first" | "last" | "disabled";
 
 /**
- * The first three rules remove the `godeltaprof_` prefix that Go's delta-profiling library adds.
- * The last two turn CPU time in a wall-clock profile into `process_cpu`. They need the label
- * `__type__`, which pushed labels lack, so `renameWallCpu` in `@hearth/profile` does the same when
- * series are built.
+ * The built-in relabeling rules. The first three remove the `godeltaprof_` prefix that Go's
+ * delta-profiling library adds to profile names.
+ *
+ * The last two rename the CPU samples of a wall-clock profile to `process_cpu`. They match on the
+ * `__type__` label, which does not exist yet when a profile is pushed. In practice, this renaming
+ * is therefore done by `renameWallCpu` in `@hearth/profile` when the series are built.
  */
 const DEFAULT_RELABEL_RULES: readonly RelabelRule[] = [
   {
@@ -83,13 +95,21 @@ export function withDefaultRules(
   }
 }
 
-/** Compiled rules. */
+/** A compiled list of relabeling rules that can be applied to label sets. */
 export interface Relabeler {
-  /** @returns the label set after applying all rules, or `undefined` if a rule drops the series. */
+  /**
+   * Applies all rules in order. Returns the resulting label set, or `undefined` if a rule drops the
+   * series.
+   */
   relabel(labels: Labels): Labels | undefined;
 }
 
-/** @throws {InvalidArgumentError} if a rule is invalid; the message has its index. */
+/**
+ * Validates and compiles a list of relabeling rules.
+ *
+ * @throws {InvalidArgumentError} if a rule is invalid. For a missing `target_label` or `modulus`,
+ *   the message includes the index of the rule.
+ */
 export function createRelabeler(rules: readonly RelabelRule[]): Relabeler {
   const compiled = rules.map((rule, index) => compileRule(rule, index));
   return { relabel: (labels) => relabel(labels, compiled) };
@@ -101,13 +121,13 @@ interface CompiledRule {
   readonly separator: string;
   readonly targetLabel: string;
   readonly matches: TextPredicate;
-  /** Extracts the groups of a match. */
+  /** The same pattern compiled with RE2JS, which is used to extract capture groups. */
   readonly engine: RE2JS;
   readonly replacement: string;
   readonly modulus: number;
 }
 
-/** Whether the series is kept. */
+/** The outcome of applying a rule: true to keep the series, false to drop it. */
 type Verdict = boolean;
 
 function compileRule(rule: RelabelRule, index: number): CompiledRule {
@@ -200,7 +220,7 @@ function dropNames(values: Map<string, string>, isDropped: (name: string) => boo
   return true;
 }
 
-/** An empty value removes the label. */
+/** Sets a label, or removes it if the value is empty. */
 function set(values: Map<string, string>, name: string, value: string): Verdict {
   if (value === "") values.delete(name);
   else values.set(name, value);
@@ -208,15 +228,16 @@ function set(values: Map<string, string>, name: string, value: string): Verdict 
 }
 
 /**
- * The last eight bytes of the MD5 digest, big-endian, modulo `modulus`. This must never change:
- * tenants use it for sharding.
+ * Implements the `hashmod` action. It reads the last eight bytes of the MD5 digest as a big-endian
+ * integer and reduces it modulo `modulus`. The algorithm must never change, because tenants rely on
+ * it for sharding.
  */
 function hashModulo(source: string, modulus: number): string {
   const digest = createHash("md5").update(source).digest();
   return (digest.readBigUInt64BE(8) % BigInt(modulus)).toString();
 }
 
-/** Groups of a match, by number and by name. */
+/** The capture groups of a match, keyed by both group number and group name. */
 type Groups = ReadonlyMap<string, string>;
 
 function groupsOf({ matches, engine }: CompiledRule, text: string): Groups | undefined {
@@ -232,8 +253,9 @@ function groupsOf({ matches, engine }: CompiledRule, text: string): Groups | und
 }
 
 /**
- * Replaces `$1`, `$name` (the longest run of letters, digits and underscores), `${name}` and `$$`.
- * Unknown groups are empty.
+ * Substitutes capture groups for `$1`, `$name` and `${name}` in a template. Without braces, the
+ * name extends over all following letters, digits and underscores. An unknown group expands to an
+ * empty string, and `$$` produces a literal `$`.
  */
 function expand(template: string, groups: Groups): string {
   return template.replace(

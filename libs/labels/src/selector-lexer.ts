@@ -1,17 +1,20 @@
 import { briefQuote, goQuote } from "./go-quote.ts";
 import type { MatcherBudget } from "./matcher-budget.ts";
 
-/** A token of a selector. `text` is the source text, or the content of a string. */
+/**
+ * A token in a label selector. For a string literal, `text` is the unquoted value. For all other
+ * tokens, it is the source text.
+ */
 export interface Token {
   readonly type: "identifier" | "string" | "operator" | "{" | "}" | "," | "end" | "other";
   readonly text: string;
   /** Describes the token in error messages. */
   readonly description: string;
-  /** Index of the first UTF-16 unit in the selector. */
+  /** The offset of the token in the selector, in UTF-16 code units. */
   readonly start: number;
 }
 
-/** A syntax error and its position, an index into the selector. */
+/** A syntax error in a selector. `position` is the offset at which the error was found. */
 export class SelectorProblem extends Error {
   override readonly name = "SelectorProblem";
   readonly position: number;
@@ -27,20 +30,24 @@ type ByteString = string;
 
 const BLANK_OR_COMMENT = /(?:[ \t\r\n]+|#[^\r\n]*)*/y;
 /**
- * Metric names may contain colons, so that a whole profile type is one name. Label names, inside
- * braces, may not.
+ * The patterns for identifiers outside and inside braces. The metric name outside the braces may
+ * contain colons, so that a full profile type is read as one identifier. Label names inside the
+ * braces cannot contain colons.
  */
 const OUTER_NAME = /[a-zA-Z_:][a-zA-Z0-9_:]*/y;
 const INNER_NAME = /[a-zA-Z_][a-zA-Z0-9_]*/y;
 const OPERATOR = /=~|!~|!=|=/y;
 
-/** Characters of a string that need no escape. */
+/**
+ * These patterns match the contents of a string literal up to the next backslash, newline or
+ * closing quote.
+ */
 const PLAIN_IN_DOUBLE_QUOTES = /[^"\\\n]*/y;
 const PLAIN_IN_SINGLE_QUOTES = /[^'\\\n]*/y;
 
 /**
- * Splits a selector into tokens on demand. What a character means depends on whether it is inside
- * braces.
+ * Reads the tokens of a selector one at a time. The lexer tracks whether it is inside braces,
+ * because different tokens are valid there.
  */
 export class SelectorLexer {
   readonly #source: string;
@@ -54,7 +61,11 @@ export class SelectorLexer {
     this.#budget = budget;
   }
 
-  /** @throws {SelectorProblem} if no token begins here. */
+  /**
+   * Skips whitespace and comments, then consumes and returns the next token.
+   *
+   * @throws {SelectorProblem} if there is no valid token at the current position.
+   */
   next(): Token {
     this.#take(BLANK_OR_COMMENT);
     const start = this.#position;
@@ -127,8 +138,9 @@ export class SelectorLexer {
   }
 
   /**
-   * Decodes an escape sequence after the backslash, as in Go. An escape may stand for a single byte
-   * of a longer UTF-8 character.
+   * Decodes a Go-style escape sequence whose backslash has already been consumed. It returns bytes
+   * rather than a string, because an escape may represent just one byte of a multi-byte UTF-8
+   * character.
    */
   #escape(start: number, quote: string): ByteString {
     const character = this.#character();
@@ -151,13 +163,18 @@ export class SelectorLexer {
     throw new SelectorProblem(`unknown escape sequence ${unicodeName(character)}`, start);
   }
 
-  /** The code point at the current position, or an empty string at the end. */
+  /**
+   * Returns the current character without consuming it, or an empty string at the end of the input.
+   */
   #character(): string {
     const code = this.#source.codePointAt(this.#position);
     return code === undefined ? "" : String.fromCodePoint(code);
   }
 
-  /** Consumes and returns the match of a sticky pattern. */
+  /**
+   * Matches a sticky (`/y`) regular expression at the current position, and consumes and returns
+   * the matched text.
+   */
   #take(pattern: RegExp): string {
     pattern.lastIndex = this.#position;
     const taken = pattern.exec(this.#source)?.[0] ?? "";

@@ -233,7 +233,7 @@ describe("a matcher", () => {
   );
 });
 
-/** Returns `undefined` for a pattern that is refused. */
+/** Calls `compile` and returns its result, or `undefined` if it rejects the pattern by throwing. */
 function attemptPattern<T>(compile: () => T): T | undefined {
   try {
     return compile();

@@ -4,12 +4,13 @@ import { MatcherBudget } from "./matcher-budget.ts";
 import { SelectorLexer, SelectorProblem, type Token } from "./selector-lexer.ts";
 
 /**
- * Parses a Prometheus selector: `name{label="value",other=~"pattern"}`, where either part may be
- * absent. The name becomes a matcher for `__name__`, after the others. `{}` selects everything.
+ * Parses a Prometheus selector such as `name{label="value",other=~"pattern"}`. Either the name or
+ * the braces may be omitted, and `{}` selects everything. The name is converted to a `__name__`
+ * matcher at the end of the returned list.
  *
- * @param budget - limits the total cost of all selectors of a request.
- * @throws {InvalidArgumentError} if the selector is invalid, with line, column and cause. Callers
- * prepend the context.
+ * @param budget - limits the total cost of all selectors in a request.
+ * @throws {InvalidArgumentError} if the selector is invalid. The message gives the line, column and
+ *   reason, and callers should prefix it with their own context.
  */
 export function parseSelector(selector: string, budget = MatcherBudget.ofUser()): Matcher[] {
   try {

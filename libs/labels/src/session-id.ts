@@ -1,14 +1,14 @@
 import { labelValue, withLabels } from "./label-set.ts";
 import type { Labels } from "./label.ts";
 
-/** Distinguishes the instances of a service. */
+/** The label that distinguishes different instances of the same service. */
 export const SESSION_LABEL = "__session_id__";
 const SESSION_ID = /^[0-9a-fA-F]{16}$/;
 
 /**
- * Limits the number of distinct `__session_id__` values by taking the id modulo the limit. An id is
- * a little-endian unsigned 64-bit integer of 16 hex digits, and keeps this form. The label is
- * removed if the limit is 0 or the id is invalid.
+ * Limits the cardinality of the `__session_id__` label by reducing the ID modulo
+ * `maxSessionsPerSeries`. Both the original and the reduced ID are little-endian unsigned 64-bit
+ * integers, written as 16 hex digits. The label is removed if the limit is 0 or the ID is invalid.
  */
 export function reduceSessionId(labels: Labels, maxSessionsPerSeries: number): Labels {
   const id = labelValue(labels, SESSION_LABEL);

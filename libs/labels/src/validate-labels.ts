@@ -3,13 +3,16 @@ import { formatLabels, labelValue, sortLabels } from "./label-set.ts";
 import type { Label } from "./label.ts";
 
 export interface LabelLimits {
-  /** Counts all labels, including `__name__`. */
+  /** The maximum number of labels in a series, including `__name__`. */
   readonly maxLabelNamesPerSeries: number;
   readonly maxLabelNameLengthBytes: number;
   readonly maxLabelValueLengthBytes: number;
 }
 
-/** Label `reason` of the metrics that count discarded profiles. */
+/**
+ * The reasons for rejecting a label set. They appear as the `reason` label on the metrics that
+ * count discarded profiles.
+ */
 export type LabelReason =
   | "missing_labels"
   | "invalid_labels"
@@ -19,8 +22,8 @@ export type LabelReason =
   | "duplicate_label_names";
 
 /**
- * Why a label set is refused. Messages contain phrases of the original, so that a search for them
- * finds existing explanations.
+ * Describes why a label set was rejected. The messages reuse Pyroscope's wording, so that users who
+ * search for an error can find existing explanations.
  */
 export interface LabelViolation {
   readonly reason: LabelReason;
@@ -28,9 +31,10 @@ export interface LabelViolation {
 }
 
 /**
- * Returns the first rule that a label set violates, in the order in which the original checks them.
+ * Validates a label set and returns the first violation, if any. The checks run in the same order
+ * as in Pyroscope.
  *
- * @param labels - sorted by {@link sortLabels}, repeated names included.
+ * @param labels - the output of {@link sortLabels}, which still contains any duplicate names.
  */
 export function validateLabels(labels: readonly Label[], limits: LabelLimits): LabelViolation | undefined {
   if (labels.length === 0) {
@@ -43,10 +47,11 @@ export function validateLabels(labels: readonly Label[], limits: LabelLimits): L
 }
 
 /**
- * Replaces dots in label names with underscores, for tenants whose tools support only classic
- * names. Labels whose names become equal are merged if their values are equal.
+ * Replaces dots in label names with underscores, for tenants whose tools only support classic
+ * Prometheus label names. If two labels end up with the same name and value, only one is kept.
  *
- * @returns the labels, sorted, or a violation: an invalid character, or two values for one name.
+ * @returns the sorted labels, or a violation if a name contains an invalid character or ends up
+ *   with two different values.
  */
 export function sanitizeLabels(labels: readonly Label[]): readonly Label[] | LabelViolation {
   const values = new Map<string, string>();
@@ -175,7 +180,8 @@ function isText(text: string): boolean {
 }
 
 function isLonger(text: string, limitBytes: number): boolean {
-  // Avoids computing the length of short texts: a UTF-16 unit takes at most three bytes.
+  // A UTF-16 code unit takes at most three bytes in UTF-8, so we can skip counting the bytes of
+  // short strings.
   return text.length * 3 > limitBytes && Buffer.byteLength(text) > limitBytes;
 }
 

@@ -5,15 +5,22 @@ import { ObjectNotFoundError, ObjectUnreadableError, type ObjectStore } from "./
 
 export interface AccessStep {
   readonly name: "write" | "read" | "list" | "delete";
-  /** @throws the store's error, or a `DataLossError` if the store gave a wrong answer. */
+  /**
+   * Performs this step of the access check.
+   *
+   * @throws the store's own error if the operation fails, or a `DataLossError` if it returns the
+   *   wrong result.
+   */
   readonly run: (signal: AbortSignal) => Promise<void>;
 }
 
 /**
- * Returns steps that try each kind of operation on one small object. Run them in order. A step
- * still tests its own permission if an earlier one failed.
+ * Returns the steps of an access check, which writes, reads, lists and deletes a small test object.
+ * The steps must be run in order. Each step can still test its permission if an earlier step has
+ * failed.
  *
- * @param id - a ULID, so that concurrent checks use different objects.
+ * @param id - a ULID for the test object, so that concurrent checks do not interfere with each
+ *   other.
  */
 export function accessSteps(store: ObjectStore, id: string): readonly AccessStep[] {
   const key = accessCheckKey(id);
@@ -42,7 +49,10 @@ export function accessSteps(store: ObjectStore, id: string): readonly AccessStep
   ];
 }
 
-/** Checks that the bucket answers reads. It avoids listing, which providers bill like a write. */
+/**
+ * Checks that the bucket is readable. We use `head` rather than `list`, because cloud providers
+ * charge as much for a listing as for a write.
+ */
 export async function checkReadAccess(store: Pick<ObjectStore, "head">, signal: AbortSignal): Promise<void> {
   try {
     await store.head(METASTORE_OWNER_KEY, signal);

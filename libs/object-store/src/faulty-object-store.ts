@@ -12,17 +12,20 @@ import type {
 
 export interface ObjectOperation {
   readonly name: "put" | "get" | "getRange" | "head" | "delete" | "list" | "checkAccess";
-  /** The prefix for `list`; empty for `checkAccess`. */
+  /**
+   * The key of the object being accessed. For `list` it is the prefix, and for `checkAccess` it is
+   * an empty string.
+   */
   readonly key: string;
-  /** Number of operations before this one. */
+  /** The sequence number of this operation, starting at 0. */
   readonly index: number;
 }
 
 /** Fault injected into one operation. An empty object means no fault. */
 export interface Fault {
   /**
-   * Delays the operation by this time on the injected clock. `Infinity` waits until the caller
-   * gives up.
+   * How long to delay the operation, measured on the injected clock. With `Infinity`, the operation
+   * hangs until the caller aborts it.
    */
   readonly delayMs?: number;
   /** Fails with this error without performing the operation. */
@@ -30,19 +33,26 @@ export interface Fault {
   /** Performs the operation, then fails as if the response had been lost. */
   readonly replyIsLost?: boolean;
   /**
-   * Truncates the result of a read to this many bytes, as a broken connection or a torn file would.
+   * Truncates the result of a read to this many bytes, to simulate a dropped connection or a
+   * partially written file.
    */
   readonly cutToBytes?: number;
 }
 
-/** A bucket with injected faults, for testing its callers. */
+/**
+ * Wraps an object store and injects faults, so that tests can check how callers handle storage
+ * failures.
+ */
 export class FaultyObjectStore implements ObjectStore {
   readonly #inner: ObjectStore;
   readonly #clock: Clock;
   readonly #plan: (operation: ObjectOperation) => Fault;
   #operationCount = 0;
 
-  /** @param deps.plan - called once per operation, before it starts. */
+  /**
+   * Wraps the `inner` store. Before each operation, `deps.plan` is called once to decide which
+   * fault to inject, if any.
+   */
   constructor(inner: ObjectStore, deps: { clock: Clock; plan: (operation: ObjectOperation) => Fault }) {
     this.#inner = inner;
     this.#clock = deps.clock;

@@ -23,14 +23,17 @@ import { StorageError } from "./remote/storage-error.ts";
 
 export type ObjectStoreMetrics = ReturnType<typeof objectStoreMetrics>;
 
-/** Operation names that existing dashboards use. */
+/**
+ * The values of the `operation` metric label. The names match those that existing dashboards
+ * expect.
+ */
 type Operation = "upload" | "get" | "get_range" | "attributes" | "delete" | "iter" | "check";
 
 const OPERATION_SECONDS = [0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 0.6, 1, 3, 6, 9, 20, 30, 60, 90, 120];
 
 /**
- * Must be called only once per registry. The metric names have no prefix, as in other bucket
- * clients.
+ * Registers the object store metrics, and must be called only once per registry. The metric names
+ * are left unprefixed so that they match those of other object storage clients.
  */
 export function objectStoreMetrics(registry: MetricRegistry) {
   const labels = ["bucket", "operation"] as const;
@@ -59,8 +62,8 @@ export function objectStoreMetrics(registry: MetricRegistry) {
 const LOG_BUDGET = { ratePerSecond: 0.1, burst: 5 };
 
 /**
- * Records metrics and a span for every operation. It also logs failures of a remote bucket, because
- * their details are not passed on to callers.
+ * Wraps an object store to record metrics and tracing spans for its operations. It also logs the
+ * details of remote storage failures, because those details are not passed on to callers.
  */
 export class InstrumentedObjectStore implements ObjectStore {
   readonly #inner: ObjectStore;
@@ -70,7 +73,7 @@ export class InstrumentedObjectStore implements ObjectStore {
   readonly #logger: Pick<Logger, "warn">;
   readonly #logBudget: TokenBucket;
 
-  /** @param deps.bucket - value of the label `bucket`. */
+  /** Wraps the `inner` store. `deps.bucket` is used as the `bucket` label on all metrics. */
   constructor(
     inner: ObjectStore,
     deps: { bucket: string; metrics: ObjectStoreMetrics; clock: Clock; logger: Pick<Logger, "warn"> },
@@ -103,7 +106,10 @@ export class InstrumentedObjectStore implements ObjectStore {
     return this.#measure("delete", key, () => this.#inner.delete(key, signal));
   }
 
-  /** The recorded duration includes the time that the caller takes to process the entries. */
+  /**
+   * Lists objects and records how long the listing took. Entries are yielded lazily, so the
+   * duration includes the time that the caller spends processing them.
+   */
   async *list(prefix: string, options: ListOptions, signal: AbortSignal): AsyncGenerator<ListEntry> {
     const labels = { bucket: this.#bucket, operation: "iter" };
     const startedMs = this.#clock.monotonicMs();
@@ -143,7 +149,8 @@ export class InstrumentedObjectStore implements ObjectStore {
 }
 
 /**
- * Whether the bucket has failed, as opposed to a missing or existing key or a canceled operation.
+ * Returns whether an error should be counted as a storage failure. "Not found", "already exists"
+ * and cancellation are normal outcomes and do not count.
  */
 function isFailure(error: unknown): boolean {
   if (error instanceof ObjectNotFoundError || error instanceof ObjectExistsError) return false;

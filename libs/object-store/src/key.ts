@@ -1,7 +1,8 @@
 import { InvalidArgumentError } from "@hearth/errors";
 
 /**
- * Folder in which stores keep temporary files and objects. It is not part of the key space.
+ * The folder in which stores keep temporary files and objects. The name is reserved, so no valid
+ * key can point into this folder.
  */
 export const STAGING_FOLDER = ".staging";
 
@@ -11,11 +12,11 @@ const MAX_PART_BYTES = 255;
 const FORBIDDEN = /[\u0000-\u001f\u007f\\]/;
 
 /**
- * Checks that every kind of object storage supports a key, and that it stays below the root of a
- * filesystem bucket. Parts must not be empty, `.` or `..`, and must not contain control characters
- * or backslashes.
+ * Checks that a key is valid for every storage backend and cannot escape the root folder of a
+ * filesystem bucket. Its path components must not be empty, `.` or `..`, and must not contain
+ * control characters or backslashes.
  *
- * @throws {InvalidArgumentError} with the reason.
+ * @throws {InvalidArgumentError} if the key is invalid. The message explains why.
  */
 export function checkKey(key: string): void {
   const problem = keyProblem(key);
@@ -23,8 +24,9 @@ export function checkKey(key: string): void {
 }
 
 /**
- * Checks a prefix of a valid key, which may end at any character. @throws {InvalidArgumentError}
- * with the reason.
+ * Checks that `prefix` could be the start of a valid key. It does not have to end at a slash.
+ *
+ * @throws {InvalidArgumentError} if the prefix is invalid. The message explains why.
  */
 export function checkPrefix(prefix: string): void {
   const problem = prefix === "" ? undefined : keyProblem(`${prefix}x`);
@@ -50,7 +52,10 @@ export function compareKeys(a: string, b: string): number {
   return Buffer.compare(Buffer.from(a), Buffer.from(b));
 }
 
-/** Converts `-storage.prefix` to the text that precedes all keys: empty, or ending with a slash. */
+/**
+ * Normalizes the `-storage.prefix` setting into the string that is prepended to every key. The
+ * result is either empty or ends with a slash.
+ */
 export function keyPrefixOf(storagePrefix: string): string {
   const parts = storagePrefix.split("/").filter((part) => part !== "" && part !== ".");
   return parts.map((part) => `${part}/`).join("");

@@ -86,7 +86,10 @@ export class MemoryObjectStore implements ObjectStore {
   }
 }
 
-/** Returns the key up to and including its first `/` after the prefix. */
+/**
+ * Returns the subfolder directly below `prefix` that contains `key`, as a full path with a trailing
+ * slash. Returns undefined if the key is not in a subfolder.
+ */
 function folderOf(key: string, prefix: string): string | undefined {
   const slash = key.indexOf("/", prefix.length);
   return slash === -1 ? undefined : key.slice(0, slash + 1);

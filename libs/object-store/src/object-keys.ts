@@ -1,20 +1,23 @@
 /**
- * Keys of all objects in the bucket. Only this module builds keys, from validated parts, so that no
- * tenant name can refer to another tenant's objects or to anything outside of the bucket.
+ * Defines the keys of all objects in the bucket. Keys are only built in this module, and only from
+ * validated components. This ensures that a crafted tenant name cannot reach another tenant's
+ * objects or escape the bucket.
  *
- *     segments/{shard}/anonymous/{ulid}/block.bin       level 0, many tenants
- *     blocks/{shard}/{tenant}/{ulid}/block.bin          level 1 and above, one tenant
+ *     segments/{shard}/anonymous/{ulid}/block.bin       level 0 blocks, shared by many tenants
+ *     blocks/{shard}/{tenant}/{ulid}/block.bin          blocks of level 1 and above, one tenant each
  *     dlq/{shard}/{tenant}/{ulid}/meta.pb               dead letters: metadata of blocks that are not registered yet
- *     dlq-refused/{shard}/{tenant}/{ulid}/meta.pb       dead letters of blocks that cannot be registered
- *     metastore/snapshots/{cluster}/{index}-{term}.bin  backups of the metastore
- *     metastore/owner.json                              the metastore that owns the bucket
- *     metastore/retention.json                          per tenant, the time before which data was last removed
- *     checks/{ulid}                                     exists only while access is being checked
+ *     dlq-refused/{shard}/{tenant}/{ulid}/meta.pb       dead letters whose blocks cannot be registered
+ *     metastore/snapshots/{cluster}/{index}-{term}.bin  metastore backups
+ *     metastore/owner.json                              identifies the metastore that owns the bucket
+ *     metastore/retention.json                          the retention cutoff last applied to each tenant
+ *     checks/{ulid}                                     temporary objects written by access checks
  */
 import { InvalidArgumentError } from "@hearth/errors";
 import { isUlid } from "@hearth/runtime";
 
-/** Takes the place of the tenant in the keys of segments, which belong to no single tenant. */
+/**
+ * The placeholder for the tenant in segment keys, since a segment can hold data from many tenants.
+ */
 const NO_TENANT = "anonymous";
 const TENANT_PATTERN = /^[A-Za-z0-9!_.*'()-]{1,150}$/;
 const SHARD_PATTERN = /^[1-9][0-9]{0,9}$/;
@@ -31,7 +34,7 @@ export const METASTORE_RETENTION_KEY = "metastore/retention.json";
 const CLUSTER_PATTERN = /^[0-9a-f]{32}$/;
 const SNAPSHOT_PATTERN = /^([1-9][0-9]{0,15})-([1-9][0-9]{0,15})\.bin$/;
 
-/** The parts of a backup's key. */
+/** The components that make up the object key of a metastore backup. */
 export interface SnapshotLocation {
   /** Id of the metastore's cluster: 32 hexadecimal digits. */
   readonly clusterId: string;
@@ -40,11 +43,14 @@ export interface SnapshotLocation {
   readonly term: number;
 }
 
-/** The parts of a block's key. */
+/** The components that make up the object key of a block. */
 export interface BlockLocation {
-  /** Empty for a block of level 0, which may contain many tenants. */
+  /**
+   * The tenant that owns the block. This is an empty string for level 0 blocks, which can hold data
+   * from many tenants.
+   */
   readonly tenant: string;
-  /** From 1 to 2^32 - 1. */
+  /** The shard number, from 1 to 2^32 - 1. */
   readonly shard: number;
   readonly level: number;
   readonly id: string;
@@ -63,9 +69,9 @@ export interface LetterKey {
 }
 
 /**
- * Returns the key of a block.
+ * Returns the object key of a block.
  *
- * @throws {InvalidArgumentError} if a part is invalid.
+ * @throws {InvalidArgumentError} if the shard, tenant or block ID is invalid.
  */
 export function blockObjectKey(block: BlockLocation): string {
   const { shard, id } = checkParts(block);
@@ -74,9 +80,10 @@ export function blockObjectKey(block: BlockLocation): string {
 }
 
 /**
- * Returns the key of the dead letter for a block, which contains the block's metadata.
+ * Returns the object key of a block's dead letter, which holds the block's metadata until the
+ * metastore can register it.
  *
- * @throws {InvalidArgumentError} if a part is invalid.
+ * @throws {InvalidArgumentError} if the shard, tenant or block ID is invalid.
  */
 export function deadLetterKey(block: BlockLocation): string {
   const { shard, id } = checkParts(block);
@@ -117,9 +124,9 @@ export function parseObjectKey(key: string): ParsedKey | undefined {
 }
 
 /**
- * Returns the key of a metastore backup.
+ * Returns the object key of a metastore backup.
  *
- * @throws {InvalidArgumentError} if a part is invalid.
+ * @throws {InvalidArgumentError} if the cluster ID, index or term is invalid.
  */
 export function metastoreSnapshotKey({ clusterId, index, term }: SnapshotLocation): string {
   const key = `${METASTORE_SNAPSHOTS_PREFIX}${clusterId}/${index}-${term}.bin`;

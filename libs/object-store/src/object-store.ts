@@ -1,23 +1,25 @@
 import { AlreadyExistsError, DataLossError, NotFoundError } from "@hearth/errors";
 
 /**
- * A bucket: byte strings with keys, which are written as a whole and read as a whole or in ranges.
- * Every implementation must pass the contract suite (`object-store-contract.ts`).
+ * The interface to an object storage bucket. Objects are always written whole, and can be read
+ * whole or by byte range. Every implementation must pass the contract tests in
+ * `object-store-contract.ts`.
  *
- * The parts of a key are separated by `/`; see {@link checkKey}. When the signal of an operation
- * aborts, the operation immediately rejects with the signal's reason, even if the storage does not
- * respond.
+ * Keys are slash-separated paths (see {@link checkKey}). When an operation's signal is aborted, the
+ * operation rejects immediately with the abort reason, even if the storage backend is not
+ * responding.
  */
 export interface ObjectStore {
   /**
-   * Stores `bytes` under `key`, and replaces an existing object. When the promise resolves, the
-   * object is durable, and every later read sees it. If it rejects, the object may or may not
-   * exist, but is never incomplete.
+   * Stores `bytes` under `key`, replacing any existing object. Once the promise resolves, the
+   * object is durable and visible to all later reads. If the promise rejects, the write may or may
+   * not have happened, but it never leaves a partial object.
    *
-   * @param bytes - must not change until the promise settles.
-   * @throws {ObjectExistsError} if `ifNoneMatch` is `"*"` and the object exists. It is not changed.
-   * @throws {UnavailableError} if the storage fails; retry.
-   * @throws {InvalidArgumentError} if the key is not allowed.
+   * @param bytes - the object's contents, which must not be modified until the promise settles.
+   * @throws {ObjectExistsError} if `ifNoneMatch` is `"*"` and the key already exists. The existing
+   *   object is left unchanged.
+   * @throws {UnavailableError} if the storage backend fails. The call can be retried.
+   * @throws {InvalidArgumentError} if the key is invalid.
    */
   put(key: string, bytes: Uint8Array, options: PutOptions, signal: AbortSignal): Promise<void>;
   /**
@@ -35,10 +37,15 @@ export interface ObjectStore {
    * @throws {InvalidArgumentError} if the range is empty, or its numbers are not valid integers.
    */
   getRange(key: string, range: ByteRange, signal: AbortSignal): Promise<Uint8Array>;
-  /** @throws {ObjectNotFoundError} if the object does not exist. */
+  /**
+   * Returns the size and modification time of an object without reading its contents.
+   *
+   * @throws {ObjectNotFoundError} if the object does not exist.
+   */
   head(key: string, signal: AbortSignal): Promise<ObjectInfo>;
   /**
-   * Removes an object. Succeeds if it does not exist. A crash shortly afterwards may restore it.
+   * Removes an object, or does nothing if the object does not exist. The removal is not immediately
+   * durable, so the object may reappear after a crash.
    */
   delete(key: string, signal: AbortSignal): Promise<void>;
   /**
@@ -47,12 +54,16 @@ export interface ObjectStore {
    * included exactly once.
    */
   list(prefix: string, options: ListOptions, signal: AbortSignal): AsyncIterable<ListEntry>;
-  /** @throws {UnavailableError} if objects cannot be written. */
+  /**
+   * Checks that the bucket is usable.
+   *
+   * @throws {UnavailableError} if objects cannot be written.
+   */
   checkAccess(signal: AbortSignal): Promise<void>;
 }
 
 export interface PutOptions {
-  /** `"*"`: store the object only if the key does not exist. */
+  /** Set this to `"*"` to store the object only if the key does not exist yet. */
   readonly ifNoneMatch?: "*";
 }
 
@@ -68,11 +79,11 @@ export interface ObjectInfo {
 }
 
 export interface ListOptions {
-  /** Returns only entries that sort after this one. */
+  /** If set, the listing only includes entries that sort after this key. */
   readonly startAfter?: string;
   /**
-   * Groups keys that contain another `/` after the prefix into one entry per folder, ending with
-   * this `/`.
+   * If set, the listing does not descend into subfolders. Each subfolder is returned as a single
+   * `prefix` entry that ends with `/`.
    */
   readonly delimiter?: "/";
 }
@@ -86,7 +97,10 @@ export type ListEntry =
     }
   | { readonly type: "prefix"; readonly prefix: string };
 
-/** The bucket works, but the object does not exist. Retrying the read cannot help. */
+/**
+ * Thrown when the bucket is reachable but the object does not exist. Retrying the read will not
+ * help.
+ */
 export class ObjectNotFoundError extends NotFoundError {
   constructor(key: string, options?: ErrorOptions) {
     super(`object not found: key=${key}`, options);
@@ -94,9 +108,9 @@ export class ObjectNotFoundError extends NotFoundError {
 }
 
 /**
- * A single object cannot be read, for example because of its permissions or a bad sector, although
- * the bucket works. Callers treat the object as damaged and do not wait for it, but its data may
- * still be recoverable.
+ * Thrown when one object is unreadable while the rest of the bucket works, for example because of
+ * wrong permissions or a bad sector. Callers treat the object as damaged instead of waiting for it
+ * to become readable, although its data may still be recoverable.
  */
 export class ObjectUnreadableError extends DataLossError {
   constructor(key: string, problem: string, options?: ErrorOptions) {

@@ -8,7 +8,10 @@ import { keyPrefixOf } from "./key.ts";
 import type { ObjectStore } from "./object-store.ts";
 import type { BucketClient } from "./remote/bucket-client.ts";
 
-/** The client libraries are large, so a process loads only the one that it needs. */
+/**
+ * A client factory for each remote backend. The client libraries are large, so we import them
+ * lazily and a process only loads the library that it uses.
+ */
 const CLIENTS = {
   s3: async (settings, clock) => (await import("./s3/s3-client.ts")).openS3Client(settings, clock),
   gcs: async (settings) => new (await import("./gcs/gcs-client.ts")).GcsClient(settings),
@@ -16,7 +19,7 @@ const CLIENTS = {
 } satisfies Record<string, (settings: StorageSettings, clock: Clock) => Promise<BucketClient>>;
 
 /**
- * Opens the bucket that the settings name. A remote bucket is not contacted until it is used.
+ * Opens the configured bucket. A remote bucket is not contacted until the first operation.
  *
  * @throws {DiskError} if the directory of a filesystem bucket is unusable.
  * @throws {FailedPreconditionError} if a setting turns out to be invalid.

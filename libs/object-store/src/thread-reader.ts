@@ -1,7 +1,8 @@
 /**
- * Lets worker threads read from the bucket. A thread opens a directory itself. It reads a remote
- * bucket through the main thread, so that a process has one client library, one set of credentials
- * and connections, and one retry budget. The bytes are transferred, not copied.
+ * Lets worker threads read from the bucket. If the bucket is a local directory, each thread reads
+ * it directly. Reads from a remote bucket go through the main thread, so that all threads share the
+ * same client library, credentials, connections and retry budget. The bytes are then transferred to
+ * the worker thread without copying.
  */
 import { MessageChannel, type MessagePort } from "node:worker_threads";
 import { systemClock, systemRandom, throwIfAborted, untilAborted } from "@hearth/runtime";
@@ -12,10 +13,13 @@ import type { ByteRange, ObjectStore } from "./object-store.ts";
 
 type RangeStore = Pick<ObjectStore, "getRange">;
 
-/** The main thread's side: a directory, or a store that it reads on behalf of the threads. */
+/**
+ * The bucket that the main thread shares with worker threads. It is either a local directory, or a
+ * store that the main thread reads on their behalf.
+ */
 export type BucketSource = { readonly dir: string } | { readonly store: RangeStore };
 
-/** The worker thread's side, which can be sent in a message. */
+/** A handle that gives a worker thread access to the bucket. It can be sent with `postMessage`. */
 export type BucketHandle = { readonly dir: string } | { readonly port: MessagePort };
 
 export interface SharedBucket extends Disposable {
@@ -30,7 +34,10 @@ type Request =
 
 type Response = { readonly id: number } & ({ readonly bytes: Uint8Array } | { readonly failure: Failure });
 
-/** Makes a handle for one thread. Its reads are canceled when it is disposed or the thread ends. */
+/**
+ * Creates a bucket handle for one worker thread. Any reads that the main thread is running for that
+ * worker are canceled when the result is disposed or the worker exits.
+ */
 export function shareBucket(source: BucketSource): SharedBucket {
   if ("dir" in source) return { handle: source, transfer: [], [Symbol.dispose]() {} };
   const { port1, port2 } = new MessageChannel();
@@ -38,7 +45,10 @@ export function shareBucket(source: BucketSource): SharedBucket {
   return { handle: { port: port2 }, transfer: [port2], [Symbol.dispose]: () => port1.close() };
 }
 
-/** Opens a handle in a worker thread. Errors keep their code, but not their exact class. */
+/**
+ * Opens a bucket handle in a worker thread. Errors that are forwarded from the main thread keep
+ * their error code, but not their exact class.
+ */
 export function openBucketHandle(handle: BucketHandle): RangeStore {
   if ("port" in handle) return new PortReader(handle.port);
   return new FilesystemObjectStore(handle, { clock: systemClock, random: systemRandom });
@@ -76,7 +86,7 @@ class PortReader implements RangeStore {
   constructor(port: MessagePort) {
     this.#port = port;
     port.on("message", (response: Response) => this.#waiting.get(response.id)?.(response));
-    // The thread must be able to end while the port is open.
+    // Don't let the open port keep the thread alive.
     port.unref();
   }
 

@@ -22,7 +22,10 @@ describe("AWS credentials", () => {
   let url: string;
   let currentKey: string;
 
-  /** STS returns the web identity token as the key, which shows whether the file was read again. */
+  /**
+   * Answers a request for credentials. The fake STS echoes the web identity token as the access key
+   * ID, so tests can see whether the token file was read again.
+   */
   async function issue(request: IncomingMessage): Promise<string> {
     const token = new URLSearchParams(await text(request)).get("WebIdentityToken");
     if (token !== null) {
@@ -40,7 +43,9 @@ describe("AWS credentials", () => {
     });
   }
 
-  /** Leaves the SDK no way to find real credentials, or to contact AWS. */
+  /**
+   * Replaces the whole environment, so that the SDK cannot find real credentials or contact AWS.
+   */
   function setEnvironment(variables: NodeJS.ProcessEnv): void {
     process.env = {
       HOME: dir,

@@ -1,4 +1,7 @@
-/** Covers the faults that emulators don't produce. `real-servers/` covers normal operation. */
+/**
+ * Tests the GCS and Azure clients against faults that the emulators don't produce. Normal operation
+ * is tested in `real-servers/`.
+ */
 import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";

@@ -302,7 +302,7 @@ function modelList(keys: readonly string[], prefix: string, options: ListOptions
     .sort(compareKeys);
 }
 
-/** Returns bytes that depend on their position. */
+/** Returns test data in which the value of each byte depends on its offset. */
 export function pattern(length: number): Uint8Array {
   return Uint8Array.from({ length }, (_, index) => (index * 31 + (index >> 8)) & 255);
 }

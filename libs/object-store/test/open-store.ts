@@ -13,7 +13,7 @@ export function settingsOf(flags: readonly string[]): StorageSettings {
   return outcome.settings.storage;
 }
 
-/** Opens a store as a server with these flags would. */
+/** Opens the object store that a server would use if it were started with these flags. */
 export function openStore(
   flags: readonly string[],
   clock: Clock = systemClock,
@@ -21,7 +21,10 @@ export function openStore(
   return openObjectStore(settingsOf(flags), { clock, random: systemRandom }, signal);
 }
 
-/** Returns what the operator is told about an operation that fails. */
+/**
+ * Waits for `operation` to fail with a `StorageError`, and returns the error's report for
+ * operators.
+ */
 export async function reportOf(operation: Promise<unknown>): Promise<string> {
   const error = await operation.then(
     () => "success",

@@ -18,7 +18,10 @@ describeObjectStore("S3", async () => {
   return { store, close };
 });
 
-/** Skips the pauses between retries. Time limits and hedges only fire when a test advances it. */
+/**
+ * A manual clock that skips the backoff between retries. Timeouts and hedged reads are still
+ * triggered only when a test advances the clock.
+ */
 class NoBackoffClock extends ManualClock {
   override sleep(ms: number, stop?: AbortSignal): Promise<void> {
     return ms < 2_000 ? Promise.resolve() : super.sleep(ms, stop);
@@ -40,7 +43,10 @@ describe("an S3 bucket", () => {
     );
   }
 
-  /** Injects a fault into the next matching request, and resolves when that has arrived. */
+  /**
+   * Injects a fault into the next matching request, and resolves once the server has received that
+   * request.
+   */
   function failOnce(
     fault: S3Fault | undefined,
     matches: (call: S3Call) => boolean = () => true,
@@ -264,7 +270,8 @@ describe("an S3 bucket", () => {
       "has one winner on a server without it: %j",
       async (fault) => {
         server.plan = ({ headers }) => (headers["if-none-match"] ? fault : undefined);
-        // Competing writers need real, random pauses to get out of each other's way.
+        // Use the real clock here, because competing writers rely on random backoff to stop
+        // colliding.
         store = resources.use(await openStore(server.flags));
         const results = await Promise.all(
           [0, 1, 2].map((value) =>

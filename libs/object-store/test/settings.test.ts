@@ -4,7 +4,7 @@ import { bucketAddress, regionOfEndpoint } from "../src/s3/address.ts";
 import { signedHeaders } from "../src/s3/signature.ts";
 import { settingsOf } from "./open-store.ts";
 
-/** Parses flags that are separated by spaces and lack the leading `-storage.`. */
+/** Parses space-separated storage flags, which are written without their `-storage.` prefix. */
 const parse = (flags: string) =>
   settingsOf(`backend=s3 s3.bucket-name=b ${flags}`.split(" ").map((flag) => `-storage.${flag}`));
 

@@ -25,7 +25,10 @@ export interface MappingEntry {
 
 export const ZERO: Wide = { low: 0, high: 0 };
 
-/** Collects the tables of a dictionary in columns, from binary or JSON. */
+/**
+ * Builds the tables of an OTLP dictionary in columnar form. Both the binary and the JSON decoder
+ * use it.
+ */
 export class DictionaryBuilder {
   readonly strings: StringTable = new StringTable();
   readonly mappings: MappingTable = new MappingTable();
@@ -98,7 +101,9 @@ class MappingTable {
     this.#firstAttribute.append(0);
   }
 
-  /** Adds an attribute to the mapping that {@link add} will complete. */
+  /**
+   * Adds an attribute to the mapping that is being built. Call {@link add} to finish the mapping.
+   */
   addAttribute(index: number): void {
     this.#attribute.append(index);
   }
@@ -149,7 +154,7 @@ class LocationTable {
     this.#firstLine.append(0);
   }
 
-  /** Adds a line to the location that {@link add} will complete. */
+  /** Adds a line to the location that is being built. Call {@link add} to finish the location. */
   addLine(functionIndex: number, line: number): void {
     this.#lineFunction.append(functionIndex);
     this.#line.append(line);
@@ -207,7 +212,7 @@ class StackTable {
     this.#firstLocation.append(0);
   }
 
-  /** Adds a location to the stack that {@link add} will complete. */
+  /** Adds a location to the stack that is being built. Call {@link add} to finish the stack. */
   addLocation(index: number): void {
     this.#location.append(index);
   }

@@ -5,7 +5,8 @@ const SUPPORTED_LAYOUT =
   "OTLP 1.10 or later (OpenTelemetry Collector 0.148) is recommended, and 1.8 (Collector 0.136) is the minimum";
 
 /**
- * The error for a message in a layout that is too old. It names the release that the sender needs.
+ * Creates the error for an export from an OTLP version that is too old. The message says which
+ * version the sender should upgrade to.
  */
 export function unsupportedLayout(found: string): InvalidArgumentError {
   return new InvalidArgumentError(
@@ -20,7 +21,8 @@ export function unsupportedLayout(found: string): InvalidArgumentError {
  */
 export function requireDictionary(resources: readonly OtlpResource[], dictionary: OtlpDictionary): void {
   const profiles = resources.flatMap(({ scopes }) => scopes.flatMap((scope) => scope.profiles));
-  // Profiles with only a payload need no dictionary. They are rejected later, for another reason.
+  // A profile that consists only of an `original_payload` doesn't need a dictionary. We let it pass
+  // here, so that the converter can reject it with a more accurate message.
   if (profiles.every((profile) => hasOnlyPayload(profile)) || hasEntries(dictionary)) return;
   throw new InvalidArgumentError(
     "otlp export has profiles, but its dictionary is missing or empty; make sure that the sender and any relays " +
@@ -28,7 +30,10 @@ export function requireDictionary(resources: readonly OtlpResource[], dictionary
   );
 }
 
-/** Whether a profile consists only of a payload in another format, which is not decoded. */
+/**
+ * Returns whether a profile has no samples, only an `original_payload` in some other format. We
+ * don't decode such payloads.
+ */
 export function hasOnlyPayload({ originalPayloadBytes, firstSample, endSample }: OtlpProfile): boolean {
   return originalPayloadBytes > 0 && firstSample === endSample;
 }

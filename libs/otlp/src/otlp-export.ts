@@ -1,9 +1,9 @@
 import { SATURATED } from "@hearth/protobuf-wire";
 
 /**
- * An OTLP export of profiles in columns, independent of its encoding and layout. Only the encoding
- * has been checked: indexes are as received and may be out of range. Indexes that are negative or
- * do not fit in 32 bits are {@link OUT_OF_RANGE}.
+ * A decoded OTLP profile export in columnar form, which is the same for every encoding and OTLP
+ * version. Table indexes have not been validated yet and may be out of range. Any index that is
+ * negative or does not fit in 32 bits is stored as {@link OUT_OF_RANGE}.
  */
 export interface OtlpExport {
   readonly resources: readonly OtlpResource[];
@@ -12,10 +12,15 @@ export interface OtlpExport {
   readonly samples: OtlpSamples;
 }
 
-/** Replaces invalid indexes. No table is that long. */
+/**
+ * The value that is stored in place of a negative or oversized index. It is larger than any table,
+ * so it always fails the range check.
+ */
 export const OUT_OF_RANGE = SATURATED;
 
-/** Limits of one export, in addition to the size of its body. */
+/**
+ * Limits on the content of an export. They apply in addition to the limit on the request body size.
+ */
 export interface OtlpLimits {
   /** Limit on the total number of table entries, profiles and samples. */
   readonly maxEntryCount: number;
@@ -27,8 +32,8 @@ export interface OtlpLimits {
 }
 
 /**
- * Far above what a node-wide profiler sends in a minute. An export at both limits takes about 500
- * MB to convert.
+ * The default limits, which are far above what a node-wide profiler sends in a minute. Converting
+ * an export that reaches both limits takes about 500 MB of memory.
  */
 export const DEFAULT_OTLP_LIMITS: OtlpLimits = { maxEntryCount: 2_000_000, maxListedCount: 16_000_000 };
 
@@ -50,9 +55,12 @@ export interface OtlpProfile {
   readonly durationNanos: bigint;
   /** The `profile_id` in hex, or undefined if the sender did not set a valid ID. */
   readonly id: string | undefined;
-  /** Size of the embedded original profile, which is not decoded. 0 if there is none. */
+  /**
+   * The size of the profile's `original_payload` field, or 0 if there is none. We don't decode the
+   * payload itself.
+   */
   readonly originalPayloadBytes: number;
-  /** The profile has the samples `[firstSample, endSample)` of the export. */
+  /** This profile's samples are the range `[firstSample, endSample)` in the export's `samples`. */
   readonly firstSample: number;
   readonly endSample: number;
 }
@@ -68,15 +76,18 @@ export interface OtlpSamples {
   readonly stack: Uint32Array;
   readonly link: Uint32Array;
   /**
-   * Sample `i` has the attributes `attribute[firstAttribute[i], firstAttribute[i + 1])`. The column
-   * has `count + 1` entries.
+   * Offsets into `attribute`, with `count + 1` entries. The attributes of sample `i` are in the
+   * range `[firstAttribute[i], firstAttribute[i + 1])`.
    */
   readonly firstAttribute: Uint32Array;
   readonly attribute: Uint32Array;
   readonly valueCount: Uint32Array;
-  /** Sum of the values, or NaN if the sum is in `wideValue`. */
+  /**
+   * The sum of each sample's values. If a sum is too large to be exact as a double, its entry is
+   * NaN and the sum is stored in `wideValue`.
+   */
   readonly value: Float64Array;
-  /** Sums of at least 2^53, by sample. */
+  /** The sums that are too large for `value` (2^53 or more), keyed by sample index. */
   readonly wideValue: ReadonlyMap<number, bigint>;
   readonly timestampCount: Uint32Array;
 }
@@ -88,10 +99,16 @@ export interface OtlpAttribute {
   readonly value: OtlpAttributeValue;
 }
 
-/** A string, a string index, or `undefined` if the value cannot be a label. */
+/**
+ * An attribute's value, given either as a string or as an index into the string table. It is
+ * `undefined` if the value's type cannot be used in a label.
+ */
 export type OtlpAttributeValue = string | number | undefined;
 
-/** The tables of an export. Entry 0 of each table is empty, if it exists. */
+/**
+ * The lookup tables that all profiles in an export share. Entry 0 of each table, if present, is an
+ * empty placeholder.
+ */
 export interface OtlpDictionary {
   readonly strings: OtlpStrings;
   readonly mappings: OtlpMappings;
@@ -102,7 +119,10 @@ export interface OtlpDictionary {
   readonly stacks: OtlpStacks;
 }
 
-/** String `i` is the UTF-8 `bytes[offsets[i], offsets[i + 1])`. */
+/**
+ * An export's string table. String `i` is stored as UTF-8 in `bytes`, in the range `[offsets[i],
+ * offsets[i + 1])`.
+ */
 export interface OtlpStrings {
   readonly count: number;
   readonly bytes: Uint8Array;
@@ -130,7 +150,7 @@ export interface OtlpLocations {
   /** Location `i` has the lines `[firstLine[i], firstLine[i + 1])`, innermost call first. */
   readonly firstLine: Uint32Array;
   readonly lineFunction: Uint32Array;
-  /** Signed, clamped to 32 bits. */
+  /** The source line numbers, clamped to signed 32-bit integers. */
   readonly line: Int32Array;
 }
 
@@ -139,17 +159,23 @@ export interface OtlpFunctions {
   readonly name: Uint32Array;
   readonly systemName: Uint32Array;
   readonly filename: Uint32Array;
-  /** Signed, clamped to 32 bits. */
+  /** The line on which each function starts, clamped to a signed 32-bit integer. */
   readonly startLine: Int32Array;
 }
 
-/** Ids as received. Valid ones have 16 and 8 bytes. */
+/**
+ * A link from a sample to a trace span. The IDs have not been validated yet. A valid trace ID is 16
+ * bytes long, and a valid span ID is 8 bytes long.
+ */
 export interface OtlpLink {
   readonly traceId: Uint8Array;
   readonly spanId: Uint8Array;
 }
 
-/** Stack `i` has the locations `location[firstLocation[i], firstLocation[i + 1])`, leaf first. */
+/**
+ * An export's stack table. The locations of stack `i` are stored leaf first in `location`, in the
+ * range `[firstLocation[i], firstLocation[i + 1])`.
+ */
 export interface OtlpStacks {
   readonly count: number;
   readonly firstLocation: Uint32Array;

@@ -3,7 +3,8 @@ import type { OtlpSamples } from "./otlp-export.ts";
 import { Uint32List } from "./uint32-list.ts";
 
 /**
- * Collects samples in columns, from binary or JSON. Set the fields of a sample, then call `end`.
+ * Builds the sample columns for both the binary and the JSON decoder. To add a sample, set its
+ * fields on the builder and then call `end`.
  */
 export class SamplesBuilder {
   readonly #stack = new Uint32List();
@@ -35,7 +36,10 @@ export class SamplesBuilder {
     this.#attribute.append(index);
   }
 
-  /** @param value - exact value, as a bigint above 2^53. */
+  /**
+   * Adds a value to the current sample's sum. Values above 2^53 must be passed as bigints to stay
+   * exact.
+   */
   addValue(value: number | bigint): void {
     this.#valuesSeen++;
     if (this.#wideSum === undefined && typeof value === "number") {

@@ -1,6 +1,6 @@
 import { grown } from "@hearth/arena";
 
-/** A growing list of 32-bit numbers. */
+/** A growable list of unsigned 32-bit integers. */
 export class Uint32List {
   #items = new Uint32Array(64);
   #count = 0;
@@ -28,12 +28,12 @@ export class Uint32List {
     this.#count = count;
   }
 
-  /** Returns the items as a view. */
+  /** Returns a view of the items, without copying them. */
   build(): Uint32Array {
     return this.#items.subarray(0, this.#count);
   }
 
-  /** Returns the items as a view of signed numbers. */
+  /** Returns a view that interprets the items as signed integers. */
   buildSigned(): Int32Array {
     return new Int32Array(this.#items.buffer, 0, this.#count);
   }

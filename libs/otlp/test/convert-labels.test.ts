@@ -22,7 +22,10 @@ function convert(sketch: Partial<ExportSketch>, options: Partial<ConvertOptions>
   });
 }
 
-/** Label sets of all groups, without the labels that every group has. */
+/**
+ * Formats the labels of each sample group, leaving out `__name__` and `__otel__`, which every group
+ * has.
+ */
 function labelSets(converted: ConvertedExport): string[] {
   return converted.profiles.flatMap(({ groups }) =>
     groups.map((group) => labelsOf(group, "__name__", "__otel__")),

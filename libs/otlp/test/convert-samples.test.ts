@@ -35,7 +35,9 @@ function convertOne(
   return convert({ profiles: [profileSketch(samples, profile)], dictionary });
 }
 
-/** The samples of an export with one profile. */
+/**
+ * Converts an export that contains a single profile, and returns the resulting samples as strings.
+ */
 function samplesOfOne(samples: readonly SampleSketch[], profile: JsonObject = {}): string[] {
   const { profiles, symbols } = convertOne(samples, profile);
   return profiles.flatMap(({ groups }) => groups.flatMap((group) => samplesOf(symbols, group)));
@@ -160,7 +162,8 @@ describe("values", () => {
       }),
     );
     const { profiles: kept, rejections } = convert({ profiles, dictionary: { stringTable } });
-    // Each type is `name:name:bytes::`, 521 bytes.
+    // Each profile type has the form `name:name:bytes::` and uses 521 bytes of the 65,536-byte
+    // limit.
     const room = Math.floor(65_536 / 521);
     expect(kept.map(({ index }) => index)).toEqual([...Array.from({ length: room }, (_, n) => n), 300]);
     expect(rejections[0]).toMatchObject({

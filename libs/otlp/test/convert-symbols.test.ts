@@ -24,13 +24,13 @@ function convert(dictionary: JsonObject, limits: Partial<ConvertLimits> = {}): C
   return converted;
 }
 
-/** Frames of the stack of each sample, root first. */
+/** Returns each sample's stack trace as semicolon-separated frames, starting at the root. */
 function stacksOf({ profiles, symbols }: ConvertedExport): string[] {
   const { count, stacktrace } = profiles[0]!.groups[0]!;
   return Array.from({ length: count }, (_, i) => framesOf(symbols, stacktrace[i]!).join(";"));
 }
 
-/** `file flags start` of each mapping except the empty one. */
+/** Formats each mapping as `<file> <flags> <start address>`, skipping the empty mapping 0. */
 function mappingsOf({ strings, mappings }: Symbols): string[] {
   return Array.from(mappings.flags, (flags, i) =>
     `${stringAt(strings, mappings.filename[i]!)} ${flags} ${mappings.startLow[i]}`.trim(),
@@ -46,7 +46,7 @@ describe("stacks", () => {
       locationTable: [{}, { mappingIndex: 1, address: "1", lines: [line(3, 1), line(2, 2)] }],
       stackTable: [{}, { locationIndices: [1] }],
     };
-    // Earlier lines are closer to the leaf.
+    // A location lists its innermost call first, and the conversion must preserve that order.
     const { symbols } = convert(dictionary);
     const names = Array.from(symbols.lines.functionIndex, (index) =>
       stringAt(symbols.strings, symbols.functions.name[index]!),

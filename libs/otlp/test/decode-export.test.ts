@@ -17,7 +17,7 @@ const anyValue = fc.oneof(
   fc.integer({ min: 0, max: 300 }),
   fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }),
 );
-/** Number of attributes in a sketch. */
+/** The size of the attribute table in the exports that `exportSketch` builds. */
 const ATTRIBUTE_COUNT = 5;
 
 const anySample: fc.Arbitrary<SampleSketch> = fc.record({
@@ -39,8 +39,8 @@ const requestOf = (profiles: readonly SampleSketch[][]) =>
 const anyRequest = anySamples.map(requestOf);
 
 /**
- * Whether a sample is encoded to the same bytes in both layouts because its values could also be
- * attribute indexes.
+ * Returns whether a sample encoded in the OTLP 1.8 layout would also be valid in the current
+ * layout, where its values would be read as attribute indexes.
  */
 function isAmbiguous({ attributeIndices, linkIndex, values, timestampsUnixNano }: SampleSketch): boolean {
   const couldBeAttributes = (values ?? []).every((value) => {
@@ -64,7 +64,8 @@ describe("decodeOtlpExport", () => {
   it("decodes the layout of OTLP 1.8 and 1.9 to the same export", () => {
     fc.assert(
       fc.property(anySamples, (profiles) => {
-        // If all samples are ambiguous, the current layout is assumed.
+        // Skip exports in which every sample is ambiguous, because the decoder assumes the current
+        // layout for those.
         fc.pre(!profiles.flat().every(isAmbiguous));
         const request = requestOf(profiles);
         const wanted = plain(decodeOtlpExport(encodeCurrent(request)));

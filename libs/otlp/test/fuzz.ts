@@ -12,26 +12,26 @@ import {
 } from "../src/index.ts";
 
 export interface FuzzOptions {
-  /** Complete bodies. */
+  /** The complete request bodies that the fuzzer mutates. */
   readonly corpus: readonly Uint8Array[];
   readonly rounds: number;
   readonly random: Random;
 }
 
 export interface FuzzResult {
-  /** Bodies that were refused. */
+  /** The number of request bodies that were rejected as a whole. */
   readonly refusedCount: number;
-  /** Profiles that were rejected individually. */
+  /** The number of individual profiles that were rejected. */
   readonly rejectedCount: number;
-  /** Profiles that were converted. */
+  /** The number of profiles that were converted successfully. */
   readonly storedCount: number;
 }
 
 /**
- * Decodes and converts mutated exports, and checks that this terminates, throws nothing but a
- * `DomainError`, and returns rows and symbols with valid indexes.
+ * Decodes and converts randomly mutated binary exports. Each attempt must either throw a
+ * `DomainError` or produce rows and symbols with valid indexes, and must never hang.
  *
- * @throws any other error that was thrown.
+ * @throws any unexpected error from the decoder or converter.
  */
 export function fuzzBinary(options: FuzzOptions): FuzzResult {
   return fuzz(options, (body) => decodeOtlpExport(body));
@@ -92,8 +92,8 @@ function edit(bytes: Uint8Array, random: Random): Uint8Array {
     case 3:
       return Buffer.concat([before, anyBytes(length, random), bytes.subarray(at)]);
     default:
-      // Changing one byte is the most frequent edit. It rarely makes the lengths of messages
-      // invalid, so the decoder reads more of the body.
+      // We replace a single byte more often than we make the other edits. This usually leaves the
+      // protobuf length prefixes valid, so the decoder gets further into the body.
       return Buffer.concat([before, anyBytes(1, random), bytes.subarray(at + 1)]);
   }
 }

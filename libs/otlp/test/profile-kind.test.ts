@@ -2,8 +2,8 @@ import { describe, expect, it } from "@jest/globals";
 import { profileKind } from "../src/convert/profile-kind.ts";
 
 /**
- * Each case has the form `type:unit:period type:period unit`, which is a profile type without its
- * name. The last two parts are empty if there is no period.
+ * In each case, `types` has the form `sample_type:sample_unit:period_type:period_unit`. The last
+ * two parts are empty if the profile has no period.
  */
 const cases = [
   {

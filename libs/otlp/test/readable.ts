@@ -4,8 +4,8 @@ import { stringAt, type Symbols } from "@hearth/symbols";
 import type { ConvertedExport, ConvertedProfile } from "../src/index.ts";
 
 /**
- * Formats the type of a profile as `name:type:unit:period type:period unit`, with the name of its
- * first group.
+ * Formats a profile's type as `name:sample_type:sample_unit:period_type:period_unit`. The name
+ * comes from the `__name__` label of the first sample group.
  */
 export function typeOf({ head, groups }: ConvertedProfile): string {
   const [sampleType] = head.sampleTypes;
@@ -14,13 +14,16 @@ export function typeOf({ head, groups }: ConvertedProfile): string {
   return `${name}:${sampleType?.type}:${sampleType?.unit}:${type}:${unit}`;
 }
 
-/** Formats the labels of a group as `{name=value …}`, without the given names. */
+/** Formats a group's labels as `{name=value …}`, omitting the labels named in `without`. */
 export function labelsOf({ labels }: Pick<SampleGroup, "labels">, ...without: readonly string[]): string {
   const shown = labels.filter(({ name }) => !without.includes(name));
   return `{${shown.map(({ name, value }) => `${name}=${value}`).join(" ")}}`;
 }
 
-/** Formats each sample of a group as `root;…;leaf=value`, with `@span` if it has one. */
+/**
+ * Formats each sample in a group as `root;…;leaf=value`. If the sample has a span ID, `@<span ID>`
+ * is appended.
+ */
 export function samplesOf(symbols: Symbols, group: SampleGroup): string[] {
   return Array.from({ length: group.count }, (_, i) => {
     const span = group.spanId?.subarray(i * 8, i * 8 + 8);

@@ -24,7 +24,10 @@ const BACKEND = "service.name=backend service.namespace=prod service_name=backen
 const DECODE = "main.main;app.handle;app.decode";
 const UNKNOWN = "k8s.pod.name=pg-0 process.executable.name=postgres service_name";
 
-/** Exports that were sent to the original server, with the labels and sums of its answers. */
+/**
+ * Exports that were sent to a real Pyroscope server. The expected labels and totals come from that
+ * server's query results.
+ */
 const cases = [
   {
     about: "samples with timestamps or values, a sample attribute, a resource without attributes",

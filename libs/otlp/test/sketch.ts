@@ -6,7 +6,10 @@ import {
 import type { Sample } from "@hearth/proto/opentelemetry/proto/profiles/v1development";
 import { ProtoWriter } from "@hearth/testing";
 
-/** A sample. Its indexes refer to {@link DICTIONARY}, which has the stacks 1 to 3. */
+/**
+ * Describes a sample for a test. Its indexes refer to {@link DICTIONARY}, which defines stacks 1 to
+ * 3.
+ */
 export interface SampleSketch {
   readonly stackIndex?: number;
   readonly values?: readonly (number | string)[];
@@ -57,7 +60,10 @@ const fn = (name: string): JsonObject => ({
   filenameStrindex: stringIndex("main.go"),
 });
 
-/** Has the stacks 1 `main`, 2 `main;serve` and 3 `main;serve;spin`. */
+/**
+ * The default dictionary for test exports. Stack 1 is `main`, stack 2 is `main;serve`, and stack 3
+ * is `main;serve;spin`.
+ */
 export const DICTIONARY: JsonObject = {
   stringTable: STRINGS,
   mappingTable: [{}, { memoryStart: "4096", memoryLimit: "8192", filenameStrindex: 9 }],
@@ -134,8 +140,8 @@ function samplesOf({ resourceProfiles }: ExportProfilesServiceRequest): Sample[]
 }
 
 /**
- * Moves values to field 2, attributes to 3 and the link to 4. Generated code writes unknown fields
- * unchanged.
+ * Rewrites a sample to use the OTLP 1.8 field numbers: 2 for values, 3 for attributes and 4 for the
+ * link. We store the data as unknown fields, which the generated encoder writes out unchanged.
  */
 function moveFields(sample: Sample): void {
   const { values, attributeIndices, linkIndex } = sample;

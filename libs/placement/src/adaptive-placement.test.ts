@@ -5,7 +5,10 @@ import { AdaptivePlacement, type PlacementRule } from "./adaptive-placement.ts";
 const DATASET = { tenant: "acme", service: "cart" };
 const LIMITS = { unitBytes: 100, maxShards: 64, burstWindowMs: 10_000, decayWindowMs: 20_000 };
 
-/** Returns the rule after each round of one second, for a distributor that follows the rules. */
+/**
+ * Simulates a distributor that follows the placement rules, with a one-second round for each entry
+ * in `rates`. Returns the dataset's rule after each round.
+ */
 function run(
   rates: readonly number[],
   { seriesCount = 100, writerCount = 50, held = [] as PlacementRule[] } = {},

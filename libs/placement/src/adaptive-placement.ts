@@ -1,27 +1,44 @@
 /**
- * Gives busy datasets more shards. The metastore's leader measures the segments that it registers,
- * and distributors poll it for rules.
+ * Adaptive placement spreads busy datasets over more shards. The metastore leader measures each
+ * dataset's write rate from the segments it registers, and distributors poll the leader for the
+ * resulting placement rules.
  *
- * Rules only balance load, so they are neither replicated nor stored. Instead, distributors send
- * the rules that they follow, and a new leader continues from those.
+ * The rules affect only load balancing, so we don't replicate or persist them. Instead, each
+ * distributor includes its current rules when it polls, which lets a new leader pick up where the
+ * old leader left off.
  */
 import { type AdaptationLimits, DatasetLoad } from "./dataset-load.ts";
 
-/** Datasets without a rule need only one shard. */
+/**
+ * Tells distributors how many shards to use for a busy dataset. A dataset that needs only one shard
+ * has no rule.
+ */
 export interface PlacementRule {
   readonly tenant: string;
   readonly service: string;
   readonly shardCount: number;
-  /** Whether the profiles of a single series should be spread too. */
+  /**
+   * Whether the load is so uneven that even profiles from the same series should be spread across
+   * shards.
+   */
   readonly isSkewed: boolean;
 }
 
-/** Rounds without a poll after which the measurements are outdated: another node was leading. */
+/**
+ * If no distributor polls for this many rounds, we assume that another node has been the leader in
+ * the meantime, and discard our measurements as outdated.
+ */
 const OUTDATED_ROUNDS = 4;
-/** Rounds for which a new leader adopts rules, so that every distributor gets its turn. */
+/**
+ * For this many rounds, a new leader takes over the rules that distributors report. This gives
+ * every distributor time to poll at least once.
+ */
 const ADOPTING_ROUNDS = 2;
 
-/** See the top of this file. All times are monotonic. */
+/**
+ * Tracks the write rate of each dataset and derives placement rules from it. All times passed to
+ * this class must come from a monotonic clock.
+ */
 export class AdaptivePlacement {
   readonly #roundMs: number;
   readonly #limitsOf: (tenant: string) => AdaptationLimits;
@@ -34,7 +51,10 @@ export class AdaptivePlacement {
     this.#limitsOf = limitsOf;
   }
 
-  /** False while nobody polls, as in a single process. Nothing should be observed then. */
+  /**
+   * Returns whether a distributor has polled recently. Call `observe` only while this is true. In a
+   * single-process deployment, for example, nobody polls, so there is no point in measuring.
+   */
   isMeasuring(nowMs: number): boolean {
     return nowMs - this.#roundStartMs <= OUTDATED_ROUNDS * this.#roundMs;
   }
@@ -43,7 +63,10 @@ export class AdaptivePlacement {
     this.#loadOf(data).add(data.shard, data.sizeBytes);
   }
 
-  /** Answers a distributor that follows `rules` and knows `writerCount` segment writers. */
+  /**
+   * Handles a distributor's poll and returns the up-to-date rules. The distributor reports the
+   * rules it currently follows and the number of segment writers it knows about.
+   */
   poll(
     { rules, writerCount }: { rules: readonly PlacementRule[]; writerCount: number },
     nowMs: number,

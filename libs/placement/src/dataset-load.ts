@@ -1,33 +1,52 @@
 /** A tenant's settings for adaptive placement. */
 export interface AdaptationLimits {
-  /** Bytes per second for which a dataset gets one shard. */
+  /**
+   * The target write rate per shard, in bytes per second. A dataset gets enough shards to stay
+   * within this rate.
+   */
   readonly unitBytes: number;
-  /** At least 1. */
+  /** The maximum number of shards for a dataset. It must be at least 1. */
   readonly maxShards: number;
   readonly burstWindowMs: number;
   readonly decayWindowMs: number;
 }
 
-/** Weight of the latest round in the average rate. It evens out agents that push in step. */
+/**
+ * The weight of the latest round in the moving average of the write rate. Averaging smooths out the
+ * spikes that occur when many agents push at the same time.
+ */
 const SMOOTHING = 0.25;
-/** A shard is overloaded if it gets two units, and this multiple of its fair share. */
+/**
+ * A shard counts as overloaded when it receives at least this many times its fair share of a
+ * dataset's traffic. Its write rate must also be at least twice `unitBytes`.
+ */
 const MAX_SKEW = 1.5;
-/** Rounds that an overload must last. Distributors need one or two to follow a new rule. */
+/**
+ * The number of consecutive rounds with an overloaded shard before we mark a dataset as skewed. A
+ * shorter overload is normal, because distributors take a round or two to pick up a new rule.
+ */
 const SKEWED_ROUNDS = 4;
 
 /**
- * Measures one dataset and decides how many shards it needs. Every change moves series between
- * shards, so the number grows at once, but shrinks only after it was too high for a whole window.
+ * Measures a dataset's write rate and decides how many shards it needs. We add shards immediately,
+ * but remove them only after they have been unnecessary for a whole decay window. This avoids
+ * frequent changes, each of which moves series between shards.
  */
 export class DatasetLoad {
   shardCount = 1;
-  /** Whether a few busy series overload one shard, so that series must be split as well. */
+  /**
+   * Whether a few busy series are overloading one shard. If so, each series has to be spread across
+   * the dataset's shards.
+   */
   isSkewed = false;
-  /** Bytes by shard since the last round. */
+  /** The number of bytes written to each shard in the current round. */
   readonly #shardBytes = new Map<number, number>();
   #bytesPerSecond = 0;
   #grownAtMs = -Infinity;
-  /** When all shards were last needed, and the highest need since. */
+  /**
+   * The current decay window. `sinceMs` is when the dataset last needed all of its shards, and
+   * `peak` is the largest number of shards it has needed since then.
+   */
   #decay: { readonly sinceMs: number; peak: number };
   #skewedRounds = 0;
 
@@ -35,7 +54,10 @@ export class DatasetLoad {
     this.#decay = { sinceMs: nowMs, peak: 1 };
   }
 
-  /** Whether forgetting this dataset would change nothing. */
+  /**
+   * Whether the dataset has a single shard and practically no traffic, so that we can stop tracking
+   * it.
+   */
   get isIdle(): boolean {
     return this.shardCount === 1 && this.#bytesPerSecond < 1;
   }
@@ -44,7 +66,10 @@ export class DatasetLoad {
     this.#shardBytes.set(shard, (this.#shardBytes.get(shard) ?? 0) + sizeBytes);
   }
 
-  /** Ends a round that has lasted for `seconds`. */
+  /**
+   * Ends the current measurement round, which lasted `seconds`, and updates `shardCount` and
+   * `isSkewed`.
+   */
   step({ nowMs, seconds }: { nowMs: number; seconds: number }, limits: AdaptationLimits): void {
     const rates = Array.from(this.#shardBytes.values(), (sizeBytes) => sizeBytes / seconds);
     const rate = rates.reduce((sum, each) => sum + each, 0);
@@ -55,7 +80,8 @@ export class DatasetLoad {
     const overloadRate = Math.max(2 * limits.unitBytes, (MAX_SKEW * rate) / before);
     const isOverloaded = this.shardCount === before && rates.some((each) => each >= overloadRate);
     this.#skewedRounds = isOverloaded ? this.#skewedRounds + 1 : 0;
-    // Splitting series hides the skew, so there is no telling when it ends.
+    // Keep the flag set until the dataset is back to one shard. Once its series are spread across
+    // shards, the load looks even, so we can't tell whether the skew has gone away.
     this.isSkewed = this.shardCount > 1 && (this.isSkewed || this.#skewedRounds >= SKEWED_ROUNDS);
   }
 
@@ -70,7 +96,8 @@ export class DatasetLoad {
     if (needed > this.shardCount) {
       const isBurst = nowMs - this.#grownAtMs < burstWindowMs;
       this.#grownAtMs = nowMs;
-      // Repeated growth is no accident, so there is no need to wait for the average.
+      // Growing twice within the burst window indicates a real surge in traffic. In that case, we
+      // use the latest rate instead of waiting for the moving average to catch up.
       return isBurst ? Math.max(needed, Math.ceil(latestRate / unitBytes)) : needed;
     }
     const { sinceMs, peak } = this.#decay;

@@ -1,13 +1,15 @@
 import { invariant } from "@hearth/errors";
 
 /**
- * Maps a key to a bucket; growing `bucketCount` by one moves only 1/n of the keys.
+ * Maps a key to a bucket with jump consistent hashing. When the number of buckets grows from n - 1
+ * to n, only 1/n of the keys move.
  *
- * @param key - unsigned 64-bit hash.
- * @param bucketCount - at least 1.
- * @returns bucket index, `0 <= index < bucketCount`.
- * @remarks Pure, O(log n); must never change, since shard ownership depends on it.
- * Source: Lamping and Veach, "A Fast, Minimal Memory, Consistent Hash Algorithm" (2014).
+ * @param key - an unsigned 64-bit hash.
+ * @param bucketCount - the number of buckets, at least 1.
+ * @returns the bucket index, where `0 <= index < bucketCount`.
+ * @remarks The function is pure and runs in O(log n). Its results must never change, because shard
+ *   ownership depends on them. Source: Lamping and Veach, "A Fast, Minimal Memory, Consistent Hash
+ *   Algorithm" (2014).
  */
 export function jumpHash(key: bigint, bucketCount: number): number {
   invariant(Number.isSafeInteger(bucketCount) && bucketCount > 0, "jump hash needs at least one bucket");

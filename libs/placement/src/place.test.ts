@@ -136,8 +136,9 @@ describe("slotTable", () => {
     };
     const tenants = Array.from({ length: 400 }, (_, index) => `tenant-${index}`);
     const moved = tenants.filter((tenant) => writerOf(20, tenant) !== writerOf(21, tenant));
-    // 1/21 of the tenants move to the new slot, one slot changes its writer, and one in ten windows
-    // wraps around the end.
+    // The 25% bound allows for three effects of adding a writer. About 1/21 of the tenants move to
+    // the new slot, and one existing slot gets a different writer. In addition, about one tenant in
+    // ten has a slot range that wraps around the end of the table, and that range shifts.
     expect(moved.length).toBeLessThan(400 * 0.25);
   });
 });

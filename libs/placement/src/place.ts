@@ -1,34 +1,46 @@
 import xxhash from "xxhash-wasm";
 import { jumpHash } from "./jump-hash.ts";
 
-/** WebAssembly loads asynchronously. Awaiting it here keeps {@link hashKey} synchronous. */
+/**
+ * The hasher is a WebAssembly module, which loads asynchronously. We await it at import time so
+ * that {@link hashKey} can be synchronous.
+ */
 const hasher = await xxhash();
 
-/** Determines the shard of a profile. Each field is an xxHash64, an unsigned 64-bit number. */
+/** The hashes that determine which shard a profile goes to. Each is an unsigned 64-bit xxHash64. */
 export interface PlacementKey {
   readonly tenant: bigint;
   /** Hash of the service name. */
   readonly dataset: bigint;
-  /** Hash of the labels, sorted by bytes. */
+  /** The hash of the series' labels, which are sorted bytewise before hashing. */
   readonly fingerprint: bigint;
 }
 
 /** Limits the number of shards over which a tenant and each of its datasets are spread. */
 export interface PlacementPolicy {
-  /** Maximum for the tenant; 0 means all shards. */
+  /** The maximum number of shards for the tenant, or 0 to use all shards. */
   readonly tenantShards: number;
-  /** Maximum for each dataset; 0 means one shard. */
+  /** The maximum number of shards for each dataset. A value of 0 is treated as 1. */
   readonly datasetShards: number;
   readonly balancing: LoadBalancing;
 }
 
-/** `fingerprint` keeps a series in one shard; `round-robin` spreads even a single busy series. */
+/**
+ * How profiles are distributed among a dataset's shards. With `fingerprint`, each series always
+ * goes to the same shard. With `round-robin`, even a single busy series is spread across shards.
+ */
 export type LoadBalancing = "fingerprint" | "round-robin";
 
 export interface Placement {
-  /** At least 1. The shard number does not depend on which writer receives the profiles. */
+  /**
+   * The shard number, starting at 1. It stays the same no matter which writer ends up receiving the
+   * profiles.
+   */
   readonly shard: number;
-  /** Slots, preferred first: those of the dataset, then of the tenant, then all others. */
+  /**
+   * The writer slots to try, in order of preference. The dataset's slots come first, then the
+   * tenant's remaining slots, and then all other slots.
+   */
   readonly slots: readonly number[];
 }
 
@@ -38,15 +50,19 @@ export function hashKey(text: string): bigint {
 }
 
 /**
- * Places a profile in three steps. The tenant's hash selects a window of consecutive slots. The
- * dataset's hash selects a smaller window within it. The fingerprint or a random number selects a
- * slot of that window. Windows that reach the end continue at the start.
+ * Chooses the shard and the writer slots for a profile, in three steps:
  *
- * @param slotCount - at least 1.
- * @param randomUnit - uniform in `[0, 1)`. Only used for `round-robin`.
- * @param maxSlots - number of slots to return, at least 1. Default: all.
- * @remarks The result must never change: if distributors placed profiles differently, series would
- * be spread over several shards.
+ * 1. The tenant's hash selects a window of consecutive slots.
+ * 2. The dataset's hash selects a smaller window within the tenant's window.
+ * 3. The fingerprint, or a random number, selects a slot within the dataset's window.
+ *
+ * Both windows wrap around at the end.
+ *
+ * @param slotCount - the total number of slots, at least 1.
+ * @param randomUnit - a uniform random number in `[0, 1)`. It is only used for `round-robin`.
+ * @param maxSlots - how many slots to return, at least 1. By default, all slots are returned.
+ * @remarks The algorithm must never change. If distributors disagreed about placement, a series
+ *   would end up in several shards.
  */
 export function place(
   key: PlacementKey,

@@ -1,6 +1,6 @@
 /** A segment writer found by service discovery. */
 export interface Writer {
-  /** Ends in a number that determines the order of writers, such as `segment-writer-10`. */
+  /** The writer's ID, such as `segment-writer-10`. Writers are sorted by the number at the end. */
   readonly id: string;
   readonly address: string;
 }
@@ -9,16 +9,18 @@ export interface Writer {
 export interface SlotTable {
   readonly writers: readonly Writer[];
   readonly slotCount: number;
-  /** `0 <= slot < slotCount`. */
+  /** Returns the writer that owns a slot, where `0 <= slot < slotCount`. */
   writerOf(slot: number): Writer;
 }
 
 /**
- * Assigns slots to writers. Writers are sorted by the number at the end of their ID, then by ID, so
- * adding the next writer does not change the order of the others. The slots are then shuffled with
- * a fixed seed, so that adding a slot moves at most one other.
+ * Assigns slots to writers so that few slots change owner when a writer is added. Writers are
+ * sorted by the number at the end of their ID, with the full ID breaking ties, so the next writer
+ * goes to the end of the list. The slots are then shuffled with a fixed seed, in such a way that
+ * each new slot displaces at most one existing slot.
  *
- * @param slotsPerWriter - each slot is a shard, which has its own open segment.
+ * @param slotsPerWriter - how many slots each writer owns. Each slot is a shard with its own open
+ *   segment.
  */
 export function slotTable(writers: readonly Writer[], slotsPerWriter = 1): SlotTable {
   const sorted = [...new Map(writers.map((writer) => [writer.id, writer])).values()].sort(compareWriters);
@@ -57,5 +59,8 @@ function shuffledIndexes(count: number): Uint32Array {
   return permutation;
 }
 
-/** Must never change: another seed would assign every shard to another writer. */
+/**
+ * This seed must never change, because a different seed would reshuffle all shards among the
+ * writers.
+ */
 const SHUFFLE_SEED = 0x9e3779b97f4a7c15n;

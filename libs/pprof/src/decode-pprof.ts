@@ -7,21 +7,22 @@ import { FunctionDecoder, LocationDecoder, MappingDecoder } from "./symbol-decod
 
 export interface DecodePprofOptions {
   /**
-   * Repairs profiles of old .NET agents: if no function has an id and there are as many functions
-   * as locations, each function gets the id of the location at the same position.
+   * Whether to repair profiles from old .NET agents, which omit function IDs. Each function gets
+   * the ID of the location at the same position. This is done only if no function has an ID and
+   * there are as many functions as locations.
    */
   readonly repairFunctionIds?: boolean;
-  /** Memory for the columns. Default: the heap. */
+  /** Where to allocate the decoded columns. Defaults to the heap. */
   readonly memory?: Memory;
 }
 
 /**
- * Decodes an uncompressed profile (`google.v1.Profile`) in one pass into typed arrays, without an
- * object per symbol or sample. Accepts packed and unpacked numbers, unknown fields, and 64-bit ids
- * in any order.
+ * Decodes an uncompressed profile (`google.v1.Profile`) into typed arrays. It makes a single pass
+ * and doesn't allocate an object per symbol or sample. It accepts packed and unpacked repeated
+ * fields, unknown fields, and 64-bit IDs in any order.
  *
- * Memory is bounded by the input, at about 20 bytes per input byte in the worst case. Messages with
- * more entries than a real profile of that size can have are refused.
+ * Decoding needs at most about 20 bytes of memory per input byte. A message is rejected if it has
+ * more entries than a real profile of its size could have.
  *
  * @throws {InvalidArgumentError} if the bytes are not a valid `google.v1.Profile`.
  */
@@ -132,8 +133,10 @@ class PprofDecoder {
   }
 
   /**
-   * @param before - the value so far. As in protobuf, a repeated message overwrites only the fields
-   * it contains.
+   * Decodes a `ValueType` message.
+   *
+   * @param before - the previous value, if the same field has already occurred. Following
+   *   protobuf's merge rules, the new message overwrites only the fields that it contains.
    */
   #readValueType(limit: number, before: PprofValueType | undefined): PprofValueType {
     const reader = this.#reader;

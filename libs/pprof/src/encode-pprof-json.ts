@@ -9,10 +9,13 @@ export function encodePprofJson(input: EncodePprofInput): Uint8Array<ArrayBuffer
   return new PprofJsonEncoder(new PprofTables(input)).encode();
 }
 
-/** Names of the flags of a mapping, from the lowest bit. */
+/** The JSON field name for each mapping flag, starting with the lowest bit. */
 const MAPPING_FLAGS = ["hasFunctions", "hasFilenames", "hasLineNumbers", "hasInlineFrames"];
 
-/** Members are written in the order of their field numbers. Empty lists are omitted. */
+/**
+ * Writes a profile as JSON. Fields appear in the order of their protobuf field numbers, and empty
+ * lists are omitted.
+ */
 class PprofJsonEncoder {
   readonly #tables: PprofTables;
   readonly #symbols: Symbols;
@@ -124,7 +127,10 @@ class PprofJsonEncoder {
     out.number("startLine", functions.startLine[index]!);
   }
 
-  /** Writes the members of the current object and closes it. */
+  /**
+   * Writes the type and unit into an object that the caller has opened, and then closes that
+   * object.
+   */
   #writeType({ type, unit }: TypeAndUnit): void {
     this.#out.number("type", this.#tables.textNumber(type));
     this.#out.number("unit", this.#tables.textNumber(unit));

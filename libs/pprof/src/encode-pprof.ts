@@ -5,9 +5,10 @@ import type { Symbols } from "@hearth/symbols";
 import { type EncodePprofInput, PprofTables, type TypeAndUnit } from "./pprof-tables.ts";
 
 /**
- * Encodes samples of one type as an uncompressed profile (`google.v1.Profile`). It contains only
- * symbols that the samples use, numbered from 1 in order of first use. Locations without a mapping
- * refer to an empty one, since pprof readers expect every location to have a mapping.
+ * Encodes samples of a single type as an uncompressed profile (`google.v1.Profile`). The output
+ * contains only the symbols that the samples use, numbered from 1 in order of first use. Locations
+ * without a mapping are given an empty mapping, because pprof readers expect every location to have
+ * one.
  */
 export function encodePprof(input: EncodePprofInput): Uint8Array<ArrayBuffer> {
   return new PprofEncoder(new PprofTables(input)).encode();

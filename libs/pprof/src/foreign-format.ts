@@ -9,20 +9,25 @@
 import { unmarkedCompression } from "./unmarked-compression.ts";
 
 export interface ForeignFormat {
-  /** Completes the sentence "it looks like …". */
+  /** A description of the format, worded to follow "it looks like" in an error message. */
   readonly name: string;
-  /** Tells the user what to do, as an imperative. */
+  /**
+   * An instruction that tells the user how to fix the problem, such as "convert it to pprof first".
+   */
   readonly remedy: string;
 }
 
 type Rule = readonly [pattern: RegExp, name: string, remedy: string];
 
-/** Number of bytes to examine. They must include the signature of tar, at offset 257. */
+/**
+ * How many bytes to examine at the start of the input. This must be enough to cover the tar
+ * signature at offset 257.
+ */
 const HEAD_BYTES = 1024;
-/** Maximum length of the quoted beginning of a text. */
+/** The maximum number of characters of unrecognized text that we quote in an error message. */
 const QUOTED_CHARACTERS = 60;
 
-/** `name` of an OpenTelemetry export in protobuf. */
+/** The format name that is reported for a protobuf-encoded OpenTelemetry export. */
 export const OTLP_EXPORT = "an OpenTelemetry export";
 
 const RECOMPRESS = "send the profile uncompressed, or compressed with gzip";
@@ -33,7 +38,10 @@ const NO_DEBUG = "request the profile without the debug parameter";
 const LEGACY = "convert it with 'pprof -proto'";
 const CHECK_SOURCE = "check where the profile was read from: a proxy or a login page may have answered";
 
-/** Patterns match bytes: each character stands for one byte. */
+/**
+ * Rules for recognizing binary formats. The input is decoded as Latin-1, so each character in a
+ * pattern matches exactly one byte.
+ */
 const BINARY: readonly Rule[] = [
   [/^\x1f(?:\xef\xbf\xbd|\xc2\x8b)\x08/, "gzip data that was read as text", KEEP_BYTES],
   [/^\x1f\x8b/, "gzip data that is damaged or truncated", "send the complete file, as bytes"],
@@ -42,7 +50,8 @@ const BINARY: readonly Rule[] = [
   [/^\xfd7zXZ\0/, "data compressed with xz", RECOMPRESS],
   [/^BZh[1-9]/, "data compressed with bzip2", RECOMPRESS],
   [/^\xff\x06\0\0sNaPpY/, "data compressed with Snappy", RECOMPRESS],
-  // Unframed Snappy: the size, then a literal with the first sample type.
+  // Unframed Snappy has no signature. We match its length prefix, followed by a Snappy literal that
+  // starts with the profile's first sample type.
   [
     /^[\x80-\xff]{0,3}[\0-\x7f](?:[^]|\xf0[^]|\xf4[^]{2})\n[\0-\x0f]\x08/,
     "data compressed with Snappy",
@@ -65,7 +74,8 @@ const BINARY: readonly Rule[] = [
   [/^(?:\x7fELF|[\xce\xcf]\xfa\xed\xfe|MZ\x90)/, "an executable", "send a profile of it instead"],
   [/^(?:\x89PNG|\xff\xd8\xff|GIF8|%PDF-)/, "an image or document", "send the profile it was made from"],
   [
-    // The words 0, 3 and 0, of 8 or 4 bytes in either byte order.
+    // The header starts with the integers 0, 3 and 0. They may be 4 or 8 bytes wide, and in either
+    // byte order.
     /^(?:\0{8}\x03\0{15}|\0{15}\x03\0{8}|\0{4}\x03\0{7}|\0{7}\x03\0{4})/,
     "a CPU profile in the legacy gperftools format",
     LEGACY,
@@ -81,7 +91,7 @@ const BINARY: readonly Rule[] = [
     "UTF-16 text, such as PowerShell's '>' writes",
     "let the tool write the file itself",
   ],
-  // U+FFFD replaces bytes that are not valid text.
+  // Look for the replacement character U+FFFD, which appears when binary data is decoded as text.
   [/^\n[^]*\xef\xbf\xbd/, "binary data that was read as text", KEEP_BYTES],
 ];
 
@@ -136,7 +146,10 @@ const TEXT: readonly Rule[] = [
   [/^(?:#[^\n]*\n\s*)*(?:[^\n]*\S[ \t][\d,]+\r?\n)*[^\n]*\S[ \t][\d,]+\s*$/, "folded stacks", CONVERT],
 ];
 
-/** @returns `undefined` if no format is recognized; the input may be damaged pprof. */
+/**
+ * Tries to identify the format of input that failed to decode as pprof. Returns `undefined` if no
+ * format matches, in which case the input may simply be a damaged pprof profile.
+ */
 export function recognizeForeignFormat(bytes: Uint8Array): ForeignFormat | undefined {
   const head = Buffer.from(bytes.buffer, bytes.byteOffset, Math.min(bytes.length, HEAD_BYTES));
   return (
@@ -154,7 +167,7 @@ function recognizeCompressed(bytes: Uint8Array): ForeignFormat | undefined {
 function recognizeText(text: string | undefined): ForeignFormat | undefined {
   if (text === undefined) return undefined;
   if (/^(?:\{|\[\s*[[{"\d])/.test(text)) return recognize(JSON_TEXT, text);
-  // Drops the last line, which may be truncated.
+  // If we have only the start of the input, drop the last line, because it may be incomplete.
   const lines = text.length < HEAD_BYTES ? text : text.slice(0, text.lastIndexOf("\n") + 1) || text;
   const [firstLine = ""] = text.split(/\r?\n/, 1);
   const quoted =
@@ -167,9 +180,10 @@ function recognizeText(text: string | undefined): ForeignFormat | undefined {
   );
 }
 
-/** Returns `undefined` if the bytes are not printable UTF-8 text. */
+/** Decodes the bytes as UTF-8, or returns `undefined` if they are not printable text. */
 function textOf(head: Buffer): string | undefined {
-  // The last character may be truncated, which decodes to U+FFFD.
+  // `head` may end in the middle of a character, which then decodes to U+FFFD. Remove a trailing
+  // U+FFFD so that we don't mistake the text for binary data.
   const text = head
     .toString("utf8")
     .replace(/^\ufeff/, "")

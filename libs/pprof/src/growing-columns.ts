@@ -5,7 +5,7 @@ import type { WireReader } from "@hearth/protobuf-wire";
 const TWO_32 = 2 ** 32;
 const MIN_CAPACITY = 64;
 
-/** A growing column of 32-bit numbers. */
+/** A growable column of unsigned 32-bit integers. */
 export class Uint32Builder {
   readonly #memory: Memory;
   #items: Uint32Array;
@@ -21,7 +21,7 @@ export class Uint32Builder {
     this.#items[this.count++] = item;
   }
 
-  /** Returns the items as a view. */
+  /** Returns a view of the items, without copying them. */
   finish(): Uint32Array {
     return this.#items.subarray(0, this.count);
   }
@@ -32,8 +32,8 @@ export class Uint32Builder {
 }
 
 /**
- * A growing column of unsigned 64-bit numbers. The upper halves are allocated once a number needs
- * them.
+ * A growable column of unsigned 64-bit integers, stored as two arrays of 32-bit halves. The array
+ * of upper halves is allocated only when a value doesn't fit in 32 bits.
  */
 export class Uint64Builder {
   readonly #memory: Memory;
@@ -122,9 +122,9 @@ export class Uint64Builder {
 }
 
 /**
- * A growing column of signed 64-bit numbers, in the form of an `ExactColumn`. A negative number has
- * a negative low part (`-2^52 <= low < 0`) and a high part of at most 0. The low part alone thus
- * shows the sign.
+ * A growable column of signed 64-bit integers. As in an `ExactColumn`, each value is stored as
+ * `high * 2^52 + low`. For a negative value, `low` is always negative (`-2^52 <= low < 0`) and
+ * `high` is at most 0, so checking `low` is enough to tell the sign.
  */
 export class Int64Builder {
   readonly #memory: Memory;
@@ -169,7 +169,9 @@ export class Int64Builder {
     if (high < 0x10_00_00) {
       this.#low[this.count++] = high * TWO_32 + low;
     } else if (high >= 0x80_00_00_00) {
-      // The complement is the absolute value minus one; adding one makes the low part at least 1.
+      // The value is negative, so we get its magnitude by inverting the bits and adding one. We add
+      // the one to the low part without carrying, so that the low part is never zero and can hold
+      // the sign.
       const complement = ~high >>> 0;
       this.#storeParts(-(complement >>> 20), -((complement & 0x0f_ff_ff) * TWO_32 + (~low >>> 0) + 1));
     } else {
@@ -190,7 +192,7 @@ export class Int64Builder {
   }
 }
 
-/** Returns one value of a column from {@link Int64Builder}, which may be negative. */
+/** Returns the signed value at `index` in a column built by {@link Int64Builder}. */
 export function int64ToBigInt(column: ExactColumn, index: number): bigint {
   const low = column.low[index]!;
   return BigInt(column.high?.[index] ?? 0) * BigInt(WORD) + BigInt(low);

@@ -2,35 +2,44 @@ import { gunzipSync } from "node:zlib";
 
 import { InvalidArgumentError } from "@hearth/errors";
 
-/** Highest compression ratio of deflate. A trailer that claims a higher one is wrong. */
+/**
+ * The highest compression ratio that deflate can achieve. If the size in a gzip trailer implies a
+ * higher ratio, that size must be wrong.
+ */
 const MAX_DEFLATE_RATIO = 1032;
-/** zlib needs room after the last byte to recognize the end of the stream. */
+/**
+ * Extra space at the end of the output buffer. zlib needs some room after the last byte to detect
+ * the end of the stream.
+ */
 const SLACK_BYTES = 64;
 const MIN_MEMBER_BYTES = 18;
 
 /**
- * Maximum size that gzip adds to incompressible data: five bytes per block, and a header with a
- * file name.
+ * How much larger than its content we allow a gzip stream to be. For incompressible data, gzip adds
+ * five bytes per block, plus a header that may include a file name.
  */
 export const MAX_GZIP_OVERHEAD_BYTES = 64 * 1024;
 
 /** The uncompressed profile exceeds the tenant's size limit. */
 export class ProfileTooLargeError extends InvalidArgumentError {}
 
-/** Compressed data is damaged or compressed twice. The message says how to send it. */
+/**
+ * Thrown when a profile's gzip data is damaged, or when the profile was compressed twice. The
+ * message tells the client how to fix the upload.
+ */
 export class GzipError extends InvalidArgumentError {}
 
 /**
- * Decompresses a body that may be gzip, with one or several members, up to a size limit. A body
- * without a valid gzip header is returned unchanged.
+ * Decompresses a body if it is gzipped, and enforces a size limit. Concatenated gzip streams are
+ * supported. A body without a valid gzip header is returned unchanged.
  *
- * Synchronous, for worker threads: the asynchronous version would use the thread pool once per
- * chunk.
+ * This function is synchronous and meant for worker threads. We avoid zlib's asynchronous API
+ * because it makes a round trip to the thread pool for every chunk.
  *
- * @param limit - `maxSizeBytes` is the largest result allowed, above 0. It also applies to
- * uncompressed bodies.
+ * @param limit - `maxSizeBytes` is the maximum size of the result, and must be positive. It also
+ *   applies to uncompressed bodies.
  * @throws {ProfileTooLargeError} if the result exceeds the limit.
- * @throws {GzipError} if the stream is damaged, or if the result is gzip again.
+ * @throws {GzipError} if the stream is damaged, or if the decompressed data is itself gzipped.
  */
 export function gunzipBounded(bytes: Uint8Array, limit: { readonly maxSizeBytes: number }): Uint8Array {
   const { maxSizeBytes } = limit;
@@ -45,7 +54,8 @@ export function gunzipBounded(bytes: Uint8Array, limit: { readonly maxSizeBytes:
 }
 
 /**
- * Whether the bytes begin with a gzip header (RFC 1952 §2.3) for deflate, the only method defined.
+ * Returns whether the bytes start with a valid gzip header (RFC 1952 §2.3). The header must specify
+ * deflate, which is the only compression method that the RFC defines.
  */
 export function isGzip(bytes: Uint8Array): boolean {
   return (
@@ -58,8 +68,8 @@ export function isGzip(bytes: Uint8Array): boolean {
 }
 
 /**
- * Decompresses gzip without checking the content. See {@link gunzipBounded} for the limit and the
- * errors.
+ * Removes one layer of gzip compression, without checking whether the result is gzipped too. See
+ * {@link gunzipBounded} for the size limit and the errors.
  */
 export function gunzipOnce(
   bytes: Uint8Array,
@@ -85,8 +95,9 @@ function damaged(bytes: Uint8Array, cause: unknown): GzipError {
 }
 
 /**
- * Size of the last member according to the trailer. Since the sender may have set it to anything,
- * it only determines the size of a buffer.
+ * Estimates the uncompressed size from the gzip trailer, which records the size of the last gzip
+ * member. The sender can put any value there, so we cap it and use it only to size the output
+ * buffer.
  */
 function expectedSizeBytes(bytes: Uint8Array, maxSizeBytes: number): number {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);

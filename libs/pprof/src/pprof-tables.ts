@@ -5,7 +5,7 @@ import type { Symbols } from "@hearth/symbols";
 
 export interface EncodePprofInput {
   readonly symbols: Symbols;
-  /** Index of the stack trace of each sample. */
+  /** Each sample's stack trace, as an index into `symbols.stacktraces`. */
   readonly stacktraces: Uint32Array;
   /** Value of each sample. */
   readonly values: ExactColumn;
@@ -22,20 +22,25 @@ export interface TypeAndUnit {
   readonly unit: string;
 }
 
-/** Numbers the entries of a table in order of first use. */
+/** Assigns consecutive numbers to a table's entries in the order they are first used. */
 class Numbering {
   readonly #numbers: Uint32Array;
-  /** Indexes of the numbered entries, in order. */
+  /** The table indexes of the entries used so far, in the order they were numbered. */
   readonly entries: number[] = [];
   readonly #first: number;
 
-  /** @param first - number of the first entry, at least 1. */
+  /**
+   * Creates a numbering for a table with `count` entries. Numbers start at `first`, which must be
+   * at least 1.
+   */
   constructor(count: number, first: number) {
     this.#numbers = new Uint32Array(count);
     this.#first = first;
   }
 
-  /** Returns the number of an entry, and assigns one on first use. */
+  /**
+   * Returns the number assigned to an entry, assigning the next free number if the entry is new.
+   */
   numberOf(index: number): number {
     return this.#numbers[index]! || this.#add(index);
   }
@@ -48,9 +53,9 @@ class Numbering {
 }
 
 /**
- * The tables of a profile to be encoded in any format. They contain only symbols that the samples
- * use, numbered in order of first use; locations, mappings and functions start at 1. Immutable once
- * constructed.
+ * The lookup tables that the binary and JSON pprof encoders write out. They contain only the
+ * symbols that the samples use, numbered in order of first use. Location, mapping and function
+ * numbers start at 1. The tables don't change after construction.
  */
 export class PprofTables {
   readonly input: EncodePprofInput;
@@ -58,8 +63,8 @@ export class PprofTables {
   readonly functions: Numbering;
   readonly locations: Numbering;
   /**
-   * Strings that do not come from the symbols. In the string table they follow the empty string and
-   * precede those of the symbols.
+   * The output indexes of strings that are not symbols, such as the sample type. In the output's
+   * string table, these strings come right after the empty string and before all symbol strings.
    */
   readonly #texts = new Map<string, number>();
   readonly #strings: Numbering;
@@ -76,24 +81,27 @@ export class PprofTables {
     this.#numberSymbols(input);
   }
 
-  /** Returns the number of a string that does not come from the symbols, such as a sample type. */
+  /** Returns the output index of a string that is not a symbol, such as the sample type. */
   textNumber(text: string): number {
     return this.#texts.get(text) ?? 0;
   }
 
-  /** Returns the number in the output for string `index` of the symbols. */
+  /** Translates a string index in the input symbols to an index in the output's string table. */
   stringNumber(index: number): number {
     return index === 0 ? 0 : this.#strings.numberOf(index);
   }
 
-  /** Returns the number of a function of the symbols. Function 0 means "none". */
+  /**
+   * Translates a function index in the input symbols to its ID in the output. Index 0 means "no
+   * function" and stays 0.
+   */
   functionNumber(index: number): number {
     return index === 0 ? 0 : this.functions.numberOf(index);
   }
 
   /**
-   * All strings in order of their numbers, as UTF-8. Invalid bytes become U+FFFD, since readers
-   * refuse invalid UTF-8.
+   * Yields the entries of the output's string table, in order. Invalid bytes are replaced with
+   * U+FFFD, because pprof readers reject invalid UTF-8.
    */
   *strings(): Iterable<Uint8Array> {
     yield new Uint8Array(0);

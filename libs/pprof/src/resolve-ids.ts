@@ -2,19 +2,21 @@ import { finish, mix } from "@hearth/symbols";
 
 import { UNKNOWN } from "./pprof-profile.ts";
 
-/** 64-bit ids, split into lower and upper halves. `high` may be absent. */
+/**
+ * A column of 64-bit IDs, split into 32-bit halves. `high` is undefined if all IDs fit in 32 bits.
+ */
 export interface IdColumn {
   readonly low: Uint32Array;
   readonly high: Uint32Array | undefined;
 }
 
 /**
- * Replaces ids by the numbers of their entries.
+ * Replaces each ID in `references` with the index of the table entry that has this ID.
  *
- * @param ids - id of each entry. Entry 0 is the empty one and has the id 0. If entries share an id,
- * the last one wins.
- * @param references - ids to look up. `low` is overwritten with the results: 0 stays 0, and an id
- * that does not exist becomes `UNKNOWN`.
+ * @param ids - the ID of each table entry. Entry 0 is an empty placeholder with ID 0. If several
+ *   entries have the same ID, the last entry wins.
+ * @param references - the IDs to look up. The results overwrite `references.low`. ID 0 stays 0, and
+ *   a nonexistent ID becomes `UNKNOWN`.
  */
 export function resolveIds(ids: IdColumn, references: IdColumn): void {
   const count = ids.low.length;
@@ -24,7 +26,7 @@ export function resolveIds(ids: IdColumn, references: IdColumn): void {
   resolveHashed(ids, references);
 }
 
-/** Whether the id of each entry equals its number, as in nearly every profile. */
+/** Returns whether each entry's ID equals its index, which is the case in nearly every profile. */
 function isSequence({ low, high }: IdColumn): boolean {
   if (high !== undefined) return false;
   for (let index = 1; index < low.length; index++) {
@@ -59,7 +61,10 @@ function maximum(items: Uint32Array): number {
   return max;
 }
 
-/** Open addressing with linear probing. Slots hold entry numbers, 0 if free. */
+/**
+ * Resolves arbitrary IDs through a hash table with linear probing. Each slot holds an entry index,
+ * or 0 if the slot is free.
+ */
 function resolveHashed(ids: IdColumn, references: IdColumn): void {
   const slots = freeSlots(ids);
   for (let entry = 1; entry < ids.low.length; entry++) {
@@ -76,12 +81,12 @@ function resolveHashed(ids: IdColumn, references: IdColumn): void {
   }
 }
 
-/** Allocates at least twice as many slots as there are ids. */
+/** Allocates an empty hash table with at least twice as many slots as there are IDs. */
 function freeSlots({ low }: IdColumn): Uint32Array {
   return new Uint32Array(2 ** (33 - Math.clz32(low.length)));
 }
 
-/** Returns the slot of the id, or the free slot where it belongs. */
+/** Returns the slot that holds the given ID, or the free slot where the ID should be inserted. */
 function findSlot(slots: Uint32Array, ids: IdColumn, low: number, high: number): number {
   const mask = slots.length - 1;
   let slot = finish(mix(mix(0, low), high)) & mask;
@@ -92,7 +97,7 @@ function findSlot(slots: Uint32Array, ids: IdColumn, low: number, high: number):
   }
 }
 
-/** Whether any entry other than entry 0 has the id 0. */
+/** Returns whether any entry has a zero ID, not counting the placeholder at index 0. */
 export function hasZeroId({ low, high }: IdColumn): boolean {
   for (let entry = low.indexOf(0, 1); entry > 0; entry = low.indexOf(0, entry + 1)) {
     if (high === undefined || high[entry] === 0) return true;
@@ -101,8 +106,8 @@ export function hasZeroId({ low, high }: IdColumn): boolean {
 }
 
 /**
- * Returns the first id that two entries share, which makes references to it ambiguous. The id 0
- * does not count.
+ * Returns the first nonzero ID that occurs more than once, or `undefined` if there is none.
+ * References to such an ID are ambiguous.
  */
 export function repeatedId(ids: IdColumn): bigint | undefined {
   if (isSequence(ids)) return undefined;

@@ -28,11 +28,16 @@ export class SampleDecoder {
     this.#labelText = new Uint32Builder(memory);
     this.#labelNumber = new Int64Builder(memory);
     this.#labelNumberUnit = new Uint32Builder(memory);
-    // Stack traces take about a tenth of the bytes of a profile.
+    // Estimate the capacity from the input size, since stack traces typically make up about a tenth
+    // of a profile.
     this.#location = new Uint64Builder(memory, Math.max(1024, reader.bytes.length >>> 3));
   }
 
-  /** @param locationIds - id of each location, to resolve references from samples. */
+  /**
+   * Resolves the samples' location IDs to entry numbers and returns the finished columns.
+   *
+   * @param locationIds - the ID of each entry in the location table.
+   */
   finish(locationIds: IdColumn): { samples: PprofSamples; labels: PprofLabels } {
     resolveIds(locationIds, this.#location);
     return {

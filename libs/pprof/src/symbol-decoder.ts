@@ -61,7 +61,12 @@ export class MappingDecoder {
     this.#append(numbers, { filename, buildId, flags });
   }
 
-  /** @param numbers - id, start, limit and offset, each as low and high half. */
+  /**
+   * Appends one mapping to the columns.
+   *
+   * @param numbers - the mapping's ID, start, limit and offset. Each takes two elements: its low 32
+   *   bits, followed by its high 32 bits.
+   */
   #append(numbers: readonly number[], mapping: { filename: number; buildId: number; flags: number }): void {
     const wide = [this.#id, this.#start, this.#limit, this.#offset];
     for (const [index, column] of wide.entries()) column.append(numbers[2 * index]!, numbers[2 * index + 1]!);
@@ -281,8 +286,9 @@ export class FunctionDecoder {
   }
 
   /**
-   * If no function has an id and there are as many functions as locations, each function gets the
-   * id of the location at the same position.
+   * Fills in the function IDs that old .NET agents omit, by giving each function the ID of the
+   * location at the same position. This is done only if no function has an ID and there are as many
+   * functions as locations.
    */
   repairIds(locationIds: IdColumn): void {
     const { low, high } = this.#id;

@@ -1,16 +1,17 @@
 import { brotliDecompressSync, constants, inflateRawSync } from "node:zlib";
 
 /**
- * Size of the sample that is decompressed. It is large enough that random data is hardly ever
- * mistaken for compressed data.
+ * How many bytes we try to decompress from the start of the input. With this many, random data is
+ * very unlikely to be mistaken for compressed data.
  */
 const HEAD_BYTES = 1024;
 const MIN_BYTES = 32;
 const MAX_OUTPUT_BYTES = 1 << 20;
 
 /**
- * Recognizes compression formats without a signature by decompressing the beginning. Data in any
- * other format fails to decompress, or comes out shorter than it went in.
+ * Detects Brotli and raw deflate data. These formats have no magic number, so we try to decompress
+ * the start of the input. We report a match if this succeeds and the output is at least as long as
+ * the input.
  */
 export function unmarkedCompression(bytes: Uint8Array): string | undefined {
   const head = bytes.subarray(0, HEAD_BYTES);

@@ -14,7 +14,7 @@ const string = fc.oneof(
   fc.uint8Array({ maxLength: 4 }),
 );
 
-/** Rows of a table with the given columns, without the empty entry 0. */
+/** Generates random rows for a table with the given columns. The empty entry 0 is not included. */
 function table<K extends string>(
   names: readonly K[],
   value: fc.Arbitrary<number>,

@@ -9,8 +9,9 @@ const texts = ["", "leaf", "main", "main.go", "/bin/app", "unused", "größe"];
 const encoded = texts.map((text) => new TextEncoder().encode(text));
 
 /**
- * Two functions in `main.go`, and an unused one. Location 1 has both (inlined), location 2 has one,
- * location 3 is unused.
+ * Test symbols with two functions in `main.go` and a third function that is unused. Location 1
+ * contains both functions from `main.go`, one inlined into the other. Location 2 contains a single
+ * function, and location 3 is unused.
  */
 const symbols: Symbols = {
   strings: {

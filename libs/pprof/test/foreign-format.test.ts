@@ -9,7 +9,9 @@ const pprof = Buffer.from(
     samples: [{ stack: ["work", "main"], values: [200] }],
   }),
 );
-/** Incompressible data as Snappy encodes it, without framing. */
+/**
+ * Wraps bytes in a single unframed Snappy literal, which is how Snappy encodes incompressible data.
+ */
 const snappyLiteral = (bytes: Buffer): Buffer =>
   Buffer.concat([Buffer.of((bytes.length & 127) | 128, bytes.length >> 7, 0xf0, bytes.length - 1), bytes]);
 const words = (size: 4 | 8, ...values: number[]): Buffer => {

@@ -3,12 +3,12 @@ import { decodePprof, gunzipBounded } from "@hearth/pprof";
 import type { Random } from "@hearth/runtime";
 
 /**
- * Decodes mutated profiles, and checks that decoding terminates and throws nothing but a
- * `DomainError`.
+ * Decodes randomly mutated profiles. Each attempt must either succeed or throw a `DomainError`, and
+ * must never hang.
  *
- * @param corpus - complete bodies, compressed or not.
- * @returns the number of refused bodies.
- * @throws any other error that decoding threw.
+ * @param corpus - the complete request bodies to mutate, which may be gzipped.
+ * @returns the number of bodies that the decoder rejected.
+ * @throws any unexpected error from the decoder.
  */
 export function fuzzDecodePprof(options: {
   readonly corpus: readonly Uint8Array[];
@@ -50,8 +50,8 @@ function edit(bytes: Uint8Array, random: Random): Uint8Array {
     case 3:
       return Buffer.concat([before, anyBytes(length, random), bytes.subarray(at)]);
     default:
-      // Changing one byte is the most frequent edit. It rarely makes the lengths of messages
-      // invalid, so the decoder reads more of the body.
+      // We replace a single byte more often than we make the other edits. This usually leaves the
+      // protobuf length prefixes valid, so the decoder gets further into the body.
       return Buffer.concat([before, anyBytes(1, random), bytes.subarray(at + 1)]);
   }
 }

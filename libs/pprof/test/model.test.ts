@@ -7,7 +7,10 @@ import fc from "fast-check";
 import { fixtures } from "./fixtures.ts";
 import { toPlainProfile, type PlainProfile } from "./plain-profile.ts";
 
-/** A slow, obvious model: generated classes, and a map for each table. */
+/**
+ * A slow but simple reference implementation of the decoder. It starts from the generated protobuf
+ * message and resolves IDs with one `Map` per table.
+ */
 function modelProfile(message: Profile): PlainProfile {
   const mappings = numbering(message.mapping);
   const locations = numbering(message.location);

@@ -1,6 +1,9 @@
 import { int64ToBigInt, type PprofProfile } from "@hearth/pprof";
 
-/** A decoded profile as plain objects. References are entry numbers, as in `PprofProfile`. */
+/**
+ * A decoded profile represented as plain objects. As in `PprofProfile`, references use entry
+ * numbers rather than the original IDs.
+ */
 export interface PlainProfile {
   readonly strings: readonly string[];
   readonly sampleTypes: readonly { readonly type: number; readonly unit: number }[];

@@ -2,20 +2,23 @@ import { invariant } from "@hearth/errors";
 import { ColumnReader } from "./encode-profile-columns.ts";
 import { readFingerprints } from "./encode-series.ts";
 
-/** The part of encoded columns that can be read without decoding the rest. */
+/**
+ * The metadata at the start of encoded profile columns, which can be read without decoding
+ * everything.
+ */
 export interface ColumnsHead {
   /** Fingerprint of each series. */
   readonly fingerprints: readonly bigint[];
   /** Time of the first row in Unix milliseconds; undefined if there are no rows. */
   readonly timeMs: number | undefined;
-  /** Profile id of the first row: 16 bytes that share memory with the encoded columns. */
+  /** The 16-byte profile ID of the first row. It is a view into the encoded bytes, not a copy. */
   readonly profileId: Uint8Array;
 }
 
 /**
- * Reads only the beginning of encoded columns; samples and symbols stay untouched.
+ * Reads the metadata at the start of encoded profile columns, without decoding samples or symbols.
  *
- * @throws {DataLossError} if the bytes are not encoded columns.
+ * @throws {DataLossError} if the encoding is invalid.
  */
 export function readColumnsHead(bytes: Uint8Array): ColumnsHead {
   const reader = new ColumnReader(bytes.byteOffset % 8 === 0 ? bytes : new Uint8Array(bytes));
@@ -27,11 +30,12 @@ export function readColumnsHead(bytes: Uint8Array): ColumnsHead {
 }
 
 /**
- * Returns the profile ids of encoded columns, 16 bytes per row. The result shares memory with the
- * columns, so changing it changes them.
+ * Returns the profile IDs in encoded profile columns, 16 bytes per row. The result is a view into
+ * `bytes`, so callers can modify the IDs in place.
  *
- * @param bytes - aligned to 8 bytes, as `encodeProfileColumns` returns them.
- * @throws {DataLossError} if the bytes are not encoded columns.
+ * @param bytes - the encoded columns. They must be 8-byte aligned, like the output of
+ *   `encodeProfileColumns`.
+ * @throws {DataLossError} if the encoding is invalid.
  */
 export function profileIdsIn(bytes: Uint8Array): Uint8Array {
   invariant(bytes.byteOffset % 8 === 0, "encoded columns must be aligned to 8 bytes");

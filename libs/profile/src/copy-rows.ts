@@ -4,19 +4,19 @@ import type { KeptRows } from "./kept-rows.ts";
 import type { RowColumns, SampleColumns } from "./profile-columns.ts";
 import { SampleOrder } from "./sample-order.ts";
 
-/** Columns from which a merge takes rows. */
+/** The rows and samples of one input to a merge. */
 export interface RowSource {
   readonly rows: RowColumns;
   readonly samples: SampleColumns;
-  /** Number of each stack trace in the merged symbols. */
+  /** Maps this input's stack trace indexes to indexes in the merged symbols. */
   readonly stacktraces: Uint32Array;
 }
 
 /**
- * Copies rows with their samples from several sources into one set of columns.
+ * Copies rows and their samples from several sources into one set of columns.
  *
- * @param order - indexes into `kept`, in the order of the result.
- * @param rank - position of each series in the result.
+ * @param order - the rows to copy, as indexes into `kept`, in output order.
+ * @param rank - maps each series number in `kept` to its index in the output.
  */
 export function copyRows(
   sources: readonly RowSource[],
@@ -68,8 +68,8 @@ export function copyRows(
 }
 
 /**
- * Copies samples row by row, with new stack trace numbers. Sorts them by stack trace, which makes
- * the stored column smaller.
+ * Copies samples one row at a time, translating their stack trace indexes to the merged symbols.
+ * Each row's samples are sorted by stack trace, because a sorted column takes less space to store.
  */
 class SampleCopy {
   readonly #count: number;
@@ -79,7 +79,7 @@ class SampleCopy {
   readonly #traceId: Uint8Array | undefined;
   readonly #order: SampleOrder;
   readonly #memory: Memory;
-  /** New stack trace numbers of the current row. */
+  /** A scratch buffer for the translated stack trace indexes of the row being copied. */
   #numbers: Uint32Array;
 
   constructor(count: number, sources: readonly RowSource[], memory: Memory) {
@@ -110,7 +110,10 @@ class SampleCopy {
     };
   }
 
-  /** @returns whether the new numbers are in ascending order. */
+  /**
+   * Translates a row's stack trace indexes and stores them in `#numbers`. Returns whether they are
+   * already in ascending order.
+   */
   #renumber({ samples, stacktraces }: RowSource, first: number, end: number): boolean {
     if (this.#numbers.length < end - first) this.#numbers = this.#memory.uint32(2 * (end - first));
     const numbers = this.#numbers;
@@ -156,7 +159,10 @@ function copyIds(
   }
 }
 
-/** Copies exact integers. The high column is allocated only when a value needs it. */
+/**
+ * Builds an `ExactColumn` by copying values from other columns. The `high` array is allocated only
+ * when a value is large enough to need it.
+ */
 class ExactCopy {
   readonly #low: Float64Array;
   readonly #memory: Memory;

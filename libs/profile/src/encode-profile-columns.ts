@@ -15,7 +15,7 @@ import type { ProfileColumns, RowColumns, SampleColumns } from "./profile-column
  * This encoding is never stored; blocks have a different format.
  */
 
-/** "HPC1" */
+/** The magic number at the start of the encoding. Its bytes spell "HPC1" in ASCII. */
 const MAGIC = 0x31435048;
 
 type Column = Uint8Array | Uint32Array | Int32Array | Float64Array;
@@ -47,17 +47,19 @@ export function encodeProfileColumns(columns: ProfileColumns): Uint8Array<ArrayB
   return bytes;
 }
 
-/** Allocates a separate buffer without zeroing it, because the caller overwrites all of it. */
+/** Allocates an unpooled buffer. We skip zeroing it, because the caller overwrites every byte. */
 function unfilled(size: number): Uint8Array<ArrayBuffer> {
   const { buffer } = Buffer.allocUnsafeSlow(size);
   return new Uint8Array(buffer);
 }
 
 /**
- * Decodes columns and checks them completely: afterwards, every index is in range. The columns
- * share memory with `bytes`, unless `bytes` is not aligned to 8 bytes and must be copied.
+ * Decodes and fully validates profile columns, so callers can rely on every index being in range.
+ * The returned columns are views into `bytes`. If `bytes` is not 8-byte aligned, it is copied
+ * first.
  *
- * @throws {DataLossError} with the first problem found.
+ * @throws {DataLossError} if the columns are invalid. The message describes the first problem
+ *   found.
  */
 export function decodeProfileColumns(bytes: Uint8Array): ProfileColumns {
   const aligned = bytes.byteOffset % 8 === 0 ? bytes : new Uint8Array(bytes);
@@ -75,7 +77,8 @@ export function decodeProfileColumns(bytes: Uint8Array): ProfileColumns {
 }
 
 /**
- * Lists every column in the order of the encoding. The functions below read them in the same order.
+ * Lists all columns in the order they are encoded. This order must match `readRows`, `readSamples`
+ * and `readSymbols`.
  */
 function columnsOf({ series, rows, samples, symbols }: ProfileColumns): readonly Column[] {
   const { strings, mappings, functions, locations, lines, stacktraces } = symbols;
@@ -242,7 +245,7 @@ function checkLength(name: string, actual: number, expected: number): void {
   }
 }
 
-/** Reads the columns in order. */
+/** Reads the output of `encodeProfileColumns`, one column at a time. */
 export class ColumnReader {
   readonly #bytes: Uint8Array;
   readonly #lengths: Uint32Array;

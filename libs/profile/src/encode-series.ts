@@ -2,12 +2,14 @@ import { DataLossError } from "@hearth/errors";
 import type { Label, Labels } from "@hearth/labels";
 import type { Series } from "./profile-columns.ts";
 
-// By default, a leading byte order mark is removed, which would make different labels equal.
+// `ignoreBOM` preserves a leading byte order mark. By default, the decoder strips the mark, so two
+// different labels could decode to the same string.
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
- * Encodes series as `u64 fingerprint, u32 label count`, followed by `u32 length` and the bytes of
- * each name and value. All numbers are little-endian.
+ * Encodes a list of series. Each series starts with a u64 fingerprint and a u32 label count. The
+ * label names and values follow, each written as a u32 length and its UTF-8 bytes. All numbers are
+ * little-endian.
  */
 export function encodeSeries(series: readonly Series[]): Uint8Array {
   const bytes = Buffer.allocUnsafe(series.reduce((sum, { labels }) => sum + 12 + maxSizeBytes(labels), 0));
@@ -20,19 +22,26 @@ export function encodeSeries(series: readonly Series[]): Uint8Array {
   return bytes.subarray(0, at);
 }
 
-/** Maximum size of encoded labels: a UTF-16 code unit becomes at most three bytes. */
+/**
+ * Returns an upper bound on the encoded size of the labels. Each UTF-16 code unit takes at most
+ * three bytes in UTF-8.
+ */
 function maxSizeBytes(labels: Labels): number {
   return labels.reduce((sum, { name, value }) => sum + 8 + 3 * (name.length + value.length), 0);
 }
 
-/** @returns the offset after the text. */
+/** Writes a length-prefixed string and returns the offset just past its end. */
 function writeText(bytes: Buffer, text: string, at: number): number {
   const length = bytes.write(text, at + 4, "utf8");
   bytes.writeUInt32LE(length, at);
   return at + 4 + length;
 }
 
-/** @throws {DataLossError} if the series are truncated or a label is not valid UTF-8. */
+/**
+ * Decodes the output of `encodeSeries`.
+ *
+ * @throws {DataLossError} if the data is truncated or a label is not valid UTF-8.
+ */
 export function decodeSeries(bytes: Uint8Array): Series[] {
   const reader = new SeriesReader(bytes);
   const series: Series[] = [];
@@ -40,7 +49,11 @@ export function decodeSeries(bytes: Uint8Array): Series[] {
   return series;
 }
 
-/** Reads only the fingerprints. @throws {DataLossError} if the series are truncated. */
+/**
+ * Reads the fingerprints of encoded series without decoding their labels.
+ *
+ * @throws {DataLossError} if the data is truncated.
+ */
 export function readFingerprints(bytes: Uint8Array): bigint[] {
   const reader = new SeriesReader(bytes);
   const fingerprints: bigint[] = [];

@@ -1,17 +1,17 @@
-/** An upload may always have this many frames, however few locations it refers to. */
+/** The lower bound for the frame limit. Even the smallest upload is allowed this many frames. */
 const SMALL_FRAME_COUNT = 100_000;
 /**
- * Maximum average number of frames per location. Real compilers inline less than half as many
- * calls.
+ * How many frames a location may expand to on average, counting its inlined calls. Code from real
+ * compilers averages less than half of this.
  */
 const MAX_FRAMES_PER_LOCATION = 10;
 
 /**
- * Maximum number of frames in the distinct stack traces of one upload. A location counts each time
- * a stack trace refers to it, with all of its inlined calls. Without a limit, an upload of a few
- * hundred bytes could expand to millions of frames.
+ * Returns the limit on the total number of frames in an upload's distinct stack traces. Each
+ * reference to a location expands to one frame per inlined call, so without a limit, an upload of a
+ * few hundred bytes could produce millions of frames.
  *
- * @param references - number of references to locations in all stack traces.
+ * @param references - the total number of location references in the upload's stack traces.
  */
 export function maxFrameCount(references: number): number {
   return Math.max(SMALL_FRAME_COUNT, MAX_FRAMES_PER_LOCATION * references);

@@ -6,8 +6,9 @@ import type { RowColumns } from "./profile-columns.ts";
 const ID_WORDS = 4;
 
 /**
- * The distinct rows of a merge in the order of their arrival, with their identities and positions
- * in the sources.
+ * Tracks the rows that a merge keeps after dropping duplicates, in the order they were added. For
+ * each row, it stores the key (series, time and profile ID) and where to find the row in the
+ * inputs.
  */
 export class KeptRows {
   readonly #memory: Memory;
@@ -18,12 +19,12 @@ export class KeptRows {
   #timeMs: Float64Array;
   #timeRestNanos: Uint32Array;
   /**
-   * Words of the profile ids, most significant byte first, so that comparing words gives the same
-   * order as comparing bytes.
+   * The profile IDs as 32-bit words. The words are read big-endian, so that comparing them gives
+   * the same order as comparing the IDs byte by byte.
    */
   #idWords: Uint32Array;
 
-  /** @param memory - allocator for the columns of this table. */
+  /** Creates an empty table that allocates its columns from `memory`. */
   constructor(memory: Memory) {
     this.#memory = memory;
     this.#identities = new SlotTable(16, memory);
@@ -39,7 +40,7 @@ export class KeptRows {
     return this.#identities.count;
   }
 
-  /** Index of each row's source. */
+  /** For each row, the index of the merge input that it came from. */
   get source(): Uint32Array {
     return this.#source;
   }
@@ -49,15 +50,16 @@ export class KeptRows {
     return this.#row;
   }
 
-  /** Series of each row, as numbered by the caller. */
+  /** For each row, the series number that was passed to `add`. */
   get series(): Uint32Array {
     return this.#series;
   }
 
   /**
-   * Adds a row, unless a row with the same series, time and profile id is already present.
+   * Adds a row, unless a row with the same series, time and profile ID is already present.
    *
-   * @param at - index of the source, index of the row in it, and number of the series.
+   * @param at - which source the row comes from, its index within that source, and its series
+   *   number.
    * @returns whether the row was added.
    */
   add(rows: RowColumns, at: { source: number; row: number; series: number }): boolean {
@@ -96,10 +98,9 @@ export class KeptRows {
   }
 
   /**
-   * Sorts the rows by (rank of the series, time, profile id).
+   * Returns the indexes of all rows, sorted by series, then time, then profile ID.
    *
-   * @param rank - position of each series in the result.
-   * @returns the indexes of all rows in this order.
+   * @param rank - maps each series number to its position in the sort order.
    */
   order(rank: Uint32Array): Uint32Array {
     const { order, starts } = this.#groupBySeries(rank);
@@ -120,8 +121,9 @@ export class KeptRows {
   }
 
   /**
-   * Sorts times as plain numbers, which is faster than using a comparison function. Only rows with
-   * the same millisecond are compared one by one.
+   * Sorts the rows of one series by time and profile ID. Where possible, we sort the timestamps
+   * with the native numeric sort, which is faster than calling a comparator. The comparator is then
+   * needed only for rows within the same millisecond.
    */
   #sortByTime(group: Uint32Array): void {
     const compare = (a: number, b: number): number => this.#compare(a, b);
@@ -143,8 +145,9 @@ export class KeptRows {
   }
 
   /**
-   * Packs each time and its position in `group` into one number, with the position in the lower
-   * digits. Returns undefined if the numbers would not fit into a double.
+   * Builds a numeric sort key for each row from its timestamp and its position in `group`. After
+   * sorting, the position can be recovered as `key % group.length`. Returns undefined if a double
+   * cannot represent the keys exactly.
    */
   #packTimes(group: Uint32Array): Float64Array | undefined {
     let min = Infinity;

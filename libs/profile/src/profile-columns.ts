@@ -3,20 +3,21 @@ import type { Labels } from "@hearth/labels";
 import type { Symbols } from "@hearth/symbols";
 
 /**
- * Decoded profiles of one service, in columns. This is the form in which profiles are sent from
- * distributors to segment writers and merged into blocks. A pushed profile contains several sample
- * types and, because of sample labels, several label sets. Each combination of the two becomes one
- * row, whose samples are stored contiguously.
+ * The decoded profiles of one service in columnar form. Distributors send profiles to segment
+ * writers in this form, and it is also used to merge them into blocks.
+ *
+ * A pushed profile can have several sample types, and its samples can have different labels. Each
+ * combination of sample type and label set becomes one row, whose samples are stored contiguously.
  */
 export interface ProfileColumns {
   readonly series: readonly Series[];
   readonly rows: RowColumns;
   readonly samples: SampleColumns;
-  /** May include symbols that no sample uses. */
+  /** The symbols that the samples refer to. Unused symbols may be present too. */
   readonly symbols: Symbols;
 }
 
-/** A label set with one profile type. */
+/** A series, identified by its full set of labels, including the profile type. */
 export interface Series {
   /** All labels in the stored order, including `__profile_type__` and its parts. */
   readonly labels: Labels;
@@ -24,24 +25,27 @@ export interface Series {
   readonly fingerprint: bigint;
 }
 
-/** A row is identified by (series, time, profile id). Duplicates are dropped. */
+/**
+ * The columns that have one entry per row. A row is identified by its series, time and profile ID,
+ * and merges drop rows that are duplicates by this key.
+ */
 export interface RowColumns {
   readonly count: number;
-  /** Index into `series`. */
+  /** Each row's series, as an index into `ProfileColumns.series`. */
   readonly series: Uint32Array;
   /**
-   * Time of the profile: whole Unix milliseconds, and the remaining nanoseconds with `0 <= rest <
-   * 1e6`.
+   * The profile's timestamp in whole Unix milliseconds. `timeRestNanos` holds the remaining
+   * nanoseconds, from 0 to 999,999.
    */
   readonly timeMs: Float64Array;
   readonly timeRestNanos: Uint32Array;
-  /** 16 bytes per row, derived from the content of the profile. */
+  /** Each row's 16-byte profile ID, which is derived from the profile's content. */
   readonly profileId: Uint8Array;
-  /** Sum of the values of the row's samples. */
+  /** The sum of each row's sample values. */
   readonly total: ExactColumn;
   /**
-   * Row `i` has the samples `[firstSample[i], firstSample[i + 1])`. There is one more entry than
-   * rows.
+   * Offsets into the sample columns, with `count + 1` entries. The samples of row `i` are in the
+   * range `[firstSample[i], firstSample[i + 1])`.
    */
   readonly firstSample: Uint32Array;
   /** Sampling period in units of the period type; 0 if unknown. */
@@ -51,15 +55,20 @@ export interface RowColumns {
 
 export interface SampleColumns {
   readonly count: number;
-  /** Index of the stack trace; 0 for a sample without one. */
+  /**
+   * Each sample's stack trace, as an index into `symbols.stacktraces`, or 0 if its stack is empty.
+   */
   readonly stacktrace: Uint32Array;
-  /** All greater than 0. */
+  /** Each sample's value, which is always greater than 0. */
   readonly value: ExactColumn;
   /**
-   * 8 bytes per sample, decoded from the client's hexadecimal id; all zero means none. Absent if no
-   * sample has a span.
+   * Each sample's 8-byte span ID, decoded from the hex string that the client sent. Samples without
+   * a span have an all-zero ID. The column is undefined if no sample has a span.
    */
   readonly spanId: Uint8Array | undefined;
-  /** 16 bytes per sample; all zero means none. Absent if no sample has a trace. */
+  /**
+   * Each sample's 16-byte trace ID, or all zeros if it has none. The column is undefined if no
+   * sample has a trace ID.
+   */
   readonly traceId: Uint8Array | undefined;
 }

@@ -4,22 +4,28 @@ import { xxHash64 } from "./xx-hash.ts";
 
 export interface ProfileContent {
   readonly tenant: string;
-  /** As sent by the client. Retries must have the same labels in the same order. */
+  /**
+   * The labels as the client sent them. A retry gets the same profile ID only if it sends the same
+   * labels in the same order.
+   */
   readonly labels: readonly Label[];
   readonly timeNanos: bigint;
   /** The uncompressed profile. */
   readonly payload: Uint8Array;
-  /** Id that the client gave this upload. Retries repeat it. */
+  /** The ID that the client assigned to this upload. It stays the same when the client retries. */
   readonly uploadId?: string | undefined;
 }
 
-/** The second half of an id is hashed with the seed XOR this number. */
+/**
+ * A profile ID consists of two 64-bit hashes. We XOR the first hash's seed with this constant to
+ * get the seed for the second hash.
+ */
 const OTHER_SEED = 0x9e37_79b9_7f4a_7c15n;
 
 /**
- * Derives the id of a profile from its content, so that retries by clients and distributors, as
- * well as replays, produce the same id. The 16 bytes have the form of a UUID version 8 (RFC 9562
- * §5.8).
+ * Derives a profile's ID from its content, so that the profile keeps the same ID when a client or
+ * distributor retries it, or when it is replayed. The 16-byte ID is formatted as a version 8 UUID
+ * (RFC 9562 §5.8).
  */
 export function profileIdOf(content: ProfileContent): Uint8Array {
   const { tenant, labels, timeNanos, payload, uploadId } = content;
@@ -36,16 +42,18 @@ export function profileIdOf(content: ProfileContent): Uint8Array {
 }
 
 /**
- * Gives equal profiles different ids, in place.
+ * Mixes a sequence number into a profile's IDs, in place, so that identical profiles get different
+ * IDs.
  *
- * @param profileIds - 16 bytes per row.
- * @param number - position of the profile among its equals; 0 leaves the ids unchanged.
+ * @param profileIds - the IDs to modify, 16 bytes per row.
+ * @param number - how many identical profiles came before this one. If it is 0, the IDs are left
+ *   unchanged.
  */
 export function numberProfileIds(profileIds: Uint8Array, number: number): void {
   if (number === 0) return;
   const view = new DataView(profileIds.buffer, profileIds.byteOffset, profileIds.length);
-  // Multiplication by an odd number maps different numbers to different words, so the ids stay
-  // unique.
+  // Multiplying by an odd constant is one-to-one on 32-bit integers, so different sequence numbers
+  // always produce different IDs.
   const difference = Math.imul(number, 0x9e37_79b1);
   for (let at = 12; at < profileIds.length; at += 16) view.setInt32(at, view.getInt32(at) ^ difference);
 }

@@ -8,7 +8,10 @@ const podOf = (row: RowSketch): string => row.labels["pod"] ?? "";
 const timeOf = (row: RowSketch): number => row.timeMs * 10 + (row.timeRestNanos ?? 0);
 const identity = (row: RowSketch): string => `${podOf(row)}/${timeOf(row)}/${row.id}`;
 
-/** Expected result of a merge: distinct rows in order, with samples sorted by stack trace. */
+/**
+ * Computes the expected result of a merge by removing duplicate rows, sorting the remaining rows,
+ * and sorting each row's samples by stack trace.
+ */
 function model(rows: readonly RowSketch[]): RowSketch[] {
   const distinct = rows.filter(
     (row, index) => rows.findIndex((other) => identity(other) === identity(row)) === index,

@@ -7,15 +7,15 @@ import { seriesKey } from "./series-key.ts";
 
 /** Rows to leave out of a merge. */
 export interface ExcludedRows {
-  /** 1 for each excluded row. */
+  /** One flag per row, which is 1 if the row is excluded. */
   readonly isExcluded: Uint8Array;
   readonly count: number;
 }
 
 /**
- * Merges profiles of one service into one set of columns. Rows are sorted by (series, time, profile
- * id), and series by their labels. Of several rows with the same series, time and profile id, only
- * the first is kept. Building segments and merging blocks both use this class.
+ * Merges profiles from one service into a single set of columns. It is used both to build segments
+ * and to merge blocks. In the result, series are sorted by their labels, and rows by series, time
+ * and profile ID. If several rows match in all three, only the first row is kept.
  */
 export class ProfileMerger {
   readonly #memory: Memory;
@@ -26,14 +26,14 @@ export class ProfileMerger {
   readonly #kept: KeptRows;
   #droppedRows = 0;
 
-  /** @param memory - allocator for the merged columns. */
+  /** Creates a merger that allocates the merged columns from `memory`. */
   constructor(memory: Memory = heap) {
     this.#memory = memory;
     this.#symbols = new SymbolsBuilder(memory);
     this.#kept = new KeptRows(memory);
   }
 
-  /** Number of dropped duplicates. */
+  /** The number of rows that were dropped as duplicates. */
   get droppedRows(): number {
     return this.#droppedRows;
   }
@@ -43,11 +43,12 @@ export class ProfileMerger {
   }
 
   /**
-   * Adds the rows of `columns`.
+   * Adds the rows of `columns` to the merge.
    *
-   * @param columns - checked columns, as `decodeProfileColumns` returns them. Their rows and
-   * samples must not change until {@link build}.
-   * @param excluded - rows to leave out, along with everything that only they use; none by default.
+   * @param columns - validated columns, such as the result of `decodeProfileColumns`. Their rows
+   *   and samples must not be modified before {@link build} is called.
+   * @param excluded - rows to leave out, if any. Series and symbols that no other row uses are left
+   *   out too.
    * @returns the indexes of the rows that were kept, in ascending order.
    */
   add(columns: ProfileColumns, excluded?: ExcludedRows): Uint32Array {
@@ -62,8 +63,8 @@ export class ProfileMerger {
   }
 
   /**
-   * Returns the merged columns. Their symbols are not copied, and are valid until the next {@link
-   * add}.
+   * Returns the merged columns. Their symbols share memory with the merger, so they are only valid
+   * until the next call to {@link add}.
    */
   build(): ProfileColumns {
     const { order, rank } = sortSeries(this.#series);
@@ -128,8 +129,8 @@ function usedStacktraces({ rows, samples }: ProfileColumns, kept: Uint32Array, m
 }
 
 /**
- * @returns the indexes of the series sorted by labels, and the position of each series in this
- * order.
+ * Sorts series by their labels. `order` lists the series indexes in sorted order, and `rank` maps
+ * each series index to its position in `order`.
  */
 function sortSeries(series: readonly Series[]): { order: number[]; rank: Uint32Array } {
   const keys = series.map(({ labels }) => seriesKey(labels));

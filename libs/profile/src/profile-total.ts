@@ -1,15 +1,16 @@
 import type { TypeAndUnit } from "./series-labels.ts";
 
 /**
- * Limit for the sum of all values of one sample type in a profile: 2^60, an eighth of the largest
- * 64-bit sum that queries can return.
+ * The limit on a profile's total value for any one sample type. It is 2^60, an eighth of the
+ * largest sum that a query can return.
  *
- * No limit on a single profile can keep the sum of arbitrarily many in range, which is why the sums
- * of queries saturate. This limit rejects values that can only be mistakes, such as a counter that
- * fell below zero, before they distort every sum that includes them. It still has to admit the
- * largest genuine values. These come from profiles that accumulate since the start of a process: in
- * a Go block profile, 2^60 ns are a thousand goroutines that waited for 13 days. In bytes, 2^60 is
- * an exbibyte.
+ * The limit rejects values that are clearly bugs, such as an underflowed counter, before they
+ * distort every query that includes them. It cannot prevent overflow when many profiles are summed,
+ * so queries also use saturating arithmetic.
+ *
+ * The limit has to be this high because some profiles accumulate over the lifetime of a process.
+ * For example, a Go block profile reaches 2^60 ns when a thousand goroutines have each waited for
+ * 13 days. For memory profiles, 2^60 bytes is an exbibyte.
  */
 export const MAX_PROFILE_TOTAL = 2 ** 60;
 
@@ -17,10 +18,11 @@ export const MAX_PROFILE_TOTAL = 2 ** 60;
 const SHOWN_LENGTH = 64;
 
 /**
- * Checks the sum of a profile's values.
+ * Checks a profile's total against `MAX_PROFILE_TOTAL`.
  *
- * @param total - sum of the positive values. Rounding to a double is exact enough.
- * @returns an error message if the sum is too large, otherwise undefined.
+ * @param total - the sum of the positive sample values. It doesn't have to be exact, so a double is
+ *   sufficient.
+ * @returns an error message if the total is too large, otherwise undefined.
  */
 export function excessiveTotal({ type, unit }: TypeAndUnit, total: number): string | undefined {
   if (total < MAX_PROFILE_TOTAL) return undefined;

@@ -44,7 +44,7 @@ function build(groups: readonly SampleGroup[]): ProfileColumns {
   return builder.build(symbols);
 }
 
-/** Each row as `pod type total [stack:value …]`. */
+/** Formats each row as `pod type total [stack:value …]`. */
 function rowsOf({ series, rows, samples }: ProfileColumns): string[] {
   return Array.from({ length: rows.count }, (_, row) => {
     const { labels } = series[rows.series[row]!]!;

@@ -10,37 +10,51 @@ import { seriesOf, type SeriesLabelRules, type TypeAndUnit } from "./series-labe
 
 /** Properties that all samples of a pushed profile share. */
 export interface ProfileHead {
-  /** One entry for each value of a sample. */
+  /** The profile's sample types. Each sample has one value per type. */
   readonly sampleTypes: readonly TypeAndUnit[];
   readonly periodType: TypeAndUnit | undefined;
   /** Sampling period in units of the period type; 0 if unknown. */
   readonly period: number;
   readonly timeNanos: bigint;
   readonly durationNanos: number;
-  /** 16 bytes. See `profileIdOf`. */
+  /** The 16-byte profile ID, as computed by `profileIdOf`. */
   readonly profileId: Uint8Array;
 }
 
-/** Samples of a profile with the same labels. */
+/** The samples in a profile that share the same labels. */
 export interface SampleGroup {
   /**
-   * Labels of the profile and its samples with distinct names, such as `__name__` and
-   * `service_name`, but without the labels of the profile type.
+   * The profile's labels, such as `__name__` and `service_name`, combined with the samples' own
+   * labels. Names must be unique. The labels that describe the profile type are added later.
    */
   readonly labels: Labels;
-  /** Number of samples. No two of them have the same stack trace, span and trace. */
+  /**
+   * The number of samples. Each sample has a unique combination of stack trace, span ID and trace
+   * ID.
+   */
   readonly count: number;
   /** Index of each sample's stack trace. */
   readonly stacktrace: Uint32Array;
-  /** One column per sample type. Only positive values are stored. */
+  /**
+   * The sample values, with one column per sample type. Only positive values are copied into rows.
+   */
   readonly values: readonly ExactColumn[];
-  /** 8 bytes per sample; all zero means none. Absent if no sample has a span. */
+  /**
+   * Each sample's 8-byte span ID, or all zeros if it has none. The column is undefined if no sample
+   * has a span ID.
+   */
   readonly spanId: Uint8Array | undefined;
-  /** 16 bytes per sample; all zero means none. Absent if no sample has a trace. */
+  /**
+   * Each sample's 16-byte trace ID, or all zeros if it has none. The column is undefined if no
+   * sample has a trace ID.
+   */
   readonly traceId: Uint8Array | undefined;
 }
 
-/** One sample type of a group, with its number of positive values. */
+/**
+ * A row that `build` will create for one sample type in a sample group. `sampleCount` counts only
+ * the samples with a positive value.
+ */
 interface PlannedRow {
   readonly head: ProfileHead;
   readonly group: SampleGroup;
@@ -52,9 +66,9 @@ interface PlannedRow {
 const NANOS_PER_MS = 1_000_000n;
 
 /**
- * Builds rows from the profiles of one service. Each sample type of each label set becomes a row
- * with the labels of its profile type, a fingerprint, and the samples with positive values. Rows
- * without samples are left out.
+ * Builds rows from the profiles of one service. Each combination of sample type and label set
+ * becomes a row, and the row's series gets the profile type labels and a fingerprint. Only samples
+ * with a positive value are kept, and rows that would be empty are left out.
  */
 export class RowBuilder {
   readonly #rules: SeriesLabelRules;
@@ -63,13 +77,16 @@ export class RowBuilder {
   readonly #seriesIndexes = new Map<string, number>();
   readonly #rows: PlannedRow[] = [];
 
-  /** @param memory - allocator for the columns. */
+  /** Creates a builder that allocates its columns from `memory`. */
   constructor(rules: SeriesLabelRules, memory: Memory = heap) {
     this.#rules = rules;
     this.#memory = memory;
   }
 
-  /** @param group - must not change until {@link build}. */
+  /**
+   * Adds a row for each sample type that has positive values in `group`. The group is not copied,
+   * so it must not be modified before {@link build} is called.
+   */
   add(head: ProfileHead, group: SampleGroup): void {
     invariant(
       group.values.length === head.sampleTypes.length,
@@ -88,7 +105,11 @@ export class RowBuilder {
     return this.#rows.length;
   }
 
-  /** @param symbols - contains the stack traces that the groups refer to. */
+  /**
+   * Builds the columns for all rows added so far.
+   *
+   * @param symbols - the symbols that the groups' stack trace indexes refer to.
+   */
   build(symbols: Symbols): ProfileColumns {
     const firstSample = this.#memory.uint32(this.#rows.length + 1);
     for (const [index, row] of this.#rows.entries())

@@ -4,13 +4,22 @@ import type { RowColumns } from "./profile-columns.ts";
 import { xxHash64 } from "./xx-hash.ts";
 
 const ID_BYTES = 16;
-/** Largest double below 2^63, because clients read durations as signed 64-bit integers. */
+/**
+ * The cap on summed durations. Clients read durations as signed 64-bit integers, so we use the
+ * largest double below 2^63.
+ */
 const MAX_NANOS = 2 ** 63 - 2 ** 10;
 
-/** Columns of summed rows. The caller provides series and samples. */
+/**
+ * The row columns that `RowSums` computes. The caller has to add `series` and `firstSample` to make
+ * them complete.
+ */
 export type SummedColumns = Omit<RowColumns, "series" | "firstSample">;
 
-/** Sums groups of rows: adds up totals and durations, and keeps the largest period. */
+/**
+ * Combines each group of rows into a single row, by adding up their totals and durations and
+ * keeping the largest period.
+ */
 export class RowSums {
   readonly #count: number;
   readonly #timeMs: Float64Array;
@@ -20,7 +29,7 @@ export class RowSums {
   readonly #period: Float64Array;
   readonly #durationNanos: Float64Array;
 
-  /** @param memory - allocator for the columns. */
+  /** Creates `count` empty output rows, allocated from `memory`. */
   constructor(count: number, memory: Memory = heap) {
     this.#count = count;
     this.#timeMs = memory.float64(count);
@@ -31,24 +40,25 @@ export class RowSums {
     this.#durationNanos = memory.float64(count);
   }
 
-  /** Adds a row to the sum at index `to`. */
+  /** Adds an input row to output row `to`. */
   add(to: number, from: RowColumns, row: number): void {
     this.#total.add(to, from.total.low[row]!, from.total.high?.[row]);
     this.#durationNanos[to] = Math.min(this.#durationNanos[to]! + from.durationNanos[row]!, MAX_NANOS);
     if (from.period[row]! > this.#period[to]!) this.#period[to] = from.period[row]!;
   }
 
-  /** Copies the time of a row to the sum at index `to`. */
+  /** Copies an input row's timestamp to output row `to`. */
   setTime(to: number, from: RowColumns, row: number): void {
     this.#timeMs[to] = from.timeMs[row]!;
     this.#timeRestNanos[to] = from.timeRestNanos[row]!;
   }
 
   /**
-   * Sets the id of the sum at index `to`. The sum of a single row keeps the row's id; otherwise,
-   * the new id is a hash of all ids.
+   * Sets the profile ID of output row `to`. If there is only one input row, its ID is reused.
+   * Otherwise, the new ID is a hash of all input IDs.
    *
-   * @param ids - ids of all summed rows, concatenated in an order that depends only on the rows.
+   * @param ids - the concatenated IDs of the input rows. Their order must be deterministic, so that
+   *   the same rows always produce the same ID.
    */
   setId(to: number, ids: Uint8Array): void {
     this.#profileId.set(ids.length === ID_BYTES ? ids : hashIds(ids), to * ID_BYTES);

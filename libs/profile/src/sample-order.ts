@@ -6,9 +6,9 @@ const DIGIT_BITS = 8;
 const DIGITS = 1 << DIGIT_BITS;
 
 /**
- * Sorts the samples of a row by stack trace. Uses radix sort, because the numbers are small and a
- * comparison sort would take a third of the time of a merge. The temporary memory is reused, and
- * grows to the size of the largest row.
+ * Sorts a row's samples by stack trace index. The indexes are small integers, so we use radix sort.
+ * A comparison sort would account for a third of the total merge time. The scratch buffers are
+ * reused between rows, and grow to fit the largest row.
  */
 export class SampleOrder {
   readonly #memory: Memory;

@@ -7,7 +7,7 @@ import type { Labels } from "@hearth/labels";
 export function seriesKey(labels: Labels): string {
   let text = "";
   for (const { name, value } of labels) text += `${name}\u0000${value}\u0000`;
-  // One character per UTF-8 byte makes JavaScript's string comparison equivalent to comparing
-  // bytes.
+  // Turn each UTF-8 byte into one Latin-1 character, so that JavaScript's string comparison orders
+  // the keys bytewise.
   return Buffer.from(text, "utf8").toString("latin1");
 }

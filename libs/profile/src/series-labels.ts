@@ -10,15 +10,18 @@ export interface TypeAndUnit {
 /** Describes what the samples of a series measure. */
 export interface SeriesType {
   readonly sampleType: TypeAndUnit;
-  /** If absent, the last two parts of the profile type are empty. */
+  /**
+   * The type and unit of the sampling period. If this is undefined, the period type and period unit
+   * are left empty in the profile type.
+   */
   readonly periodType: TypeAndUnit | undefined;
 }
 
 export interface SeriesLabelRules {
   /**
-   * Whether CPU time in a wall-time profile (`wall` with sample type `cpu`, as sent by Node.js
-   * agents) is renamed to `process_cpu`, with the old name in `__name_replaced__`. This is one of
-   * the default relabeling rules.
+   * Whether to rename `wall` profiles with the sample type `cpu` to `process_cpu`. Node.js agents
+   * report CPU time this way. The original name is kept in the `__name_replaced__` label. This is
+   * one of the default relabeling rules.
    */
   readonly renameWallCpu: boolean;
 }
@@ -35,9 +38,9 @@ const REPLACED: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Removes labels that {@link seriesOf} replaces. Label sets that differ only in such labels belong
- * to the same series. If their samples were not combined into one row, all rows but one would be
- * dropped as duplicates.
+ * Removes the labels that {@link seriesOf} overwrites or deletes. Call this before grouping samples
+ * by their labels. Otherwise, groups that differ only in these labels would become separate rows in
+ * the same series, and all but the first would be dropped as duplicates.
  */
 export function withoutReplacedLabels(labels: Labels): Labels {
   return labels.some(({ name }) => REPLACED.has(name))
@@ -46,12 +49,12 @@ export function withoutReplacedLabels(labels: Labels): Labels {
 }
 
 /**
- * Returns the series for one sample type of a label set. It has the labels of the profile type, but
- * not `__delta__`. Labels are in the stored order: `__profile_type__`, `__service_name__`, then by
- * the bytes of the name.
+ * Builds the series for a label set and a sample type, by adding the labels that describe the
+ * profile type and removing `__delta__`. The resulting labels are in storage order:
+ * `__profile_type__` first, then `__service_name__`, and then the rest, sorted bytewise by name.
  *
- * @param labels - labels of the profile with distinct names. Labels of the profile type are
- * replaced.
+ * @param labels - the profile's labels, whose names must be unique. Any existing profile type
+ *   labels are overwritten.
  */
 export function seriesOf(labels: Labels, type: SeriesType, rules: SeriesLabelRules): Series {
   const stored = withTypeLabels(labels, type, rules);

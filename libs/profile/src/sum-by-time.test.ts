@@ -43,7 +43,7 @@ interface Sum {
   samples: Record<string, bigint>;
 }
 
-/** Expected sums, in the order of the rows. */
+/** Computes the expected sums, sorted by series and time like the real output. */
 function model(rows: readonly RowSketch[], resolutionMs: number): Sum[] {
   const sums: Record<string, Sum> = {};
   for (const { labels, timeMs, timeRestNanos = 0, samples } of rows) {
@@ -69,8 +69,8 @@ function model(rows: readonly RowSketch[], resolutionMs: number): Sum[] {
 }
 
 /**
- * Actual sums in the same form. Since every row lasts 15 seconds, the duration gives the number of
- * summed rows.
+ * Converts the actual result to the format that `model` returns. Every input row lasts 15 seconds,
+ * so we can tell from an output row's duration how many rows were summed.
  */
 function read(columns: ProfileColumns): Sum[] {
   return sketchRows(columns).map(({ labels, timeMs, timeRestNanos, samples }, row) => ({
@@ -90,7 +90,8 @@ describe("sumRowsByTime", () => {
     fc.assert(
       fc.property(anyRows, fc.constantFrom(1, FINE, COARSE, 1e6), (rows, resolutionMs) => {
         const summed = sumRowsByTime(columnsOf(rows), resolutionMs);
-        // Decoding checks the columns completely.
+        // Encode and decode the result to validate it, since the decoder throws on inconsistent
+        // columns.
         decodeProfileColumns(encodeProfileColumns(summed));
         expect(read(summed)).toEqual(model(rows, resolutionMs));
       }),

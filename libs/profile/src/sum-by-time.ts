@@ -4,18 +4,22 @@ import type { ProfileColumns, RowColumns, SampleColumns } from "./profile-column
 import { RowSums, type SummedColumns } from "./row-sums.ts";
 
 /**
- * Sums all rows of a series with times in the same bucket `[k · resolutionMs, (k + 1) ·
- * resolutionMs)` into one row. Samples with the same stack trace are added up; spans and traces are
- * dropped. The result has the time of the latest row, the sum of all durations, and the largest
- * period. Its id is derived from the ids of the summed rows. A row that is alone in its bucket
- * keeps its id, but also loses spans and traces.
+ * Downsamples each series by summing all its rows in a time bucket into one row. Buckets are
+ * `resolutionMs` long and start at multiples of `resolutionMs`. Samples with the same stack trace
+ * are added up, and span and trace IDs are always dropped.
  *
- * @param columns - distinct rows, sorted by series, time and profile id, as `ProfileMerger` builds
- * them. Not modified.
- * @param memory - allocator for the sums. Series and symbols are shared with `columns`.
- * @returns rows in the same order. The samples of each row are distinct and sorted by stack trace.
- * @remarks Summing again at the same resolution changes nothing. Summing first at a finer
- * resolution that divides `resolutionMs` gives the same result except for the ids.
+ * Each output row takes the latest timestamp, the total duration and the largest period of its
+ * input rows. Its profile ID is derived from their IDs, or stays the same if there is only one
+ * input row.
+ *
+ * @param columns - the input, which is not modified. Its rows must be unique and sorted by series,
+ *   time and profile ID, like the output of `ProfileMerger`.
+ * @param memory - where to allocate the new rows and samples. Series and symbols are shared with
+ *   `columns`.
+ * @returns the summed rows, sorted like the input. Each row has one sample per stack trace, in
+ *   stack trace order.
+ * @remarks The operation is idempotent. It can also be done in stages: summing first at a
+ *   resolution that divides `resolutionMs` affects only the profile IDs in the final result.
  */
 export function sumRowsByTime(
   columns: ProfileColumns,
@@ -33,7 +37,10 @@ export function sumRowsByTime(
   };
 }
 
-/** First row of each non-empty bucket of each series, followed by the number of rows. */
+/**
+ * Returns the row indexes at which a new series or a new time bucket starts. The total row count is
+ * appended to mark the end of the last bucket.
+ */
 function bucketStarts(rows: RowColumns, resolutionMs: number, memory: Memory): Uint32Array {
   const { count, series, timeMs } = rows;
   const starts = memory.uint32(count + 1);
@@ -68,7 +75,10 @@ function sumRowColumns(rows: RowColumns, firstRow: Uint32Array, memory: Memory):
   return sums.columns();
 }
 
-/** Sums the samples of each bucket. The rows of a bucket are adjacent, and so are their samples. */
+/**
+ * Sums the samples in each time bucket by stack trace. A bucket's rows are adjacent, so we can
+ * process all their samples as one contiguous range.
+ */
 function sumSamples(
   { rows, samples, symbols }: ProfileColumns,
   firstRow: Uint32Array,
@@ -106,15 +116,18 @@ interface Range {
 }
 
 /**
- * Sums values by stack trace. Stack traces are numbered without gaps, so an array with one entry
- * per stack trace replaces a hash table.
+ * Sums values by stack trace. Stack trace indexes are dense, so we can use a plain array instead of
+ * a hash table.
  */
 class StacktraceSums {
   readonly #sums: ExactSums;
-  /** Stack traces in the current sum. */
+  /** The stack traces that have received a value since the last call to `moveTo`. */
   readonly #touched: Uint32Array;
   #touchedCount = 0;
-  /** For each stack trace, the number of the last pass that encountered it. */
+  /**
+   * For each stack trace, the last pass in which we saw it. Each call to `countDistinct` or `add`
+   * starts a new pass, so we can detect repeats without clearing this array.
+   */
   readonly #lastPass: Uint32Array;
   #passCount = 0;
 
@@ -137,7 +150,7 @@ class StacktraceSums {
     return distinct;
   }
 
-  /** Adds samples to the current sum. */
+  /** Adds each sample in the range to the running total for its stack trace. */
   add({ stacktrace, value }: SampleColumns, { first, end }: Range): void {
     const { low, high } = value;
     const lastPass = this.#lastPass;
@@ -151,8 +164,8 @@ class StacktraceSums {
   }
 
   /**
-   * Writes the current sum to the columns, starting at index `to` and sorted by stack trace. Then
-   * starts a new sum.
+   * Writes the running totals to the output columns in stack trace order, starting at index `to`,
+   * and then resets the totals.
    */
   moveTo({ stacktrace, value }: { stacktrace: Uint32Array; value: ExactSums }, to: number): void {
     const touched = this.#touched.subarray(0, this.#touchedCount).sort();

@@ -26,7 +26,10 @@ const anyRow: fc.Arbitrary<RowSketch> = fc.record({
 const identity = (row: RowSketch): string =>
   JSON.stringify([row.labels, row.timeMs, row.timeRestNanos, row.id]);
 
-/** Profiles in several parts. A profile may occur repeatedly, always with the same content. */
+/**
+ * Generates several batches of profiles. A profile may appear more than once, but its copies always
+ * have the same content.
+ */
 const anyParts = fc.uniqueArray(anyRow, { selector: identity, minLength: 1, maxLength: 10 }).chain((rows) =>
   fc.array(fc.array(fc.constantFrom(...rows), { minLength: 1, maxLength: 4 }), {
     minLength: 1,
@@ -35,8 +38,9 @@ const anyParts = fc.uniqueArray(anyRow, { selector: identity, minLength: 1, maxL
 );
 
 /**
- * Included in all parts so that equal frames get equal addresses: sketches derive addresses from
- * the order of the frames.
+ * We put this row first in every batch, so that each frame gets the same address in all batches.
+ * This is necessary because `buildProfileColumns` assigns addresses in the order it first sees the
+ * frames.
  */
 const vocabulary: RowSketch = {
   labels: { pod: "v", [SESSION]: "1" },
@@ -49,7 +53,7 @@ const vocabulary: RowSketch = {
 };
 const columnsOf = (part: readonly RowSketch[]): ProfileColumns => buildProfileColumns([vocabulary, ...part]);
 
-/** Expected sums by pod, then by stack trace and span. */
+/** Computes the expected sums, keyed first by pod and then by stack trace and span. */
 function model(
   rows: readonly RowSketch[],
 ): Record<string, { time: number; samples: Record<string, bigint> }> {
@@ -82,7 +86,8 @@ describe("sumRows", () => {
     fc.assert(
       fc.property(anyParts, (parts) => {
         const columns = sumRows(parts.map(columnsOf), SESSION);
-        // Decoding checks the columns completely.
+        // Encode and decode the result to validate it, since the decoder throws on inconsistent
+        // columns.
         decodeProfileColumns(encodeProfileColumns(columns));
         expect(columns.rows.count).toBe(Object.keys(model([vocabulary, ...parts.flat()])).length);
         expect(summed(columns)).toEqual(model([vocabulary, ...parts.flat()]));

@@ -7,13 +7,16 @@ import { RowSums, type SummedColumns } from "./row-sums.ts";
 import { seriesKey } from "./series-key.ts";
 
 /**
- * Sums all rows of a series into one row. Samples with the same stack trace, span and trace are
- * added up. The result has the time of the earliest row, the sum of all durations, and the largest
- * period. Its id is derived from the ids of the summed rows, and does not depend on their order.
- * Duplicate rows count only once.
+ * Sums all rows of each series into one row, counting duplicate rows only once. Samples with the
+ * same stack trace, span ID and trace ID are added up.
  *
- * @param parts - checked profiles of one service, as `decodeProfileColumns` returns them.
- * @param withoutLabel - a label to remove. Series that differ only in this label are combined.
+ * Each output row takes the earliest timestamp, the total duration and the largest period of its
+ * input rows. Its profile ID is derived from their IDs, regardless of their order.
+ *
+ * @param parts - validated profiles from one service, such as the results of
+ *   `decodeProfileColumns`.
+ * @param withoutLabel - the name of a label to remove. Series that differ only in this label are
+ *   combined.
  */
 export function sumRows(parts: readonly ProfileColumns[], withoutLabel: string): ProfileColumns {
   const merger = new ProfileMerger();
@@ -80,13 +83,13 @@ function sortedIds({ profileId }: RowColumns, rows: readonly number[]): Uint8Arr
   return Buffer.concat(ids);
 }
 
-/** Sums the samples of one row at a time. */
+/** Builds the summed samples, one output row at a time. */
 class SampleSums {
   readonly #from: SampleColumns;
   readonly #values: ExactSums;
   /**
-   * For each sum, the index of one sample that went into it. Any will do, since they differ only in
-   * their value.
+   * For each output sample, the index of the first input sample that was added to it. We copy the
+   * stack trace, span ID and trace ID from there, since all samples in a sum share them.
    */
   readonly #sample: Uint32Array;
   #count = 0;
@@ -114,7 +117,9 @@ class SampleSums {
     }
   }
 
-  /** Completes the current row. @returns the index of the next row's first sample. */
+  /**
+   * Finishes the current output row, and returns the index at which the next row's samples start.
+   */
   endRow(): number {
     this.#table = new SlotTable();
     return (this.#firstOfRow = this.#count);

@@ -1,23 +1,25 @@
 /**
- * Maximum length of the name or unit of a sample type or period type. Both become part of profile
- * types, which the index keeps for each block. The longest ones that known profilers use have about
- * 40 bytes.
+ * The maximum length of the name or unit in a sample type or period type. These strings become part
+ * of the profile type, which the metastore's index stores for every block. Known profilers use at
+ * most about 40 bytes.
  */
 const MAX_TYPE_TEXT_BYTES = 256;
 
 /**
- * Maximum total length of all profile types of one upload, each in the form `name:type:unit:period
- * type:period unit`. This is enough for a thousand profile types of the usual length. Without a
- * limit, a small upload could fill the index, which keeps all profile types of each block: in the
- * upload the types share strings, but in the index each is written out in full.
+ * The maximum combined length of all profile types in one upload, with each type written as
+ * `name:sample_type:sample_unit:period_type:period_unit`. This is enough for a thousand typical
+ * profile types.
+ *
+ * Without this limit, a small upload could fill up the metastore's index. An upload can reuse one
+ * long string in many profile types, but the index stores each type in full for every block.
  */
 export const MAX_PROFILE_TYPES_BYTES = 65_536;
 
 /**
  * Checks the length of a type name or unit.
  *
- * @param what - describes the text in the error message.
- * @returns an error message if the text is too long, otherwise undefined.
+ * @param what - how to refer to the name or unit in the error message.
+ * @returns an error message if it is too long, otherwise undefined.
  */
 export function excessiveTypeText(what: string, sizeBytes: number): string | undefined {
   if (sizeBytes <= MAX_TYPE_TEXT_BYTES) return undefined;

@@ -4,7 +4,7 @@ const COMMA = 0x2c;
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 const SPACE = 0x20;
-/** Size of a 64-bit integer with two quotes and a comma. */
+/** The maximum size of a 64-bit integer in a JSON list: 20 digits, two quotes and a comma. */
 const MAX_ELEMENT_BYTES = 23;
 const ZERO = 0x30;
 const TWO_32 = 2 ** 32;
@@ -12,8 +12,8 @@ const BILLION = 1e9;
 const BILLION_DIGITS = 9;
 
 /**
- * Writes protobuf's JSON format into one growing array: 64-bit integers are strings, and members
- * with the value 0 are omitted. Member names must be plain ASCII.
+ * Writes protobuf's JSON format into a growable buffer. Following that format, 64-bit integers are
+ * written as strings, and fields with the value 0 are omitted. Field names must be plain ASCII.
  */
 export class JsonWriter {
   #bytes: Uint8Array<ArrayBuffer>;
@@ -33,7 +33,7 @@ export class JsonWriter {
     this.#end(0x7d);
   }
 
-  /** Begins a list member; close it with `endList`. */
+  /** Starts a field whose value is a list. Call `endList` to close it. */
   beginList(name: string): void {
     this.#name(name);
     this.#begin(0x5b);
@@ -43,20 +43,26 @@ export class JsonWriter {
     this.#end(0x5d);
   }
 
-  /** Begins an object member; close it with `endObject`. */
+  /** Starts a field whose value is an object. Call `endObject` to close it. */
   beginMember(name: string): void {
     this.#name(name);
     this.#begin(0x7b);
   }
 
-  /** Writes a 64-bit integer member unless it is 0. `|value| < 2^53`. */
+  /**
+   * Writes a 64-bit integer field, or nothing if the value is 0. The absolute value must be below
+   * 2^53.
+   */
   number(name: string, value: number): void {
     if (value === 0) return;
     this.#name(name);
     this.element(value);
   }
 
-  /** Writes an unsigned 64-bit integer member, given as two halves, unless it is 0. */
+  /**
+   * Writes an unsigned 64-bit integer field from its two 32-bit halves, or nothing if the value is
+   * 0.
+   */
   wide(name: string, low: number, high: number): void {
     if (high === 0) return this.number(name, low);
     this.#name(name);
@@ -64,14 +70,14 @@ export class JsonWriter {
     this.#quoted(isSafe ? String(high * TWO_32 + low) : String((BigInt(high) << 32n) | BigInt(low)));
   }
 
-  /** Writes a signed 64-bit integer member unless it is 0. */
+  /** Writes a signed 64-bit integer field, or nothing if the value is 0. */
   int64(name: string, value: bigint): void {
     if (value === 0n) return;
     this.#name(name);
     this.#quoted(String(value));
   }
 
-  /** Writes a boolean member unless it is false. */
+  /** Writes a boolean field, or nothing if the value is false. */
   flag(name: string, value: boolean): void {
     if (!value) return;
     this.#name(name);
@@ -80,7 +86,10 @@ export class JsonWriter {
     this.#follows = true;
   }
 
-  /** Writes a 64-bit integer as a list element. Numbers must have an absolute value below 2^53. */
+  /**
+   * Writes a 64-bit integer as a list element. If its absolute value is 2^53 or more, it must be
+   * passed as a bigint.
+   */
   element(value: number | bigint): void {
     if (typeof value === "bigint" || value < 0) return this.#quoted(String(value));
     this.#reserve(MAX_ELEMENT_BYTES);
@@ -90,14 +99,15 @@ export class JsonWriter {
   }
 
   /**
-   * Writes `values[first, end)` as list elements. Much faster than calling {@link element} for
-   * each; values must not be negative.
+   * Writes `values[first, end)` as list elements, which is much faster than calling {@link element}
+   * for each value. The values must not be negative.
    */
   elements(values: Float64Array, first: number, end: number): void {
     if (first === end) return;
     this.#reserve(MAX_ELEMENT_BYTES * (end - first));
     this.#comma();
-    // Local copies for speed: JSON responses consist almost entirely of numbers.
+    // Keep the buffer and position in local variables for speed. This loop is hot, because JSON
+    // responses consist almost entirely of numbers.
     const bytes = this.#bytes;
     let position = this.#position;
     for (let i = first; i < end; i++) {
@@ -108,7 +118,7 @@ export class JsonWriter {
     this.#follows = true;
   }
 
-  /** Writes a string as a list element, given as UTF-8. */
+  /** Writes a UTF-8 encoded string as a list element. */
   text(utf8: Uint8Array): void {
     this.#reserve(utf8.length + 3);
     this.#comma();
@@ -126,7 +136,7 @@ export class JsonWriter {
     this.#follows = true;
   }
 
-  /** Returns the written bytes as a view. */
+  /** Returns a view of the bytes written so far, without copying them. */
   finish(): Uint8Array<ArrayBuffer> {
     return this.#bytes.subarray(0, this.#position);
   }
@@ -184,7 +194,9 @@ export class JsonWriter {
   }
 }
 
-/** Writes a number from 0 to 2^53 as a string and returns the end position. */
+/**
+ * Writes an integer between 0 and 2^53 in quotes, and returns the position after the closing quote.
+ */
 function writeElement(bytes: Uint8Array, start: number, value: number): number {
   bytes[start] = QUOTE;
   const end = writeNumber(bytes, start + 1, value);
@@ -200,7 +212,10 @@ function writeNumber(bytes: Uint8Array, start: number, value: number): number {
   return writeDigits(bytes, end, end + BILLION_DIGITS, value - billions * BILLION);
 }
 
-/** Writes an integer below 2^31 right-aligned before `end`, and returns `end`. */
+/**
+ * Fills `bytes[start, end)` with the decimal digits of `value`, padded with leading zeros, and
+ * returns `end`. The value must be below 2^31.
+ */
 function writeDigits(bytes: Uint8Array, start: number, end: number, value: number): number {
   for (let at = end - 1, rest = value | 0; at >= start; at--) {
     const tenth = (rest / 10) | 0;

@@ -8,31 +8,39 @@ import {
   WIRE_VARINT,
 } from "./wire-type.ts";
 
-/** Returned for unsigned numbers that do not fit in 32 bits, which includes negative ones. */
+/**
+ * The value that `WireReader.uint32` returns when a varint is negative or does not fit in 32 bits.
+ */
 export const SATURATED = 0xff_ff_ff_ff;
 
 export interface WireReaderOptions {
-  /** Name of the message in errors. Default: `profile`. */
+  /** What to call the input in error messages. Defaults to `profile`. */
   readonly subject?: string;
-  /** Limit for {@link WireReader.countEntry}, in addition to the built-in one. */
+  /**
+   * The maximum number of table entries, as counted by {@link WireReader.countEntry}. A built-in
+   * limit based on the input size applies as well.
+   */
   readonly maxEntryCount?: number;
-  /** Limit for {@link WireReader.countListed}. */
+  /** The maximum total number of list elements, as counted by {@link WireReader.countListed}. */
   readonly maxListedCount?: number;
 }
 
 const MAX_GROUP_DEPTH = 100;
 
 /**
- * Reads protobuf from bytes without copying or allocating objects.
+ * Reads the protobuf wire format without copying bytes or allocating objects.
  *
- * Bounds are checked at the end of each message, not at each byte: past the end of the input, bytes
- * read as `undefined`, which ends a varint with an error within ten bytes. Callers must call
- * `closeAt` after the last field of a message.
+ * Bounds are checked once per message instead of once per byte, so callers must call `closeAt`
+ * after reading a message's last field. Reading past the end of the input is harmless: the missing
+ * bytes read as `undefined`, so a truncated varint fails after at most ten bytes.
  */
 export class WireReader {
   readonly bytes: Uint8Array;
   position = 0;
-  /** Lower and upper 32 bits of the last number that `varint` or `fixed64` read, unsigned. */
+  /**
+   * `low` and `high` hold the result of the last call to `varint` or `fixed64`, as two unsigned
+   * 32-bit halves.
+   */
   low = 0;
   high = 0;
 
@@ -51,14 +59,18 @@ export class WireReader {
   }
 
   /**
-   * Counts a message that becomes a table entry. Real entries take at least four bytes. Without
-   * this limit, a message full of empty ones would grow to many times its size in memory.
+   * Counts one table entry, and throws if the input has too many. We allow about one entry per four
+   * bytes of input, since real entries are at least that large. Otherwise, an input full of empty
+   * entries could take many times its own size in memory.
    */
   countEntry(): void {
     if (++this.#entryCount > this.#maxEntryCount) throw this.malformed("it has too many entries");
   }
 
-  /** Counts a number that is kept in a list. */
+  /**
+   * Counts one element of a repeated numeric field, and throws if the total exceeds
+   * `maxListedCount`.
+   */
   countListed(): void {
     if (++this.#listedCount > this.#maxListedCount) throw this.malformed("its lists are too long");
   }
@@ -123,7 +135,10 @@ export class WireReader {
     return high === -1 && this.low >= 0x80_00_00_00 ? this.low | 0 : -0x80_00_00_00;
   }
 
-  /** Reads a signed 64-bit number, as a bigint if it is not a safe integer. */
+  /**
+   * Reads a signed 64-bit integer. Returns a number if the value is a safe integer, and a bigint
+   * otherwise.
+   */
   exactInt64(): number | bigint {
     this.varint();
     const number = (this.high | 0) * 2 ** 32 + this.low;
@@ -166,7 +181,7 @@ export class WireReader {
     return end;
   }
 
-  /** Checks that the last field of a message ended exactly at its end. */
+  /** Finishes reading a message, and throws unless the reader is exactly at the message's `end`. */
   closeAt(end: number): void {
     if (this.position !== end) throw this.malformed("a field extends past the end of its message");
   }
@@ -185,7 +200,10 @@ export class WireReader {
     }
   }
 
-  /** @returns the change of the group depth: 1, 0 or -1. */
+  /**
+   * Skips one field value. Returns 1 if the tag opens a group, -1 if it closes a group, and 0
+   * otherwise.
+   */
   #skipValue(tag: number, limit: number): number {
     if (tag >>> 3 === 0) throw this.malformed("a field has the invalid number 0");
     switch (tag & 7) {

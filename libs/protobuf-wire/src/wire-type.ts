@@ -5,17 +5,20 @@ export const WIRE_GROUP_START = 3;
 export const WIRE_GROUP_END = 4;
 export const WIRE_FIXED32 = 5;
 
-/** Tag of a varint field: the field number, with the wire type in the last three bits. */
+/**
+ * Returns the tag for a varint field. A tag holds the wire type in its lowest three bits (0 for
+ * varints) and the field number in the remaining bits.
+ */
 export function numberTag(field: number): number {
   return field << 3;
 }
 
-/** Tag of a fixed 64-bit field. */
+/** Returns the tag for a fixed-width 64-bit field. */
 export function fixedTag(field: number): number {
   return (field << 3) | WIRE_FIXED64;
 }
 
-/** Tag of a message, string or packed list. */
+/** Returns the tag for a length-delimited field, such as a message, string or packed list. */
 export function bytesTag(field: number): number {
   return (field << 3) | WIRE_BYTES;
 }

@@ -4,7 +4,10 @@ import { withRoom } from "./with-room.ts";
 const MAX_VARINT_BYTES = 10;
 const TWO_32 = 2 ** 32;
 
-/** Writes protobuf into one growing array. Numbers that are 0 are omitted, as in proto3. */
+/**
+ * Writes the protobuf wire format into a growable buffer. As in proto3, numeric fields with the
+ * value 0 are omitted.
+ */
 export class WireWriter {
   #bytes: Uint8Array<ArrayBuffer>;
   #position = 0;
@@ -13,7 +16,9 @@ export class WireWriter {
     this.#bytes = new Uint8Array(capacity);
   }
 
-  /** Writes an unsigned number below 2^53 unless it is 0. */
+  /**
+   * Writes an unsigned integer field, or nothing if the value is 0. The value must be below 2^53.
+   */
   number(field: number, value: number): void {
     if (value !== 0) this.wide(field, value >>> 0, Math.floor(value / TWO_32));
   }
@@ -29,7 +34,7 @@ export class WireWriter {
     this.wide(field, Number(unsigned & 0xff_ff_ff_ffn), Number(unsigned >> 32n));
   }
 
-  /** Writes a 64-bit number, given as two halves, unless it is 0. */
+  /** Writes a 64-bit integer field from its two 32-bit halves, or nothing if the value is 0. */
   wide(field: number, low: number, high: number): void {
     if (low === 0 && high === 0) return;
     this.#reserve(2 * MAX_VARINT_BYTES);
@@ -46,8 +51,8 @@ export class WireWriter {
   }
 
   /**
-   * Writes an element of the packed field that `begin` opened: a 64-bit number, given as two
-   * halves.
+   * Appends a 64-bit integer to the packed field that was opened with `begin`. The value is passed
+   * as two 32-bit halves.
    */
   element(low: number, high: number): void {
     this.#reserve(MAX_VARINT_BYTES);
@@ -74,7 +79,7 @@ export class WireWriter {
     this.#position += length;
   }
 
-  /** Returns the written bytes as a view. */
+  /** Returns a view of the bytes written so far, without copying them. */
   finish(): Uint8Array<ArrayBuffer> {
     return this.#bytes.subarray(0, this.#position);
   }

@@ -5,7 +5,10 @@ import fc from "fast-check";
 import { bytesTag, fixedTag, numberTag, SATURATED, WireReader, WireWriter } from "./index.ts";
 
 const uint64 = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n });
-/** Numbers of every encoded length. Uniformly distributed ones would nearly all take ten bytes. */
+/**
+ * Generates integers that cover every varint length. We shift by a random amount, because nearly
+ * all uniformly distributed 64-bit integers take nine or ten bytes.
+ */
 const anyUint64 = fc.tuple(uint64, fc.nat(63)).map(([value, shift]) => value >> BigInt(shift));
 
 describe("WireReader", () => {

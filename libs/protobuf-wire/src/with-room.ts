@@ -1,4 +1,7 @@
-/** @returns `bytes` if `length` bytes fit, otherwise a copy of at least twice the size. */
+/**
+ * Returns a buffer that can hold at least `length` bytes. If `bytes` is too small, its content is
+ * copied to a new buffer of at least twice the size.
+ */
 export function withRoom(bytes: Uint8Array<ArrayBuffer>, length: number): Uint8Array<ArrayBuffer> {
   if (length <= bytes.length) return bytes;
   const larger = new Uint8Array(Math.max(length, bytes.length * 2));

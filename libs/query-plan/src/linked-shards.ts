@@ -1,8 +1,9 @@
 /**
- * Joins shards that have a service in common, directly or through other shards.
+ * Groups together shards that hold data for the same service. The grouping is transitive, so two
+ * shards are also linked if each shares a service with a third shard.
  *
- * @param shards - the blocks of each shard.
- * @returns the blocks of each set of linked shards, in the given order.
+ * @param shards - one list of blocks per shard.
+ * @returns one list of blocks per group of linked shards, preserving the input order.
  */
 export function linkedShards<B extends { readonly services: readonly string[] }>(
   shards: readonly B[][],

@@ -7,8 +7,9 @@ import { planBlocks, planQuery, type BlockToRead, type PlanBounds, type QueryLea
 const bounds: PlanBounds = { leafBytes: 100, blockCostBytes: 0, maxLeaves: 64, maxReadBytes: 0 };
 
 /**
- * Parses a block such as `"s1 10-20 30B"`: shard, first and last time, bytes, and optionally
- * services. The text becomes its id.
+ * Parses a block description such as `"s1 10-20 30B"`, which means shard 1, times 10 to 20, and 30
+ * bytes. A comma-separated list of services may follow. The description also serves as the block's
+ * ID.
  */
 function block(text: string): BlockToRead {
   const [, shard, min, max, bytes, services] = /^s(\d+) (\d+)-(\d+) (\d+)B(?: (.+))?$/.exec(text) ?? [];
@@ -22,7 +23,10 @@ function block(text: string): BlockToRead {
   };
 }
 
-/** Block ids of each leaf, preceded by its time range if that is limited. */
+/**
+ * Plans a query and returns the block IDs in each leaf. If a leaf is restricted to a time range,
+ * its list starts with that range.
+ */
 function plan(blocks: readonly string[], overrides: Partial<PlanBounds> = {}): string[][] {
   const { leaves } = planQuery(blocks.map(block), { ...bounds, ...overrides });
   return leaves.map(({ blocks: ofLeaf, fromMs, beforeMs }) => {
@@ -156,7 +160,9 @@ function readBytes(blocks: readonly BlockToRead[]): number {
   return blocks.reduce((sum, block) => sum + block.readBytes, 0);
 }
 
-/** Indexes of the leaves that read the rows of a block at the given time. */
+/**
+ * Returns the indexes of the leaves that would read a row with timestamp `timeMs` from block `id`.
+ */
 function leavesOf(leaves: readonly QueryLeaf<BlockToRead>[], id: string, timeMs: number): number[] {
   return leaves.flatMap(({ blocks, fromMs, beforeMs }, index) =>
     timeMs >= fromMs && timeMs < beforeMs && blocks.some((one) => one.id === id) ? [index] : [],
@@ -164,8 +170,8 @@ function leavesOf(leaves: readonly QueryLeaf<BlockToRead>[], id: string, timeMs:
 }
 
 /**
- * Finds pairs of blocks whose rows of the same time are in different leaves, although they may
- * belong to the same profile.
+ * Finds pairs of blocks that could hold copies of the same profile, but whose copies would be read
+ * by different leaves. Such a plan would count the profile twice.
  */
 function separatedRepeats(
   blocks: readonly BlockToRead[],

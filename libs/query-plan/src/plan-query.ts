@@ -2,13 +2,18 @@ import { ResourceExhaustedError } from "@hearth/errors";
 
 import { linkedShards } from "./linked-shards.ts";
 
-/** The properties of a block that planning needs. */
+/** The block metadata that the query planner needs. */
 export interface BlockToRead {
   readonly id: string;
   readonly shard: number;
-  /** Identifies the tenant and service of each dataset that the query reads. */
+  /**
+   * One key for each dataset that the query reads from this block. The key identifies the dataset's
+   * tenant and service.
+   */
   readonly services: readonly string[];
-  /** Unix milliseconds; both ends are inclusive. */
+  /**
+   * The block's time range in Unix milliseconds. Both `minTimeMs` and `maxTimeMs` are inclusive.
+   */
   readonly minTimeMs: number;
   readonly maxTimeMs: number;
   /** Number of bytes that the query needs from the block, according to its metadata. */
@@ -17,25 +22,31 @@ export interface BlockToRead {
 
 export interface PlanBounds {
   /**
-   * Target size of a leaf, at least 1. Leaves grow if too many blocks overlap in time, or if
-   * `maxLeaves` is reached.
+   * The target number of bytes for one leaf to read, at least 1. Leaves can be larger if many
+   * blocks overlap in time, or if the plan would otherwise exceed `maxLeaves`.
    */
   readonly leafBytes: number;
   /**
-   * Cost of opening a block, as the number of bytes that could be read in that time. It limits the
-   * number of tiny blocks in a leaf.
+   * The fixed cost of opening a block, expressed as the number of bytes we could read in the same
+   * time. Adding it to each block's size keeps a leaf from getting too many tiny blocks.
    */
   readonly blockCostBytes: number;
-  /** At least 1. */
+  /** The maximum number of leaves in a plan. It must be at least 1. */
   readonly maxLeaves: number;
-  /** Queries that read more are refused; 0 for no limit. */
+  /**
+   * The maximum number of bytes that a query may read, or 0 for no limit. Larger queries are
+   * rejected.
+   */
   readonly maxReadBytes: number;
 }
 
 /** The blocks that one backend reads in one call. */
 export interface QueryLeaf<B extends BlockToRead> {
   readonly blocks: readonly B[];
-  /** Unix milliseconds, possibly infinite. Only rows in the range `[fromMs, beforeMs)` are read. */
+  /**
+   * The leaf reads only rows in the time range `[fromMs, beforeMs)`. Both bounds are in Unix
+   * milliseconds and may be infinite.
+   */
   readonly fromMs: number;
   readonly beforeMs: number;
 }
@@ -43,23 +54,28 @@ export interface QueryLeaf<B extends BlockToRead> {
 export interface QueryPlan<B extends BlockToRead> {
   /** Together, the leaves read every row of all blocks exactly once. */
   readonly leaves: readonly QueryLeaf<B>[];
-  /** Size of all blocks, each counted once. */
+  /**
+   * The total number of bytes to read. Each block is counted once, even if several leaves read it.
+   */
   readonly readBytes: number;
 }
 
 /**
- * Divides blocks among leaves. If a profile was pushed twice, its copies have the same time and are
- * normally in one shard. Only a backend that reads both copies can count the profile
- * once, so all rows with the same shard and time must be in one leaf. Blocks of a shard that
- * overlap in time are therefore read together, or their time range is split. Both leaves next to a
- * split read the blocks that span it, but each uses only the rows in its own range.
+ * Divides a query's blocks among leaves, each of which is executed by one backend.
  *
- * If placement changed between the two pushes, the copies are in different shards. Shards that
- * have a service in common are therefore treated as one, up to {@link MAX_LINKED_GROWTH}.
+ * If a profile was pushed twice, a backend can drop the duplicate only if it reads both copies. The
+ * copies have the same timestamp and are normally in the same shard, so all rows with the same
+ * shard and timestamp must go to the same leaf. Overlapping blocks in a shard are therefore either
+ * kept in one leaf or divided by time. A block that crosses a dividing point is read by both
+ * neighboring leaves, but each leaf uses only the rows in its own time range.
  *
- * Blocks of one shard stay together where possible, since they share symbols.
+ * The copies can also be in different shards, if placement changed between the two pushes. To cover
+ * this case, we treat shards that share a service as a single shard, unless that makes a leaf too
+ * large (see {@link MAX_LINKED_GROWTH}).
  *
- * @returns the same plan for the same blocks in any order.
+ * Blocks from the same shard are kept together where possible, because they have symbols in common.
+ *
+ * @returns the plan, which doesn't depend on the order of `blocks`.
  * @throws {ResourceExhaustedError} if the query would read more than `maxReadBytes`.
  */
 export function planQuery<B extends BlockToRead>(blocks: readonly B[], bounds: PlanBounds): QueryPlan<B> {
@@ -70,8 +86,8 @@ export function planQuery<B extends BlockToRead>(blocks: readonly B[], bounds: P
 }
 
 /**
- * Divides blocks among leaves, for queries whose result does not depend on repeated profiles, such
- * as those for labels. Each block is in exactly one leaf and is read completely.
+ * Divides blocks among leaves without splitting them by time, so each block is read by exactly one
+ * leaf. Use this for queries that are unaffected by duplicate profiles, such as label queries.
  *
  * @throws {ResourceExhaustedError} if the query would read more than `maxReadBytes`.
  */
@@ -91,7 +107,10 @@ function readBytesOf(blocks: readonly BlockToRead[], { maxReadBytes }: PlanBound
   return readBytes;
 }
 
-/** Groups blocks by shard, ascending. Blocks of a shard are sorted by time. */
+/**
+ * Groups blocks by shard, in ascending shard order. Within each shard, blocks are sorted by start
+ * time.
+ */
 function byShard<B extends BlockToRead>(blocks: readonly B[]): Map<number, B[]> {
   const shards = new Map<number, B[]>();
   for (const block of blocks.toSorted(planOrder)) {
@@ -107,9 +126,8 @@ function planOrder(a: BlockToRead, b: BlockToRead): number {
 }
 
 /**
- * Groups blocks whose times overlap, directly or through other blocks.
- *
- * @param blocks - sorted by `minTimeMs`.
+ * Groups blocks whose time ranges overlap, either directly or through a chain of other blocks. The
+ * input must be sorted by `minTimeMs`.
  */
 function overlapping<B extends BlockToRead>(blocks: readonly B[]): B[][] {
   const groups: B[][] = [];
@@ -133,12 +151,16 @@ interface Size {
 }
 
 /**
- * Factor by which a leaf may exceed its target size to keep several shards together. Beyond it,
- * they are read separately: one thread cannot read a service that keeps many writers busy.
+ * A leaf may grow to this multiple of its target size in order to keep linked shards together. If
+ * it would be even larger, we plan each shard separately, because a service that keeps many writers
+ * busy has too much data for one thread to read.
  */
 const MAX_LINKED_GROWTH = 4;
 
-/** Splits a group of overlapping blocks if it exceeds the size of a leaf. */
+/**
+ * Turns a group of overlapping blocks into leaves, splitting the group if it exceeds the target
+ * leaf size.
+ */
 function divided<B extends BlockToRead>(group: readonly B[], size: Size): QueryLeaf<B>[] {
   if (costOf(group, size) <= size.leafBytes) return [uncut(group)];
   const pieces = cutTime(group, size);
@@ -150,15 +172,16 @@ function divided<B extends BlockToRead>(group: readonly B[], size: Size): QueryL
 }
 
 /**
- * Minimum relative growth of a piece between two attempts to split it. Trying at every block would
- * take too long.
+ * After a failed attempt to split a leaf, we let the leaf grow by this fraction before trying
+ * again. Trying again after every block would make planning too slow.
  */
 const GROWTH_BETWEEN_TRIES = 1 / 16;
 
 /**
- * Splits the time range where a leaf is full, unless more than half of the leaf lies across the
- * split and would be read twice. In that case, the piece grows further. This way, a plan reads at
- * most about twice the size of its blocks.
+ * Splits a group of blocks into consecutive time ranges, starting a new leaf whenever the current
+ * leaf is full. Blocks that cross a split point are read twice, so we postpone a split if such
+ * blocks make up more than half of the leaf. As a result, a plan reads at most about twice the
+ * total size of its blocks.
  *
  * @param group - overlapping blocks, sorted by `minTimeMs`.
  */
@@ -171,7 +194,8 @@ function cutTime<B extends BlockToRead>(group: readonly B[], size: Size): QueryL
   for (const block of group) {
     const beforeMs = block.minTimeMs;
     const blockBytes = costOf([block], size);
-    // Do not split at the start of an earlier block: it would have no rows before the split.
+    // Split only if this block starts later than the previous block. Otherwise, the previous block
+    // would end up in a leaf whose time range contains none of its rows.
     if (costBytes + blockBytes > nextSplitBytes && beforeMs > (blocks.at(-1)?.minTimeMs ?? beforeMs)) {
       const across = blocks.filter(({ maxTimeMs }) => maxTimeMs >= beforeMs);
       const acrossBytes = costOf(across, size);
@@ -208,7 +232,10 @@ function pack<B extends BlockToRead>(
   }
 }
 
-/** Combines consecutive units into leaves. Units with different time ranges do not share a leaf. */
+/**
+ * Packs consecutive groups of blocks (`units`) into leaves, up to the target leaf size. Groups can
+ * share a leaf only if they have the same time range.
+ */
 function packInto<B extends BlockToRead>(units: readonly QueryLeaf<B>[], size: Size): QueryLeaf<B>[] {
   const leaves: { blocks: B[]; fromMs: number; beforeMs: number }[] = [];
   let roomBytes = 0;

@@ -6,7 +6,7 @@ import { appendOwn, becomeFollower, type RaftState } from "./raft-state.ts";
 import { releaseReads } from "./reads.ts";
 import { broadcastAppend } from "./replication.ts";
 
-/** Appending entries as leader, and deciding when they are committed. */
+/** Implements how the leader appends entries to its log and decides when they are committed. */
 
 export function appendAsLeader(raft: RaftState, type: EntryType, payload: Uint8Array): LogEntry {
   const entry = appendOwn(raft, type, payload);
@@ -15,7 +15,10 @@ export function appendAsLeader(raft: RaftState, type: EntryType, payload: Uint8A
   return entry;
 }
 
-/** A configuration takes effect as soon as it is appended (Raft §6). */
+/**
+ * Appends a membership entry and sends it to the followers. The new configuration takes effect
+ * immediately, without waiting for the entry to commit (Raft §6).
+ */
 export function appendMembership(raft: RaftState, membership: Membership): LogEntry {
   const entry = appendOwn(raft, "membership", encodeMembership(membership));
   raft.memberships.push(entry.index, membership);
@@ -39,8 +42,8 @@ export function syncProgress(raft: RaftState): void {
 }
 
 /**
- * Commits up to the largest index that a quorum has stored, provided that its entry is from the
- * current term (Raft §5.3, §5.4.2).
+ * Advances the commit index to the highest entry that a quorum has stored, but only if that entry
+ * is from the current term (Raft §5.3, §5.4.2).
  */
 export function advanceCommit(raft: RaftState): void {
   if (raft.role !== "leader") return;
@@ -48,21 +51,23 @@ export function advanceCommit(raft: RaftState): void {
   if (index <= raft.commit || raft.log.term(index) !== raft.term) return;
   raft.commit = index;
   noteCommitted(raft);
-  // Followers learn the commit index from the next entries or heartbeat. A separate message would
-  // double the calls for a single proposal.
+  // We don't broadcast the new commit index here, because that would double the number of calls for
+  // a single proposal. Followers receive it with the next Append or heartbeat.
   releaseReads(raft);
   finishMembershipChange(raft);
 }
 
 /**
- * Once a joint configuration is committed, appends the final one. Once that is committed, the
- * leader steps down if it is no longer a voter.
+ * Takes the next step in a membership change. When the joint configuration is committed, the leader
+ * appends the final configuration. When the final configuration is committed, the leader steps down
+ * if it is no longer a voter.
  */
 function finishMembershipChange(raft: RaftState): void {
   if (raft.memberships.currentIndex > raft.commit) return;
   if (isJoint(raft.membership)) appendMembership(raft, finalStep(raft.membership));
   else if (!isVoter(raft.membership, raft.id)) {
-    // Announce the commit. Otherwise, the others would only learn of it from the next leader.
+    // Send out the commit index before stepping down. Otherwise, the followers wouldn't know that
+    // the change is committed until a new leader tells them.
     broadcastAppend(raft, { evenEmpty: true });
     becomeFollower(raft, raft.term, undefined);
   }
@@ -74,8 +79,9 @@ function noteUncommitted(raft: RaftState, { index, payload }: LogEntry): void {
 }
 
 /**
- * Stops counting committed entries toward the limit for proposals. Their sizes are tracked
- * separately, because the log may already have dropped the entries from memory.
+ * Subtracts newly committed entries from `uncommittedBytes`, which makes room for new proposals. We
+ * take their sizes from `raft.uncommitted`, because the log may already have evicted the entries
+ * from memory.
  */
 function noteCommitted(raft: RaftState): void {
   const open = raft.uncommitted.findIndex(({ index }) => index > raft.commit);
@@ -83,7 +89,10 @@ function noteCommitted(raft: RaftState): void {
   for (const { sizeBytes } of committed) raft.uncommittedBytes -= sizeBytes;
 }
 
-/** The leader's own disk counts like any other, so its entries count only once they are synced. */
+/**
+ * Returns the highest index that we can count as stored on `node`. Just like a follower, the leader
+ * counts toward the quorum only for entries that it has synced to disk.
+ */
 function storedIndex(raft: RaftState, node: NodeId): number {
   return node === raft.id ? raft.log.stableIndex : (raft.progress.get(node)?.countedIndex ?? 0);
 }

@@ -4,11 +4,14 @@ import { voteOutcome } from "./quorum.ts";
 import { becomeFollower, enterTerm, resetElectionTimer, type RaftState } from "./raft-state.ts";
 import { becomeLeader } from "./leader.ts";
 
-/** Elections: pre-vote (Raft thesis §9.6) and votes (Raft §5.2, §5.4.1). */
+/**
+ * Implements leader elections, including the pre-vote phase (Raft thesis §9.6) and the vote itself
+ * (Raft §5.2, §5.4.1).
+ */
 
 /**
- * Asks whether an election could be won before starting one, because a new term would disrupt the
- * group.
+ * Asks the other members whether they would vote for this node. Checking first avoids disrupting
+ * the group with a new term for an election that this node cannot win.
  */
 export function startPreVote(raft: RaftState): void {
   raft.role = "pre-candidate";
@@ -30,9 +33,9 @@ export function startPreVote(raft: RaftState): void {
 }
 
 /**
- * Enters the next term and votes for this node. The vote requests are sent, and the node's own vote
- * counts, only once term and vote are on disk: a vote that is forgotten in a restart could be cast
- * twice.
+ * Starts an election by entering the next term and voting for this node. We neither send the vote
+ * requests nor count our own vote until the term and vote are on disk. Otherwise, the node could
+ * restart, forget its vote, and vote again in the same term.
  */
 export function startElection(raft: RaftState, isTransfer: boolean): void {
   enterTerm(raft, raft.term + 1);
@@ -72,8 +75,8 @@ export function stepPreVote(raft: RaftState, request: PreVote): void {
     (request.term === raft.term &&
       (raft.vote === request.from || (raft.vote === undefined && raft.leader === undefined)));
   const isGranted = isVoteFree && raft.log.isUpToDate(request.lastIndex, request.lastTerm);
-  // A grant echoes the requested term. A refusal carries this node's term, so a candidate that is
-  // behind catches up.
+  // If we grant the pre-vote, we reply with the proposed term. If we refuse, we reply with our own
+  // term, so that a candidate with an outdated term can catch up.
   const response: PreVoteResponse = {
     type: "pre-vote-response",
     from: raft.id,
@@ -85,8 +88,8 @@ export function stepPreVote(raft: RaftState, request: PreVote): void {
 }
 
 /**
- * Every node answers, even a learner or one that does not know the current configuration yet. The
- * candidate counts only the votes of voters.
+ * Handles a vote request. We respond even if this node is a learner or doesn't know the current
+ * configuration yet. This is safe because the candidate only counts responses from voting members.
  */
 export function stepVote(raft: RaftState, request: Vote): void {
   const isVoteFree = raft.vote === request.from || (raft.vote === undefined && raft.leader === undefined);
@@ -108,7 +111,7 @@ export function stepVote(raft: RaftState, request: Vote): void {
 
 export function stepPreVoteResponse(raft: RaftState, response: PreVoteResponse): void {
   if (raft.role !== "pre-candidate") return;
-  // A grant for an earlier pre-vote does not count for this one.
+  // Ignore a grant for a different term, since it is a late response to an earlier pre-vote.
   if (response.isGranted && response.term !== raft.term + 1) return;
   recordVote(raft, response.from, response.isGranted);
 }

@@ -1,10 +1,14 @@
-/** Entry types are stored as indexes into this list, so only append to it. */
+/**
+ * The types of log entries. An entry's type is stored as an index into this list, so new types must
+ * be added at the end.
+ */
 export const ENTRY_TYPES = ["no-op", "command", "membership"] as const;
 export type EntryType = (typeof ENTRY_TYPES)[number];
 
 /**
- * `name/incarnation`. A node whose disk was wiped returns with a new incarnation, so it cannot vote
- * twice under one id.
+ * A node's ID, in the form `name/incarnation`. A node that loses its disk also forgets its votes,
+ * so it rejoins with a new incarnation number. This ensures that no ID votes twice in the same
+ * term.
  */
 export type NodeId = string;
 
@@ -18,12 +22,15 @@ export function nameOf(node: NodeId): string {
 export interface LogPosition {
   readonly index: number;
   readonly term: number;
-  /** CRC-32 over the whole log up to here. Logs with equal chains are equal. */
+  /**
+   * A running CRC-32 of all entries up to this position. If two logs have the same value here, we
+   * consider them identical up to this point.
+   */
   readonly chain: number;
 }
 
 export interface LogEntry {
-  /** Starts at 1. */
+  /** The entry's index in the log, starting at 1. */
   readonly index: number;
   readonly term: number;
   readonly type: EntryType;
@@ -34,11 +41,15 @@ export interface LogEntry {
 export type UnchainedEntry = Omit<LogEntry, "chain">;
 
 /**
- * Computes the chain value of `entry` from the chain value of the entry before it. Must be pure.
+ * Computes the log's running checksum (the chain value) for `entry`, given the previous entry's
+ * checksum. The function must be pure.
  */
 export type ChainFunction = (chainBefore: number, entry: UnchainedEntry) => number;
 
-/** Size that counts toward byte limits: the payload plus a fixed overhead. */
+/**
+ * Returns an entry's size for the purpose of byte limits, which is its payload size plus a fixed
+ * overhead.
+ */
 export function entrySizeBytes(entry: LogEntry): number {
   return entry.payload.length + 32;
 }

@@ -4,8 +4,8 @@ import type { Append, AppendRejection, Heartbeat, InstallSnapshot } from "./mess
 import { haltWith, type RaftState } from "./raft-state.ts";
 
 /**
- * The follower's side of Raft §5.3 and §7: accepts entries, commit index and snapshots from the
- * leader.
+ * Implements the follower's side of log replication (Raft §5.3, §7). The follower receives entries,
+ * the commit index and snapshots from the leader.
  */
 
 export function stepAppend(raft: RaftState, append: Append): void {
@@ -39,7 +39,8 @@ export function stepAppend(raft: RaftState, append: Append): void {
   }
   if (!takeEntries(raft, append.entries)) return;
   const lastNew = prev.index + append.entries.length;
-  // Not `lastIndex`: later entries may come from another leader and conflict with this one's.
+  // Commit no further than the last entry in this message. Any later entries in our log may come
+  // from a previous leader and conflict with the current leader's log.
   raft.commit = Math.max(raft.commit, Math.min(append.commit, lastNew));
   acknowledge(raft, append.from, lastNew);
 }
@@ -102,8 +103,9 @@ export function stepInstallSnapshot(raft: RaftState, { from, snapshot }: Install
 }
 
 /**
- * Finds a committed entry that conflicts with the leader's. Committed entries never change, so one
- * of the two nodes is broken.
+ * Returns the index of the first committed entry that conflicts with the leader's Append, if there
+ * is one. Committed entries never change, so a conflict means that either this node or the leader
+ * is broken.
  */
 function contradictedIndex(raft: RaftState, { prev, entries }: Append): number | undefined {
   const committed = entries.slice(0, Math.max(0, raft.commit - prev.index));
@@ -113,9 +115,10 @@ function contradictedIndex(raft: RaftState, { prev, entries }: Append): number |
 }
 
 /**
- * Appends the entries that are missing, after removing conflicting ones.
+ * Appends the entries that our log doesn't have yet. If the log conflicts with them, it is
+ * truncated first.
  *
- * @returns false if this node halted because of an illegal entry.
+ * @returns false if this node halted because an entry contained an illegal membership change.
  */
 function takeEntries(raft: RaftState, entries: readonly LogEntry[]): boolean {
   const { log } = raft;
@@ -126,7 +129,8 @@ function takeEntries(raft: RaftState, entries: readonly LogEntry[]): boolean {
     cutFrom(raft, index);
   }
   for (const entry of entries.slice(firstNew)) {
-    // Checked before the entry is appended: an illegal configuration must not reach the disk.
+    // Validate a membership entry before appending it, so that an illegal configuration never
+    // reaches the disk.
     if (entry.type === "membership" && !takeMembership(raft, entry)) return false;
     log.append(entry);
   }
@@ -157,8 +161,9 @@ function acknowledge(raft: RaftState, to: string, matchIndex: number): void {
 }
 
 /**
- * Tells the leader that `prev` is missing. The hint is the last index at which the leader may have
- * the same term, so the leader probes each term at most once.
+ * Rejects an Append because our log doesn't contain `prev`. The response includes a hint, which is
+ * the highest index at which the two logs could still match. The hint lets the leader back up by a
+ * whole term at a time instead of entry by entry.
  */
 function reject(raft: RaftState, { from, prev }: Append): void {
   const { log } = raft;

@@ -8,8 +8,9 @@ import { sendHeartbeats } from "./replication.ts";
 /** How a node becomes leader, and when it steps down. */
 
 /**
- * Starts the term with a no-op entry: a leader only knows what is committed after it has committed
- * an entry of its own term (Raft §5.2, §8).
+ * Makes this node the leader and appends a no-op entry. The no-op is needed because a new leader
+ * can't be sure which entries are committed until it has committed an entry from its own term (Raft
+ * §5.2, §8).
  */
 export function becomeLeader(raft: RaftState): void {
   invariant(raft.role === "candidate", `only a candidate can become leader: role=${raft.role}`);
@@ -27,16 +28,16 @@ export function tickLeader(raft: RaftState): void {
   raft.electionElapsedTicks++;
   raft.heartbeatElapsedTicks++;
   if (raft.isDiskStuck) {
-    // The other nodes could still commit entries, but this one could not apply them, so its clients
-    // would get no results.
+    // Step down if our disk is stuck. The followers could still form a quorum and commit entries,
+    // but we couldn't apply those entries, so our clients would never get a result.
     becomeFollower(raft, raft.term, undefined);
     return;
   }
   if (++raft.transferElapsedTicks >= raft.settings.electionTicks) raft.transferTarget = undefined;
   const { electionTicks } = raft.settings;
   for (const progress of raft.progress.values()) progress.tick(electionTicks);
-  // `electionElapsedTicks` counts from the election, so a new leader also has time to hear from
-  // a quorum.
+  // Step down if we haven't heard from a quorum. We skip this check for the first `electionTicks`
+  // after the election, to give the followers time to respond to their new leader.
   if (raft.electionElapsedTicks >= electionTicks && !isQuorumHeard(raft)) {
     becomeFollower(raft, raft.term, undefined);
     return;
@@ -45,8 +46,8 @@ export function tickLeader(raft: RaftState): void {
 }
 
 /**
- * Whether a quorum has responded within the last `electionTicks`. If not, the others may have
- * elected a new leader (thesis §6.2).
+ * Returns whether a quorum has responded within the last `electionTicks`. If not, the other nodes
+ * may already have elected a new leader (Raft thesis §6.2).
  */
 function isQuorumHeard(raft: RaftState): boolean {
   return isQuorum(raft.membership, (node) => node === raft.id || raft.progress.get(node)?.isActive === true);

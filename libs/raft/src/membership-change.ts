@@ -2,7 +2,10 @@ import { appendMembership } from "./commits.ts";
 import { firstStep, isJoint, type MembershipTarget } from "./membership.ts";
 import type { RaftState } from "./raft-state.ts";
 
-/** Changing the members (Raft §6). Every change of voters goes through a joint configuration. */
+/**
+ * Implements membership changes (Raft §6). Every change to the set of voters goes through a joint
+ * configuration.
+ */
 
 export type ChangeRefusal =
   | "not-leader"
@@ -16,7 +19,10 @@ export type ChangeRefusal =
   | "transferring"
   | "no-voters";
 
-/** @returns the index of the entry that starts the change, or the reason for refusing it. */
+/**
+ * Starts a membership change. Returns the index of the first log entry for the change, or the
+ * reason why the change was refused.
+ */
 export function startChange(raft: RaftState, target: MembershipTarget): number | ChangeRefusal {
   if (raft.role !== "leader") return "not-leader";
   if (raft.memberships.currentIndex > raft.commit || isJoint(raft.membership)) return "change-under-way";

@@ -8,13 +8,14 @@ interface Placed {
 }
 
 /**
- * The configurations in the log. The last one applies, committed or not: it takes effect when it is
- * appended, and is undone when its entry is removed (Raft §6).
+ * Tracks the membership configurations in the log. The latest configuration is always in effect,
+ * even if it is not committed yet. If its entry is truncated from the log, the previous
+ * configuration applies again (Raft §6).
  */
 export class MembershipLog {
   /**
-   * Sorted by index. The first is the one at the start of the log, from a snapshot or the first
-   * boot.
+   * The configurations, sorted by log index. The first element is the configuration at the start of
+   * the log, which comes from a snapshot or from the initial bootstrap.
    */
   #placed: Placed[];
 
@@ -37,7 +38,7 @@ export class MembershipLog {
   }
 
   /**
-   * Removes the configurations from `index` on.
+   * Removes all configurations at or after `index`.
    *
    * @returns whether the current configuration changed.
    */
@@ -47,12 +48,12 @@ export class MembershipLog {
     return this.#placed.length < count;
   }
 
-  /** The configuration that applies after entry `index`. */
+  /** Returns the configuration that is in effect as of entry `index`. */
   at(index: number): Membership {
     return (this.#placed.findLast((placed) => placed.index <= index) ?? this.#placed[0]!).membership;
   }
 
-  /** Drops the configurations that only apply before `index`. */
+  /** Drops the configurations that were superseded at or before `index`. */
   compactTo(index: number): void {
     const keepFrom = this.#placed.findLastIndex((placed) => placed.index <= index);
     if (keepFrom > 0) this.#placed = this.#placed.slice(keepFrom);

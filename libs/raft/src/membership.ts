@@ -1,14 +1,19 @@
 import type { NodeId } from "./entry.ts";
 
 /**
- * Who may vote, and who only receives the log (Raft §6).
+ * The configuration of a Raft group, which says which nodes vote and which only receive the log
+ * (Raft §6).
  *
- * While `outgoing` is not empty, the configuration is joint: elections, commits and reads need a
- * majority of `voters` and a majority of `outgoing`. Lists are sorted and free of duplicates.
+ * If `outgoing` is not empty, this is a joint configuration. Elections, commits and reads then need
+ * both a majority of `voters` and a majority of `outgoing`. All lists are sorted and contain no
+ * duplicates.
  */
 export interface Membership {
   readonly voters: readonly NodeId[];
-  /** The previous voters while a change of voters is in progress, otherwise empty. */
+  /**
+   * The old set of voters during a membership change. The list is empty unless the voters are being
+   * changed.
+   */
   readonly outgoing: readonly NodeId[];
   /** Nodes that receive the log but do not count toward any majority. */
   readonly learners: readonly NodeId[];
@@ -25,7 +30,8 @@ export function isJoint(membership: Membership): boolean {
 }
 
 /**
- * Whether the votes of `node` count. In a joint configuration, this includes the previous voters.
+ * Returns whether `node` is a voter. In a joint configuration, both the old and the new voters
+ * count.
  */
 export function isVoter(membership: Membership, node: NodeId): boolean {
   return membership.voters.includes(node) || membership.outgoing.includes(node);
@@ -35,14 +41,15 @@ export function isMember(membership: Membership, node: NodeId): boolean {
   return isVoter(membership, node) || membership.learners.includes(node);
 }
 
-/** All nodes that receive the log, sorted. */
+/** Returns the sorted IDs of all members, including learners and outgoing voters. */
 export function membersOf(membership: Membership): NodeId[] {
   return sortedSet([...membership.voters, ...membership.outgoing, ...membership.learners]);
 }
 
 /**
- * The first configuration on the way from `current`, which must not be joint, to `target`: a joint
- * configuration if voters change, otherwise the target itself.
+ * Returns the first configuration to append when changing from `current` to `target`. If the voters
+ * change, this is a joint configuration. Otherwise, it is the target itself. `current` must not be
+ * a joint configuration.
  */
 export function firstStep(current: Membership, target: MembershipTarget): Membership {
   const voters = sortedSet(target.voters);
@@ -51,14 +58,18 @@ export function firstStep(current: Membership, target: MembershipTarget): Member
   return { voters, outgoing: isSame ? [] : current.voters, learners };
 }
 
-/** The configuration that follows a joint one and completes the change. */
+/**
+ * Returns the configuration that completes a membership change, by dropping the outgoing voters
+ * from the joint configuration.
+ */
 export function finalStep(joint: Membership): Membership {
   return { ...joint, outgoing: [] };
 }
 
 /**
- * Whether `next` may directly follow `current` in the log. Allowing only one step at a time ensures
- * that majorities of consecutive configurations overlap.
+ * Returns whether `next` may directly follow `current` in the log. The voters may change only by
+ * way of a joint configuration, which guarantees that the quorums of consecutive configurations
+ * overlap.
  */
 export function isLegalStep(current: Membership, next: Membership): boolean {
   if (next.voters.length === 0) return false;
@@ -71,7 +82,9 @@ export function encodeMembership({ voters, outgoing, learners }: Membership): Ui
   return new TextEncoder().encode(JSON.stringify({ voters, outgoing, learners }));
 }
 
-/** Returns undefined if the bytes do not contain a valid configuration. */
+/**
+ * Decodes the payload of a membership entry. Returns undefined if it is not a valid configuration.
+ */
 export function decodeMembership(bytes: Uint8Array): Membership | undefined {
   try {
     const json = JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes)) as Partial<Membership>;
@@ -83,7 +96,10 @@ export function decodeMembership(bytes: Uint8Array): Membership | undefined {
   }
 }
 
-/** Requires a sorted list without duplicates, so comparing sets can rely on their length. */
+/**
+ * Returns whether `value` is a sorted list of unique node IDs. We must reject duplicates because
+ * `isSameSet` relies on the lengths of the lists.
+ */
 function isNodeList(value: unknown): value is NodeId[] {
   const isNext = (node: unknown, at: number, nodes: readonly unknown[]): boolean =>
     typeof node === "string" && (at === 0 || (nodes[at - 1] as NodeId) < node);

@@ -2,8 +2,8 @@ import type { LogEntry, LogPosition, NodeId } from "./entry.ts";
 import type { Membership } from "./membership.ts";
 
 /**
- * Messages between nodes. `term` is the sender's term, except that pre-votes and responses that
- * grant them carry the proposed term.
+ * A message between Raft nodes. `term` is normally the sender's current term. In a pre-vote request
+ * or a granted pre-vote response, it is the term of the proposed election instead.
  */
 export type Message =
   | PreVote
@@ -27,8 +27,8 @@ interface Envelope {
 }
 
 /**
- * Asks whether the receiver would vote for the sender. Changes neither term nor vote on either side
- * (Raft thesis §9.6).
+ * Asks whether the receiver would vote for the sender in an election. Neither node changes its term
+ * or vote because of this request (Raft thesis §9.6).
  */
 export interface PreVote extends Envelope {
   readonly type: "pre-vote";
@@ -45,7 +45,10 @@ export interface Vote extends Envelope {
   readonly type: "vote";
   readonly lastIndex: number;
   readonly lastTerm: number;
-  /** The leader requested this election, so nodes vote even though they still hear from it. */
+  /**
+   * Whether this election is part of a leadership transfer. If so, nodes vote even if they have
+   * recently heard from the current leader.
+   */
   readonly isTransfer: boolean;
 }
 
@@ -56,28 +59,38 @@ export interface VoteResponse extends Envelope {
 
 export interface Append extends Envelope {
   readonly type: "append";
-  /** The position that the entries follow. */
+  /** The log position immediately before the first entry in this message. */
   readonly prev: LogPosition;
   /** The leader's commit index. */
   readonly commit: number;
-  /** May be empty: the message then only checks `prev` and carries the commit index. */
+  /**
+   * The entries to append. A message without entries is used to check that the follower has `prev`,
+   * and to pass on the commit index.
+   */
   readonly entries: readonly LogEntry[];
   /**
-   * Set when the entries `[prev.index + 1, rangeEnd)` are no longer in memory: `entries` is empty,
-   * and the driver loads them before sending.
+   * The exclusive end index of the entries to send, set only if they are no longer in memory. In
+   * that case, `entries` is empty, and the driver must load `[prev.index + 1, rangeEnd)` from disk
+   * before it sends the message.
    */
   readonly rangeEnd: number | undefined;
 }
 
 export interface AppendResponse extends Envelope {
   readonly type: "append-response";
-  /** Set if the follower does not have `prev`. */
+  /**
+   * Set if the follower rejected the Append because its log doesn't contain the `prev` position.
+   */
   readonly rejection: AppendRejection | undefined;
-  /** The follower's log matches the leader's and is on disk up to this index. 0 in a rejection. */
+  /**
+   * The highest index up to which the follower's log is on disk and known to match the leader's. It
+   * is 0 if the Append was rejected.
+   */
   readonly matchIndex: number;
   readonly lastIndex: number;
   /**
-   * Identifies the responding process. After a restart, a node may have lost what it acknowledged.
+   * The follower's boot ID, which increases with every restart. When the leader sees a new boot ID,
+   * it checks that the follower hasn't lost any acknowledged entries.
    */
   readonly bootId: number;
 }
@@ -85,16 +98,19 @@ export interface AppendResponse extends Envelope {
 export interface AppendRejection {
   /** `prev.index` of the rejected Append. */
   readonly index: number;
-  /** The last index at which the logs may agree. */
+  /** The highest index at which the follower's log could still match the leader's. */
   readonly hintIndex: number;
   readonly hintTerm: number;
 }
 
 export interface Heartbeat extends Envelope {
   readonly type: "heartbeat";
-  /** Never exceeds what the receiver has acknowledged. */
+  /** The leader's commit index, capped at the last index that the receiver has acknowledged. */
   readonly commit: number;
-  /** The latest read round of this term. A response confirms all rounds up to it. */
+  /**
+   * The ID of the latest read round in this term. By echoing the ID, the follower confirms the
+   * sender's leadership for reads in that round and all earlier rounds.
+   */
   readonly readId: number;
 }
 
@@ -106,12 +122,15 @@ export interface HeartbeatResponse extends Envelope {
 }
 
 /**
- * The leader's core emits this message to make the driver send the newest snapshot to `to`. The
- * follower's core receives it once a snapshot has arrived completely and is verified.
+ * On the leader, this message asks the driver to send the latest snapshot to node `to`. On the
+ * follower, the driver passes this message to the core once the whole snapshot has been received
+ * and verified.
  */
 export interface InstallSnapshot extends Envelope {
   readonly type: "install-snapshot";
-  /** The received snapshot. Undefined in the leader's message. */
+  /**
+   * The metadata of the snapshot that the follower received. It is undefined on the leader's side.
+   */
   readonly snapshot: SnapshotMeta | undefined;
 }
 
@@ -120,7 +139,10 @@ export interface SnapshotMeta {
   readonly membership: Membership;
 }
 
-/** Tells the sender of an outdated message the current term. */
+/**
+ * The reply to a message from an older term. It tells that message's sender what the current term
+ * is.
+ */
 export interface StaleTerm extends Envelope {
   readonly type: "stale-term";
 }
@@ -128,7 +150,10 @@ export interface StaleTerm extends Envelope {
 /** Asks the leader which index must be applied before a read can be answered. */
 export interface ReadIndex extends Envelope {
   readonly type: "read-index";
-  /** Assigned by the requesting process. Never reused together with the same `bootId`. */
+  /**
+   * The ID that the requesting node assigned to this read. It is unique among reads with the same
+   * `bootId`.
+   */
   readonly readId: number;
   readonly bootId: number;
 }
@@ -140,7 +165,10 @@ export interface ReadIndexResponse extends Envelope {
   readonly index: number;
 }
 
-/** Sent by a leader that transfers its leadership: start an election now. */
+/**
+ * Tells the receiver to start an election immediately. The leader sends this message to transfer
+ * its leadership.
+ */
 export interface TimeoutNow extends Envelope {
   readonly type: "timeout-now";
 }

@@ -10,31 +10,39 @@ const MAX_IN_FLIGHT_BYTES = 8 * 1024 * 1024;
 export type ProgressState = "probe" | "replicate" | "snapshot";
 
 /**
- * The leader's view of a peer's log. `matchIndex < nextIndex`.
+ * The leader's view of a peer's log. `matchIndex` is always less than `nextIndex`. The peer is in
+ * one of three states:
  *
- * - `probe`: searching for the last common entry, one Append at a time.
- * - `replicate`: sending entries without waiting for responses, within a window.
- * - `snapshot`: the peer is receiving a snapshot, and no entries meanwhile.
+ * - `probe`: the leader sends one Append at a time to find the last entry that both logs share.
+ * - `replicate`: the leader streams entries without waiting for responses, up to a limit on
+ *   in-flight Appends.
+ * - `snapshot`: the leader is sending a snapshot, and sends no entries until it is done.
  */
 export class Progress {
   state: ProgressState = "probe";
-  /** The peer's log matches the leader's and is on disk up to this index. */
+  /** The highest index up to which the peer's log is on disk and known to match the leader's. */
   matchIndex = 0;
   nextIndex: number;
   /**
-   * In state `probe`: nothing more is sent until the peer has responded to the last Append or to a
-   * heartbeat.
+   * Whether the leader is holding back further Appends until the peer responds to the last Append
+   * or to a heartbeat. This happens only in the `probe` state.
    */
   isPaused = false;
-  /** The peer responded within the last `electionTicks`. */
+  /** Whether the peer has responded within the last `electionTicks`. */
   isActive = false;
   /** Ticks since the last response. */
   #silentTicks = 0;
   /** The latest read round that the peer confirmed in this term. */
   readId = 0;
-  /** Boot id of the newest process that responded. A node's boot ids increase. */
+  /**
+   * The highest boot ID that we have seen from this peer. A node's boot ID increases with every
+   * restart.
+   */
   bootId = 0;
-  /** The peer lost entries that it had acknowledged, so it no longer counts toward a quorum. */
+  /**
+   * Whether the peer has lost entries that it had acknowledged. Such a peer no longer counts toward
+   * a quorum.
+   */
   hasRegressed = false;
   #inFlight: InFlight[] = [];
   #inFlightBytes = 0;
@@ -43,7 +51,10 @@ export class Progress {
     this.nextIndex = nextIndex;
   }
 
-  /** The index that counts toward committing entries. */
+  /**
+   * The match index to use when computing the commit index. It is 0 if the peer has lost
+   * acknowledged entries.
+   */
   get countedIndex(): number {
     return this.hasRegressed ? 0 : this.matchIndex;
   }
@@ -65,7 +76,10 @@ export class Progress {
     if (++this.#silentTicks >= electionTicks) this.isActive = false;
   }
 
-  /** @returns whether `matchIndex` advanced. */
+  /**
+   * Records that the peer has stored the log up to `index`, and returns whether `matchIndex`
+   * advanced.
+   */
   acknowledge(index: number): boolean {
     this.nextIndex = Math.max(this.nextIndex, index + 1);
     this.#freeUpTo(index);
@@ -74,7 +88,7 @@ export class Progress {
     return true;
   }
 
-  /** Records an Append that contains entries up to `lastIndex`. */
+  /** Records that we sent the peer an Append with entries up to `lastIndex`. */
   noteSent(lastIndex: number, sizeBytes: number): void {
     if (this.state === "probe") {
       this.isPaused = true;

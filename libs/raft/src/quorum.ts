@@ -16,7 +16,8 @@ export function isQuorum(membership: Membership, has: (node: NodeId) => boolean)
 /** The result of an election so far. `votes` has an entry for each node that has answered. */
 export function voteOutcome(membership: Membership, votes: ReadonlyMap<NodeId, boolean>): VoteOutcome {
   if (isQuorum(membership, (node) => votes.get(node) === true)) return "won";
-  // Lost if a quorum is out of reach even if all remaining nodes vote yes.
+  // The election stays open as long as we could still win with the votes of the nodes that haven't
+  // answered yet.
   return isQuorum(membership, (node) => votes.get(node) !== false) ? "open" : "lost";
 }
 
@@ -28,7 +29,10 @@ export function quorumIndex(membership: Membership, indexOf: (node: NodeId) => n
     : Math.min(inVoters, majorityIndex(membership.outgoing, indexOf));
 }
 
-/** An empty list always agrees, because `outgoing` is empty unless the configuration is joint. */
+/**
+ * Returns whether `has` is true for a majority of `nodes`. It returns true for an empty list, so
+ * that the check on `outgoing` passes when the configuration is not joint.
+ */
 function isMajority(nodes: readonly NodeId[], has: (node: NodeId) => boolean): boolean {
   let count = 0;
   for (const node of nodes) if (has(node)) count++;

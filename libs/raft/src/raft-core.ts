@@ -50,20 +50,23 @@ export interface PeerStatus {
   readonly matchIndex: number;
   readonly nextIndex: number;
   readonly inFlight: number;
-  /** The peer responded within the last `electionTicks`. */
+  /** Whether the peer has responded within the last `electionTicks`. */
   readonly isActive: boolean;
-  /** The peer lost entries that it had acknowledged, so it no longer counts toward a quorum. */
+  /**
+   * Whether the peer has lost entries that it had acknowledged. Such a peer no longer counts toward
+   * a quorum.
+   */
   readonly hasRegressed: boolean;
 }
 
 /**
- * One node of a Raft group as a pure state machine: time and random numbers are passed in, and
- * there is no I/O. Inputs are methods that return immediately; {@link takeReady} then returns what
- * the driver must do.
+ * A Raft node, implemented as a pure state machine. It does no I/O, and gets time and randomness
+ * from its caller, the driver. The driver reports events by calling methods that return
+ * immediately, and then calls {@link takeReady} to find out what to write, send and apply.
  *
- * Source: Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (2014);
- * Ongaro's thesis (2014) for pre-vote, reads and leadership transfer; docs/raft.md for the rules
- * that are stricter here.
+ * The algorithm follows Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm"
+ * (2014). Pre-vote, reads and leadership transfer follow Ongaro's thesis (2014). See docs/raft.md
+ * for the places where our rules are stricter.
  */
 export class RaftCore {
   readonly #raft: RaftState;
@@ -77,13 +80,17 @@ export class RaftCore {
       invariant(membership, `cannot decode a configuration from disk: index=${entry.index}`);
       raft.memberships.push(entry.index, membership);
     }
-    // The log is written before the term, so after a crash, its last entry can have a later term.
+    // The log is written to disk before the term, so a crash can leave the stored term behind the
+    // term of the last entry. Use whichever is higher.
     enterTerm(raft, Math.max(raft.term, raft.log.last.term));
     resetElectionTimer(raft);
     this.#raft = raft;
   }
 
-  /** Called at a fixed interval of the monotonic clock. */
+  /**
+   * Advances the node's logical clock by one tick. The driver must call this at a fixed interval,
+   * measured with a monotonic clock.
+   */
   tick(): void {
     const raft = this.#raft;
     if (raft.halt) return;
@@ -100,8 +107,8 @@ export class RaftCore {
   }
 
   /**
-   * Handles a message. The caller has validated it: types, ranges, consecutive indexes and the
-   * chain values of its entries.
+   * Handles a message from another node. The caller must already have validated the field types and
+   * ranges, and checked that any entries have consecutive indexes and correct chain checksums.
    */
   step(message: Message): void {
     const raft = this.#raft;
@@ -114,8 +121,8 @@ export class RaftCore {
   }
 
   /**
-   * Appends a command if this node leads. The command is known to be committed once an entry with
-   * the returned index and term is applied.
+   * Appends a command to the log if this node is the leader. An accepted command can still be lost,
+   * so the caller must wait until an entry with the returned index and term is applied.
    */
   propose(payload: Uint8Array): ProposalOutcome {
     const raft = this.#raft;
@@ -129,29 +136,28 @@ export class RaftCore {
   }
 
   /**
-   * Starts a change of the members.
-   *
-   * @returns the index of its first entry, or the reason for refusing it.
+   * Starts a membership change. Returns the index of the first log entry for the change, or the
+   * reason why the change was refused.
    */
   changeMembership(target: MembershipTarget): number | ChangeRefusal {
     return this.#raft.halt ? "not-leader" : startChange(this.#raft, target);
   }
 
   /**
-   * Starts a linearizable read, whose result arrives in a {@link Ready}.
+   * Starts a linearizable read. The result is delivered in a later {@link Ready}.
    *
-   * @param readId - must be new for this process, even for a retry.
+   * @param readId - an ID that this process has never used before. A retry also needs a new ID.
    */
   readIndex(readId: number): ReadRefusal | undefined {
     return this.#raft.halt ? "no-leader" : startRead(this.#raft, readId);
   }
 
-  /** Starts to transfer the leadership to `target`. */
+  /** Starts transferring leadership to `target`. */
   transfer(target: NodeId): TransferRefusal | undefined {
     return this.#raft.halt ? "not-leader" : startTransfer(this.#raft, target);
   }
 
-  /** Called when the writes of all Readies up to `seq` are on disk. */
+  /** Reports that the writes from every `Ready` up to and including `seq` have reached the disk. */
   persisted(seq: number): void {
     const raft = this.#raft;
     if (seq <= raft.persistedSeq || raft.halt) return;
@@ -163,7 +169,7 @@ export class RaftCore {
     advanceCommit(raft);
   }
 
-  /** Moves the start of the log to `index`. A snapshot covers everything up to there. */
+  /** Discards the log entries up to and including `index`, which must be covered by a snapshot. */
   compacted(index: number): void {
     this.#raft.log.compactTo(index);
     this.#raft.memberships.compactTo(index);
@@ -174,7 +180,10 @@ export class RaftCore {
     notePeerUnreachable(this.#raft, node);
   }
 
-  /** Called when the entries for an Append to `node` were compacted before they could be loaded. */
+  /**
+   * Reports that the driver couldn't load the entries for an Append to `node`, because they have
+   * since been compacted.
+   */
   rangeGone(node: NodeId): void {
     noteRangeGone(this.#raft, node);
   }
@@ -188,13 +197,14 @@ export class RaftCore {
     noteSnapshotSent(this.#raft, node, index, isSent);
   }
 
-  /** Called when a write failed, or an entry cannot be applied. The node halts. */
+  /** Halts the node because a write failed or an entry could not be applied. */
   storageFailed(reason: string): void {
     haltWith(this.#raft, "fatal", reason);
   }
 
   /**
-   * Called when acknowledged entries cannot be read back, or the state is wrong. The node halts.
+   * Halts the node because acknowledged entries can no longer be read, or because its state is
+   * corrupt.
    */
   storageCorrupt(reason: string): void {
     haltWith(this.#raft, "corrupt", reason);
@@ -227,13 +237,14 @@ export class RaftCore {
   }
 
   /**
-   * The configuration that applies after entry `index`. A snapshot at that index must contain it.
+   * Returns the configuration that is in effect as of entry `index`. A snapshot taken at that index
+   * must include this configuration.
    */
   membershipAt(index: number): Membership {
     return this.#raft.memberships.at(index);
   }
 
-  /** Entries `[from, to)`, or undefined if they are not all in memory. */
+  /** Returns the entries in `[from, to)`, or undefined if any of them is no longer in memory. */
   cachedEntries(from: number, to: number): readonly LogEntry[] | undefined {
     return this.#raft.log.entries(from, to);
   }
@@ -243,17 +254,23 @@ export class RaftCore {
     return this.#raft.log.stableIndex;
   }
 
-  /** Returns undefined for an index outside the log. */
+  /** Returns the log position at `index`, or undefined if the index is outside the log. */
   position(index: number): ReturnType<RaftState["log"]["position"]> {
     return this.#raft.log.position(index);
   }
 
-  /** See {@link RaftLog.tailStart}. */
+  /**
+   * Returns the position just before the longest run of entries that ends at `index` and fits
+   * within `limits`. See {@link RaftLog.tailStart}.
+   */
   tailStart(index: number, limits: TailLimits): LogPosition | undefined {
     return this.#raft.log.tailStart(index, limits);
   }
 
-  /** The leader's view of the other members. Empty on other nodes. */
+  /**
+   * Returns the replication status of the other members, or an empty list if this node is not the
+   * leader.
+   */
   peers(): PeerStatus[] {
     return [...this.#raft.progress].map(([node, progress]) => ({
       node,
@@ -274,8 +291,9 @@ function isLeaderMessage(message: Message): message is LeaderMessage {
 }
 
 /**
- * A node that hears from a leader does not help to replace it, unless the leader itself asked for
- * the election (thesis §4.2.3). This check comes before any change of term.
+ * Returns whether to ignore a vote or pre-vote request because we still have a live leader (Raft
+ * thesis §4.2.3). Requests that are part of a leadership transfer are never ignored. This check
+ * must run before we adopt the message's term.
  */
 function isElectionUnwanted(raft: RaftState, message: Message): boolean {
   if (message.type === "pre-vote") return raft.hasLiveLeader;
@@ -283,22 +301,27 @@ function isElectionUnwanted(raft: RaftState, message: Message): boolean {
 }
 
 /**
- * A pre-vote or its grant only proposes a term. Any other message proves that the term has started.
+ * Handles a message from a higher term by becoming a follower in that term. Pre-vote requests and
+ * granted pre-vote responses are exempt, because they carry a proposed term that may not have
+ * started.
  */
 function stepHigherTerm(raft: RaftState, message: Message): void {
   if (message.type === "pre-vote") return;
   if (message.type === "pre-vote-response" && message.isGranted) return;
   const elapsed = raft.role === "leader" ? 0 : raft.electionElapsedTicks;
   becomeFollower(raft, message.term, isLeaderMessage(message) ? message.from : undefined);
-  // A vote request restarts the election timer only if it is granted. Otherwise, a candidate that
-  // cannot win could keep others from starting an election.
+  // Undo the timer reset in `becomeFollower`, because a vote request should reset the election
+  // timer only if we grant it. Otherwise, a candidate that cannot win could keep other nodes from
+  // starting an election.
   if (message.type === "vote") raft.electionElapsedTicks = elapsed;
 }
 
 /**
- * Tells an outdated leader the current term.
+ * Handles a message from an older term. If it comes from a former leader, we reply with the current
+ * term.
  *
- * @returns whether the message must be handled despite its outdated term.
+ * @returns true for vote and pre-vote requests, which the caller must still process despite their
+ *   old term.
  */
 function answerLowerTerm(raft: RaftState, message: Message): boolean {
   if (message.type === "vote" || message.type === "pre-vote") return true;
@@ -310,9 +333,10 @@ function answerLowerTerm(raft: RaftState, message: Message): boolean {
 }
 
 /**
- * Follows the leader of the current term.
+ * Accepts the sender as the leader of the current term, and resets the election timer.
  *
- * @returns false if this node halted because it knows another leader in this term.
+ * @returns false if this node halted because it already knows of a different leader in the same
+ *   term.
  */
 function acceptLeader(raft: RaftState, message: LeaderMessage): boolean {
   const isOther = raft.leader !== undefined && raft.leader !== message.from;

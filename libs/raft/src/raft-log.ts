@@ -3,13 +3,16 @@ import { invariant } from "@hearth/errors";
 import { entrySizeBytes, type LogEntry, type LogPosition } from "./entry.ts";
 import { TermTable } from "./term-table.ts";
 
-/** Limits for a range of the newest entries. */
+/** Limits on the number and total size of the entries to keep at the end of the log. */
 export interface TailLimits {
   readonly entryCount: number;
   readonly sizeBytes: number;
 }
 
-/** Entries `[firstIndex, lastIndex]` that one Ready handed out for writing. */
+/**
+ * Records that the driver was asked to write entries `[firstIndex, lastIndex]` in the `Ready`
+ * numbered `seq`.
+ */
 interface Handed {
   readonly firstIndex: number;
   readonly lastIndex: number;
@@ -17,26 +20,37 @@ interface Handed {
 }
 
 /**
- * The log as the core sees it: term and chain value of every entry, the payloads of the newest, and
- * how much of it is on disk. `start.index <= stableIndex <= handedIndex <= lastIndex`.
+ * The in-memory view of the Raft log. It holds the term and chain checksum of every entry, caches
+ * the newest entries in full, and tracks how much of the log is on disk. Invariant: `start.index <=
+ * stableIndex <= handedIndex <= lastIndex`.
  *
- * An index is stable once the entry that is there *now* has been written. If an entry replaces
- * another one that is still being written, the first write does not make the new entry stable.
+ * An index is stable once its current entry has been written to disk. If an entry is replaced while
+ * its write is still in progress, the index stays unstable until the replacement has been written
+ * too.
  */
 export class RaftLog {
   readonly #limits: TailLimits;
   #terms: TermTable;
-  /** Chain values, starting with that of `start`. */
+  /** The running checksum at each log position. Element 0 belongs to `start`. */
   #chains: Uint32Array;
-  /** Cumulative log size after each entry, starting at `start`. Only differences are meaningful. */
+  /**
+   * The cumulative size of the log at each position, beginning with `start`. The baseline is
+   * arbitrary, so the values are only useful for computing the size of a range by subtraction.
+   */
   #sizes: Float64Array;
-  /** The newest entries, up to `lastIndex`. Always includes the entries that are not stable. */
+  /**
+   * A cache of the newest entries, ending at `lastIndex`. An entry is never evicted before it is on
+   * disk.
+   */
   #cache: LogEntry[] = [];
   #cacheBytes = 0;
   #stableIndex: number;
   #handedIndex: number;
   #handed: Handed[] = [];
-  /** Set if the disk still has entries after this position that were removed from the log. */
+  /**
+   * The position after which the next write must truncate the log on disk. It is set when we remove
+   * entries that were already handed to the driver for writing.
+   */
   #truncateAfter: LogPosition | undefined;
 
   constructor(start: LogPosition, limits: TailLimits) {
@@ -66,7 +80,7 @@ export class RaftLog {
     return this.#stableIndex;
   }
 
-  /** Returns undefined for an index outside the log. */
+  /** Returns the term of the entry at `index`, or undefined if the index is outside the log. */
   term(index: number): number | undefined {
     return this.#terms.at(index);
   }
@@ -78,8 +92,8 @@ export class RaftLog {
   }
 
   /**
-   * The start of the longest range that ends at `index` and respects both limits, or undefined if
-   * `index` is outside the log.
+   * Finds the longest run of entries that ends at `index` and fits within both limits, and returns
+   * the position just before that run. Returns undefined if `index` is outside the log.
    */
   tailStart(index: number, { entryCount, sizeBytes }: TailLimits): LogPosition | undefined {
     if (this.#terms.at(index) === undefined) return undefined;
@@ -90,14 +104,17 @@ export class RaftLog {
     return this.position(start);
   }
 
-  /** See {@link TermTable.lastAtMost}. */
+  /**
+   * Returns the last index at or before `from` whose term is at most `term`. See {@link
+   * TermTable.lastAtMost}.
+   */
   lastAtMost(term: number, from: number): number {
     return this.#terms.lastAtMost(term, from);
   }
 
   /**
-   * Whether a log that ends with `index` and `term` contains everything that may be committed in
-   * this one (Raft §5.4.1).
+   * Returns whether a candidate's log, whose last entry has the given index and term, is at least
+   * as up to date as ours (Raft §5.4.1).
    */
   isUpToDate(index: number, term: number): boolean {
     const { last } = this;
@@ -116,7 +133,7 @@ export class RaftLog {
     this.#push(entry);
   }
 
-  /** Removes all entries from `index` on. They must not be committed. */
+  /** Removes all entries at or after `index`. The caller must never remove committed entries. */
   truncateFrom(index: number): void {
     invariant(index > this.start.index, `cannot truncate before the start of the log: index=${index}`);
     while ((this.#cache.at(-1)?.index ?? 0) >= index) this.#cacheBytes -= entrySizeBytes(this.#cache.pop()!);
@@ -132,7 +149,10 @@ export class RaftLog {
     }
   }
 
-  /** Returns what must be written next, and records that the Ready `seq` writes it. */
+  /**
+   * Returns the truncation and the new entries that the driver must write next, and records that
+   * they belong to the `Ready` numbered `seq`.
+   */
   handOut(seq: number): { truncateAfter: LogPosition | undefined; entries: LogEntry[] } {
     const truncateAfter = this.#truncateAfter;
     const entries = this.entries(this.#handedIndex + 1, this.lastIndex + 1) ?? [];
@@ -152,7 +172,10 @@ export class RaftLog {
     return this.#truncateAfter !== undefined || this.#handedIndex < this.lastIndex;
   }
 
-  /** Called when the writes of all Readies up to `seq` are on disk. */
+  /**
+   * Advances `stableIndex` after the writes from every `Ready` up to and including `seq` have
+   * reached the disk.
+   */
   persisted(seq: number): void {
     while (this.#handed.length > 0 && this.#handed[0]!.seq <= seq) {
       this.#stableIndex = this.#handed.shift()!.lastIndex;
@@ -160,7 +183,7 @@ export class RaftLog {
     this.#trimCache();
   }
 
-  /** Entries `[from, to)`, or undefined if they are not all in memory. */
+  /** Returns the entries in `[from, to)`, or undefined if any of them is no longer in memory. */
   entries(from: number, to: number): LogEntry[] | undefined {
     if (from >= to) return [];
     const first = this.#cache[0]?.index ?? Infinity;
@@ -208,8 +231,9 @@ export class RaftLog {
   }
 
   /**
-   * Removes a quarter of the cache at a time, because removing entries one by one would shift the
-   * array each time.
+   * Evicts the oldest stable entries when the cache exceeds its limits. We shrink the cache to
+   * three quarters of the limits in one go, because evicting entries one by one would shift the
+   * array every time.
    */
   #trimCache(): void {
     const { entryCount, sizeBytes } = this.#limits;

@@ -8,18 +8,23 @@ import { ReadQueue, type ConfirmedRead } from "./read-queue.ts";
 
 export interface RaftSettings {
   /**
-   * A node starts an election if it hears from no leader for a random time between this many ticks
-   * and twice as many. This is also the time limit for peers' responses, disk writes and leadership
-   * transfers.
+   * The base election timeout in ticks. A node starts an election if it hasn't heard from a leader
+   * for a random time between one and two base timeouts. The same value serves as the timeout for
+   * peer responses, disk writes and leadership transfers.
    */
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
-  /** Limits for a single Append. */
+  /**
+   * The maximum number of entries in one Append message. `maxAppendBytes` limits their total size.
+   */
   readonly maxAppendEntries: number;
   readonly maxAppendBytes: number;
-  /** Limit for proposals that are not committed yet. */
+  /**
+   * The maximum total payload size of uncommitted entries. The leader refuses proposals that would
+   * exceed it.
+   */
   readonly maxUncommittedBytes: number;
-  /** Limit for reads waiting at the leader. */
+  /** The maximum number of reads that can be waiting for confirmation on the leader. */
   readonly maxReads: number;
   readonly cachedEntries: number;
   readonly cachedBytes: number;
@@ -38,9 +43,12 @@ export const defaultRaftSettings: RaftSettings = {
 
 export interface RaftDeps {
   readonly nodeId: NodeId;
-  /** At least 1, and higher with each start of the process on this disk. */
+  /**
+   * Identifies this run of the process. It must be at least 1, and must increase every time the
+   * node restarts with the same disk.
+   */
   readonly bootId: number;
-  /** Uniformly distributed in `[0, 1)`. */
+  /** Returns a uniformly distributed random number in `[0, 1)`. */
   readonly random: () => number;
   readonly chainOf: ChainFunction;
   readonly settings: RaftSettings;
@@ -53,14 +61,15 @@ export interface RaftStart {
   /** The position before the first entry. */
   readonly start: LogPosition;
   /**
-   * All entries after `start`. Payloads are only needed for configurations, and for the newest
-   * entries, which are kept in memory.
+   * All log entries after `start`. Only membership entries and the newest entries, which stay
+   * cached in memory, need to include their payloads.
    */
   readonly entries: Iterable<LogEntry>;
   /** The configuration at `start`. */
   readonly membership: Membership;
   /**
-   * Index up to which the state machine has applied the log, so everything up to it is committed.
+   * The index of the last entry that the state machine has applied. All entries up to this index
+   * are known to be committed.
    */
   readonly applied: number;
 }
@@ -68,13 +77,16 @@ export interface RaftStart {
 export type Role = "follower" | "pre-candidate" | "candidate" | "leader";
 
 /**
- * Why this node no longer takes part. It stays halted until the process restarts or an operator
- * steps in.
+ * Describes why this node has stopped participating in the group. The node stays halted until the
+ * process restarts or an operator intervenes.
  */
 export interface Halt {
   /**
-   * `corrupt`: acknowledged entries are missing or damaged, or the state is wrong. `fatal`: a rule
-   * of the algorithm was broken, a write failed, or an entry requires a newer program.
+   * The kind of failure:
+   *
+   * - `corrupt`: acknowledged entries are missing or damaged, or the node's state is incorrect.
+   * - `fatal`: a Raft invariant was violated, a write failed, or an entry requires a newer version
+   *   of Hearth.
    */
   readonly type: "corrupt" | "fatal";
   readonly reason: string;
@@ -84,8 +96,9 @@ export interface Halt {
 export type Alarm = "peer-log-regression";
 
 /**
- * Everything a node knows, named as in the Raft paper. The functions in this folder modify it; only
- * `RaftCore` is visible from outside. Invariant: `log.start.index <= commit <= log.lastIndex`.
+ * The complete state of a Raft node, using the terminology of the Raft paper. The functions in this
+ * folder modify it directly, while outside code goes through `RaftCore`. Invariant:
+ * `log.start.index <= commit <= log.lastIndex`.
  */
 export class RaftState {
   readonly deps: RaftDeps;
@@ -95,7 +108,7 @@ export class RaftState {
   readonly memberships: MembershipLog;
 
   term: number;
-  /** The node that received this node's vote in `term`. */
+  /** The candidate that this node voted for in the current term, if any. */
   vote: NodeId | undefined;
   role: Role = "follower";
   /** Leader of `term`, or undefined if unknown. */
@@ -103,53 +116,66 @@ export class RaftState {
   commit: number;
 
   /**
-   * Ticks since this node heard from a leader or restarted the timer. On the leader: ticks since
-   * its election.
+   * The number of ticks since this node last heard from a leader or reset its election timer. On
+   * the leader, it is the number of ticks since it was elected.
    */
   electionElapsedTicks = 0;
   heartbeatElapsedTicks = 0;
-  /** Chosen at random on each change of role or term. */
+  /**
+   * The current election timeout. A new random value is chosen whenever the role or term changes.
+   */
   electionTimeoutTicks = 0;
-  /** Responses in the current election. */
+  /** For each node that has responded in the current election, whether it granted its vote. */
   votes = new Map<NodeId, boolean>();
   /**
-   * The Ready that writes this node's vote for itself. The vote counts once that Ready is
-   * persisted.
+   * The sequence number of the `Ready` that writes this candidate's own vote to disk. The vote
+   * doesn't count until that write has completed.
    */
   ownVoteSeq: number | undefined;
 
-  /** Only on the leader: the progress of every other member. */
+  /**
+   * The replication progress of every other member. The map is empty unless this node is the
+   * leader.
+   */
   progress = new Map<NodeId, Progress>();
   readonly reads = new ReadQueue();
   transferTarget: NodeId | undefined;
   /** Ticks since the transfer to `transferTarget` started. */
   transferElapsedTicks = 0;
-  /** Only on the leader: uncommitted entries of its term, oldest first. */
+  /**
+   * The uncommitted entries from the current term, oldest first. Only the leader uses this list.
+   */
   uncommitted: { readonly index: number; readonly sizeBytes: number }[] = [];
   /** Total size of `uncommitted`. */
   uncommittedBytes = 0;
 
   /**
-   * The Ready that writes a received snapshot. Until it is persisted, this node cannot stand for
-   * election.
+   * The sequence number of the `Ready` that writes a received snapshot to disk. This node cannot
+   * start an election until that write has completed.
    */
   snapshotSeq: number | undefined;
   pendingSnapshot: { position: LogPosition; membership: Membership } | undefined;
   halt: Halt | undefined;
 
-  /** Number of the latest Ready. */
+  /** The sequence number of the latest `Ready` that was handed to the driver. */
   seq = 0;
   persistedSeq = 0;
-  /** The latest Ready that contained a change of term or vote. */
+  /** The sequence number of the latest `Ready` that contained a new term or vote. */
   hardSeq = 0;
-  /** Term and vote that are on disk or were handed out for writing. */
+  /**
+   * The term and vote that were last handed to the driver for writing, or loaded at startup. The
+   * write may still be in progress.
+   */
   handedTerm: number;
   handedVote: NodeId | undefined;
-  /** Ticks since the start. */
+  /** The number of ticks since this node started. */
   ticks = 0;
-  /** Writes in progress, oldest first, with the tick at which each was handed out. */
+  /**
+   * The disk writes that are in progress, oldest first. We record the tick at which each write
+   * began, so that we can detect a stuck disk.
+   */
   writes: { readonly seq: number; readonly tick: number }[] = [];
-  /** Entries up to this index were handed out to be applied. */
+  /** The index of the last committed entry that was handed to the driver to apply. */
   handedCommit: number;
 
   immediate: Message[] = [];
@@ -177,7 +203,7 @@ export class RaftState {
     return this.memberships.current;
   }
 
-  /** Whether the current term and vote are not on disk yet. */
+  /** Whether a change to the term or vote is still waiting to reach the disk. */
   get isHardStateUnwritten(): boolean {
     return this.term !== this.handedTerm || this.vote !== this.handedVote || this.hardSeq > this.persistedSeq;
   }
@@ -188,9 +214,12 @@ export class RaftState {
   }
 
   /**
-   * Whether this node is a voter, or a leaving voter whose removal is not committed yet. If only
-   * leaving voters have that configuration, no other node can win an election until one of them has
-   * led again and replicated it (Raft thesis §4.2.2). A leaving voter's own vote does not count.
+   * Whether this node is a voter, or was removed as a voter by an entry that is not committed yet.
+   *
+   * A removed voter must still be able to campaign, because the entry may not have reached any of
+   * the remaining voters. In that case, the remaining voters cannot win an election until a removed
+   * voter becomes leader and replicates the entry (Raft thesis §4.2.2). A removed voter doesn't
+   * count its own vote.
    */
   get isNeededAsVoter(): boolean {
     const { current, currentIndex } = this.memberships;
@@ -203,14 +232,19 @@ export class RaftState {
     return oldest !== undefined && this.ticks - oldest.tick > this.settings.electionTicks;
   }
 
-  /** Whether this node leads, or heard from a leader within the last `electionTicks`. */
+  /**
+   * Whether this node is the leader, or has heard from the leader within the last `electionTicks`.
+   */
   get hasLiveLeader(): boolean {
     if (this.role === "leader") return true;
     return this.leader !== undefined && this.electionElapsedTicks < this.settings.electionTicks;
   }
 }
 
-/** Follows `leader` in `term`, entering the term if necessary. */
+/**
+ * Makes this node a follower in the given term. `leader` is undefined if the leader is not known
+ * yet.
+ */
 export function becomeFollower(raft: RaftState, term: number, leader: NodeId | undefined): void {
   if (raft.role === "leader" || raft.leader !== leader || raft.term !== term) failReads(raft);
   enterTerm(raft, term);
@@ -228,8 +262,8 @@ export function enterTerm(raft: RaftState, term: number): void {
 }
 
 /**
- * Restarts the election timer with a new random timeout, so candidates do not keep colliding (Raft
- * §5.2).
+ * Restarts the election timer with a new random timeout. Randomizing it makes repeated split votes
+ * unlikely (Raft §5.2).
  */
 export function resetElectionTimer(raft: RaftState): void {
   const { electionTicks } = raft.settings;
@@ -240,14 +274,14 @@ export function resetElectionTimer(raft: RaftState): void {
   raft.electionTimeoutTicks = electionTicks + Math.floor(raft.deps.random() * electionTicks);
 }
 
-/** Fails all waiting reads. The caller must retry with a new id. */
+/** Fails all pending reads. Whoever started a read has to retry it with a new read ID. */
 export function failReads(raft: RaftState): void {
   for (const origin of raft.reads.clear()) {
     if (origin.node === raft.id) raft.failedReads.push(origin.readId);
   }
 }
 
-/** Appends an entry in this node's term. */
+/** Creates an entry in the current term and appends it to the local log. */
 export function appendOwn(raft: RaftState, type: EntryType, payload: Uint8Array): LogEntry {
   const { last } = raft.log;
   const content = { index: last.index + 1, term: raft.term, type, payload };
@@ -256,10 +290,13 @@ export function appendOwn(raft: RaftState, type: EntryType, payload: Uint8Array)
   return entry;
 }
 
-/** Stops taking part. If this node has already halted, the first reason is kept. */
+/**
+ * Halts this node, so that it no longer participates in the group. If it has already halted, the
+ * original reason is kept.
+ */
 export function haltWith(raft: RaftState, type: Halt["type"], reason: string): void {
   raft.halt ??= { type, reason };
-  // Drop messages that were created before the problem was noticed: they may be wrong.
+  // Drop all queued messages, because they may be based on the bad state that caused the halt.
   raft.immediate = [];
   raft.afterPersist = [];
   becomeFollower(raft, raft.term, undefined);

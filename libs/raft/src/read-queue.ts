@@ -20,14 +20,14 @@ export interface ConfirmedRead {
 }
 
 /**
- * Reads waiting at the leader until a quorum confirms that it still leads (Raft thesis §6.4). One
- * round of heartbeats serves all waiting reads. Within a term, round ids increase and are never
- * reused.
+ * Holds reads on the leader until a quorum confirms that this node is still the leader (Raft thesis
+ * §6.4). A single round of heartbeats can confirm all waiting reads. Round IDs increase within a
+ * term and are never reused.
  */
 export class ReadQueue {
   /**
-   * Reads that arrived before the leader committed an entry in its term: its commit index may be
-   * behind.
+   * Reads that arrived before the leader committed an entry in its own term. They have to wait,
+   * because the leader's commit index may be out of date until then.
    */
   #held: ReadOrigin[] = [];
   #waiting: Waiting[] = [];
@@ -45,24 +45,31 @@ export class ReadQueue {
     return this.#roundId;
   }
 
-  /** Queues a read until {@link releaseHeld}. */
+  /** Sets a read aside until {@link releaseHeld} is called. */
   hold(origin: ReadOrigin): void {
     this.#held.push(origin);
   }
 
-  /** Called when the leader has committed an entry in its term. */
+  /**
+   * Queues all held reads for confirmation at commit index `index`. Call this once the leader has
+   * committed an entry in its own term.
+   */
   releaseHeld(index: number): void {
     for (const origin of this.#held.splice(0)) this.add(origin, index);
   }
 
-  /** @param index - the current commit index. */
+  /**
+   * Queues a read to be confirmed by the next round of heartbeats.
+   *
+   * @param index - the current commit index, which must be applied before the read is answered.
+   */
   add(origin: ReadOrigin, index: number): void {
     this.#waiting.push({ origin, roundId: ++this.#roundId, index });
   }
 
   /**
-   * Starts a round of heartbeats if reads are waiting for one and no round is running. If this
-   * returns true, the caller must send the heartbeats now.
+   * Starts a new heartbeat round if reads are waiting and no round is in progress. If this returns
+   * true, the caller must send the heartbeats immediately.
    */
   takeRound(): boolean {
     const [first] = this.#waiting;
@@ -72,13 +79,17 @@ export class ReadQueue {
   }
 
   /**
-   * Called when heartbeats are sent for any reason, because they always carry the current round.
+   * Records that heartbeats were sent. Every heartbeat carries the current round ID, so regular
+   * heartbeats also confirm waiting reads.
    */
   noteSent(): void {
     this.#sentRoundId = this.#roundId;
   }
 
-  /** Removes and returns the reads that are confirmed because a quorum has answered `roundId`. */
+  /**
+   * Removes and returns the reads in all rounds up to `roundId`. Call this once a quorum has
+   * responded to that round.
+   */
   confirm(roundId: number): ConfirmedRead[] {
     let count = 0;
     while (count < this.#waiting.length && this.#waiting[count]!.roundId <= roundId) count++;

@@ -5,15 +5,15 @@ import type { ReadOrigin } from "./read-queue.ts";
 import { sendHeartbeats } from "./replication.ts";
 
 /**
- * Linearizable reads: they see everything acknowledged before them, without adding an entry to the
- * log (Raft §8, thesis §6.4).
+ * Implements linearizable reads, which see every write that was acknowledged before they started.
+ * These reads don't add an entry to the log (Raft §8, thesis §6.4).
  */
 
 export type ReadRefusal = "no-leader" | "too-many-reads";
 
 /**
- * Requests the index that must be applied before a read on this node can be answered. The leader
- * determines it.
+ * Starts a read by asking the leader for the read index. This node must apply the log up to that
+ * index before it answers the read.
  */
 export function startRead(raft: RaftState, readId: number): ReadRefusal | undefined {
   if (raft.leader === undefined) return "no-leader";
@@ -27,14 +27,17 @@ export function startRead(raft: RaftState, readId: number): ReadRefusal | undefi
 }
 
 /**
- * Handles a read forwarded by a follower. If the queue is full, there is no response, and the
- * follower retries.
+ * Handles a read that a follower has forwarded. If the queue is full, we drop the request and rely
+ * on the follower to retry.
  */
 export function stepReadIndex(raft: RaftState, { from, bootId, readId }: ReadIndex): void {
   if (raft.role === "leader") queueRead(raft, { node: from, bootId, readId });
 }
 
-/** Ignores responses to an earlier process of this node. */
+/**
+ * Handles the leader's response to a forwarded read. If the read was started before this node last
+ * restarted, the response is ignored.
+ */
 export function stepReadIndexResponse(raft: RaftState, response: ReadIndexResponse): void {
   if (response.bootId !== raft.deps.bootId) return;
   const origin = { node: raft.id, bootId: response.bootId, readId: response.readId };
@@ -42,8 +45,8 @@ export function stepReadIndexResponse(raft: RaftState, response: ReadIndexRespon
 }
 
 /**
- * Called when the leader has committed an entry of its term. Its commit index then covers
- * everything that was ever acknowledged.
+ * Resumes the reads that were waiting for the leader to commit an entry in its own term. From that
+ * point on, the leader's commit index covers every write that has ever been acknowledged.
  */
 export function releaseReads(raft: RaftState): void {
   raft.reads.releaseHeld(raft.commit);
@@ -77,11 +80,15 @@ function queueRead(raft: RaftState, origin: ReadOrigin): boolean {
 function askQuorum(raft: RaftState): void {
   if (!raft.reads.takeRound()) return;
   sendHeartbeats(raft);
-  // A single voter is a quorum by itself and needs no responses.
+  // If the leader is the only voter, it forms a quorum by itself and can confirm the reads right
+  // away.
   confirmReads(raft);
 }
 
-/** The highest round that a quorum has confirmed. This node counts as confirming every round. */
+/**
+ * Returns the highest read round that a quorum has confirmed. The leader implicitly confirms every
+ * round.
+ */
 function confirmedRound(raft: RaftState): number {
   const confirmed = (least: number): boolean =>
     isQuorum(raft.membership, (node) => node === raft.id || (raft.progress.get(node)?.readId ?? 0) >= least);

@@ -4,33 +4,39 @@ import type { Alarm, Halt, RaftState, Role } from "./raft-state.ts";
 import type { ConfirmedRead } from "./read-queue.ts";
 
 /**
- * Instructions for the driver: store `write`, and send `immediate` at once, in parallel with the
- * write. When this write and all earlier ones are on disk, call `persisted(seq)` and send
- * `afterPersist`.
+ * A batch of work for the driver. The driver starts persisting `write`, and sends the `immediate`
+ * messages without waiting for the disk. Once this write and all earlier writes are on disk, it
+ * calls `persisted(seq)` and sends the `afterPersist` messages.
  */
 export interface Ready {
-  /** Increases by one with each Ready. */
+  /** The sequence number, which increases by one with each `Ready`. */
   readonly seq: number;
-  /** Undefined if nothing needs to be stored. */
+  /** The changes to write to disk, or undefined if there are none. */
   readonly write: ReadyWrite | undefined;
   readonly immediate: readonly Message[];
   readonly afterPersist: readonly Message[];
-  /** Entries `[from, to]` to apply in order. They are committed and on this node's disk. */
+  /**
+   * The inclusive range of entries to apply, in order. These entries are committed and already on
+   * this node's disk.
+   */
   readonly committed: { readonly from: number; readonly to: number } | undefined;
-  /** Reads that may be answered once `index` has been applied. */
+  /** The confirmed reads. Each can be answered once the log has been applied up to its `index`. */
   readonly reads: readonly ConfirmedRead[];
-  /** Ids of reads that failed. Retry them with a new id. */
+  /** The IDs of reads that failed. A retry must use a new ID. */
   readonly failedReads: readonly number[];
   readonly status: RaftStatus;
   readonly alarms: readonly Alarm[];
 }
 
-/** One atomic change on disk, in this order: snapshot, truncation, entries. */
+/**
+ * A set of changes that the driver must write to disk atomically. It installs the snapshot first,
+ * then truncates the log, and then appends the entries.
+ */
 export interface ReadyWrite {
   readonly hard: HardStateChange | undefined;
-  /** Replaces the whole log and the state of the state machine. */
+  /** A snapshot to install. It replaces the whole log and the contents of the state machine. */
   readonly snapshot: SnapshotMeta | undefined;
-  /** Remove all entries after this position. New entries, if any, follow it. */
+  /** If set, all entries after this position must be removed before `entries` are appended. */
   readonly truncateAfter: LogPosition | undefined;
   readonly entries: readonly LogEntry[];
 }
@@ -50,7 +56,8 @@ export interface RaftStatus {
 }
 
 /**
- * Whether the driver has anything to do. After a halt, nothing more is written, sent or applied.
+ * Returns whether there is work for the driver. A halted node only reports failed reads and alarms,
+ * and no longer writes, sends or applies anything.
  */
 export function hasReady(raft: RaftState): boolean {
   if (raft.halt) return raft.failedReads.length > 0 || raft.alarms.length > 0;

@@ -2,7 +2,10 @@ import { entrySizeBytes, type LogEntry, type NodeId } from "./entry.ts";
 import type { Progress } from "./progress.ts";
 import type { RaftState } from "./raft-state.ts";
 
-/** The leader's side of Raft §5.3: sends entries, heartbeats and snapshots to followers. */
+/**
+ * Implements the leader's side of log replication (Raft §5.3), which sends entries, heartbeats and
+ * snapshots to followers.
+ */
 
 export function broadcastAppend(raft: RaftState, options: { evenEmpty?: boolean } = {}): void {
   for (const [node, progress] of raft.progress) {
@@ -11,7 +14,8 @@ export function broadcastAppend(raft: RaftState, options: { evenEmpty?: boolean 
 }
 
 /**
- * Heartbeats assert leadership, carry the commit index and ask followers to confirm waiting reads.
+ * Sends a heartbeat to every peer. Heartbeats assert this node's leadership, carry the commit
+ * index, and ask the peers to confirm pending reads.
  */
 export function sendHeartbeats(raft: RaftState): void {
   raft.heartbeatElapsedTicks = 0;
@@ -29,9 +33,9 @@ export function sendHeartbeats(raft: RaftState): void {
 }
 
 /**
- * Sends missing entries until the peer's window is full.
+ * Sends a peer the entries it is missing, up to the limit on in-flight Appends.
  *
- * @param evenEmpty - send one Append even if no entries are missing.
+ * @param evenEmpty - whether to send an empty Append if there are no entries to send.
  */
 export function sendAppends(raft: RaftState, node: NodeId, progress: Progress, evenEmpty: boolean): void {
   let mayBeEmpty = evenEmpty;
@@ -71,7 +75,8 @@ export function sendAppend(
 }
 
 /**
- * Asks the driver to send a snapshot. Skips peers that do not respond: they would not receive it.
+ * Asks the driver to send a snapshot to a peer. We skip peers that haven't responded recently,
+ * because they are unlikely to receive it.
  */
 export function sendSnapshot(raft: RaftState, node: NodeId, progress: Progress): void {
   if (!progress.isActive || progress.state === "snapshot") return;
@@ -85,7 +90,10 @@ export function sendSnapshot(raft: RaftState, node: NodeId, progress: Progress):
   });
 }
 
-/** @returns false if the peer needs a snapshot instead. */
+/**
+ * Sends the next batch of entries to a peer. If those entries have been compacted, it falls back to
+ * a snapshot and returns false.
+ */
 function sendNextAppend(raft: RaftState, node: NodeId, progress: Progress): boolean {
   const { log } = raft;
   if (progress.nextIndex <= log.start.index) {
@@ -103,8 +111,8 @@ function sendNextAppend(raft: RaftState, node: NodeId, progress: Progress): bool
 }
 
 /**
- * Entries from `index` on, limited to the size of one Append, or undefined if they are not in
- * memory.
+ * Returns as many entries as fit in one Append, starting at `index`. Returns undefined if they are
+ * no longer in memory.
  */
 function entriesFrom(raft: RaftState, index: number): LogEntry[] | undefined {
   const { maxAppendEntries, maxAppendBytes } = raft.settings;

@@ -7,7 +7,9 @@ import { confirmReads } from "./reads.ts";
 import { sendAppend, sendAppends, sendSnapshot } from "./replication.ts";
 import { continueTransfer } from "./transfer.ts";
 
-/** The leader's side of Raft §5.3: handles the followers' responses. */
+/**
+ * Implements how the leader handles its followers' responses during log replication (Raft §5.3).
+ */
 
 export function stepAppendResponse(raft: RaftState, response: AppendResponse): void {
   const progress = raft.progress.get(response.from);
@@ -32,7 +34,8 @@ export function stepHeartbeatResponse(raft: RaftState, response: HeartbeatRespon
   if (!progress || !acceptResponse(raft, progress, response)) return;
   progress.readId = Math.max(progress.readId, response.readId);
   progress.isPaused = false;
-  // An Append may have been lost. The response to an empty one shows which entries are missing.
+  // If the follower is behind, an earlier Append may have been lost. Send another Append, even an
+  // empty one, so that the response tells us which entries are missing.
   if (progress.matchIndex < raft.log.lastIndex) {
     if (progress.state === "replicate") sendAppend(raft, response.from, progress, []);
     else sendAppends(raft, response.from, progress, true);
@@ -47,8 +50,8 @@ export function notePeerUnreachable(raft: RaftState, node: NodeId): void {
 }
 
 /**
- * The requested entries were compacted before they could be loaded, so the follower needs a
- * snapshot.
+ * Falls back to sending a snapshot when the entries that a follower needs were compacted before the
+ * driver could load them.
  */
 export function noteRangeGone(raft: RaftState, node: NodeId): void {
   const progress = raft.progress.get(node);
@@ -56,9 +59,11 @@ export function noteRangeGone(raft: RaftState, node: NodeId): void {
 }
 
 /**
- * Replication continues after the follower's next heartbeat response.
+ * Records that a snapshot transfer has ended. Replication stays paused until the follower next
+ * responds to a heartbeat.
  *
- * @param isSent - whether the follower now has the log up to `index`.
+ * @param isSent - whether the transfer succeeded, in which case the follower is caught up to
+ *   `index`.
  */
 export function noteSnapshotSent(raft: RaftState, node: NodeId, index: number, isSent: boolean): void {
   const progress = raft.progress.get(node);
@@ -67,7 +72,11 @@ export function noteSnapshotSent(raft: RaftState, node: NodeId, index: number, i
   progress.isPaused = true;
 }
 
-/** The logs agree at most up to the hint. Every rejection skips at least one whole term. */
+/**
+ * Handles a rejected Append by probing again from an earlier index. The logs cannot match beyond
+ * the follower's hint, so we use the hint to skip whole terms instead of backing up one entry at a
+ * time.
+ */
 function stepRejection(
   raft: RaftState,
   progress: Progress,
@@ -84,10 +93,10 @@ function stepRejection(
 }
 
 /**
- * Records that the peer is alive.
+ * Checks whether a peer's response can be trusted, and if so, marks the peer as active.
  *
- * @returns false if the response must be ignored: it comes from an earlier process of that node, or
- * the new process has lost entries that an earlier one acknowledged.
+ * @returns false if the response must be ignored, either because it was sent before the peer's
+ *   latest restart, or because the peer lost acknowledged entries in a restart.
  */
 function acceptResponse(
   raft: RaftState,

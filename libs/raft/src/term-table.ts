@@ -1,9 +1,12 @@
 /**
- * The terms of all log entries, stored as runs. Terms never decrease along a log and change only
- * with elections, so the table stays small.
+ * Stores the term of every log entry, using run-length encoding. The table stays small because
+ * terms never decrease and change only after an election.
  */
 export class TermTable {
-  /** First index of each run, ascending. The first is the position before the log. */
+  /**
+   * The log index at which each run of equal terms starts, in ascending order. The first run starts
+   * at the position just before the log's first entry.
+   */
   #starts: number[];
   #terms: number[];
   #lastIndex: number;
@@ -22,7 +25,9 @@ export class TermTable {
     return this.#lastIndex;
   }
 
-  /** Returns undefined outside `[firstIndex, lastIndex]`. */
+  /**
+   * Returns the term at `index`, or undefined if the index is outside `[firstIndex, lastIndex]`.
+   */
   at(index: number): number | undefined {
     if (index > this.#lastIndex || index < this.firstIndex) return undefined;
     return this.#terms[this.#runOf(index)];
@@ -45,7 +50,7 @@ export class TermTable {
     }
   }
 
-  /** Removes all entries before `firstIndex`, which stays as the new start. */
+  /** Removes all entries before `firstIndex`, so that the table starts at that index. */
   compactTo(firstIndex: number): void {
     const run = this.#runOf(firstIndex);
     this.#starts = this.#starts.slice(run);
@@ -54,8 +59,8 @@ export class TermTable {
   }
 
   /**
-   * The largest index up to `from` whose term is at most `term`. If there is none, returns the
-   * index before the table.
+   * Returns the last index at or before `from` whose term is at most `term`, or `firstIndex - 1` if
+   * there is no such index.
    */
   lastAtMost(term: number, from: number): number {
     let end = Math.min(from, this.#lastIndex);

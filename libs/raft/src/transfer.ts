@@ -5,18 +5,19 @@ import type { Progress } from "./progress.ts";
 import type { RaftState } from "./raft-state.ts";
 import { sendAppends } from "./replication.ts";
 
-/** Transferring leadership to another voter (Raft thesis §3.10). */
+/** Implements the transfer of leadership to another voter (Raft thesis §3.10). */
 
 export type TransferRefusal = "not-leader" | "not-a-voter";
 
 /**
- * Starts a transfer. Proposals are refused until the target leads or `electionTicks` have passed.
+ * Starts transferring leadership to `target`. This node refuses proposals until the target has
+ * become leader, or until the transfer times out after `electionTicks`.
  */
 export function startTransfer(raft: RaftState, target: NodeId): TransferRefusal | undefined {
   if (raft.role !== "leader") return "not-leader";
   const progress = raft.progress.get(target);
   if (!progress || !isVoter(raft.membership, target)) return "not-a-voter";
-  // Repeating the request does not extend the time limit.
+  // Reset the timer only for a new target, so that repeating a request doesn't extend the timeout.
   if (raft.transferTarget !== target) raft.transferElapsedTicks = 0;
   raft.transferTarget = target;
   sendAppends(raft, target, progress, true);
@@ -24,15 +25,16 @@ export function startTransfer(raft: RaftState, target: NodeId): TransferRefusal 
   return undefined;
 }
 
-/** Tells the target to start an election once it has the whole log. */
+/** Tells the transfer target to start an election if its log has caught up with ours. */
 export function continueTransfer(raft: RaftState, node: NodeId, progress: Progress): void {
   if (raft.transferTarget !== node || progress.matchIndex !== raft.log.lastIndex) return;
   raft.immediate.push({ type: "timeout-now", from: raft.id, to: node, term: raft.term });
 }
 
 /**
- * Skips the pre-vote: the leader asked for this election, so the others vote although they still
- * hear from it.
+ * Starts an election immediately because the leader is handing over to this node. We skip the
+ * pre-vote and mark the election as a transfer, so that the other nodes vote even though they still
+ * have a live leader.
  */
 export function stepTimeoutNow(raft: RaftState): void {
   if (raft.role === "leader" || !raft.isPromotable) return;

@@ -11,7 +11,7 @@ import { bootstrap, chainOf } from "./scenario/chain-of.ts";
 
 const voters = ["a", "b", "c"];
 
-/** A follower that has received one configuration from its leader. */
+/** Creates a follower and sends it a membership entry with the given payload. */
 function followerAfter(payload: Uint8Array): RaftCore {
   const core = new RaftCore(
     { nodeId: "b", bootId: 1, random: () => 0, chainOf, settings: defaultRaftSettings },

@@ -160,7 +160,7 @@ describe("the configurations in a log", () => {
   });
 });
 
-/** All configurations from `current` to `target`. */
+/** Returns the configurations that a membership change from `current` to `target` goes through. */
 function stepsTo(current: Membership, target: MembershipTarget): Membership[] {
   const first = firstStep(current, target);
   return isJoint(first) ? [first, finalStep(first)] : [first];

@@ -9,7 +9,8 @@ import { chainOf } from "./scenario/chain-of.ts";
 const CACHE = { entryCount: 4, sizeBytes: 10_000 };
 
 /**
- * The log under test, the model to compare it with, and a disk that stores what the log hands out.
+ * Applies each operation to both the real log and the reference model. It also simulates a disk,
+ * which receives the real log's writes.
  */
 class Pair {
   readonly log: RaftLog;
@@ -17,7 +18,7 @@ class Pair {
   disk: LogEntry[] = [];
   seq = 0;
   persistedSeq = 0;
-  /** Entries up to here are never removed. */
+  /** The test never truncates entries at or below this index. */
   floor: number;
 
   constructor(start: LogPosition) {
@@ -38,7 +39,8 @@ class Pair {
   }
 
   /**
-   * @returns whether both logs hand out the same entries, and the disk then contains the whole log.
+   * Applies the pending write to the simulated disk. Returns true if the log and the model hand out
+   * the same entries, and the disk ends up with the whole log.
    */
   handOut(): boolean {
     const { truncateAfter, entries } = this.log.handOut(++this.seq);
@@ -89,7 +91,8 @@ describe("RaftLog", () => {
     pair.handOut();
     pair.append(1);
     pair.persisted(1);
-    // Entry 22 is not on disk. Older entries only stay up to the limit.
+    // Only entry 22 is not on disk yet, so the cache can now evict older entries. It shrinks to
+    // three entries, which is three quarters of its limit.
     expect(pair.log.entries(20, 23)).toHaveLength(3);
     expect(pair.log.entries(19, 23)).toBeUndefined();
   });
@@ -130,7 +133,10 @@ describe("RaftLog", () => {
   });
 });
 
-/** @returns false if the wrong entries were handed out. */
+/**
+ * Applies a random operation to both the log and the model. Returns false if the log handed out the
+ * wrong entries for writing.
+ */
 function change(chance: Chance, pair: Pair): boolean {
   const { log } = pair;
   const what = chance.next();
@@ -158,7 +164,8 @@ function isSame(chance: Chance, { log, naive, persistedSeq, seq }: Pair): boolea
   const from = chance.between(log.start.index + 1, log.lastIndex + 1);
   const cached = log.entries(from, log.lastIndex + 1);
   const wanted = naive.entries.filter(({ index }) => index >= from);
-  // Entries that are not on disk must be in memory. Once all are on disk, the limit applies.
+  // The cache may be missing entries only if they are on disk. When the whole log is on disk, the
+  // cache must also be within its size limit.
   const mayLack = from <= log.stableIndex;
   const mustLack =
     seq === persistedSeq && log.stableIndex === log.lastIndex && wanted.length > CACHE.entryCount;
@@ -175,7 +182,7 @@ function isSamePosition(a: LogPosition | undefined, b: LogPosition | undefined):
   return a?.index === b?.index && a?.term === b?.term && a?.chain === b?.chain;
 }
 
-/** Compares by identity, not only by content. */
+/** Returns whether both lists contain the same entry objects, compared by reference. */
 function isSameList(a: readonly LogEntry[], b: readonly LogEntry[]): boolean {
   return a.length === b.length && a.every((entry, at) => entry === b[at]);
 }

@@ -3,7 +3,10 @@ import { describe, expect, it } from "@jest/globals";
 import { TermTable } from "../src/term-table.ts";
 import { wrongSeeds, type Chance } from "./model/seeded.ts";
 
-/** A simple model: the term at each index, starting at `first`. */
+/**
+ * A naive reference model for `TermTable`. It stores the term of every index, starting at index
+ * `first`.
+ */
 interface Plain {
   first: number;
   terms: number[];

@@ -3,39 +3,44 @@ import { BinaryReader } from "@bufbuild/protobuf/wire";
 import { type ContextKey, createContextKey } from "@connectrpc/connect";
 
 /**
- * Forms in which an implementation may return its response. Encoding a large response directly
- * costs a fraction of building a message from it. Returning a normal message is always allowed.
+ * Tells an RPC handler whether it may return its response already encoded. Encoding a large
+ * response directly is much cheaper than building a message object first. The handler may always
+ * return a normal message instead.
  */
 export type AnswerForm =
-  /** Only a normal message is possible. */
+  /** The handler must return a normal message. */
   | { readonly type: "message" }
   /** The response is sent in binary, so it may be an {@link encodedMessage}. */
   | { readonly type: "binary" }
   /**
-   * The response is sent as JSON. If the implementation passes it to `write`, in UTF-8, its
-   * returned message is ignored.
+   * The response is sent as JSON. The handler may pass the UTF-8 encoded JSON to `write`, in which
+   * case the message that it returns is ignored.
    */
   | { readonly type: "json"; readonly write: (json: Uint8Array) => void };
 
-/** Set by the server for calls whose response need not be a normal message. */
+/**
+ * The context key for a call's {@link AnswerForm}. The server sets it when the handler may return
+ * an already encoded response.
+ */
 export const answerFormKey: ContextKey<AnswerForm> = createContextKey<AnswerForm>(
   { type: "message" },
   { description: "answer form" },
 );
 
 /**
- * Wraps an encoded message, so that it can be returned, or embedded in another message, without
- * decoding it. Its fields cannot be read: they look empty. It can only be encoded in binary.
+ * Wraps encoded bytes in a message object, so that they can be returned or embedded in another
+ * message without being decoded. All fields of the wrapper appear empty, and it can only be
+ * serialized in the binary format.
  *
- * @param bytes - the encoded message; not copied.
+ * @param bytes - the encoded message, which is not copied.
  */
 export function encodedMessage<D extends DescMessage>(schema: D, bytes: Uint8Array): MessageShape<D> {
   const message = create(schema);
   if (bytes.length === 0) return message;
   const reader = new BinaryReader(bytes);
   const [no, wireType] = reader.tag();
-  // Unknown fields are written unchanged. So everything after the first tag becomes the data of a
-  // single unknown field.
+  // The encoder writes an unknown field as its tag followed by its raw data. If we store everything
+  // after the first tag as one unknown field, the encoder reproduces the original bytes.
   message.$unknown = [{ no, wireType, data: bytes.subarray(reader.pos) }];
   return message;
 }

@@ -1,13 +1,16 @@
 import { type ContextKey, createContextKey } from "@connectrpc/connect";
 
 /**
- * Tenants of a call. Writes have exactly one; reads may have several, sorted and without
- * duplicates.
+ * The IDs of the tenants that a call is made for, sorted and without duplicates. A write has
+ * exactly one tenant, while a read may have several.
  */
 export type Tenants = readonly string[];
 
-/** Set by `requestGate` from the request headers; empty for services that need no tenant. */
+/**
+ * The context key for a call's tenants, which `requestGate` reads from the request headers. The
+ * list is empty for services that do not require a tenant.
+ */
 export const tenantsKey: ContextKey<Tenants> = createContextKey<Tenants>([], { description: "tenants" });
 
-/** Identifies the request in logs. Set by the server. */
+/** The context key for the ID that identifies a request in logs. The server sets the ID. */
 export const requestIdKey: ContextKey<string> = createContextKey("", { description: "request id" });

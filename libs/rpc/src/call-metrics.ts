@@ -14,7 +14,10 @@ import {
 import { toConnectError } from "./error-mapping.ts";
 import { methodPath } from "./service-registration.ts";
 
-/** Metrics of all requests of a process: RPCs and plain routes, on all listeners. */
+/**
+ * Metrics that cover every request a process serves, including both RPCs and plain HTTP routes on
+ * all listeners.
+ */
 export interface RequestMetrics {
   readonly requestSeconds: Histogram<"method" | "route" | "status_code" | "ws">;
   readonly requestBytes: Histogram<"method" | "route">;
@@ -53,13 +56,16 @@ export function requestMetrics(registry: MetricRegistry): RequestMetrics {
   });
 }
 
-/** Value of the label `method` that dashboards expect for internal calls, whatever the protocol. */
+/**
+ * The value of the `method` label for internal calls. Dashboards expect "gRPC" regardless of the
+ * protocol actually used.
+ */
 export const RPC_METHOD = "gRPC";
 
 /**
- * Counts internal calls by method and outcome. The server counts public calls as HTTP requests
- * instead. It must be outside of all interceptors that refuse calls, so that it counts refused
- * calls too.
+ * Returns an interceptor that records metrics for internal calls, by method and outcome. (The
+ * server counts public calls as HTTP requests instead.) Install it before any interceptor that can
+ * reject a call, so that rejected calls are counted too.
  */
 export function callMetricsInterceptor(metrics: RequestMetrics, clock: Clock): Interceptor {
   return (next) => async (request) => {
@@ -80,15 +86,18 @@ export function callMetricsInterceptor(metrics: RequestMetrics, clock: Clock): I
   };
 }
 
-/** Returns `success`, `cancel`, or the name of the gRPC code. */
+/**
+ * Returns the outcome label for a failed call: `cancel` if the call was canceled, and otherwise the
+ * name of the gRPC code.
+ */
 export function outcomeOf(error: unknown): string {
   const { code } = error instanceof ConnectError ? error : toConnectError(error);
   return code === Code.Canceled ? "cancel" : (Code[code] ?? "Unknown");
 }
 
 /**
- * Hearth's protobuf packages are named like the original's, prefixed with `hearth.`. Dashboards
- * expect the original names.
+ * Returns the `route` label for a method path. Hearth's protobuf packages use Pyroscope's names
+ * with a `hearth.` prefix. We strip that prefix, because dashboards expect Pyroscope's names.
  */
 function rpcRoute(path: string): string {
   return path.replace(/^\/hearth\./, "/");

@@ -7,9 +7,10 @@ import type {
 import { configureTextEncoding, getTextEncoding } from "@bufbuild/protobuf/wire";
 
 /**
- * JSON format that clients rely on. Responses use `json_name`, write 64-bit integers as strings and
- * omit zero values. Requests may use either field name and may contain unknown fields, since newer
- * clients send some.
+ * Options for the JSON format that clients rely on. Responses use each field's `json_name`, write
+ * 64-bit integers as strings and omit zero values. Requests may use either a field's JSON name or
+ * its protobuf name. Unknown fields are ignored, because newer clients send fields that we do not
+ * know.
  */
 export const jsonOptions: Partial<JsonReadOptions & JsonWriteOptions> = {
   ignoreUnknownFields: true,
@@ -17,15 +18,18 @@ export const jsonOptions: Partial<JsonReadOptions & JsonWriteOptions> = {
   useProtoFieldName: false,
 };
 
-/** Drops unknown fields, which would only take memory. */
+/**
+ * Options for the binary format. Unknown fields are dropped during decoding, because keeping them
+ * would only waste memory.
+ */
 export const binaryOptions: Partial<BinaryReadOptions & BinaryWriteOptions> = {
   readUnknownFields: false,
 };
 
 /**
- * Makes protobuf decoding accept strings that are not valid UTF-8, as the original does: clients
- * may send such labels and symbols. Each invalid sequence becomes U+FFFD. This applies to the whole
- * process; calling it again has no effect.
+ * Makes protobuf decoding accept strings that are not valid UTF-8. Clients may send such labels and
+ * symbols, and Pyroscope accepts them too. Each invalid sequence is decoded as U+FFFD. The change
+ * applies to the whole process, so calling this function again has no effect.
  */
 export function acceptAnyUtf8(): void {
   const encoding = getTextEncoding();

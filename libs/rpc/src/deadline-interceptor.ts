@@ -4,10 +4,10 @@ import { deadline, systemClock } from "@hearth/runtime";
 import { abortReason } from "./abort-reason.ts";
 
 /**
- * Ends unary calls after `maxDurationMs`, or earlier if the client's deadline passes or the client
- * disconnects. The signal of the implementation aborts with a `DomainError`. An implementation that
- * ignores it is abandoned, so that the client gets its response in time. Streams have no time
- * limit.
+ * Returns an interceptor that ends a unary call after `maxDurationMs`, or earlier if the client's
+ * deadline passes or the client disconnects. It aborts the handler's signal with a `DomainError`
+ * and stops waiting for the handler, so the client gets a timely response even if the handler
+ * ignores the signal. Streaming calls have no time limit.
  */
 export function deadlineInterceptor(maxDurationMs: number): Interceptor {
   return (next) => async (request) => {
@@ -19,8 +19,8 @@ export function deadlineInterceptor(maxDurationMs: number): Interceptor {
 }
 
 /**
- * Returns a signal that aborts with `signal`, but with a `DomainError` as its reason instead of one
- * of Connect's errors.
+ * Returns a signal that aborts when `signal` does, but converts the abort reason from a Connect
+ * error to a `DomainError`.
  */
 function withDomainReason(signal: AbortSignal): { signal: AbortSignal } & Disposable {
   const controller = new AbortController();

@@ -9,9 +9,10 @@ import { methodPath } from "./service-registration.ts";
 type Call = Parameters<ReturnType<Interceptor>>[0];
 
 /**
- * Maps errors of the implementation to errors for the client, and logs those whose details the
- * client must not see: defects and damaged data. Interceptors outside of this one must not throw
- * errors of their own, since nothing would map them.
+ * Returns an interceptor that converts a handler's errors into the errors sent to the client. It
+ * also logs errors caused by bugs or damaged data, whose details are not meant for the client.
+ * Interceptors that wrap this one must not throw errors of their own, because those errors would
+ * not be converted.
  */
 export function errorInterceptor(logger: Logger): Interceptor {
   return (next) => async (request) => {
@@ -37,8 +38,8 @@ async function* mapErrors<T>(
 }
 
 function mapAndLog(logger: Logger, request: Call, thrown: unknown): ConnectError {
-  // Code that is interrupted by the signal throws various errors, but the signal's reason says what
-  // happened.
+  // Aborted code throws a variety of generic errors. Report the signal's reason instead, because it
+  // says why the call was aborted.
   const error = request.signal.aborted && isAbort(thrown) ? abortReason(request.signal) : thrown;
   const mapped = toConnectError(error);
   if (isOurFault(error, mapped)) {

@@ -15,7 +15,7 @@ import {
 import { fromConnectError, httpStatusOf, RemoteError, toConnectError } from "./error-mapping.ts";
 import { decodeRetryInfo, encodeRetryInfo } from "./retry-info.ts";
 
-/** A subclass as defined by service code. */
+/** An example of a `DomainError` subclass that a service might define. */
 class BlockNotFoundError extends DomainError {
   readonly code = Code.NotFound;
 }

@@ -1,7 +1,7 @@
 /**
- * The only place that converts between `DomainError` and the errors of the protocols. Code inside
- * Hearth throws and catches `DomainError`. Clients see its code, its message and when to retry. Any
- * other error is a defect, of which clients see only `internal error`.
+ * All conversions between `DomainError` and protocol errors happen in this module. Code inside
+ * Hearth throws and catches `DomainError`, whose code, message and retry delay are passed on to
+ * clients. Any other error is a bug, and is reported to clients only as `internal error`.
  */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { codeToHttpStatus } from "@connectrpc/connect/protocol-connect";
@@ -26,7 +26,10 @@ import {
 import { decodeRaftNode, encodeRaftNode, RAFT_NODE_TYPE } from "./raft-node-detail.ts";
 import { decodeRetryInfo, encodeRetryInfo, RETRY_INFO_TYPE } from "./retry-info.ts";
 
-/** A failure of another process whose code has no class of its own, such as `aborted`. */
+/**
+ * An error received from another process. It is used for error codes that have no dedicated class,
+ * such as `aborted`.
+ */
 export class RemoteError extends DomainError {
   override readonly name = "RemoteError";
   readonly code: Code;
@@ -40,14 +43,17 @@ export class RemoteError extends DomainError {
 const INTERNAL_MESSAGE = "internal error";
 
 /**
- * Whether `error` may be shown to clients. Any other error is a defect, which must be logged and
- * hidden.
+ * Returns whether `error` is safe to show to clients. Any other error is a bug, which must be
+ * logged and hidden from the client.
  */
 export function isExpected(error: unknown): error is DomainError | ConnectError {
   return error instanceof DomainError || error instanceof ConnectError;
 }
 
-/** Converts `error` to the one that the client sees. The original becomes its cause. */
+/**
+ * Converts `error` to the `ConnectError` that is sent to the client, keeping the original error as
+ * its cause.
+ */
 export function toConnectError(error: unknown): ConnectError {
   if (error instanceof ConnectError) return error;
   if (!(error instanceof DomainError)) {
@@ -63,19 +69,25 @@ export function toConnectError(error: unknown): ConnectError {
   return mapped;
 }
 
-/** Formats `Retry-After` in whole seconds. At least 1, since 0 would cause an immediate retry. */
+/**
+ * Formats a delay for the `Retry-After` header, in whole seconds. The result is at least 1, because
+ * 0 would make the client retry immediately.
+ */
 export function retryAfterSeconds(retryAfterMs: number): string {
   return String(Math.max(1, Math.ceil(retryAfterMs / 1000)));
 }
 
-/** Returns the HTTP status of a code, for Connect and plain routes. */
+/**
+ * Returns the HTTP status for an error code. Connect calls and plain HTTP routes use the same
+ * mapping.
+ */
 export function httpStatusOf(code: Code): number {
   return codeToHttpStatus(code);
 }
 
 /**
- * Converts the failure of a call to another process to a `DomainError`. An error that is neither a
- * `DomainError` nor a `ConnectError` becomes an `InternalError` with the original as its cause.
+ * Converts the error from a failed remote call to a `DomainError`. Anything other than a
+ * `DomainError` or a `ConnectError` is wrapped in an `InternalError`.
  */
 export function fromConnectError(error: unknown): DomainError {
   if (error instanceof DomainError) return error;
@@ -93,8 +105,8 @@ export function fromConnectError(error: unknown): DomainError {
 type ErrorClass = new (message: string, options: ErrorOptions & { retryAfterMs?: number }) => DomainError;
 
 /**
- * Codes without an entry (`unknown`, `permission_denied`, `aborted`, `out_of_range`) become
- * {@link RemoteError}.
+ * The error class for each Connect code. Codes that are not listed (`unknown`, `permission_denied`,
+ * `aborted`, `out_of_range`) use {@link RemoteError}.
  */
 const CLASS_OF_CODE: ReadonlyMap<Code, ErrorClass> = new Map<Code, ErrorClass>([
   [Code.Canceled, CanceledError],
@@ -118,7 +130,7 @@ function retryHeader(error: DomainError): Record<string, string> | undefined {
 }
 
 /**
- * Returns the leader named by a node that is not the leader itself; undefined for any other error.
+ * Extracts the leader hint from a "not the leader" error. Returns undefined for any other error.
  */
 function leaderOf(error: ConnectError): { leader: GroupMember | undefined } | undefined {
   for (const detail of error.details) {
@@ -128,8 +140,9 @@ function leaderOf(error: ConnectError): { leader: GroupMember | undefined } | un
 }
 
 /**
- * Prefers the error detail, which is exact. The header has whole seconds, but proxies do not remove
- * it.
+ * Returns the retry delay that an error asks for, in milliseconds. We prefer the `RetryInfo` detail
+ * because it is exact. The fallback is the `Retry-After` header, which only has whole seconds but
+ * is not stripped by proxies.
  */
 function retryAfterOf(error: ConnectError): number | undefined {
   for (const detail of error.details) {

@@ -8,26 +8,33 @@ import { Semaphore } from "@hearth/runtime";
 const compressGzip = promisify(gzip);
 const decompressGzip = promisify(gunzip);
 
-/** Fastest level: clients are usually nearby, so CPU time matters more than size. */
+/**
+ * The gzip compression level. We use the fastest level because clients are usually on a nearby
+ * network, where CPU time matters more than size.
+ */
 const LEVEL = 1;
 const MIN_CHUNK_BYTES = 4 << 10;
 const MAX_CHUNK_BYTES = 1 << 20;
 /**
- * Limits concurrent decompression of large bodies: each occupies a thread of Node's pool, which
- * also does file I/O.
+ * Limits how many large bodies are decompressed at once. Each decompression occupies a thread in
+ * Node's thread pool, which is also needed for file I/O.
  */
 const large = new Semaphore(2);
 /**
- * Decompressed size limit of a stream that states a small size. The stated size may be too small: a
- * stream of several members states only the size of the last one.
+ * The maximum decompressed size of a gzip stream whose trailer declares a small size. The declared
+ * size cannot serve as the limit, because in a stream with several gzip members it covers only the
+ * last member.
  */
 const MAX_UNSTATED_BYTES = 16 << 20;
 
 /**
- * The only supported compression. It replaces Connect's implementation, which reports a truncated
- * body as an internal error, inflates in chunks of 16 KiB (several times slower than in one piece),
- * and also offers brotli. Brotli compresses up to 600,000:1, so tiny requests could be expensive
- * even with a size limit.
+ * Gzip, the only compression that we support. We do not use Connect's built-in compression, for
+ * three reasons:
+ *
+ * - It reports a truncated body as an internal error.
+ * - It inflates in 16 KiB chunks, which is several times slower than using a single buffer.
+ * - It also offers brotli, whose ratio of up to 600,000:1 could make tiny requests expensive even
+ *   with a size limit.
  */
 export const gzipCompression: Compression = {
   name: "gzip",
@@ -53,8 +60,8 @@ export const gzipCompression: Compression = {
 };
 
 /**
- * Reads the uncompressed size (modulo 2^32) from the last 4 bytes of a gzip stream. Senders may
- * state a wrong size.
+ * Reads the uncompressed size (modulo 2^32) from the last 4 bytes of a gzip stream. The value comes
+ * from the sender, so it may be wrong.
  */
 export function statedSize(bytes: Uint8Array): number {
   if (bytes.length < 8) return 0;
@@ -62,11 +69,12 @@ export function statedSize(bytes: Uint8Array): number {
 }
 
 /**
- * Decompresses into a single buffer. Several chunks would have to be joined on the main thread, and
- * hundreds of megabytes of them would keep the garbage collector busy.
+ * Decompresses a large body into a single buffer. If the output came in chunks, the main thread
+ * would have to concatenate them, leaving up to hundreds of megabytes of garbage to collect.
  */
 function decompressLarge(bytes: Uint8Array, maxBytes: number): ReturnType<typeof decompressGzip> {
-  // One spare byte: zlib allocates another chunk when the first is full.
+  // Make the chunk one byte larger than needed, because zlib allocates a second chunk as soon as
+  // the first is full.
   return large.run(() => decompressGzip(bytes, { chunkSize: maxBytes + 1, maxOutputLength: maxBytes }));
 }
 

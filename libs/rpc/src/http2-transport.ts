@@ -8,20 +8,27 @@ import { binaryOptions } from "./codec-options.ts";
 import { type ClientTls, type ClosableTransport, tlsOptions } from "./undici-transport.ts";
 
 export interface Http2TransportSettings {
-  /** `http://host:port`, or `https://host:port` with {@link Http2TransportSettings.tls}. */
+  /**
+   * The server's origin: `http://host:port`, or `https://host:port` if {@link
+   * Http2TransportSettings.tls} is set.
+   */
   readonly origin: string;
   /** Time limit for connecting, including the TLS handshake. */
   readonly connectTimeoutMs: number;
-  /** Size limit of a response message. */
+  /** The maximum size of a response message. */
   readonly readMaxBytes: number;
-  /** For mutual TLS. Required for an `https` origin, and must be absent for `http`. */
+  /**
+   * The certificates for mutual TLS. They are required for an `https` origin and must be omitted
+   * for an `http` origin.
+   */
   readonly tls?: ClientTls;
 }
 
 /**
- * Connect calls (binary, uncompressed) over one HTTP/2 connection. Use it for long-lived streams,
- * on which a message costs less than half as much as a small unary call. Failures reject with a
- * `ConnectError`; see `fromConnectError`. Disposing it aborts pending calls.
+ * Creates a transport that makes binary, uncompressed Connect calls over one HTTP/2 connection. Use
+ * it for long-lived streams, where sending a message costs less than half as much as a small unary
+ * call. Failed calls reject with a `ConnectError`, which `fromConnectError` can convert. Disposing
+ * the transport aborts any pending calls.
  */
 export function http2Transport(settings: Http2TransportSettings): ClosableTransport {
   const session = new Http2SessionManager(settings.origin, undefined, {
@@ -47,9 +54,9 @@ export function http2Transport(settings: Http2TransportSettings): ClosableTransp
 }
 
 function openSocket({ hostname, port }: URL, { connectTimeoutMs, tls }: Http2TransportSettings): Socket {
-  // URLs have IPv6 addresses in brackets.
+  // Strip the brackets that enclose an IPv6 address in a URL.
   const host = hostname.replace(/^\[|\]$/gu, "");
-  // `port` is empty for the default port of the scheme.
+  // `port` is an empty string if the URL uses the scheme's default port.
   const to = { host, port: Number(port || (tls ? 443 : 80)), noDelay: true };
   // SNI allows host names only, not IP addresses.
   const name = isIP(host) === 0 ? { servername: host } : {};

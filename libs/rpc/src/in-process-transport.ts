@@ -9,12 +9,12 @@ import { methodPath, type ServiceRegistration } from "./service-registration.ts"
 import { type UnaryMethod, unaryMethods } from "./unary-methods.ts";
 
 /**
- * Calls services of the same process through their generated clients, without sockets or encoding.
- * Errors, deadlines and metrics are the same as over the network, since both use the same
- * `interceptors` and error mapping. Failures reject with a `DomainError`.
+ * Creates a transport that lets generated clients call services in the same process, without
+ * sockets or serialization. It uses the same `interceptors` and error mapping as a network call, so
+ * errors, deadlines and metrics behave the same way. Failed calls reject with a `DomainError`.
  *
- * Messages are passed by reference, so neither side may modify one after passing it on. Streams are
- * not supported: no internal service needs them in process.
+ * Messages are passed by reference, so neither side may modify a message after handing it over.
+ * Streaming is not supported, because no internal service needs it within a process.
  */
 export function inProcessTransport(
   registrations: readonly ServiceRegistration[],

@@ -2,8 +2,9 @@ import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import type { GroupMember } from "@hearth/errors";
 
 /**
- * `raft_node.RaftNode`, an error detail with which a node says that it is not the leader. It
- * contains the leader, `{ 1: id, 2: address }`, or is empty if the node knows none.
+ * The type name of the error detail that a node returns when it is not the leader. The detail
+ * identifies the leader as `{ 1: id, 2: address }`, or is empty if the node does not know who the
+ * leader is.
  */
 export const RAFT_NODE_TYPE = "raft_node.RaftNode";
 
@@ -17,7 +18,10 @@ export function encodeRaftNode(leader: GroupMember | undefined): Uint8Array {
     .finish();
 }
 
-/** Returns undefined if no leader is named, or if the bytes are damaged. */
+/**
+ * Decodes the leader from a `RaftNode` error detail. Returns undefined if the detail names no
+ * leader or is malformed.
+ */
 export function decodeRaftNode(bytes: Uint8Array): GroupMember | undefined {
   const reader = new BinaryReader(bytes);
   let id = "";

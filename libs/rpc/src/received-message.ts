@@ -1,7 +1,7 @@
 import type { Message } from "@bufbuild/protobuf";
 import { type ContextKey, createContextKey, type Interceptor } from "@connectrpc/connect";
 
-/** A large request message that the server decoded itself. */
+/** A large request message that our server decoded directly, bypassing Connect's decoder. */
 export interface ReceivedMessage {
   readonly message: Message;
   /** The encoded message. `message` refers to parts of this buffer. */
@@ -9,17 +9,18 @@ export interface ReceivedMessage {
 }
 
 /**
- * Set by the server for a large request. Connect would copy the body several times on the main
- * thread before decoding it. Instead, the server decodes it and passes an empty body to Connect,
- * and {@link receivedMessageInterceptor} substitutes the message.
+ * The context key under which the server stores a large request that it has already decoded.
+ * Connect would copy the body several times on the main thread before decoding it. To avoid that,
+ * the server gives Connect an empty body, and {@link receivedMessageInterceptor} later swaps in the
+ * real message.
  */
 export const receivedMessageKey: ContextKey<ReceivedMessage | undefined> = createContextKey<
   ReceivedMessage | undefined
 >(undefined, { description: "received message" });
 
 /**
- * Substitutes the message of {@link receivedMessageKey}. It must be outside of all interceptors
- * that read messages.
+ * Returns an interceptor that replaces the request message with the message stored under {@link
+ * receivedMessageKey}, if there is one. It must run before any interceptor that reads the message.
  */
 export function receivedMessageInterceptor(): Interceptor {
   return (next) => async (request) => {

@@ -4,8 +4,8 @@ import { tenantsKey, type Tenants } from "./call-context.ts";
 import { toConnectError } from "./error-mapping.ts";
 
 /**
- * Reads the tenants from request headers. Throws `UnauthenticatedError` if none is named or one is
- * invalid.
+ * Reads the tenant IDs from the request headers. Throws an `UnauthenticatedError` if the headers
+ * contain no tenant ID or an invalid one.
  */
 export type TenantResolver = (header: Headers) => Tenants;
 
@@ -13,12 +13,12 @@ export type TenantResolver = (header: Headers) => Tenants;
 const WITHOUT_TENANT: ReadonlySet<string> = new Set(["grpc.health.v1.Health", "version.v1.Version"]);
 
 /**
- * Returns a function that checks a call before its body is read: the protocol version must be
- * supported, and the headers must name tenants, which are stored in the context. Pass it to Connect
- * as the option `requestGate`.
+ * Returns a function for Connect's `requestGate` option, which validates a call before its body is
+ * read. The function checks that the protocol version is supported and that the headers name at
+ * least one tenant. It then stores the tenants in the call's context.
  *
- * @param resolveTenants - undefined between Hearth's own processes, where the messages contain the
- * tenants.
+ * @param resolveTenants - reads the tenants from the headers. Pass undefined for calls between
+ *   Hearth's own processes, which carry the tenants in the message instead.
  */
 export function requestGate(resolveTenants: TenantResolver | undefined): (context: HandlerContext) => void {
   return (context) => {
@@ -32,7 +32,10 @@ export function requestGate(resolveTenants: TenantResolver | undefined): (contex
   };
 }
 
-/** Requests without the header are accepted. */
+/**
+ * Throws if the request asks for an unsupported version of the Connect protocol. Requests that
+ * specify no version are accepted.
+ */
 function requireKnownVersion(header: Headers): void {
   const version = header.get("connect-protocol-version");
   if (version === null || version === "1") return;

@@ -1,13 +1,20 @@
 import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 
 /**
- * `google.rpc.RetryInfo`, an error detail that tells clients when to retry: `{ 1: Duration { 1:
- * seconds, 2: nanos } }`. OTLP senders retry only if it is present. Encoded by hand, since nothing
- * else of that protobuf package is needed.
+ * The type name of the error detail that tells clients when to retry. OTLP senders retry only if
+ * this detail is present. We encode it by hand, because we need nothing else from its protobuf
+ * package. Its layout is:
+ *
+ *   { 1: Duration { 1: seconds, 2: nanos } }
  */
 export const RETRY_INFO_TYPE = "google.rpc.RetryInfo";
 
-/** @param retryAfterMs - rounded up to whole milliseconds; negative values count as 0. */
+/**
+ * Encodes a `RetryInfo` error detail.
+ *
+ * @param retryAfterMs - the delay, which is rounded up to whole milliseconds. Negative values are
+ *   treated as 0.
+ */
 export function encodeRetryInfo(retryAfterMs: number): Uint8Array {
   const wholeMs = Math.max(0, Math.ceil(retryAfterMs));
   return new BinaryWriter()
@@ -21,7 +28,10 @@ export function encodeRetryInfo(retryAfterMs: number): Uint8Array {
     .finish();
 }
 
-/** Returns the delay in milliseconds; undefined if the bytes are damaged or contain none. */
+/**
+ * Returns the delay in a `RetryInfo` error detail, in milliseconds. Returns undefined if the detail
+ * is malformed or has no delay.
+ */
 export function decodeRetryInfo(bytes: Uint8Array): number | undefined {
   try {
     return readRetryInfo(new BinaryReader(bytes));

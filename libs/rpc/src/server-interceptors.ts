@@ -10,16 +10,16 @@ import { traceInterceptor } from "./trace-interceptor.ts";
 export interface ServerInterceptorOptions {
   readonly logger: Logger;
   readonly clock: Clock;
-  /** Time limit of a unary call. */
+  /** The maximum duration of a unary call. */
   readonly maxDurationMs: number;
   /**
-   * Set for internal calls, which are counted as RPCs. The server counts public calls as HTTP
-   * requests.
+   * The metrics in which to record calls as RPCs. Set this only for internal calls, because the
+   * server already counts public calls as HTTP requests.
    */
   readonly metrics?: RequestMetrics;
 }
 
-/** Returns the interceptors that every call passes before its implementation, outermost first. */
+/** Returns the interceptors that wrap every RPC handler, outermost first. */
 export function serverInterceptors(options: ServerInterceptorOptions): Interceptor[] {
   const { logger, clock, maxDurationMs, metrics } = options;
   return [

@@ -4,31 +4,43 @@ import type { ConnectRouter, ServiceImpl } from "@connectrpc/connect";
 import { jsonOptions } from "./codec-options.ts";
 
 /**
- * A service and its implementation. A server can serve it on a port, and the in-process transport
- * can call it directly, with the same behavior.
+ * A service definition paired with its implementation. The service behaves the same whether it is
+ * served on a port or called through the in-process transport.
  */
 export interface ServiceRegistration {
   readonly service: DescService;
-  /** Methods by local name. Missing ones return `unimplemented`. */
+  /**
+   * The handlers, keyed by each method's `localName`. Calling a method that has no handler fails
+   * with `unimplemented`.
+   */
   readonly implementation: Partial<ServiceImpl<DescService>>;
   /**
-   * Size limit of a request message, before and after decompression. If undefined, the server's
-   * limit applies.
+   * The maximum size of a request message, checked both before and after decompression. If
+   * undefined, the server's limit applies.
    */
   readonly readMaxBytes: number | undefined;
-  /** Set for services that accept large requests in JSON. */
+  /**
+   * Converts JSON requests to binary protobuf. Set this for services that accept large JSON
+   * requests.
+   */
   readonly jsonToBinary?: JsonToBinary | undefined;
-  /** Set for services where ignoring a misspelled field in JSON would do harm. */
+  /**
+   * Whether to reject JSON requests that contain unknown fields. Set this for services where
+   * silently ignoring a misspelled field would do harm.
+   */
   readonly refusesUnknownFields?: boolean | undefined;
 }
 
 /**
- * Converts a request from JSON to binary protobuf in a worker thread. JSON contains profiles as
- * base64, which takes 40 ms per megabyte to decode.
+ * Converts a request from JSON to binary protobuf. The conversion runs in a worker thread, because
+ * JSON carries profiles as base64, which takes 40 ms per megabyte to decode.
  */
 export type JsonToBinary = (json: Uint8Array, tenant: string, signal: AbortSignal) => Promise<Uint8Array>;
 
-/** Creates a registration, and checks the types of all methods at compile time. */
+/**
+ * Pairs a service with its implementation. The compiler checks each handler against the service
+ * definition.
+ */
 export function implement<S extends DescService>(
   service: S,
   implementation: Partial<ServiceImpl<S>>,
@@ -51,8 +63,8 @@ export function unimplementedServices(services: readonly DescService[]): Service
 }
 
 /**
- * Adds `registrations` to a Connect router. `readMaxBytes` applies to those without their own
- * limit.
+ * Adds `registrations` to a Connect router. `readMaxBytes` is the request size limit for services
+ * that do not set their own.
  */
 export function mountServices(
   router: ConnectRouter,

@@ -5,8 +5,8 @@ import { tenantsKey } from "./call-context.ts";
 import { methodPath } from "./service-registration.ts";
 
 /**
- * Creates a span for each call, in the trace named in its headers. In-process calls continue the
- * current trace.
+ * Returns an interceptor that creates a span for each call. The span joins the trace identified by
+ * the request headers. For an in-process call, it joins the current trace.
  */
 export function traceInterceptor(): Interceptor {
   return (next) => (request) => {

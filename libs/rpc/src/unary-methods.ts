@@ -10,8 +10,8 @@ export interface UnaryMethod {
 }
 
 /**
- * Returns the unary methods of `registrations` by path. `readMaxBytes` applies to services without
- * their own limit.
+ * Returns the unary methods of `registrations`, keyed by URL path. `readMaxBytes` is the request
+ * size limit for services that do not set their own.
  */
 export function unaryMethods(
   registrations: readonly ServiceRegistration[],

@@ -20,26 +20,30 @@ import { fromConnectError } from "./error-mapping.ts";
 import { methodPath } from "./service-registration.ts";
 
 export interface UndiciTransportSettings {
-  /** `http://host:port`, or `https://host:port` with {@link UndiciTransportSettings.tls}. */
+  /**
+   * The server's origin: `http://host:port`, or `https://host:port` if {@link
+   * UndiciTransportSettings.tls} is set.
+   */
   readonly origin: string;
   /**
-   * Limit of connections, and therefore of concurrent calls. Further calls wait, within their
-   * deadline.
+   * The maximum number of connections, which is also the maximum number of concurrent calls.
+   * Additional calls wait until a connection is free or their deadline passes.
    */
   readonly maxConnections: number;
   readonly connectTimeoutMs: number;
-  /** Deadline of calls that specify none. */
+  /** The timeout for calls that do not specify their own. */
   readonly defaultTimeoutMs: number;
-  /** Size limit of a response. */
+  /** The maximum size of a response. */
   readonly readMaxBytes: number;
-  /** For mutual TLS; ignored for an `http` origin. */
+  /** The certificates for mutual TLS. They are ignored for an `http` origin. */
   readonly tls?: ClientTls;
 }
 
 /** Certificates for mutual TLS, in PEM format. */
 export interface ClientTls {
   /**
-   * Authorities that may have issued the server's certificate. Those of the system are not trusted.
+   * The CA certificates used to verify the server's certificate. The system's default CAs are not
+   * trusted.
    */
   readonly ca: Uint8Array;
   /** Certificate presented to the server. */
@@ -50,20 +54,24 @@ export interface ClientTls {
   readonly serverName?: string | undefined;
 }
 
-/** A transport that owns its connections. */
+/** A transport that owns its connections and closes them when it is disposed. */
 export type ClosableTransport = Transport & AsyncDisposable;
 
 /**
- * Unary Connect calls (binary, uncompressed) over pooled HTTP/1.1 connections. It uses the same
- * wire format as Connect's own transport but costs a fraction, since HTTP/2 in Node transfers large
- * messages several times slower. Failures reject with a `DomainError`, which is `unavailable` if
- * the process cannot be reached or disconnects. Disposing it waits for pending calls.
+ * Creates a transport that makes unary Connect calls (binary and uncompressed) over a pool of
+ * HTTP/1.1 connections. It uses the same wire format as Connect's own transport but is much
+ * cheaper, because Node transfers large messages several times faster over HTTP/1.1 than over
+ * HTTP/2.
+ *
+ * Failed calls reject with a `DomainError`. The code is `unavailable` if the server is unreachable
+ * or disconnects. Disposing the transport waits for pending calls to finish.
  */
 export function undiciTransport(settings: UndiciTransportSettings): ClosableTransport {
   const pool = new Pool(settings.origin, {
     connections: settings.maxConnections,
     connect: { timeout: settings.connectTimeoutMs, noDelay: true, ...tlsOptions(settings.tls) },
-    // Calls have their own deadlines, and some responses take long to start.
+    // Disable undici's timeouts. Some responses take a long time to start, and every call has its
+    // own deadline anyway.
     headersTimeout: 0,
     bodyTimeout: 0,
   });
@@ -130,7 +138,8 @@ async function post(
       body: request.body,
       signal: request.signal,
     });
-    // undici ignores the signal until it has a connection, which a vanished host never grants.
+    // undici ignores the signal while it is still connecting. If the host has vanished, the
+    // connection is never established, so we watch the signal ourselves.
     const response = await untilAborted(sent, request.signal);
     const body = await readBounded(response, settings.readMaxBytes);
     const header = webHeaders(response.headers);
@@ -196,7 +205,8 @@ function errorOf(status: number, header: Headers, body: Uint8Array): DomainError
 }
 
 /**
- * Connection failures are `unavailable`, since a retry may succeed, possibly with another process.
+ * Converts a connection failure to an `unavailable` error, because a retry may succeed, possibly
+ * against another process. A `DomainError` is returned unchanged.
  */
 function transportError(error: unknown, origin: string): DomainError {
   if (error instanceof DomainError) return error;

@@ -1,9 +1,9 @@
 const PARAMETER = "allow-utf8-labelnames";
 
 /**
- * Whether the client accepts label names other than `[a-zA-Z_][a-zA-Z0-9_]*`. It says so with a
- * parameter of any media type in `Accept`. Invalid parts of the header are ignored, since they must
- * not fail a request.
+ * Returns whether the client accepts label names that do not match `[a-zA-Z_][a-zA-Z0-9_]*`. A
+ * client opts in by adding `allow-utf8-labelnames=true` to any media type in its `Accept` header.
+ * Malformed parts of the header are ignored rather than failing the request.
  */
 export function allowUtf8LabelNames(header: Headers): boolean {
   const accept = header.get("accept");

@@ -2,7 +2,10 @@ import { types } from "node:util";
 
 import { CanceledError, DomainError } from "@hearth/errors";
 
-/** Throws a `DomainError` if the signal is aborted: its reason, or a `CanceledError`. */
+/**
+ * Throws if the signal has been aborted. If the signal's reason is not already a `DomainError`, it
+ * is wrapped in a `CanceledError`.
+ */
 export function throwIfAborted(signal: AbortSignal): void {
   if (!signal.aborted) return;
   const reason: unknown = signal.reason;
@@ -10,9 +13,9 @@ export function throwIfAborted(signal: AbortSignal): void {
 }
 
 /**
- * Waits for `work`, or rejects with the signal's reason if it aborts first. The work itself
- * continues in the background: it must be safe to abandon, and its owner must wait for it when
- * closing.
+ * Waits for `work` to finish, or rejects with the abort reason if `signal` aborts first. Aborting
+ * does not stop the work, which continues in the background. The work must therefore be safe to
+ * abandon, and whoever started it must still wait for it during shutdown.
  */
 export async function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   if (signal.aborted) {
@@ -45,7 +48,7 @@ export async function* itemsUntilAborted<T>(
   }
 }
 
-/** Returns undefined if the signal aborts first. */
+/** Returns the iterator's next result, or undefined if the signal aborts first. */
 async function nextUntilAborted<T>(
   items: AsyncIterator<T>,
   signal: AbortSignal,

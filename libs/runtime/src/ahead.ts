@@ -93,7 +93,8 @@ class Steps {
 }
 
 /**
- * Returns `promise`, and prevents an "unhandled rejection" if it fails before anybody awaits it.
+ * Marks `promise` as handled and returns it, so that Node does not report an unhandled rejection if
+ * it fails before it is awaited.
  */
 function handled<T>(promise: Promise<T>): Promise<T> {
   promise.catch(() => {});

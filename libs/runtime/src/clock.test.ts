@@ -9,7 +9,8 @@ describe("systemClock.sleep", () => {
     const stop = new AbortController();
     const onEnd = jest.fn();
     const sleep = systemClock.sleep(60 * DAY_MS, stop.signal).then(onEnd);
-    // With a delay beyond its maximum, `setTimeout` fires within a millisecond.
+    // If `sleep` passed the oversized delay straight to `setTimeout`, the timer would fire within a
+    // millisecond, so a short wait is enough to detect that.
     await systemClock.sleep(20);
     expect(onEnd).not.toHaveBeenCalled();
     stop.abort(new Error("enough"));

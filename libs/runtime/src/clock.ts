@@ -1,33 +1,43 @@
 /**
- * Source of time. Code takes a clock as a dependency instead of reading one, so that tests can
- * control it.
+ * A source of time. Code takes a `Clock` as a dependency instead of reading the system time
+ * directly, so that tests can control time.
  */
 export interface Clock {
-  /** Wall-clock time, Unix milliseconds. May jump. */
+  /** Returns the wall-clock time in Unix milliseconds. The value may jump forward or backward. */
   nowMs(): number;
-  /** Wall-clock time, Unix nanoseconds with millisecond precision. May jump. */
+  /**
+   * Returns the wall-clock time in Unix nanoseconds, with millisecond precision. The value may jump
+   * forward or backward.
+   */
   nowNanos(): bigint;
-  /** Milliseconds since an arbitrary start, with a fraction. Never decreases. */
+  /**
+   * Returns the fractional milliseconds elapsed since an arbitrary point in time. The value never
+   * decreases.
+   */
   monotonicMs(): number;
-  /** Waits for `ms`, or rejects with the signal's reason if it aborts first. */
+  /** Waits for `ms` milliseconds, or rejects with the abort reason if `signal` aborts first. */
   sleep(ms: number, signal?: AbortSignal): Promise<void>;
 }
 
-/** Longest delay that `setTimeout` supports, 24 days. With a longer one it fires immediately. */
+/**
+ * The longest delay that `setTimeout` supports (over 24 days). A timer with a longer delay fires
+ * immediately.
+ */
 export const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export const systemClock: Clock = {
   nowMs: () => Date.now(),
-  // `performance` is more precise, but drifts from the wall clock when the machine is suspended or
-  // its clock is set.
+  // `performance.now()` would be more precise than `Date.now()`, but it drifts from the wall clock
+  // when the machine is suspended or its clock is adjusted.
   nowNanos: () => BigInt(Date.now()) * 1_000_000n,
   monotonicMs: () => performance.now(),
   sleep,
 };
 
 /**
- * Replaces `setTimeout` of `node:timers/promises`, which creates an error for every aborted wait.
- * That would be expensive: nearly every deadline is aborted before it expires.
+ * Waits for `ms` milliseconds unless `signal` aborts first. We avoid `setTimeout` from
+ * `node:timers/promises` because it creates an error for every aborted wait. That would be
+ * expensive, since nearly every deadline timer is aborted before it fires.
  */
 function sleep(ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {

@@ -3,19 +3,19 @@ import { DeadlineExceededError } from "@hearth/errors";
 import type { Clock } from "./clock.ts";
 
 /**
- * Abort reason for timers that are no longer needed. Sharing one avoids creating an error per
- * deadline.
+ * The abort reason for timers that are no longer needed. Using a shared value avoids creating an
+ * error for every deadline.
  */
 const DISPOSED = Symbol("disposed");
 
-/** When signals will abort at the latest, in the time of `performance.now()`. */
+/** The deadline of each signal, as a `performance.now()` timestamp. */
 const endsMs = new WeakMap<AbortSignal, number>();
 
 /**
- * Returns a signal that aborts after `limitMs`, or when `parent` aborts, with the same reason.
- * Dispose the result when the work is done, to stop the timer.
+ * Returns a signal that aborts after `limitMs`. If `parent` aborts first, the signal aborts with
+ * the parent's reason. Dispose the result when the work is done, to stop the timer.
  *
- * @param what - subject of the error message, such as `the request`.
+ * @param what - names the operation in the error message, for example `the request`.
  */
 export function deadline(
   limitMs: number,
@@ -40,8 +40,8 @@ export function deadline(
 }
 
 /**
- * Returns a controller whose signal also aborts with `parent`, and has the same deadline. Dispose
- * it when the work is done.
+ * Returns a controller whose signal aborts when `parent` does and inherits the parent's deadline.
+ * Dispose the controller when the work is done.
  */
 export function childController(parent: AbortSignal | undefined): AbortController & Disposable {
   const controller = new AbortController();
@@ -55,8 +55,9 @@ export function childController(parent: AbortSignal | undefined): AbortControlle
 }
 
 /**
- * Returns the real time until the earliest {@link deadline} behind a signal, or Infinity if there
- * is none. Transports pass it on to the processes that they call.
+ * Returns the time left until the earliest {@link deadline} that applies to `signal`, or Infinity
+ * if no deadline applies. The time is always measured on the real clock. Transports forward this
+ * value to the processes that they call.
  */
 export function remainingMs(signal: AbortSignal | undefined): number {
   return endMsOf(signal) - performance.now();

@@ -9,12 +9,15 @@ const down = new UnavailableError("down");
 const downToo = new UnavailableError("down, too");
 
 interface Plan {
-  /** Duration of the operation. */
+  /** How long the operation runs before it succeeds or fails. */
   readonly afterMs: number;
   readonly error?: Error;
 }
 
-/** Runs a hedged call with the given plans and returns a log of events. */
+/**
+ * Runs a hedged call in which each attempt behaves as described in `plans`, and returns a log of
+ * what happened.
+ */
 async function run(plans: Record<Runner, Plan>, mayHedge = true) {
   const clock = new ManualClock();
   const log: string[] = [];

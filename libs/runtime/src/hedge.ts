@@ -1,19 +1,27 @@
 import type { Clock } from "./clock.ts";
 
-/** Distinguishes the two calls. */
+/**
+ * Identifies an attempt of a hedged call: the original attempt, or the second attempt that starts
+ * if the first is slow.
+ */
 export type Runner = "first" | "second";
 
 export interface HedgePolicy {
   readonly afterMs: number;
-  /** Called at most once, after `afterMs`. Returns whether a second call may be made. */
+  /**
+   * Returns whether a second call may be started. It is consulted at most once, when `afterMs` has
+   * elapsed.
+   */
   readonly mayHedge: () => boolean;
 }
 
 /**
- * Calls `operation`, and calls it a second time in parallel if the first call takes too long. The
- * first success counts, and the other call is aborted. The operation must therefore be idempotent.
+ * Calls `operation`, and starts a second call in parallel if the first takes too long. Whichever
+ * call succeeds first provides the result, and the other is aborted. The operation must be
+ * idempotent, since it may run twice.
  *
- * @throws the first error if both calls fail, or if the first fails before the second has started.
+ * @throws the earlier error if both calls fail. If the first call fails before the second has
+ *   started, its error is thrown right away.
  */
 export async function hedged<T>(
   operation: (runner: Runner, signal: AbortSignal) => Promise<T>,

@@ -1,8 +1,8 @@
 import { scheduler } from "node:timers/promises";
 
 /**
- * Limit of bytes copied per event loop turn, for all callers together. Copying into new memory
- * takes up to 1 ms per megabyte.
+ * The maximum number of bytes to copy in one turn of the event loop, across all callers. Copying
+ * into freshly allocated memory takes up to 1 ms per megabyte.
  */
 const BYTES_PER_TURN = 4 * 2 ** 20;
 
@@ -11,10 +11,10 @@ let copiedBytes = 0;
 let nextTurn: Promise<void> | undefined;
 
 /**
- * Copies `parts` into one new buffer. Yields to the event loop while copying large amounts, even if
- * many callers copy at the same time.
+ * Concatenates `parts` into a new buffer, yielding to the event loop during large copies. All
+ * callers share one budget per turn, so many concurrent copies cannot block the event loop either.
  *
- * @param sizeBytes - total size of the parts.
+ * @param sizeBytes - the total size of the parts.
  */
 export async function joinBytes(
   parts: readonly Uint8Array[],
@@ -35,8 +35,9 @@ export async function joinBytes(
 }
 
 /**
- * Uses `scheduler.yield` instead of a timer. Node runs overdue timers before handling any I/O, so a
- * timer might not yield.
+ * Waits for the next turn of the event loop, then resets the count of copied bytes. We use
+ * `scheduler.yield` rather than a timer, because Node runs overdue timers before it handles I/O, so
+ * a timer might not give I/O a chance to run.
  */
 function startOfNextTurn(): Promise<void> {
   nextTurn ??= scheduler.yield().then(() => {

@@ -2,12 +2,13 @@ import { mkdir, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 
 /**
- * Creates a directory and its missing parents. Node's own `mkdir` with `recursive` never returns if
- * the parent exists but the system reports `ENOENT`, as in `/proc` and under some mount points.
+ * Creates a directory and any missing parents. We avoid Node's recursive `mkdir`, because it hangs
+ * when the system reports `ENOENT` even though the parent exists. That happens in `/proc` and under
+ * some mount points.
  *
- * @returns the topmost directory created; undefined if all existed.
- * @throws the error of `mkdir`. Its code is `ENOENT` for a dangling symbolic link, for example to a
- * disk that is not mounted.
+ * @returns the topmost directory that was created, or undefined if the whole path already existed.
+ * @throws the error from `mkdir`. A dangling symbolic link, such as a link to an unmounted disk, is
+ *   reported as `ENOENT`.
  */
 export async function makeFolders(path: string, mode: number): Promise<string | undefined> {
   let first: string | undefined;

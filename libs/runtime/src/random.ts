@@ -8,13 +8,19 @@ export interface Random {
   fill(bytes: Uint8Array): Uint8Array;
 }
 
-/** `fill` is cryptographically secure, and therefore suitable for ids. */
+/**
+ * The source of randomness used in production. Its `fill` method is cryptographically secure, and
+ * is therefore suitable for generating IDs.
+ */
 export const systemRandom: Random = {
   next: () => Math.random(),
   fill: (bytes) => randomFillSync(bytes),
 };
 
-/** Repeatable generator (Mulberry32) for tests and simulations. Not secure. */
+/**
+ * Returns a deterministic generator (Mulberry32) for tests and simulations. It is not
+ * cryptographically secure.
+ */
 export function seededRandom(seed: number): Random {
   let state = seed >>> 0;
   const next = (): number => {

@@ -7,16 +7,19 @@ export class RateLimit {
   /** Monotonic time at which the next caller may proceed. */
   #nextStartMs = -Infinity;
 
-  /** @param bytesPerSecond - greater than 0; Infinity for no limit. */
+  /**
+   * Creates a limiter that allows `bytesPerSecond`, which must be greater than 0. Pass Infinity to
+   * disable the limit.
+   */
   constructor(bytesPerSecond: number, clock: Pick<Clock, "monotonicMs" | "sleep">) {
     this.#bytesPerMs = bytesPerSecond / 1000;
     this.#clock = clock;
   }
 
   /**
-   * Waits until earlier calls have had enough time to transfer their bytes at the allowed rate. The
-   * first call after a pause never waits. If `signal` aborts, it rejects with the signal's reason,
-   * but the bytes still count.
+   * Reserves bandwidth for `sizeBytes`, and waits until earlier callers have had time to transfer
+   * their bytes at the allowed rate. The first call after an idle period never waits. If `signal`
+   * aborts, the call rejects with the abort reason, but its bytes still count against the limit.
    */
   async take(sizeBytes: number, signal: AbortSignal): Promise<void> {
     const nowMs = this.#clock.monotonicMs();

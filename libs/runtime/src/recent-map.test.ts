@@ -21,7 +21,10 @@ interface Store {
   set(key: number, value: number, weight: number): unknown;
 }
 
-/** Applies the steps. Each `set` stores the index of its step. */
+/**
+ * Runs the steps against `map` and returns the result of each step. A `set` step stores its own
+ * index as the value.
+ */
 function play(map: Store, list: readonly Step[]): (number | undefined)[] {
   return list.map((step, index) => {
     if (step.type === "get") return map.get(step.key);

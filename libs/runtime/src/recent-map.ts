@@ -1,11 +1,13 @@
 /**
- * A cache that keeps recently used entries within a budget. It has two generations: new and used
- * entries go into the younger one. Once the younger one holds half of the budget, it becomes the
- * older one, and the previous older one is dropped. An entry therefore stays as long as it is used
- * once per generation, and reading it costs only a lookup.
+ * A cache that keeps recently used entries within a weight budget. It has a young and an old
+ * generation. Whenever an entry is added or read, it goes into the young generation. When the young
+ * generation reaches half of the budget, it replaces the old generation, whose entries are dropped.
+ * An entry therefore stays cached as long as it is used once per generation, and a read costs only
+ * a lookup.
  *
- * Entries in use are certain to stay only if they fit into half of the budget. If they barely fit
- * into all of it, as with decoded sections of blocks, an LRU list (`lru-cache`) keeps more of them.
+ * The working set is only guaranteed to stay cached if it fits in half of the budget. If it needs
+ * nearly the whole budget, as decoded block sections do, a true LRU cache (`lru-cache`) retains
+ * more of it.
  */
 export class RecentMap<K, V> {
   readonly #halfBudget: number;
@@ -13,7 +15,10 @@ export class RecentMap<K, V> {
   #old = new Map<K, Entry<V>>();
   #youngWeight = 0;
 
-  /** @param budget - maximum total weight. It is exceeded only if a single entry weighs more. */
+  /**
+   * Creates a cache whose entries weigh at most `budget` in total. The total can only go higher if
+   * a single entry weighs more than half of the budget.
+   */
   constructor(budget: number) {
     this.#halfBudget = budget / 2;
   }
@@ -28,7 +33,9 @@ export class RecentMap<K, V> {
     return old.value;
   }
 
-  /** @param weight - greater than 0, in the unit of the budget. */
+  /**
+   * Adds or replaces an entry. `weight` must be greater than 0 and use the same unit as the budget.
+   */
   set(key: K, value: V, weight: number): void {
     this.#old.delete(key);
     this.#youngWeight -= this.#young.get(key)?.weight ?? 0;

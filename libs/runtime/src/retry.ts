@@ -2,20 +2,20 @@ import type { Clock } from "./clock.ts";
 import type { Random } from "./random.ts";
 
 export interface RetryPolicy {
-  /** Maximum number of calls, at least 1. */
+  /** The maximum number of attempts, including the first. Must be at least 1. */
   readonly attempts: number;
   readonly minBackoffMs: number;
   readonly maxBackoffMs: number;
-  /** Whether a retry may succeed. */
+  /** Returns whether an operation that failed with `error` is worth retrying. */
   readonly isRetryable: (error: unknown) => boolean;
 }
 
 /**
- * Calls `operation` until it succeeds, throws an error that is not retryable, runs out of attempts,
- * or `signal` aborts. Before retry number `n`, counted from 0, it pauses for a random time (full
- * jitter) below `min(maxBackoffMs, minBackoffMs · 2^n)`.
+ * Calls `operation` until it succeeds. Gives up when an error is not retryable, the attempts are
+ * used up, or `signal` aborts. Retries use exponential backoff with full jitter: retry `n`
+ * (counting from 0) first waits for a random time below `min(maxBackoffMs, minBackoffMs · 2^n)`.
  *
- * @throws the last error of `operation`, or the signal's reason.
+ * @throws the last error from `operation`, or the signal's abort reason.
  */
 export async function retry<T>(
   operation: (attempt: number) => Promise<T>,

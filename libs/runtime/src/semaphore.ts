@@ -2,11 +2,13 @@ import { CanceledError } from "@hearth/errors";
 
 import { abortReason } from "./abort.ts";
 
-/** Runs at most `capacity` functions at a time; the others wait in order of arrival. */
+/**
+ * Runs at most `capacity` functions at a time. Additional functions wait their turn in FIFO order.
+ */
 export class Semaphore {
   /**
-   * Callbacks that start the waiting functions, in order of arrival. A set makes it cheap to remove
-   * any of thousands of waiters when its signal aborts.
+   * The callbacks that wake the waiting callers, in order of arrival. We use a set so that a caller
+   * whose signal aborts can be removed cheaply, even when thousands are waiting.
    */
   readonly #waiting = new Set<() => void>();
   #free: number;
@@ -16,8 +18,8 @@ export class Semaphore {
   }
 
   /**
-   * Runs `work` when a slot is free. If `signal` aborts before that, it rejects with the signal's
-   * reason.
+   * Waits for a free slot, then runs `work`. Rejects with the abort reason if `signal` aborts
+   * during the wait.
    */
   async run<T>(work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     await this.#acquire(signal);

@@ -1,18 +1,21 @@
 /**
- * Runs background tasks, reports their failures to the owner of the group, and waits for all of
- * them when it stops.
+ * Runs background tasks and reports their failures through a callback. Stopping the group waits for
+ * all of its tasks to finish.
  */
 export class TaskGroup {
   readonly #stop = new AbortController();
   readonly #running = new Set<Promise<void>>();
   readonly #onFailure: (name: string, error: unknown) => void;
 
-  /** @param onFailure - called for every task that rejects before the group is stopped. */
+  /**
+   * Creates an empty group. `onFailure` is called whenever a task rejects, unless the group has
+   * already been stopped.
+   */
   constructor(onFailure: (name: string, error: unknown) => void) {
     this.#onFailure = onFailure;
   }
 
-  /** Aborts when the group stops. */
+  /** A signal that aborts when the group is stopped. */
   get signal(): AbortSignal {
     return this.#stop.signal;
   }

@@ -2,12 +2,13 @@ import type { Clock } from "./clock.ts";
 import { deadline } from "./deadline.ts";
 
 /**
- * Runs `work` with a {@link deadline}. When the time is up, it stops waiting even if `work` ignores
- * its signal.
+ * Runs `work` with a {@link deadline}. When the deadline passes, this function rejects immediately,
+ * even if `work` ignores its signal.
  *
- * @param parent - also aborts the signal of `work`, with the same reason. In that case `work` is
- * still awaited.
- * @throws {DeadlineExceededError} with `what` as the subject of the message.
+ * @param parent - a signal whose abort is forwarded to `work`. Unlike a timeout, such an abort does
+ *   not stop us from waiting for `work` to finish.
+ * @throws {DeadlineExceededError} if the deadline passes. The message refers to the operation as
+ *   `what`.
  */
 export async function withTimeLimit<T>(
   { ms, what }: { readonly ms: number; readonly what: string },

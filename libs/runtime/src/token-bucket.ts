@@ -1,10 +1,16 @@
 import type { Clock } from "./clock.ts";
 
-/** A rate limit of `ratePerSecond` on average, with bursts of up to `burst`. */
+/**
+ * A rate limiter that allows `ratePerSecond` operations per second on average, in bursts of up to
+ * `burst` operations.
+ */
 export class TokenBucket {
   readonly #settings: { readonly ratePerSecond: number; readonly burst: number };
   readonly #clock: Clock;
-  /** `0 <= tokens <= burst` at `#filledAtMs`. */
+  /**
+   * The number of tokens available as of `#filledAtMs`. It is always between 0 and `burst`,
+   * inclusive.
+   */
   #tokens: number;
   #filledAtMs: number;
 
@@ -15,7 +21,7 @@ export class TokenBucket {
     this.#filledAtMs = clock.monotonicMs();
   }
 
-  /** @returns false if no token is available. */
+  /** Takes one token and returns true, or returns false if no token is available. */
   tryTake(): boolean {
     const nowMs = this.#clock.monotonicMs();
     const earned = ((nowMs - this.#filledAtMs) / 1000) * this.#settings.ratePerSecond;

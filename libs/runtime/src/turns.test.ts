@@ -3,9 +3,9 @@ import { describe, expect, it } from "@jest/globals";
 import { Turns } from "./turns.ts";
 
 /**
- * Runs a computation of 20 parts that take `partMs` each.
+ * Runs a computation made up of 20 parts, each of which takes `partMs`.
  *
- * @returns the parts after which it yielded.
+ * @returns the numbers of the parts after which the computation yielded to the event loop.
  */
 async function partsWithTurn(partMs: number): Promise<number[]> {
   let nowMs = 0;

@@ -4,21 +4,23 @@ import type { Clock } from "./clock.ts";
 const TURN_MS = 10;
 
 /**
- * Makes a long computation yield to the event loop at regular intervals. Awaiting promises that are
- * already resolved does not yield: I/O, timers and other computations would have to wait until the
- * end.
+ * Makes a long computation yield to the event loop at regular intervals. A plain `await` is not
+ * enough, because awaiting an already resolved promise does not return to the event loop. I/O,
+ * timers and other computations would be blocked until the computation finished.
  */
 export class Turns {
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #turnMs: number;
   readonly #giveWay: () => Promise<void>;
-  /** Start of the current turn. */
+  /** The monotonic time at which the computation started or last resumed. */
   #startMs: number;
   #pause: Promise<void> | undefined;
 
   /**
-   * @param options - `giveWay` is called after each `turnMs`, and resolves when the computation may
-   * continue.
+   * Starts the first turn.
+   *
+   * @param options - `turnMs` is how long the computation may run before it yields. `giveWay` is
+   *   called to yield, and resolves when the computation may continue.
    */
   constructor(
     clock: Pick<Clock, "monotonicMs">,
@@ -31,15 +33,15 @@ export class Turns {
   }
 
   /**
-   * Yields if the turn is over; otherwise costs next to nothing. Await it after each small part of
-   * the work.
+   * Yields if the computation has used up its time slice. The call is very cheap otherwise, so
+   * await it after every small unit of work.
    *
-   * @param rest - called before yielding. It must resolve once all work started by the computation
-   * is finished.
+   * @param rest - called before yielding. It must resolve once all work that the computation has
+   *   started so far is finished.
    */
   async pass(rest?: () => Promise<unknown>): Promise<void> {
     if (this.#clock.monotonicMs() - this.#startMs < this.#turnMs) return;
-    // Concurrent parts of one computation share the pause.
+    // If several concurrent parts of the computation get here, they all wait for the same pause.
     await (this.#pause ??= this.#letOthers(rest));
   }
 

@@ -18,10 +18,11 @@ export function ulidTimeMs(ulid: string): number {
 }
 
 /**
- * Builds the ULID for a given time and given bits. The same arguments always give the same id.
+ * Builds a ULID from a timestamp and 80 bits supplied by the caller. The same arguments always
+ * produce the same ID.
  *
- * @param timeMs - whole Unix milliseconds, below 2^48.
- * @param bits - 10 bytes, most significant first.
+ * @param timeMs - the time in whole Unix milliseconds, which must be below 2^48.
+ * @param bits - the 10 bytes to use as the random part, most significant first.
  */
 export function ulidFrom(timeMs: number, bits: Uint8Array): string {
   let rest = bits.reduce((value, byte) => value * 256n + BigInt(byte), 0n);
@@ -34,14 +35,14 @@ export function ulidFrom(timeMs: number, bits: Uint8Array): string {
 }
 
 /**
- * Creates ULIDs: 48 bits of Unix milliseconds and 80 random bits. The ids of one factory are
- * strictly increasing, even if the clock jumps back.
+ * Generates ULIDs, which consist of a 48-bit timestamp in Unix milliseconds and 80 random bits. IDs
+ * from the same factory are strictly increasing, even if the clock jumps back.
  */
 export class UlidFactory {
   readonly #clock: Clock;
   readonly #random: Random;
   #lastMs = -1;
-  /** Random part of the last ULID: 16 digits of 5 bits. */
+  /** The random part of the most recent ULID, as 16 base-32 digits. */
   readonly #digits = new Uint8Array(16);
 
   constructor(deps: { clock: Clock; random: Random }) {
@@ -61,7 +62,7 @@ export class UlidFactory {
     return encodeTime(this.#lastMs) + Array.from(this.#digits, (digit) => ALPHABET.charAt(digit)).join("");
   }
 
-  /** Adds one to the random part. @returns false if it wrapped around to zero. */
+  /** Increments the random part. Returns false if it wrapped around to zero. */
   #increment(): boolean {
     for (let i = 15; i >= 0; i--) {
       if (this.#digits[i]! < 31) {

@@ -1,15 +1,18 @@
 import type { Label, Labels } from "@hearth/labels";
 import type { LabelColumn, SeriesIndex } from "./series-index.ts";
 
-/** A condition on one label. A missing label has an empty value. */
+/**
+ * A condition on one label. If a series lacks the label, the condition is tested against the empty
+ * string.
+ */
 export interface LabelMatcher {
   readonly name: string;
   matches(value: string): boolean;
 }
 
 /**
- * Returns the numbers of the series that satisfy all matchers, ascending. Each distinct value is
- * matched once.
+ * Returns the indexes of the series that satisfy all matchers, in ascending order. Each matcher is
+ * evaluated once per distinct label value rather than once per series.
  */
 export function selectSeries(index: SeriesIndex, matchers: readonly LabelMatcher[]): Uint32Array {
   const selected = new Uint8Array(index.count).fill(1);
@@ -55,8 +58,9 @@ export function labelsOf(index: SeriesIndex, series: number, names?: readonly st
 }
 
 /**
- * Returns the distinct combinations of the labels `names` that occur in the series, in the order of
- * `names`. Missing labels are omitted.
+ * Reduces each of the given series to the labels listed in `names`, and returns the distinct label
+ * sets. Within a set, labels follow the order of `names`. Labels that a series does not have are
+ * omitted.
  */
 export function distinctLabelSets(
   index: SeriesIndex,

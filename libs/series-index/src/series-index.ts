@@ -1,12 +1,15 @@
 import type { Labels } from "@hearth/labels";
 
 /**
- * The labels of all series in a dataset, with one column per label name. Series have the same
- * numbers as in the dataset.
+ * The labels of all series in a dataset, stored as one column per label name. The index numbers the
+ * series in the same way as the dataset does.
  */
 export interface SeriesIndex {
   readonly count: number;
-  /** In the order in which the names first occur, not sorted. */
+  /**
+   * One column per label name. The columns are not sorted, but appear in the order in which their
+   * names were first seen.
+   */
   readonly columns: readonly LabelColumn[];
   /** xxHash64 of the labels of each series. */
   readonly fingerprints: BigUint64Array;
@@ -17,11 +20,19 @@ export interface LabelColumn {
   readonly name: string;
   /** Distinct values, in the order of their first occurrence. */
   readonly values: readonly string[];
-  /** For each series, the index of its value plus 1, or 0 if it lacks the label. */
+  /**
+   * For each series, the 1-based index of its value in `values`, or 0 if the series does not have
+   * this label.
+   */
   readonly valueOf: Uint32Array;
 }
 
-/** @param series - the labels of each series in stored order, with distinct names. */
+/**
+ * Builds the label index for a list of series.
+ *
+ * @param series - the series to index. Each must list its labels in stored order, without repeating
+ *   a name.
+ */
 export function buildSeriesIndex(series: readonly { labels: Labels; fingerprint: bigint }[]): SeriesIndex {
   const builders = new Map<string, { values: Map<string, number>; valueOf: Uint32Array }>();
   for (const [index, { labels }] of series.entries()) {

@@ -9,25 +9,27 @@ import {
 } from "@connectrpc/connect/protocol";
 import { type AnswerForm, answerFormKey } from "@hearth/rpc";
 
-/** Content types whose response is binary, in Connect, gRPC and gRPC-Web. */
+/** Matches the Connect, gRPC and gRPC-Web request content types that call for a binary response. */
 const BINARY = /^application\/(?:proto|grpc(?:-web)?(?:\+proto)?)$/iu;
 
 /**
- * Content type whose response is plain JSON, in Connect only. gRPC adds a header to each message.
+ * Matches the request content type that calls for a plain JSON response. Only the Connect protocol
+ * qualifies, because gRPC prefixes each message with a header.
  */
 const PLAIN_JSON = /^application\/json(?:; ?charset=utf-?8)?$/iu;
 
-/** Connect does not compress smaller responses either. */
+/** The minimum size at which a response is compressed. Connect uses the same threshold. */
 const MIN_COMPRESSED_BYTES = 1024;
 
 /**
- * Sets {@link answerFormKey} for the implementation. If the implementation writes JSON, that JSON
- * is sent instead of the message it returns.
+ * Wraps a handler so that the method's implementation can return an already encoded response (see
+ * {@link answerFormKey}). If the implementation writes its own JSON, we send that JSON instead of
+ * the message that it returns.
  */
 export function withAnswerForm(handler: UniversalHandler, compressions: Compression[]): UniversalHandler {
   const withForm = async (request: UniversalServerRequest): Promise<UniversalServerResponse> => {
-    // GET requests specify the format in the query. They are rare, so they always get a normal
-    // message.
+    // GET requests specify their format in the query string instead of a header. They are rare, so
+    // we skip this optimization for them.
     const contentType = request.method === "POST" ? (request.header.get("content-type") ?? "") : "";
     if (BINARY.test(contentType)) return handler(inForm(request, { type: "binary" }));
     if (!PLAIN_JSON.test(contentType)) return handler(request);
@@ -48,7 +50,7 @@ function inForm(request: UniversalServerRequest, form: AnswerForm): UniversalSer
   return { ...request, contextValues: contextValues.set(answerFormKey, form) };
 }
 
-/** Replaces the body of `response`, compressed in the same way as by Connect. */
+/** Replaces the body of `response` with `content`, compressing it just as Connect would. */
 async function withBody(
   response: UniversalServerResponse,
   content: Uint8Array,

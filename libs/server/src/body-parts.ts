@@ -1,8 +1,8 @@
 import { joinBytes } from "@hearth/runtime";
 
 /**
- * Smaller parts are copied into a common block, since each separate array would take another
- * hundred bytes.
+ * Parts smaller than this are copied into a shared buffer, because keeping each in its own array
+ * would add about 100 bytes of overhead per part.
  */
 const SMALL_PART_BYTES = 1024;
 const BLOCK_BYTES = 16 * 1024;

@@ -23,27 +23,32 @@ import { requireQuickBinary, requireQuickJson, SMALL_BYTES } from "./message-bou
 import { tooLarge } from "./read-body.ts";
 import { countBody } from "./request-memory.ts";
 
-/** HTTP request of a call, used to account for the memory of its body. Set by the server. */
+/**
+ * The context key for the HTTP request that carries a call. The server sets it so that the memory
+ * used by the call's body can be charged to that request.
+ */
 export const incomingRequestKey: ContextKey<IncomingRequest | undefined> = createContextKey<
   IncomingRequest | undefined
 >(undefined, { description: "incoming request" });
 
-/** Header of a gRPC message: one byte of flags and the length in 4 bytes. */
+/**
+ * The size of the header before each gRPC message: one byte of flags, followed by a 4-byte length.
+ */
 const ENVELOPE_BYTES = 5;
 const IS_COMPRESSED = 1;
 
 export interface RequestBounds {
-  /** Size limit of a message, before and after decompression. */
+  /** The maximum size of a message, checked both before and after decompression. */
   readonly readMaxBytes: number;
   readonly maxFields: number;
   readonly jsonToBinary: JsonToBinary | undefined;
 }
 
 /**
- * Inspects the message of a unary call before Connect decodes it, and refuses messages that would
- * take too long to decode (see `message-bounds.ts`). To do so, it decompresses the message in
- * zlib's threads. It also decodes large messages itself, and passes an empty one to Connect (see
- * {@link receivedMessageKey}).
+ * Wraps a unary handler so that it rejects messages that would take too long to decode (see
+ * `message-bounds.ts`). The check has to run before Connect decodes the message, so the wrapper
+ * decompresses the body itself, off the main thread. If the message is large, the wrapper also
+ * decodes it and gives Connect an empty placeholder (see {@link receivedMessageKey}).
  */
 export function withBoundedRequests(handler: UniversalHandler, bounds: RequestBounds): UniversalHandler {
   if (handler.method.methodKind !== "unary") return handler;
@@ -74,9 +79,11 @@ function isStream(body: UniversalServerRequest["body"]): body is AsyncIterable<U
 }
 
 /**
- * Adapts the headers, since Connect gets a decompressed body of another length. A client that
- * compresses requests but sends no `accept-encoding` gets compressed responses, as if Connect had
- * decompressed the request itself.
+ * Returns request headers that match the decompressed body that we pass to Connect, by removing the
+ * original length and encoding.
+ *
+ * When a compressed request has no `accept-encoding`, Connect normally compresses the response too.
+ * We add that header to preserve this behavior.
  */
 function headerOfContent(header: Headers): Headers {
   const own = new Headers(header);
@@ -92,13 +99,13 @@ interface ReceivedCall {
   readonly contextValues: ContextValues;
   readonly signal: AbortSignal;
   readonly tenant: string;
-  /** Value of `content-length`; 0 if absent. */
+  /** The value of the `content-length` header, or 0 if the header is absent. */
   readonly announcedBytes: number;
   readonly isJson: boolean;
   readonly isGzip: boolean;
 }
 
-/** A call whose body is read when Connect requests it. */
+/** Reads and checks the body of one call. Nothing is read until Connect asks for the body. */
 class BoundedCall {
   readonly #handler: UniversalHandler;
   readonly #bounds: RequestBounds;
@@ -110,7 +117,10 @@ class BoundedCall {
     this.#call = call;
   }
 
-  /** Yields the message of a call in Connect's own protocol, where it is the whole body. */
+  /**
+   * Yields the request message of a call that uses the Connect protocol, in which the message makes
+   * up the whole body.
+   */
   async *content(): AsyncGenerator<Uint8Array> {
     yield await withConnectErrors(async () => this.#open(await this.#receive(), this.#call.isGzip));
   }
@@ -148,7 +158,7 @@ class BoundedCall {
   }
 
   /**
-   * Accounts for bytes kept in memory.
+   * Charges `bytes` against the server's memory limit for request bodies.
    *
    * @throws {ResourceExhaustedError} if the limit is exceeded.
    */
@@ -157,10 +167,11 @@ class BoundedCall {
     if (incoming) countBody(incoming, bytes);
   }
 
-  /** Decompresses and checks a message. @returns the bytes for Connect to decode. */
+  /** Decompresses and checks a message, and returns the bytes that Connect should decode. */
   async #open(received: Uint8Array, isGzip: boolean): Promise<Uint8Array> {
     const { readMaxBytes, maxFields, jsonToBinary } = this.#bounds;
-    // Counted before decompressing, so that concurrent requests cannot exceed the limit together.
+    // Reserve the memory before decompressing. Otherwise, several concurrent requests could
+    // together exceed the memory limit.
     if (isGzip) this.#count(Math.min(statedSize(received), readMaxBytes));
     const content = isGzip ? await gzipCompression.decompress(received, readMaxBytes) : received;
     if (content.length <= SMALL_BYTES) return content;
@@ -194,7 +205,10 @@ function notOneMessage(received: Uint8Array): ConnectError {
   );
 }
 
-/** Converts errors to those of Connect, which hides the message of any other error. */
+/**
+ * Runs `work` and converts any error to a `ConnectError`, because Connect hides the messages of all
+ * other errors from the client.
+ */
 async function withConnectErrors<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();

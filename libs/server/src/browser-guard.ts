@@ -7,27 +7,40 @@ import { codeToString } from "@connectrpc/connect/protocol-connect";
 import { methodPath, type ServiceRegistration } from "@hearth/rpc";
 
 /**
- * Protects against malicious web pages, which can make a visitor's browser send requests to servers
- * on the visitor's network. Browsers do not let a page read responses from another site, but they
- * do send its forms and plain text. And if the host name of the page is made to resolve to this
- * server's address (DNS rebinding), the browser treats the page as part of this server. But even
- * then, the page can neither hide its host name, nor omit `Origin` from requests other than GET.
+ * This module protects against malicious web pages, which can make a visitor's browser send
+ * requests to servers on the visitor's network. A browser does not let a page read responses from
+ * another site, but it does let the page post forms and plain text there. An attacker can also make
+ * the page's host name resolve to this server (DNS rebinding), so that the browser treats the two
+ * as the same origin. Even then, the page cannot hide its host name, or omit `Origin` from requests
+ * other than GET.
  *
- * So a browser may change data only if it calls the server by a name that no attacker can control,
- * and only from a page of this server or of a trusted host. Other programs send neither `Origin`
- * nor `Sec-Fetch-Site`, and are never refused. (`Sec-Fetch-Mode` does not identify browsers: Node's
- * `fetch` sends it too.)
+ * We therefore let a browser change data only if both of these conditions hold:
+ *
+ * - It addresses the server by a name that an attacker cannot control.
+ * - The page was served by this server or by a trusted host.
+ *
+ * Clients other than browsers send neither `Origin` nor `Sec-Fetch-Site`, and are never refused.
+ * (We cannot use `Sec-Fetch-Mode` to recognize browsers, because Node's `fetch` sends it too.)
  */
 export interface BrowserRequest {
-  /** `Origin`: scheme, host and port of the page, or `null` if the browser withholds them. */
+  /**
+   * The `Origin` header. It holds the scheme, host and port of the requesting page, or the string
+   * `null` if the browser withholds them.
+   */
   readonly origin: string | undefined;
-  /** `Sec-Fetch-Site`: relation between the page and this server, according to the browser. */
+  /**
+   * The `Sec-Fetch-Site` header, in which the browser reports how the requesting page is related to
+   * this server, for example `same-origin`.
+   */
   readonly fetchSite: string | undefined;
-  /** `Host`, or `:authority` in HTTP/2. */
+  /** The `Host` header, or the `:authority` pseudo-header in HTTP/2. */
   readonly host: string;
 }
 
-/** Returns why a request that changes data is refused; undefined if it is allowed. */
+/**
+ * Checks a request that would change data. Returns the reason for refusing it, or undefined if it
+ * is allowed.
+ */
 export function browserProblem(
   { origin, fetchSite, host }: BrowserRequest,
   trustedHosts: readonly string[],
@@ -46,13 +59,13 @@ export function browserProblem(
 export interface BrowserGuardOptions {
   readonly services: readonly ServiceRegistration[];
   readonly pathPrefix: string;
-  /** Lower-case host names without ports. */
+  /** The host names listed in `-server.trusted-hosts`, in lower case and without ports. */
   readonly trustedHosts: readonly string[];
 }
 
 /**
- * Returns a handler that refuses forbidden requests of browsers. It returns true if it has sent a
- * response.
+ * Returns a handler that responds with 403 when a browser attempts a change that is not allowed.
+ * The handler returns true if it has refused the request.
  */
 export function browserGuard(
   options: BrowserGuardOptions,
@@ -75,7 +88,10 @@ export function browserGuard(
 
 const READING_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
 
-/** Queries use POST as well. Their methods are declared to have no side effects. */
+/**
+ * Returns the paths of the RPC methods that are declared to have no side effects. We need this list
+ * because queries also use POST, so the HTTP method alone does not tell reads from writes.
+ */
 function pathsThatOnlyRead({ services, pathPrefix }: BrowserGuardOptions): ReadonlySet<string> {
   const methods = services.flatMap(({ service }) => service.methods);
   const reading = methods.filter(({ idempotency }) => idempotency === Idempotency.NO_SIDE_EFFECTS);
@@ -86,14 +102,14 @@ function authorityOf(headers: IncomingHttpHeaders): string {
   return headers[":authority"]?.toString() ?? headers.host ?? "";
 }
 
-/** Removes the port, and converts to lower case. */
+/** Returns the host name in lower case and without its port. */
 function hostName(host: string): string {
   return host.toLowerCase().replace(/:\d*$/u, "");
 }
 
 /**
- * Whether the name is `localhost` or an IP address, which no attacker can make refer to another
- * machine.
+ * Returns whether `name` is `localhost` or an IP address. These names are safe because an attacker
+ * cannot point them at a different machine.
  */
 function isSafeName(name: string): boolean {
   return name === "localhost" || isIP(name.replace(/^\[(.*)\]$/u, "$1")) !== 0;

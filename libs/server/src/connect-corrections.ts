@@ -22,14 +22,14 @@ const MAX_WORD_CHARACTERS = 1000;
 const gunzipAsync = promisify(gunzip);
 
 /**
- * Corrects two responses of Connect.
+ * Wraps a handler to work around two problems in Connect.
  *
- * If a body cannot be decoded, Connect returns `internal`, which makes agents retry forever. It
- * must be `invalid_argument`. The error occurs before any interceptor runs, so the response itself
- * is changed.
+ * First, Connect reports an undecodable body as `internal`, which makes agents retry forever. We
+ * change the code to `invalid_argument`. The error is raised before any interceptor runs, so we
+ * have to rewrite the response itself.
  *
- * If the client has disconnected, Connect's Fastify plugin still writes the response, and prints a
- * stack trace when that fails. The response is dropped instead.
+ * Second, Connect's Fastify plugin writes the response even if the client has disconnected, and
+ * prints a stack trace when the write fails. We drop the response in that case.
  */
 export function withConnectCorrections(handler: UniversalHandler): UniversalHandler {
   const corrected = async (request: UniversalServerRequest): Promise<UniversalServerResponse> => {
@@ -74,8 +74,8 @@ function withoutLongValues(message: string): string {
 }
 
 /**
- * gRPC returns the status in trailers, which are complete only after the body. They are changed in
- * place at that point.
+ * Corrects the status of a gRPC response. gRPC carries the status in trailers, which are not final
+ * until the body has ended, so we wait until then and edit them in place.
  */
 function correctGrpc(response: UniversalServerResponse): UniversalServerResponse {
   const { body, trailer } = response;

@@ -5,12 +5,17 @@ import type { Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
 const LOG_INTERVAL_MS = 60_000;
-/** Share of the process's open file limit that connections may use. The rest is for data files. */
+/**
+ * The fraction of the process's open file limit that connections may use. The rest is reserved for
+ * data files.
+ */
 const SHARE_OF_OPEN_FILES = 0.5;
 
-/** Reduces `maxConnections` if the process may not open that many files. */
+/**
+ * Returns `maxConnections`, lowered if necessary to stay well within the process's open file limit.
+ */
 export function limitByOpenFiles(maxConnections: number): number {
-  // Without this option, the report would resolve host names, which may take long.
+  // Without this option, generating the report would resolve host names, which can be slow.
   Object.assign(process.report, { excludeNetwork: true });
   const { userLimits } = process.report.getReport() as {
     readonly userLimits?: { readonly open_files: { readonly soft: number | "unlimited" } };
@@ -22,8 +27,8 @@ export function limitByOpenFiles(maxConnections: number): number {
 }
 
 /**
- * Counts connections that are closed because of the limit, and logs a warning at most once a
- * minute.
+ * Updates a metric whenever the connection limit causes a connection to be closed. Also logs a
+ * warning, at most once a minute.
  */
 export function reportConnectionLimit(
   server: EventEmitter,

@@ -39,33 +39,39 @@ import { traceRequests } from "./trace-requests.ts";
 import { typeUntypedBody } from "./untyped-bodies.ts";
 
 export interface ListenerSettings {
-  /** Empty to listen on all IPv6 and IPv4 addresses. */
+  /** The address to listen on, or an empty string to listen on all IPv6 and IPv4 addresses. */
   readonly host: string;
-  /** 0 selects a free port; see {@link HearthServer.port}. */
+  /**
+   * The port to listen on. Pass 0 to pick a free port, which {@link HearthServer.port} then
+   * reports.
+   */
   readonly port: number;
-  /** Prefix of all routes, such as `/profiles`; may be empty. */
+  /** The path prefix for all routes, such as `/profiles`, or an empty string for no prefix. */
   readonly pathPrefix: string;
   readonly limits: ConnectionLimits;
   /**
-   * Host names under which browsers may change data, besides `localhost` and IP addresses. Default:
-   * none.
+   * Additional host names through which a browser may send requests that change data. By default,
+   * only `localhost` and IP addresses are allowed.
    */
   readonly trustedHosts?: readonly string[];
   /**
-   * Size limit of request bodies on plain routes, and of RPC messages for services without their
-   * own limit.
+   * The maximum size of a request body on plain HTTP routes. It also limits RPC messages, unless
+   * the service sets its own limit.
    */
   readonly readMaxBytes: number;
   /**
-   * Limit for the bodies of all requests in memory, on a listener for clients. 0 or absent: no
-   * limit.
+   * The maximum total size of the request bodies held in memory at any one time. It applies only to
+   * client-facing listeners. If it is 0 or omitted, there is no limit.
    */
   readonly maxRequestMemoryBytes?: number;
-  /** Limit of fields in a client's message, including nested messages. Default: 50,000. */
+  /**
+   * The maximum number of fields in a message from a client, counting the fields of nested messages
+   * too. Defaults to 50,000.
+   */
   readonly maxMessageFields?: number;
-  /** Time limit of a unary call. */
+  /** The maximum duration of a unary call. */
   readonly maxCallMs: number;
-  /** Time that closing waits for pending requests before it aborts them. */
+  /** How long the server waits for pending requests during shutdown before it aborts them. */
   readonly gracefulShutdownTimeoutMs: number;
   /** Options of Node's `tls.createServer`. If absent, connections are not encrypted. */
   readonly tls?: TlsOptions;
@@ -73,7 +79,10 @@ export interface ListenerSettings {
 
 const TLS_HANDSHAKE_TIMEOUT_MS = 10_000;
 
-/** Registers plain routes, below the path prefix. */
+/**
+ * A function that registers plain HTTP routes. Their paths are relative to the listener's path
+ * prefix.
+ */
 export type Routes = (app: FastifyInstance) => void | Promise<void>;
 
 export interface ServerDeps {
@@ -84,9 +93,11 @@ export interface ServerDeps {
   readonly services: readonly ServiceRegistration[];
   readonly routes: readonly Routes[];
   /**
-   * Set on a listener for clients: tenants come from request headers, and requests are counted as
-   * HTTP requests. Absent on an internal listener: messages contain their tenants, calls are
-   * counted as RPCs, and nothing is compressed.
+   * Reads the tenants from the request headers. Providing this function makes the listener
+   * client-facing, which means that its calls are counted as HTTP requests.
+   *
+   * Omit it for an internal listener, which takes the tenants from the messages, counts calls as
+   * RPCs and does not use compression.
    */
   readonly resolveTenants?: TenantResolver;
 }
@@ -100,7 +111,10 @@ export const defaultLimits: ConnectionLimits = {
   maxConnections: 10_000,
 };
 
-/** Creates a server for one port and all protocols. It opens nothing before `listen()`. */
+/**
+ * Creates a server that handles all supported protocols on a single port. The port is not opened
+ * until `listen()` is called.
+ */
 export function createServer(settings: ListenerSettings, deps: ServerDeps): HearthServer {
   return new HearthServer(settings, deps);
 }
@@ -113,7 +127,10 @@ export class HearthServer implements AsyncDisposable {
   readonly #app: FastifyInstance;
   readonly #drain: Drain;
   readonly #closing = new AbortController();
-  /** With TLS, this server listens instead, and passes decrypted connections to `#server`. */
+  /**
+   * The TLS server, if TLS is enabled. It listens on the port in place of `#server`, and hands the
+   * decrypted connections to `#server`.
+   */
   readonly #tls: TlsServer | undefined;
   #closeLoopback: () => void = () => undefined;
   #closed: Promise<void> | undefined;
@@ -137,14 +154,19 @@ export class HearthServer implements AsyncDisposable {
       this.#drain.noteRequest(request.url ?? "");
       if (this.#drain.hasBegun) closeAfterResponse(request, response);
       memory?.follow(request, response);
-      // While the server is closing, new requests must go through Fastify, which refuses them.
+      // Skip the fast path while the server is closing, so that new requests reach Fastify, which
+      // refuses them.
       return guard(request, response) || (!this.#closing.signal.aborted && direct(request, response));
     });
     addRoutes(this.#app, settings, { ...deps, rpc, counting });
     this.#tls = settings.tls && tlsInFrontOf(this.#server, settings.tls);
   }
 
-  /** @throws if the port is in use. */
+  /**
+   * Starts accepting connections on the configured address and port.
+   *
+   * @throws if the port is in use.
+   */
   async listen(): Promise<void> {
     const { host, port } = this.#settings;
     await this.#app.ready();
@@ -162,14 +184,15 @@ export class HearthServer implements AsyncDisposable {
     return address.port;
   }
 
-  /** Lets the process exit while the server is listening. */
+  /** Allows the process to exit even though the server is still listening. */
   unref(): void {
     (this.#tls ?? this.#server).unref();
   }
 
   /**
-   * Keeps serving until requests stop arriving, at most for `limitMs`. Clients are asked to
-   * reconnect, since a load balancer for TCP can only send new connections elsewhere.
+   * Keeps serving until requests stop arriving or `limitMs` has passed. Meanwhile, clients are
+   * asked to reconnect, because a TCP load balancer can only move a client to another server when
+   * the client opens a new connection.
    */
   drain(limitMs: number): Promise<void> {
     return this.#drain.untilQuiet(limitMs);
@@ -177,8 +200,8 @@ export class HearthServer implements AsyncDisposable {
 
   /**
    * Stops listening, ends health watches, closes idle connections and waits for pending requests.
-   * It aborts those that take longer than `gracefulShutdownTimeoutMs`. May be called more than
-   * once.
+   * Requests that are still running after `gracefulShutdownTimeoutMs` are aborted. It is safe to
+   * call this more than once.
    */
   [Symbol.asyncDispose](): Promise<void> {
     this.#closed ??= this.#close();
@@ -188,7 +211,8 @@ export class HearthServer implements AsyncDisposable {
   async #close(): Promise<void> {
     this.#closing.abort();
     this.#closeLoopback();
-    // Fastify waits only for the connections of a server that listens itself.
+    // Fastify only waits for connections that its own server accepted. With TLS, the TLS server
+    // accepts them instead, so we have to wait for that server separately.
     const tlsClosed = this.#tls?.listening ? once(this.#tls.close(), "close") : undefined;
     if (this.#tls) this.#server.closeIdleConnections();
     const drained = new AbortController();
@@ -215,8 +239,10 @@ function tlsInFrontOf(server: DualProtocolServer, options: TlsOptions): TlsServe
 }
 
 /**
- * @param handleDirectly - handles requests that need not go through Fastify. Returns true if it has
- * taken the request.
+ * Creates the Fastify app that handles the requests received by `server`.
+ *
+ * @param handleDirectly - sees each request first. It returns true if it has handled the request,
+ *   in which case Fastify is bypassed.
  */
 function createApp(
   server: DualProtocolServer,
@@ -237,8 +263,8 @@ function createApp(
         }),
       ),
   });
-  // By default, Fastify would parse JSON even for unknown paths. Routes that need a body register
-  // their own parser.
+  // Remove Fastify's default body parsers, which would parse JSON even for unknown paths. Routes
+  // that need a body register their own parser.
   app.removeAllContentTypeParsers();
   app.addContentTypeParser("*", (_request, _body, ignored) => ignored(null));
   return app;

@@ -3,9 +3,10 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { binaryOptions } from "@hearth/rpc";
 
 /**
- * Decodes a message.
+ * Decodes a binary protobuf message.
  *
- * @throws {InvalidArgumentError} with the same text as Connect if the bytes are invalid.
+ * @throws {InvalidArgumentError} if the bytes are malformed. The error text matches what Connect
+ *   would report.
  */
 export function decodeMessage(schema: DescMessage, bytes: Uint8Array): Message {
   try {

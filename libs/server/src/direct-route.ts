@@ -31,32 +31,40 @@ export interface DirectRouteOptions {
   readonly interceptors: readonly Interceptor[];
   readonly pathPrefix: string;
   readonly readMaxBytes: number;
-  /** Applies only to a listener for clients. */
+  /**
+   * The maximum number of fields in a request message. It is enforced only on client-facing
+   * listeners.
+   */
   readonly maxMessageFields: number;
-  /** Set on a listener for clients. */
+  /** Reads the tenants from the request headers. It is undefined on internal listeners. */
   readonly resolveTenants: TenantResolver | undefined;
-  /** Set if requests are counted as HTTP requests. */
+  /**
+   * The metrics and clock used to record calls as HTTP requests, or undefined if calls should not
+   * be recorded that way.
+   */
   readonly counting: RequestCounting | undefined;
   readonly nextRequestId: () => string;
 }
 
 interface DirectMethod extends UnaryMethod {
-  /** Route label in metrics. */
+  /** The value of the `route` label in this method's metrics. */
   readonly label: string;
-  /** Called before the body is read; throws if the call is refused. */
+  /** Checks a call before its body is read, and throws to refuse it. */
   readonly gate: ReturnType<typeof requestGate>;
 }
 
 /**
- * A fast path for the most frequent calls: unary, binary and uncompressed, over HTTP/1.1. It
- * implements the same Connect protocol with the same gate and interceptors, but bypasses Fastify
- * and Connect's stream pipeline, which cost several times as much as the call itself.
+ * Creates a fast path for the most frequent kind of call: unary, binary and uncompressed, over
+ * HTTP/1.1. It speaks the Connect protocol and uses the same request gate and interceptors as the
+ * normal path. However, it bypasses Fastify and Connect's stream pipeline, which cost several times
+ * as much as the call itself.
  *
- * Internal calls may all use it. For clients, it handles only methods with an empty response, such
- * as the pushes of agents, since other responses may have to be compressed.
+ * On an internal listener, every unary method can use the fast path. On a client-facing listener,
+ * responses may need to be compressed, so only methods with an empty response qualify, such as
+ * pushes from agents.
  *
- * @returns a handler that returns true if it has taken the request. All other requests must go
- * through Fastify.
+ * @returns a handler that returns true if it takes care of the request. If it returns false, the
+ *   caller must pass the request to Fastify.
  */
 export function directRoute(
   options: DirectRouteOptions,
@@ -74,7 +82,10 @@ export function directRoute(
   };
 }
 
-/** Returns the supported methods by path, including the prefix. */
+/**
+ * Returns the methods that can use the fast path, keyed by their full URL path (including the path
+ * prefix).
+ */
 function directMethods(options: DirectRouteOptions): ReadonlyMap<string, DirectMethod> {
   const methods = new Map<string, DirectMethod>();
   const gate = requestGate(options.resolveTenants);
@@ -158,8 +169,8 @@ function timeoutOf(request: IncomingMessage): number | undefined {
 function sendError(response: ServerResponse, thrown: unknown): void {
   const error = toConnectError(thrown);
   const body = errorToJsonBytes(error, undefined);
-  // An error received from another process has that process's response headers as its metadata.
-  // They must not be passed on.
+  // If the error came from another process, its metadata holds that process's response headers,
+  // which we must not forward to our client.
   if (!error.isWireError) error.metadata.forEach((value, name) => response.setHeader(name, value));
   response
     .writeHead(httpStatusOf(error.code), {

@@ -1,14 +1,21 @@
 import type { Clock } from "@hearth/runtime";
 
-/** Time without requests after which load balancers are assumed to have turned elsewhere. */
+/**
+ * If no request arrives for this long, we assume that load balancers have stopped sending traffic
+ * to this process.
+ */
 const QUIET_MS = 2_000;
 
-/** Probes and scrapes go to each process directly, and continue until it has exited. */
+/**
+ * Matches the URLs of health probes and metric scrapes. These requests bypass the load balancer and
+ * keep arriving until the process exits, so they do not count as traffic.
+ */
 const MONITORING = /\/(?:ready|live|metrics|grpc\.health\.v1\.Health\/\w+)(?:\?|$)/u;
 
 /**
- * Load balancers take a while to notice that a process is no longer ready. The only sign that they
- * have is that requests stop arriving.
+ * Waits for traffic to stop before a server shuts down. Load balancers take a while to notice that
+ * a process is no longer ready, and we can only tell that they have noticed when requests stop
+ * arriving.
  */
 export class Drain {
   readonly #clock: Pick<Clock, "monotonicMs" | "sleep">;
@@ -27,7 +34,7 @@ export class Drain {
     if (!MONITORING.test(url)) this.#lastRequestMs = this.#clock.monotonicMs();
   }
 
-  /** Waits until requests have stopped arriving, but at most for `limitMs`. */
+  /** Waits until requests stop arriving or `limitMs` has passed, whichever comes first. */
   async untilQuiet(limitMs: number): Promise<void> {
     this.#hasBegun = true;
     const endMs = this.#clock.monotonicMs() + limitMs;

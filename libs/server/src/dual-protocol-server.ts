@@ -18,47 +18,53 @@ import { answerOneByOne, PipelinedResponse } from "./pipelined-requests.ts";
 
 export interface ConnectionLimits {
   /**
-   * Time limit for receiving the headers of a request, and for the first bytes of a new connection.
+   * How long a client may take to send the headers of a request. The same limit applies to the
+   * first bytes on a new connection.
    */
   readonly headersTimeoutMs: number;
   /** Time limit for receiving a whole request, including its body. */
   readonly requestTimeoutMs: number;
   /**
-   * Time after which a connection without requests is closed. Must exceed the idle timeout of a
-   * load balancer in front.
+   * How long a connection may stay idle before it is closed. If the server is behind a load
+   * balancer, this must be longer than the load balancer's idle timeout.
    */
   readonly idleTimeoutMs: number;
   /**
-   * Time after which a connection is closed if no data is transferred during a request or response.
+   * How long a request or response may go without transferring any data before its connection is
+   * closed.
    */
   readonly stallTimeoutMs: number;
-  /** Concurrent streams per HTTP/2 connection. */
+  /** The maximum number of concurrent streams per HTTP/2 connection. */
   readonly maxConcurrentStreams: number;
   /**
-   * Limit of concurrent connections. Beyond it, a new connection replaces one that is waiting for
-   * its client.
+   * The maximum number of open connections. At the limit, the server makes room for a new
+   * connection by closing an existing connection on which it is only waiting for the client.
    */
   readonly maxConnections: number;
 }
 
 const MAX_HEADER_BYTES = 16 << 10;
-/** Limits, metrics, tracing and Fastify all wait for `close`. Node would report a leak at 11. */
+/**
+ * Node warns about a leak when an event has more than 10 listeners. Responses need a higher
+ * threshold, because request limits, metrics, tracing and Fastify all listen for their `close`
+ * event.
+ */
 const MAX_RESPONSE_LISTENERS = 20;
 /**
- * Large windows, so that a push of several megabytes need not wait for an acknowledgment every 64
- * KiB.
+ * The sizes of the HTTP/2 flow-control windows. They are large so that a push of several megabytes
+ * does not have to wait for an acknowledgment after every 64 KiB.
  */
 const STREAM_WINDOW_BYTES = 4 << 20;
 const SESSION_WINDOW_BYTES = 16 << 20;
 
 /**
- * Serves HTTP/1.1 and HTTP/2 without TLS on one port, distinguished by the first bytes of each
- * connection. It extends Node's HTTP/1.1 server, which provides listening and timeouts. HTTP/2
- * connections are passed to a second server that does not listen itself, and whose requests are
- * emitted here.
+ * Serves cleartext HTTP/1.1 and HTTP/2 on the same port, detecting the protocol from the first
+ * bytes of each connection. The class extends Node's HTTP/1.1 server, which takes care of listening
+ * and timeouts. It hands HTTP/2 connections to an inner HTTP/2 server, and re-emits that server's
+ * requests as its own.
  *
- * When the connection limit is reached, it emits `connectionLimit` for each new connection. The
- * argument says whether an existing connection was closed to make room for it.
+ * At the connection limit, each new connection triggers a `connectionLimit` event. The event's
+ * argument is true if an existing connection was closed to make room.
  *
  * `Upgrade: h2c` is not supported, since RFC 9113 removed it.
  */
@@ -109,7 +115,8 @@ export class DualProtocolServer extends Http1Server {
 
   /** Closes all connections, aborting pending requests. */
   override closeAllConnections(): void {
-    // Node knows its connections only if this server listens itself, which it does not behind TLS.
+    // We close the connections ourselves, because Node only tracks them for a server that is
+    // listening. When TLS is enabled, a separate TLS server does the listening.
     this.#http1.destroy();
     this.#cutUndecided();
     for (const session of this.#sessions) session.destroy();
@@ -144,8 +151,8 @@ export class DualProtocolServer extends Http1Server {
     response.setMaxListeners(MAX_RESPONSE_LISTENERS);
     if ("stream" in request) {
       const { session, endAfterHeaders } = request.stream;
-      // For a request without a body, `complete` stays false until the request is read, although
-      // nothing more will arrive.
+      // Treat a request without a body as fully received. Node would leave `complete` false until
+      // the request is read, even though no more data will arrive.
       if (session) this.#open.begin(session, endAfterHeaders ? { complete: true } : request, response);
       return;
     }
@@ -196,9 +203,9 @@ export class DualProtocolServer extends Http1Server {
   }
 
   /**
-   * If a client takes too long to send a request or to read a response, only its stream is closed,
-   * not the connection. Data that arrives after the response is read and discarded, since unread
-   * data would keep the stream open.
+   * Sets up the timeouts for an HTTP/2 stream. If the client takes too long to send the request or
+   * read the response, we close only this stream and keep the connection. Request data that arrives
+   * after the response is read and discarded, because unread data would keep the stream open.
    */
   #onStream(stream: ServerHttp2Stream): void {
     const cut = (): void => {
@@ -210,13 +217,14 @@ export class DualProtocolServer extends Http1Server {
       if (stream.writableLength > 0) stream.close(constants.NGHTTP2_CANCEL);
     });
     if (!stream.endAfterHeaders) {
-      // An inactivity timeout would not suffice: a client could send a byte now and then.
+      // Put a deadline on receiving the whole request. An inactivity timeout is not enough, because
+      // a client could evade it by sending an occasional byte.
       const limit = deadline(this.#limits.requestTimeoutMs, systemClock);
       limit.signal.addEventListener("abort", cut);
       for (const event of ["end", "close"]) stream.once(event, () => limit[Symbol.dispose]());
     }
-    // Remove the listener of the compatibility layer: it would pause the stream again, although
-    // nobody reads it any more.
+    // Discard the rest of the request once the response has been sent. We first remove the `data`
+    // listener of Node's compatibility layer, because it would pause the stream again.
     stream.once("finish", () => stream.removeAllListeners("data").resume());
   }
 }

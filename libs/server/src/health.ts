@@ -3,22 +3,34 @@ import { NotFoundError, ResourceExhaustedError, shorten } from "@hearth/errors";
 import { deadline, systemClock } from "@hearth/runtime";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
 
-/** Service name for the process with all its dependencies, like `/ready`. */
+/**
+ * The service name used to check the health of the process and all its dependencies. It corresponds
+ * to `/ready`.
+ */
 const WHOLE_PROCESS = "";
-/** Service name for the process alone, like `/ready?scope=process`. */
+/**
+ * The service name used to check the health of the process without its dependencies. It corresponds
+ * to `/ready?scope=process`.
+ */
 export const PROCESS_ONLY = "process";
 
-/** A request contains only the name of a service, and anybody may send one. */
+/**
+ * The maximum size of a health request. We keep it small because anyone may send these requests,
+ * and they contain only a service name.
+ */
 const MAX_REQUEST_BYTES = 4096;
 
 /** Interval at which the status is refreshed for watchers. */
 const WATCH_INTERVAL_MS = 5_000;
-/** Limit of concurrent watches. Each takes 80 kB and may last forever. */
+/**
+ * The maximum number of concurrent `Watch` streams. Each stream uses 80 kB of memory and may stay
+ * open indefinitely.
+ */
 const MAX_WATCHES = 1_000;
 
 /**
- * Health of the services of a process, as reported by `grpc.health.v1`. Only services whose status
- * was set are known.
+ * Tracks the health of each service in the process, for reporting through `grpc.health.v1`. A
+ * service is unknown until its status has been set.
  */
 export class HealthStatus {
   readonly #refresh: (service: string) => Promise<void>;
@@ -26,26 +38,36 @@ export class HealthStatus {
   readonly #listeners = new Set<() => void>();
 
   /**
-   * @param refresh - determines the current status of a known service and calls {@link set}. Called
-   * before each response.
+   * Creates a tracker in which the process starts out as not serving.
+   *
+   * @param refresh - called before a known service's status is reported. It should determine the
+   *   current status and record it with {@link set}.
    */
   constructor(refresh: (service: string) => Promise<void> = async () => {}) {
     this.#refresh = refresh;
   }
 
-  /** Refreshes the status of a service if it is known. */
+  /** Refreshes the status of a service. Does nothing if the service is unknown. */
   async refresh(service: string): Promise<void> {
     if (this.#serving.has(service)) await this.#refresh(service);
   }
 
-  /** @param service - for example `pyroscope.metastore`. Default: the whole process. */
+  /**
+   * Records whether a service is serving, and notifies watchers if its status has changed.
+   *
+   * @param service - the service name, such as `pyroscope.metastore`. Defaults to the whole
+   *   process.
+   */
   set(serving: boolean, service: string = WHOLE_PROCESS): void {
     if (this.#serving.get(service) === serving) return;
     this.#serving.set(service, serving);
     this.#notify();
   }
 
-  /** Returns `SERVICE_UNKNOWN` for a service that was never set. */
+  /**
+   * Returns the last recorded status of a service, or `SERVICE_UNKNOWN` if its status was never
+   * set.
+   */
   statusOf(service: string): ServingStatus {
     const serving = this.#serving.get(service);
     if (serving === undefined) return ServingStatus.SERVICE_UNKNOWN;
@@ -84,10 +106,11 @@ export class HealthStatus {
 }
 
 /**
- * Implements `grpc.health.v1.Health`. As specified, Check returns `not_found` for an unknown
- * service.
+ * Implements `grpc.health.v1.Health`. As the specification requires, `Check` fails with `not_found`
+ * for an unknown service.
  *
- * @param closing - ends all watches, since the server cannot close while one is open.
+ * @param closing - aborts when the server starts to close. This ends all `Watch` streams, which
+ *   would otherwise block the shutdown.
  */
 export function healthService(status: HealthStatus, closing: AbortSignal): ServiceRegistration {
   let watchCount = 0;

@@ -13,11 +13,14 @@ export interface RequestCounting {
 
 interface RequestLabels {
   readonly method: string;
-  /** See {@link routeLabel}. */
+  /** The name of the route, as returned by {@link routeLabel}. */
   readonly route: string;
 }
 
-/** Measures all requests by route, from the headers to the end of the response or connection. */
+/**
+ * Records per-route metrics for every request to `app`. A request is timed from the arrival of its
+ * headers until the response ends or the connection closes.
+ */
 export function countRequests(app: FastifyInstance, counting: RequestCounting): void {
   app.addHook("onRequest", (request, reply, done) => {
     const labels = { method: request.method, route: routeLabel(request.routeOptions.url) };
@@ -26,7 +29,10 @@ export function countRequests(app: FastifyInstance, counting: RequestCounting): 
   });
 }
 
-/** Measures one request, from now to the end of the response or connection. */
+/**
+ * Records metrics for one request, timing it from now until the response ends or the connection
+ * closes.
+ */
 export function countRequest(
   labels: RequestLabels,
   request: IncomingMessage,
@@ -47,9 +53,9 @@ export function countRequest(
 }
 
 /**
- * Converts a route to the label that dashboards expect: lower case, with `_` for anything but
- * letters and digits. Paths without a route share one label, so that clients cannot create new
- * ones.
+ * Converts a route to the metric label that dashboards expect: lower case, with everything except
+ * letters and digits replaced by `_`. Requests that match no route are all labeled `other`, so that
+ * clients cannot create arbitrary label values.
  */
 export function routeLabel(url: string | undefined): string {
   if (url === undefined) return "other";
@@ -64,7 +70,7 @@ function statusOf(response: ServerResponse): number {
   return response.writableFinished ? response.statusCode : CLIENT_CLOSED_REQUEST;
 }
 
-/** Records the sizes stated in the headers. */
+/** Records the request and response sizes, as given by their `content-length` headers. */
 function observeSizes(
   metrics: RequestMetrics,
   labels: RequestLabels,

@@ -4,13 +4,16 @@ import type { Socket } from "node:net";
 /** Marks a connection on which a request is being received or answered. */
 const BUSY = -1;
 
-/** Time that a closing server waits for further bytes on a connection without a pending request. */
+/**
+ * During shutdown, a connection with no pending request is closed once the client has sent nothing
+ * for this long.
+ */
 const LINGER_MS = 200;
 
 /**
- * Tracks which HTTP/1.1 connections are idle. Node's own tracking considers a connection idle as
- * soon as the response has been written to the socket, even if it has not been sent yet, so that
- * closing would truncate large responses.
+ * Tracks which HTTP/1.1 connections are idle. We cannot rely on Node for this, because Node
+ * considers a connection idle as soon as the response has been handed to the socket, even if the
+ * data is still buffered. Closing the connection at that point would truncate a large response.
  */
 export class Http1Connections {
   /**
@@ -22,7 +25,10 @@ export class Http1Connections {
   readonly #answering = new Map<Socket, number>();
   #closing = false;
 
-  /** Adds a connection. Its first bytes have already arrived, so it is busy with a request. */
+  /**
+   * Starts tracking a connection. The connection starts out as busy, because the first bytes of a
+   * request have already arrived.
+   */
   add(socket: Socket): void {
     this.#readWhenIdle.set(socket, BUSY);
     socket.once("close", () => {
@@ -31,14 +37,17 @@ export class Http1Connections {
     });
   }
 
-  /** Called when the headers of a request have arrived. */
+  /**
+   * Marks a connection as busy until `response` closes. Call this when the headers of a request
+   * have arrived.
+   */
   begin(socket: Socket, response: ServerResponse): void {
     this.#answering.set(socket, (this.#answering.get(socket) ?? 0) + 1);
     this.#readWhenIdle.set(socket, BUSY);
     response.once("close", () => this.#onAnswered(socket));
   }
 
-  /** Closes idle connections now, and the others as soon as they become idle. */
+  /** Closes idle connections immediately, and busy connections as soon as they become idle. */
   close(): void {
     this.#closing = true;
     for (const [socket, bytesRead] of this.#readWhenIdle) {
@@ -63,8 +72,8 @@ export class Http1Connections {
 }
 
 /**
- * Closes a connection once the client sends nothing more. The client may still be sending a request
- * that was answered early, and could lose the response if the connection were closed at once.
+ * Closes a connection once the client has stopped sending. If we responded early, the client may
+ * still be uploading its request, and closing immediately could make it lose the response.
  */
 function closeWhenSilent(socket: Socket): void {
   socket.setTimeout(LINGER_MS, () => socket.destroy());

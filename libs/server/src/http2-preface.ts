@@ -9,8 +9,8 @@ const PREFACE = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "latin1");
 export type Protocol = "http1" | "http2";
 
 /**
- * Determines the protocol from the first bytes of a connection; undefined if they are not
- * sufficient yet.
+ * Detects the protocol from the first bytes of a connection. Returns undefined if more bytes are
+ * needed.
  */
 function protocolOf(firstBytes: Buffer): Protocol | undefined {
   const length = Math.min(firstBytes.length, PREFACE.length);
@@ -19,12 +19,12 @@ function protocolOf(firstBytes: Buffer): Protocol | undefined {
 }
 
 /**
- * Reads from a new connection until its protocol is known, puts the bytes back and calls
- * `onSettled`. If the connection fails, is closed, or delivers nothing for `timeoutMs`, `onSettled`
- * gets undefined and the socket is destroyed.
+ * Reads from a new connection until its protocol is known, then puts the bytes back and calls
+ * `onSettled` with the protocol. If the connection fails, closes, or stays silent for `timeoutMs`,
+ * `onSettled` is called with undefined and the socket is destroyed.
  *
- * `onSettled` must add its own error listener synchronously, since this function removes its own
- * just before the call.
+ * This function removes its error listener from the socket just before it calls `onSettled`, so the
+ * callback must attach a new error listener synchronously.
  */
 export function sniffProtocol(
   socket: Socket,

@@ -3,9 +3,9 @@ import { describe, expect, it } from "@jest/globals";
 import { listenOn } from "./listen-addresses.ts";
 
 /**
- * Calls `listenOn`; binding to the addresses in `failures` fails.
+ * Calls `listenOn` with a fake bind function that fails for the addresses in `failures`.
  *
- * @returns the addresses tried, in order.
+ * @returns the addresses that `listenOn` tried, in order.
  */
 async function addressesTried(host: string, failures: Readonly<Record<string, string>>): Promise<string[]> {
   const tried: string[] = [];

@@ -1,27 +1,30 @@
 import { once } from "node:events";
 import { createServer as createTcpServer, type Server } from "node:net";
 
-/** All IPv6 addresses of the machine. A socket bound to it also accepts IPv4 connections. */
+/** The IPv6 wildcard address. A socket bound to it also accepts IPv4 connections. */
 const ALL_ADDRESSES = "::";
 const ALL_IPV4_ADDRESSES = "0.0.0.0";
 
-/** `localhost` means either address, depending on the client. */
+/** The two loopback addresses. A client may resolve `localhost` to either of them. */
 const LOOPBACK_IPV4 = "127.0.0.1";
 const LOOPBACK_IPV6 = "::1";
 
-/** Errors of binding to an IPv6 address on a machine or in a container without IPv6. */
+/**
+ * The error codes that binding to an IPv6 address produces when the machine or container does not
+ * support IPv6.
+ */
 const WITHOUT_IPV6: ReadonlySet<string | undefined> = new Set(["EAFNOSUPPORT", "EADDRNOTAVAIL", "EINVAL"]);
 
 /**
- * Listens on `host`. If it is empty, listens on all addresses: IPv6 and IPv4, or only IPv4 if there
- * is no IPv6. IPv6 matters even for local clients: many try `::1` first for `localhost`, and some
- * try nothing else.
+ * Listens on `host`. An empty host means all IPv6 and IPv4 addresses, with a fallback to IPv4 alone
+ * if IPv6 is unavailable. IPv6 matters even for local clients, because many resolve `localhost` to
+ * `::1` first, and some never try IPv4.
  *
- * @param listen - binds one socket, and rejects with the system error.
+ * @param listen - binds one socket, and rejects with the system error if that fails.
  */
 export async function listenOn(host: string, listen: (host: string) => Promise<void>): Promise<void> {
   if (host === "localhost") return listen(LOOPBACK_IPV4);
-  // An IPv6 address may be configured in brackets.
+  // Strip the brackets from an IPv6 address that was configured in the form `[::1]`.
   if (host !== "") return listen(host.replace(/^\[(.*)\]$/u, "$1"));
   try {
     await listen(ALL_ADDRESSES);
@@ -32,8 +35,8 @@ export async function listenOn(host: string, listen: (host: string) => Promise<v
 }
 
 /**
- * Makes `server`, which listens on the IPv4 address of `localhost`, accept connections on the IPv6
- * address as well, if the machine has IPv6.
+ * Opens a second socket on the IPv6 loopback address and forwards its connections to `server`,
+ * which listens on the IPv4 loopback address. Has no effect if the machine does not support IPv6.
  *
  * @returns a function that closes the second socket.
  */

@@ -9,8 +9,8 @@ export interface ListenPlace {
 }
 
 /**
- * Converts a system error from listening to one that names the setting to change. Returns other
- * errors unchanged.
+ * Turns a failure to listen into an error that tells the user which setting to change. Unrecognized
+ * errors are returned unchanged.
  */
 export function listenProblem(error: unknown, { host, port, addressFlag, portFlag }: ListenPlace): unknown {
   const { code } = error as NodeJS.ErrnoException;

@@ -3,31 +3,46 @@ import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import { InvalidArgumentError } from "@hearth/errors";
 
 /**
- * Default limit of fields in a message. Messages are decoded on the main thread, which must not be
- * busy for long. The time depends on the number of fields, not on the size: embedded profiles are
- * just bytes, while one megabyte can hold half a million empty messages, each of which becomes an
- * object.
+ * The default maximum number of fields in a message. Messages are decoded on the main thread, so
+ * decoding has to be quick. We limit fields because they, rather than the size, determine the
+ * decoding time. An embedded profile is a single cheap field of bytes, whereas one megabyte can
+ * hold half a million empty messages that each become an object.
  */
 export const DEFAULT_MAX_FIELDS = 50_000;
 
-/** Decoding JSON takes 40 ms per megabyte if it contains base64. */
+/**
+ * The maximum size of a JSON message that is decoded on the main thread. It is small because JSON
+ * that contains base64 takes 40 ms per megabyte to decode.
+ */
 const MAX_JSON_BYTES = 2 ** 20;
 
-/** Parsing a million digits as an integer takes 250 ms. No number or label is nearly this long. */
+/**
+ * The maximum number of consecutive digits in a JSON message. The limit is needed because parsing a
+ * million-digit integer takes 250 ms. No legitimate number or label comes close to it.
+ */
 const MAX_DIGITS = 10_000;
 
-/** Messages up to this size cannot contain enough fields to matter. */
+/**
+ * We skip counting the fields of messages up to this size, because they cannot hold enough fields
+ * to be slow to decode.
+ */
 export const SMALL_BYTES = 32 * 1024;
 
-/** @throws {InvalidArgumentError} if the message has more than `maxFields` fields. */
+/**
+ * Checks that a binary message can be decoded quickly.
+ *
+ * @throws {InvalidArgumentError} if the message has more than `maxFields` fields.
+ */
 export function requireQuickBinary(schema: DescMessage, bytes: Uint8Array, maxFields: number): void {
   if (bytes.length <= SMALL_BYTES) return;
   if (countFields(schema, bytes, maxFields) > maxFields) throw tooManyFields(maxFields);
 }
 
 /**
- * @throws {InvalidArgumentError} if the JSON text is too large, or has more than about `maxFields`
- * values.
+ * Checks that a JSON message can be decoded quickly.
+ *
+ * @throws {InvalidArgumentError} if the message is too large, has more than roughly `maxFields`
+ *   values, or contains an extremely long number.
  */
 export function requireQuickJson(bytes: Uint8Array, maxFields: number): void {
   if (bytes.length > MAX_JSON_BYTES) {
@@ -58,8 +73,9 @@ function tooManyFields(limit: number): InvalidArgumentError {
 }
 
 /**
- * Counts the fields of a message and its nested messages, up to the limit. Invalid bytes are left
- * for the decoder to report.
+ * Counts the fields in a message and its nested messages, stopping once the count exceeds
+ * `maxFields`. Malformed input also stops the count. We do not report it here, because the decoder
+ * will.
  */
 function countFields(schema: DescMessage, bytes: Uint8Array, maxFields: number): number {
   const reader = new BinaryReader(bytes);
@@ -90,8 +106,8 @@ function countFields(schema: DescMessage, bytes: Uint8Array, maxFields: number):
 }
 
 /**
- * Fields of a message type that can contain many values: nested messages and packed lists of
- * numbers.
+ * The fields of a message type that can hold many values, keyed by field number. A nested message
+ * maps to its descriptor, and a packed list of numbers maps to `"numbers"`.
  */
 type Nested = ReadonlyMap<number, DescMessage | "numbers">;
 
@@ -123,8 +139,8 @@ const BRACKET = 0x5b;
 const BRACE = 0x7b;
 
 /**
- * Estimates the number of JSON values by counting `,`, `[` and `{`. Those inside strings are
- * counted too, which rarely matters.
+ * Estimates the number of JSON values by counting the characters `,`, `[` and `{`. This overcounts
+ * if they occur inside strings, but rarely by enough to matter.
  */
 function countJsonValues(bytes: Uint8Array): number {
   let count = 0;

@@ -6,22 +6,22 @@ import { FailedPreconditionError } from "@hearth/errors";
 import type { ClientTls } from "@hearth/rpc";
 
 /**
- * Certificates for mutual TLS. Both sides present one, and accept only certificates issued by the
- * configured authorities.
+ * The paths of the files needed for mutual TLS. The client and the server each present a
+ * certificate, which the other side accepts only if a configured CA issued it.
  */
 export interface TlsPaths {
   /** PEM file with the trusted certificate authorities. */
   readonly caPath: string;
   /**
-   * PEM file with this node's certificate, valid for clients and servers. It must contain the host
-   * name by which peers reach this node.
+   * The PEM file with this node's certificate. The certificate must be valid for both client and
+   * server authentication, and must contain the host name that peers use to reach this node.
    */
   readonly certPath: string;
   /** PEM file with the unencrypted private key. */
   readonly keyPath: string;
 }
 
-/** TLS options for a server, as for `tls.createServer`. */
+/** The TLS options that a server passes to `tls.createServer`. */
 export interface ServerTls {
   readonly ca: Buffer;
   readonly cert: Buffer;
@@ -29,13 +29,18 @@ export interface ServerTls {
   readonly requestCert: true;
   readonly rejectUnauthorized: true;
   readonly minVersion: "TLSv1.3";
-  /** Streams use HTTP/2, other calls HTTP/1.1. */
+  /**
+   * The protocols to offer during the handshake. We need HTTP/2 for streams and HTTP/1.1 for all
+   * other calls.
+   */
   readonly ALPNProtocols: string[];
 }
 
 /**
- * @param flagPrefix - how the flags of the three paths begin, such as `-server.grpc-tls`.
- * @throws {FailedPreconditionError} naming the setting whose file is not usable.
+ * Reads and validates the CA, certificate and key files.
+ *
+ * @param flagPrefix - the prefix shared by the three path flags, such as `-server.grpc-tls`.
+ * @throws {FailedPreconditionError} if a file is unusable. The message names the flag to fix.
  */
 export async function readTlsFiles(
   { caPath, certPath, keyPath }: TlsPaths,
@@ -56,7 +61,8 @@ export async function readTlsFiles(
 }
 
 /**
- * TLS options for a server. It accepts only certificates issued by the configured authorities.
+ * Returns TLS options that make a server require a client certificate issued by one of the
+ * configured CAs.
  */
 export function serverTls(files: ClientTls): ServerTls {
   const [ca, cert, key] = [files.ca, files.cert, files.key].map((pem) => Buffer.from(pem));

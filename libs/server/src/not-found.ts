@@ -12,8 +12,8 @@ export class RouteTable {
   }
 
   /**
-   * Returns the methods of all routes that match `path`, without duplicates; empty for an unknown
-   * path.
+   * Returns the distinct HTTP methods of all routes that match `path`. The list is empty if the
+   * path is unknown.
    */
   methodsOf(path: string): string[] {
     const segments = path.split("/");
@@ -22,14 +22,20 @@ export class RouteTable {
   }
 }
 
-/** Matches like Fastify: `:name` stands for one segment, a final `*` for the rest. */
+/**
+ * Returns whether a path matches a route pattern. As in Fastify, `:name` matches any single
+ * segment, and a trailing `*` matches the rest of the path.
+ */
 function matches(pattern: readonly string[], segments: readonly string[]): boolean {
   const open = pattern.at(-1) === "*";
   if (open ? segments.length < pattern.length : segments.length !== pattern.length) return false;
   return pattern.every((part, index) => part === segments[index] || part.startsWith(":") || part === "*");
 }
 
-/** Responds to requests without a route: 405 with `Allow`, or 404, in plain text. */
+/**
+ * Installs the handler for requests that match no route. It responds in plain text, with 405 and an
+ * `Allow` header if only the method is wrong, and with 404 otherwise.
+ */
 export function answerUnrouted(app: FastifyInstance): void {
   const table = new RouteTable();
   app.addHook("onRoute", (route) => table.add(route.url, route.method));
@@ -50,7 +56,10 @@ function notFound(reply: FastifyReply): FastifyReply {
   return sendText(reply, 404, "404 page not found");
 }
 
-/** Sends an error in plain text, for requests that reach no route or RPC. */
+/**
+ * Sends a plain-text error. It is used for requests that are rejected before they reach a route or
+ * RPC handler.
+ */
 export function sendText(reply: FastifyReply, status: number, message: string): FastifyReply {
   return reply
     .code(status)

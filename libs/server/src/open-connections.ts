@@ -10,16 +10,20 @@ interface ConnectionState {
 }
 
 /**
- * Chooses which connection to close when there are too many. It prefers connections from the
- * address that has the most. Among those, it first looks for one that never had a request, then for
- * an idle one, and then for one that is still receiving a request. Within each group, it picks the
- * one that has been in that state longest. It never closes a connection whose request has arrived
- * completely and is being answered.
+ * Tracks open connections and chooses one to close when there are too many. It prefers connections
+ * from the client address that has the most connections open, and considers them in this order:
+ *
+ * 1. Connections that have never sent a request.
+ * 2. Idle connections.
+ * 3. Connections that are still sending a request.
+ *
+ * Within each group, it picks the connection that has been in that state the longest. A connection
+ * that is only waiting for our response is never closed.
  */
 export class OpenConnections {
   readonly #states = new Map<Connection, ConnectionState>();
   readonly #countOf = new Map<string, number>();
-  /** Connections without any request so far, oldest first. */
+  /** Connections that have not sent a request yet, oldest first. */
   readonly #silent = new Set<Connection>();
   /** Connections without a pending request, in the order in which they became idle. */
   readonly #idle = new Set<Connection>();
@@ -71,7 +75,7 @@ export class OpenConnections {
     });
   }
 
-  /** Closes one connection. @returns false if none may be closed. */
+  /** Closes the least important connection. Returns false if no connection is eligible. */
   makeRoom(): boolean {
     const found = this.#leastImportant();
     if (found === undefined) return false;

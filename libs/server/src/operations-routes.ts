@@ -9,21 +9,26 @@ export interface OperationsDeps {
   readonly registry: MetricRegistry;
   readonly buildInfo: BuildInfo;
   readonly config: ConfigPages;
-  /** Serves only `/ready` and `/live`, if another listener has the other routes. */
+  /**
+   * Whether to serve only `/ready` and `/live`. Set this when another listener serves the remaining
+   * routes.
+   */
   readonly probesOnly?: boolean;
 }
 
-/** Each function returns settings as YAML, without secrets. */
+/** Functions that render the configuration as YAML, without revealing secrets. */
 export interface ConfigPages {
   readonly current: () => string;
-  /** Only settings that differ from their defaults. */
+  /** Renders only the settings that differ from their defaults. */
   readonly diff: () => string;
   readonly defaults: () => string;
 }
 
 const TEXT = "text/plain; charset=utf-8";
 
-/** Serves probes, metrics and status. They need no tenant. */
+/**
+ * Returns the routes for health probes, metrics and status pages. None of them requires a tenant.
+ */
 export function operationsRoutes(deps: OperationsDeps): (app: FastifyInstance) => void {
   const { readiness, registry, buildInfo, config } = deps;
   return (app) => {
@@ -45,8 +50,8 @@ export function operationsRoutes(deps: OperationsDeps): (app: FastifyInstance) =
 }
 
 /**
- * With `?scope=process`, only the process itself is checked; by default, everything that requests
- * depend on.
+ * Parses the `scope` parameter of a readiness request. `?scope=process` checks only the process
+ * itself, while the default also checks its dependencies.
  */
 function scopeOf(request: FastifyRequest): ReadinessScope {
   const { scope = "all" } = request.query as { scope?: unknown };
@@ -55,8 +60,9 @@ function scopeOf(request: FastifyRequest): ReadinessScope {
 }
 
 /**
- * Responds with `ready` or the first failed check as text, or with all results as JSON if
- * requested.
+ * Sends the response to a readiness probe. By default, the body is plain text that either says
+ * `ready` or describes the first failed check. A client that asks for details gets all results as
+ * JSON.
  */
 function answerReady(
   request: FastifyRequest,

@@ -12,7 +12,8 @@ const UNIT_MS: Readonly<Record<string, number>> = {
 };
 
 /**
- * Removes a client's timeout if it exceeds 24 days. Only the server's own time limit applies then.
+ * Removes a client's timeout header if the timeout is too long for Node's timers (over 24 days).
+ * The call is then subject only to the server's own time limit.
  */
 export function dropOverlongTimeouts(headers: IncomingHttpHeaders): void {
   const connectMs = /^\d{1,10}$/u.exec(String(headers["connect-timeout-ms"]))?.[0];

@@ -1,13 +1,14 @@
 import { type IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 
-/** Ends the head of a request, and also a chunked body. */
+/** The byte sequence that ends the headers of a request. It also ends a chunked body. */
 const BLANK_LINE = Buffer.from("\r\n\r\n", "latin1");
 const NOTHING = Buffer.alloc(0);
 
 /**
- * After this many bytes of heads and chunked bodies, other connections get a turn. Node reads up to
- * 2 MiB at once, which take seconds to parse if each chunk contains one byte.
+ * How many bytes of headers and chunked bodies we parse before yielding to other connections. Node
+ * reads up to 2 MiB at once, and parsing that much would take seconds if a client sent its body in
+ * one-byte chunks.
  */
 const TURN_BYTES = 16 * 1024;
 
@@ -16,13 +17,13 @@ type Parse = (bytes: Buffer) => void;
 const pipelines = new WeakMap<Socket, Pipeline>();
 
 /**
- * Processes the HTTP/1.1 requests of a connection one at a time. By default, Node starts all
- * requests that it reads in one chunk, and 64 KiB can contain thousands. Here, Node's parser gets
- * the first byte of a request only after the previous request is answered. A client that sends
- * requests ahead or does not read responses delays only itself.
+ * Makes an HTTP/1.1 connection process its requests one at a time. By default, Node starts every
+ * request that it finds in the data it has read, and 64 KiB can hold thousands of requests. We
+ * instead withhold each request from Node's parser until the previous request has been answered. As
+ * a result, a client that pipelines requests or does not read its responses only slows itself down.
  *
- * @param socket - a connection accepted by Node's HTTP server, whose responses are
- * {@link PipelinedResponse}s.
+ * @param socket - a connection accepted by a Node HTTP server that uses {@link PipelinedResponse}
+ *   as its response class.
  */
 export function answerOneByOne(socket: Socket): void {
   const parse = socket.listeners("data").at(-1) as Parse;
@@ -32,8 +33,8 @@ export function answerOneByOne(socket: Socket): void {
 }
 
 /**
- * Response class that reports each new request to its pipeline, even those that Node refuses
- * itself.
+ * A response class whose constructor tells the connection's pipeline that a new request has
+ * started. This way, the pipeline also learns about requests that Node itself rejects.
  */
 export class PipelinedResponse<
   Request extends IncomingMessage = IncomingMessage,
@@ -49,9 +50,12 @@ class Pipeline {
   readonly #parse: Parse;
   /** Request being received or answered. */
   #current: IncomingMessage | undefined;
-  /** Remaining bytes of a body with a `content-length`. */
+  /** The number of body bytes still expected, if the current request has a `content-length`. */
   #bodyBytesLeft = 0;
-  /** Last bytes of an incomplete head, which may contain the start of a blank line. */
+  /**
+   * The last few bytes of the headers received so far. We keep them to detect a blank line that is
+   * split across two reads.
+   */
   #tail: Buffer = NOTHING;
   #hasMore = false;
   #turnBytesLeft = TURN_BYTES;
@@ -63,8 +67,8 @@ class Pipeline {
   }
 
   /**
-   * Parses the bytes of the current request, or of the next one if there is none, and returns the
-   * rest to the socket.
+   * Feeds `bytes` to Node's parser, but not beyond the end of one request. Any remaining bytes are
+   * pushed back onto the socket to be read later.
    */
   read(bytes: Buffer): void {
     const socket = this.#socket;
@@ -123,9 +127,11 @@ class Pipeline {
 }
 
 /**
- * Finds the end of a blank line in `bytes`.
+ * Returns the offset in `bytes` just past the first blank line, or undefined if there is no blank
+ * line.
  *
- * @param before - preceding bytes, too few to contain a blank line themselves.
+ * @param before - the last few bytes of the previous read. They may hold the start of a blank line,
+ *   but never a complete one.
  */
 function endOfBlankLine(before: Buffer, bytes: Buffer): number | undefined {
   const across = before.length === 0 ? -1 : Buffer.concat([before, bytes.subarray(0, 3)]).indexOf(BLANK_LINE);

@@ -5,7 +5,10 @@ import { activeTraceId, type Logger } from "@hearth/telemetry";
 import { shorten, DomainError } from "@hearth/errors";
 import { errorCodes, type FastifyReply, type FastifyRequest } from "fastify";
 
-/** Sends an error from a plain route, in the format `{"code", "message"}`. */
+/**
+ * Sends the error response of a plain HTTP route, which is a JSON object with the fields `code` and
+ * `message`.
+ */
 export function sendPlainError(
   reply: FastifyReply,
   error: { readonly status: number; readonly code: Code; readonly message: string },
@@ -18,8 +21,8 @@ export function sendPlainError(
 }
 
 /**
- * Returns the error handler of plain routes. It hides the message of defects from clients, and logs
- * them.
+ * Returns the error handler for plain HTTP routes. The handler logs unexpected errors and hides
+ * their messages from the client.
  */
 export function plainErrorHandler(
   logger: Logger,
@@ -45,8 +48,8 @@ export function plainErrorHandler(
 }
 
 /**
- * Converts errors of Fastify itself: the body is too large, cannot be parsed, or has an unsupported
- * type.
+ * Returns the response for a client error raised by Fastify itself, such as a body that is too
+ * large, malformed or of an unsupported type. Returns undefined for any other error.
  */
 function refusalOf(
   error: unknown,

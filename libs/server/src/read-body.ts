@@ -45,7 +45,8 @@ export async function readBody(
       if (!hasFailed) resolve(parts.join());
     });
     request.once("error", cut);
-    // There is no error event if the server itself closes the connection.
+    // Listen for `close` too, because no `error` event is emitted when the server itself closes the
+    // connection.
     request.once("close", cut);
     if (request.destroyed) cut();
   });

@@ -5,23 +5,25 @@ export interface ReadinessCheck {
   readonly name: string;
   readonly covers: Coverage;
   /**
-   * Returns undefined if the condition holds, otherwise the problem and what to do about it. A
-   * rejection counts as a problem. A check never runs twice at the same time, so a check that hangs
-   * blocks only one thread.
+   * Runs the check. Returns undefined if it passes, or otherwise a message that describes the
+   * problem and how to fix it. A rejected promise also counts as a failure. The check is never
+   * started again while it is still running, so even if it hangs, it ties up at most one thread.
    */
   readonly check: (signal: AbortSignal) => Promise<string | undefined> | string | undefined;
 }
 
 /**
- * Subject of a check: the process itself, the storage that it uses, or other processes that it
+ * What a readiness check examines: the process itself, its storage, or the other processes that it
  * calls.
  */
 export type Coverage = "process" | "storage" | "others";
 
 /**
- * Which checks to run. `all`: every check, to find out whether a request would succeed now. `own`:
- * all except those of other processes, for use between processes that check each other. `process`:
- * only those of the process itself.
+ * Selects the readiness checks to run:
+ *
+ * - `all` runs every check, which shows whether a request would succeed right now.
+ * - `own` skips the checks on other processes. Processes use this scope when they probe each other.
+ * - `process` checks only the process itself.
  */
 export type ReadinessScope = "all" | "own" | "process";
 
@@ -39,8 +41,8 @@ export interface CheckResult {
 
 const CHECK_TIMEOUT_MS = 3_000;
 /**
- * How long the result of a check is reused. Checks of the process itself are cheap and run every
- * time.
+ * How long the result of a check is cached. Checks on the process itself are cheap, so they are
+ * never cached.
  */
 const RESULT_TTL_MS = 1_000;
 
@@ -50,8 +52,8 @@ export class Readiness {
   #shuttingDown = false;
 
   /**
-   * @param checks - ordered so that each one follows those that it depends on, since the first
-   * failed check is reported as the reason.
+   * Creates an evaluator for `checks`. List each check after the checks that it depends on, because
+   * the first failure is reported as the reason why the process is not ready.
    */
   constructor(
     checks: readonly ReadinessCheck[],
@@ -62,8 +64,8 @@ export class Readiness {
   }
 
   /**
-   * Makes the process not ready, so that clients stop sending requests. This is the first step of a
-   * shutdown.
+   * Marks the process as not ready, so that clients stop sending requests. This is the first step
+   * of a shutdown.
    */
   beginShutdown(): void {
     this.#shuttingDown = true;
@@ -79,7 +81,7 @@ export class Readiness {
   }
 }
 
-/** Runs a check once for all concurrent callers, and reuses its result for a moment. */
+/** Wraps a check so that concurrent callers share a single run, and caches the result briefly. */
 class SharedCheck {
   readonly #check: ReadinessCheck;
   readonly #clock: Pick<Clock, "monotonicMs" | "sleep">;
@@ -111,7 +113,10 @@ class SharedCheck {
     }
   }
 
-  /** Never rejects. */
+  /**
+   * Runs the check once. Errors are converted to a "not ready" result, so the promise never
+   * rejects.
+   */
   async #run(): Promise<CheckResult> {
     const { name, covers, check } = this.#check;
     using limit = deadline(this.#answerWithinMs, this.#clock);

@@ -3,8 +3,8 @@ import type { IncomingMessage } from "node:http";
 const TENANT_HEADER = "x-scope-orgid";
 
 /**
- * If the tenant header is repeated, keeps only the first. Node joins repeated headers with `, `,
- * which is not a valid tenant.
+ * Keeps only the first value of a repeated tenant header. Node joins the values of repeated headers
+ * with `, `, which would produce an invalid tenant ID.
  */
 export function keepFirstTenantHeader(request: IncomingMessage): void {
   if (!request.headers[TENANT_HEADER]?.includes(", ")) return;

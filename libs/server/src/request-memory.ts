@@ -2,38 +2,43 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 
 import { ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
 
-/** Share of the limit that a single tenant may use. */
+/** The fraction of the memory limit that a single tenant may use. */
 const TENANT_SHARE = 0.5;
 /**
- * Share reserved for small tenants. Without it, a few large tenants could keep all of the memory
- * occupied.
+ * The fraction of the memory limit that is reserved for small tenants. Without this reserve, a few
+ * large tenants could occupy all of the memory.
  */
 const RESERVED_SHARE = 0.25;
-/** Share up to which a tenant counts as small. */
+/** A tenant counts as small while it uses no more than this fraction of the memory limit. */
 const SMALL_TENANT_SHARE = 1 / 32;
 
 /**
- * Limits the memory for request bodies of clients. A body counts from its first byte to the end of
- * the response, both as received and as decompressed. All requests together may use the whole
- * limit, and each tenant half of it. The size of a single body is limited elsewhere. A request is
- * never refused if it is the only one, since a retry could not succeed either.
+ * Limits the total memory held by the bodies of client requests. (The size of an individual body is
+ * limited elsewhere.) Both the received and the decompressed bytes count against the limit, from
+ * their arrival until the response ends. A single tenant may use at most half of the limit.
+ *
+ * A request is never refused while it is the only request in memory, because a retry would have no
+ * better chance of fitting.
  */
 export class RequestMemory {
   readonly #maxBytes: number;
   readonly #bytesOf = new Map<string, number>();
   #bytes = 0;
 
-  /** @param maxBytes - 0 for no limit. */
+  /** Creates a limiter that allows `maxBytes` in total. Pass 0 to disable the limit. */
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
   }
 
-  /** Bytes currently in memory. */
+  /** The total size of the request bodies currently in memory. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** Enables {@link countBody} for this request. */
+  /**
+   * Starts tracking a request, so that {@link countBody} charges its bytes against this limit. The
+   * bytes are released when the response closes.
+   */
   follow(request: IncomingMessage, response: ServerResponse): void {
     let counted = 0;
     const tenant = String(request.headers["x-scope-orgid"] ?? "");
@@ -47,7 +52,11 @@ export class RequestMemory {
     });
   }
 
-  /** @param counted - bytes that the request already holds. */
+  /**
+   * Charges `bytes` to the tenant, or throws if that would exceed a limit.
+   *
+   * @param counted - the number of bytes already charged for the same request.
+   */
   #take(tenant: string, bytes: number, counted: number): void {
     const before = this.#bytesOf.get(tenant) ?? 0;
     const ofTenant = before + bytes;
@@ -74,9 +83,9 @@ export class RequestMemory {
 const counters = new WeakMap<IncomingMessage, (bytes: number) => void>();
 
 /**
- * Accounts for part of a request body that is kept in memory.
+ * Records that another `bytes` bytes of the request's body are being held in memory.
  *
- * @throws {ResourceExhaustedError} if the limit of the tenant or of all requests is exceeded.
+ * @throws {ResourceExhaustedError} if this exceeds the per-tenant or the overall memory limit.
  */
 export function countBody(request: IncomingMessage, bytes: number): void {
   counters.get(request)?.(bytes);

@@ -1,10 +1,10 @@
 /**
- * Returns the path and query of a request, with repeated slashes in the path merged. Clients and
- * proxies often append `/ingest` to a server address that ends in a slash. Redirecting them would
- * turn their POST into a GET.
+ * Returns the path and query of a request, collapsing repeated slashes in the path. Double slashes
+ * are common, because clients and proxies often append `/ingest` to an address that already ends in
+ * a slash. We cannot redirect these requests, since that would turn a POST into a GET.
  *
- * @param url - URL as received. It includes scheme and host if the client treats this server as a
- * proxy.
+ * @param url - the URL as received. It includes a scheme and host if the client treats this server
+ *   as a proxy.
  */
 export function requestPath(url: string): string {
   const local = url.startsWith("/") ? url : url.replace(/^https?:\/\/[^/?]*/iu, "");

@@ -11,7 +11,10 @@ interface Sent {
   readonly isGone?: boolean;
 }
 
-/** Sends all requests at once. @returns the started requests of each event loop turn. */
+/**
+ * Submits all requests at once, and returns them grouped by the event loop turn in which they were
+ * started.
+ */
 async function startedByTurn(all: readonly Sent[]): Promise<Sent[][]> {
   const turns = new RequestTurns();
   const started: Sent[][] = [[]];

@@ -1,6 +1,9 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 
-/** Requests started per event loop turn. At 0.2 ms each, they take a few milliseconds. */
+/**
+ * The maximum number of requests to start in one turn of the event loop. Starting a request takes
+ * about 0.2 ms, so this keeps a turn down to a few milliseconds.
+ */
 export const STARTS_PER_TURN = 20;
 
 interface WaitingRequest {
@@ -9,16 +12,20 @@ interface WaitingRequest {
 }
 
 /**
- * Starts concurrent requests in small groups, so that thousands of them do not block the main
- * thread. Waiting requests are queued by address, tenant and path, and the queues take turns, so a
- * flood of pushes delays neither a probe nor the pushes of another tenant. Requests whose client
- * has disconnected in the meantime are dropped.
+ * Starts requests a few at a time, so that a burst of thousands does not block the main thread.
+ * Each combination of client address, tenant and path has its own queue, and the queues are served
+ * round-robin. A flood of pushes from one tenant therefore cannot hold up health probes or other
+ * tenants. A request is dropped if its client disconnects while it is queued.
  */
 export class RequestTurns {
-  /** Queues by address, tenant and path; the first one is next. */
+  /**
+   * The waiting requests, keyed by client address, tenant and path. The first queue in the map is
+   * served next.
+   */
   readonly #queues = new Map<string, WaitingRequest[]>();
   /**
-   * Requests started in this event loop turn. If it is not 0, the next turn is already scheduled.
+   * The number of requests started in the current turn of the event loop. Whenever it is above 0, a
+   * call to `#nextTurn` is already scheduled.
    */
   #startedCount = 0;
 

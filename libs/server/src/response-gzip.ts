@@ -5,10 +5,15 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 const compressGzip = promisify(gzip);
 
-/** Smaller responses fit into one packet anyway. */
+/**
+ * The minimum size at which a response is compressed. Anything smaller already fits in one packet.
+ */
 const MIN_BYTES = 1400;
 
-/** Compresses responses of plain routes if the client accepts gzip. Connect does this for RPCs. */
+/**
+ * Compresses the responses of plain HTTP routes if the client accepts gzip. RPC responses are
+ * compressed by Connect instead.
+ */
 export function compressPlainAnswers(app: FastifyInstance): void {
   app.addHook("onSend", async (request: FastifyRequest, reply: FastifyReply, payload: unknown) => {
     if (typeof payload !== "string" && !Buffer.isBuffer(payload)) return payload;
@@ -21,7 +26,8 @@ export function compressPlainAnswers(app: FastifyInstance): void {
 }
 
 /**
- * Whether an `Accept-Encoding` header allows gzip, either by name or by `*`, with a weight above 0.
+ * Returns whether an `Accept-Encoding` header allows gzip, either by name or through `*`. A weight
+ * of `q=0` means that the encoding is not allowed.
  */
 export function acceptsGzip(header: string | string[] | undefined): boolean {
   const weights = new Map<string, number>();

@@ -25,13 +25,19 @@ import { withAnswerForm } from "./answer-form.ts";
 export interface RpcRoutesOptions {
   readonly services: readonly ServiceRegistration[];
   readonly interceptors: readonly Interceptor[];
-  /** Undefined on an internal listener, where messages contain their tenants. */
+  /**
+   * Reads the tenants from the request headers. It is undefined on internal listeners, where the
+   * tenants are part of each message.
+   */
   readonly resolveTenants: TenantResolver | undefined;
-  /** Size limit of messages for services without their own limit. */
+  /** The maximum message size for services that do not set their own limit. */
   readonly readMaxBytes: number;
-  /** Limit of fields in a client's message. */
+  /** The maximum number of fields in a message from a client. */
   readonly maxMessageFields: number;
-  /** Whether to support gzip. Between Hearth's own processes it costs more than it saves. */
+  /**
+   * Whether to support gzip. We turn it off between Hearth's own processes, where compression costs
+   * more than it saves.
+   */
   readonly compress: boolean;
 }
 
@@ -76,10 +82,11 @@ function contextOf({ id, raw }: FastifyRequest): ContextValues {
 }
 
 /**
- * Refuses requests that are not valid calls of the method, with the status and headers of
- * connect-go: 405 with `Allow`, 415 with `Accept-Post`. Fastify would omit these headers.
+ * Rejects a request that is not a valid call of this RPC. Like connect-go, we answer a wrong HTTP
+ * method with 405 and an `Allow` header, and a wrong content type with 415 and an `Accept-Post`
+ * header. Fastify would omit these headers.
  *
- * @returns true if it has sent a response.
+ * @returns true if the request was rejected and a response has been sent.
  */
 function refuse(request: FastifyRequest, reply: FastifyReply, handler: UniversalHandler): boolean {
   if (request.method === "POST") {
@@ -91,14 +98,18 @@ function refuse(request: FastifyRequest, reply: FastifyReply, handler: Universal
     sendText(reply, 415, `${problem}; use application/json or application/proto`);
     return true;
   }
-  // Methods without side effects may be called with GET. Such a call has the parameter `encoding`.
+  // Methods without side effects may also be called with GET. We recognize such a call by its
+  // `encoding` query parameter.
   if (handler.allowedMethods.includes(request.method) && isConnectGet(request))
     return refuseInvalidBase64(request, reply);
   methodNotAllowed(reply, ["POST"]);
   return true;
 }
 
-/** Connect would report such a message as an internal error. */
+/**
+ * Responds with 400 if the message in a GET request is marked as base64 but cannot be decoded.
+ * Connect would report that as an internal error. Returns true if a response was sent.
+ */
 function refuseInvalidBase64(request: FastifyRequest, reply: FastifyReply): boolean {
   const parameters = new URLSearchParams(request.url.slice(request.url.indexOf("?")));
   const message = parameters.get("message") ?? "";

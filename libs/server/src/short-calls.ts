@@ -7,7 +7,10 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 
 import { readBody } from "./read-body.ts";
 
-/** Calls with larger bodies go through the streams of Connect's plugin. */
+/**
+ * The maximum body size of a short call. Larger calls take the normal streaming path through
+ * Connect's Fastify plugin.
+ */
 const MAX_BYTES = 64 * 1024;
 const CONTENT_TYPES: ReadonlySet<string | undefined> = new Set([
   "application/json",
@@ -16,10 +19,10 @@ const CONTENT_TYPES: ReadonlySet<string | undefined> = new Set([
 ]);
 
 /**
- * Whether a request is a small unary call in Connect's protocol over HTTP/1.1, like most queries.
- * Such calls use the same Connect handler as all others, but bypass the streams of Connect's
- * Fastify plugin. For a query that needs only the metastore, those streams cost more than the query
- * itself.
+ * Returns whether a request is a "short call", meaning a small unary Connect call over HTTP/1.1.
+ * Most queries qualify. Short calls use the normal Connect handler, but bypass the streams that
+ * Connect's Fastify plugin sets up. Those streams can cost more than the query itself when the
+ * query needs only the metastore.
  */
 export function isShortCall({ headers, httpVersionMajor, method }: IncomingMessage): boolean {
   return (
@@ -66,7 +69,7 @@ async function answer(
   const { status, header, body } = await handler({
     httpVersion: request.httpVersion,
     method: "POST",
-    // Handlers read only the path and query.
+    // The host is only a placeholder, because handlers read just the path and the query.
     url: `http://localhost${request.url}`,
     header: headersOf(request),
     body: { [Symbol.asyncIterator]: () => wholeBody(request) },
@@ -91,8 +94,8 @@ function headersOf({ headers }: IncomingMessage): Headers {
 }
 
 /**
- * Yields the whole body as one chunk. The body is read on demand, and therefore not at all if the
- * handler refuses the call first.
+ * Yields the whole body as one chunk. Reading is lazy, so the body is never read if the handler
+ * refuses the call first.
  */
 async function* wholeBody(request: IncomingMessage): AsyncGenerator<Uint8Array> {
   yield await readBody(request, MAX_BYTES);

@@ -3,8 +3,9 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { checkTenantId } from "@hearth/tenancy";
 
 /**
- * Applies the rules of `X-Scope-OrgID` to the fields `tenant` and `tenants` of internal requests,
- * so that no method can forget it. Each method decides what an unset field means.
+ * Returns an interceptor that validates the `tenant` and `tenants` fields of internal requests,
+ * using the same rules as for the `X-Scope-OrgID` header. Doing this centrally ensures that no
+ * method forgets the check. Unset fields are accepted, and each method decides how to handle them.
  */
 export function tenantInterceptor(): Interceptor {
   return (next) => async (request) => {

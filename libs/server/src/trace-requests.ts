@@ -1,12 +1,16 @@
 import { startRequestSpan, type RequestSpan } from "@hearth/telemetry";
 import type { FastifyInstance } from "fastify";
 
-/** Routes that are polled every few seconds, so that traces of them are useless. */
+/**
+ * Routes that we do not trace. They are polled every few seconds, so their traces would only be
+ * noise.
+ */
 const UNTRACED: ReadonlySet<string> = new Set(["/ready", "/live", "/metrics"]);
 
 /**
- * Creates a span for each request to a plain route, from its headers to the end of the response or
- * connection. RPCs get theirs from an interceptor.
+ * Creates a span for each request to a plain HTTP route. The span starts when the headers arrive,
+ * and ends when the response ends or the connection closes. Spans for RPCs are created by an
+ * interceptor instead.
  */
 export function traceRequests(app: FastifyInstance): void {
   const spans = new WeakMap<object, RequestSpan>();
@@ -22,8 +26,8 @@ export function traceRequests(app: FastifyInstance): void {
     }
     done();
   });
-  // Activate the span only after the body has been read. Reading uses socket events, which would
-  // lose the span's context.
+  // Activate the span only after the body has been read. The body arrives through socket events,
+  // which do not preserve the span's async context.
   app.addHook("preHandler", (request, _reply, done) => {
     const span = spans.get(request);
     if (span) span.run(done);

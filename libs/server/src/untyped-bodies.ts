@@ -2,9 +2,9 @@ import type { IncomingMessage } from "node:http";
 import type { Http2ServerRequest } from "node:http2";
 
 /**
- * Sets a generic `content-type` on HTTP/2 requests that have a body but no type. Fastify assumes
- * that a request has no body if both type and length are missing, and in HTTP/2 the length is
- * optional. Without this, such profiles would be lost.
+ * Sets a generic `content-type` on an HTTP/2 request that has a body but no content type. Fastify
+ * assumes that a request has no body if it lacks both `content-type` and `content-length`, but
+ * HTTP/2 does not require a length. Without this workaround, profiles sent that way would be lost.
  */
 export function typeUntypedBody(request: IncomingMessage | Http2ServerRequest): void {
   if (!("stream" in request) || request.stream.endAfterHeaders) return;

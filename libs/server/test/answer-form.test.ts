@@ -18,7 +18,8 @@ const profile = create(ProfileSchema, { stringTable: ["", "größe"], comment: [
 const long = create(ProfileSchema, { stringTable: ["x".repeat(2000)] });
 
 /**
- * Responds in the form that the server offers, and returns the name of that form in `dropFrames`.
+ * A test service that responds in whichever form the server offers. It reports the form in
+ * `dropFrames`: 0 for a normal message, 1 for binary and 2 for JSON.
  */
 const services = [
   implement(QuerierService, {

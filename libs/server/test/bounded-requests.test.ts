@@ -12,7 +12,10 @@ import { implement, type JsonToBinary, type ServiceRegistration } from "@hearth/
 
 import { startServer } from "./support/start-server.ts";
 
-/** Reports what it received in an error message, since the response of Push is empty. */
+/**
+ * Creates a Push service that always fails with an error describing the request it received. We use
+ * an error because the Push response has no fields that could carry this information.
+ */
 function pusher(jsonToBinary?: JsonToBinary): ServiceRegistration {
   const push = ({ series }: PushRequest): never => {
     const bytes = series.flatMap(({ samples }) => samples.map(({ rawProfile }) => rawProfile.length));

@@ -40,7 +40,10 @@ type Send = (
   headers: Readonly<Record<string, string>>,
 ) => Promise<number>;
 
-/** Sends a request with any host name, as a browser does after DNS rebinding. */
+/**
+ * Sends a request to the local server with an arbitrary `Host` header, as a browser would after DNS
+ * rebinding.
+ */
 const sendHttp1: Send = (port, { path, type = "application/json", method = "POST" }, host, headers) =>
   new Promise((resolve, reject) => {
     const request = http1Request(

@@ -20,7 +20,7 @@ const POST = {
   ...headers,
 };
 
-/** Creates a service whose call waits until the test releases it. */
+/** Creates a service whose handler blocks until the test calls `release`. */
 function gate() {
   const entered = Promise.withResolvers<void>();
   const released = Promise.withResolvers<void>();

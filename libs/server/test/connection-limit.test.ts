@@ -12,7 +12,7 @@ const MAX_CONNECTIONS = 3;
 const start = (): Promise<RunningServer> =>
   startServer({ settings: { limits: { ...defaultLimits, maxConnections: MAX_CONNECTIONS } } });
 
-/** Opens a connection that then waits for its client. */
+/** Opens a connection and leaves the server waiting for more data on it. */
 type Open = (server: RunningServer) => Promise<{ readonly closed: Promise<unknown> }>;
 
 const opened: readonly { readonly name: string; readonly open: Open }[] = [

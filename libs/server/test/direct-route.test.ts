@@ -9,7 +9,10 @@ import { type RunningServer, startServer } from "./support/start-server.ts";
 
 const PUSH = "/push.v1.PusherService/Push";
 
-/** Behaves as the value of the first label says, and returns the tenant in a response header. */
+/**
+ * A test Push service. The value of the request's first label selects how the call ends, and the
+ * tenant is echoed in a response header.
+ */
 const services = [
   implement(
     PusherService,
@@ -45,7 +48,10 @@ interface Answer {
   readonly body: string;
 }
 
-/** This header has no effect, except that the call goes through Fastify and Connect. */
+/**
+ * An otherwise harmless header that forces a call to go through Fastify and Connect instead of the
+ * direct route.
+ */
 const VIA_FASTIFY = { "content-encoding": "identity" };
 
 async function answerOf(
@@ -116,8 +122,9 @@ describe("a binary push", () => {
 });
 
 /**
- * Returns the error code and message. Messages about the size or content of the body are left out,
- * because Connect words them differently than the direct route.
+ * Reduces a response to the parts that the tests compare: the body of a success, or the code and
+ * text of an error. For errors about the request body, the text is omitted, because Connect and the
+ * direct route word them differently.
  */
 function shapeOf({ status, body }: Answer): unknown {
   if (status === 200) return body;

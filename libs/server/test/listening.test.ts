@@ -4,7 +4,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { startServer } from "./support/start-server.ts";
 
-/** `127.0.0.1`, and `::1` if the machine has IPv6. */
+/** The loopback addresses of this machine: `127.0.0.1`, plus `::1` if it supports IPv6. */
 const loopback = Object.values(networkInterfaces())
   .flatMap((addresses) => addresses ?? [])
   .filter(({ internal }) => internal)

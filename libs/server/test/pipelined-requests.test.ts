@@ -33,7 +33,10 @@ const REQUESTS = [
   "GET /5 HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n",
 ];
 
-/** Responds with the path and the body, in a later event loop turn. */
+/**
+ * Returns a handler that echoes the request's path and body. It responds asynchronously, in a later
+ * turn of the event loop.
+ */
 function echo(begin: () => void, end: () => void): Handler {
   return (request, response) => {
     begin();

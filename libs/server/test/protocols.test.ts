@@ -26,7 +26,7 @@ const services = [
       if (matchers[0] === "later") throw new UnavailableError("not now", { retryAfterMs: 250 });
       return { names: matchers };
     },
-    // Never returns.
+    // This handler never responds.
     labelValues: () => new Promise(() => undefined),
   }),
   implement(PusherService, { push: () => ({}) }, { readMaxBytes: 64 << 10 }),
@@ -240,7 +240,7 @@ describe("connections", () => {
 const SETTINGS = 4;
 const EMPTY_SETTINGS_FRAME = String.fromCharCode(0, 0, 0, SETTINGS, 0, 0, 0, 0, 0);
 
-/** Sends a raw gRPC call. @returns the response headers and trailers, merged. */
+/** Sends a raw gRPC call, and returns the response headers and trailers merged into one object. */
 function rawGrpc(port: number, path: string, message: Buffer): Promise<Record<string, unknown>> {
   const session = connectHttp2(`http://127.0.0.1:${port}`);
   const stream = session.request({
@@ -266,7 +266,7 @@ function rawGrpc(port: number, path: string, message: Buffer): Promise<Record<st
   });
 }
 
-/** Writes byte by byte, each in its own packet. */
+/** Writes `text` one byte at a time, so that each byte is sent in its own packet. */
 async function trickle(socket: Socket, text: string): Promise<void> {
   for (const byte of Buffer.from(text, "latin1")) {
     await new Promise((resolve) => socket.write(Buffer.of(byte), resolve));

@@ -10,7 +10,10 @@ import { implement, tenantsKey, unimplementedServices } from "@hearth/rpc";
 
 import { type RunningServer, startServer, type StartOptions } from "./support/start-server.ts";
 
-/** A querier that echoes the request, or fails if the matcher says so. */
+/**
+ * Test services. The querier echoes each request, unless the first matcher is a keyword that
+ * triggers an error.
+ */
 const services = [
   implement(QuerierService, {
     labelNames(request, context) {

@@ -26,7 +26,9 @@ const start = (pathPrefix: string): Promise<RunningServer> =>
     ],
   });
 
-/** Each transport adds a slash and the service name to `baseUrl`. */
+/**
+ * The client transports to test. Each of them appends a slash and the service name to `baseUrl`.
+ */
 const TRANSPORTS: readonly { name: string; make: (baseUrl: string) => Transport }[] = [
   { name: "Connect, HTTP/1.1", make: (baseUrl) => createConnectTransport({ baseUrl, httpVersion: "1.1" }) },
   {

@@ -40,8 +40,10 @@ interface Answer {
 }
 
 /**
- * @param hasLength - whether to send a `content-length`. Without one, the call goes through the
- * streams of Connect's plugin.
+ * Sends a `LabelNames` call and returns the raw response.
+ *
+ * @param hasLength - whether to send a `content-length` header. Without that header, the request
+ *   does not qualify as a short call, and goes through Connect's Fastify plugin.
  */
 function send(server: RunningServer, { headers, body }: RequestOptions, hasLength: boolean) {
   const bytes = Buffer.from(body);

@@ -2,10 +2,10 @@ import { DataLossError } from "@hearth/errors";
 import type { Symbols } from "./columns.ts";
 
 /**
- * Checks that every index is within its table, that offsets are in ascending order, and that stack
- * traces follow their parents. Other code can then use the indexes without checks.
+ * Validates symbol tables so that other code can index into them without bounds checks. Every index
+ * must be in range, offsets must be ascending, and every stack trace must come after its parent.
  *
- * @throws {DataLossError} that names the column and the entry.
+ * @throws {DataLossError} if a check fails. The message identifies the column and the entry.
  */
 export function checkSymbols(symbols: Symbols): void {
   const { strings, mappings, functions, locations, lines, stacktraces } = symbols;
@@ -28,7 +28,9 @@ export function checkSymbols(symbols: Symbols): void {
 }
 
 /**
- * @throws {DataLossError} if the columns of a table differ in length, or if a table has no entry 0.
+ * Checks that every table has at least its entry 0, and that its columns have the same length.
+ *
+ * @throws {DataLossError} if a check fails.
  */
 function checkTableLengths({ mappings, functions, locations, lines, stacktraces }: Symbols): void {
   for (const column of Object.values(mappings))
@@ -45,7 +47,10 @@ function checkTableLengths({ mappings, functions, locations, lines, stacktraces 
   }
 }
 
-/** @returns the number of entries that the offsets delimit. */
+/**
+ * Checks that the offsets start at 0, never decrease, and finish at `end`. Returns the number of
+ * entries that they delimit.
+ */
 function checkOffsets(name: string, offsets: Uint32Array, end: number): number {
   if (offsets.length === 0 || offsets[0] !== 0)
     throw new DataLossError(`symbols: offsets do not start at 0: column=${name}`);
@@ -60,8 +65,8 @@ function checkOffsets(name: string, offsets: Uint32Array, end: number): number {
 /**
  * Checks that every entry of a column is below `bound`.
  *
- * @param name - column name for the error.
- * @throws {DataLossError} if an entry is not.
+ * @param name - the column name to use in the error message.
+ * @throws {DataLossError} if an entry is out of range.
  */
 export function checkBelow(name: string, column: Uint32Array, bound: number): void {
   for (let i = 0; i < column.length; i++) {

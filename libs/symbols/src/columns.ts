@@ -1,17 +1,25 @@
 /**
- * Symbols in columns: the parts of stack traces, without a JavaScript object or string per symbol.
- * Tables refer to each other by index. Entry 0 of each table is empty; for stack traces, it is the
- * root of the tree. 64-bit numbers are split into two 32-bit columns.
+ * The columnar representation of symbols, which are the building blocks of stack traces. Using
+ * columns avoids allocating a JavaScript object or string for each symbol.
+ *
+ * Tables refer to each other by index. Entry 0 of each table is empty, and in the stack trace table
+ * it serves as the root of the tree. 64-bit numbers are split into two 32-bit columns.
  */
 
-/** String `i` consists of the UTF-8 bytes `[offsets[i], offsets[i + 1])`. String 0 is empty. */
+/**
+ * A list of strings stored in one buffer. String `i` consists of the UTF-8 bytes in the range
+ * `[offsets[i], offsets[i + 1])`. String 0 is always empty.
+ */
 export interface StringColumn {
   readonly bytes: Uint8Array;
-  /** Ascending, with one more entry than there are strings. */
+  /**
+   * The offset in `bytes` at which each string starts, in ascending order. One extra entry marks
+   * the end of the last string.
+   */
   readonly offsets: Uint32Array;
 }
 
-/** Binaries and shared libraries. */
+/** The table of mappings. Each mapping describes a binary or a shared library. */
 export interface MappingColumns {
   readonly startLow: Uint32Array;
   readonly startHigh: Uint32Array;
@@ -19,50 +27,62 @@ export interface MappingColumns {
   readonly limitHigh: Uint32Array;
   readonly offsetLow: Uint32Array;
   readonly offsetHigh: Uint32Array;
-  /** String index. */
+  /** The file name of each mapping, as an index into the string table. */
   readonly filename: Uint32Array;
-  /** String index. */
+  /** The build ID of each mapping, as an index into the string table. */
   readonly buildId: Uint32Array;
-  /** Bit flags: 1 has_functions, 2 has_filenames, 4 has_line_numbers, 8 has_inline_frames. */
+  /**
+   * The bit flags of each mapping: `has_functions` (1), `has_filenames` (2), `has_line_numbers` (4)
+   * and `has_inline_frames` (8).
+   */
   readonly flags: Uint8Array;
 }
 
 export interface FunctionColumns {
-  /** These three columns contain string indexes. */
+  /** `name`, `systemName` and `filename` hold indexes into the string table. */
   readonly name: Uint32Array;
   readonly systemName: Uint32Array;
   readonly filename: Uint32Array;
-  /** Limited to 32 bits. */
+  /** The source line on which each function starts, limited to 32 bits. */
   readonly startLine: Int32Array;
 }
 
 /**
- * Positions in the code. Location `i` has the lines `[firstLine[i], firstLine[i + 1])`, starting
- * with the innermost (inlined) call.
+ * The table of locations, which are positions in the profiled code. Location `i` owns the entries
+ * `[firstLine[i], firstLine[i + 1])` of the line table, starting with the innermost inlined call.
  */
 export interface LocationColumns {
-  /** Mapping index. */
+  /** The mapping of each location, as an index into the mapping table. */
   readonly mapping: Uint32Array;
   readonly addressLow: Uint32Array;
   readonly addressHigh: Uint32Array;
-  /** Ascending, with one more entry than there are locations. */
+  /**
+   * The index of each location's first entry in the line table, in ascending order. One extra entry
+   * marks the end of the last location's lines.
+   */
   readonly firstLine: Uint32Array;
-  /** 1 if several locations were folded into this one. */
+  /** For each location, 1 if several locations were folded into it, and 0 otherwise. */
   readonly isFolded: Uint8Array;
 }
 
 export interface LineColumns {
-  /** Function index. */
+  /** The function that contains each line, as an index into the function table. */
   readonly functionIndex: Uint32Array;
-  /** Limited to 32 bits. */
+  /** The source line numbers, limited to 32 bits. */
   readonly line: Int32Array;
 }
 
-/** Stack traces as a tree. Each one adds a location, the leaf, to the frames of its parent. */
+/**
+ * The table of stack traces, stored as a tree. Each stack trace consists of its parent's frames
+ * plus one leaf location.
+ */
 export interface StacktraceColumns {
-  /** `parent[i] < i`, except for the root: `parent[0] = 0`. */
+  /**
+   * The index of each stack trace's parent. Parents come before their children (`parent[i] < i`),
+   * except that the root at index 0 is its own parent.
+   */
   readonly parent: Uint32Array;
-  /** Location index. */
+  /** The leaf frame of each stack trace, as an index into the location table. */
   readonly location: Uint32Array;
 }
 

@@ -3,12 +3,14 @@ import type { FunctionColumns } from "./columns.ts";
 import { finish, mix } from "./hash.ts";
 import { SlotTable } from "./slot-table.ts";
 
-/** Functions that are to be added to a {@link FunctionTable}, or looked up in it. */
+/**
+ * Functions from another set of symbols, to be looked up in or added to a {@link FunctionTable}.
+ */
 export interface ForeignFunctions {
   readonly functions: FunctionColumns;
   /**
-   * Maps the string indexes of `functions` to the target's. Strings that are missing from the
-   * target map to an unused number, so they never match.
+   * Translates the string indexes used by `functions` into indexes in the target's string table. A
+   * string that the target does not have maps to an unused index, so it never matches.
    */
   readonly stringMap: Uint32Array;
 }
@@ -23,7 +25,7 @@ const NONE: ForeignFunctions = {
   stringMap: new Uint32Array(1),
 };
 
-/** Distinct functions. Function 0 is empty. */
+/** A deduplicated table of functions. Entry 0 is the empty function. */
 export class FunctionTable {
   readonly #memory: Memory;
   readonly #table: SlotTable;
@@ -43,10 +45,11 @@ export class FunctionTable {
   }
 
   /**
-   * Looks up many functions.
+   * Looks up many functions at once, without adding any.
    *
-   * @param wanted - 1 for each function to look up.
-   * @param numbers - receives the numbers of the functions that exist in this table.
+   * @param wanted - one flag per source function, set to 1 if the function should be looked up.
+   * @param numbers - the output. If source function `i` is found, `numbers[i]` is set to its index
+   *   in this table.
    */
   findAll({ functions, stringMap }: ForeignFunctions, wanted: Uint8Array, numbers: Uint32Array): void {
     // Copying the columns to local variables makes this loop twice as fast.
@@ -77,8 +80,8 @@ export class FunctionTable {
   }
 
   /**
-   * Returns the number of function `index`, and adds the function if necessary. Its strings must
-   * exist in the target.
+   * Adds the source function at `index` unless it is already present, and returns its index in this
+   * table. The function's strings must already be in the target's string table.
    */
   intern(from: ForeignFunctions, index: number): number {
     const hash = hashOf(from, index);

@@ -21,13 +21,13 @@ describe("equalViews and hashView", () => {
   });
 });
 
-/** Number of inputs per family. */
+/** The number of inputs generated for each of the `FAMILIES` below. */
 const COUNT = 1 << 12;
 const KEYS = 8;
 
 /**
- * Families of inputs that cause collisions in hash functions whose seed does not affect every word,
- * or affects it only linearly.
+ * Families of inputs designed to collide under a weak hash function. They target functions in which
+ * the seed does not affect every input word, or affects the words only linearly.
  */
 const FAMILIES: readonly { readonly name: string; readonly words: (i: number) => readonly number[] }[] = [
   { name: "small numbers", words: (i) => [i >>> 6, i & 63] },
@@ -47,7 +47,8 @@ describe("mix", () => {
   it.each(FAMILIES)("distributes $name evenly for any key", ({ words }) => {
     const inputs = Array.from({ length: COUNT }, (_, i) => words(i));
     const probes = Array.from({ length: KEYS }, () => probesPerInput(inputs, newHashKey()));
-    // In a half-full table with random hashes, an insertion probes 1.5 slots on average.
+    // For comparison, a perfectly random hash would average 1.5 probes per insertion while filling
+    // half of the table.
     expect(Math.max(...probes)).toBeLessThan(8);
   });
 
@@ -60,8 +61,8 @@ describe("mix", () => {
 });
 
 /**
- * Inserts all inputs into a table with twice as many slots. @returns the average number of probed
- * slots per input.
+ * Inserts the inputs into a hash table that has two slots per input, and returns the average number
+ * of probes per insertion.
  */
 function probesPerInput(inputs: readonly (readonly number[])[], { low, high }: HashKey): number {
   const mask = inputs.length * 2 - 1;
@@ -76,8 +77,8 @@ function probesPerInput(inputs: readonly (readonly number[])[], { low, high }: H
 }
 
 /**
- * Twelve pairs of words. Each bit of the input determines whether one of the pairs has its two bits
- * set, one in each word.
+ * Expands the low 12 bits of `input` into 12 pairs of words. A set bit becomes the pair `1 <<
+ * first, 1 << second`, and a clear bit becomes two zeros.
  */
 function bitPairs(input: number, first: number, second: number): number[] {
   return Array.from({ length: 24 }, (_, word) => {
@@ -95,7 +96,10 @@ function rotated(word: number, by: number): number {
   return (word << by) | (word >>> (32 - by));
 }
 
-/** Inverse of an odd number modulo 2^32. Each step doubles the number of correct bits. */
+/**
+ * Returns the multiplicative inverse of an odd number modulo 2^32, using Newton's method. Each step
+ * doubles the number of correct bits.
+ */
 function inverse(odd: number): number {
   let found = odd;
   for (let step = 0; step < 4; step++) found = Math.imul(found, 2 - Math.imul(odd, found));

@@ -1,16 +1,17 @@
 import { systemRandom } from "@hearth/runtime";
 
 /**
- * Secret key of the hash function for all tables with client data. Each thread generates a key when
- * it starts. Otherwise, an attacker could prepare names or numbers that all fall into the same
- * slot, so that every lookup has to go through all of them.
+ * The secret key of the hash function used by all tables that hold client data. Each thread
+ * generates its own key at startup. Without a secret key, an attacker could craft names or numbers
+ * that all hash to the same slot, turning every lookup into a linear scan.
  *
- * A random seed would not be enough: functions such as MurmurHash3 have collisions for every seed.
- * This function adds a part of the key to each half of a word and multiplies the results (NH, from
- * the UMAC paper by Black et al., 1999). For any two different words that an attacker chooses, at
- * most one key in 2^15 makes their hashes collide or differ by a given amount.
+ * Randomly seeding an ordinary hash would not be enough, because functions such as MurmurHash3 have
+ * inputs that collide under every seed. We use NH from the UMAC paper (Black et al., 1999), which
+ * adds part of the key to each half of a word and multiplies the two sums. For any two distinct
+ * words, at most one key in 2^15 makes their hashes collide or differ by a given amount.
  *
- * Hashes differ between threads. They must not be stored, sent, or used to determine an order.
+ * Because hashes differ between threads, they must never be stored, sent elsewhere, or used for
+ * ordering.
  */
 export interface HashKey {
   readonly low: number;
@@ -30,17 +31,18 @@ export function mix(hash: number, value: number): number {
   return mixWithKey(KEY_LOW, KEY_HIGH, hash, value);
 }
 
-/** {@link mix} with an explicit key, for tests that cover many keys. */
+/** Like {@link mix}, but takes the key as arguments so that tests can try many keys. */
 export function mixWithKey(keyLow: number, keyHigh: number, hash: number, value: number): number {
   const sum = (hash + value) | 0;
   const product = Math.imul((sum & 0xffff) + keyLow, (sum >>> 16) + keyHigh);
-  // The low bits of a product are often zero, so rotate them away before the next multiplication.
+  // The low bits of a product are often zero. Rotate the result so that those bits are not at the
+  // bottom again in the next multiplication.
   return (product << 15) | (product >>> 17);
 }
 
 /**
- * Distributes the bits of a mixed hash with MurmurHash3's finalizer. Returns a signed 32-bit
- * number, which V8 can store without boxing.
+ * Finalizes a hash built with {@link mix}, using MurmurHash3's finalizer to spread its bits.
+ * Returns a signed 32-bit number, which V8 can store without boxing.
  */
 export function finish(hash: number): number {
   let h = hash ^ (hash >>> 16);
@@ -51,9 +53,10 @@ export function finish(hash: number): number {
 }
 
 /**
- * Returns a signed 32-bit hash of `bytes[start, end)`. It reads four bytes at a time. The last four
- * bytes may overlap the previous ones: a separate loop for the remainder would double the time,
- * because the processor cannot predict its length.
+ * Returns a signed 32-bit hash of `bytes[start, end)`, reading four bytes at a time. If the length
+ * is not a multiple of four, the final read overlaps the previous read. A separate loop for the
+ * leftover bytes would double the running time, because the CPU cannot predict how often that loop
+ * runs.
  */
 export function hashView(bytes: DataView, start: number, end: number): number {
   const last = end - 4;
@@ -63,7 +66,7 @@ export function hashView(bytes: DataView, start: number, end: number): number {
   return finish(mix(hash, bytes.getInt32(last, true)));
 }
 
-/** Compares two ranges of `length` bytes. */
+/** Returns whether two ranges of `length` bytes are equal. */
 export function equalViews(
   a: DataView,
   aStart: number,

@@ -9,11 +9,14 @@ interface Sketch {
   readonly low: number;
   readonly high: number;
   readonly isFolded: number;
-  /** Pairs of function and line. */
+  /** The location's lines, as pairs of function index and line number. */
   readonly lines: readonly (readonly [number, number])[];
 }
 
-/** Uses few distinct numbers, so that locations are often equal or differ only in one property. */
+/**
+ * Generates a random location. Each property has only a few possible values, so that locations are
+ * often equal or differ in just one property.
+ */
 const sketch = fc.record({
   mapping: fc.nat(1),
   low: fc.constantFrom(0, 0, 0, 0xfffffff0),
@@ -26,8 +29,8 @@ const sketches = fc.array(sketch, { maxLength: 60 });
 const EMPTY: Sketch = { mapping: 0, low: 0, high: 0, isFolded: 0, lines: [] };
 
 /**
- * Converts sketches to columns. Function numbers are one higher in the target table, and mapping
- * numbers are the same.
+ * Converts the test locations to the columns that `LocationTable` takes as input. Source function
+ * `i` maps to function `i + 1` in the target, while mappings keep their indexes.
  */
 function foreign(all: readonly Sketch[]): ForeignLocations {
   const lines = all.flatMap((each) => each.lines);
@@ -49,7 +52,10 @@ function foreign(all: readonly Sketch[]): ForeignLocations {
   };
 }
 
-/** A simple model: numbers locations in the order of their first occurrence. */
+/**
+ * A naive reference model for `LocationTable`. It numbers distinct locations in the order in which
+ * it first sees them.
+ */
 class SlowTable {
   readonly #numbers = new Map<string, number>([[JSON.stringify(EMPTY), 0]]);
 

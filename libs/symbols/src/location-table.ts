@@ -4,16 +4,21 @@ import { finish, mix } from "./hash.ts";
 import { nextPlain, plainHome, PlainLocations } from "./plain-locations.ts";
 import { SlotTable } from "./slot-table.ts";
 
-/** Locations that are to be added to a {@link LocationTable}, or looked up in it. */
+/**
+ * Locations from another set of symbols, to be looked up in or added to a {@link LocationTable}.
+ */
 export interface ForeignLocations {
   readonly locations: LocationColumns;
   readonly lines: LineColumns;
   /**
-   * Maps the mapping indexes of `locations` to the target's. Mappings that are missing from the
-   * target map to an unused number, so they never match.
+   * Translates the mapping indexes used by `locations` into indexes in the target's mapping table.
+   * A mapping that the target does not have gets an unused index, so it never matches.
    */
   readonly mappingMap: Uint32Array;
-  /** Maps the function indexes of `lines` in the same way. */
+  /**
+   * Translates the function indexes used by `lines` into indexes in the target's function table. A
+   * missing function also gets an unused index.
+   */
   readonly functionMap: Uint32Array;
 }
 
@@ -30,11 +35,11 @@ const NONE: ForeignLocations = {
   functionMap: new Uint32Array(0),
 };
 
-/** Distinct locations with their lines. Location 0 is empty. */
+/** A deduplicated table of locations and their lines. Entry 0 is the empty location. */
 export class LocationTable {
   readonly #memory: Memory;
   readonly #plain: PlainLocations;
-  /** Locations that are not plain (see {@link PlainLocations}). */
+  /** The hash table for the locations that do not qualify for {@link PlainLocations}. */
   readonly #others: SlotTable;
   #count = 0;
   #mapping: Uint32Array;
@@ -64,10 +69,11 @@ export class LocationTable {
   }
 
   /**
-   * Looks up many locations.
+   * Looks up many locations at once, without adding any.
    *
-   * @param wanted - 1 for each location to look up.
-   * @param numbers - receives the numbers of the locations that exist in this table.
+   * @param wanted - one flag per source location, set to 1 if the location should be looked up.
+   * @param numbers - the output. If source location `i` is found, `numbers[i]` is set to its index
+   *   in this table.
    */
   findAll(from: ForeignLocations, wanted: Uint8Array, numbers: Uint32Array): void {
     const { mappingMap, functionMap } = from;
@@ -95,8 +101,8 @@ export class LocationTable {
   }
 
   /**
-   * Returns the number of location `index`, and adds the location if necessary. Its mapping and
-   * functions must exist in the target.
+   * Adds the source location at `index` unless it is already present, and returns its index in this
+   * table. The location's mapping and functions must already be in the target's tables.
    */
   intern(from: ForeignLocations, index: number): number {
     return isPlain(from.locations, index) ? this.#internPlain(from, index) : this.#internOther(from, index);

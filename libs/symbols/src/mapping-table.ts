@@ -15,12 +15,15 @@ const EMPTY: MappingColumns = {
   flags: new Uint8Array(1),
 };
 
-/** Number of values in a row, as {@link rowOf} returns them. */
+/**
+ * The number of values stored per mapping. It must match the length of the array returned by {@link
+ * rowOf}.
+ */
 const WIDTH = 9;
 
 /**
- * Distinct mappings. Mapping 0 is empty. There are only a few mappings, so each is simply stored as
- * nine consecutive numbers.
+ * A deduplicated table of mappings. Entry 0 is the empty mapping. There are only ever a few
+ * mappings, so we simply store each as nine consecutive numbers in a plain array.
  */
 export class MappingTable {
   readonly #table: SlotTable;
@@ -31,7 +34,10 @@ export class MappingTable {
     this.intern(EMPTY, 0, 0, 0);
   }
 
-  /** @param filename, buildId - string numbers in the target. */
+  /**
+   * Adds the source mapping at `index` unless it is already present, and returns its index in this
+   * table. `filename` and `buildId` are indexes into the target's string table.
+   */
   intern(from: MappingColumns, index: number, filename: number, buildId: number): number {
     const row = rowOf(from, index, filename, buildId);
     const hash = finish(row.reduce((mixed, value) => mix(mixed, value), 0));

@@ -2,21 +2,24 @@ import { grown, heap, type Memory } from "@hearth/arena";
 import { finish, mix } from "./hash.ts";
 
 /**
- * Assigns numbers to distinct pairs of 32-bit numbers in the order of their first occurrence. Stack
- * traces are stored as (parent, location), and tree nodes as (parent, name).
+ * Assigns a sequential ID to each distinct pair of 32-bit numbers. It is used to deduplicate stack
+ * traces, which are (parent, location) pairs, and tree nodes, which are (parent, name) pairs.
  */
 export class PairInterner {
   first: Uint32Array;
   second: Uint32Array;
   readonly #memory: Memory;
   /**
-   * Each slot holds two words: the pair's second number, and the pair's id plus 1. The latter is 0
-   * in a free slot. At most half of the slots are in use.
+   * The hash table, which is kept at most half full. Each slot has two words: the second number of
+   * a pair, and the pair's ID plus 1. A slot is free if its last word is 0.
    */
   #slots: Uint32Array;
   #count = 0;
 
-  /** @param memory - allocator for the pairs. */
+  /**
+   * Creates an empty interner sized for `expectedCount` pairs. Its arrays are allocated from
+   * `memory`.
+   */
   constructor(expectedCount = 64, memory: Memory = heap) {
     let size = 128;
     while (size < expectedCount * 2) size *= 2;
@@ -30,7 +33,7 @@ export class PairInterner {
     return this.#count;
   }
 
-  /** Returns the number of the pair, and adds the pair if necessary. */
+  /** Returns the ID of the pair, adding the pair first if it is new. */
   intern(first: number, second: number): number {
     const slots = this.#slots;
     const mask = slots.length - 1;

@@ -1,6 +1,6 @@
 import type { StringColumn } from "./columns.ts";
 
-/** Copies the chosen strings in the given order. */
+/** Copies the strings at the `chosen` indexes into a new column, in the order given. */
 export function pickStrings({ bytes, offsets }: StringColumn, chosen: readonly number[]): StringColumn {
   const ownOffsets = new Uint32Array(chosen.length + 1);
   for (const [index, id] of chosen.entries()) {

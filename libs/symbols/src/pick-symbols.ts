@@ -5,13 +5,14 @@ import { withAncestors } from "./symbols-builder.ts";
 import { NOT_MERGED } from "./symbols-merge.ts";
 
 /**
- * Extracts the symbols that the given stack traces use, numbered as `SymbolsBuilder` would number
- * them. For symbols without duplicates, the result is the same as merging them into an empty
- * builder, but much faster, because nothing is hashed or compared. Duplicates are not combined.
+ * Extracts the symbols used by the given stack traces, and renumbers them as `SymbolsBuilder`
+ * would. This is much faster than merging into an empty builder, because nothing is hashed or
+ * compared. The result is the same, except that any duplicates in the input are kept.
  *
- * @param used - indexes into `from.stacktraces`, in any order and possibly repeated.
- * @param memory - allocator for the extracted symbols.
- * @returns the symbols, and in `remap` the new number of each stack trace, or {@link NOT_MERGED}.
+ * @param used - indexes into `from.stacktraces`. They may be in any order and may repeat.
+ * @param memory - the allocator for the extracted symbols.
+ * @returns the extracted symbols, and a `remap` array that gives the new index of each stack trace.
+ *   Stack traces that were left out map to {@link NOT_MERGED}.
  */
 export function pickSymbols(
   from: Symbols,
@@ -39,12 +40,12 @@ export function pickSymbols(
 }
 
 /**
- * Chosen entries of a table, numbered in the order in which they are requested. Entry 0 is always
- * included.
+ * Tracks which entries of a table have been chosen, and assigns them new indexes in the order in
+ * which they are first requested. Entry 0 is always included.
  */
 class Picking {
   readonly chosen: number[] = [0];
-  /** New number of each entry; 0 if the entry is not chosen. */
+  /** The new index of each entry, or 0 if the entry has not been chosen. */
   readonly #numbers: Uint32Array;
 
   constructor(count: number, memory: Memory) {
@@ -83,7 +84,7 @@ class SymbolsPicking {
     return this.#locations.number(index);
   }
 
-  /** Returns the tables with all chosen entries. */
+  /** Builds new symbol tables that contain only the chosen entries. */
   tables(): Omit<Symbols, "stacktraces"> {
     const { strings, mappings, functions } = this.#from;
     const mapping = <C extends Column>(column: C): C => pickEntries(column, this.#mappings.chosen);

@@ -2,23 +2,26 @@ import type { Memory } from "@hearth/arena";
 import { finish, mix } from "./hash.ts";
 
 /**
- * A slot consists of four numbers: function, line, mapping, and the id plus 1. The last is 0 in a
- * free slot.
+ * The number of words in a slot. They hold the function, the line, the mapping, and the location's
+ * ID plus 1. A slot is free if its last word is 0.
  */
 const WIDTH = 4;
 
 /**
- * Hash table of plain locations, which have exactly one line and no address, and are not folded. In
- * profiles with symbols, nearly all locations are plain. A slot contains all properties of a plain
- * location, so a lookup reads only one place in memory.
+ * A hash table specialized for "plain" locations. A location is plain if it has exactly one line,
+ * has no address, and is not folded, which is true of nearly all locations in symbolized profiles.
+ * The whole location fits in its slot, so a lookup touches only one place in memory.
  */
 export class PlainLocations {
   readonly #memory: Memory;
-  /** At most half of the slots are in use. */
+  /** The slots of the hash table, which is kept at most half full. */
   #slots: Int32Array;
   #count = 0;
 
-  /** @param memory - allocator for the table. */
+  /**
+   * Creates an empty table sized for `expectedCount` locations. Its slots are allocated from
+   * `memory`.
+   */
   constructor(expectedCount: number, memory: Memory) {
     let size = 32;
     while (size < expectedCount * 2) size *= 2;
@@ -26,12 +29,15 @@ export class PlainLocations {
     this.#slots = memory.int32(size * WIDTH);
   }
 
-  /** For loops that probe the table themselves with {@link plainHome} and {@link nextPlain}. */
+  /**
+   * The raw slots. They are exposed so that hot loops can probe the table directly, using {@link
+   * plainHome} and {@link nextPlain}.
+   */
   get slots(): Int32Array {
     return this.#slots;
   }
 
-  /** @returns the id, or -1 if the location does not exist. */
+  /** Returns the ID of the location, or -1 if it is not in the table. */
   find(functionIndex: number, line: number, mapping: number): number {
     const slots = this.#slots;
     let at = plainHome(slots, functionIndex, line);
@@ -43,7 +49,9 @@ export class PlainLocations {
     return slots[at + 3]! - 1;
   }
 
-  /** Adds a location that {@link find} did not find. */
+  /**
+   * Adds a location. The caller must first check with {@link find} that it is not in the table yet.
+   */
   add(functionIndex: number, line: number, mapping: number, id: number): void {
     if (++this.#count * 2 * WIDTH > this.#slots.length) this.#grow();
     place(this.#slots, functionIndex, line, mapping, id + 1);
@@ -60,15 +68,15 @@ export class PlainLocations {
 }
 
 /**
- * Returns the slot at which the search for a location starts. The hash leaves out the mapping,
- * because there are only a few mappings.
+ * Returns the offset of the first slot to probe for a location. The hash ignores the location's
+ * mapping, because there are only a few distinct mappings.
  */
 export function plainHome(slots: Int32Array, functionIndex: number, line: number): number {
   const hash = finish(mix(mix(0, functionIndex), line));
   return (hash << 2) & (slots.length - 1);
 }
 
-/** Returns the next slot. */
+/** Returns the offset of the slot after `at`, wrapping around at the end of the table. */
 export function nextPlain(slots: Int32Array, at: number): number {
   return (at + WIDTH) & (slots.length - 1);
 }

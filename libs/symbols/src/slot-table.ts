@@ -1,20 +1,24 @@
 import { heap, type Memory } from "@hearth/arena";
 
 /**
- * The part of an open-addressing hash table that all interners share: it maps a hash to candidate
- * ids. The caller stores the values and compares them. Ids are consecutive, starting at 0. The
- * table stores each hash next to its id, so a lookup reads only one place in memory before the
- * caller compares values.
+ * An open-addressing hash table on which interners are built. It only maps a hash to candidate IDs,
+ * and leaves storing and comparing the values to the caller. IDs are consecutive, starting at 0.
+ * Each hash is stored next to its ID, so finding a candidate touches only one place in memory.
  */
 export class SlotTable {
-  /** See {@link slots}. At most half of the slots are in use. */
+  /**
+   * The slots of the hash table, which is kept at most half full. See {@link slots} for the layout.
+   */
   #slots: Int32Array;
   readonly #memory: Memory;
   #count = 0;
-  /** Slot of the last id that was found. */
+  /** The offset of the slot that matched most recently. {@link nextWith} continues from there. */
   #cursor = 0;
 
-  /** @param memory - allocator for the table. */
+  /**
+   * Creates an empty table sized for `expectedCount` entries. Its slots are allocated from
+   * `memory`.
+   */
   constructor(expectedCount = 16, memory: Memory = heap) {
     let size = 32;
     while (size < expectedCount * 2) size *= 2;
@@ -27,21 +31,27 @@ export class SlotTable {
   }
 
   /**
-   * Pairs of a hash and its id + 1, which is 0 in a free slot. For loops that probe the table
-   * themselves, starting at `2 * hash`.
+   * The raw slots, exposed so that hot loops can probe the table directly. Each slot has two words:
+   * a hash, and the ID plus 1 (or 0 if the slot is free). Probing starts at offset `2 * hash`,
+   * modulo the length of the array.
    */
   get slots(): Int32Array {
     return this.#slots;
   }
 
-  /** Returns the id with this hash for which `equals` returns true, or -1. */
+  /**
+   * Returns the first ID that has this hash and satisfies `equals`, or -1 if there is no such ID.
+   */
   find(hash: number, equals: (id: number) => boolean): number {
     let id = this.firstWith(hash);
     while (id >= 0 && !equals(id)) id = this.nextWith(hash);
     return id;
   }
 
-  /** Returns the first id with this hash, or -1. For hot loops that compare without a callback. */
+  /**
+   * Returns the first ID with this hash, or -1 if there is none. Hot loops use this method instead
+   * of {@link find} to avoid the callback.
+   */
   firstWith(hash: number): number {
     return this.#probe(hash, hash << 1);
   }
@@ -51,7 +61,10 @@ export class SlotTable {
     return this.#probe(hash, this.#cursor + 2);
   }
 
-  /** Adds an entry for a value that {@link find} did not find, and returns its id. */
+  /**
+   * Adds an entry for a new value and returns its ID. The caller must first check with {@link find}
+   * that the value is not in the table yet.
+   */
   add(hash: number): number {
     const id = this.#count;
     this.put(hash, id);
@@ -59,8 +72,8 @@ export class SlotTable {
   }
 
   /**
-   * Adds an id that the caller chooses. A table that uses this method cannot use {@link add};
-   * {@link count} remains the number of entries.
+   * Adds an entry with an ID chosen by the caller. Do not mix this method with {@link add}, which
+   * uses the current {@link count} as the next ID.
    */
   put(hash: number, id: number): void {
     if (++this.#count * 4 > this.#slots.length) this.#slots = doubledSlots(this.#slots, this.#memory);
@@ -80,7 +93,10 @@ export class SlotTable {
   }
 }
 
-/** Writes an entry (id + 1) to the first free slot for its hash. The entry must not exist yet. */
+/**
+ * Stores `entry`, which is an ID plus 1, in the first free slot for its hash. The entry must not be
+ * in the table yet.
+ */
 export function placeSlot(slots: Int32Array, hash: number, entry: number): void {
   const mask = slots.length - 1;
   let at = (hash << 1) & mask;

@@ -4,8 +4,8 @@ import fc from "fast-check";
 import { StacktraceTable } from "./stacktrace-table.ts";
 
 /**
- * A tree of (parent, location) with parents first. There are few locations, so that each occurs in
- * many stack traces.
+ * Generates a random tree of (parent, location) nodes, in which parents come before their children.
+ * It uses only four locations, so that each location occurs in many stack traces.
  */
 const anyTree = fc
   .array(fc.tuple(fc.nat(), fc.integer({ min: 1, max: 4 })), { maxLength: 40 })

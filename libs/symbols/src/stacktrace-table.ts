@@ -2,14 +2,17 @@ import { grown, type Memory } from "@hearth/arena";
 import type { StacktraceColumns } from "./columns.ts";
 import { PairInterner } from "./pair-interner.ts";
 
-/** Distinct stack traces as pairs of parent and location. Stack trace 0 is the root. */
+/**
+ * A deduplicated table of stack traces, each stored as a (parent, location) pair. Entry 0 is the
+ * root.
+ */
 export class StacktraceTable {
   readonly #memory: Memory;
   readonly #pairs: PairInterner;
   /**
-   * For each location, the last stack trace that ended with it; 0 if there is none. Most locations
-   * occur in only a few stack traces, so the next stack trace that ends with the location is
-   * usually the same. Comparing the parents then replaces a hash lookup.
+   * A cache that maps each location to the most recent stack trace with that location as its leaf,
+   * or to 0 if there is none yet. Most locations occur in only a few stack traces, so the cache
+   * usually hits. Confirming a hit only requires comparing the parents, which saves a hash lookup.
    */
   #latest: Uint32Array;
 
@@ -25,13 +28,14 @@ export class StacktraceTable {
   }
 
   /**
-   * Adds stack traces.
+   * Adds the wanted stack traces of a source to this table, unless they are already present.
    *
-   * @param wanted - 1 for each stack trace to add, including all ancestors.
-   * @param locations - for each location of the source, its number in the target.
-   * @param locationCount - number of locations in the target.
-   * @param numbers - receives the numbers of the stack traces. The number of the root must already
-   * be set.
+   * @param wanted - one flag per source stack trace, set to 1 if it should be added. The ancestors
+   *   of a wanted stack trace must be flagged too.
+   * @param locations - maps each source location to its index in the target.
+   * @param locationCount - the number of locations in the target.
+   * @param numbers - receives each stack trace's index in this table. The caller must have filled
+   *   in the entry for the root.
    */
   internAll(
     { parent, location }: StacktraceColumns,

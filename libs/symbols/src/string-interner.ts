@@ -5,28 +5,28 @@ import { pickStrings } from "./pick-strings.ts";
 import { doubledSlots, placeSlot } from "./slot-table.ts";
 
 /**
- * Assigns numbers to distinct byte strings in the order of their first occurrence. String 0 is
- * empty. Creates no JavaScript strings.
+ * Assigns a sequential ID to each distinct byte string. ID 0 is the empty string. The interner
+ * works directly on bytes and never creates JavaScript strings.
  */
 export class StringInterner {
   readonly #memory: Memory;
   #bytes: Uint8Array;
   #view: DataView;
   /**
-   * The array from which the last string was read, with its view. Consecutive strings usually come
-   * from the same array.
+   * The most recent input array and a `DataView` of it. We cache the view because consecutive
+   * strings usually come from the same array.
    */
   #source: Uint8Array;
   #sourceView: DataView;
   #offsets: Uint32Array;
   /**
-   * Same layout as in `SlotTable`. This class has its own lookup for speed, because it is the most
-   * heavily used table.
+   * The hash table, with the same layout as in `SlotTable`. Strings are looked up more often than
+   * any other symbol, so this class has its own faster lookup code.
    */
   #slots: Int32Array;
   #count = 0;
 
-  /** @param memory - allocator for the strings and the table. */
+  /** Creates an interner that allocates its strings and its hash table from `memory`. */
   constructor(memory: Memory = heap) {
     this.#memory = memory;
     this.#bytes = memory.uint8(1024);
@@ -47,7 +47,7 @@ export class StringInterner {
     return this.#offsets[this.#count]!;
   }
 
-  /** Returns the number of the string `bytes[start, end)`, and adds the string if necessary. */
+  /** Returns the ID of the string `bytes[start, end)`, adding the string first if it is new. */
   intern(bytes: Uint8Array, start: number, end: number): number {
     if (bytes !== this.#source) this.#setSource(bytes);
     const hash = hashView(this.#sourceView, start, end);
@@ -56,10 +56,11 @@ export class StringInterner {
   }
 
   /**
-   * Looks up many strings.
+   * Looks up many strings at once, without adding any.
    *
-   * @param wanted - 1 for each string to look up.
-   * @param numbers - receives the numbers of the strings that exist in this table.
+   * @param wanted - one flag per source string, set to 1 if the string should be looked up.
+   * @param numbers - the output. If source string `i` is found, `numbers[i]` is set to its ID in
+   *   this interner.
    */
   findAll({ bytes, offsets }: StringColumn, wanted: Uint8Array, numbers: Uint32Array): void {
     if (bytes !== this.#source) this.#setSource(bytes);
@@ -94,7 +95,7 @@ export class StringInterner {
     };
   }
 
-  /** Copies the chosen strings in the given order. */
+  /** Copies the strings with the `chosen` IDs into a new column, in the order given. */
   pick(chosen: readonly number[]): StringColumn {
     return pickStrings(this.view(), chosen);
   }

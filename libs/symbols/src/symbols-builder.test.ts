@@ -8,10 +8,13 @@ import { SymbolsBuilder } from "./symbols-builder.ts";
 import { NOT_MERGED } from "./symbols-merge.ts";
 import { StringInterner } from "./string-interner.ts";
 
-/** A stack trace as a list of frames, root first. Each frame lists its lines, innermost first. */
+/**
+ * A stack trace as a list of frames, root first. A frame with inlined calls joins its function
+ * names with `+`, innermost first.
+ */
 type Stack = readonly string[];
 
-/** Gives about half of the frames an address. */
+/** Decides whether a test frame gets an address. About half of the frames do. */
 function hasAddress(frame: string): boolean {
   return frame.charCodeAt(0) % 2 === 1;
 }

@@ -8,10 +8,10 @@ import { StringInterner } from "./string-interner.ts";
 import { SymbolsMerge, unmapped } from "./symbols-merge.ts";
 
 /**
- * Merges the symbols of many profiles or blocks. Equal strings, functions, mappings, locations and
- * stack traces are combined, and everything that the given stack traces do not use is left out.
- * Numbers are assigned in the order of arrival, so the same input in the same order produces the
- * same output.
+ * Merges the symbols of many profiles or blocks. It deduplicates strings, functions, mappings,
+ * locations and stack traces, and keeps only the symbols used by the requested stack traces.
+ * Indexes are assigned in order of arrival, so merging the same inputs in the same order always
+ * produces the same output.
  */
 export class SymbolsBuilder {
   readonly strings: StringInterner;
@@ -21,7 +21,7 @@ export class SymbolsBuilder {
   readonly #locations: LocationTable;
   readonly #stacktraces: StacktraceTable;
 
-  /** @param memory - allocator for the symbols and temporary data. */
+  /** Creates an empty builder that allocates its tables and temporary arrays from `memory`. */
   constructor(memory: Memory = heap) {
     this.#memory = memory;
     this.strings = new StringInterner(memory);
@@ -40,11 +40,12 @@ export class SymbolsBuilder {
   }
 
   /**
-   * Adds the given stack traces and everything that they use.
+   * Adds the given stack traces, along with all symbols that they refer to.
    *
-   * @param symbols - must have been checked with `checkSymbols`.
-   * @param used - indexes into `symbols.stacktraces`, in any order and possibly repeated.
-   * @returns the new number of each stack trace in `symbols`, or {@link NOT_MERGED}.
+   * @param symbols - the source symbols, which must have passed `checkSymbols`.
+   * @param used - indexes into `symbols.stacktraces`. They may be in any order and may repeat.
+   * @returns the new index of each stack trace in `symbols`. Stack traces that were left out map to
+   *   {@link NOT_MERGED}.
    */
   merge(symbols: Symbols, used: Uint32Array): Uint32Array {
     const { parent } = symbols.stacktraces;
@@ -102,7 +103,10 @@ function copied<T extends object>(columns: T): T {
   return Object.fromEntries(entries.map(([name, column]) => [name, column.slice()])) as T;
 }
 
-/** Marks the used stack traces and all of their ancestors with 1. */
+/**
+ * Returns one flag per stack trace, set to 1 for the stack traces in `used` and all of their
+ * ancestors.
+ */
 export function withAncestors(parent: Uint32Array, used: Uint32Array, memory: Memory = heap): Uint8Array {
   const wanted = memory.uint8(parent.length);
   wanted[0] = 1;

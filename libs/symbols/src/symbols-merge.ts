@@ -5,7 +5,10 @@ import type { ForeignLocations, LocationTable } from "./location-table.ts";
 import type { MappingTable } from "./mapping-table.ts";
 import type { StringInterner } from "./string-interner.ts";
 
-/** Marks entries that were not merged. No table is large enough to use this number. */
+/**
+ * A sentinel index for entries that were not merged. No table grows large enough for it to be a
+ * real index.
+ */
 export const NOT_MERGED = 0xffffffff;
 
 export interface SymbolTables {
@@ -15,7 +18,10 @@ export interface SymbolTables {
   readonly locations: LocationTable;
 }
 
-/** Entries of the source that are needed, marked with 1. */
+/**
+ * One flag for each string, function and location in the source, set to 1 if the entry needs to be
+ * merged.
+ */
 interface Wanted {
   readonly strings: Uint8Array;
   readonly functions: Uint8Array;
@@ -23,11 +29,12 @@ interface Wanted {
 }
 
 /**
- * Merges one source into the tables, in two steps. First, existing symbols are looked up table by
- * table, in the order of the source. When blocks of the same program are merged, this covers nearly
- * all symbols, and processing one column after another is fastest. Second, missing symbols are
- * added in the order in which stack traces refer to them, so that neighbors in a stack trace become
- * neighbors in the tables.
+ * Merges one set of source symbols into the target tables, in two steps:
+ *
+ * 1. Look up the symbols that the target already has. For blocks of the same program, this covers
+ *    nearly all symbols. We scan one source table at a time, because that is fastest.
+ * 2. Add the missing symbols in the order in which the stack traces refer to them, so that adjacent
+ *    frames end up next to each other in the tables.
  */
 export class SymbolsMerge {
   readonly #from: Symbols;
@@ -56,10 +63,10 @@ export class SymbolsMerge {
   }
 
   /**
-   * Merges the locations of stack traces.
+   * Merges the locations used by the wanted stack traces.
    *
-   * @param wanted - 1 for each stack trace whose location is needed.
-   * @returns the number of each location in the target tables.
+   * @param wanted - one flag per source stack trace, set to 1 if its location is needed.
+   * @returns an array that maps each source location to its index in the target.
    */
   mergeLocations(wanted: Uint8Array): Uint32Array {
     if (this.#into.locations.count > 1) this.#find(this.#wantedBy(wanted));
@@ -90,8 +97,8 @@ export class SymbolsMerge {
   }
 
   /**
-   * Looks up the wanted symbols in the target tables. Missing mappings are added, since there are
-   * only a few.
+   * Looks up the wanted symbols in the target tables. Mappings are an exception: there are so few
+   * that we add any missing mappings right away.
    */
   #find(wanted: Wanted): void {
     const { strings, functions, locations } = this.#from;
@@ -104,7 +111,10 @@ export class SymbolsMerge {
     this.#into.locations.findAll(this.#foreign, wanted.locations, this.#locationMap);
   }
 
-  /** Adds the missing locations of stack traces, with everything that they use. */
+  /**
+   * Adds the locations that the wanted stack traces need but the target lacks, along with their
+   * functions, mappings and strings.
+   */
   #addMissing(wanted: Uint8Array): void {
     const { location } = this.#from.stacktraces;
     const map = this.#locationMap;
@@ -152,8 +162,8 @@ export class SymbolsMerge {
 }
 
 /**
- * Creates a map in which every entry is marked as not merged. The exception is entry 0, which is
- * the same in every table.
+ * Creates a map from source indexes to target indexes, filled with {@link NOT_MERGED}. Only index 0
+ * is mapped from the start, because entry 0 is the same in every table.
  */
 export function unmapped(count: number, memory: Memory): Uint32Array {
   const map = memory.uint32(count).fill(NOT_MERGED);

@@ -1,7 +1,7 @@
 /**
- * Limits the number of values of a label: the first `capacity` distinct values are kept, all others
- * become `overflow`. Use it for values that clients choose, such as scope names, since every value
- * adds a series that is never freed.
+ * Caps the cardinality of a metric label. The first `capacity` distinct values are kept, and any
+ * further value is replaced with `overflow`. Use it for values that clients control, such as scope
+ * names, because every distinct value creates a series that is never freed.
  */
 export class BoundedLabel {
   readonly #capacity: number;

@@ -2,7 +2,7 @@ import { gauge, type MetricRegistry } from "./metrics.ts";
 
 export interface BuildInfo {
   readonly version: string;
-  /** Commit hash, or empty. */
+  /** The commit hash, or an empty string if it is unknown. */
   readonly revision: string;
   readonly branch: string;
   readonly buildUser: string;
@@ -10,8 +10,8 @@ export interface BuildInfo {
 }
 
 /**
- * Builds the response of `/api/v1/status/buildinfo`. Clients expect the runtime's version in
- * `goVersion`.
+ * Builds the response for `/api/v1/status/buildinfo`. We report the Node version as `goVersion`,
+ * because that is where clients look for the runtime version.
  */
 export function buildInfoAnswer(build: BuildInfo): {
   status: "success";
@@ -20,7 +20,10 @@ export function buildInfoAnswer(build: BuildInfo): {
   return { status: "success", data: { ...build, goVersion: runtimeVersion() } };
 }
 
-/** Exports `pyroscope_build_info`, always 1. */
+/**
+ * Registers the `pyroscope_build_info` gauge. Its value is always 1, and its labels describe the
+ * build.
+ */
 export function registerBuildInfo(registry: MetricRegistry, build: BuildInfo): void {
   const { buildInfo } = registry.define({
     buildInfo: gauge("build_info", "The build of this process; always 1.", [
@@ -45,7 +48,9 @@ export function registerBuildInfo(registry: MetricRegistry, build: BuildInfo): v
   );
 }
 
-/** Name and version in the format of `go1.26.8`, such as `node24.1.0`. */
+/**
+ * Returns the runtime's name and version, such as `node24.1.0`. The format mirrors Go's `go1.26.8`.
+ */
 function runtimeVersion(): string {
   return `node${process.versions.node}`;
 }

@@ -1,15 +1,15 @@
 import type { LogEvent } from "./logger.ts";
 
 /**
- * Longer texts are truncated, so that a hostile label cannot fill the disk through an error
- * message.
+ * The maximum length of a logged string. We truncate longer strings so that an attacker cannot fill
+ * the disk by sending huge labels that get quoted in error messages.
  */
 const MAX_TEXT_LENGTH = 8192;
 const MAX_CAUSES = 5;
 
 /**
- * Keys that the logger itself writes. A field with one of these names is renamed, so that it cannot
- * be mistaken for the logger's own.
+ * The keys that the logger writes itself. If a caller's field has one of these names, we prefix it
+ * with `field_` to avoid a clash.
  */
 const RESERVED_KEYS: ReadonlySet<string> = new Set(["ts", "level", "component", "msg", "traceId"]);
 
@@ -73,7 +73,7 @@ function escapeUnsafe(json: string): string {
   );
 }
 
-/** Converts a value to one that JSON supports, and truncates long texts. */
+/** Converts a value into a form that JSON can represent, truncating long strings. */
 function plain(value: unknown): unknown {
   switch (typeof value) {
     case "string":
@@ -101,8 +101,8 @@ function jsonValue(value: unknown): string {
 }
 
 /**
- * Joins the messages of an error and its causes. Errors without a `code` are defects: their stack
- * is added.
+ * Joins the messages of an error and its causes. An error without a `code` indicates a bug, so in
+ * that case we append the stack trace.
  */
 function describeError(error: Error): string {
   const messages: string[] = [];
@@ -117,7 +117,10 @@ function describeError(error: Error): string {
     : `${messages.join(" <- ")}\n${error.stack}`;
 }
 
-/** `instanceof` alone does not recognize errors from a worker or another realm. */
+/**
+ * Returns whether `value` is an error. Unlike a plain `instanceof` check, this also recognizes
+ * errors from a worker or another realm.
+ */
 function isError(value: unknown): value is Error {
   return (
     value instanceof Error ||

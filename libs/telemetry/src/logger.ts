@@ -1,19 +1,19 @@
-/** Lowest severity first. */
+/** All log levels, from least to most severe. */
 export const LOG_LEVELS = ["debug", "info", "warn", "error"] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];
 
 /**
- * Facts about an event. Keys are lowerCamelCase; an `Error` is written with its causes, a `bigint`
- * in decimal.
+ * The structured fields of a log event, with keys in lowerCamelCase. An `Error` value is logged
+ * together with its causes, and a `bigint` is logged in decimal.
  */
 export type LogFields = Readonly<Record<string, unknown>>;
 
 /**
- * Writes events, each with a constant message and fields. Never throws, whatever the fields
- * contain.
+ * A structured logger. Each event has a constant message, and any variable data goes in its fields.
+ * Logging never throws, no matter what the fields contain.
  *
- * Events that occur per profile must use `debug`. If the fields are expensive to compute, check
- * `isEnabled` first.
+ * Events that occur for every profile must use the `debug` level. If the fields are expensive to
+ * compute, check `isEnabled` first.
  */
 export interface Logger {
   isEnabled(level: LogLevel): boolean;
@@ -21,7 +21,10 @@ export interface Logger {
   info(message: string, fields?: LogFields): void;
   warn(message: string, fields?: LogFields): void;
   error(message: string, fields?: LogFields): void;
-  /** Returns a logger that adds `component`, its parent's fields and `fields` to each event. */
+  /**
+   * Returns a child logger that adds `component` and `fields` to every event, along with the fields
+   * of this logger.
+   */
   child(component: string, fields?: LogFields): Logger;
 }
 
@@ -35,8 +38,8 @@ export interface LogEvent {
 /**
  * Creates a logger that passes events at or above `level` to `write`.
  *
- * It checks the level first. Winston would format the line before dropping it, so that suppressed
- * events would cost as much as written ones.
+ * We filter by level here because Winston formats a line before it checks the level, which would
+ * make suppressed events as expensive as logged events.
  */
 export function levelledLogger(level: LogLevel, write: (event: LogEvent) => void): Logger {
   const lowest = LOG_LEVELS.indexOf(level);
@@ -59,7 +62,7 @@ export function levelledLogger(level: LogLevel, write: (event: LogEvent) => void
   return make(undefined, {});
 }
 
-/** Discards all events. */
+/** A logger that discards all events. */
 export const noopLogger: Logger = {
   isEnabled: () => false,
   debug: () => undefined,
@@ -69,7 +72,7 @@ export const noopLogger: Logger = {
   child: () => noopLogger,
 };
 
-/** Records all events, for tests. */
+/** Creates a logger for tests that records its events in the returned array. */
 export function memoryLogger(level: LogLevel = "debug"): { logger: Logger; events: LogEvent[] } {
   const events: LogEvent[] = [];
   return { logger: levelledLogger(level, (event) => events.push(event)), events };

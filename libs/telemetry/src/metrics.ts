@@ -17,7 +17,10 @@ import { boundTenants } from "./tenant-label.ts";
  *     metrics.profilesReceived.inc({ tenant });
  */
 
-/** Labels argument of a metric method; absent for metrics without labels. */
+/**
+ * The labels parameter of a metric's methods, as a tuple type. The tuple is empty for a metric
+ * without labels, which removes the parameter.
+ */
 type Labels<L extends string> = [L] extends [never] ? [] : [labels: Readonly<Record<L, string>>];
 
 export interface Counter<L extends string = never> {
@@ -30,7 +33,7 @@ export interface Gauge<L extends string = never> {
   dec(...args: [...Labels<L>, by?: number]): void;
   /** Deletes one series. */
   remove(...args: Labels<L>): void;
-  /** Deletes all series, for gauges that are recomputed at each scrape. */
+  /** Deletes all series. This is useful for gauges that are recomputed on every scrape. */
   reset(): void;
 }
 
@@ -40,17 +43,20 @@ export interface Histogram<L extends string = never> {
 
 export interface MetricSpec<M> {
   readonly type: "counter" | "gauge" | "histogram";
-  /** Name without `pyroscope_`. */
+  /** The metric name, without the `pyroscope_` prefix. */
   readonly name: string;
   readonly help: string;
   readonly labels: readonly string[];
   readonly buckets: readonly number[];
   /**
-   * Set for metrics of shared components such as the object store, whose names have no `pyroscope_`
-   * prefix.
+   * Whether the metric is exported without the `pyroscope_` prefix. This is the case for shared
+   * components such as the object store.
    */
   readonly unprefixed: boolean;
-  /** Carries the type of the metric; always undefined at run time. */
+  /**
+   * A phantom field that lets TypeScript infer the metric's type. It is always undefined at run
+   * time.
+   */
   readonly metric?: M;
 }
 
@@ -60,7 +66,7 @@ type Specs = Readonly<Record<string, MetricSpec<unknown>>>;
 /** Prefix that existing dashboards and alerts expect. */
 const METRIC_PREFIX = "pyroscope_";
 
-/** Declares a counter. @param name - name without the `pyroscope_` prefix. */
+/** Declares a counter. Pass `name` without the `pyroscope_` prefix. */
 export function counter<L extends string = never>(
   name: string,
   help: string,
@@ -69,7 +75,7 @@ export function counter<L extends string = never>(
   return { type: "counter", name, help, labels, buckets: [], unprefixed: false };
 }
 
-/** Declares a gauge. @param name - name without the `pyroscope_` prefix. */
+/** Declares a gauge. Pass `name` without the `pyroscope_` prefix. */
 export function gauge<L extends string = never>(
   name: string,
   help: string,
@@ -81,7 +87,8 @@ export function gauge<L extends string = never>(
 /**
  * Declares a histogram.
  *
- * @param buckets - upper bounds in ascending order; see `buckets` for those that dashboards expect.
+ * @param buckets - the upper bounds of the buckets, in ascending order. The bounds that dashboards
+ *   expect are defined in `buckets.ts`.
  */
 export function histogram<L extends string = never>(
   name: string,
@@ -105,31 +112,42 @@ export interface Exposition {
 
 const DEFAULT_MAX_TENANTS = 500;
 
-/** Characters to render before yielding to other work, which takes a few milliseconds. */
+/**
+ * How many characters of metrics we render before yielding to the event loop. Rendering this many
+ * takes a few milliseconds.
+ */
 const CHARACTERS_PER_TURN = 64 * 1024;
 
 /**
- * All metrics of a process. Create one per process and pass it to everything that defines metrics.
+ * Holds all metrics of a process. Create a single registry per process, and pass it to every
+ * component that defines metrics.
  */
 export class MetricRegistry {
   readonly #registry = new prom.Registry();
   readonly #collectors: (() => void)[] = [];
   readonly #tenants: BoundedLabel;
-  /** Response being rendered. */
+  /** The scrape response that is currently being rendered, if any. */
   #running: Promise<Exposition> | undefined;
-  /** Response to render after `#running`, if anybody is waiting for one. */
+  /**
+   * The response that will be rendered once `#running` finishes. It is shared by all scrapes that
+   * arrive in the meantime.
+   */
   #next: Promise<Exposition> | undefined;
 
   /**
-   * @param settings - `maxTenants` limits the values of the label `tenant`: the first ones get
-   * their own series, all others share `other`. Clients choose tenant names, so without a limit
-   * they could fill the memory with series.
+   * Creates an empty registry. The first `maxTenants` tenants get their own value of the `tenant`
+   * label, and any further tenants are reported as `other`. Clients choose tenant names, so without
+   * this limit they could create enough series to exhaust memory.
    */
   constructor({ maxTenants = DEFAULT_MAX_TENANTS }: { readonly maxTenants?: number } = {}) {
     this.#tenants = new BoundedLabel(maxTenants);
   }
 
-  /** @throws if one of the names is already defined. */
+  /**
+   * Creates and registers the metrics declared in `specs`.
+   *
+   * @throws if a metric with the same name is already registered.
+   */
   define<S extends Specs>(specs: S): Metrics<S> {
     const metrics = Object.entries(specs).map(([key, spec]) => [key, this.#make(spec)]);
     return Object.fromEntries(metrics) as Metrics<S>;
@@ -146,9 +164,9 @@ export class MetricRegistry {
   }
 
   /**
-   * Renders all metrics as text. Scrapes that arrive while a response is being rendered share the
-   * next one. Any number of concurrent scrapes therefore costs at most as much as two, and no
-   * response contains values from before its request.
+   * Renders all metrics as text. Scrapes that arrive during a render wait for it to finish, and
+   * then share a single new render. A burst of concurrent scrapes therefore costs at most two
+   * renders, and no scrape receives values that were collected before it arrived.
    */
   expose(): Promise<Exposition> {
     const running = this.#running;
@@ -167,8 +185,8 @@ export class MetricRegistry {
   }
 
   /**
-   * Renders one metric after another and yields in between, since the text has several megabytes if
-   * there are many tenants.
+   * Renders the metrics one at a time, periodically yielding to the event loop, because the output
+   * can reach several megabytes when there are many tenants.
    */
   async #render(): Promise<string> {
     const parts: string[] = [];

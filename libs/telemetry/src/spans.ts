@@ -13,8 +13,9 @@ import {
 const TRACER_NAME = "hearth";
 
 /**
- * Runs `work` inside a span, for example an object-store call or a merge stage. A failure is
- * recorded in the span and rethrown. If no tracing SDK is loaded, the overhead is negligible.
+ * Runs `work`, such as an object store call or a merge stage, inside a new span. If `work` fails,
+ * the error is recorded on the span and rethrown. The overhead is negligible when no tracing SDK is
+ * loaded.
  */
 export function withSpan<T>(
   name: string,
@@ -31,8 +32,8 @@ export interface RequestOrigin {
 }
 
 /**
- * Like {@link withSpan}, for a received request. The span joins the trace named in the caller's
- * headers, if any.
+ * Like {@link withSpan}, but for an incoming request. If the request headers identify a trace, the
+ * span joins that trace.
  */
 export function withRequestSpan<T>(
   name: string,
@@ -44,15 +45,23 @@ export function withRequestSpan<T>(
   return tracer.startActiveSpan(name, options, parentOf(header), (span) => settle(span, work));
 }
 
-/** Span of a request that is ended explicitly. */
+/** The span of an incoming request. The caller must end the span explicitly. */
 export interface RequestSpan {
-  /** Calls `work` with this span as the active one, also for everything that `work` starts. */
+  /**
+   * Calls `work` with this span active. The span also stays active in any asynchronous operations
+   * that `work` starts.
+   */
   run(work: () => void): void;
-  /** @param status - HTTP status; 5xx marks the span as failed. */
+  /**
+   * Ends the span and records the response's HTTP status. A 5xx status marks the span as failed.
+   */
   end(status: number): void;
 }
 
-/** Like {@link withRequestSpan}, for code that cannot wrap the whole request in one function. */
+/**
+ * Starts a span for an incoming request. Use this instead of {@link withRequestSpan} when the whole
+ * request cannot be wrapped in one function.
+ */
 export function startRequestSpan(name: string, { header, attributes }: RequestOrigin): RequestSpan {
   const parent = parentOf(header);
   const options = { kind: SpanKind.SERVER, attributes };
@@ -67,7 +76,10 @@ export function startRequestSpan(name: string, { header, attributes }: RequestOr
   };
 }
 
-/** Returns the headers that pass the current trace on to another process; empty outside a trace. */
+/**
+ * Returns the headers that propagate the current trace to another process. The result is empty if
+ * no trace is active.
+ */
 export function traceHeaders(): Record<string, string> {
   const headers: Record<string, string> = {};
   propagation.inject(context.active(), headers);
@@ -93,7 +105,7 @@ async function settle<T>(span: Span, work: (span: Span) => Promise<T>): Promise<
   }
 }
 
-/** Returns the id of the current trace, 32 hex digits. */
+/** Returns the ID of the current trace as 32 hex digits, or undefined if no trace is active. */
 export function activeTraceId(): string | undefined {
   const context = trace.getActiveSpan()?.spanContext();
   return context && isSpanContextValid(context) ? context.traceId : undefined;

@@ -1,13 +1,13 @@
 import type { BoundedLabel } from "./bounded-label.ts";
 
-/** Methods of all metric types that take labels. */
+/** The methods of counters, gauges and histograms that take labels as their first argument. */
 const METHODS = ["inc", "dec", "set", "observe", "remove"] as const;
 
 type Call = (labels: Readonly<Record<string, string>>, ...rest: readonly unknown[]) => unknown;
 
 /**
- * Changes the methods of `metric` so that the values of its label `tenant` are limited by
- * `tenants`.
+ * Patches the methods of `metric` to pass the `tenant` label through `tenants`, which caps the
+ * number of distinct values.
  */
 export function boundTenants<M extends object>(metric: M, tenants: BoundedLabel): M {
   const own = metric as Partial<Record<(typeof METHODS)[number], Call>>;

@@ -1,6 +1,6 @@
 /**
- * Tracing settings from the standard `OTEL_…` variables, except those about the collector, which
- * the exporter itself reads.
+ * The tracing settings read from the standard `OTEL_…` environment variables. Settings for reaching
+ * the collector are not included, because the exporter reads them itself.
  */
 export interface TracingPlan {
   readonly sampler: SamplerPlan;
@@ -9,9 +9,11 @@ export interface TracingPlan {
 }
 
 export interface SamplerPlan {
-  /** Fraction of new traces to keep, 0 to 1. */
+  /** The fraction of new traces to sample, from 0 to 1. */
   readonly ratio: number;
-  /** Whether to follow the caller's decision for traces that started in another process. */
+  /**
+   * Whether to follow the caller's sampling decision for traces that started in another process.
+   */
   readonly followsParent: boolean;
 }
 
@@ -20,10 +22,10 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 const DEFAULT_SAMPLER = "parentbased_always_on";
 
 /**
- * Reads the environment variables of the OpenTelemetry specification.
+ * Reads the tracing settings from the standard OpenTelemetry environment variables.
  *
- * @returns undefined if no variable names a destination for spans; no spans are created in that
- * case.
+ * @returns undefined if the SDK is disabled or no destination for spans is configured. No spans are
+ *   created in that case.
  */
 export function planTracing(env: Environment): TracingPlan | undefined {
   const warnings: string[] = [];
@@ -35,7 +37,10 @@ export function planTracing(env: Environment): TracingPlan | undefined {
   return { sampler: planSampler(env, warnings), warnings };
 }
 
-/** OTLP is the only supported exporter; any other counts as none. */
+/**
+ * Returns whether the environment configures a destination for spans. We only support OTLP, so any
+ * other exporter is ignored.
+ */
 function namesDestination(env: Environment): boolean {
   const exporter = env["OTEL_TRACES_EXPORTER"] ?? "";
   if (exporter !== "") return exporter.split(",").some((name) => name.trim() === "otlp");

@@ -15,14 +15,16 @@ import type { SamplerPlan, TracingPlan } from "./tracing-plan.ts";
 
 export interface TracingDeps {
   readonly logger: Logger;
-  /** Name of this process in traces, unless `OTEL_SERVICE_NAME` sets another. */
+  /**
+   * The service name under which this process appears in traces. `OTEL_SERVICE_NAME` overrides it.
+   */
   readonly serviceName: string;
   readonly serviceVersion: string;
 }
 
 /**
- * Installs the OpenTelemetry SDK for the whole process. `startTracing` loads this file only if
- * spans are to be sent.
+ * Installs the OpenTelemetry SDK for the whole process. `startTracing` imports this module lazily,
+ * so it is only loaded when tracing is enabled.
  */
 export function installTracing(plan: TracingPlan, deps: TracingDeps): AsyncDisposable {
   logProblems(deps);
@@ -39,8 +41,8 @@ export function installTracing(plan: TracingPlan, deps: TracingDeps): AsyncDispo
 }
 
 /**
- * Sends the remaining spans. If the collector does not answer, this takes until the exporter's
- * timeout, 10 s by default.
+ * Turns tracing off and flushes any buffered spans. If the collector does not respond, this waits
+ * for the exporter's timeout, which is 10 seconds by default.
  */
 async function uninstall(provider: TracerProvider, { logger }: TracingDeps): Promise<void> {
   trace.disable();
@@ -59,7 +61,7 @@ function samplerOf({ ratio, followsParent }: SamplerPlan): Sampler {
   return followsParent ? new ParentBasedSampler({ root }) : root;
 }
 
-/** Forwards warnings and errors of the SDK to `logger`. */
+/** Forwards the SDK's own warnings and errors to `logger`. */
 function logProblems({ logger }: TracingDeps): void {
   const warn = (problem: string): void => logger.warn("tracing", { problem });
   const ignore = (): void => undefined;

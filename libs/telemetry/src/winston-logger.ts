@@ -12,20 +12,21 @@ const LINE = Symbol.for("message");
 
 /** Destination of log lines, such as `process.stderr`. */
 export interface LogSink {
-  /** @param text - one or more complete lines. */
+  /** Writes `text`, which consists of one or more complete lines. */
   write(text: string): unknown;
 }
 
 export interface RootLogger extends Logger {
-  /** Writes buffered lines. Call it last when the process ends. */
+  /** Writes out any buffered lines. Call this just before the process exits. */
   flush(): void;
 }
 
 /**
- * Creates the logger of a process: winston with one format and one transport.
+ * Creates the root logger of a process, backed by winston.
  *
- * Lines are buffered and written once per event loop turn, or every 64 lines. An `error` is written
- * immediately, together with all lines before it, so that it is not lost if the process dies.
+ * Lines are buffered and flushed once per turn of the event loop, or sooner if 64 lines accumulate.
+ * Logging at the `error` level flushes immediately, so that the error is not lost if the process
+ * dies.
  */
 export function createLogger(
   settings: { readonly level: LogLevel; readonly format: LogFormat },

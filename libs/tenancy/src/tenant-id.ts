@@ -1,23 +1,23 @@
 import { shorten, UnauthenticatedError } from "@hearth/errors";
 
-/** Header, or gRPC metadata key, with the tenants of a request. */
+/** The name of the HTTP header (or gRPC metadata key) that carries a request's tenant IDs. */
 export const TENANT_HEADER = "x-scope-orgid";
 
-/** The owner of all data while multi-tenancy is disabled. */
+/** The tenant that owns all data when multi-tenancy is disabled. */
 export const DEFAULT_TENANT = "anonymous";
 
 const MAX_TENANT_ID_BYTES = 150;
 const UNSUPPORTED_CHARACTER = /[^A-Za-z0-9!_.*'()-]/u;
 
 /**
- * The error for a request without a tenant. It begins like the original's, since clients may check
- * for it.
+ * Creates the error for a request that names no tenant. The message starts with the same words as
+ * Pyroscope's, because clients may match on them.
  */
 export function noTenant(): UnauthenticatedError {
   return new UnauthenticatedError("no org id: set the header X-Scope-OrgID to the tenant");
 }
 
-/** The error for a write with several tenants. */
+/** Creates the error for a write request that names more than one tenant. */
 export function severalTenants(): UnauthenticatedError {
   return new UnauthenticatedError(
     "multiple org IDs present: set the header X-Scope-OrgID to a single tenant for writes",
@@ -25,11 +25,11 @@ export function severalTenants(): UnauthenticatedError {
 }
 
 /**
- * Parses the tenants of a read: the distinct parts of `a|b`, sorted. Anything after the first `:`
- * of a part is metadata and is ignored.
+ * Parses the tenant header of a read request, such as `a|b`, and returns the distinct tenant IDs in
+ * sorted order. An ID may be followed by `:` and metadata, which is ignored.
  *
- * @param header - value of {@link TENANT_HEADER}, absent if it was not sent.
- * @throws {UnauthenticatedError} if there is no tenant, or an invalid one.
+ * @param header - the value of {@link TENANT_HEADER}, if the request has that header.
+ * @throws {UnauthenticatedError} if the header names no tenant or contains an invalid ID.
  */
 export function parseTenants(header: string | null | undefined): readonly string[] {
   if (!header) throw noTenant();
@@ -39,9 +39,11 @@ export function parseTenants(header: string | null | undefined): readonly string
 }
 
 /**
- * Parses the single tenant of a write. `a|a` counts as one.
+ * Parses the tenant header of a write request, which must name exactly one tenant. Repeating the
+ * same ID, as in `a|a`, is allowed.
  *
- * @throws {UnauthenticatedError} like {@link parseTenants}, and if there are several tenants.
+ * @throws {UnauthenticatedError} if {@link parseTenants} rejects the header, or if the header names
+ *   several tenants.
  */
 export function parseTenant(header: string | null | undefined): string {
   const [tenant = "", ...others] = parseTenants(header);
@@ -50,9 +52,10 @@ export function parseTenant(header: string | null | undefined): string {
 }
 
 /**
- * Validates a tenant id, which becomes part of object keys and metrics.
+ * Checks that a tenant ID is safe to use in object keys and metrics.
  *
- * @throws {UnauthenticatedError} for the first violated rule.
+ * @throws {UnauthenticatedError} if the ID is invalid. The message describes the first problem
+ *   found.
  */
 export function checkTenantId(id: string): void {
   if (id === "") throw noTenant();

@@ -6,20 +6,23 @@ import { DEFAULT_TENANT, parseTenant, parseTenants } from "./tenant-id.ts";
  */
 export interface TenantResolver {
   /**
-   * @param header - value of `X-Scope-OrgID`.
-   * @throws {UnauthenticatedError} if it does not name exactly one valid tenant.
+   * Returns the tenant of a write request.
+   *
+   * @param header - the value of the `X-Scope-OrgID` header.
+   * @throws {UnauthenticatedError} if the header does not name exactly one valid tenant.
    */
   forWrite(header: string | null | undefined): string;
   /**
-   * @returns at least one tenant, sorted.
-   * @throws {UnauthenticatedError} if there is none, or an invalid one.
+   * Returns the tenants of a read request as a sorted, non-empty list.
+   *
+   * @throws {UnauthenticatedError} if the header names no tenant or contains an invalid ID.
    */
   forRead(header: string | null | undefined): readonly string[];
 }
 
 /**
- * If multi-tenancy is disabled, the header is ignored and all data belongs to {@link
- * DEFAULT_TENANT}.
+ * Creates a tenant resolver. If multi-tenancy is disabled, the resolver ignores the header and
+ * attributes every request to {@link DEFAULT_TENANT}.
  */
 export function tenantResolver(options: { multitenancyEnabled: boolean }): TenantResolver {
   if (options.multitenancyEnabled) return { forWrite: parseTenant, forRead: parseTenants };

@@ -21,11 +21,12 @@ export type QueryLimits = Pick<
 >;
 
 /**
- * Combines the limits of a query that covers several tenants. For numbers, the strictest limit
- * applies, except for `symbolizerMaxUnresolvedLocations`, where the largest does. Options that cost
- * something or reveal more are only enabled if all tenants have them.
+ * Computes the effective limits for a query that covers several tenants. Each numeric limit takes
+ * the strictest value among the tenants, except for `symbolizerMaxUnresolvedLocations`, which takes
+ * the largest. Features that add cost or expose more data are enabled only if every tenant has them
+ * enabled.
  *
- * @param tenants - limits of at least one tenant, in sorted order of the tenants.
+ * @param tenants - the limits of each tenant, ordered by tenant ID. The list must not be empty.
  */
 export function combineQueryLimits(tenants: readonly QueryLimits[]): QueryLimits {
   const [first] = tenants;
@@ -38,7 +39,8 @@ export function combineQueryLimits(tenants: readonly QueryLimits[]): QueryLimits
     maxFlamegraphNodesOnSelectMergeProfile: tenants.some(
       (limits) => limits.maxFlamegraphNodesOnSelectMergeProfile,
     ),
-    // For this limit, 0 means "none", not "no limit".
+    // Take the plain minimum here, because 0 means that no async queries are allowed, rather than
+    // "unlimited".
     maxAsyncQueryConcurrency: Math.min(...tenants.map((limits) => limits.maxAsyncQueryConcurrency)),
     querySanitizeOnMerge: first.querySanitizeOnMerge,
     queryTreeEnabled: tenants.some((limits) => limits.queryTreeEnabled),
@@ -53,13 +55,13 @@ export function combineQueryLimits(tenants: readonly QueryLimits[]): QueryLimits
   };
 }
 
-/** Returns the smallest limit. 0 means "no limit", so any other limit takes precedence. */
+/** Returns the smallest of the limits, treating 0 as unlimited. */
 function smallestPositive(values: readonly number[]): number {
   const positive = values.filter((value) => value > 0);
   return positive.length === 0 ? 0 : Math.min(...positive);
 }
 
-/** Returns the largest limit. 0 means "no limit", so it takes precedence. */
+/** Returns the largest of the limits, treating 0 as unlimited. */
 function largestOrUnlimited(values: readonly number[]): number {
   return values.includes(0) ? 0 : Math.max(...values);
 }

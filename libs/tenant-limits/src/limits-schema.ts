@@ -10,7 +10,10 @@ import {
   type SamplingRules,
 } from "./structured-limits.ts";
 
-/** The limits of one tenant. Fields ending in `Mb` count MiB, like the original's settings. */
+/**
+ * The limits that apply to one tenant. As in Pyroscope's settings, fields whose names end in `Mb`
+ * are measured in MiB.
+ */
 export type TenantLimits = SettingsOf<typeof limitsSettings>;
 
 const ingestion = {
@@ -419,8 +422,8 @@ const querying = {
 };
 
 /**
- * All limits of a tenant. The settings of the process are the defaults; overrides can change them
- * per tenant.
+ * The definitions of all per-tenant limits. The values configured for the process act as defaults,
+ * which an overrides file can change for individual tenants.
  */
 export const limitsSettings = defineSettings("Limits", {
   ...ingestion,

@@ -3,19 +3,19 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { isScalar } from "yaml";
 import { limitsSettings, type TenantLimits } from "./limits-schema.ts";
 
-/** Limits that differ from the defaults, by tenant. */
+/** Maps each tenant ID to the limits that are overridden for that tenant. */
 export type Overrides = ReadonlyMap<string, Partial<TenantLimits>>;
 
-/** An invalid overrides file. The message lists every problem. */
+/** Thrown when an overrides file is invalid. The message lists every problem found. */
 export class OverridesError extends InvalidArgumentError {}
 
 const catalog = buildCatalog({ limits: limitsSettings });
 
 /**
- * Parses `overrides: { <tenant>: { <limits key>: value } }`. Keys of the original that have no
- * meaning here are ignored.
+ * Parses an overrides file of the form `overrides: { <tenant>: { <limit>: value } }`. Pyroscope
+ * settings that do not apply to Hearth are accepted and ignored.
  *
- * @throws {OverridesError} if the file is invalid or has other unknown keys.
+ * @throws {OverridesError} if the file is invalid or contains an unknown key.
  */
 export function parseOverrides(fileName: string, text: string): Overrides {
   const file = new YamlFile(fileName, text);
@@ -49,7 +49,10 @@ export function mergeOverrides(files: readonly Overrides[]): Overrides {
   return merged;
 }
 
-/** Adds the tenant to new problems, since line numbers alone do not show whose limits are wrong. */
+/**
+ * Appends the tenant's name to each problem from index `first` onward, because a line number alone
+ * does not tell the reader which tenant's limits are wrong.
+ */
 function nameTenant(problems: string[], first: number, tenant: string): void {
   for (let index = first; index < problems.length; index++) problems[index] += ` (tenant ${tenant})`;
 }

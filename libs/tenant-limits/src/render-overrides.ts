@@ -3,8 +3,8 @@ import { stringify } from "yaml";
 import { limitsSettings, type TenantLimits } from "./limits-schema.ts";
 
 /**
- * Formats the limits of all tenants with overrides as YAML, for `/runtime_config`. With `diff`,
- * only values that differ from the built-in defaults are included.
+ * Renders the YAML for `/runtime_config`, which shows the limits of every tenant that has
+ * overrides. In `diff` mode, it includes only the values that differ from the built-in defaults.
  */
 export function renderOverrides(
   overridden: ReadonlyMap<string, TenantLimits>,

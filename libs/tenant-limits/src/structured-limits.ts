@@ -4,8 +4,9 @@ import { parseLabelTemplate, parseSelector } from "@hearth/labels";
 import { z } from "zod";
 
 /**
- * Limits that consist of more than one value. They are written in YAML, even in a flag, and keep
- * the same spelling in the code. Relabeling rules look as in the documentation of Prometheus.
+ * Schemas for limits that are lists or objects rather than single values. Users write these limits
+ * in YAML, even in command-line flags, and the code keeps the YAML field names. Relabeling rules
+ * follow the format documented by Prometheus.
  */
 
 const relabelAction = z.enum([
@@ -25,7 +26,7 @@ const relabelAction = z.enum([
 const relabelRule = z.strictObject({
   source_labels: z.array(z.string()).default([]),
   separator: z.string().default(";"),
-  /** RE2, anchored at both ends. */
+  /** A regular expression in RE2 syntax, which must match the whole value. */
   regex: z.string().default("(.*)"),
   modulus: z.int().min(0).default(0),
   target_label: z.string().default(""),
@@ -55,10 +56,13 @@ const ingestionLimit = z
   .strictObject({
     period_type: z.enum(["hour", "day", "month"]),
     period_limit_mb: z.number().min(0),
-    /** End of the period, in Unix seconds. */
+    /** The time at which the current quota period ends, in Unix seconds. */
     limit_reset_time: z.int().min(0).default(0),
     limit_reached: z.boolean().default(false),
-    /** Requests that are still accepted after the limit has been reached, per period. */
+    /**
+     * Lets some requests through even after the quota has been reached: up to `num_requests` in
+     * each `period`.
+     */
     sampling: z
       .strictObject({ num_requests: z.int().min(0), period: duration })
       .default({ num_requests: 0, period: "0s" }),
@@ -75,8 +79,8 @@ const ingestionLimit = z
   .nullable();
 
 /**
- * A quota whose usage is measured by an external system, which sets `limit_reached`. This process
- * only refuses requests accordingly.
+ * An ingestion quota. Hearth does not measure the usage itself. An external system sets
+ * `limit_reached` when the quota is used up, and Hearth then refuses requests.
  */
 export type IngestionLimit = NonNullable<z.infer<typeof ingestionLimit>>;
 export { ingestionLimit };
@@ -87,13 +91,16 @@ const sampling = z
   })
   .nullable();
 
-/** The share of profiles to keep, by usage group. */
+/** The fraction of profiles to keep for each usage group. */
 export type SamplingRules = NonNullable<z.infer<typeof sampling>>;
 export { sampling };
 
 const MAX_USAGE_GROUPS = 50;
 
-/** Label selectors of usage groups, by name. Names may be templates. */
+/**
+ * The schema for usage groups, which maps each group's name to its label selector. A name may
+ * contain placeholders such as `${labels.x}`.
+ */
 export const usageGroups = z
   .record(z.string().min(1), z.string())
   .superRefine((groups, context) => {

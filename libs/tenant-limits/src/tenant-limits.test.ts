@@ -9,14 +9,17 @@ import { RuntimeLimits } from "./tenant-limits.ts";
 
 const defaults = { ...defaultsOf(limitsSettings), ingestionRateMb: 10 };
 
-/** Limits from files that tests can change, with a clock on which every sleep ends at once. */
+/**
+ * Sets up `RuntimeLimits` with in-memory override files that a test can edit, and a fake clock
+ * whose `sleep` returns immediately.
+ */
 class Fixture {
   readonly files: Record<string, string>;
   readonly sleptMs: number[] = [];
   readonly events: LogEvent[];
   readonly registry = new MetricRegistry();
   readonly limits: RuntimeLimits;
-  /** Called instead of sleeping. */
+  /** A hook that runs whenever the code under test calls `sleep`. */
   onSleep: () => void = () => undefined;
 
   constructor(files: Record<string, string>) {

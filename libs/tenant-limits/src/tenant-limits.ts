@@ -6,12 +6,15 @@ import type { TenantLimits } from "./limits-schema.ts";
 import { mergeOverrides, OverridesError, parseOverrides, type Overrides } from "./overrides-file.ts";
 import type { RuntimeConfigSettings } from "./runtime-config-settings.ts";
 
-/** Provides the limits of a tenant. Call it for each request, since limits change at run time. */
+/**
+ * Provides each tenant's limits. Look the limits up for every request instead of caching them,
+ * because they can change at run time.
+ */
 export interface LimitsSource {
   limitsFor(tenant: string): TenantLimits;
 }
 
-/** Returns the same limits for every tenant. */
+/** Returns a source that gives every tenant the same limits. */
 export function fixedLimits(limits: TenantLimits): LimitsSource {
   return { limitsFor: () => limits };
 }
@@ -32,8 +35,9 @@ export interface RuntimeLimitsDeps {
 }
 
 /**
- * The limits of the process, combined with the overrides of each tenant. Override files are
- * reloaded periodically; an invalid file changes nothing.
+ * Provides each tenant's limits by applying its overrides on top of the process-wide defaults. The
+ * override files are reloaded periodically. If a file is invalid, the previous overrides stay in
+ * effect.
  */
 export class RuntimeLimits implements LimitsSource {
   readonly #defaults: TenantLimits;
@@ -62,7 +66,7 @@ export class RuntimeLimits implements LimitsSource {
     return this.#byTenant.get(tenant) ?? this.#defaults;
   }
 
-  /** The limits of the tenants that have overrides. */
+  /** The effective limits of each tenant that has overrides. */
   get overridden(): ReadonlyMap<string, TenantLimits> {
     return this.#byTenant;
   }
@@ -70,8 +74,8 @@ export class RuntimeLimits implements LimitsSource {
   /**
    * Loads the overrides for the first time.
    *
-   * @throws {OverridesError} if a file is missing or invalid: a process must not start without its
-   * overrides.
+   * @throws {OverridesError} if a file is missing or invalid, because the process must not start
+   *   without its overrides.
    */
   async start(): Promise<void> {
     this.#apply(await this.#read());
@@ -112,8 +116,9 @@ export class RuntimeLimits implements LimitsSource {
     } catch (error) {
       throw new OverridesError(fileProblem("-runtime-config.file", path, error), { cause: error });
     }
-    // Many tools truncate a file before writing it. Applying an empty file could shorten the
-    // retention of tenants and delete their data.
+    // Reject a file that has suddenly become empty. Many tools truncate a file before rewriting it,
+    // so we may have caught it mid-write. Dropping the overrides could shorten a tenant's retention
+    // and cause its data to be deleted.
     if (isBlank(text) && this.#filled.has(path))
       throw new OverridesError(
         `-runtime-config.file has become empty: "${path}"; to remove all overrides, write "overrides: {}"`,

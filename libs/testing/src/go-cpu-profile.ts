@@ -20,9 +20,9 @@ const packages = [
 ];
 
 /**
- * Builds a CPU profile like those of Go programs: two sample types, stacks of 8 to 40 frames with
- * common roots, and names and files of typical lengths. 540 samples have about 1,830 locations and
- * 110 KB.
+ * Builds a CPU profile that resembles one from a real Go program. It has two sample types, stacks
+ * of 8 to 40 frames that share their roots, and function and file names of typical lengths. For
+ * example, a profile with 540 samples has about 1,830 locations and is about 110 KB in size.
  */
 export function goCpuProfile({
   samples,
@@ -49,7 +49,10 @@ function sampleOf(stack: readonly FrameSketch[], random: Random): SampleSketch {
   return { stack, values: [count, count * PERIOD_NANOS] };
 }
 
-/** Each stack branches off an earlier one near its leaf and continues with new frames. */
+/**
+ * Generates `count` stacks. Each new stack branches off near the leaf of a randomly chosen earlier
+ * stack, and then adds frames of its own.
+ */
 function growStacks(random: Random, count: number): FrameSketch[][] {
   const stacks: FrameSketch[][] = [];
   let frameCount = 0;
@@ -65,7 +68,10 @@ function growStacks(random: Random, count: number): FrameSketch[][] {
   return stacks;
 }
 
-/** Two thirds of the locations share their function with another location. */
+/**
+ * Creates the frame for location `index`. Every third location introduces a new function, and the
+ * rest reuse an earlier function.
+ */
 function frame(random: Random, index: number): FrameSketch {
   const number = 3 * Math.floor((index % 3 === 0 ? index : below(random, index)) / 3);
   const pack = packages[number % packages.length]!;

@@ -5,7 +5,10 @@ interface Sleeper {
   readonly wake: () => void;
 }
 
-/** A clock that only advances on request, and wakes sleepers in order. */
+/**
+ * A fake clock that moves only when the test calls `advance`. Pending sleeps finish in the order of
+ * their deadlines.
+ */
 export class ManualClock implements Clock {
   #elapsedMs = 0;
   readonly #startUnixMs = Date.UTC(2026, 0, 1);
@@ -46,8 +49,8 @@ export class ManualClock implements Clock {
   }
 
   /**
-   * Advances the clock by `ms`, wakes the sleepers that are due, and waits for their promise
-   * callbacks.
+   * Advances the clock by `ms`, resolving each sleep that becomes due and letting its promise
+   * callbacks run.
    */
   async advance(ms: number): Promise<void> {
     const untilMs = this.#elapsedMs + ms;

@@ -1,8 +1,8 @@
 import { ProtoWriter } from "./proto-writer.ts";
 
-/** A readable description of a profile. */
+/** A human-readable description of a test profile, which {@link buildPprof} encodes as pprof. */
 export interface PprofSketch {
-  /** `[type, unit]` of each value. */
+  /** The `[type, unit]` pair for each of a sample's values. */
   readonly sampleTypes: readonly (readonly [string, string])[];
   readonly samples: readonly SampleSketch[];
   readonly periodType?: readonly [string, string];
@@ -10,25 +10,31 @@ export interface PprofSketch {
   readonly timeNanos?: number | bigint;
   readonly durationNanos?: number | bigint;
   readonly defaultSampleType?: string;
-  /** Mapping of all locations. Profiles of interpreted languages have none. */
+  /**
+   * The mapping that all locations belong to. Omit it to mimic a profile from an interpreted
+   * language, which has no mappings.
+   */
   readonly mapping?: {
     readonly filename: string;
     readonly buildId?: string;
     readonly hasFunctions?: boolean;
   };
-  /** Strings to put at the beginning of the string table, after the empty one. */
+  /** Strings to put at the start of the string table, right after the empty string at index 0. */
   readonly strings?: readonly string[];
 }
 
 export interface SampleSketch {
-  /** Leaf first, as in pprof. */
+  /** The frames of the stack trace, leaf first as in pprof. */
   readonly stack: readonly FrameSketch[];
   readonly values: readonly (number | bigint)[];
   readonly labels?: Readonly<Record<string, string>>;
   readonly numberLabels?: Readonly<Record<string, number>>;
 }
 
-/** A function name, or a description of a location with one line. Equal frames share a location. */
+/**
+ * A stack frame, given either as a function name or as an object that describes a single-line
+ * location. Identical frames share one location in the encoded profile.
+ */
 export type FrameSketch =
   | string
   | { readonly name: string; readonly file?: string; readonly line?: number; readonly address?: number };
@@ -140,7 +146,9 @@ class PprofBuilder {
   }
 }
 
-/** Returns the id of a key. New keys get the id that `add` returns. */
+/**
+ * Returns the ID stored for `key`. If the key is new, calls `add` to allocate an ID and stores it.
+ */
 function idOf(ids: Map<string, number>, key: string, add: () => number): number {
   const known = ids.get(key);
   if (known !== undefined) return known;

@@ -3,7 +3,7 @@ import { exactColumnFromBigInts, exactToBigInt } from "@hearth/exact-integers";
 import type { ProfileColumns } from "@hearth/profile";
 import { PairInterner, stringAt, StringInterner, type Symbols } from "@hearth/symbols";
 
-/** A readable description of a row of profile columns. */
+/** A human-readable description of one row, used as input to {@link buildProfileColumns}. */
 export interface RowSketch {
   readonly labels: Readonly<Record<string, string>>;
   readonly timeMs: number;
@@ -14,8 +14,8 @@ export interface RowSketch {
 }
 
 /**
- * Function names, root first, joined with ";". `outer+inlined` is an inlined call, `0x…` a frame
- * without symbols.
+ * A sample in a test row. `stack` lists the function names, root first and separated by `;`. Write
+ * `outer+inlined` for an inlined call, and an address such as `0x1f` for a frame without symbols.
  */
 export type SampleOfRow = readonly [stack: string, value: bigint, spanId?: number];
 
@@ -62,7 +62,10 @@ export function buildProfileColumns(rows: readonly RowSketch[]): ProfileColumns 
   };
 }
 
-/** Returns the rows of profile columns, in order: the inverse of {@link buildProfileColumns}. */
+/**
+ * Converts profile columns back into a list of readable rows. This is the inverse of {@link
+ * buildProfileColumns}.
+ */
 export function sketchRows({ series, rows, samples, symbols }: ProfileColumns): RowSketch[] {
   return Array.from({ length: rows.count }, (_, row) => ({
     labels: Object.fromEntries(series[rows.series[row]!]!.labels.map(({ name, value }) => [name, value])),
@@ -82,7 +85,7 @@ export function sketchRows({ series, rows, samples, symbols }: ProfileColumns): 
   }));
 }
 
-/** Formats a stack trace like {@link SampleOfRow}. */
+/** Formats a stack trace in the notation used by {@link SampleOfRow}. */
 export function stackOf(symbols: Symbols, stacktrace: number): string {
   const frames: string[] = [];
   for (let at = stacktrace; at !== 0; at = symbols.stacktraces.parent[at]!) {
@@ -100,8 +103,8 @@ function frameOf({ locations, lines, functions, strings }: Symbols, location: nu
 }
 
 /**
- * Builds symbols for stacks in the format of {@link SampleOfRow}, with a location per distinct
- * frame, and a single mapping.
+ * Builds the symbol tables for stacks written in the notation of {@link SampleOfRow}. Each distinct
+ * frame gets its own location, and all locations share one mapping.
  */
 export function buildSymbols(stacks: readonly string[]): { symbols: Symbols; stacktraces: number[] } {
   const frames = [...new Set(stacks.flatMap(framesOf))];
@@ -149,7 +152,10 @@ export function buildSymbols(stacks: readonly string[]): { symbols: Symbols; sta
   };
 }
 
-/** Any hash works, as long as equal labels have equal fingerprints. */
+/**
+ * Returns a stand-in fingerprint. Tests only need equal labels to have equal fingerprints, so any
+ * hash will do.
+ */
 function fingerprintOf(key: string): bigint {
   return BigInt(crc32(key));
 }

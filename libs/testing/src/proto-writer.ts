@@ -1,8 +1,14 @@
-/** Writes protobuf messages, valid or not, independently of the code under test. */
+/**
+ * A minimal protobuf encoder for tests. It is independent of the code under test, and can also
+ * produce malformed messages.
+ */
 export class ProtoWriter {
   #bytes: number[] = [];
 
-  /** Writes a number of up to 64 bits. Negative numbers take ten bytes, like `int64`. */
+  /**
+   * Writes a varint of up to 64 bits. Negative numbers take ten bytes, as they do in an `int64`
+   * field.
+   */
   varint(value: number | bigint): this {
     let rest = BigInt.asUintN(64, BigInt(value));
     while (rest >= 0x80n) {
@@ -17,7 +23,7 @@ export class ProtoWriter {
     return this.varint(field * 8).varint(value);
   }
 
-  /** Writes a number unless it is 0, like proto3. */
+  /** Writes a numeric field, but omits it if the value is 0, as proto3 does. */
   nonZero(field: number, value: number | bigint): this {
     return BigInt(value) === 0n ? this : this.number(field, value);
   }

@@ -1,22 +1,25 @@
 import { type ExactColumn, type ExactSums, exactToBigInt, WORD } from "@hearth/exact-integers";
 
-/** The bars of a flame graph, row by row, in typed arrays. */
+/** The bars of a flame graph, stored row by row in typed arrays. */
 export interface BarRows {
-  /** Function names in UTF-8. Name 0 is `total`. */
+  /** The function names, encoded as UTF-8. Index 0 holds the name of the root bar, `total`. */
   readonly names: readonly Uint8Array[];
   /**
-   * Index in `values` at which each row starts, followed by the end of the last row. Row 0 has a
-   * single bar for everything.
+   * The index in `values` at which each row starts. One extra entry marks the end of the last row.
+   * Row 0 contains only the root bar, which spans the whole graph.
    */
   readonly rowStarts: Uint32Array;
   /**
-   * A fixed number of values for each bar, from left to right. {@link FlameGraph} and {@link
-   * DiffFlameGraph} define them.
+   * The values of all bars, from left to right within each row. Every bar has the same number of
+   * values, whose meaning is defined by {@link FlameGraph} and {@link DiffFlameGraph}.
    */
   readonly values: ExactColumn;
 }
 
-/** Position, total width and own width of each bar. */
+/**
+ * The horizontal geometry of each bar: its start position, its total width, and the width of its
+ * self value.
+ */
 export interface Extents {
   readonly x: ExactSums;
   readonly total: ExactColumn;
@@ -28,23 +31,27 @@ export function addFrom(sums: ExactSums, to: number, column: ExactColumn, from: 
   sums.add(to, column.low[from]!, column.high?.[from]);
 }
 
-/** Places `bar` directly after `before`. */
+/** Positions `bar` immediately to the right of its sibling `before`. */
 export function placeAfter({ x, total }: Extents, bar: number, before: number): void {
   addFrom(x, bar, x, before);
   addFrom(x, bar, total, before);
 }
 
-/** Places `bar` above `below`, starting where the self value of `below` ends. */
+/**
+ * Positions `bar` as the first child of the bar `below`. The child is offset from its parent's left
+ * edge by the parent's self value.
+ */
 export function placeAbove({ x, self }: Extents, bar: number, below: number): void {
   addFrom(x, bar, x, below);
   addFrom(x, bar, self, below);
 }
 
 /**
- * Adds the distance between two bars of a row to `values[to]`: from the end of `before` to the
- * start of `bar`.
+ * Computes the gap between the end of the previous bar and the start of `bar`, and adds it to
+ * `values[to]`.
  *
- * @param before - the previous bar, or `bar` itself if it is the first of its row.
+ * @param before - the previous bar in the row. For the first bar in a row, pass `bar` itself, and
+ *   the gap is measured from the left edge of the graph.
  */
 export function addDistance(
   values: ExactSums,
@@ -55,7 +62,7 @@ export function addDistance(
 ): void {
   if (bar === before) return addFrom(values, to, x, bar);
   const high = highOf(x, bar) - highOf(x, before) - highOf(total, before);
-  // Exact, since the result is between -2^53 and 2^52.
+  // This subtraction loses no precision, because the result always lies between -2^53 and 2^52.
   const low = x.low[bar]! - x.low[before]! - total.low[before]!;
   const borrowed = low < 0 ? Math.ceil(-low / WORD) : 0;
   values.add(to, low + borrowed * WORD, high - borrowed);
@@ -65,7 +72,7 @@ function highOf({ high }: ExactColumn, index: number): number {
   return high ? high[index]! : 0;
 }
 
-/** Returns the largest of the first `count` values; 0 if there are none. */
+/** Returns the largest of the first `count` values, or 0 if `count` is 0. */
 export function largest(column: ExactColumn, count: number): bigint {
   const { low, high } = column;
   if (count === 0) return 0n;

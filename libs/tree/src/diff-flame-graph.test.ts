@@ -76,9 +76,11 @@ describe("diffFlameGraph", () => {
 });
 
 /**
- * Lists the bars of one side that have a width, with absolute positions.
+ * Lists the bars of a flame graph, or of one side of a diff, with their absolute positions. Bars of
+ * zero width are skipped.
  *
- * @param first - index of the side's first value in each group of `size` values.
+ * @param first - the offset at which the chosen side's values start within each bar.
+ * @param size - the number of values per bar.
  */
 function bars(graph: Pick<Plain<DiffFlameGraph>, "names" | "levels">, first: number, size: 4 | 7): string[] {
   return graph.levels.flatMap((values, level) => {

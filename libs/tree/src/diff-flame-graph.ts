@@ -8,12 +8,12 @@ import { TreeBuilder, type TreeNodes } from "./tree-builder.ts";
 import { FOLDED, treeTotals, type Tree } from "./tree.ts";
 
 /**
- * A comparison of two call trees, as rows of bars with seven values each: distance, total and self
- * of the left tree, the same for the right tree, and the index of the name. The distance is
- * measured from the end of the previous bar in the row, separately for each tree.
+ * A flame graph that compares two call trees. Each bar has seven values: its distance, total and
+ * self value in the left tree, the same three values for the right tree, and the index of its name.
+ * The distance is the gap to the previous bar in the row, and is measured separately for each tree.
  */
 export interface DiffFlameGraph extends BarRows {
-  /** Sum of both trees. */
+  /** The combined total of both trees. */
   readonly total: bigint;
   /** Largest self value in either tree. */
   readonly maxSelf: bigint;
@@ -23,7 +23,10 @@ export interface DiffFlameGraph extends BarRows {
 
 const VALUES = 7;
 
-/** Two trees with common node numbers. */
+/**
+ * Two trees mapped onto one shared set of nodes, so that a node index refers to the same call path
+ * in both.
+ */
 interface AlignedTrees {
   readonly nodes: TreeNodes;
   readonly families: SortedChildren;
@@ -37,13 +40,14 @@ interface Side {
 }
 
 /**
- * Draws two trees for comparison. A node that exists in only one tree has no width in the other.
+ * Builds a flame graph that compares two trees. A node that exists in only one tree has zero width
+ * in the other.
  *
- * Keeps the `maxNodes` largest nodes, including the root, plus any that tie with the smallest of
- * them. Nodes are ranked by the larger of their two totals. The other children of each node are
- * folded into one bar.
+ * Nodes are ranked by their left or right total, whichever is larger. The top `maxNodes` nodes
+ * (counting the root) are kept, along with any that tie for last place. Under each kept node, the
+ * children that did not make the cut are folded into a single bar.
  *
- * @param maxNodes - below 1 keeps all nodes.
+ * @param maxNodes - the number of nodes to keep. A value below 1 keeps all nodes.
  */
 export function diffFlameGraph(left: Tree, right: Tree, maxNodes: number): DiffFlameGraph {
   const aligned = align(left, right);
@@ -64,9 +68,10 @@ function align(left: Tree, right: Tree): AlignedTrees {
 }
 
 /**
- * Moves the values of `tree` to the common nodes.
+ * Returns the self and total values of `tree`, indexed by the nodes that both sides of the diff
+ * share.
  *
- * @param own - common node of each node in `tree`.
+ * @param own - maps each node of `tree` to its index in `nodes`.
  */
 function sideOf(nodes: TreeNodes, tree: Tree, own: Uint32Array): Side {
   const self = new ExactSums(nodes.parent.length);
@@ -90,10 +95,13 @@ function diffThreshold({ nodes, left, right }: AlignedTrees, maxNodes: number): 
   return count <= maxNodes ? ZERO : kthLargest(larger, ranked.subarray(0, count), maxNodes);
 }
 
-/** Used instead of a node for a bar that stands for folded nodes. */
+/**
+ * The placeholder node index for an "other" bar, which represents folded nodes rather than one node
+ * of the tree.
+ */
 const NO_NODE = 0xffff_ffff;
 
-/** The bars of one tree. */
+/** The positions and widths of the bars on one side of the diff. */
 class SideBars implements Extents {
   readonly x: ExactSums;
   readonly total: ExactSums;
@@ -107,15 +115,15 @@ class SideBars implements Extents {
     this.self = new ExactSums(capacity);
   }
 
-  /** Sets the widths of a bar to those of a node. */
+  /** Copies a node's total and self value to its bar. */
   draw(bar: number, node: number): void {
     addFrom(this.total, bar, this.#side.total, node);
     addFrom(this.self, bar, this.#side.self, node);
   }
 
   /**
-   * Adds a node to the bar of folded nodes. Nothing is drawn above that bar, so its self value is
-   * its total.
+   * Folds a node into an "other" bar. That bar has no children, so the node's whole total counts
+   * toward the bar's self value.
    */
   fold(bar: number, node: number): void {
     addFrom(this.total, bar, this.#side.total, node);
@@ -133,7 +141,7 @@ class DiffDrawing {
   readonly #aligned: AlignedTrees;
   readonly #threshold: ExactValue;
   readonly #names: NameList;
-  /** Node of each bar, row by row. */
+  /** The node that each bar represents. Bars are numbered row by row. */
   readonly #node: Uint32Array;
   readonly #sides: readonly [left: SideBars, right: SideBars];
   #barCount = 0;
@@ -142,7 +150,7 @@ class DiffDrawing {
     this.#aligned = aligned;
     this.#threshold = threshold;
     this.#names = new NameList(aligned.nodes.names);
-    // At most one bar per node, and one for its folded children.
+    // Each node needs at most two bars: one for itself, and one for its folded children.
     const capacity = 2 * aligned.nodes.parent.length;
     this.#node = new Uint32Array(capacity);
     this.#sides = [new SideBars(aligned.left, capacity), new SideBars(aligned.right, capacity)];
@@ -191,7 +199,10 @@ class DiffDrawing {
     return values;
   }
 
-  /** Draws the bars above bar `below`: one for each child that is kept, then one for all others. */
+  /**
+   * Draws the children of the bar `below`. Each child that survives truncation gets its own bar,
+   * and the remaining children are folded into one final bar.
+   */
   #drawAbove(below: number): void {
     const node = this.#node[below]!;
     if (node === NO_NODE) return;
@@ -211,7 +222,7 @@ class DiffDrawing {
     this.#place(folded, firstAbove, below);
   }
 
-  /** Adds a bar for a node. @returns the index of the bar. */
+  /** Adds a bar for a node and returns the bar's index. */
   #draw(node: number): number {
     const bar = this.#barCount++;
     this.#node[bar] = node;

@@ -6,20 +6,20 @@ import { sortedChildren } from "./sorted-children.ts";
 import { treeTotals, type Tree } from "./tree.ts";
 
 /**
- * A call tree as rows of bars with four values each: distance from the end of the previous bar in
- * the row, total, self, and the index of the name.
+ * A call tree laid out as rows of bars. Each bar has four values: its distance from the end of the
+ * previous bar in the row, its total, its self value, and the index of its name.
  */
 export interface FlameGraph extends BarRows {
   readonly total: bigint;
-  /** Largest self value of a node. */
+  /** The largest self value of any node. */
   readonly maxSelf: bigint;
 }
 
 const VALUES = 4;
 
 /**
- * Draws a tree. Children are above their parent, starting where its self value ends. They are
- * sorted by name, with folded nodes last.
+ * Lays out a tree as a flame graph. Children are placed in the row above their parent, offset from
+ * its left edge by the parent's self value. Siblings are sorted by name, with the folded node last.
  */
 export function flameGraph(tree: Tree): FlameGraph {
   const nodeCount = tree.parent.length;
@@ -28,7 +28,7 @@ export function flameGraph(tree: Tree): FlameGraph {
   const names = new NameList(tree.names);
   const extents = { x: new ExactSums(nodeCount), total, self: tree.self };
   const values = new ExactSums(VALUES * nodeCount);
-  /** Nodes in the order of their bars, row by row. */
+  /** The node that each bar represents. Bars are numbered row by row. */
   const order = new Uint32Array(nodeCount);
   const rowStarts = [0];
   for (let start = 0, end = 1; start < end;) {

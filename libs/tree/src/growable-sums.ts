@@ -6,7 +6,7 @@ export class GrowableSums {
   #low: Float64Array = new Float64Array(64);
   #high: Float64Array | undefined;
 
-  /** Adds `high · 2^52 + low`, where `0 <= low < 2^52`. */
+  /** Adds `high · 2^52 + low` to the sum at `index`. Requires `0 <= low < 2^52`. */
   add(index: number, low: number, high: number): void {
     if (index >= this.#low.length) this.#grow(index + 1);
     const sum = this.#low[index]! + low;

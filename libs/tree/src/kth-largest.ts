@@ -1,6 +1,6 @@
 import { exactToBigInt, WORD, type ExactColumn } from "@hearth/exact-integers";
 
-/** A threshold, `high · 2^52 + low`. */
+/** An exact integer with the value `high · 2^52 + low`, used as a threshold. */
 export interface ExactValue {
   readonly low: number;
   readonly high: number;
@@ -15,10 +15,10 @@ export function isAtLeast(column: ExactColumn, index: number, threshold: ExactVa
 }
 
 /**
- * Returns the `k`-th largest of the values at `indexes`, where `1 <= k <= indexes.length`. Equal
- * values are counted individually.
+ * Returns the `k`-th largest of the values at `indexes`, counting duplicates separately. Requires
+ * `1 <= k <= indexes.length`.
  *
- * @remarks Linear on average if all values are below 2^52.
+ * @remarks Runs in linear time on average, provided that all values are below 2^52.
  */
 export function kthLargest(column: ExactColumn, indexes: Uint32Array, k: number): ExactValue {
   if (column.high !== undefined) return kthLargestBig(column, indexes, k);
@@ -34,8 +34,8 @@ function kthLargestBig(column: ExactColumn, indexes: Uint32Array, k: number): Ex
 }
 
 /**
- * Returns the value that would be at `rank` if `values` were sorted (Hoare's quickselect). Reorders
- * `values`.
+ * Returns the value that would be at index `rank` if `values` were sorted. It uses Hoare's
+ * quickselect, which reorders `values` in place.
  */
 function select(values: Float64Array, rank: number): number {
   let left = 0;

@@ -8,14 +8,17 @@ export const ROOT_NAME = 0;
 const ROOT_BYTES = new TextEncoder().encode("total");
 
 /**
- * The names in a flame graph, numbered in the order of their first use. {@link ROOT_NAME} is
- * `total`.
+ * Collects the names used in a flame graph, numbering them in order of first use. The list always
+ * starts with the root's name, `total`, at index {@link ROOT_NAME}.
  */
 export class NameList {
-  /** UTF-8 text of each name, as views of the name column. */
+  /** The UTF-8 bytes of each name. They are views into the tree's name column, not copies. */
   readonly utf8: Uint8Array[] = [ROOT_BYTES];
   readonly #names: StringColumn;
-  /** Number of each name; 0 if it is not in the list yet. */
+  /**
+   * Maps each name index in the tree to the name's position in this list, or to 0 if the name has
+   * not been added yet.
+   */
   readonly #numbers: Uint32Array;
   #foldedNumber = 0;
 
@@ -25,8 +28,9 @@ export class NameList {
   }
 
   /**
-   * Returns the number of a name, adding it if necessary. The empty name is added like any other,
-   * so that a function without a name is not shown as `total`.
+   * Returns the position of a name in the list, adding the name first if necessary. The empty name
+   * gets its own entry instead of position 0, so that an unnamed function is not displayed as
+   * `total`.
    */
   number(name: number): number {
     if (name === FOLDED) {

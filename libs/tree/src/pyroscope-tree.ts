@@ -5,15 +5,18 @@ import { VarintWriter } from "./varint.ts";
 
 const FOLDED_BYTES = new TextEncoder().encode(FOLDED_TEXT);
 
-/** The format repeats a name in every node, so a small tree can take gigabytes. */
+/**
+ * The maximum total size of the names in an encoded tree. The format spells out the full name in
+ * every node, so without a limit even a small tree could take gigabytes.
+ */
 const MAX_NAME_BYTES = 32 * 2 ** 20;
 
 /**
- * Encodes a tree in the format TREE of Pyroscope: nodes depth-first from the virtual root, each
- * with the length and bytes of its name, its self value and its number of children. Siblings are
- * sorted by name, last name first. A tree without stacks is encoded as no bytes.
+ * Encodes a tree in Pyroscope's TREE format. Nodes are written depth-first, starting at the virtual
+ * root, with siblings in descending order of name. Each node consists of its length-prefixed name,
+ * its self value and its number of children. An empty tree is encoded as an empty byte array.
  *
- * @throws {InvalidArgumentError} if the names of all nodes are too long in total.
+ * @throws {InvalidArgumentError} if the combined size of the node names exceeds the limit.
  */
 export function encodePyroscopeTree(tree: Tree): Uint8Array<ArrayBuffer> {
   const out = new VarintWriter();

@@ -2,13 +2,16 @@ import type { StringColumn } from "@hearth/symbols";
 
 import { FOLDED, FOLDED_BYTES } from "./tree.ts";
 
-/** The children of node `i` are `children[first[i], first[i + 1])`, sorted by name. */
+/**
+ * The children of every node, sorted by name. Node `i`'s children are the entries of `children` in
+ * the range `[first[i], first[i + 1])`.
+ */
 export interface SortedChildren {
   readonly first: Uint32Array;
   readonly children: Uint32Array;
 }
 
-/** Position of a folded node among its siblings: last, or sorted by its text. */
+/** Where a folded node sorts among its siblings: either last, or by its display name, `other`. */
 export type FoldedPosition = "last" | "by-text";
 
 /** Returns the children of each node, sorted by the bytes of their names. */

@@ -4,10 +4,13 @@ import { PairInterner, StringInterner, type StringColumn } from "@hearth/symbols
 import { GrowableSums } from "./growable-sums.ts";
 import { FOLDED, nameCount, treeTotals, type Tree } from "./tree.ts";
 
-/** Result of {@link TreeBuilder.mergeUsedNodes} for a node that was not marked. */
+/** The index that {@link TreeBuilder.mergeUsedNodes} returns for a node that it skipped. */
 export const NOT_IN_TREE = 0xffff_ffff;
 
-/** Parent of the root in the node table. It distinguishes the root from a child without a name. */
+/**
+ * The placeholder stored as the root's parent. Using 0 would make the root indistinguishable from
+ * an unnamed child of the root.
+ */
 const NO_PARENT = 0xffff_ffff;
 
 /** The nodes of a {@link Tree}, without values. */
@@ -18,15 +21,19 @@ export interface TreeNodes {
 }
 
 /**
- * Sums call trees. Names are looked up by their bytes and nodes by (parent, name) in typed arrays,
- * so that neither needs a string or an object.
+ * Builds the sum of several call trees. Names are looked up by their bytes, and nodes by their
+ * (parent, name) pair. Both are stored in typed arrays, so no JavaScript string or object is
+ * allocated per name or node.
  */
 export class TreeBuilder {
   readonly #names = new StringInterner();
   readonly #nodes: PairInterner;
   readonly #self = new GrowableSums();
 
-  /** @param expectedNodeCount - initial capacity. */
+  /**
+   * Creates a builder that contains only the root, with initial capacity for `expectedNodeCount`
+   * nodes.
+   */
   constructor(expectedNodeCount = 64) {
     this.#nodes = new PairInterner(expectedNodeCount);
     this.#nodes.intern(NO_PARENT, 0);
@@ -37,7 +44,7 @@ export class TreeBuilder {
     return this.#nodes.count;
   }
 
-  /** Returns the index of a name, for {@link child}. */
+  /** Interns a name and returns its index, which can be passed to {@link child}. */
   name(text: string): number {
     return this.#names.internString(text);
   }
@@ -48,27 +55,29 @@ export class TreeBuilder {
   }
 
   /**
-   * Adds `high · 2^52 + low` to the self value of a node, where `0 <= low < 2^52`. Values of the
-   * root are ignored.
+   * Adds `high · 2^52 + low` to a node's self value. Requires `0 <= low < 2^52`. Anything added to
+   * the root is ignored.
    */
   addSelf(node: number, low: number, high = 0): void {
     this.#self.add(node, low, high);
   }
 
   /**
-   * Adds all given nodes to this tree.
+   * Adds the nodes of another tree to this tree, without their values.
    *
-   * @returns the node of this tree for each given node.
+   * @returns an array that maps each input node to its index in this tree.
    */
   mergeNodes(names: StringColumn, parent: Uint32Array, name: Uint32Array): Uint32Array {
     return this.#merge({ names, parent, name }, undefined);
   }
 
   /**
-   * Like {@link mergeNodes}, but only for marked nodes and their ancestors.
+   * Like {@link mergeNodes}, but adds only the nodes flagged in `used` and their ancestors.
    *
-   * @param used - nonzero for each node to merge. This method also marks the ancestors in it.
-   * @returns the node of this tree for each marked node, {@link NOT_IN_TREE} for the others.
+   * @param used - one flag per node, nonzero if the node should be merged. The array is modified in
+   *   place to flag the ancestors too.
+   * @returns an array that maps each input node to its index in this tree, or to {@link
+   *   NOT_IN_TREE} if the node was skipped.
    */
   mergeUsedNodes(nodes: TreeNodes, used: Uint8Array): Uint32Array {
     for (let node = nodes.parent.length - 1; node > 0; node--) {
@@ -90,7 +99,10 @@ export class TreeBuilder {
     }
   }
 
-  /** Returns all nodes, with the numbers that the merge methods return. */
+  /**
+   * Returns all nodes added so far. Their indexes match the indexes returned by {@link mergeNodes}
+   * and {@link mergeUsedNodes}.
+   */
   nodes(): TreeNodes {
     const count = this.#nodes.count;
     const parent = this.#nodes.first.slice(0, count);
@@ -99,8 +111,8 @@ export class TreeBuilder {
   }
 
   /**
-   * Returns the sum so far. Nodes with a total of 0 are removed, and the others are renumbered. The
-   * builder can still be used.
+   * Returns the tree accumulated so far. Nodes with a total of 0 are left out, so the remaining
+   * nodes may be renumbered. The builder can still be used afterward.
    */
   build(): Tree {
     const self = this.#self.build(this.#nodes.count);
@@ -123,7 +135,10 @@ export class TreeBuilder {
     return own;
   }
 
-  /** Returns the index of a foreign name in this tree, using `ownNames` as a cache. */
+  /**
+   * Translates a name index from another tree into a name index in this tree, caching the result in
+   * `ownNames`.
+   */
   #ownName(names: StringColumn, name: number, ownNames: Uint32Array): number {
     if (name === FOLDED) return FOLDED;
     let own = ownNames[name]!;
@@ -153,7 +168,7 @@ function withoutZeros(tree: Tree): Tree {
   };
 }
 
-/** Returns the root and all nodes with a nonzero total, ascending. */
+/** Returns the indexes of the root and of all nodes with a nonzero total, in ascending order. */
 function nodesWithTotal(totals: ExactColumn): Uint32Array {
   const { low, high } = totals;
   const kept = new Uint32Array(low.length);

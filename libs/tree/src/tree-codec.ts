@@ -6,13 +6,19 @@ import { emptyTree, FOLDED, nameCount, type Tree } from "./tree.ts";
 import { VarintReader, VarintWriter } from "./varint.ts";
 
 /**
- * Format in which query backends send trees to query frontends. All numbers are varints:
+ * The version of the format in which query backends send trees to query frontends. The layout is as
+ * follows, with all numbers encoded as varints:
  *
  *     version
- *     number of names except the empty one, length of each name, bytes of all names
- *     number of nodes except the root, distance of each node to its parent, name of each node, self value of each node
+ *     number of names, not counting the empty name
+ *     length of each name
+ *     bytes of all names
+ *     number of nodes, not counting the root
+ *     for each node: its index minus its parent's index
+ *     for each node: its name's index plus 1, or 0 for a folded node
+ *     for each node: its self value
  *
- * A name is written as its index plus 1, and a folded node as 0. Unused names are omitted.
+ * Names that no node uses are omitted.
  */
 const VERSION = 1;
 
@@ -33,9 +39,10 @@ export function encodeTree(tree: Tree): Uint8Array<ArrayBuffer> {
 }
 
 /**
- * Writes the used names in the order of their first use.
+ * Writes the names that the tree's nodes refer to, in order of first use.
  *
- * @returns for each name, the number that stands for it in the encoded tree.
+ * @returns an array that maps each name index to the number that represents the name in the
+ *   encoding.
  */
 function encodeNames({ names, name }: Tree, out: VarintWriter): Uint32Array {
   const written = new Uint32Array(nameCount(names));
@@ -54,10 +61,10 @@ function encodeNames({ names, name }: Tree, out: VarintWriter): Uint32Array {
 }
 
 /**
- * Decodes a tree. An empty array stands for an empty tree.
+ * Decodes a tree written by {@link encodeTree}. Empty input decodes to an empty tree. We validate
+ * every value, because the data comes from another process and is used to index arrays.
  *
- * @throws {DataLossError} if the bytes are not a valid tree. Everything is checked, since the bytes
- * come from another process and become array indexes.
+ * @throws {DataLossError} if the bytes are not a valid tree.
  */
 export function decodeTree(bytes: Uint8Array): Tree {
   if (bytes.length === 0) return emptyTree();
@@ -66,8 +73,8 @@ export function decodeTree(bytes: Uint8Array): Tree {
   if (version !== VERSION)
     throw new DataLossError(`unsupported version of an encoded tree: version=${version} expected=${VERSION}`);
   const names = decodeNames(input);
-  // Each node takes at least three more bytes. A larger count means that the data is damaged, and
-  // must not lead to a large allocation.
+  // Each node takes at least three bytes, so the remaining input limits how many nodes there can
+  // be. Enforce that limit so that a corrupt count cannot trigger a huge allocation.
   const nodeCount = input.uint(Math.floor(input.remaining / 3) + 1) + 1;
   const parent = new Uint32Array(nodeCount);
   for (let node = 1; node < nodeCount; node++) parent[node] = decodeParent(input, node);

@@ -2,27 +2,37 @@ import { ExactSums, WORD, type ExactColumn } from "@hearth/exact-integers";
 import type { StringColumn } from "@hearth/symbols";
 
 /**
- * A call tree of function names with exact values, as columns. Node 0 is the virtual root, with an
- * empty name and a self value of 0. Every other node is a function called by its parent.
+ * A call tree of function names and exact values, stored in columns. Node 0 is a virtual root with
+ * an empty name and a self value of 0. Every other node represents a function called by its parent.
  */
 export interface Tree {
-  /** Distinct names. Name 0 is empty. */
+  /** The distinct function names. Index 0 is the empty string. */
   readonly names: StringColumn;
-  /** `parent[i] < i`, except for the root: `parent[0] = 0`. */
+  /**
+   * The index of each node's parent. Parents come before their children (`parent[i] < i`), except
+   * that the root at index 0 is its own parent.
+   */
   readonly parent: Uint32Array;
-  /** Index of the name, or {@link FOLDED}. Siblings have different names. */
+  /**
+   * The name of each node, as an index into `names` or the marker {@link FOLDED}. Siblings never
+   * share a name.
+   */
   readonly name: Uint32Array;
-  /** Values measured in the function itself, without the functions it called. */
+  /**
+   * The self value of each node, which is the amount measured in the function itself, excluding its
+   * callees.
+   */
   readonly self: ExactColumn;
 }
 
 /**
- * Marks a node that stands for siblings removed by truncation. It has no children, is shown as
- * {@link FOLDED_TEXT}, and is distinct from a real function named `other`.
+ * The name index that marks a folded node, which stands in for the siblings that truncation
+ * removed. A folded node has no children. It is displayed as {@link FOLDED_TEXT}, but is never
+ * confused with a real function of that name.
  */
 export const FOLDED = 0xffff_ffff;
 
-/** Name of folded nodes in responses. */
+/** The name under which folded nodes appear in query responses. */
 export const FOLDED_TEXT = "other";
 
 export const FOLDED_BYTES: Uint8Array = new TextEncoder().encode(FOLDED_TEXT);
@@ -44,7 +54,8 @@ export function isEmptyTree(tree: Tree): boolean {
 export function treeTotals(parent: Uint32Array, self: ExactColumn): ExactColumn {
   if (self.high === undefined) {
     const low = smallTotals(parent, self.low);
-    // The root has the largest total. If that is exact, all others are.
+    // The root has the largest total. If the root's total is small enough to be exact in floating
+    // point, so is every other total.
     if (low[0]! < WORD) return { low, high: undefined };
   }
   return largeTotals(parent, self);

@@ -4,11 +4,12 @@ import { isAtLeast, kthLargest, type ExactValue } from "./kth-largest.ts";
 import { FOLDED, treeTotals, type Tree } from "./tree.ts";
 
 /**
- * Keeps the `maxNodes` nodes with the largest totals, plus any that tie with the smallest of them.
- * The other children of each node are replaced by one {@link FOLDED} node with their sum. The root
- * and folded nodes do not count towards the limit, so truncating a tree again has no effect.
+ * Truncates a tree to the `maxNodes` nodes with the largest totals, plus any that tie for last
+ * place. Under each kept node, the removed children are summed into a single {@link FOLDED} node.
+ * The root and folded nodes do not count toward the limit, so truncating the result again has no
+ * effect.
  *
- * @param maxNodes - below 1 keeps everything.
+ * @param maxNodes - the number of nodes to keep. A value below 1 keeps all nodes.
  */
 export function truncateTree(tree: Tree, maxNodes: number): Tree {
   const ranked = rankedNodes(tree.name);
@@ -25,8 +26,8 @@ function rankedNodes(name: Uint32Array): Uint32Array {
 }
 
 /**
- * A truncated tree under construction: first the kept nodes in their original order, then the
- * folded ones.
+ * A truncated tree under construction. The kept nodes come first, in their original order, and the
+ * folded nodes are appended after them.
  */
 interface Cut {
   readonly parent: Uint32Array;
@@ -40,7 +41,8 @@ const NO_NODE = 0xffff_ffff;
 function foldBelow(tree: Tree, totals: ExactColumn, threshold: ExactValue): Tree {
   const nodeCount = tree.parent.length;
   const moved = new Uint32Array(nodeCount).fill(NO_NODE);
-  // The number of nodes does not increase, since a folded node replaces at least one other.
+  // Arrays of the original size are large enough, because each folded node replaces at least one
+  // original node.
   const cut: Cut = {
     parent: new Uint32Array(nodeCount),
     name: new Uint32Array(nodeCount),

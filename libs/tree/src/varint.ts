@@ -10,7 +10,7 @@ export class VarintWriter {
   #bytes: Uint8Array = new Uint8Array(1024);
   #length = 0;
 
-  /** Writes an integer, where `0 <= value < 2^53`. */
+  /** Writes a non-negative integer below 2^53. */
   uint(value: number): void {
     this.#reserve(10);
     let rest = value;
@@ -25,7 +25,8 @@ export class VarintWriter {
   exact(low: number, high: number): void {
     if (high === 0) return this.uint(low);
     this.#reserve(10);
-    // First the lowest 28 bits, then the others, which are below 2^36.
+    // Write the value in two parts: the lowest 28 bits, which fill exactly four bytes, and then the
+    // remaining bits, which fit in an ordinary number.
     const bottom = low % TWO_POW_28;
     const top = Math.floor(low / TWO_POW_28) + high * TWO_POW_24;
     for (let shift = 0; shift < 28; shift += 7)
@@ -60,7 +61,7 @@ export class VarintWriter {
 
 /** Reads the output of {@link VarintWriter}. Throws {@link DataLossError} for invalid bytes. */
 export class VarintReader {
-  /** High part of the last number that was read. */
+  /** The high part of the most recently read number, whose full value is `high · 2^52 + low`. */
   high = 0;
   readonly #bytes: Uint8Array;
   #at = 0;
@@ -73,7 +74,7 @@ export class VarintReader {
     return this.#bytes.length - this.#at;
   }
 
-  /** Reads an integer, where `0 <= value < limit`. */
+  /** Reads a non-negative integer, and throws unless it is below `limit`. */
   uint(limit: number): number {
     const low = this.exact();
     const value = low + this.high * WORD;
@@ -100,7 +101,10 @@ export class VarintReader {
     return this.#bytes.subarray(this.#at - length, this.#at);
   }
 
-  /** Reads the rest of a number after its first four bytes, up to 36 bits. */
+  /**
+   * Finishes reading a varint that is longer than four bytes. `bottom` holds the 28 bits read so
+   * far, and up to 35 more bits may follow.
+   */
   #wide(bottom: number): number {
     let top = 0;
     let scale = 1;

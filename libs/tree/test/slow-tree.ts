@@ -5,8 +5,8 @@ import fc from "fast-check";
 import { FOLDED, TreeBuilder, type Tree } from "../src/index.ts";
 
 /**
- * Values by stack. The key is the list of function names, root first, as JSON; `null` stands for a
- * folded node.
+ * Maps each stack to its value. A key is a JSON array of function names, root first, in which
+ * `null` represents a folded node.
  */
 export type Stacks = ReadonlyMap<string, bigint>;
 
@@ -28,7 +28,9 @@ export function treeOf(samples: readonly Sample[]): Tree {
   return builder.build();
 }
 
-/** Builds a tree from lines such as `"m;x 5"`: a stack and its value. */
+/**
+ * Builds a tree from lines such as `"m;x 5"`, each of which gives a stack followed by its value.
+ */
 export function folded(...lines: readonly string[]): Tree {
   return treeOf(
     lines.map((line) => {
@@ -44,7 +46,7 @@ export function pathOf(tree: Tree, node: number): Stack {
   return [...pathOf(tree, tree.parent[node]!), name === FOLDED ? null : stringAt(tree.names, name)];
 }
 
-/** Self values by path, without the root. */
+/** Returns the self value of every node except the root, keyed by the node's call path. */
 export function selfByPath(tree: Tree): Stacks {
   const stacks = new Map<string, bigint>();
   for (let node = 1; node < tree.parent.length; node++) {
@@ -103,7 +105,10 @@ export function slowTruncated(samples: readonly Sample[], maxNodes: number): Sta
 
 const names = ["", "a", "b", "main", "other", "é", "ｗ", "𝔸"];
 
-/** Samples with few distinct names, so that stacks share nodes. Some have very large values. */
+/**
+ * Generates random samples. They draw on only a few names, so that stacks share nodes, and some
+ * samples have very large values.
+ */
 export const anySamples: fc.Arbitrary<readonly Sample[]> = fc.array(
   fc.record({
     stack: fc.array(fc.constantFrom(...names), { minLength: 1, maxLength: 6 }),

@@ -5,7 +5,7 @@ export type ToThread<Input> =
   | { readonly type: "call"; readonly id: number; readonly input: Input }
   | { readonly type: "cancel"; readonly id: number; readonly reason: Failure };
 
-/** The response to the call with the same id. */
+/** A thread's response to a call. Its `id` identifies the call being answered. */
 export type FromThread<Output> =
   | { readonly type: "result"; readonly id: number; readonly output: Output }
   | { readonly type: "failure"; readonly id: number; readonly failure: Failure };

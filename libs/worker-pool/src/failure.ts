@@ -1,6 +1,6 @@
 /**
- * Transfers errors between threads. A structured clone of an error loses its class and fields, so
- * errors are sent as plain data, and a {@link DomainError} keeps its code.
+ * An error converted to plain data so that it can be sent between threads. Sending the error object
+ * itself would lose its class and custom fields, such as the code of a {@link DomainError}.
  */
 import {
   AlreadyExistsError,
@@ -24,7 +24,7 @@ export interface Failure {
   readonly type: "domain" | "invariant" | "other";
   readonly name: string;
   readonly message: string;
-  /** Set if `type` is `domain`. */
+  /** The error code if `type` is `domain`, and undefined otherwise. */
   readonly code: Code | undefined;
   readonly retryAfterMs: number | undefined;
   /** Stack trace of the original error, for the log. */
@@ -51,8 +51,8 @@ const CLASSES = new Map<Code, DomainErrorClass>([
 ]);
 
 /**
- * Converts a thrown value to plain data. Anything but an `Error` is converted to a string and
- * becomes the message.
+ * Converts a thrown value to plain data. If the value is not an `Error`, its string form is used as
+ * the message.
  */
 export function encodeFailure(error: unknown): Failure {
   const { name, message, stack } = error instanceof Error ? error : new Error(String(error));
@@ -63,7 +63,10 @@ export function encodeFailure(error: unknown): Failure {
   return { ...common, type: error instanceof InvariantError ? "invariant" : "other" };
 }
 
-/** Restores an error with its original stack trace. Its class follows from its code. */
+/**
+ * Rebuilds an error from a {@link Failure}, keeping the original stack trace. For a domain error,
+ * the error code determines which class is used.
+ */
 export function decodeFailure(failure: Failure): Error {
   const error = rebuild(failure);
   error.stack = failure.stack;

@@ -2,8 +2,8 @@ import { describe, expect, it } from "@jest/globals";
 import { OwnerRoom } from "./owner-room.ts";
 
 /**
- * Adds tasks for each owner in turn until its tasks are refused. @returns the number of accepted
- * tasks per owner.
+ * Lets each owner in turn add tasks until it is refused, and returns how many tasks were accepted
+ * from each owner.
  */
 function taken(room: OwnerRoom, owners: readonly string[]): number[] {
   return owners.map((owner) => {

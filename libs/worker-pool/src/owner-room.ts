@@ -1,10 +1,13 @@
-/** Number of tasks that an owner may have even if the room is full. */
+/**
+ * An owner with fewer tasks than this may still add tasks after an {@link OwnerRoom} has reached
+ * its normal capacity.
+ */
 const FAIR_SHARE = 16;
 
 /**
- * Limits the number of tasks, without letting one owner take all places. When the room is full,
- * owners with fewer than {@link FAIR_SHARE} tasks may still add some, up to twice the size in
- * total.
+ * Limits the number of outstanding tasks without letting one owner, such as a tenant, lock out all
+ * others. Any task is admitted until the total reaches `size`. Beyond that, only owners with fewer
+ * than {@link FAIR_SHARE} tasks are admitted, up to a hard limit of twice `size`.
  */
 export class OwnerRoom {
   readonly #size: number;
@@ -15,12 +18,15 @@ export class OwnerRoom {
     this.#size = size;
   }
 
-  /** Number of tasks of all owners. */
+  /** The total number of tasks across all owners. */
   get count(): number {
     return this.#count;
   }
 
-  /** @param owner - empty for work that serves all owners. */
+  /**
+   * Returns whether `owner` may add another task. Pass an empty string for shared work that has no
+   * single owner.
+   */
   hasPlaceFor(owner: string): boolean {
     if (this.#count < this.#size) return true;
     const isModest = owner !== "" && (this.#countOf.get(owner) ?? 0) < FAIR_SHARE;

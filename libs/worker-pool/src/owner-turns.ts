@@ -1,9 +1,9 @@
 /**
- * Queues of waiting tasks, one per owner. Owners take turns, and tasks of one owner keep their
- * order.
+ * A fair queue of waiting tasks. Owners are served round-robin, and each owner's tasks are served
+ * in FIFO order.
  */
 export class OwnerTurns<T extends { readonly owner: string }> {
-  /** Queues by owner. The first owner has the next turn. */
+  /** The waiting tasks of each owner. The first owner in the map is served next. */
   readonly #waiting = new Map<string, T[]>();
 
   get isEmpty(): boolean {
@@ -16,12 +16,15 @@ export class OwnerTurns<T extends { readonly owner: string }> {
     else queue.push(task);
   }
 
-  /** @param except - owners to skip. */
+  /**
+   * Removes and returns the next task, skipping the owners in `except`. Returns undefined if no
+   * eligible task is waiting.
+   */
   take(except?: ReadonlySet<string>): T | undefined {
     for (const [owner, queue] of this.#waiting) {
       if (except?.has(owner) === true) continue;
       const task = queue.shift();
-      // The owner's next turn comes after those of all others.
+      // Move this owner to the back of the line.
       this.#waiting.delete(owner);
       if (queue.length > 0) this.#waiting.set(owner, queue);
       return task;
@@ -29,7 +32,7 @@ export class OwnerTurns<T extends { readonly owner: string }> {
     return undefined;
   }
 
-  /** @returns false if the task was not waiting. */
+  /** Removes a task from the queue. Returns false if the task was not queued. */
   drop(task: T): boolean {
     const queue = this.#waiting.get(task.owner);
     const index = queue?.indexOf(task) ?? -1;

@@ -6,10 +6,11 @@ import { decodeFailure, encodeFailure } from "./failure.ts";
 import { Transferring } from "./worker-task.ts";
 
 /**
- * Answers the calls of `StatefulThreads`. Call it once, in the entry file of the thread.
+ * Serves the calls that `StatefulThreads` sends to this thread. Call it once, from the thread's
+ * entry file.
  *
- * @param handle - is started for each call in the order in which the calls were made, without
- * waiting for earlier ones. Its signal aborts when the caller cancels.
+ * @param handle - handles one call. Calls start in the order in which they were made, but run
+ *   concurrently. The signal aborts if the caller cancels the call.
  */
 export function serveCalls<Input, Output>(handle: CallHandler<Input, Output>): void {
   invariant(parentPort, "serveCalls must run in a worker thread");

@@ -5,40 +5,49 @@ import type { FromThread, ToThread } from "./call-messages.ts";
 import { decodeFailure, encodeFailure } from "./failure.ts";
 
 export interface StatefulThreadsOptions<Request> {
-  /** Entry file of the threads. It must call `serveCalls`. */
+  /** The entry file that each thread runs. It must call `serveCalls`. */
   readonly entry: URL;
-  /** At least 1. */
+  /** The number of threads, which must be at least 1. */
   readonly threadCount: number;
-  /** Called each time a thread starts, including when it replaces one that has died. */
+  /**
+   * Creates the setup for a new thread. It is called every time a thread starts, including when a
+   * dead thread is replaced.
+   */
   readonly setUp: () => ThreadSetup<Request>;
   /** Called when an error, such as running out of memory, kills a thread. */
   readonly onCrash: (error: unknown) => void;
-  /** Error messages for calls that arrive after closing, and for calls whose thread has ended. */
+  /**
+   * The error messages for calls made after shutdown (`closed`), and for calls whose thread exits
+   * before responding (`died`).
+   */
   readonly messages: { readonly closed: string; readonly died: string };
 }
 
-/** Everything that belongs to one thread and is discarded when the thread ends. */
+/**
+ * The startup data and request encoder for one thread. They are discarded when the thread exits.
+ */
 export interface ThreadSetup<Request> {
   readonly workerData: unknown;
   /** Parts of `workerData`, such as a `MessagePort`, that are transferred instead of copied. */
   readonly transferList?: readonly Transferable[];
   /**
-   * Converts a request to the input of the thread's handler. Inputs arrive in order, so this may
-   * leave out data that it has already sent.
+   * Converts a request into the input for the thread's handler. The thread receives its inputs in
+   * order, so the encoder may omit data that it has already sent with an earlier request.
    */
   readonly encode: (request: Request) => unknown;
 }
 
 /**
- * Long-lived threads that keep state, such as a cache, between calls. Unlike the threads of a
- * `WorkerPool`, each runs many calls concurrently and can cancel one without affecting the others.
+ * A set of long-lived threads that keep state, such as a cache, between calls. Unlike a
+ * `WorkerPool` thread, each of these threads runs many calls concurrently, and a call can be
+ * canceled without affecting other calls.
  *
- * A thread starts with its first call. If it dies, the next call starts a new one. There is no
- * queue, so the caller must limit the number of concurrent calls.
+ * Threads start lazily, on their first call. If a thread dies, the next call starts a replacement.
+ * Calls are not queued, so the caller must limit their concurrency.
  */
 export class StatefulThreads<Request, Output> implements AsyncDisposable {
   readonly #options: StatefulThreadsOptions<Request>;
-  /** Running threads by slot, where `0 <= slot < threadCount`. */
+  /** The running threads, keyed by a slot number from 0 to `threadCount - 1`. */
   readonly #threads = new Map<number, StatefulThread<Request, Output>>();
   #isClosed = false;
 
@@ -47,9 +56,14 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
   }
 
   /**
-   * @param affinity - a non-negative integer. Calls with equal numbers go to the same thread.
-   * @throws what the handler throws (a `DomainError` keeps its code), or the signal's reason.
-   * @throws {UnavailableError} if the threads are closed, or the thread ends during the call.
+   * Sends a request to one of the threads and returns its result.
+   *
+   * @param affinity - a non-negative integer that selects the thread. Calls with the same affinity
+   *   go to the same thread.
+   * @throws the handler's error, or the abort reason if `signal` aborts. A `DomainError` keeps its
+   *   code.
+   * @throws {UnavailableError} if the threads have been shut down, or the thread exits during the
+   *   call.
    */
   async call(request: Request, affinity: number, signal: AbortSignal): Promise<Output> {
     signal.throwIfAborted();
@@ -58,7 +72,7 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
     return await (this.#threads.get(slot) ?? this.#start(slot)).call(request, signal);
   }
 
-  /** Terminates the threads. Calls that are still running fail as unavailable. */
+  /** Terminates the threads. Calls that are still running fail with an `UnavailableError`. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
     await Promise.all(Array.from(this.#threads.values(), (thread) => thread.terminate()));
@@ -71,7 +85,7 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
   }
 }
 
-/** One thread from its start to its exit, with the calls that are waiting for it. */
+/** Manages a single worker thread and its pending calls until the thread exits. */
 class StatefulThread<Request, Output> {
   readonly #worker: Worker;
   readonly #encode: ThreadSetup<Request>["encode"];
@@ -88,7 +102,8 @@ class StatefulThread<Request, Output> {
       cause = error;
       onCrash(error);
     });
-    // Calls fail only once the thread has exited, so that an immediate retry gets a new thread.
+    // Reject the pending calls on `exit` rather than on `error`, so that a caller who retries
+    // immediately gets a new thread instead of the dying one.
     this.#worker.once("exit", (code) => {
       onExit();
       cause ??= new Error(`worker thread exited: code=${code}`);
@@ -114,7 +129,10 @@ class StatefulThread<Request, Output> {
     }
   }
 
-  /** Ends the thread at once, since a hanging call or an open port could keep it alive forever. */
+  /**
+   * Terminates the thread immediately. We do not wait for it to exit by itself, because a hung call
+   * or an open port could keep it alive forever.
+   */
   async terminate(): Promise<void> {
     await this.#worker.terminate();
   }

@@ -6,8 +6,9 @@ interface Task extends ScheduledTask {
 }
 
 /**
- * Creates a task from its name: `a1` is the first task of owner a, and `A1` its first urgent one.
- * `urgent` and `shared` have no owner.
+ * Creates a task from a short name. In a name such as `a1`, the letter identifies the owner, and an
+ * uppercase letter (`A1`) makes the task urgent. The tasks named `urgent` and `shared` have no
+ * owner.
  */
 function task(name: string): Task {
   const owner = /^[a-z]\d/i.test(name) ? name[0]! : "";

@@ -2,22 +2,28 @@ import { OwnerTurns } from "./owner-turns.ts";
 
 /** A task that is running or waiting for a thread. */
 export interface ScheduledTask {
-  /** Owner of the work, such as a tenant. Empty for work that serves all owners. */
+  /**
+   * Who the task is run for, such as a tenant. An empty string means shared work that has no single
+   * owner.
+   */
   readonly owner: string;
-  /** Whether the task runs before all tasks that are not urgent. */
+  /** Whether the task takes priority over all non-urgent tasks. */
   readonly isUrgent: boolean;
 }
 
-/** Time for which all threads must be busy before another owner's task gets the spare thread. */
+/**
+ * How long every running task must have been running before a task from a different owner may use
+ * the spare thread.
+ */
 export const PATIENCE_MS = 250;
 
 /**
- * Decides which task runs next, so that no owner can block the others. Urgent tasks run first;
- * among tasks of equal urgency, owners take turns.
+ * Decides which task runs next, so that no owner can starve the others. Urgent tasks run first.
+ * Among tasks of equal urgency, owners are served round-robin.
  *
- * Still, the tasks of one owner may occupy all threads for seconds. For this case, there is a spare
- * thread. Only an owner without running tasks may use it, and only after every thread has been busy
- * with the same task for {@link PATIENCE_MS}.
+ * One owner's tasks could still occupy every thread for seconds, so we allow one spare thread. It
+ * is available only to owners that have no running tasks, and only once every running task has been
+ * running for at least {@link PATIENCE_MS}.
  */
 export class ThreadSchedule<T extends ScheduledTask> {
   readonly #maxThreads: number;
@@ -38,7 +44,10 @@ export class ThreadSchedule<T extends ScheduledTask> {
     (task.isUrgent ? this.#urgent : this.#ordinary).add(task);
   }
 
-  /** @returns the task to start now, or undefined if all tasks must wait. */
+  /**
+   * Picks the next task to start and marks it as running. Returns undefined if no task can start
+   * right now.
+   */
   start(nowMs: number): T | undefined {
     const isFree = this.#running.size < this.#maxThreads;
     const task = isFree ? (this.#urgent.take() ?? this.#ordinary.take()) : this.#nextForSpare(nowMs);
@@ -50,7 +59,7 @@ export class ThreadSchedule<T extends ScheduledTask> {
     this.#running.delete(task);
   }
 
-  /** Removes a waiting task. @returns false if the task was not waiting. */
+  /** Removes a task from the queue. Returns false if the task was not queued. */
   drop(task: T): boolean {
     return this.#urgent.drop(task) || this.#ordinary.drop(task);
   }
@@ -65,8 +74,8 @@ export class ThreadSchedule<T extends ScheduledTask> {
     for (const startMs of this.#running.values()) if (nowMs - startMs < PATIENCE_MS) return undefined;
     const busy = new Set(Array.from(this.#running.keys(), ({ owner }) => owner));
     const urgent = this.#urgent.take(busy);
-    // Ordinary tasks without an owner must wait: they may be work for an owner that already has a
-    // thread.
+    // Non-urgent tasks without an owner do not get the spare thread, because they may be doing work
+    // for an owner that already occupies a thread.
     return urgent ?? this.#ordinary.take(busy.add(""));
   }
 }

@@ -6,13 +6,13 @@ import { PATIENCE_MS, ThreadSchedule, type ScheduledTask } from "./thread-schedu
 
 export interface ThreadsSettings {
   /**
-   * Maximum number of threads, at least 1. A spare thread may run in addition if long tasks keep
-   * other owners waiting. Threads start when they are needed.
+   * The maximum number of regular threads, which must be at least 1. Threads are started on demand.
+   * One additional spare thread may run when long tasks keep other owners waiting.
    */
   readonly maxThreads: number;
   /**
-   * Time after which an idle thread ends. Starting a thread takes 35 ms, plus the time to load its
-   * code.
+   * How long a thread may stay idle before it is shut down. Starting a thread again takes 35 ms,
+   * plus the time to load its code.
    */
   readonly idleTimeoutMs: number;
 }
@@ -23,22 +23,26 @@ export interface ThreadCall {
   readonly entryPath: string;
   readonly name: string;
   /**
-   * Owner of the work, such as a tenant. Owners take turns. Empty for work that serves all owners.
+   * Who the task is run for, such as a tenant. Owners are served round-robin. An empty string means
+   * shared work that has no single owner.
    */
   readonly owner: string;
   readonly input: unknown;
   /** Buffers in `input` that are transferred instead of copied. */
   readonly transfer: readonly (ArrayBuffer | MessagePort)[];
-  /** Signal of the caller. If it aborts, a waiting task is removed from the queue. */
+  /**
+   * The caller's signal. If it aborts while the task is still waiting, the task is removed from the
+   * queue.
+   */
   readonly signal: AbortSignal;
-  /** Whether to end the thread of a running task if the signal aborts. */
+  /** Whether to terminate the task's thread if the signal aborts while the task is running. */
   readonly endsWhenAborted: boolean;
 }
 
 /**
- * Worker threads that several pools share. A thread loads the code for each kind of task when it
- * runs the first one. Sharing saves memory compared with separate threads for each kind, since
- * every thread holds its own copy of the compiled code.
+ * A set of worker threads shared by several pools. A thread loads the code for a kind of task the
+ * first time that it runs such a task. Every thread holds its own copy of the compiled code, so
+ * sharing threads uses less memory than giving each pool its own.
  */
 export class Threads implements AsyncDisposable {
   readonly maxThreads: number;
@@ -61,13 +65,17 @@ export class Threads implements AsyncDisposable {
     return this.#piscina?.threads.length ?? 0;
   }
 
-  /** Makes all future tasks of an entry file urgent. */
+  /**
+   * Gives priority to the tasks exported by `entryPath`, by treating all future calls to them as
+   * urgent.
+   */
   prefer(entryPath: string): void {
     this.#urgentEntries.add(entryPath);
   }
 
   /**
-   * @returns the result that the task sends back.
+   * Queues a task and resolves with the result that its thread sends back.
+   *
    * @throws if the thread fails.
    */
   call(call: ThreadCall): Promise<unknown> {
@@ -83,7 +91,7 @@ export class Threads implements AsyncDisposable {
     return outcome.promise.finally(() => signal.removeEventListener("abort", drop));
   }
 
-  /** Ends the threads. Running and waiting tasks fail. */
+  /** Terminates the threads. All running and queued tasks fail. */
   async [Symbol.asyncDispose](): Promise<void> {
     const piscina = this.#piscina;
     this.#piscina = undefined;
@@ -120,8 +128,8 @@ export class Threads implements AsyncDisposable {
       this.#schedule.end(task);
       this.#startTasks();
     };
-    // Wait for the outcome, not for `run`: piscina never settles tasks of a thread that cannot
-    // start.
+    // Clean up when `outcome` settles rather than when `run` does, because piscina never settles
+    // `run` if the thread fails to start.
     task.outcome.promise.then(end, end);
   }
 

@@ -12,15 +12,19 @@ export interface WorkerPoolSettings {
   /** File that exports the tasks. */
   readonly entry: URL;
   /**
-   * Maximum number of waiting tasks. Further tasks are refused, unless their owner has only a few,
-   * see {@link OwnerRoom}.
+   * The maximum number of queued tasks. Once the queue is full, new tasks are refused unless their
+   * owner has only a few tasks outstanding (see {@link OwnerRoom}).
    */
   readonly maxQueued: number;
-  /** Whether tasks of this pool run before those of other pools on the same threads. */
+  /**
+   * Whether this pool's tasks take priority over tasks from other pools that share the same
+   * threads.
+   */
   readonly isUrgent?: boolean;
   /**
-   * Whether to end the thread of a running task when its caller aborts. Useful only for tasks that
-   * may take seconds, since starting a new thread takes longer than finishing a short task.
+   * Whether to terminate a running task's thread when the caller aborts. Enable this only for tasks
+   * that can take seconds, because letting a short task finish is quicker than starting a new
+   * thread.
    */
   readonly endsAbandonedTasks?: boolean;
 }
@@ -29,20 +33,21 @@ type InputOf<T> = T extends WorkerTask<infer I, infer _O> ? I : never;
 type OutputOf<T> = T extends WorkerTask<infer _I, infer O> ? O : never;
 
 /**
- * Runs the tasks of one entry file in worker threads. The type of that file provides the names and
- * types of the tasks:
+ * Runs the tasks exported by one entry file in worker threads. Pass the type of that module as
+ * `Tasks`, so that task names, inputs and outputs are type-checked:
  *
  *     import type * as tasks from "./build-worker.ts";
  *     new WorkerPool<typeof tasks>({ entry: new URL("./build-worker.ts", import.meta.url), … }, threads);
  *
- * Tasks should take at least a millisecond, and large buffers should be transferred. Whoever
- * created the threads must close them after the pools that use them.
+ * Use a pool only for tasks that take at least a millisecond, and transfer large buffers instead of
+ * copying them. The pool does not own its threads. Whoever created them must close all pools first,
+ * and then the threads.
  */
 export class WorkerPool<Tasks> implements AsyncDisposable {
   readonly #settings: WorkerPoolSettings;
   readonly #threads: Threads;
   readonly #entryPath: string;
-  /** Running and waiting tasks, including those whose callers have aborted. */
+  /** Counts the running and queued tasks, including tasks whose callers have already aborted. */
   readonly #outstanding: OwnerRoom;
   /** Tasks whose callers are still waiting. */
   readonly #awaited = new Set<Promise<unknown>>();
@@ -59,14 +64,14 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
   /**
    * Runs the task `name` with `input`.
    *
-   * @param transfer - buffers in `input` that are transferred to the worker. They are empty in this
-   * thread afterwards.
-   * @param signal - ends the wait with its reason. A running task continues, unless
-   * `endsAbandonedTasks` is set.
-   * @param owner - owner of the work, such as a tenant. Owners take turns. Empty for work that
-   * serves all owners.
-   * @throws what the task throws; a `DomainError` keeps its code.
-   * @throws {ResourceExhaustedError} if too many tasks are waiting.
+   * @param transfer - the buffers in `input` to transfer to the worker. The calling thread can no
+   *   longer use them afterward.
+   * @param signal - makes the call reject with the abort reason. A task that has already started
+   *   keeps running, unless `endsAbandonedTasks` is set.
+   * @param owner - who the task is run for, such as a tenant. Owners are served round-robin. Omit
+   *   it for shared work that has no single owner.
+   * @throws any error that the task throws. A `DomainError` keeps its code.
+   * @throws {ResourceExhaustedError} if too many tasks are queued.
    * @throws {UnavailableError} if the pool is closed or the thread has died.
    */
   async run<K extends keyof Tasks & string>(
@@ -94,7 +99,10 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
     return outcome.value;
   }
 
-  /** Refuses new tasks, and waits for those whose callers are still waiting. */
+  /**
+   * Stops accepting tasks and waits for the outstanding tasks to finish, except for any that their
+   * callers have aborted.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
     while (this.#awaited.size > 0) await Promise.allSettled(this.#awaited);
@@ -109,8 +117,8 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
       return await Promise.race([task, abandoned.promise]);
     } catch (error) {
       if (signal.aborted) throw signal.reason;
-      // Errors of a task arrive as its result, so a rejection means that the thread ran out of
-      // memory, could not load its code, or was terminated.
+      // A task reports its own errors as part of its result. A rejection therefore means that the
+      // thread itself failed: it ran out of memory, could not load its code, or was terminated.
       throw new UnavailableError("worker thread failed", { cause: error });
     } finally {
       signal.removeEventListener("abort", giveUp);

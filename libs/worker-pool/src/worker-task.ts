@@ -1,5 +1,5 @@
 /**
- * Functions for the entry file of a worker, which exports its tasks by name:
+ * Helpers for writing a worker's entry file, in which each task is a named export:
  *
  *     export const build = workerTask((input: BuildInput) => {
  *       const built = buildSegment(input);
@@ -30,16 +30,19 @@ export class Transferring<O> {
 }
 
 /**
- * Marks the `buffers` of a result for transfer to the main thread. The worker cannot use them
- * afterwards.
+ * Wraps a task's result so that its buffers are transferred to the main thread instead of being
+ * copied. The worker can no longer use the buffers afterward.
  *
- * @param buffers - all buffers in `value` that must not be copied, without duplicates.
+ * @param buffers - the buffers in `value` to transfer. The list must not contain duplicates.
  */
 export function transferring<O>(value: O, buffers: readonly ArrayBufferLike[]): Transferring<O> {
   return new Transferring(value, buffers);
 }
 
-/** Makes a function callable from the main thread. Errors are sent back and thrown there. */
+/**
+ * Wraps a function as a task that the main thread can call. If the function throws, the error is
+ * sent back and rethrown on the main thread.
+ */
 export function workerTask<I, O>(
   task: (input: I) => O | Transferring<O> | Promise<O | Transferring<O>>,
 ): WorkerTask<I, O> {

@@ -1,4 +1,4 @@
-/** Tasks for the tests of the pool. */
+/** Example tasks used by the `WorkerPool` tests. */
 import { InvalidArgumentError, InvariantError, ResourceExhaustedError } from "@hearth/errors";
 
 import { transferring, workerTask } from "../src/index.ts";

@@ -1,4 +1,4 @@
-/** Entry file for the tests of `StatefulThreads`. */
+/** The worker entry file used by the `StatefulThreads` tests. */
 import { once } from "node:events";
 import { type MessagePort, threadId, workerData } from "node:worker_threads";
 import { NotFoundError } from "@hearth/errors";

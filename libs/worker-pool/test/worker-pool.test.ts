@@ -143,7 +143,8 @@ describe("WorkerPool", () => {
       note("third", pool.run("double", 3, [], signal)),
       note("urgent", urgent.run("triple", 1, [], signal)),
     ]);
-    // A task that a thread has started or reserved is not interrupted.
+    // The urgent task cannot overtake a task that the thread has already started or reserved, so we
+    // only expect it to finish before the third task.
     expect(order.indexOf("urgent")).toBeLessThan(order.indexOf("third"));
     expect(threads.count).toBe(1);
   });

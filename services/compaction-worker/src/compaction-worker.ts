@@ -1,7 +1,8 @@
 /**
- * Polls for jobs, runs them and reports the outcomes. The pure functions in `jobs/` decide what a
- * poll contains and what an answer means. This class acts on their decisions: it sends one poll at
- * a time and keeps an abort signal for each running job.
+ * The compaction worker polls the metastore for jobs, runs them and reports the outcomes. The pure
+ * functions in `jobs/` decide what to send in each poll and how to react to the response. This
+ * class carries out those decisions, sending one poll at a time and keeping an abort signal for
+ * each running job.
  */
 import { Code, DomainError } from "@hearth/errors";
 import type { PollJobsRequest, PollJobsResponse } from "@hearth/proto/hearth/metastore/v1";
@@ -34,7 +35,10 @@ import { Sleeper } from "./sleeper.ts";
 
 /** The part of the metastore that a compaction worker needs. */
 export interface JobSource {
-  /** Rejects with a `DomainError`, or with the signal's reason. */
+  /**
+   * Reports on the worker's current jobs and asks for new jobs. Rejects with a `DomainError` if the
+   * call fails, or with the signal's reason if it is aborted.
+   */
   pollJobs(request: PollJobsRequest, signal: AbortSignal): Promise<PollJobsResponse>;
 }
 
@@ -60,26 +64,32 @@ export interface CompactionWorkerDeps {
 }
 
 /**
- * Time limit for the last polls on close, as a multiple of the request timeout. A busy metastore
- * may need several attempts.
+ * How long a closing worker keeps trying to report its jobs, as a multiple of the request timeout.
+ * It may take several polls to get through to a busy metastore.
  */
 const FINAL_POLLS = 3;
 
-/** Closing the worker finishes the running jobs, or returns them to the metastore. */
+/**
+ * Runs the jobs that the metastore assigns. When the worker is closed, it either finishes its
+ * running jobs or returns them to the metastore.
+ */
 export class CompactionWorker implements AsyncDisposable {
   readonly #options: CompactionWorkerOptions;
   readonly #deps: CompactionWorkerDeps;
   readonly #sleeper: Sleeper;
   readonly #tasks: TaskGroup;
-  /** Ends polling when closing takes too long. */
+  /** Aborts the polling loop if shutdown takes too long. */
   readonly #abandon = new AbortController();
-  /** One controller per running job. */
+  /** The abort controller of each running job. */
   readonly #stops = new Map<Job, AbortController>();
   #held: HeldJobs;
   #firstPollMs = 0;
   #history = noPolls;
   #rest = noRest;
-  /** A job has ended since the last poll was sent, or an outcome is waiting to be reported. */
+  /**
+   * True if a job has ended since the last poll was sent, or if an outcome is still waiting to be
+   * reported.
+   */
   #hasNews = false;
   #polling: Promise<void> | undefined;
 
@@ -102,8 +112,8 @@ export class CompactionWorker implements AsyncDisposable {
   }
 
   /**
-   * Takes no more jobs, and waits until the running ones have finished and been reported. Jobs that
-   * exceed the drain timeout are stopped and returned.
+   * Stops accepting jobs, and waits until the running jobs have finished and been reported. Any job
+   * still running after the drain timeout is stopped and returned to the metastore.
    */
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#polling === undefined) return;
@@ -120,7 +130,10 @@ export class CompactionWorker implements AsyncDisposable {
     await this.#tasks.stop();
   }
 
-  /** @returns whether polling ended within `ms`, with no job left to run or report. */
+  /**
+   * Waits up to `ms` for the polling loop to end, which happens once no jobs are left to run or
+   * report. Returns whether the loop ended in time.
+   */
   async #endsWithin(ms: number): Promise<boolean> {
     const limit = { ms, what: "end of the jobs" };
     return withTimeLimit(limit, this.#deps.clock, async () => this.#polling).then(
@@ -141,7 +154,10 @@ export class CompactionWorker implements AsyncDisposable {
     }
   }
 
-  /** Waits until a poll is due. Meanwhile, stops jobs whose leases expire. */
+  /**
+   * Waits until the next poll is due. If the leases expire during the wait, the running jobs are
+   * stopped.
+   */
   async #untilDue(): Promise<void> {
     const jitter = this.#deps.random.next();
     while (!this.#isDone) {
@@ -191,7 +207,8 @@ export class CompactionWorker implements AsyncDisposable {
   }
 
   /**
-   * Sends a poll. It times out before the leases expire, so that running jobs are stopped in time.
+   * Sends a poll to the metastore. The timeout is capped at the time remaining on the leases, so
+   * that a hanging poll cannot keep us from stopping the jobs when their leases expire.
    */
   async #send(poll: Poll, sentMs: number): Promise<PollAnswer> {
     const leftMs = isRunning(this.#held) ? leaseEndMs(this.#history) - sentMs : Infinity;
@@ -207,7 +224,7 @@ export class CompactionWorker implements AsyncDisposable {
     return decodeAnswer(response);
   }
 
-  /** Records a failed poll, and logs only the first one of an outage. */
+  /** Records a failed poll. Only the first failure of an outage is logged. */
   #noteFailure(error: unknown): void {
     const isUnimplemented = error instanceof DomainError && error.code === Code.Unimplemented;
     if (this.#history.failureCount === 0 && !this.#abandon.signal.aborted) {
@@ -231,8 +248,9 @@ export class CompactionWorker implements AsyncDisposable {
   }
 
   /**
-   * A refused compaction is wasted work, so it is logged as a warning. Other outcomes may be
-   * refused simply because an earlier report of them already arrived.
+   * Counts and logs a job report that the metastore refused. A refused compaction result means
+   * wasted work, so it is logged as a warning. Other refusals are logged at debug level, because
+   * they may just mean that the metastore had already received the same report.
    */
   #noteRefusal({ claim, outcome, refusal }: Change["settled"][number]): void {
     if (refusal === undefined) return;

@@ -84,7 +84,10 @@ export function jobConcurrency(
   return settings.jobConcurrency || (isShared ? Math.max(1, Math.floor(cpus / 2)) : cpus);
 }
 
-/** Delay before the first poll. Only a process that also runs other services needs one. */
+/**
+ * Returns the delay before the first poll. The delay applies only if the process also runs other
+ * services.
+ */
 export function startDelayMs(
   settings: Pick<CompactionWorkerSettings, "startDelayMs">,
   isShared: boolean,
@@ -92,7 +95,7 @@ export function startDelayMs(
   return isShared ? settings.startDelayMs : 0;
 }
 
-/** Returns the configured folder for temporary files, or the system's if none is set. */
+/** Returns the configured folder for temporary files, or the system default if none is set. */
 export function tempDir(settings: Pick<CompactionWorkerSettings, "tempDir">): string {
   return settings.tempDir || tmpdir();
 }

@@ -3,8 +3,8 @@ import { buckets, counter, gauge, histogram, type MetricRegistry } from "@hearth
 export type CompactionWorkerMetrics = ReturnType<typeof compactionWorkerMetrics>;
 
 /**
- * All metrics of the compaction worker. A job of level 0 covers many tenants, so its label `tenant`
- * is empty.
+ * Defines the compaction worker's metrics. The `tenant` label is empty for level 0 jobs, because
+ * they cover many tenants.
  */
 export function compactionWorkerMetrics(registry: MetricRegistry) {
   return registry.define({

@@ -13,22 +13,25 @@ import { JobRunner } from "./run/job-runner.ts";
 import { OutputStore } from "./run/output-store.ts";
 
 export interface CompactionWorkerServiceDeps {
-  /** Opened and closed by the caller. */
+  /** The bucket that holds the blocks. The caller is responsible for opening and closing it. */
   readonly objectStore: ObjectStore;
-  /** The same bucket, for worker threads to read. */
+  /** Gives worker threads read access to the same bucket as `objectStore`. */
   readonly bucket: BucketSource;
   readonly jobs: JobSource;
   readonly clock: Clock;
   readonly random: Random;
   readonly registry: MetricRegistry;
   readonly logger: Logger;
-  /** Whether the process also runs other services, for which compaction must leave CPU time. */
+  /**
+   * Whether the process also runs other services. If so, compaction must leave some CPU time for
+   * them.
+   */
   readonly isShared: boolean;
   /** Called when the worker cannot continue. */
   readonly onFatal: (problem: string) => void;
 }
 
-/** Runs the compaction worker as a part of a process. It serves no RPCs. */
+/** The service that runs a compaction worker inside a Hearth process. It serves no RPCs. */
 export class CompactionWorkerService implements AsyncDisposable {
   readonly #logger: Logger;
   readonly #files: TempFolder;

@@ -9,7 +9,10 @@ export class Sleeper {
     this.#clock = clock;
   }
 
-  /** Resolves after `ms`, or when {@link wake} is called. Only one sleep at a time. */
+  /**
+   * Resolves after `ms`, or earlier if {@link wake} is called. Only one sleep may be in progress at
+   * a time.
+   */
   async sleep(ms: number): Promise<void> {
     const current = (this.#current = new AbortController());
     try {

@@ -2,8 +2,9 @@ import { isRetryable } from "@hearth/errors";
 import type { RetryPolicy } from "@hearth/runtime";
 
 /**
- * Retry policy for each operation on the bucket. The pauses take up to six seconds in total. After
- * a longer outage, the worker returns the job.
+ * The retry policy for each bucket operation. The backoff delays add up to about six seconds at
+ * most. If an outage lasts longer than that, a compaction job is returned to the metastore, and an
+ * object removal job fails.
  */
 export const STORAGE_RETRIES: RetryPolicy = {
   attempts: 6,

@@ -1,4 +1,4 @@
-/** Tests the whole service: real segments in a folder, merged in real worker threads. */
+/** Tests the service end to end, with real segments on disk and real worker threads. */
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -18,7 +18,7 @@ import { FakeMetastore } from "./support/fake-metastore.ts";
 const { signal } = new AbortController();
 const deps = { clock: systemClock, random: systemRandom };
 
-/** Encoded columns with one row. */
+/** Builds encoded profile columns that contain a single row. */
 function columns(service: string, id: number): Uint8Array {
   const labels = { __profile_type__: "process_cpu:cpu:nanoseconds:cpu:nanoseconds", service_name: service };
   return encodeProfileColumns(
@@ -64,8 +64,8 @@ describe("CompactionWorkerService", () => {
   }
 
   /**
-   * Stores and registers a segment of two tenants. It contains one row that no other segment has;
-   * the others are in every segment.
+   * Stores and registers a segment with data from two tenants. One of its rows is unique, and the
+   * other two are duplicated in every segment.
    */
   async function storeSegment(index: number): Promise<BlockMeta> {
     const dataset = (tenant: string, service: string, ids: readonly number[]) => ({

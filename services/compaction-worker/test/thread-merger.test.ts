@@ -89,7 +89,8 @@ describe("ThreadMerger", () => {
   });
 
   it("stops when the signal aborts", async () => {
-    // At one byte per second, the second read would wait for minutes.
+    // Throttle reads to one byte per second, so that the merge would take minutes if it were not
+    // aborted.
     await using merging = merger(1);
     const stop = new AbortController();
     const merged = merging.merge(await job(), async () => "never", stop.signal);
@@ -99,7 +100,7 @@ describe("ThreadMerger", () => {
   });
 });
 
-/** Stores the only output. */
+/** Stores the single output block of a merge and returns its metadata. */
 async function storeOne(store: FilesystemObjectStore, merged: Merged): Promise<BlockMeta> {
   if (merged.type !== "merged") throw new Error(`not merged: ${merged.type}`);
   const [{ meta, content }] = merged.outputs as [MergedOutput];

@@ -1,7 +1,7 @@
 /**
- * Workers start and stop, while bucket and metastore fail at random. At every moment, all rows must
- * be readable through the index. Once the faults end, everything must get compacted, with no job
- * left.
+ * Simulates workers that start and stop while the bucket and the metastore fail at random. Every
+ * row must remain readable through the index at all times. Once the faults stop, all blocks must
+ * eventually be compacted and no jobs may remain.
  */
 import { describe, expect, it } from "@jest/globals";
 import { UnavailableError } from "@hearth/errors";
@@ -46,8 +46,8 @@ class Simulation {
       await this.#check();
     }
     this.#areFaultsOn = false;
-    // Enough time for pauses and backoffs to end, and for a few rounds of compaction and object
-    // removal.
+    // Allow enough time for all backoffs to expire and for a few rounds of compaction and object
+    // removal to finish.
     await this.harness.clock.advance(600_000);
     await Promise.all([
       this.harness.clock.advance(60_000),
@@ -80,7 +80,9 @@ class Simulation {
     else if (dice < 0.15) this.#replaceWorker();
   }
 
-  /** The old worker drains while the new one already runs. */
+  /**
+   * Closes the oldest worker and starts a replacement, without waiting for the old worker to drain.
+   */
   #replaceWorker(): void {
     const going = this.#workers.shift();
     void going?.[Symbol.asyncDispose]();
@@ -97,7 +99,10 @@ class Simulation {
   }
 }
 
-/** Whether nothing is left to compact: no queue below the top level has two or more blocks. */
+/**
+ * Returns whether compaction is complete. This requires that each tenant has at most one block on
+ * every level except the top level.
+ */
 function isCompacted({ index, jobs, quarantined }: FakeMetastore): boolean {
   const queues = Map.groupBy(index.values(), ({ tenant, level }) => `${tenant}/${level}`);
   const waiting = [...queues].filter(([name, blocks]) => !name.endsWith("/3") && blocks.length > 1);

@@ -3,14 +3,12 @@
  * `encodeProfileColumns` of `@hearth/profile`; the segment writer decodes them.
  */
 export interface Batch {
-  /** Value of the label `service_name` of all series. */
+  /** The value of the `service_name` label, which is the same for all series in the batch. */
   readonly serviceName: string;
-  /** Fingerprint of the first series. It selects one of the shards of the service. */
+  /** The fingerprint of the batch's first series, used to choose among the service's shards. */
   readonly fingerprint: bigint;
   readonly columns: Uint8Array;
 }
 
-/**
- * Result of storing a batch or profile: undefined if it is stored, otherwise the reason why not.
- */
+/** The result of storing a batch or profile: undefined on success, or the error on failure. */
 export type StoreOutcome = Error | undefined;

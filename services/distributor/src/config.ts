@@ -64,8 +64,8 @@ export const distributorSettings = defineSettings(
 );
 
 /**
- * Number of decoding threads. By default, one processor is left to the thread that receives
- * requests.
+ * Returns the number of threads that decode profiles. The default leaves one CPU free for the main
+ * thread, which receives the requests.
  */
 export function decodingThreads({ workerThreads }: DistributorSettings): number {
   return workerThreads > 0 ? workerThreads : Math.max(1, availableParallelism() - 1);

@@ -1,17 +1,22 @@
 /**
- * A map that forgets entries some time after they were set, without scanning them: entries are kept
- * in two generations, and the older one is dropped whenever a new one starts. An entry is kept for
- * at least one time span after it was set, and for less than two.
+ * A map whose entries expire some time after they were set. To avoid scanning for expired entries,
+ * the map keeps two generations, and drops the older generation whenever it starts a new one. An
+ * entry therefore lives for between one and two times the `spanMs` passed to `expire`.
  */
 export class ExpiringMap<K, V> {
   readonly #maxSize: number;
   #current = new Map<K, V>();
-  /** Shares no keys with `#current`. */
+  /** The older generation. A key is never in both generations at once. */
   #previous = new Map<K, V>();
-  /** Start of the current generation. */
+  /** The time at which the current generation started. */
   #startMs: number | undefined;
 
-  /** @param maxSize - above this size, older entries are dropped early. */
+  /**
+   * Creates an empty map.
+   *
+   * @param maxSize - the maximum number of entries. Older entries are dropped early to stay within
+   *   this limit.
+   */
   constructor(maxSize = Infinity) {
     this.#maxSize = maxSize;
   }
@@ -23,7 +28,7 @@ export class ExpiringMap<K, V> {
   /**
    * Drops expired entries. Call this before any other method whenever time may have passed.
    *
-   * @param nowMs - must not decrease.
+   * @param nowMs - the current time, which must never go backwards between calls.
    */
   expire(nowMs: number, spanMs: number): void {
     this.#startMs ??= nowMs;
@@ -33,7 +38,8 @@ export class ExpiringMap<K, V> {
     const isLongOver = elapsedMs >= 2 * spanMs;
     this.#previous = isLongOver ? new Map() : this.#current;
     this.#current = new Map();
-    // The caller may be late, so the new generation starts when the previous one should have ended.
+    // This call may come well after the previous generation was due to end. Backdate the new
+    // generation to that time, so that the delay does not extend the lifetime of the entries.
     this.#startMs = isOver && !isLongOver ? this.#startMs + spanMs : nowMs;
   }
 

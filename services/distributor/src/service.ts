@@ -29,18 +29,25 @@ export interface DistributorServiceDeps {
   readonly random: Random;
   readonly registry: MetricRegistry;
   readonly logger?: Logger;
-  /** Returns the tenants that a request's headers name. @throws {UnauthenticatedError} */
+  /**
+   * Returns the tenant IDs given in a request's headers.
+   *
+   * @throws {UnauthenticatedError} if the headers do not specify a valid tenant.
+   */
   readonly resolveTenants: (header: Headers) => readonly string[];
-  /** Threads that prepare profiles. If absent, the distributor starts its own. */
+  /**
+   * The worker threads used to prepare profiles. If this is omitted, the distributor starts its own
+   * threads.
+   */
   readonly threads?: Threads;
 }
 
-/** Time after which an idle thread ends. */
+/** How long a worker thread may stay idle before it is shut down. */
 const IDLE_TIMEOUT_MS = 60_000;
 
 /**
- * Runs the distributor as a part of a process. Closing it waits until everything that was accepted
- * is sent to segment writers.
+ * The service that runs the distributor inside a Hearth process. When it is closed, it waits until
+ * all accepted profiles have been sent to segment writers.
  */
 export class DistributorService implements AsyncDisposable {
   readonly #deps: DistributorServiceDeps;
@@ -77,7 +84,7 @@ export class DistributorService implements AsyncDisposable {
     this.#delay = new ArtificialDelay({ ...deps, stopping: this.#stopping.signal });
   }
 
-  /** RPCs for clients, over Connect and gRPC. */
+  /** The client-facing RPC services, served over Connect and gRPC. */
   get services(): readonly ServiceRegistration[] {
     const implementation: Partial<ServiceImpl<typeof PusherService>> = {
       push: async (request, { values, signal, requestHeader, responseHeader }) => {
@@ -96,7 +103,7 @@ export class DistributorService implements AsyncDisposable {
     return [pusher, exportService(this.#distributor, this.#delay, this.#mirror)];
   }
 
-  /** Adds the routes of `/ingest` and of OTLP over HTTP. */
+  /** Registers the `/ingest` and OTLP/HTTP routes. */
   async registerRoutes(app: FastifyInstance): Promise<void> {
     const { clock, resolveTenants } = this.#deps;
     const resolveTenant = (header: Headers): string => onlyTenant(resolveTenants(header));
@@ -108,7 +115,8 @@ export class DistributorService implements AsyncDisposable {
     };
     await registerIngestRoutes(app, { ...routeDeps, clock });
     await registerOtlpRoutes(app, routeDeps);
-    // The server waits for its requests to finish, and some of them wait for the shutdown to begin.
+    // A closing server waits for in-flight requests to finish. Begin our shutdown before that, so
+    // that requests waiting on an artificial delay or on aggregation do not hold it up.
     app.addHook("preClose", async () => this.beginShutdown());
   }
 

@@ -1,11 +1,12 @@
 import { BoundedLabel } from "@hearth/telemetry";
 
-/** Limit of tenants whose values are remembered. */
+/** The maximum number of tenants whose label values are tracked. */
 const MAX_TENANTS = 10_000;
 
 /**
- * Bounds the values of a metric label per tenant: the first `capacity` values of a tenant pass, all
- * others become `overflow`. One tenant cannot use up another tenant's allowance.
+ * Limits the cardinality of a metric label for each tenant. A tenant's first `capacity` distinct
+ * values are kept, and any further values are replaced with `overflow`. One tenant cannot use up
+ * another tenant's allowance.
  */
 export class TenantNames {
   readonly #capacity: number;

@@ -1,6 +1,6 @@
 /**
- * Tests which requests are admitted, depending on their size and on the rate and limits of their
- * tenant.
+ * Tests admission control: whether a request is accepted, given its size and the tenant's ingestion
+ * rate and limits.
  */
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "@jest/globals";
@@ -109,8 +109,8 @@ describe("a request above the rate limit", () => {
 
 describe("the rate charged for a profile", () => {
   /**
-   * Pushes 100 profiles with these labels and 30 sample types. @returns the number of admitted
-   * profiles.
+   * Concurrently pushes 100 profiles, each with the given labels and 30 sample types, and returns
+   * how many were admitted.
    */
   async function profilesAtOnce(labels: {
     readonly name: string;
@@ -136,7 +136,8 @@ describe("the rate charged for a profile", () => {
 
   it("grows with the text of its service name and profile types, since the index keeps them for each block", async () => {
     expect(await profilesAtOnce({ name: "process_cpu", service: "api" })).toBe(100);
-    // 30 types of 2,012 bytes. Each byte counts eight times.
+    // Each profile has 30 profile types of 2,012 bytes each, and the rate limiter charges eight
+    // times their size.
     expect(await profilesAtOnce({ name: "n".repeat(2000), service: "api" })).toBe(5);
     expect(await profilesAtOnce({ name: "process_cpu", service: "s".repeat(2000) })).toBeLessThan(100);
   });

@@ -1,5 +1,6 @@
 /**
- * Profiles of frequent series are aggregated before they are stored, and acknowledged afterwards.
+ * Tests that profiles from frequently pushed series are aggregated before they are stored, and that
+ * the pushes are acknowledged only after the aggregate is stored.
  */
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
@@ -52,7 +53,7 @@ function push(
   return { done, isDone: () => isDone };
 }
 
-/** Lets all pending promises settle that do not wait for the clock. */
+/** Lets all pending promises settle, except those that are waiting on the clock. */
 async function turns(): Promise<void> {
   for (let i = 0; i < 200; i++) await Promise.resolve();
 }

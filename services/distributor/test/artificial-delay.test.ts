@@ -1,4 +1,4 @@
-/** The artificial delay of responses, on every path that receives profiles. */
+/** Tests that the artificial response delay applies to every endpoint that receives profiles. */
 import { createClient, type Interceptor } from "@connectrpc/connect";
 import { describe, expect, it } from "@jest/globals";
 import { defaultsOf } from "@hearth/config";
@@ -24,10 +24,16 @@ import {
 } from "./support/fakes.ts";
 
 const limits = { ingestionArtificialDelayMs: 10_000 };
-/** Distinguishes the timeout from the delay. */
+/**
+ * The push timeout is set well above the artificial delay so that tests can tell the two timers
+ * apart.
+ */
 const settings = { pushTimeoutMs: 60_000 };
 
-/** The delay varies by up to 10% so that clients do not synchronize. */
+/**
+ * Returns whether `ms` is within 10% of the configured delay. The distributor adds that much jitter
+ * to keep clients from synchronizing.
+ */
 const isNearTarget = (ms: number): boolean => ms >= 9000 && ms <= 11_000;
 
 const ingest = (

@@ -1,4 +1,7 @@
-/** Tests which requests with identical profiles count as several profiles, and which as a retry. */
+/**
+ * Tests when identical pushes are counted as separate profiles and when they are treated as
+ * retries.
+ */
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 import { CanceledError, UnavailableError } from "@hearth/errors";
@@ -9,19 +12,22 @@ import { NOW_MS, pushedCpu, testBench, type Setup, type TestBench } from "./supp
 
 interface Sent {
   readonly client: AbortController;
-  /** Undefined if the request never reached a writer. */
+  /**
+   * Controls the segment writer's response to the request. It is undefined if the request never
+   * reached a writer.
+   */
   readonly stored: PromiseWithResolvers<PushResponse> | undefined;
   readonly done: Promise<unknown>;
 }
 
-/** Lets all pending promises settle that do not wait for the clock. */
+/** Lets all pending promises settle, except those that are waiting on the clock. */
 async function turns(): Promise<void> {
   for (let i = 0; i < 200; i++) await Promise.resolve();
 }
 
 /**
- * Senders of identical requests. They follow steps such as `a sends`, `a is answered`, `a fails`,
- * `a leaves`.
+ * Simulates several clients that send identical requests. A test drives the clients with a script
+ * of steps such as `a sends`, `a is answered`, `a fails` and `a leaves`, where `a` names a client.
  */
 class Senders {
   readonly bench: TestBench;
@@ -63,14 +69,18 @@ class Senders {
     this.#sent.set(sender, { client, stored, done });
   }
 
-  /** Number of distinct profiles in storage, if everything that reached a writer was stored. */
+  /**
+   * The number of distinct profiles in storage, assuming that the writer stored everything it
+   * received.
+   */
   get profileCount(): number {
     const ids = this.bench.writer.columns.map(({ rows }) => Buffer.from(rows.profileId).toString("hex"));
     return new Set(ids).size;
   }
 
   /**
-   * Number of distinct rows in storage. Unlike profiles, rows with different times are distinct.
+   * The number of distinct rows in storage. Unlike `profileCount`, this counts rows separately if
+   * they have the same profile ID but different timestamps.
    */
   get rowCount(): number {
     const rows = this.bench.writer.columns.map(({ rows: { profileId, timeMs } }) =>

@@ -1,4 +1,7 @@
-/** `/ingest` as used by SDKs: parameters, bodies, forms and responses. */
+/**
+ * Tests the `/ingest` endpoint the way SDKs use it, covering query parameters, request bodies,
+ * multipart forms and responses.
+ */
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "@jest/globals";
 import { InternalError } from "@hearth/errors";

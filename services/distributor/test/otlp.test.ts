@@ -1,4 +1,7 @@
-/** OpenTelemetry profiles over HTTP and as an RPC: stored profiles and responses. */
+/**
+ * Tests the ingestion of OpenTelemetry profiles over HTTP and RPC, checking both the stored
+ * profiles and the responses.
+ */
 import { gzipSync, zstdCompressSync } from "node:zlib";
 import { create, fromBinary, toBinary, toJsonString, type MessageInitShape } from "@bufbuild/protobuf";
 import { BinaryReader } from "@bufbuild/protobuf/wire";
@@ -33,9 +36,9 @@ const cpuProfile: ProfileSketch = {
 };
 
 /**
- * Creates an export of one service.
+ * Creates an OTLP export request with profiles from a single service.
  *
- * @param more - further resource attributes.
+ * @param more - additional resource attributes.
  */
 function exportOf(
   profiles: readonly ProfileSketch[],

@@ -1,4 +1,4 @@
-/** Tests the requests that segment writers receive for a push, and the client's response. */
+/** Tests what a push sends to the segment writers and what it returns to the client. */
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 import {
@@ -28,7 +28,7 @@ import {
   type TestBench,
 } from "./support/fakes.ts";
 
-/** Pushes like a client, with one series per profile. */
+/** Pushes the profiles in a single request, as a client would, with one series per profile. */
 function pushAll(bench: TestBench, profiles: readonly PushedProfile[]): Promise<void> {
   const series = profiles.map(({ labels, body, id }) => ({
     labels: [...labels],

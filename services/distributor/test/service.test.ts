@@ -1,4 +1,6 @@
-/** The whole service with real worker threads: its RPC and its HTTP routes. */
+/**
+ * Tests the whole distributor service, with real worker threads, through its RPC and HTTP routes.
+ */
 import { gzipSync } from "node:zlib";
 import { createClient, type Interceptor } from "@connectrpc/connect";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
@@ -51,7 +53,7 @@ describe("DistributorService", () => {
 
   it("prepares profiles in threads without changing the request", async () => {
     const { labels, body } = pushedCpu("api");
-    // Two profiles in one buffer, as in a decoded request.
+    // Put both profiles in the same buffer, as they would be in a decoded request.
     const request = Buffer.concat([body, gzipSync(body)]);
     const samples = [request.subarray(0, body.length), request.subarray(body.length)].map((rawProfile) => ({
       rawProfile,

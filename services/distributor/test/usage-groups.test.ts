@@ -1,4 +1,7 @@
-/** Usage groups: how they count, sample and refuse profiles of Push, `/ingest` and exports. */
+/**
+ * Tests how usage groups count, sample and refuse profiles that arrive through Push, `/ingest` and
+ * OTLP exports.
+ */
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 import { Code } from "@hearth/errors";
@@ -28,7 +31,7 @@ const sampling = (probability: number): Partial<TenantLimits> => ({
   samplingRules: { usage_groups: { web: { probability } } },
 });
 
-/** Pushes and throws the same error as the RPC. */
+/** Pushes the profiles and, on failure, throws the error that the Push RPC would return. */
 async function push(bench: TestBench, profiles: readonly PushedProfile[]): Promise<void> {
   const error = requestError(await bench.distributor.push("acme", profiles, signal), (index) => `${index}`);
   if (error) throw error;

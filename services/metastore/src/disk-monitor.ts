@@ -12,17 +12,23 @@ export interface DiskMonitorDeps {
   readonly clock: Clock;
   readonly raftMetrics: Pick<RaftMetrics, "checkWrite">;
   readonly logger: Logger;
-  /** Returns why the disk cannot be written to; undefined when it can. */
+  /**
+   * Checks that the disk is writable. Returns an error describing the problem, or undefined if
+   * there is none.
+   */
   readonly findProblem: () => Promise<DiskError | undefined>;
-  /** Called when a write of the log hangs for so long that the process must be restarted. */
+  /**
+   * Called when a write to the log has been stuck for so long that the process must be restarted.
+   */
   readonly onStuck: () => void;
 }
 
 const INTERVAL_MS = 5_000;
 
 /**
- * Suspends registrations while the disk cannot be written to, and reports writes that hang. At the
- * start of a suspension it takes a snapshot, so that old log entries can be deleted to free space.
+ * Monitors the disk until `stop` is aborted. It reports stuck writes, and suspends block
+ * registration while the disk is not writable. When a suspension begins, it takes a snapshot so
+ * that old log entries can be deleted to free up space.
  */
 export async function monitorDiskUntil(deps: DiskMonitorDeps, stop: AbortSignal): Promise<void> {
   const { clock, findProblem, log, logger, onStuck, raftMetrics, snapshots } = deps;

@@ -9,19 +9,19 @@ import { SnapshotStore } from "./raft/replicated-log/snapshot-store.ts";
 /** Derives the folders and the name of a node from its settings. */
 
 const CLUSTER_NAME = "metastore";
-/** Folder of the log, a LevelDB store, in the Raft folder. */
+/** The subfolder of the Raft folder that holds the log's LevelDB database. */
 export const LOG_FOLDER = "log";
-/** Folder of the snapshots; see {@link snapshotsDirOf}. */
+/** The name of the folder that holds snapshots. {@link snapshotsDirOf} returns its parent. */
 export const SNAPSHOTS_FOLDER = "snapshots";
 
 export type NodeFolders = Pick<MetastoreSettings, "raftDir" | "snapshotsDir">;
 
 export interface NodeFiles extends Pick<StorageDeps, "directory" | "openKv" | "snapshots"> {
-  /** Directory of the snapshots. */
+  /** The directory that holds the snapshot files. */
   readonly snapshotsDirectory: Directory;
 }
 
-/** Opens the folders of a node, and creates missing ones. Reads no files yet. */
+/** Opens a node's folders, creating any that are missing. No files are read at this point. */
 export async function openNodeFiles(folders: NodeFolders, clock: Clock): Promise<NodeFiles> {
   const { raftDir } = folders;
   const directory = await openDirectory(raftDir);
@@ -44,10 +44,11 @@ export function snapshotsDirOf({ raftDir, snapshotsDir }: NodeFolders): string {
 }
 
 /**
- * Opens the log of a node.
+ * Opens the LevelDB database that holds a node's log.
  *
- * @throws {KvLockedError} when another process uses it. The message warns against simply choosing
- *   another folder, which would create a second metastore on the same bucket.
+ * @throws {KvLockedError} if another process has the log open. The error message warns operators
+ *   not to work around this by just picking another folder, because that would start a second
+ *   metastore on the same bucket.
  */
 export async function openLog(raftDir: string): Promise<KvStore> {
   try {

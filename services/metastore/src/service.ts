@@ -65,30 +65,36 @@ export interface MetastoreServiceDeps {
   readonly logger: Logger;
   /** Whether this process was started to take the bucket over from its current owner. */
   readonly takesOverBucket?: boolean;
-  /** Version that operators see in the list of nodes. */
+  /** The build version reported for this node when an operator lists the nodes. */
   readonly build?: Build;
   /**
-   * Called when this node can no longer register blocks, so that the process must restart. If
-   * `cause` is a disk failure, it should first wait until the disk works again.
+   * Called when this node can no longer register blocks and the process must restart. If `cause` is
+   * a disk failure, the process should wait for the disk to recover before restarting.
    */
   readonly onFatal: (problem: string, cause?: unknown) => void;
   /**
-   * Returns the retention period of a tenant in milliseconds; 0 keeps data forever. May change at
-   * run time.
+   * Returns a tenant's retention period in milliseconds, or 0 if its data is kept forever. The
+   * value may change at run time.
    */
   readonly retentionMsOf: (tenant: string) => number;
   readonly tierAgesMsOf: TierAges;
-  /** If absent, this node makes no placement rules. */
+  /**
+   * Computes the rules that spread large datasets over several shards. If it is omitted, this node
+   * does not produce placement rules.
+   */
   readonly placement?: AdaptivePlacement;
 }
 
 const MB = 1_000_000;
 /**
- * Total size of the log entries that are kept although a snapshot covers them. This usually reaches
- * back to the previous snapshot.
+ * How many bytes of log entries to keep even though the latest snapshot already includes them. This
+ * is usually enough to keep every entry since the previous snapshot.
  */
 const TRAILING_BYTES = 2 * SNAPSHOT_BYTES;
-/** A node that is behind by at most this many entries will catch up soon, and may serve. */
+/**
+ * The maximum number of committed entries that a node can have left to apply and still count as
+ * ready. A node that is this close will catch up soon.
+ */
 const MAX_LAG_ENTRIES = 10_240;
 
 /** Client settings for calls to the services of another metastore node. */
@@ -99,7 +105,7 @@ const PEER_CONNECTION = {
   readMaxBytes: 100 * 2 ** 20,
 };
 
-/** The parts that background tasks use. */
+/** The components that the background tasks depend on. */
 interface Parts {
   readonly isLeader: () => boolean;
   readonly reader: StateReader;
@@ -108,7 +114,10 @@ interface Parts {
   readonly registry: BlockRegistry;
 }
 
-/** One node of the metastore: wires its parts together, and says whether it is ready. */
+/**
+ * A single metastore node. This class wires the node's components together and reports its
+ * readiness.
+ */
 export class MetastoreService implements AsyncDisposable {
   readonly #settings: MetastoreSettings;
   readonly #deps: MetastoreServiceDeps;
@@ -118,14 +127,20 @@ export class MetastoreService implements AsyncDisposable {
   readonly #tasks: TaskGroup;
   #group: RaftGroup<CommandResult> | undefined;
   #ownership: BucketOwnership | undefined;
-  /** Directory of the log and the hard state. */
+  /** The directory that contains the log and the hard state. */
   #directory: Directory | undefined;
   /** Copies snapshots to the bucket; undefined when backups are disabled. */
   #backup: SnapshotBackup | undefined;
-  /** When this node last caught up with the leader (monotonic clock); undefined while it lags. */
+  /**
+   * The monotonic time at which this node last caught up with the leader, or undefined while it is
+   * lagging behind.
+   */
   #caughtUpSinceMs: number | undefined;
   #services: readonly ServiceRegistration[] = [];
-  /** Undefined when connections between nodes are not encrypted. */
+  /**
+   * The TLS certificates for connections between nodes, or undefined if those connections are not
+   * encrypted.
+   */
   #tls: ClientTls | undefined;
 
   constructor(settings: MetastoreSettings, deps: MetastoreServiceDeps) {
@@ -139,11 +154,11 @@ export class MetastoreService implements AsyncDisposable {
   }
 
   /**
-   * Opens the node's files and starts serving. With damaged files the node stays up but not ready,
-   * and {@link readinessProblem} says why.
+   * Opens the node's files and starts serving. If the files are damaged, the node keeps running but
+   * does not become ready, and {@link readinessProblem} reports the reason.
    *
-   * @throws {KvLockedError} when another process uses the files.
-   * @throws errors of the disk.
+   * @throws {KvLockedError} if another process is using the files.
+   * @throws if a disk operation fails.
    */
   async start(): Promise<void> {
     const { clock, logger } = this.#deps;
@@ -160,20 +175,23 @@ export class MetastoreService implements AsyncDisposable {
       this.#startLoops(group, parts);
       await parts.ownership.confirm(stop);
     };
-    // A node with peers may have to wait for them. It starts in the background, so that meanwhile
-    // it can report why it is not ready.
+    // A node in a multi-node group may have to wait for its peers. Start it in the background, so
+    // that it can report why it is not ready while it waits.
     if (hasPeers(this.#settings)) this.#tasks.spawn("metastore", open);
     else await open(this.#tasks.signal);
   }
 
-  /** RPC services for other parts of the system; complete after {@link start}. */
+  /**
+   * The RPC services that this node offers to the rest of the system. The list is empty until
+   * {@link start} populates it.
+   */
   get services(): readonly ServiceRegistration[] {
     return this.#services;
   }
 
   /**
-   * Names of the other nodes. The name of a node is the address of its group port. Before the files
-   * are open, the names come from the settings.
+   * The names of the other nodes in the group. A node's name is also its Raft address. Until this
+   * node has loaded the membership from disk, the configured bootstrap peers are returned.
    */
   get peerNames(): readonly string[] {
     const { serverId, bootstrapPeers } = this.#settings;
@@ -184,8 +202,8 @@ export class MetastoreService implements AsyncDisposable {
   }
 
   /**
-   * Connects to the services of another node through its group port. The caller closes the
-   * transport.
+   * Connects to another node's RPC services through its Raft port. The caller must close the
+   * returned transport.
    */
   connectPeer(name: string): ClosableTransport {
     const tls = this.#tls;
@@ -197,16 +215,16 @@ export class MetastoreService implements AsyncDisposable {
   }
 
   /**
-   * Whether a disk failure stopped this node, so that the process must restart; see {@link
-   * diskProblem}.
+   * Whether a disk failure has stopped this node, in which case the process must restart. See
+   * {@link diskProblem}.
    */
   get isCutOffFromDisk(): boolean {
     return this.#group?.log.isCutOffFromDisk ?? false;
   }
 
   /**
-   * Returns why this node cannot serve; undefined when it can. Disk failures are reported by {@link
-   * diskProblem}.
+   * Returns the reason why this node is not ready to serve, or undefined if it is ready. Disk
+   * failures are reported separately, by {@link diskProblem}.
    */
   readinessProblem(): string | undefined {
     const group = this.#group;
@@ -229,7 +247,8 @@ export class MetastoreService implements AsyncDisposable {
   }
 
   /**
-   * Returns why the disk cannot be written to; undefined when it can.
+   * Returns an error that explains why the disk is not writable, or undefined if no problem is
+   * found.
    *
    * @param options.tries - whether to test the disk with a small write.
    */
@@ -256,7 +275,9 @@ export class MetastoreService implements AsyncDisposable {
       : `the metastore's files belong to a group with other nodes: restart with -metastore.raft.bootstrap-peers=${peers.join(",")}`;
   }
 
-  /** Creates the parts that work on the group's log, and the RPC services on top of them. */
+  /**
+   * Creates the components that use the replicated log, and the RPC services built on top of them.
+   */
   #connect(group: RaftGroup<CommandResult>): Parts {
     const { log } = group;
     const { objectStore, clock, logger, registry: metricRegistry } = this.#deps;
@@ -353,8 +374,9 @@ export class MetastoreService implements AsyncDisposable {
     const backup = this.#backup;
     if (!backup) return;
     this.#tasks.spawn("snapshot copy", async (signal) => {
-      // Copying also removes old copies, and another metastore of the same name keeps its copies in
-      // the same folder.
+      // Only back up if we own the bucket. Taking a backup also prunes old backups, so we could
+      // otherwise delete the backups of another metastore that has the same name and shares the
+      // folder.
       if (await ownership.confirm(signal)) await backup.backUp(signal);
     });
   }
@@ -416,14 +438,17 @@ export class MetastoreService implements AsyncDisposable {
 /**
  * Reads the certificates for connections between nodes.
  *
- * @returns undefined when the settings name none.
- * @throws {FailedPreconditionError} naming a file that cannot be read.
+ * @returns the certificates, or undefined if TLS is not configured.
+ * @throws {FailedPreconditionError} if a file cannot be read. The error names the file.
  */
 async function tlsOf({ tlsCaPath: caPath, tlsCertPath: certPath, tlsKeyPath: keyPath }: MetastoreSettings) {
   return caPath === "" ? undefined : await readPeerTls({ caPath, certPath, keyPath });
 }
 
-/** Returns why a node with peers is not up to date; undefined when it is. */
+/**
+ * Returns the reason why a node in a multi-node group is not up to date, or undefined if it has
+ * caught up.
+ */
 function lagProblem(status: LogStatus, leader: string | undefined): string | undefined {
   if (status.role === "starting") return "the metastore is opening its files or waiting for its peers";
   if (leader === undefined)

@@ -18,7 +18,10 @@ export interface SnapshotSchedule {
   readonly snapshotThresholdEntries: number;
 }
 
-/** A snapshot is also due when the log entries since the last one have this size. */
+/**
+ * A snapshot is due once this many bytes of log entries have accumulated since the last snapshot,
+ * even if the entry count is still below its threshold.
+ */
 export const SNAPSHOT_BYTES = 64 * 2 ** 20;
 
 /** Takes snapshots of this node's state, so that the log can drop the entries they cover. */
@@ -29,7 +32,10 @@ export class SnapshotTaker {
     this.#deps = deps;
   }
 
-  /** Takes a snapshot whenever enough has been applied since the last one. */
+  /**
+   * Checks the log periodically until `stop` aborts, and takes a snapshot whenever the number or
+   * size of the entries applied since the last snapshot reaches its threshold.
+   */
   async takeUntil(schedule: SnapshotSchedule, stop: AbortSignal): Promise<void> {
     const { clock, log } = this.#deps;
     for (;;) {
@@ -40,7 +46,10 @@ export class SnapshotTaker {
     }
   }
 
-  /** Takes a snapshot now. A failure is only logged: the log still has every entry. */
+  /**
+   * Takes a snapshot immediately. A failure is reported as a warning rather than thrown, because
+   * the Raft log still has every entry and no data is lost.
+   */
   async take(stop: AbortSignal): Promise<void> {
     const { log, logger, metrics, onSnapshot } = this.#deps;
     try {

@@ -15,7 +15,10 @@ export interface StateReaderDeps {
 /** The part of {@link StateReader} that RPC services use. */
 export type Reader = Pick<StateReader, "read">;
 
-/** Linearizable reads: they see everything that was acknowledged before they started. */
+/**
+ * Provides linearizable reads of the metastore's state. A read sees every write that was
+ * acknowledged before the read started.
+ */
 export class StateReader {
   readonly #deps: StateReaderDeps;
 
@@ -24,9 +27,12 @@ export class StateReader {
   }
 
   /**
-   * @param answer - computes the result. It must be synchronous, since the state changes
-   *   afterwards.
-   * @throws {UnavailableError} when this node cannot confirm that its state is current.
+   * Waits until the local state is up to date, then calls `answer` with the state and returns its
+   * result.
+   *
+   * @param answer - computes the result. It must be synchronous, because the state can change as
+   *   soon as it returns.
+   * @throws {UnavailableError} if this node cannot confirm that its state is current.
    */
   async read<T>(signal: AbortSignal, answer: (state: MetastoreState) => T): Promise<T> {
     const { log, stateMachine, clock, metrics } = this.#deps;

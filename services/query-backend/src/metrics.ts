@@ -2,7 +2,7 @@ import { buckets, counter, gauge, histogram, type MetricRegistry } from "@hearth
 
 export type QueryBackendMetrics = ReturnType<typeof queryBackendMetrics>;
 
-/** All metrics of the query backend. Names are prefixed with `pyroscope_`. */
+/** Defines the query backend's metrics. Their names are exported with the prefix `pyroscope_`. */
 export function queryBackendMetrics(registry: MetricRegistry) {
   return registry.define({
     runningLeaves: gauge("query_backend_inflight_reads", "Reads that are running."),

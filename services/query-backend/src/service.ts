@@ -21,7 +21,10 @@ export interface QueryBackendServiceDeps {
   readonly bucket: BucketSource;
 }
 
-/** Reads blocks for queries. Its only state is a cache of immutable sections. */
+/**
+ * The query backend, which executes queries against blocks. It is stateless apart from a cache of
+ * immutable block sections.
+ */
 export class QueryBackendService implements AsyncDisposable {
   readonly #settings: QueryBackendSettings;
   readonly #clock: Clock;
@@ -46,7 +49,7 @@ export class QueryBackendService implements AsyncDisposable {
     );
   }
 
-  /** RPC services for the other parts of Hearth. */
+  /** The RPC services that the query backend exposes to the other parts of Hearth. */
   get services(): readonly ServiceRegistration[] {
     return [
       implement(QueryBackendRpc, { invoke: (request, context) => this.#invoke(request, context.signal) }),
@@ -73,7 +76,8 @@ export class QueryBackendService implements AsyncDisposable {
     this.#running.enter(tenant);
     this.#metrics.runningLeaves.set(this.#running.count);
     try {
-      // Leaves of one shard share symbols: the same thread finds them in its cache.
+      // Leaves from the same shard tend to use the same symbols. Route them to the same thread, so
+      // that the symbols are already in that thread's cache.
       const affinity = request.blocks[0]?.shard ?? 0;
       const response = await this.#workers.invoke(request, affinity, signal);
       this.#metrics.fetchedBytes.inc(Number(response.usage?.fetchedBytes ?? 0n));

@@ -1,9 +1,15 @@
-/** Response header that carries warnings. Over gRPC, the trailer carries them too. */
+/**
+ * The response header that carries query warnings. For gRPC calls, the warnings are also sent in
+ * the trailers.
+ */
 export const WARNING_HEADER = "x-hearth-warning";
 
 export const OVERFLOW_WARNING = "values were clamped because their sum exceeds 2^63-1";
 
-/** Some stored profiles are not registered yet. */
+/**
+ * The warning to send when recently stored profiles are missing from a result because the metastore
+ * could not register them yet.
+ */
 export const UNREGISTERED_WARNING =
   "the newest profiles are missing: the metastore cannot write (see its /ready); they will appear once it can";
 
@@ -11,21 +17,31 @@ export const UNREGISTERED_WARNING =
 export class AnswerWarnings {
   readonly #texts = new Set<string>();
 
-  /** @param text - one sentence. It must not contain names or data of other tenants. */
+  /**
+   * Adds a warning. Duplicates are ignored.
+   *
+   * @param text - a single sentence. It must not reveal other tenants' names or data.
+   */
   add(text: string): void {
     this.#texts.add(text);
   }
 
-  /** Value of {@link WARNING_HEADER} in printable ASCII; undefined without warnings. */
+  /**
+   * The value for {@link WARNING_HEADER}, or undefined if there are no warnings. Any character that
+   * is not printable ASCII is replaced with `?`.
+   */
   get header(): string | undefined {
     if (this.#texts.size === 0) return undefined;
     return [...this.#texts].join("; ").replaceAll(/[^\x20-\x7e]/gu, "?");
   }
 }
 
-/** Signal and warnings of the call that started a query. */
+/**
+ * The per-request state that is passed through a query: the abort signal and the warnings to return
+ * to the caller.
+ */
 export interface QueryContext {
-  /** Aborts when the caller disconnects or its deadline passes. */
+  /** A signal that is aborted when the caller disconnects or the request deadline passes. */
   readonly signal: AbortSignal;
   readonly warnings: AnswerWarnings;
 }

@@ -31,7 +31,7 @@ export interface MetadataClient {
   ): Promise<GetTenantResponse>;
 }
 
-/** Client of the query backends. It selects a backend for each call and retries. */
+/** A client for the query backends. It picks a backend for each call and handles retries. */
 export interface BackendClient {
   invoke(request: MessageInitShape<typeof InvokeRequestSchema>, signal: AbortSignal): Promise<InvokeResponse>;
 }

@@ -59,7 +59,10 @@ export const queryFrontendSettings = defineSettings("Query frontend", {
   }),
 });
 
-/** Number of threads that merge large answers. One processor is left to the main thread. */
+/**
+ * Returns how many worker threads to use for merging large results. By default, we use all CPUs but
+ * one, which is left for the main thread.
+ */
 export function mergeThreads({ mergeWorkers }: Pick<QueryFrontendSettings, "mergeWorkers">): number {
   return mergeWorkers > 0 ? mergeWorkers : Math.max(1, availableParallelism() - 1);
 }

@@ -2,7 +2,7 @@ import { counter, gauge, histogram, linearBuckets, type MetricRegistry } from "@
 
 export type QueryFrontendMetrics = ReturnType<typeof queryFrontendMetrics>;
 
-/** All metrics of the query frontend. Names are prefixed with `pyroscope_`. */
+/** Defines the query frontend's metrics. Their names are exported with the prefix `pyroscope_`. */
 export function queryFrontendMetrics(registry: MetricRegistry) {
   return registry.define({
     fetchedBytes: counter(

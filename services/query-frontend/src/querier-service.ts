@@ -24,18 +24,21 @@ import { selectSeries } from "./rpc/select-series.ts";
 import { series } from "./rpc/series.ts";
 
 /**
- * Request size limit. Requests are parsed on the main thread, and even a selector with a long list
- * of services is much smaller.
+ * The maximum request size. It is kept small because requests are parsed on the main thread, but it
+ * still leaves plenty of room for a selector that lists many services.
  */
 const READ_MAX_BYTES = 2 * 2 ** 20;
 
-/** The query API. The server must put the tenants into the context of each call. */
+/**
+ * Creates the RPC service for the query API. The server must add the caller's tenant IDs to the
+ * context of every call.
+ */
 export function querierService(frontend: QueryFrontend): ServiceRegistration {
   return implement(QuerierService, implementation(frontend), { readMaxBytes: READ_MAX_BYTES });
 }
 
 function implementation(frontend: QueryFrontend): ServiceImpl<typeof QuerierService> {
-  /** Answers a call and adds its warnings to the response. */
+  /** Wraps a query function as an RPC handler that attaches any warnings to the response. */
   const answering =
     <Request, Response>(
       answer: (frontend: QueryFrontend, request: Request, call: QueryCall) => Promise<Response>,
@@ -73,8 +76,9 @@ function callOf({ values, requestHeader, signal }: HandlerContext): QueryCall {
 }
 
 /**
- * Adds warnings to the response. gRPC clients expect them in the trailer; Connect would send a
- * trailer as one more header.
+ * Adds any warnings to the response headers, and also to the trailers, where gRPC clients expect
+ * them. We skip the trailer for the Connect protocol, which would just send it as a redundant
+ * header.
  */
 function warn(
   { protocolName, responseHeader, responseTrailer }: HandlerContext,

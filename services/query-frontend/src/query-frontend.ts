@@ -8,25 +8,28 @@ import type { MetadataClient } from "./clients.ts";
 import type { Merger } from "./merge/merger.ts";
 import type { QueryLimits } from "./request/query-limits.ts";
 
-/** Dependencies of all query calls. */
+/** The dependencies shared by all query handlers. */
 export interface QueryFrontend {
   readonly executor: QueryExecutor;
   readonly merger: Merger;
   readonly metadata: MetadataClient;
   /**
-   * Returns the combined limits of several tenants. Called for each query, since limits change at
-   * run time.
+   * Returns the limits for a query that spans the given tenants. It is called for every query,
+   * because limits can change at run time.
    */
   readonly limitsFor: (tenants: readonly string[]) => QueryLimits;
   readonly clock: Clock;
   readonly settings: Pick<QueryFrontendSettings, "maxPointsPerSeries">;
 }
 
-/** A call of the query API. */
+/** The context of a single query API request. */
 export interface QueryCall extends QueryContext {
-  /** At least one; sorted and distinct. */
+  /** The tenants to query, sorted and without duplicates. There is always at least one. */
   readonly tenants: readonly string[];
   readonly acceptsUtf8LabelNames: boolean;
-  /** The encoding in which the response may be returned. */
+  /**
+   * Whether the handler must return a message object or may return already encoded protobuf or
+   * JSON.
+   */
   readonly answerForm: AnswerForm;
 }

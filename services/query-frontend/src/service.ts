@@ -20,7 +20,7 @@ export interface QueryFrontendServiceDeps {
   readonly metadata: MetadataClient;
   readonly deletions: DeletionClient;
   readonly backend: BackendClient;
-  /** Returns the combined limits of several tenants. */
+  /** Returns the limits for a query that spans the given tenants. */
   readonly limitsFor: (tenants: readonly string[]) => QueryLimits;
   readonly resolveTenants: RenderRoutesDeps["resolveTenants"];
   readonly clock: Clock;
@@ -29,12 +29,15 @@ export interface QueryFrontendServiceDeps {
 }
 
 /**
- * Cost of opening a block, as the number of bytes that could be read in that time: two requests
- * take about 20 ms, enough to read 1 MB at 50 MB/s.
+ * The fixed cost of opening a block, expressed as an equivalent number of bytes read. Opening a
+ * block takes two requests, or about 20 ms. At 50 MB/s, we could read 1 MB in that time.
  */
 export const BLOCK_COST_BYTES = 2 ** 20;
 
-/** Answers queries. Stores nothing on disk. Closing it stops the merge threads. */
+/**
+ * The query frontend, which serves the query API. It keeps no state on disk. Dispose of it to stop
+ * its merge threads.
+ */
 export class QueryFrontendService implements AsyncDisposable {
   readonly #frontend: QueryFrontend;
   readonly #resolveTenants: RenderRoutesDeps["resolveTenants"];
@@ -61,17 +64,17 @@ export class QueryFrontendService implements AsyncDisposable {
     };
   }
 
-  /** Query API over Connect and gRPC. */
+  /** The RPC services that provide the query API over Connect and gRPC. */
   get services(): readonly ServiceRegistration[] {
     return [querierService(this.#frontend)];
   }
 
-  /** API for deleting profiles on request. */
+  /** The RPC services intended for operators, which provide the profile deletion API. */
   get operatorServices(): readonly ServiceRegistration[] {
     return [profileDeletionService(this.#deletions)];
   }
 
-  /** Returns the blocks that queries could not read recently, for operators. */
+  /** Returns the blocks that queries have recently failed to read, for display to operators. */
   damagedBlocks(): readonly DamagedBlock[] {
     return this.#damagedBlocks.list();
   }

@@ -25,7 +25,10 @@ import type { QueryCall, QueryFrontend } from "../src/query-frontend.ts";
 import { querierService } from "../src/querier-service.ts";
 import type { QueryLimits } from "../src/request/query-limits.ts";
 
-/** 2026-03-02 10:00:00 UTC. The test clock is one hour ahead. */
+/**
+ * The start of the time range used in tests, 2026-03-02 10:00:00 UTC. The test clock starts one
+ * hour later.
+ */
 export const START_MS = 1_772_445_600_000;
 export const END_MS = START_MS + 600_000;
 export const NOW_MS = START_MS + 3_600_000;
@@ -44,11 +47,14 @@ type MetadataRequest = Parameters<MetadataClient["queryMetadata"]>[0];
 type LabelsRequest = Parameters<MetadataClient["queryMetadataLabels"]>[0];
 type InvokeRequest = Parameters<BackendClient["invoke"]>[0];
 
-/** A metastore with fixed responses that records requests. */
+/** A fake metastore that returns canned responses and records the requests it receives. */
 export class FakeMetastore implements MetadataClient {
   readonly queries: MetadataRequest[] = [];
   readonly labelQueries: LabelsRequest[] = [];
-  /** Blocks for each call in turn. The last entry is used for all further calls. */
+  /**
+   * The blocks to return from successive `queryMetadata` calls, with one entry per call. Once the
+   * list runs out, the last entry is repeated.
+   */
   blocks: readonly (readonly BlockMeta[])[] = [[blockMeta()]];
   labelSets: readonly Readonly<Record<string, string>>[] = [];
   tenant: MessageInitShape<typeof GetTenantResponseSchema> = {};
@@ -83,8 +89,8 @@ export class FakeMetastore implements MetadataClient {
 }
 
 /**
- * A backend that returns `answer` for each read, encoded and decoded as over the network. Records
- * requests.
+ * A fake query backend that records each request and responds with the result of `answer`.
+ * Responses are serialized and parsed again, as they would be over the network.
  */
 export class FakeBackend implements BackendClient {
   readonly requests: InvokeRequest[] = [];
@@ -110,7 +116,7 @@ export class FakeBackend implements BackendClient {
   }
 }
 
-/** Starts at {@link NOW_MS}. */
+/** A manual clock whose wall time starts at {@link NOW_MS}. */
 class TestClock extends ManualClock {
   override nowMs(): number {
     return NOW_MS + this.monotonicMs();
@@ -162,7 +168,7 @@ export function callOf(overrides: Partial<QueryCall> = {}): QueryCall {
   };
 }
 
-/** A block with one dataset and 10 bytes per section. */
+/** Creates metadata for a block with a single dataset, in which every section is 10 bytes long. */
 export function blockMeta(overrides: MessageInitShape<typeof BlockMetaSchema> = {}): BlockMeta {
   const kinds = [
     SectionKind.SERIES,
@@ -193,7 +199,7 @@ export function blockMeta(overrides: MessageInitShape<typeof BlockMetaSchema> = 
   });
 }
 
-/** A client of the query API that sends calls for the given tenants. */
+/** Creates an in-process query API client that makes every call on behalf of the given tenants. */
 export function querierClient(
   { frontend }: TestFrontend,
   tenants: readonly string[] = ["acme"],
@@ -208,7 +214,10 @@ export function querierClient(
 
 type BackendAnswer = ReturnType<TestFrontend["backend"]["answer"]>;
 
-/** A frontend whose queries need two reads, so that there are reports to merge. */
+/**
+ * Creates a frontend that splits every query into two backend requests, so that it has to merge the
+ * reports `first` and `second`.
+ */
 export function frontendOfTwoReads(first: BackendAnswer, second: BackendAnswer): TestFrontend {
   const test = testFrontend({}, { leafBytes: 1 });
   test.metastore.blocks = [[blockMeta({ id: "A", shard: 1 }), blockMeta({ id: "B", shard: 2 })]];

@@ -32,7 +32,10 @@ beforeEach(() => {
   });
 });
 
-/** Methods that may return a profile, each as a function that returns the response. */
+/**
+ * The RPC methods that can return a pprof profile. `respond` calls the method and returns its
+ * response.
+ */
 const methods = [
   {
     name: "SelectMergeProfile",

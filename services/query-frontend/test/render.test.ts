@@ -21,7 +21,10 @@ beforeEach(() => {
   };
 });
 
-/** Series with one point each: value of the label `pod`, bucket, sum. */
+/**
+ * Builds a report with one single-point series per argument. Each argument gives the value of the
+ * `pod` label, the bucket index and the sum.
+ */
 function timeSeries(
   ...points: readonly (readonly [pod: string | undefined, bucket: bigint, sum: number])[]
 ): Report {

@@ -23,7 +23,7 @@ beforeEach(() => {
 
 type Call = (client: ReturnType<typeof querierClient>, options: object) => Promise<unknown>;
 
-/** All calls that read blocks. */
+/** One example call for each query method that reads blocks. */
 const calls: readonly { readonly name: string; readonly call: Call }[] = [
   { name: "LabelNames", call: (client, options) => client.labelNames(range, options) },
   { name: "LabelValues", call: (client, options) => client.labelValues({ ...range, name: "pod" }, options) },

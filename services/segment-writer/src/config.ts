@@ -136,12 +136,18 @@ export const segmentWriterSettings = defineSettings(
   ],
 );
 
-/** Number of segments flushed at the same time, with the default applied. */
+/**
+ * Returns how many segments may be flushed concurrently. The default is the number of CPUs, but at
+ * least 8.
+ */
 export function flushConcurrency(settings: SegmentWriterSettings): number {
   return settings.flushConcurrency || Math.max(availableParallelism(), 8);
 }
 
-/** Number of worker threads, with the default applied. */
+/**
+ * Returns how many threads to use for building segments. The default is one less than the number of
+ * CPUs, but at least 1.
+ */
 export function buildThreads(settings: SegmentWriterSettings): number {
   return settings.buildThreads || Math.max(1, availableParallelism() - 1);
 }

@@ -2,14 +2,14 @@ import { buckets, counter, gauge, histogram, type MetricRegistry } from "@hearth
 
 export type SegmentWriterMetrics = ReturnType<typeof segmentWriterMetrics>;
 
-/** Value of the label `status`. */
+/** The possible values of the `status` metric label. */
 export type Status = "success" | "error";
 
 const SEGMENT_BYTES = [1, 4, 16, 64, 256, 1024, 4096, 16_384, 65_536].map((kib) => kib * 1024);
 
 /**
- * All metrics of the segment writer. Labels may contain shards and tenants, since placement sends
- * each writer only a few of them.
+ * Defines the segment writer's metrics. It is safe to label them by shard and tenant, because
+ * placement sends only a few shards and tenants to each writer, which keeps cardinality low.
  */
 export function segmentWriterMetrics(registry: MetricRegistry) {
   return registry.define({

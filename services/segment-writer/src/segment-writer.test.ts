@@ -12,7 +12,7 @@ function push(text: string, { tenant = "acme", shard = 1 } = {}) {
   return { tenant, shard, batches: [batch("api", text)] };
 }
 
-/** Returns the error that the promise rejects with, or undefined. */
+/** Returns the error that the promise rejects with, or undefined if the promise resolves. */
 function failureOf(promise: Promise<unknown>): Promise<unknown> {
   return promise.then(
     () => undefined,

@@ -1,14 +1,14 @@
 /**
- * Receives pushes, collects them in one open segment per shard, and answers each push when its
- * segment is stored. `flush/` decides when a segment is flushed; `segment/` builds, uploads and
- * registers it.
+ * The segment writer collects pushes in one open segment per shard, and responds to each push once
+ * its segment is stored. The code in `flush/` decides when to flush a segment, and the code in
+ * `segment/` builds, uploads and registers it.
  *
  * Invariants:
  *
- * - Every accepted push is answered exactly once.
- * - A batch without a failure is in object storage, and its segment is registered or has a dead
- *   letter.
- * - The size of waiting pushes never exceeds the limit.
+ * - Every accepted push gets exactly one response.
+ * - If a batch is reported as successful, its segment is in object storage and has been either
+ *   registered or recorded in a dead letter.
+ * - The total size of the pushes waiting to be stored never exceeds `maxInFlightBytes`.
  */
 import {
   assertNever,
@@ -42,19 +42,25 @@ export interface SegmentWriterDeps {
 }
 
 /**
- * Collects pushes in segments: see the top of this file. Closing it stores and answers all accepted
- * pushes.
+ * Buffers pushes and stores them as segments. When the writer is closed, it first stores and
+ * responds to every push it has accepted. See the top of this file for its invariants.
  */
 export class SegmentWriter implements AsyncDisposable {
   readonly #settings: SegmentWriterSettings;
   readonly #deps: SegmentWriterDeps;
   readonly #shards = new Map<number, Shard>();
   readonly #flushSlots: Semaphore;
-  /** Timers for the next flush decisions. They can be canceled at any time. */
+  /**
+   * The timers that wake each shard to check whether it should flush. They are safe to cancel at
+   * any time.
+   */
   readonly #alarms: TaskGroup;
-  /** Segments being stored. Closing waits for all of them. */
+  /** The flushes that are in progress. Shutdown waits for all of them to finish. */
   readonly #flushes: TaskGroup;
-  /** `0 <= inFlightBytes <= maxInFlightBytes`. */
+  /**
+   * The total size of the accepted pushes that are not yet stored. It is always between 0 and
+   * `maxInFlightBytes`.
+   */
   #inFlightBytes = 0;
   #isDraining = false;
 
@@ -68,16 +74,16 @@ export class SegmentWriter implements AsyncDisposable {
     this.#flushes = new TaskGroup(onFailure);
   }
 
-  /** Size of pushes that wait to be stored. */
+  /** The total size of the pushes that are waiting to be stored. */
   get inFlightBytes(): number {
     return this.#inFlightBytes;
   }
 
   /**
-   * Stores a push.
+   * Adds a push to its shard's open segment and waits until the segment is stored.
    *
-   * @returns the batches that are not stored because they cannot be decoded.
-   * @throws {ResourceExhaustedError} if too many bytes are waiting.
+   * @returns the batches that were not stored because of a decoding error.
+   * @throws {ResourceExhaustedError} if too much data is already waiting to be stored.
    * @throws {UnavailableError} if the writer is shutting down or the segment could not be stored.
    */
   async push(push: Push, signal: AbortSignal): Promise<readonly BatchFailure[]> {
@@ -86,8 +92,9 @@ export class SegmentWriter implements AsyncDisposable {
     const startedMs = clock.monotonicMs();
     this.#admit(push);
     const shard = this.#shard(push.shard, startedMs);
-    // A push that fills a segment by itself gets a new one, so that small pushes need not wait for
-    // it to be built.
+    // If this push is large enough to fill a segment by itself, flush the current segment first.
+    // That way, the small pushes already buffered do not have to wait while the large push is
+    // processed.
     if (pushSizeBytes(push) >= this.#settings.maxSegmentBytes) this.#close(shard, "full");
     const answer = shard.openSegment(startedMs).add(push);
     this.#decideFlush(shard);
@@ -101,7 +108,10 @@ export class SegmentWriter implements AsyncDisposable {
     }
   }
 
-  /** Refuses new pushes, then stores and answers all accepted ones. */
+  /**
+   * Stops accepting pushes, then flushes the open segments and waits until every accepted push has
+   * a response.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isDraining = true;
     await this.#alarms.stop();
@@ -109,7 +119,10 @@ export class SegmentWriter implements AsyncDisposable {
     await this.#flushes.stop();
   }
 
-  /** Adds the push to the bytes in flight, or refuses it. */
+  /**
+   * Counts the push against the in-flight byte limit. Throws if the push would exceed the limit or
+   * the writer is shutting down.
+   */
   #admit(push: Push): void {
     const { metrics } = this.#deps;
     const { maxInFlightBytes, segmentDurationMs } = this.#settings;
@@ -148,7 +161,9 @@ export class SegmentWriter implements AsyncDisposable {
   }
 
   /**
-   * Called after every event that may change the decision: a push, a build, an alarm or a shutdown.
+   * Flushes the shard's open segment if it is due, or sets a timer to check again later. Call this
+   * whenever the decision could change: when a push arrives, a build finishes, a timer fires or
+   * shutdown begins.
    */
   #decideFlush(shard: Shard): void {
     const plan = planFlush(shard.state(this.#isDraining), this.#deps.clock.monotonicMs(), this.#settings);
@@ -185,7 +200,10 @@ export class SegmentWriter implements AsyncDisposable {
     );
   }
 
-  /** Stores a segment and answers all its pushes. Never rejects. */
+  /**
+   * Stores a segment and reports the outcome to every push in it. Errors are delivered to those
+   * pushes, so the returned promise never rejects.
+   */
   async #flush(shard: Shard, segment: ClosedSegment): Promise<void> {
     const { clock, logger, metrics } = this.#deps;
     const startedMs = clock.monotonicMs();
@@ -203,7 +221,11 @@ export class SegmentWriter implements AsyncDisposable {
     }
   }
 
-  /** @returns errors of the datasets that could not be built, by their index. */
+  /**
+   * Builds, uploads and registers a segment.
+   *
+   * @returns an error message for each dataset that could not be built, keyed by dataset index.
+   */
   async #store(shard: Shard, segment: ClosedSegment): Promise<ReadonlyMap<number, string>> {
     const { pipeline } = this.#deps;
     const built = await pipeline.build(segment).finally(() => {
@@ -224,8 +246,9 @@ function failedDatasets(segment: ClosedSegment, failed: ReadonlyMap<number, stri
 }
 
 /**
- * Converts an error for callers. If our own time limit was exceeded, they may retry. Details of
- * unexpected errors are hidden.
+ * Converts a flush error to the error that is returned to the client. Internal timeouts become
+ * `Unavailable` so that the client retries, and unexpected errors get a generic message that hides
+ * their details.
  */
 function pushError(error: unknown): DomainError {
   if (error instanceof DeadlineExceededError)

@@ -17,21 +17,27 @@ import { SegmentPipeline } from "./segment/segment-pipeline.ts";
 import { SegmentUploader } from "./upload/segment-uploader.ts";
 
 export interface SegmentWriterServiceDeps {
-  /** Not closed by this service. */
+  /** The object store that segments are uploaded to. The caller is responsible for closing it. */
   readonly objectStore: ObjectStore;
   readonly index: BlockIndex;
   readonly clock: Clock;
   readonly random: Random;
   readonly registry: MetricRegistry;
   readonly logger: Logger;
-  /** Threads that build segments. If absent, the service starts its own. */
+  /** The thread pool to build segments on. If it is omitted, the service creates its own pool. */
   readonly threads?: Threads;
 }
 
-/** Maximum size of a request: all profiles of one client request for one shard. */
+/**
+ * The maximum size of a push RPC. A single RPC carries all the profiles from one client request
+ * that belong to the same shard.
+ */
 const MAX_REQUEST_BYTES = 100 << 20;
 
-/** Runs the segment writer as a part of a process. */
+/**
+ * The segment writer service, which wires together the writer, its build threads and its RPC
+ * handler.
+ */
 export class SegmentWriterService implements AsyncDisposable {
   readonly #settings: SegmentWriterSettings;
   readonly #deps: SegmentWriterServiceDeps;
@@ -52,7 +58,7 @@ export class SegmentWriterService implements AsyncDisposable {
     this.#writer = makeWriter(settings, deps, this.#builder, segmentWriterMetrics(deps.registry));
   }
 
-  /** RPCs for distributors. */
+  /** The RPC services that distributors call. */
   get services(): readonly ServiceRegistration[] {
     const rpcs = {
       push: (request, context) => push(this.#writer, request, context.signal),
@@ -75,7 +81,7 @@ export class SegmentWriterService implements AsyncDisposable {
     }
   }
 
-  /** Stores all accepted pushes, then ends the worker threads. */
+  /** Stores all accepted pushes and then shuts down the worker threads. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#writer[Symbol.asyncDispose]();
     await this.#builder[Symbol.asyncDispose]();

@@ -1,4 +1,6 @@
-/** The whole service: its RPC, with segments built by real worker threads. */
+/**
+ * Tests the whole service through its RPC interface, using real worker threads to build segments.
+ */
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { createClient, type Client } from "@connectrpc/connect";
 import { readBlockMeta } from "@hearth/block";
@@ -33,8 +35,8 @@ describe("SegmentWriterService", () => {
   beforeEach(async () => {
     bucket = new MemoryObjectStore({ clock: systemClock });
     index = new FakeIndex(systemClock);
-    // Long enough for all concurrent pushes to share a segment, even while the first one compiles
-    // its code.
+    // Use a long linger so that all concurrent pushes land in the same segment, even though the
+    // first push is slowed down by JIT warm-up.
     const settings = { ...defaultsOf(segmentWriterSettings), buildThreads: 1, lingerMs: 500 };
     service = new SegmentWriterService(settings, {
       objectStore: bucket,
@@ -70,8 +72,8 @@ describe("SegmentWriterService", () => {
     ]);
     expect([first.failures, again.failures, other.failures]).toEqual([[], [], []]);
     expect(broken.failures).toMatchObject([{ batch: 0, code: Code.InvalidArgument }]);
-    // The columns were transferred to the thread that built the segment, since the push came from
-    // this process.
+    // For an in-process push, the buffer is transferred to the build thread rather than copied,
+    // which leaves our array empty.
     expect(kept.length).toBe(0);
 
     const [segment, ...others] = await storedSegments();

@@ -1,6 +1,6 @@
 /**
- * Simulates a segment writer whose bucket and metastore fail, hang and lose responses, and whose
- * callers disconnect. Each run can be reproduced by its seed.
+ * Runs a segment writer in a simulation where bucket and metastore calls can fail, hang or lose
+ * their responses, and where clients can disconnect. Any run can be reproduced from its seed.
  */
 import { describe, expect, it } from "@jest/globals";
 import { Code, DomainError, UnavailableError } from "@hearth/errors";
@@ -13,7 +13,7 @@ import { makeHarness, readBucket } from "./support/writer-harness.ts";
 
 interface Scenario {
   readonly seed: number;
-  /** Share of bucket and metastore calls that fail. */
+  /** The fraction of bucket and metastore calls that fail. */
   readonly faultRate: number;
   readonly pushes: readonly PushSketch[];
 }
@@ -26,13 +26,13 @@ interface PushSketch {
   readonly services: readonly string[];
   readonly isBad: boolean;
   readonly sizeBytes: number;
-  /** Time after which the caller disconnects. */
+  /** How long the caller waits before disconnecting, or undefined if it waits forever. */
   readonly patienceMs: number | undefined;
 }
 
 /** A push and its result. */
 interface Tracked extends PushSketch {
-  /** `tenant/service/text` of each batch. */
+  /** One string per batch, in the form `tenant/service/text`. */
   readonly batches: readonly string[];
   answerCount: number;
   failedBatches: ReadonlySet<number>;
@@ -114,7 +114,10 @@ function track(sketch: PushSketch, number: number): Tracked {
   return { ...sketch, batches, answerCount: 0, failedBatches: new Set(), error: undefined };
 }
 
-/** Returns a unique text for each batch, except for the invalid first batch of a bad push. */
+/**
+ * Returns a payload that uniquely identifies a batch. If the push is marked as bad, its first batch
+ * gets the undecodable payload instead.
+ */
 function textOf(sketch: PushSketch, number: number, index: number): string {
   return sketch.isBad && index === 0 ? BAD_COLUMNS : `${number}.${index}.${"x".repeat(sketch.sizeBytes)}`;
 }

@@ -5,7 +5,7 @@ import { DomainError } from "@hearth/errors";
 const FORMS =
   "host:port, several separated by commas, dns:///host:port, kubernetes:///headless-service.namespace:port, or dnssrv+name. Not used for a part that runs in this process.";
 
-/** Addresses of parts that run in other processes. */
+/** The settings for the addresses of Hearth services that run in other processes. */
 export const addressSettings = defineSettings(
   "Addresses",
   {

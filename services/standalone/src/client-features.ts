@@ -4,9 +4,10 @@ import { Version } from "@hearth/proto/version/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
 
 /**
- * Services that Grafana's Profiles Drilldown calls besides queries. It shows an error if any of
- * these calls fails, so each returns the truth: no stored settings, no recording rules, and which
- * features exist. Methods that would change something remain `unimplemented`.
+ * Returns stubs for the non-query services that Grafana's Profiles Drilldown calls. Drilldown shows
+ * an error if any of these calls fails, so the stubs succeed and report that there are no saved
+ * settings and no recording rules, along with the list of feature flags. Methods that modify state
+ * still return `unimplemented`.
  */
 export function clientFeatures(): readonly ServiceRegistration[] {
   return [
@@ -17,7 +18,7 @@ export function clientFeatures(): readonly ServiceRegistration[] {
   ];
 }
 
-/** Sorted by name. */
+/** The feature flags that are reported to clients, sorted by name. */
 const FEATURE_FLAGS = [
   {
     name: "pyroscopeRuler",

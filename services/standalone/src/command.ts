@@ -9,13 +9,19 @@ export interface Command<S extends Schemas> {
   readonly name: string;
   readonly schemas: S;
   readonly helpText: () => string;
-  /** Shown if a signal ends the command. A second signal kills it, which must do no harm. */
+  /**
+   * The message to print if the command is interrupted by SIGINT or SIGTERM. Sending the signal a
+   * second time kills the process outright, so the command must be safe to kill at any point.
+   */
   readonly stopMessage: string;
-  /** Returns the exit code. */
+  /** Runs the command and returns its exit code. */
   readonly run: (settings: AllSettings<S>, stop: AbortSignal) => Promise<number>;
 }
 
-/** Runs a command and sets the exit code: its result, 1 if it throws, or 2 for invalid settings. */
+/**
+ * Runs a command and sets the process's exit code to the value that the command returns. The exit
+ * code is 1 if the command throws, and 2 if the settings are invalid.
+ */
 export async function runCommand<S extends Schemas>(
   command: Command<S>,
   host: NodeJS.Process,
@@ -46,7 +52,7 @@ export function helpOf({ flag, kind, doc, ...field }: Setting<unknown>): string 
   return `  -${flag} ${kind.name}\n    \t${doc}${printed === "" ? "" : ` (default ${printed})`}\n`;
 }
 
-/** Recognizes all spellings: `-h`, `-help`, `--h` and `--help`. */
+/** Returns whether the arguments include a help flag: `-h`, `-help`, `--h` or `--help`. */
 export function asksForHelp(argv: readonly string[]): boolean {
   return argv.some((argument) => /^--?(?:help|h)$/u.test(argument));
 }

@@ -7,8 +7,8 @@ import { runDelete } from "./delete/run-delete.ts";
 import { ignoreOutputErrors } from "./ignore-output-errors.ts";
 
 /**
- * Requests the deletion of profiles, or lists deletions. Exit codes: 0 success, 1 failure, 2
- * invalid arguments.
+ * Runs the `delete-profiles` command, which requests a deletion or lists earlier ones. Returns the
+ * exit code: 0 on success, 1 on failure or 2 if the arguments are invalid.
  */
 async function main(): Promise<number> {
   const parsed = readDeleteArguments(process.argv.slice(2), userInfo().username);

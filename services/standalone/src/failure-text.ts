@@ -2,8 +2,8 @@ import { diskErrorOf, DomainError } from "@hearth/errors";
 import { StorageError } from "@hearth/object-store";
 
 /**
- * Formats an error for the person who ran a command: one line if they can fix the cause, or the
- * stack trace of a defect.
+ * Formats an error for display on the command line. A problem that the user can fix gets a one-line
+ * message. Anything else is treated as a bug and gets a full stack trace.
  */
 export function failureText(error: unknown): string {
   if (error instanceof StorageError) return error.report;

@@ -48,8 +48,8 @@ import { version } from "./version.ts";
 const BUILD = { version, revision: "", branch: "", buildUser: "", buildDate: "" };
 
 /**
- * Services of the original that Hearth does not implement yet. Clients get `unimplemented` instead
- * of a 404.
+ * The Pyroscope RPC services that Hearth does not implement yet. We register stubs for them so that
+ * clients get an `unimplemented` error instead of a 404.
  */
 const UNSUPPORTED_SERVICES = [AdHocProfileService, DebuginfoService, VCSService];
 
@@ -69,15 +69,21 @@ const ADMIN_FLAGS = {
 } as const;
 
 export interface StartOptions {
-  /** Warnings from reading the settings, logged first. */
+  /**
+   * Warnings that were produced while parsing the settings. They are logged at the very beginning
+   * of startup.
+   */
   readonly warnings: readonly string[];
-  /** How to send spans; undefined if tracing is off. */
+  /** The configuration for exporting trace spans, or undefined if tracing is disabled. */
   readonly tracing: TracingPlan | undefined;
-  /** Called just before the ports are opened, so that a temporary listener can release them. */
+  /**
+   * Called just before the server binds its ports, so that a temporary listener that holds a port
+   * can be closed first.
+   */
   readonly beforeListening?: () => Promise<void>;
 }
 
-/** A failure that a part cannot recover from. */
+/** An unrecoverable failure in one of the services that this process runs. */
 interface PartFailure {
   readonly problem: string;
   readonly cause: unknown;
@@ -86,9 +92,12 @@ interface PartFailure {
 const DISK_POLL_MS = 1_000;
 
 /**
- * One run of the server: starts the parts that `-target` names, connects them, listens, and closes
- * everything in reverse order. Parts call each other through clients: in memory if both run in this
- * process, otherwise over the network.
+ * Manages one run of the server, from startup to shutdown. It starts the parts (services) selected
+ * by `-target`, connects them and opens the ports. On shutdown, it closes everything in reverse
+ * order.
+ *
+ * Parts always talk to each other through RPC clients. A call stays in memory if both parts run in
+ * this process, and goes over the network otherwise.
  */
 export class HearthProcess implements AsyncDisposable {
   readonly #settings: HearthSettings;
@@ -96,7 +105,10 @@ export class HearthProcess implements AsyncDisposable {
   readonly #logger: RootLogger;
   readonly #context: ProcessContext;
   readonly #health = new HealthStatus((service) => this.#refreshHealth(service));
-  /** Only the internal port reports on internal services, so that callers notice a wrong port. */
+  /**
+   * The health status served on the internal port. Only this port reports the health of internal
+   * services, so a caller that is configured with the wrong port notices the mistake.
+   */
   readonly #internalHealth = new HealthStatus((service) => this.#refreshHealth(service));
   readonly #failed = Promise.withResolvers<PartFailure>();
   readonly #fail = (problem: string, cause?: unknown): void => this.#failed.resolve({ problem, cause });
@@ -113,10 +125,10 @@ export class HearthProcess implements AsyncDisposable {
   }
 
   /**
-   * Starts the parts, each after those that it depends on, and then listens.
+   * Starts the services in dependency order and then opens the ports.
    *
-   * @throws {DiskError} if a directory is unusable at the moment. Starting a new `HearthProcess`
-   * later may succeed.
+   * @throws {DiskError} if a directory is currently unusable. The caller can try again later with a
+   *   new `HearthProcess`.
    */
   async start(): Promise<void> {
     for (const warning of this.#options.warnings) this.#logger.warn(warning);
@@ -152,17 +164,20 @@ export class HearthProcess implements AsyncDisposable {
     );
   }
 
-  /** Serves nothing but `routes` on the public port, while the server cannot start. */
+  /**
+   * Opens the public port and serves only `routes` on it. This is used as a stand-in while the full
+   * server is unable to start.
+   */
   async listenOnly(routes: Routes): Promise<void> {
     await this.#listen(PUBLIC_FLAGS, this.#publicListener(), { services: [], routes: [routes] });
   }
 
   /**
-   * Runs until `stop` aborts or a part fails. After a disk failure, the parts that still work keep
-   * running until the disk is writable again.
+   * Runs until `stop` is aborted or a service fails. If the cause is a disk failure, the unaffected
+   * services keep running while we wait for the disk to become writable again.
    *
-   * @returns the exit code: 0 if `stop` aborted, 1 if a part failed; or `restart` once a failed
-   * disk works again.
+   * @returns exit code 0 if `stop` was aborted, exit code 1 if a service failed, or `"restart"` if
+   *   a failed disk has recovered.
    */
   async runUntil(stop: AbortSignal): Promise<number | "restart"> {
     const failure = await Promise.race([whenAborted(stop), this.#failed.promise]);
@@ -178,15 +193,16 @@ export class HearthProcess implements AsyncDisposable {
     this.#logger.info("stopping");
     const { shutdownDelayMs, shutdownDrainTimeoutMs } = this.#settings.process;
     await this.#context.clock.sleep(shutdownDelayMs);
-    // Clients of a single process have nowhere else to go. The internal port needs no such wait
-    // either: callers that find it closed turn to another process.
+    // Drain the public port only in a multi-process deployment, because otherwise clients have no
+    // other instance to move to. The internal port never needs draining, since internal callers
+    // fail over to another process when they find it closed.
     if (this.#hasInternalListener) await this.#publicServer?.drain(shutdownDrainTimeoutMs);
     return 0;
   }
 
   /**
-   * Closes all {@link ProcessContext.resources}, last opened first: listeners, then parts, then the
-   * object store.
+   * Closes all {@link ProcessContext.resources} in the reverse order of opening: first the
+   * listeners, then the services, and then the object store.
    */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#context.resources.disposeAsync();
@@ -204,8 +220,10 @@ export class HearthProcess implements AsyncDisposable {
   }
 
   /**
-   * Other processes ask about a single service to decide whether to call it. That status must not
-   * depend on other processes, or two of them could wait for each other.
+   * Recomputes the health status of `service`. Other processes check an individual service's status
+   * before calling it, so that status is based only on this process's own checks. If it also
+   * covered remote dependencies, two processes could each wait forever for the other to become
+   * healthy.
    */
   async #refreshHealth(service: string): Promise<void> {
     const scope = service === "" ? "all" : service === PROCESS_ONLY ? "process" : "own";
@@ -217,14 +235,17 @@ export class HearthProcess implements AsyncDisposable {
     if (service === "" || service === PROCESS_ONLY) this.#health.set(isServing, service);
   }
 
-  /** Other processes call this one, unless it runs all parts and its metastore has no peers. */
+  /**
+   * Whether this process needs an internal port for calls from other processes. The port is
+   * unnecessary only when the process runs every service and its metastore has no peers.
+   */
   get #hasInternalListener(): boolean {
     return !this.#settings.process.target.includes("all") || this.#context.metastoreHasPeers;
   }
 
   /**
-   * Called before everything else is opened. Tracing is therefore closed last, so that spans of the
-   * shutdown are sent as well.
+   * Starts tracing, if it is enabled. Resources are closed in reverse order, so we start tracing
+   * first in order to close it last and still export the spans created during shutdown.
    */
   async #startTracing(): Promise<void> {
     const { tracing } = this.#options;
@@ -264,8 +285,8 @@ export class HearthProcess implements AsyncDisposable {
   }
 
   /**
-   * Returns the content of the public port. It includes the operator services and pages, unless
-   * `-admin-server.mode` is `exclusive`.
+   * Returns the services and routes to serve on the public port. They include the operator services
+   * and pages, unless `-admin-server.mode` is `exclusive`.
    */
   #publicContent(parts: readonly Part[]): ListenerContent {
     const { mode, httpListenPort } = this.#settings.adminServer;

@@ -5,7 +5,7 @@ import { describe, expect, it } from "@jest/globals";
 
 const entries = ["main", "rebuild-index", "recover-metastore", "delete-profiles"];
 
-/** Fails every write, like a file on a full disk. */
+/** A special device on which every write fails as if the disk were full. */
 const FULL = "/dev/full";
 
 describe("a command whose output cannot be written", () => {

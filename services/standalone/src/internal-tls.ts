@@ -2,7 +2,10 @@ import { defineSettings, setting, type SettingsOf } from "@hearth/config";
 import type { ClientTls } from "@hearth/rpc";
 import { readTlsFiles } from "@hearth/server";
 
-/** A process presents the same certificate whether it calls or is called. */
+/**
+ * The settings for mutual TLS between Hearth processes. Each process uses the same certificate as
+ * both a client and a server.
+ */
 export const internalTlsSettings = defineSettings(
   "Mutual TLS between parts",
   {
@@ -40,8 +43,11 @@ export const internalTlsSettings = defineSettings(
 );
 
 /**
- * @returns undefined if calls between parts are not encrypted.
- * @throws {FailedPreconditionError} naming the setting whose file is not usable.
+ * Loads the certificates and the private key for mutual TLS between Hearth processes.
+ *
+ * @returns undefined if internal TLS is not configured.
+ * @throws {FailedPreconditionError} if a file cannot be used. The error message names the setting
+ *   that points to the file.
  */
 export async function readInternalTls(
   settings: SettingsOf<typeof internalTlsSettings>,

@@ -7,12 +7,15 @@ import { readSettings } from "./read-settings.ts";
 import { runServer } from "./run-server.ts";
 import { schemas } from "./settings.ts";
 
-/** Time to store accepted profiles after the last request, before the process is forced to exit. */
+/**
+ * How much extra time shutdown allows for storing accepted profiles after the last request has
+ * finished. When it runs out, the process is forced to exit.
+ */
 const FLUSH_TIMEOUT_MS = 60_000;
 
 /**
- * Reads the settings and runs the server until a signal arrives. Exit codes: 0 stopped, 1 failed, 2
- * invalid settings.
+ * Reads the settings and runs the server until it receives SIGINT or SIGTERM. The process exits
+ * with 0 after a clean shutdown, 1 on failure or 2 if the settings are invalid.
  */
 async function main(): Promise<number> {
   const outcome = readSettings(schemas, { argv: process.argv.slice(2), env: process.env });
@@ -34,7 +37,10 @@ async function main(): Promise<number> {
   return runServer(outcome.settings, { warnings, tracing }, stop.signal);
 }
 
-/** Exits even if closing hangs, or if something keeps the event loop alive afterwards. */
+/**
+ * Forces the process to exit after `limitMs`, in case shutdown hangs or something keeps the event
+ * loop alive afterwards.
+ */
 function forceExitAfter(limitMs: number): void {
   const exit = (): void => {
     process.stderr.write(`hearth: shutdown did not finish within ${limitMs / 1000} s; exiting\n`);

@@ -12,7 +12,10 @@ const OWN = "own:1";
 const leaderIs = (name: string): NotLeaderError =>
   new NotLeaderError("not the leader", { leader: { id: `${name}/0`, address: name } });
 
-/** A fake metastore with peers. Nodes in `failures` answer with the given error. */
+/**
+ * A fake multi-node metastore. Calls to a node that is listed in `failures` fail with the
+ * corresponding error.
+ */
 class Nodes {
   peerNames: readonly string[] = ["host:2", "host:3"];
   readonly failures = new Map<string, Error>();

@@ -6,17 +6,20 @@ import type { ClosableTransport } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 
 /**
- * The nodes of the metastore group that this process belongs to. This process's own node comes
- * first and is called in memory. The others are called on the ports that the nodes use among
- * themselves. No further setting has to list them, and no call can reach the metastore of another
- * installation.
+ * Maintains connections to the nodes of the metastore group that this process belongs to. The local
+ * node is listed first and is called in memory. The other nodes are called on their Raft peer
+ * ports. Reusing the peer addresses means that no extra setting is needed, and that a call can
+ * never reach another installation's metastore by mistake.
  */
 export class MetastoreGroup implements AsyncDisposable {
   readonly #own: Connection;
   readonly #metastore: Pick<MetastoreService, "peerNames" | "connectPeer">;
   readonly #clock: Clock;
   readonly #peers = new Map<string, Connection>();
-  /** Connections to nodes that left the group, waiting for their last calls to finish. */
+  /**
+   * Tracks the connections that are being closed because their nodes left the group. Each promise
+   * resolves once the connection's remaining calls have finished.
+   */
   readonly #closing = new Set<Promise<void>>();
 
   constructor(
@@ -29,7 +32,7 @@ export class MetastoreGroup implements AsyncDisposable {
     this.#clock = clock;
   }
 
-  /** Current members, this process's node first. */
+  /** The connections to the current members of the group, starting with the local node. */
   get members(): readonly Connection[] {
     const names = this.#metastore.peerNames;
     for (const [name, peer] of this.#peers) if (!names.includes(name)) this.#drop(name, peer);
@@ -63,7 +66,7 @@ const nothingToClose: Pick<ClosableTransport, typeof Symbol.asyncDispose> = {
   async [Symbol.asyncDispose]() {},
 };
 
-/** @param name - node name in the form `host:port`. */
+/** Parses a node name of the form `host:port` into an address. */
 function addressOf(name: string): Connection["address"] {
   const colon = name.lastIndexOf(":");
   return { id: name, host: name.slice(0, colon), port: Number(name.slice(colon + 1)) };

@@ -2,8 +2,8 @@ import { UnimplementedError } from "@hearth/errors";
 import type { ServiceRegistration } from "@hearth/rpc";
 
 /**
- * Returns stand-ins for services that only the admin server offers. Their methods fail with an
- * error that names the admin port.
+ * Returns stubs for the services that are only available on the admin server. Every stub method
+ * fails with an error that points the caller to the admin port.
  */
 export function movedServices(
   registrations: readonly ServiceRegistration[],

@@ -30,7 +30,7 @@ import { MetastoreGroup } from "./metastore-group.ts";
 import type { HearthSettings } from "./settings.ts";
 import { checkAtStartup } from "./storage/startup-check.ts";
 
-/** Time limit of a call between parts of this process. */
+/** The timeout for a call from one part of this process to another. */
 const MAX_INTERNAL_CALL_MS = 60_000;
 
 const THREAD_IDLE_MS = 60_000;
@@ -48,12 +48,14 @@ export class ProcessContext {
   readonly registry: MetricRegistry;
   readonly requestMetrics: RequestMetrics;
   /**
-   * Everything opened in this process, including the parts themselves. Disposing it closes the last
-   * opened first.
+   * Owns every resource that this process has opened, including the parts themselves. Disposing the
+   * stack closes them in reverse order.
    */
   readonly resources: AsyncDisposableStack = new AsyncDisposableStack();
   readonly tasks: TaskGroup;
-  /** Services that the parts of this process offer to other parts, in start order. */
+  /**
+   * The internal RPC services that this process provides, in the order in which they were started.
+   */
   readonly services: ServiceRegistration[] = [];
   readonly #pools = new Map<string, ServicePool>();
   #ingestThreads: Threads | undefined;
@@ -74,7 +76,7 @@ export class ProcessContext {
     this.resources.defer(() => this.tasks.stop());
   }
 
-  /** Dependencies that nearly every part takes. */
+  /** The dependencies that nearly every part needs. */
   get shared(): Pick<ProcessContext, "clock" | "random" | "registry" | "resolveTenants"> {
     const { clock, random, registry, resolveTenants } = this;
     return { clock, random, registry, resolveTenants };
@@ -90,9 +92,12 @@ export class ProcessContext {
   }
 
   /**
-   * Worker threads that a distributor and a segment writer in the same process share, so that only
-   * half as many threads compile and hold the code. Empty if the process does not run both parts.
-   * Call this before starting the part that uses the threads, so that they are closed after it.
+   * Returns the worker thread pool shared by the distributor and the segment writer, or an empty
+   * object if this process does not run both. Sharing the pool halves the number of threads that
+   * must compile the code and keep it in memory.
+   *
+   * Call this before starting a part that uses the pool, so that the part is closed before the pool
+   * at shutdown.
    */
   ingestThreads(): { readonly threads?: Threads } {
     const { distributor, segmentWriter } = this.settings;
@@ -109,7 +114,10 @@ export class ProcessContext {
   readonly resolveTenants = (header: Headers): readonly string[] =>
     tenantResolver(this.settings.process).forRead(header.get(TENANT_HEADER));
 
-  /** Opens the object store, and returns the way in which worker threads read it. */
+  /**
+   * Opens the object store and returns the source that worker threads should read from. This is the
+   * directory path for the filesystem backend, and the store itself for other backends.
+   */
   async bucketForThreads(): Promise<BucketSource> {
     const { storage } = this.settings;
     const store = await this.openObjectStore();
@@ -117,16 +125,21 @@ export class ProcessContext {
   }
 
   /**
-   * Opens the object store on the first call; later calls return the same one. A process needs
-   * access to the bucket only if one of its parts calls this. The store is closed after all parts,
-   * with {@link resources}.
+   * Returns the object store, opening it on first use. A process that never calls this method does
+   * not need access to the bucket. The store is added to {@link resources}, and is closed after the
+   * parts that use it.
    */
   openObjectStore(): Promise<ObjectStore> {
     this.#objectStore ??= this.#openObjectStore();
     return this.#objectStore;
   }
 
-  /** @throws {DiskError | StorageError} if the bucket is unusable. */
+  /**
+   * Opens the object store and instruments it with metrics. For a remote bucket, it also checks
+   * that this process has access.
+   *
+   * @throws {DiskError | StorageError} if the bucket is unusable.
+   */
   async #openObjectStore(): Promise<ObjectStore> {
     const { storage } = this.settings;
     const store = this.resources.use(await openObjectStore(storage, this, this.tasks.signal));
@@ -156,23 +169,24 @@ export class ProcessContext {
   }
 
   /**
-   * Whether this process runs a metastore that has peers or may get some, so that another node may
-   * be the leader.
+   * Whether this process runs a metastore node that has peers, or that peers can join later. If so,
+   * the local node is not necessarily the leader.
    */
   get metastoreHasPeers(): boolean {
     return this.runs("metastore") && hasPeers(this.settings.metastore);
   }
 
   /**
-   * Undefined if this process runs no metastore, or one that has not started yet or has no peers.
+   * The group that the local metastore node belongs to. It is undefined unless this process has
+   * started a metastore that has peers.
    */
   get metastoreGroup(): MetastoreGroup | undefined {
     return this.#metastoreGroup;
   }
 
   /**
-   * Makes the services of a started metastore available to other parts. Call it before any part
-   * needs them.
+   * Makes the RPC services of a running metastore available to the other parts. Call this before
+   * starting any part that uses the metastore.
    */
   addMetastore(metastore: MetastoreService): void {
     this.services.push(...metastore.services);
@@ -183,9 +197,11 @@ export class ProcessContext {
   }
 
   /**
-   * Returns a transport to a part: in memory if this process runs it, otherwise over the network to
-   * `address`. Calls to the metastore go to the leader of the group. If this process runs one of
-   * its nodes, `address` is ignored: it may belong to another installation.
+   * Returns a transport for calling the `target` part. Calls stay in memory if this process runs
+   * that part, and otherwise go over the network to `address`.
+   *
+   * Calls to the metastore are routed to its leader. If this process runs a metastore node, we use
+   * that node's group and ignore `address`, which could point to a different installation.
    */
   async transportTo(target: Target, address: string): Promise<Transport> {
     if (target === "metastore" && this.#metastoreGroup) return new GroupTransport(this.#metastoreGroup, this);
@@ -205,7 +221,10 @@ export class ProcessContext {
     return inProcessTransport(this.services, interceptors);
   }
 
-  /** Opens connections to all processes behind an address, once for all parts. */
+  /**
+   * Returns a pool of connections to all the processes that `address` resolves to. The pool is
+   * opened on first use and shared by all parts.
+   */
   async openPool(address: string): Promise<ServicePool> {
     const known = this.#pools.get(address);
     if (known) return known;

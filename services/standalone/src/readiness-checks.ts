@@ -14,16 +14,17 @@ import type { ReadinessCheck } from "@hearth/server";
 const TIMEOUT_MS = 2_000;
 
 /**
- * Checks access to the bucket.
+ * Returns a readiness check that verifies access to the bucket.
  *
- * @param use - `read` for a process that never writes: its bucket may be mounted read-only.
+ * @param use - the kind of access to verify. Pass `read` if the process never writes, because its
+ *   bucket may be mounted read-only.
  */
 export function storageCheck(
   objectStore: Pick<ObjectStore, "checkAccess" | "head">,
   { path, use }: { readonly path: string; readonly use: "read" | "write" },
 ): ReadinessCheck {
-  // Never abort a check: a hanging system call would keep its thread anyway, and the next check
-  // would block another one.
+  // This signal is never aborted. Aborting a check would not free a thread that is stuck in a
+  // system call, and would only let the next check tie up a second thread.
   const { signal } = new AbortController();
   const access =
     use === "write" ? () => objectStore.checkAccess(signal) : () => checkReadAccess(objectStore, signal);
@@ -43,10 +44,11 @@ export function storageCheck(
 }
 
 /**
- * Checks that the metastore has a leader that answers queries. The leader refuses them if another
- * metastore owns the bucket.
+ * Returns a readiness check that passes if the metastore has a leader that answers queries. A
+ * leader rejects queries when a different metastore owns the bucket, so the check also fails in
+ * that case.
  *
- * @param transport - transport to the leader.
+ * @param transport - a transport that routes calls to the leader.
  */
 export function metastoreCheck(transport: Transport, address: string): ReadinessCheck {
   const { index } = metastoreClients(transport);
@@ -65,16 +67,19 @@ export function metastoreCheck(transport: Transport, address: string): Readiness
 }
 
 export interface PartAddress {
-  /** Name of the part in messages, such as `query backend`. */
+  /** The name used for the part in error messages, such as `query backend`. */
   readonly name: string;
-  /** A service that every process running the part reports as healthy. */
+  /** The RPC service to ask about in health checks. Every instance of the part must provide it. */
   readonly service: DescService;
   readonly address: string;
   /** Flag that sets the address. */
   readonly flag: string;
 }
 
-/** Checks that a part accepts calls in at least one of its processes. */
+/**
+ * Returns a readiness check that passes if at least one instance of a remote part is accepting
+ * calls.
+ */
 export function partCheck(
   pool: { readonly members: readonly Connection[] },
   { name, service, address, flag }: PartAddress,
@@ -92,7 +97,10 @@ export function partCheck(
   };
 }
 
-/** Returns why a process does not serve `service`; undefined if it does. */
+/**
+ * Sends a health check for `service` to one process. Returns a description of the problem, or
+ * undefined if the service is healthy.
+ */
 async function problemOf(member: Transport, service: string): Promise<string | undefined> {
   try {
     const { status } = await createClient(Health, member).check({ service }, { timeoutMs: TIMEOUT_MS });

@@ -1,4 +1,4 @@
-/** Restarts a metastore group from a single survivor. */
+/** Restarts a metastore group from a single surviving node. */
 import { runCommand } from "./command.ts";
 import { recoverHelpText, recoverSchemas } from "./recover/recover-settings.ts";
 import { runRecover } from "./recover/run-recover.ts";

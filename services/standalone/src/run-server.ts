@@ -7,16 +7,18 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import { HearthProcess, type StartOptions } from "./hearth-process.ts";
 import type { HearthSettings } from "./settings.ts";
 
-/** Pause between attempts to start while a directory or the bucket is unusable. */
+/** How long to wait between startup attempts while a data directory or the bucket is unusable. */
 const RETRY_MS = 2_000;
 
 type Outage = DiskError | StorageError;
 
 /**
- * Runs the server until it is asked to stop. If a disk is full, read-only or inaccessible, the
- * server reports this and restarts once the disk works again. Restarting within the process is as
- * safe as after a crash, since nothing else has touched the files. At startup, it waits for a
- * remote bucket in the same way.
+ * Runs the server until it is asked to stop.
+ *
+ * If a disk is full, read-only or inaccessible, the server reports the problem and restarts once
+ * the disk works again. The restart happens inside this process. It is as safe as restarting after
+ * a crash, since nothing else has touched the files. If a remote bucket is unusable at startup, the
+ * server waits for it in the same way.
  *
  * @returns the exit code.
  */
@@ -45,13 +47,14 @@ async function runOnce(hearth: HearthProcess, stop: AbortSignal): Promise<number
     if (error instanceof DiskError || error instanceof StorageError) return error;
     throw error;
   }
-  // `await` is needed: without it, `using` would close the process while it runs.
+  // Without this `await`, the `using` declaration above would dispose of `hearth` while it is still
+  // running.
   return await hearth.runUntil(stop);
 }
 
 /**
- * Listens on the public port while the server cannot start, and tells probes, people and agents the
- * reason.
+ * A placeholder that listens on the public port while the server is unable to start. It responds to
+ * health probes, users and agents with the reason for the outage.
  */
 class OutageListener implements AsyncDisposable {
   readonly #settings: HearthSettings;
@@ -64,7 +67,10 @@ class OutageListener implements AsyncDisposable {
     this.#options = { ...options, warnings: [], tracing: undefined };
   }
 
-  /** Starts listening, and prints each new failure to standard error once. */
+  /**
+   * Records a failure and starts listening, if not already doing so. The failure is printed to
+   * standard error unless it is the same as the previous failure.
+   */
   async report(failure: Outage): Promise<void> {
     const { report } = failure;
     if (report !== this.#failure?.report) {
@@ -90,13 +96,14 @@ class OutageListener implements AsyncDisposable {
     app.get("/ready", (_, reply) =>
       reply.code(503).type("text/plain; charset=utf-8").send(`not started: ${this.#failure?.report}\n`),
     );
-    // Refuse requests before their body is parsed, which could result in a 4xx. Agents retry after
-    // a 503, but drop profiles after a 4xx.
+    // Reject requests before parsing the body, because a parse error would produce a 4xx response.
+    // Agents retry after a 503, but drop their profiles after a 4xx.
     app.all("/*", { onRequest: async (request, reply) => this.#refuse(request, reply) }, () => undefined);
   };
 
   #refuse(request: FastifyRequest, reply: FastifyReply): FastifyReply {
-    // `message`, unlike `report`, contains no path: clients need not know it.
+    // Send the failure's `message` rather than its `report`, which contains a path that clients do
+    // not need to see.
     const awaited = this.#failure instanceof StorageError ? "bucket" : "disk";
     const message = `the server is waiting for its ${awaited}: ${this.#failure?.message}`;
     void reply.header("Retry-After", String(RETRY_MS / 1000));

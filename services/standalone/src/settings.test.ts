@@ -11,7 +11,7 @@ import {
 
 import { schemas } from "./settings.ts";
 
-/** Values that are invalid for every setting of a kind. */
+/** For each kind of setting, values that are always invalid. */
 const INVALID: Readonly<Record<string, readonly string[]>> = {
   bool: ["yes", "2", "", "x".repeat(500)],
   int: ["many", "1.1", "-1", "99999999999999999999", "1e400", "0x10", ""],
@@ -25,7 +25,10 @@ const catalog = buildCatalog({ source: sourceSettings, ...schemas });
 
 interface Place {
   readonly place: string;
-  /** Returns the name of the setting in messages; undefined if it cannot be set here. */
+  /**
+   * Returns the name that error messages use for the setting, or undefined if the setting cannot be
+   * configured from this source.
+   */
   readonly nameOf: (setting: Setting<unknown>) => string | undefined;
   readonly provide: (values: readonly (readonly [name: string, text: string])[]) => Partial<LoadInput>;
 }
@@ -48,7 +51,10 @@ const PLACES: readonly Place[] = [
   },
 ];
 
-/** Writes JSON, which is valid YAML. */
+/**
+ * Returns the text of a configuration file with the given values. The text is JSON, which is also
+ * valid YAML.
+ */
 function fileWith(values: readonly (readonly [path: string, text: string])[]): string {
   const root: Record<string, unknown> = {};
   for (const [path, text] of values) {
@@ -78,8 +84,8 @@ function problemsFrom(given: Partial<LoadInput>): readonly string[] {
 }
 
 /**
- * Matches a message that names the setting, the valid values, and the given value, which is
- * truncated if it is long.
+ * Returns a pattern for the expected error message. The message must name the setting, describe its
+ * valid values, and quote the rejected value (truncated if it is long).
  */
 function explanation(name: string, kind: string, text: string): RegExp {
   const given = kind === "yaml" ? "" : `.*, not ${literally(JSON.stringify(text.slice(0, 60)))}`;

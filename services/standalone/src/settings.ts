@@ -9,7 +9,10 @@ import { limitsSettings, runtimeConfigSettings } from "@hearth/tenant-limits";
 import { addressSettings } from "./address-settings.ts";
 import { internalTlsSettings } from "./internal-tls.ts";
 
-/** All settings, whichever parts a process runs. */
+/**
+ * The schemas of all server settings. A process accepts all of them, regardless of which parts it
+ * runs.
+ */
 export const schemas = {
   ...sharedSchemas,
   addresses: addressSettings,

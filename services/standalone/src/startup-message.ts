@@ -3,7 +3,8 @@ import { bucketLocation } from "@hearth/object-store";
 import type { HearthSettings } from "./settings.ts";
 
 /**
- * Text for the person who started the server: its address, where its data is, and what to do next.
+ * Returns the message printed at startup, which tells the user the server's address, where its data
+ * is stored, and what to do next.
  */
 export function startupMessage(
   {
@@ -35,7 +36,7 @@ export function startupMessage(
 
 const ALL_ADDRESSES: ReadonlySet<string> = new Set(["", "0.0.0.0", "::", "[::]"]);
 
-/** Host part of a URL that reaches the listener from this machine. */
+/** Returns the host to put in a URL in order to reach `listenAddress` from this machine. */
 function hostOf(listenAddress: string): string {
   if (ALL_ADDRESSES.has(listenAddress)) return "localhost";
   return isIPv6(listenAddress) ? `[${listenAddress}]` : listenAddress;

@@ -1,15 +1,17 @@
 /**
- * A value of up to this width fits into one 32-bit word, no matter at which bit of a byte it
- * starts.
+ * The largest bit width at which a packed value can always be fetched with a single 32-bit read. A
+ * value may start up to 7 bits into a byte, which leaves 25 bits.
  */
 const NARROW_BITS = 25;
 
 /**
- * Packs numbers of `width` bits, lowest bit first, as Parquet does.
+ * Bit-packs numbers using `width` bits each, least significant bit first, as Parquet does.
  *
- * @param values - unsigned, below `2 ** width`. If fewer than `count` are left, zeros follow.
- * @param count - a multiple of 8, so that the result ends at a byte boundary.
- * @param width - at most 32.
+ * @param values - unsigned numbers below `2 ** width`. If the array ends before `count` numbers
+ *   have been written, the output is padded with zeros.
+ * @param count - how many numbers to write. It must be a multiple of 8, so that the output ends on
+ *   a byte boundary.
+ * @param width - the number of bits per value, at most 32.
  * @returns the offset after the last byte written.
  */
 export function packBits(
@@ -25,7 +27,8 @@ export function packBits(
   for (let i = first; i < end; i++) {
     let value = values[i]!;
     let left = width;
-    // Write 16 bits first, so that the buffer never holds more than 23.
+    // Write wide values in two steps, starting with the low 16 bits. This way `buffer` never holds
+    // more than 23 bits and cannot overflow.
     if (width > 16) {
       buffer |= (value & 0xffff) << bits;
       for (bits += 16; bits >= 8; bits -= 8, buffer >>>= 8) bytes[to++] = buffer;
@@ -41,11 +44,12 @@ export function packBits(
 }
 
 /**
- * Reads what {@link packBits} wrote.
+ * Unpacks numbers that were written by {@link packBits}.
  *
- * @param bytes - must hold at least `count * width` bits from `at` on.
- * @param width - at most 32.
- * @param values - receives the numbers; 32-bit numbers are reinterpreted as signed.
+ * @param bytes - the packed data. It must contain at least `count * width` bits starting at offset
+ *   `at`.
+ * @param width - the number of bits per value, at most 32.
+ * @param values - the output array. Numbers that use all 32 bits are reinterpreted as signed.
  */
 export function unpackBits(
   bytes: Uint8Array,
@@ -56,7 +60,8 @@ export function unpackBits(
   if (width > NARROW_BITS) return unpackWide(bytes, at, { count, width }, values);
   const mask = 2 ** width - 1;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  // Offset of the last complete word. Beyond it, bytes are read one by one.
+  // This is the last offset at which a full 32-bit word can be read. Values that start after it are
+  // read one byte at a time.
   const lastWord = bytes.length - 4;
   for (let i = 0, bit = at * 8; i < count; i++, bit += width) {
     const first = bit >>> 3;

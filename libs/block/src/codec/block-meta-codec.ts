@@ -44,7 +44,11 @@ export function encodeBlockMeta(meta: BlockMeta): Uint8Array {
   return toBinary(BlockMetaSchema, blockMetaToWire(meta));
 }
 
-/** @throws {DataLossError} if the bytes are not valid metadata. */
+/**
+ * Decodes a `hearth.block.v1.BlockMeta` message.
+ *
+ * @throws {DataLossError} if the bytes are not valid metadata.
+ */
 export function decodeBlockMeta(bytes: Uint8Array): BlockMeta {
   let wire: WireBlockMeta;
   try {
@@ -56,8 +60,9 @@ export function decodeBlockMeta(bytes: Uint8Array): BlockMeta {
 }
 
 /**
- * Converts metadata to a message. This builds a plain object instead of calling `create`, which
- * would take three times as long: a query may include the metadata of thousands of sections.
+ * Converts block metadata to its protobuf message. We build a plain object because calling `create`
+ * would take three times as long, which matters when a query carries the metadata of thousands of
+ * sections.
  */
 export function blockMetaToWire(meta: BlockMeta): WireBlockMeta {
   const strings = new StringTable();
@@ -78,7 +83,11 @@ export function blockMetaToWire(meta: BlockMeta): WireBlockMeta {
   };
 }
 
-/** @throws {DataLossError} if an index or a number is out of range. */
+/**
+ * Converts a protobuf message to block metadata.
+ *
+ * @throws {DataLossError} if a string index or a number is out of range.
+ */
 export function blockMetaFromWire(wire: WireBlockMeta): BlockMeta {
   const text = (index: number): string => {
     const string = wire.stringTable[index];
@@ -187,7 +196,10 @@ function sectionToWire(section: Section): WireSection {
   };
 }
 
-/** Ignores unknown kinds and codecs, which a newer version may have written. */
+/**
+ * Converts a dataset's optional sections from their protobuf form. Sections with an unknown kind or
+ * codec are skipped, because they may have been written by a newer version of Hearth.
+ */
 function optionalSectionsFromWire(sections: readonly WireSection[]): Section[] {
   return sections
     .filter(({ kind, codec }) => KINDS.has(kind) && CODECS.has(codec))
@@ -214,7 +226,11 @@ function sectionFromWire(wire: WireSection): Section {
   };
 }
 
-/** Converts a size, offset or time. @throws {DataLossError} if it is 2^53 or more. */
+/**
+ * Converts a size, offset or timestamp from a bigint to a number.
+ *
+ * @throws {DataLossError} if the value is 2^53 or more.
+ */
 function toNumber(value: bigint): number {
   const number = Number(value);
   if (!Number.isSafeInteger(number))

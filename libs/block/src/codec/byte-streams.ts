@@ -1,8 +1,9 @@
 type Values = Int32Array | Float64Array;
 
 /**
- * Parquet's BYTE_STREAM_SPLIT: the first byte of every value, then the second byte of every value,
- * and so on. For whole numbers, most of these streams contain only zeros.
+ * Encodes values using Parquet's BYTE_STREAM_SPLIT encoding, which stores the first byte of every
+ * value, then the second byte of every value, and so on. When the values are whole numbers, most of
+ * these byte streams contain only zeros.
  */
 export function splitBytes(values: Values): Uint8Array {
   const count = values.length;
@@ -24,8 +25,9 @@ export function splitBytes(values: Values): Uint8Array {
 }
 
 /**
- * Reads what {@link splitBytes} wrote. @throws {RangeError} if there are fewer bytes than `values`
- * needs.
+ * Decodes the output of {@link splitBytes} into `values`.
+ *
+ * @throws {RangeError} if there are not enough bytes to fill `values`.
  */
 export function joinBytes(bytes: Uint8Array, values: Values): void {
   const count = values.length;

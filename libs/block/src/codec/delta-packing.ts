@@ -2,20 +2,21 @@ import { packBits, unpackBits } from "./bit-packing.ts";
 import { readVarint, writeVarint } from "./page-varint.ts";
 
 /**
- * Number of values in a block and in each of its miniblocks. Each miniblock has its own bit width.
+ * Parquet's delta encoding groups values into blocks, and divides each block into miniblocks that
+ * have their own bit width. These constants set the number of values per block and per miniblock.
  */
 const BLOCK_VALUES = 128;
 const MINIBLOCK_VALUES = 32;
 const MINIBLOCKS = BLOCK_VALUES / MINIBLOCK_VALUES;
 /**
- * Maximum size of a block: the smallest delta, the bit widths of the miniblocks, and 32 bits per
- * value.
+ * The worst-case size of an encoded block: 5 bytes for the minimum delta, 1 byte for each
+ * miniblock's bit width, and 4 bytes per value.
  */
 const MAX_BLOCK_BYTES = 5 + MINIBLOCKS + BLOCK_VALUES * 4;
 
 /**
- * Encodes 32-bit integers as Parquet's DELTA_BINARY_PACKED: differences between neighbors, relative
- * to the smallest difference in the block.
+ * Encodes 32-bit integers using Parquet's DELTA_BINARY_PACKED encoding. It stores the deltas
+ * between consecutive values, after subtracting the smallest delta in each block.
  */
 export function packDeltas(values: Int32Array): Uint8Array {
   const blocks = Math.ceil(Math.max(0, values.length - 1) / BLOCK_VALUES);
@@ -32,7 +33,10 @@ export function packDeltas(values: Int32Array): Uint8Array {
 }
 
 /**
- * Fills `deltas` with differences, relative to the smallest one. @returns the smallest difference.
+ * Fills `deltas` with the differences between consecutive values, then subtracts the smallest
+ * difference from each entry.
+ *
+ * @returns the smallest difference.
  */
 function fillDeltas(values: Int32Array, first: number, deltas: Uint32Array, count: number): number {
   let least = (values[first]! - values[first - 1]!) | 0;
@@ -60,10 +64,9 @@ function packBlock(deltas: Uint32Array, least: number, bytes: Uint8Array, start:
 }
 
 /**
- * Reads what {@link packDeltas} wrote.
+ * Decodes the output of {@link packDeltas} into `values`.
  *
- * @param values - receives the values.
- * @throws {RangeError} if the bytes are invalid or hold a different number of values.
+ * @throws {RangeError} if the bytes are invalid or do not contain exactly `values.length` values.
  */
 export function unpackDeltas(bytes: Uint8Array, values: Int32Array): void {
   const reader = { bytes, at: 0 };

@@ -3,18 +3,19 @@ import { finish, mix, SlotTable } from "@hearth/symbols";
 
 type Values = Int32Array | Float64Array;
 
-/** The distinct values of a column, and for each value its index among them. */
+/**
+ * A dictionary-encoded column. `distinct` lists each value once, and `indexes` holds an index into
+ * that list for every row.
+ */
 export interface Dictionary<T extends Values> {
   readonly distinct: T;
   readonly indexes: Uint32Array;
 }
 
 /**
- * Builds the dictionary of a column.
+ * Dictionary-encodes a column. The distinct values are listed in order of first occurrence.
  *
- * @param maxDistinct - maximum number of distinct values.
- * @returns the distinct values in the order of their first occurrence; undefined if there are too
- * many.
+ * @returns the dictionary, or undefined if the column has more than `maxDistinct` distinct values.
  */
 export function buildDictionary<T extends Values>(
   values: T,

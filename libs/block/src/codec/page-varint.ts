@@ -1,4 +1,7 @@
-/** Writes an unsigned 32-bit number. @returns the offset after its last byte. */
+/**
+ * Writes an unsigned 32-bit integer as a varint, and returns the offset after the last byte
+ * written.
+ */
 export function writeVarint(bytes: Uint8Array, at: number, value: number): number {
   let to = at;
   let rest = value;
@@ -8,8 +11,9 @@ export function writeVarint(bytes: Uint8Array, at: number, value: number): numbe
 }
 
 /**
- * Reads an unsigned 32-bit number and advances `at`. @throws {RangeError} if the number is
- * truncated or too long.
+ * Reads an unsigned 32-bit varint and advances `reader.at` past it.
+ *
+ * @throws {RangeError} if the varint is truncated or too long.
  */
 export function readVarint(reader: { readonly bytes: Uint8Array; at: number }): number {
   let value = 0;

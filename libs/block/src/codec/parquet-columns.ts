@@ -2,27 +2,38 @@ import { DataLossError } from "@hearth/errors";
 import type { ParquetColumns } from "./parquet-reader.ts";
 import type { ParquetColumn } from "./parquet-writer.ts";
 
-/** @throws {DataLossError} if there is no column of 32-bit integers with this name. */
+/**
+ * Returns the 32-bit integer column with the given name.
+ *
+ * @throws {DataLossError} if the column is missing or has a different type.
+ */
 export function int32(columns: ParquetColumns, name: string): Int32Array {
   return column(columns, name, 4) as Int32Array;
 }
 
-/** @throws {DataLossError} if there is no column of doubles with this name. */
+/**
+ * Returns the column of doubles with the given name.
+ *
+ * @throws {DataLossError} if the column is missing or has a different type.
+ */
 export function float64(columns: ParquetColumns, name: string): Float64Array {
   return column(columns, name, 8) as Float64Array;
 }
 
-/** Reinterprets the same memory. */
+/** Returns a view of the array as signed integers, without copying it. */
 export function asInt32({ buffer, byteOffset, length }: Uint32Array): Int32Array {
   return new Int32Array(buffer, byteOffset, length);
 }
 
-/** Reinterprets the same memory. */
+/** Returns a view of the array as unsigned integers, without copying it. */
 export function asUint32({ buffer, byteOffset, length }: Int32Array): Uint32Array {
   return new Uint32Array(buffer, byteOffset, length);
 }
 
-/** Splits ids of `words` × 4 bytes into 32-bit columns named `name_0`, `name_1`, and so on. */
+/**
+ * Splits fixed-size IDs into 32-bit columns named `<name>_0`, `<name>_1`, and so on. `words` is the
+ * number of 32-bit words in each ID.
+ */
 export function idColumns(
   name: string,
   ids: Uint8Array,
@@ -38,7 +49,7 @@ export function idColumns(
   });
 }
 
-/** Joins the columns that {@link idColumns} made. */
+/** Reassembles IDs that {@link idColumns} split into 32-bit columns. */
 export function joinIds(columns: ParquetColumns, name: string, words: number): Uint8Array {
   const parts = Array.from({ length: words }, (_, word) => int32(columns, `${name}_${word}`));
   const count = parts[0]!.length;

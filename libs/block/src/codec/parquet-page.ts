@@ -6,16 +6,17 @@ import { decodeRuns, encodeRuns } from "./runs.ts";
 export type ColumnValues = Int32Array | Float64Array;
 
 /**
- * The Parquet encoding that is applied to a page's values before compression. Dictionary pages are
- * PLAIN.
+ * The Parquet encoding that is applied to a page's values before compression. Dictionary pages
+ * always use the PLAIN encoding.
  */
 export type PageEncoding = "PLAIN" | "DELTA_BINARY_PACKED" | "BYTE_STREAM_SPLIT";
 
-/** @returns the encoded page, which may share memory with `values`. */
+/** Encodes values as the contents of a Parquet page. The result may share memory with `values`. */
 export function encodePage(values: ColumnValues, encoding: PageEncoding): Uint8Array {
   if (encoding === "DELTA_BINARY_PACKED") return packDeltas(values as Int32Array);
   if (encoding === "BYTE_STREAM_SPLIT") return splitBytes(values);
-  // Parquet is little-endian, like the processors we support.
+  // The bytes can be used as they are, because both Parquet and all supported processors are
+  // little-endian.
   return new Uint8Array(values.buffer, values.byteOffset, values.byteLength);
 }
 
@@ -64,8 +65,9 @@ function pickDoubles(dictionary: Float64Array, indexes: Int32Array, values: Colu
 }
 
 /**
- * Separate from {@link pickDoubles} so that each function is compiled for one array type, which
- * halves the time.
+ * Looks up each index in a dictionary of integers. This deliberately duplicates {@link
+ * pickDoubles}, so that the JIT compiler can specialize each function for one array type, which
+ * makes it twice as fast.
  */
 function pickIntegers(dictionary: Int32Array, indexes: Int32Array, values: ColumnValues): void {
   for (let i = 0; i < indexes.length; i++) values[i] = dictionary[indexes[i]!]!;

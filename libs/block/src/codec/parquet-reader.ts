@@ -10,9 +10,9 @@ type ColumnChunk = NonNullable<FileMetaData["row_groups"][number]["columns"][num
 type PageHeader = ReturnType<typeof parquetHeader>;
 
 /**
- * Reads the columns of a file that `encodeParquet` wrote.
+ * Reads the columns of a Parquet file written by `encodeParquet`.
  *
- * @throws {DataLossError} if the file is damaged or has another structure.
+ * @throws {DataLossError} if the file is damaged or does not have the expected structure.
  */
 export function decodeParquet(bytes: Uint8Array, section: string): ParquetColumns {
   try {
@@ -28,8 +28,8 @@ export function decodeParquet(bytes: Uint8Array, section: string): ParquetColumn
 }
 
 /**
- * Checks that a single row group holds each column of the schema once; a file without rows has no
- * row group.
+ * Checks that the file has exactly one row group, and that the group contains every column in the
+ * schema exactly once. A file with no rows must have no row groups.
  */
 function checkShape({ schema, row_groups: groups, num_rows: rowCount }: FileMetaData): void {
   if (groups.length !== (Number(rowCount) === 0 ? 0 : 1))
@@ -43,8 +43,9 @@ function checkShape({ schema, row_groups: groups, num_rows: rowCount }: FileMeta
 
 function allocateColumns(metadata: FileMetaData, sizeBytes: number): Map<string, ColumnValues> {
   const rowCount = Number(metadata.num_rows);
-  // Zstandard compresses by a factor of at most 2^15, and every file has a column with at least one
-  // byte per row. A higher row count is a sign of damage.
+  // Check the row count before allocating memory for it. Every file has a column that takes at
+  // least one byte per row, and Zstandard compresses by a factor of at most 2^15. A file that
+  // claims more than 2^15 rows per byte must therefore be damaged.
   if (!(rowCount >= 0 && rowCount <= sizeBytes * 2 ** 15))
     throw new DataLossError(`implausible number of rows: count=${rowCount}`);
   const columns = new Map<string, ColumnValues>();
@@ -58,8 +59,10 @@ function allocateColumns(metadata: FileMetaData, sizeBytes: number): Map<string,
 }
 
 /**
- * Fills a column from its pages. @throws {DataLossError | RangeError} if the pages do not contain
- * all values.
+ * Decodes the pages of a column chunk into `column`.
+ *
+ * @throws {DataLossError | RangeError} if the pages do not contain enough values to fill the
+ *   column.
  */
 function readChunk(file: Uint8Array, chunk: ColumnChunk, column: ColumnValues): void {
   const name = chunk.path_in_schema[0]!;
@@ -84,8 +87,8 @@ function readChunk(file: Uint8Array, chunk: ColumnChunk, column: ColumnValues): 
 }
 
 /**
- * Returns the content of a page, decompressed if necessary. No levels precede the values, since all
- * columns are required.
+ * Returns the content of a page, decompressing it if necessary. All our columns are REQUIRED, so
+ * there are no Parquet repetition or definition levels to skip.
  */
 function contentOf(stored: Uint8Array, header: PageHeader, { codec }: ColumnChunk): Uint8Array {
   const isCompressed = codec !== "UNCOMPRESSED" && header.data_page_header_v2?.is_compressed !== false;
@@ -101,7 +104,10 @@ function readDictionary(content: Uint8Array, header: PageHeader, column: ColumnV
   return dictionary;
 }
 
-/** @returns the number of values read. */
+/**
+ * Decodes a data page into `left`, the unfilled part of the column, and returns the number of
+ * values decoded.
+ */
 function readValues(
   content: Uint8Array,
   header: PageHeader,

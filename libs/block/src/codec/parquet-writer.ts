@@ -13,9 +13,9 @@ export interface ParquetColumn {
   readonly name: string;
   readonly data: ColumnValues;
   /**
-   * Encoding before compression. DICTIONARY_OR_SPLIT, for doubles, chooses RLE_DICTIONARY if there
-   * are few distinct values and BYTE_STREAM_SPLIT otherwise. Both compress better and faster than
-   * PLAIN.
+   * The encoding to apply before compression. DICTIONARY_OR_SPLIT is meant for doubles: it selects
+   * RLE_DICTIONARY if the column has few distinct values, and BYTE_STREAM_SPLIT otherwise. Both
+   * encodings compress better and faster than PLAIN.
    */
   readonly encoding: PageEncoding | "RLE_DICTIONARY" | "DICTIONARY_OR_SPLIT";
 }
@@ -32,9 +32,15 @@ const COMPRESS_FROM_BYTES = 1024;
 /** Maximum size of the values in a page before encoding. */
 const PAGE_BYTES = 1 << 22;
 
-/** Maximum number of distinct values for DICTIONARY_OR_SPLIT, so that an index fits into a byte. */
+/**
+ * DICTIONARY_OR_SPLIT only uses a dictionary if the column has at most this many distinct values,
+ * so that each dictionary index fits in a byte.
+ */
 const MAX_DISTINCT = 256;
-/** Minimum average number of occurrences per distinct value for DICTIONARY_OR_SPLIT. */
+/**
+ * DICTIONARY_OR_SPLIT only uses a dictionary if each distinct value occurs at least this many times
+ * on average.
+ */
 const MIN_REPEATS = 16;
 
 /** The encoded pages of a column, not yet compressed. */
@@ -131,7 +137,11 @@ type PageKind = Pick<
   "type" | "dictionary_page_header" | "data_page_header_v2"
 >;
 
-/** @returns the size of the header plus the uncompressed size of the page. */
+/**
+ * Writes a page and its header, compressing the page with the given codec.
+ *
+ * @returns the size of the header plus the uncompressed size of the page.
+ */
 function writePage(writer: ByteWriter, page: Uint8Array, codec: CompressionCodec, kind: PageKind): number {
   const start = writer.offset;
   const stored = codec === "ZSTD" ? compressZstd(page) : page;

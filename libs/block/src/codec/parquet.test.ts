@@ -23,7 +23,10 @@ const double = fc.oneof(
   fc.double({ noNaN: true }).map((value) => value + 0), // no -0: the dictionaries of other writers may not preserve it
   fc.constantFrom(0, 2 ** 52, 1e7),
 );
-/** Columns that are long enough for several blocks, runs and groups. `repeats` creates runs. */
+/**
+ * Generates columns that are long enough to span several delta blocks, RLE runs and bit-packed
+ * groups. Every other row is repeated to create runs of equal values.
+ */
 const columns = fc
   .tuple(
     fc.array(fc.tuple(integer, double), { minLength: 1, maxLength: 80 }),
@@ -141,8 +144,8 @@ describe("Parquet columns", () => {
   it("are refused when a run is longer than its page", () => {
     const data = Float64Array.from({ length: 32 }, (_, row) => Math.floor(row / 16));
     const file = encodeParquet([{ name: "few", data, encoding: "RLE_DICTIONARY" }]);
-    // The values take one bit: sixteen times the first value, then sixteen times the second. Make
-    // the second run 63 values long.
+    // Find the encoded page, which consists of the bit width (1) followed by two runs of 16 values
+    // each. Then corrupt it by changing the length of the second run to 63.
     const at = Buffer.from(file).indexOf(Buffer.of(1, 16 << 1, 0, 16 << 1, 1));
     expect(at).toBeGreaterThan(0);
     file[at + 3] = 63 << 1;
@@ -190,7 +193,9 @@ function outcomeOf(file: Uint8Array): string {
   }
 }
 
-/** Reason why a file is refused. */
+/**
+ * Returns the reason why the decoder rejects a file, or undefined if the file decodes successfully.
+ */
 function causeOf(file: Uint8Array): string | undefined {
   try {
     decodeParquet(file, "test");

@@ -1,17 +1,21 @@
 import { packBits, unpackBits } from "./bit-packing.ts";
 import { readVarint, writeVarint } from "./page-varint.ts";
 
-/** Number of values in a packed group, and minimum length of a run of equal values. */
+/**
+ * The number of values in a bit-packed group. This is also the minimum number of equal values that
+ * are encoded as a run.
+ */
 const GROUP = 8;
 
 /**
- * Parquet's RLE/bit-packing hybrid: runs of one repeated value alternate with packed groups of
- * eight values. The last group may be incomplete. The first byte is the bit width of the values.
+ * Encodes values using Parquet's RLE/bit-packing hybrid. The first byte of the output is the bit
+ * width of the values. After that, repeated values are run-length encoded, and all other values are
+ * bit-packed in groups of eight. The last group may be incomplete.
  */
 export function encodeRuns(values: Uint32Array): Uint8Array {
   const width = 32 - Math.clz32(values.reduce((all, value) => all | value, 0));
-  // Upper bound: each group has its own header and takes four bytes per value. Runs of equal values
-  // take less.
+  // Allocate for the worst case, in which every group has its own header and needs four bytes per
+  // value. Runs of equal values always need less space.
   const bytes = new Uint8Array(1 + Math.ceil(values.length / GROUP) * (GROUP * 4 + 5));
   bytes[0] = width;
   let at = 1;
@@ -44,10 +48,9 @@ function endOfRun(values: Uint32Array, first: number): number {
 }
 
 /**
- * Reads what {@link encodeRuns} wrote.
+ * Decodes the output of {@link encodeRuns} into `values`.
  *
- * @param values - receives the values.
- * @throws {RangeError} if the bytes are truncated, or a run is longer than the rest of `values`.
+ * @throws {RangeError} if the bytes are truncated, or if a run extends past the end of `values`.
  */
 export function decodeRuns(bytes: Uint8Array, values: Int32Array): void {
   const width = bytes[0] ?? 0;

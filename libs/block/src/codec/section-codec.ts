@@ -6,7 +6,10 @@ import { compressZstd, decompressZstd } from "./zstd.ts";
 /** Sections below this size are not worth compressing. */
 const COMPRESS_FROM_BYTES = 128;
 
-/** @returns the bytes to store: compressed if that is shorter, otherwise `raw` itself. */
+/**
+ * Compresses a section for storage. If the section is very small or does not shrink, `raw` is
+ * returned unchanged with the codec "none".
+ */
 export function compressSection(raw: Uint8Array): { bytes: Uint8Array; codec: SectionCodec } {
   if (raw.length >= COMPRESS_FROM_BYTES) {
     const bytes = compressZstd(raw);

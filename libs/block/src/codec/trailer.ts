@@ -9,7 +9,9 @@ import { DataLossError } from "@hearth/errors";
  */
 
 export const TRAILER_SIZE_BYTES = 32;
-/** Version that is written. This version and all earlier ones can be read. */
+/**
+ * The format version used for new blocks. Readers support this version and all earlier versions.
+ */
 export const FORMAT_VERSION = 2;
 const MAGIC = Uint8Array.from("HEARTHB\n", (character) => character.charCodeAt(0));
 
@@ -33,7 +35,9 @@ export function encodeTrailer(trailer: Trailer): Uint8Array {
 }
 
 /**
- * @param bytes - the last {@link TRAILER_SIZE_BYTES} bytes of an object.
+ * Decodes and validates the trailer of a block.
+ *
+ * @param bytes - the last {@link TRAILER_SIZE_BYTES} bytes of the block.
  * @throws {DataLossError} if the trailer is missing or damaged, or its format version is unknown.
  */
 export function decodeTrailer(bytes: Uint8Array): Trailer {

@@ -3,14 +3,14 @@ import { DataLossError } from "@hearth/errors";
 
 /**
  * Writes numbers as variable-length integers (LEB128). Small numbers take fewer bytes, so callers
- * store differences where they can.
+ * write deltas rather than absolute values where possible.
  */
 export class VarintWriter {
   readonly #memory: Memory;
   #bytes: Uint8Array;
   #length = 0;
 
-  /** @param memory - allocator for the written bytes. */
+  /** Creates a writer whose output buffer is allocated from `memory`. */
   constructor(memory: Memory = heap) {
     this.#memory = memory;
     this.#bytes = memory.uint8(4096);
@@ -54,7 +54,7 @@ export class VarintWriter {
     this.#length += source.length;
   }
 
-  /** Returns everything written so far, valid until the next write. */
+  /** Returns a view of all bytes written so far. The view is only valid until the next write. */
   finish(): Uint8Array {
     return this.#bytes.subarray(0, this.#length);
   }
@@ -66,13 +66,20 @@ export class VarintWriter {
   }
 }
 
-/** Reads what {@link VarintWriter} wrote. @throws {DataLossError} when reading past the end. */
+/**
+ * Reads data that was written by a {@link VarintWriter}.
+ *
+ * @throws {DataLossError} on any attempt to read past the end of the data.
+ */
 export class VarintReader {
   readonly #bytes: Uint8Array;
   readonly #section: string;
   #at = 0;
 
-  /** @param section - section name for error messages. */
+  /**
+   * Creates a reader for the bytes of a section. The name in `section` is only used in error
+   * messages.
+   */
   constructor(bytes: Uint8Array, section: string) {
     this.#bytes = bytes;
     this.#section = section;
@@ -120,8 +127,9 @@ export class VarintReader {
   }
 
   /**
-   * Reads the number of entries in a table. Entry 0 is implied, and every other entry takes at
-   * least one byte. Checking this keeps damaged data from requesting gigabytes of memory.
+   * Reads the number of entries in a table, and checks that so many entries could fit in the
+   * remaining bytes. Every entry takes at least one byte, except for entry 0, which is not stored.
+   * The check prevents a corrupt count from causing a huge allocation.
    */
   count(): number {
     const count = this.uint();
@@ -131,7 +139,11 @@ export class VarintReader {
     return count;
   }
 
-  /** @throws {DataLossError} unless all bytes have been read. */
+  /**
+   * Checks that the whole section has been read.
+   *
+   * @throws {DataLossError} if any bytes are left over.
+   */
   end(): void {
     if (this.#at !== this.#bytes.length) {
       throw new DataLossError(`block: section has the wrong length: section=${this.#section}`);

@@ -1,11 +1,14 @@
 import { constants, zstdCompressSync, zstdDecompressSync } from "node:zlib";
 
-/** Highest of the measured levels at which compression is still fast. */
+/**
+ * We use compression level 3 because it was the highest level that was still fast in our
+ * measurements.
+ */
 const PARAMETERS = { [constants.ZSTD_c_compressionLevel]: 3 };
 
 /**
- * Compresses to one Zstandard frame. Passing the size in advance halves the cost for the many small
- * frames of a segment.
+ * Compresses data into a single Zstandard frame. We tell the compressor the input size up front,
+ * which halves the cost of compressing the many small frames in a segment.
  */
 export function compressZstd(raw: Uint8Array): Uint8Array {
   const options = { params: PARAMETERS, pledgedSrcSize: raw.length, chunkSize: Math.max(1024, raw.length) };
@@ -13,13 +16,16 @@ export function compressZstd(raw: Uint8Array): Uint8Array {
 }
 
 /**
- * @param sizeBytes - expected size of the result.
+ * Decompresses a Zstandard frame.
+ *
+ * @param sizeBytes - the expected size of the decompressed data.
  * @throws if the frame is damaged or decompresses to more than `sizeBytes`.
  */
 export function decompressZstd(stored: Uint8Array, sizeBytes: number): Uint8Array {
   const limit = Math.max(1, sizeBytes);
-  // One extra byte lets zlib see the end of the frame in the first chunk. The size comes from the
-  // block and may be damaged, hence the upper bound.
+  // Make the output chunk one byte larger than the expected size, so that zlib reaches the end of
+  // the frame without needing a second chunk. We also cap the chunk size, because `sizeBytes` was
+  // read from the block and may be corrupt.
   const chunkSize = Math.min(Math.max(64, sizeBytes + 1), stored.length * 1024 + 64);
   return zstdDecompressSync(stored, { maxOutputLength: limit, chunkSize });
 }

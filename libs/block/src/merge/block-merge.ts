@@ -19,13 +19,15 @@ import { SourceReader } from "./source-reader.ts";
 /** Default for {@link MergeInput.maxReads}. */
 const DEFAULT_MAX_READS = 8;
 /**
- * Lowest level of blocks that get rollups. Blocks of lower levels may have rows in common, which
- * would be counted twice in sums. Besides, they are merged again within minutes.
+ * Rollups (precomputed sums) are only written for blocks at this level or higher. At lower levels,
+ * the same row may appear in several blocks, so adding up their rollups would count it twice. Those
+ * blocks are also compacted again within minutes.
  */
 const ROLLUP_LEVEL = 2;
 /**
- * Datasets with more stored data than this are merged on the heap, which can free memory during the
- * merge; an arena would keep all of it until the end.
+ * The maximum stored size of a dataset that is merged in an arena. Larger datasets are merged on
+ * the heap, where temporary arrays can be freed along the way, whereas an arena would hold on to
+ * them until the end.
  */
 const ARENA_BYTES = 4 << 20;
 
@@ -36,31 +38,45 @@ export interface MergeSource {
 }
 
 export interface MergeInput<Sink extends PartSink> {
-  /** Distinct blocks of one shard and level, in any order. */
+  /**
+   * The blocks to merge, in any order. They must all have the same shard and level, and no block
+   * may be listed twice.
+   */
   readonly sources: readonly MergeSource[];
   /**
-   * Opens an empty sink for a tenant's output. Sinks are opened one at a time, and all stay open
-   * until the last one is written. The caller closes them, even if the merge fails.
+   * Opens an empty sink for a tenant's output block. Sinks are opened one at a time, but all of
+   * them stay open until the last block has been written. The caller is responsible for closing
+   * them, even if the merge fails.
    */
   readonly openSink: (tenant: string) => Sink;
   /** Number of datasets to read concurrently; 8 by default. */
   readonly maxReads?: number;
-  /** Rows to leave out; none by default. */
+  /** The deletions to apply during the merge. By default, no rows are deleted. */
   readonly deletions?: MergeDeletions;
   /**
-   * Level of the tier to produce, which must be above the sources' level. Rows are summed if the
-   * tier has a resolution. Absent or 0 for an ordinary merge or a rewrite.
+   * To merge the sources into a tier, set this to the tier's level, which must be higher than the
+   * level of the sources. If the tier has a time resolution, rows are summed per time bucket. For
+   * an ordinary merge or a rewrite, omit this field or set it to 0.
    */
   readonly outputLevel?: number;
 }
 
 /** The user-requested deletions that a merge applies. */
 export interface MergeDeletions {
-  /** All active deletions up to {@link upTo} that concern the sources. */
+  /**
+   * All active deletions that affect the source blocks and have a sequence number no greater than
+   * {@link upTo}.
+   */
   readonly list: readonly DataDeletion[];
-  /** Number of the last deletion, recorded in the outputs. */
+  /**
+   * The sequence number of the latest deletion that this merge takes into account. It is recorded
+   * in the metadata of the output blocks.
+   */
   readonly upTo: number;
-  /** Rewrites a single block without the deleted rows, at its own level. */
+  /**
+   * If true, the merge only removes the deleted rows from a single block, and the output stays at
+   * that block's level.
+   */
   readonly isRewrite: boolean;
 }
 
@@ -72,21 +88,29 @@ export interface MergedBlock<Sink extends PartSink> {
 
 /** Result of a merge, where `rowsIn = rowsOut + repeatedRows + deletedRows + summedRows`. */
 export interface MergeResult<Sink extends PartSink> {
-  /** Sorted by tenant: one output for each tenant that has rows left. */
+  /**
+   * The output blocks, sorted by tenant. There is one block for each tenant that still has rows
+   * after deletions.
+   */
   readonly outputs: readonly MergedBlock<Sink>[];
   readonly rowsIn: number;
   readonly rowsOut: number;
   /** Number of dropped duplicates. */
   readonly repeatedRows: number;
-  /** Number of rows deleted on request, by tenant. Tenants without any are absent. */
+  /**
+   * The number of rows that deletions removed, by tenant. Tenants with no deleted rows have no
+   * entry.
+   */
   readonly deletedRows: ReadonlyMap<string, number>;
-  /** Number of rows that were added to another row. */
+  /** The number of rows that were eliminated by summing rows in the same time bucket. */
   readonly summedRows: number;
-  /** Total size of all reads. */
+  /** The total number of bytes read from the source blocks. */
   readonly bytesRead: number;
 }
 
-/** An output without its metadata and trailer. */
+/**
+ * An output block whose datasets have been written, but which still needs its metadata and trailer.
+ */
 interface WrittenOutput<Sink extends PartSink> {
   readonly tenant: string;
   readonly sink: Sink;
@@ -98,18 +122,21 @@ export class BlockMerge<Sink extends PartSink> {
   readonly #plan: MergePlan;
   readonly #openSink: (tenant: string) => Sink;
   /**
-   * Memory for merging one dataset. It cannot be the caller's arena, because another merge may run
-   * while this one waits for a read.
+   * Scratch memory for the dataset that is being merged. Each merge needs its own arena, because
+   * other merges may run on the same thread while this merge is waiting for a read.
    */
   readonly #arena = new Arena();
-  /** Symbols of one source. They are merged before the next source is decoded. */
+  /**
+   * Memory for the decoded symbols of the current source. The arena is reused for every source,
+   * which is safe because the symbols are merged before the next source is decoded.
+   */
   readonly #symbolArena = new Arena();
   readonly #signal: AbortSignal;
   readonly #readers: ReadonlyMap<string, SourceReader>;
   readonly #reads: PartReads;
   /**
-   * Faulty sources by block id. After the first fault, nothing more is merged; the remaining
-   * sources are only checked.
+   * The missing or damaged sources found so far, by block ID. After the first fault we stop
+   * merging, but we still check the remaining sources so that all faults are reported together.
    */
   readonly #faults = new Map<string, SourceFault>();
   readonly #deletions: readonly CompiledDeletion[];
@@ -138,12 +165,17 @@ export class BlockMerge<Sink extends PartSink> {
       if (output) written.push(output);
     }
     if (this.#isFaulty) throw new FaultySourcesError([...this.#faults.values()].sort(byBlock));
-    // Each output records the number of outputs. That number is known only now, because a tenant
-    // may have no rows left.
+    // The metadata of each block records how many blocks the merge produced. We could not write it
+    // any earlier, because a tenant whose rows all turn out to be deleted gets no block.
     return this.#result(written.map((output) => this.#finish(output, written.length)));
   }
 
-  /** @returns undefined if a source is faulty, or if all rows of the tenant are deleted. */
+  /**
+   * Merges a tenant's datasets and writes them to a new output block.
+   *
+   * @returns the unfinished block, or undefined if a source is faulty or all of the tenant's rows
+   *   were deleted.
+   */
   async #mergeTenant({ tenant, datasets }: PlannedOutput): Promise<WrittenOutput<Sink> | undefined> {
     const { shard, level } = this.#plan;
     let output: WrittenOutput<Sink> | undefined;
@@ -175,7 +207,11 @@ export class BlockMerge<Sink extends PartSink> {
     return { meta: writer.finish(id, origin), sink };
   }
 
-  /** @returns undefined if a source is faulty, or if no row is left. */
+  /**
+   * Merges one service's rows from all source blocks, dropping duplicates and deleted rows.
+   *
+   * @returns the merged rows, or undefined if a source is faulty or no rows remain.
+   */
   async #mergeDataset(
     tenant: string,
     { parts }: PlannedDataset,
@@ -199,7 +235,10 @@ export class BlockMerge<Sink extends PartSink> {
     return this.#sum(merged, ledger, memory);
   }
 
-  /** Sums the rows if the output is a tier with a resolution. */
+  /**
+   * Sums the rows per time bucket if the output is a tier with a time resolution. Otherwise,
+   * returns the rows unchanged.
+   */
   #sum(merged: ProfileColumns, ledger: ConservationLedger, memory: Memory): ProfileColumns {
     const { tier } = this.#plan;
     if (!tier || tier.resolutionMs === 0) return merged;
@@ -220,8 +259,10 @@ export class BlockMerge<Sink extends PartSink> {
   }
 
   /**
-   * Loads the next part. @returns its rows, whose symbols are valid until the following call;
-   * undefined if the source is faulty.
+   * Reads and decodes the next source dataset. The symbols in the result are only valid until the
+   * next call.
+   *
+   * @returns the decoded rows, or undefined if the source block is missing or damaged.
    */
   async #load({ block, dataset }: PlannedPart): Promise<ProfileColumns | undefined> {
     throwIfAborted(this.#signal);
@@ -238,15 +279,18 @@ export class BlockMerge<Sink extends PartSink> {
       if (!(error instanceof DataLossError)) return this.#blame(block, error);
     }
     try {
-      // Read again before reporting a fault: a single bad read must not quarantine a block, since
-      // only an operator can release it.
+      // Retry the read before reporting the block as damaged. A damaged block is quarantined until
+      // an operator releases it, which would be too drastic for a single bad read.
       return decode(await this.#readers.get(block)!.fetchAgain(dataset, this.#signal));
     } catch (error) {
       return this.#blame(block, error);
     }
   }
 
-  /** Records a fault of the block. @throws `error` itself if the block is not at fault. */
+  /**
+   * Records the block as faulty if `error` shows that it is missing or damaged. Any other error is
+   * rethrown.
+   */
   #blame(block: string, error: unknown): undefined {
     const fault = faultOf(block, error);
     if (!fault) throw error;

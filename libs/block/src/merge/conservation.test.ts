@@ -16,7 +16,7 @@ const row = (pod: string, id: number, value: bigint): RowSketch => ({
 });
 const rows = [row("a", 1, 5n), row("a", 2, 2n ** 60n), row("b", 1, 7n), row("a", 1, 5n)];
 
-/** Runs the ledger's checks on `tamper(merged)`. */
+/** Merges the test rows, lets `tamper` modify the result, and then has the ledger verify it. */
 function balance(tamper: (merged: ProfileColumns) => ProfileColumns, droppedRows = 1): void {
   const merger = new ProfileMerger();
   const ledger = new ConservationLedger();
@@ -70,7 +70,10 @@ describe("ConservationLedger", () => {
   });
 });
 
-/** Runs the ledger's checks on `tamper(sums)`. */
+/**
+ * Sums the test rows per minute, lets `tamper` modify the result, and then has the ledger verify
+ * it.
+ */
 function balanceSums(tamper: (summed: ProfileColumns) => ProfileColumns): void {
   const merger = new ProfileMerger();
   const ledger = new ConservationLedger();
@@ -115,7 +118,10 @@ describe("ConservationLedger of sums", () => {
   });
 });
 
-/** Appends two rows, or one sample, with the value 0. */
+/**
+ * Appends either two extra rows or one extra sample. Their values are 0, so the counts change but
+ * the sums do not.
+ */
 function repeated({ rows: all, samples, ...rest }: ProfileColumns, what: "rows" | "samples"): ProfileColumns {
   const more = what === "rows" ? 2 : 0;
   const total = exactColumnFromBigInts([2n ** 60n + 5n + 2n, 8n, ...Array<bigint>(more).fill(0n)]);

@@ -3,8 +3,8 @@ import { type ExactColumn, ExactSums, exactToBigInt, LARGEST } from "@hearth/exa
 import { type ProfileColumns, seriesKey } from "@hearth/profile";
 
 /**
- * Counts and sums for one series. As everywhere, sums are capped at the largest signed 64-bit
- * integer.
+ * The counts and sums for one series. Like all sums in Hearth, these saturate at the largest signed
+ * 64-bit integer.
  */
 interface Tally {
   rows: number;
@@ -16,9 +16,10 @@ interface Tally {
 }
 
 /**
- * Verifies that a merge neither loses nor invents data. This matters because the source blocks are
- * removed afterwards. For each series, and therefore for each profile type, the result must have
- * the same number of rows and samples and the same exact sums as the rows that were kept.
+ * Verifies that a merge neither loses nor invents data, which matters because the source blocks are
+ * removed afterwards. The ledger tallies the input rows that the merge keeps and compares them with
+ * the output. The row count, sample count and sums must match exactly for every series, and
+ * therefore for every profile type.
  */
 export class ConservationLedger {
   readonly #kept = new Map<string, Tally>();
@@ -38,10 +39,11 @@ export class ConservationLedger {
   }
 
   /**
-   * Verifies the merged rows.
+   * Checks the result of the merge against the recorded input rows.
    *
-   * @param droppedRows - number of rows that the merge dropped as duplicates.
-   * @throws {InvariantError} if counts or sums differ. The result must not be used then.
+   * @param droppedRows - the number of rows that the merge dropped as duplicates.
+   * @throws {InvariantError} if any count or sum differs, in which case the result must be
+   *   discarded.
    */
   check(merged: ProfileColumns, droppedRows: number): void {
     const { rows, samples } = merged;
@@ -56,10 +58,10 @@ export class ConservationLedger {
   }
 
   /**
-   * Verifies rows that were summed per time bucket.
+   * Checks rows that were summed per time bucket against the recorded input rows.
    *
-   * @throws {InvariantError} if the sums of a series differ, or if it has more rows or samples than
-   * before.
+   * @throws {InvariantError} if summing changed the totals of a series, or increased its number of
+   *   rows or samples.
    */
   checkSums(summed: ProfileColumns): void {
     const { rows, samples } = summed;

@@ -3,8 +3,10 @@ import type { ExcludedRows, ProfileColumns } from "@hearth/profile";
 import type { DatasetMeta } from "../block-meta.ts";
 
 /**
- * Finds the rows of a dataset that deletions cover. Evaluates matchers only once per series.
- * @returns undefined if there are none.
+ * Finds the rows in a dataset that match any of the given deletions. Label matchers are evaluated
+ * once per series rather than once per row.
+ *
+ * @returns the rows to exclude, or undefined if no rows match.
  */
 export function deletedRows(
   { series, rows }: ProfileColumns,

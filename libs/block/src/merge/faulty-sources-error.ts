@@ -3,19 +3,21 @@ import { Code, DataLossError, DomainError, NotFoundError } from "@hearth/errors"
 /** A source block that cannot be merged. */
 export interface SourceFault {
   readonly block: string;
-  /** `missing`: the object does not exist. `damaged`: it cannot be read. */
+  /**
+   * Whether the block's object does not exist (`missing`), or exists but is corrupt (`damaged`).
+   */
   readonly kind: "missing" | "damaged";
   readonly reason: string;
 }
 
 /**
- * Some sources are missing or damaged. Retrying cannot help, but a merge without these blocks may
- * succeed.
+ * Thrown when a merge finds that some of its source blocks are missing or damaged. Retrying the
+ * same merge will not help, but a merge without these blocks may succeed.
  */
 export class FaultySourcesError extends DomainError {
   override readonly name = "FaultySourcesError";
   readonly code = Code.DataLoss;
-  /** At most one per block, sorted by block id. */
+  /** The faults that were found, sorted by block ID. Each block appears at most once. */
   readonly faults: readonly SourceFault[];
 
   constructor(faults: readonly SourceFault[], options?: ErrorOptions) {
@@ -26,8 +28,8 @@ export class FaultySourcesError extends DomainError {
 }
 
 /**
- * Converts an error from reading a block to a fault. Returns undefined if the block is not at
- * fault, or if the error may be temporary.
+ * Classifies an error that occurred while reading a block. Returns a fault if the block is missing
+ * or damaged, and undefined for any other error, which may be temporary or unrelated to the block.
  */
 export function faultOf(block: string, error: unknown): SourceFault | undefined {
   if (error instanceof NotFoundError) return { block, kind: "missing", reason: error.message };

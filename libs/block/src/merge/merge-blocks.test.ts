@@ -43,7 +43,7 @@ const anyPlacedRow: fc.Arbitrary<PlacedRow> = fc.record({
 const identityOf = ({ tenant, service, row }: PlacedRow): string =>
   JSON.stringify([tenant, service, row.labels, row.timeMs, row.timeRestNanos, row.id]);
 
-/** Distinct rows, each with the blocks that contain it. */
+/** Generates distinct rows and assigns each row to one or more of four blocks. */
 const anySplit = fc.uniqueArray(
   fc.record({ placed: anyPlacedRow, blocks: fc.subarray([0, 1, 2, 3], { minLength: 1 }) }),
   { selector: ({ placed }) => identityOf(placed), minLength: 1, maxLength: 16 },
@@ -191,8 +191,8 @@ describe("mergeBlocks", () => {
 });
 
 /**
- * A segment with one row. Sample `i` has the span id `10 * number + i`, and its trace id is 100
- * higher.
+ * Builds a segment from a single row, adding span and trace IDs to its samples. Sample `i` gets the
+ * span ID `10 * number + i`, and its trace ID is the span ID plus 100.
  */
 function withIds(columns: ProfileColumns, number: number): StoredBlock {
   const { count } = columns.samples;

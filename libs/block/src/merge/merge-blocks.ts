@@ -3,25 +3,27 @@ import { BlockMerge, type MergeInput, type MergeResult } from "./block-merge.ts"
 import { planMerge } from "./plan-merge.ts";
 
 /**
- * Merges blocks of one shard and level. There are three kinds of merges:
+ * Merges blocks that have the same shard and level. There are three kinds of merges:
  *
- * - By default, the outputs are one block per tenant at the next level.
- * - With `deletions.isRewrite`, the output is a copy of a single block without its deleted rows.
- * - With `outputLevel`, blocks of one tenant become one block of a tier, whose rows may be summed
- *   per time bucket.
+ * - By default, the merge produces one block per tenant at the next level.
+ * - With `deletions.isRewrite`, it copies a single block, leaving out the deleted rows.
+ * - With `outputLevel`, it combines one tenant's blocks into a single block in the given tier.
+ *   Depending on the tier, rows may be summed per time bucket.
  *
  * Datasets are merged one at a time, so memory usage is about three times the size of the largest
- * dataset. Duplicate rows are dropped. The same sources always produce the same ids and bytes,
+ * dataset. Duplicate rows are dropped. The same sources always produce the same IDs and bytes,
  * regardless of their order.
  *
- * @returns verified outputs. For each series, they have the same rows, samples and sums as the
- * sources without duplicates and deleted rows. If rows were summed, only the sums are the same.
- * @throws {FaultySourcesError} with all sources that are missing or damaged.
+ * The outputs are verified before they are returned. Apart from duplicates and deleted rows, every
+ * series must have the same row count, sample count and sums as in the sources. If rows were
+ * summed, only the sums have to match.
+ *
+ * @throws {FaultySourcesError} if any sources are missing or damaged. The error lists all of them.
  * @throws {InvalidArgumentError} if the sources have different shards or levels, or cannot be
- * merged into the requested level.
+ *   merged into the requested level.
  * @throws {InvariantError} if an output does not match its sources.
- * @throws other errors of `reader` and `sink` unchanged, and the signal's reason.
- * @remarks CPU-bound: call it in a worker thread.
+ * @throws any other error from a reader or sink, or the abort reason if `signal` is aborted.
+ * @remarks This function is CPU-bound, so call it in a worker thread.
  */
 export async function mergeBlocks<Sink extends PartSink>(
   input: MergeInput<Sink>,

@@ -46,7 +46,10 @@ const anyDeletion: fc.Arbitrary<DataDeletion> = fc.record({
   endMs: fc.integer({ min: START_MS - 1, max: START_MS + 11 }),
 });
 
-/** Whether a row is deleted, determined in the simplest way. */
+/**
+ * Returns whether any of the deletions matches a row. This is a naive reference implementation to
+ * compare the merge against.
+ */
 function isDeleted({ tenant, row }: PlacedRow, deletions: readonly DataDeletion[]): boolean {
   return deletions.some(
     (deletion) =>

@@ -25,7 +25,10 @@ const row = (id: number, samples: RowSketch["samples"] = [["main;work", 1n]]): P
   },
 });
 
-/** Puts each row into a segment, and merges the segments up by the given number of levels. */
+/**
+ * Writes each row to its own segment, then merges the segments repeatedly until they reach the
+ * given level.
+ */
 async function mergedUp(placed: readonly PlacedRow[], levels: number): Promise<readonly StoredBlock[]> {
   let blocks: readonly StoredBlock[] = placed.map((each, number) => segmentOf([each], number));
   for (let level = 0; level < levels; level++) ({ blocks } = await merge(blocks));
@@ -83,7 +86,8 @@ describe("optional sections", () => {
     const [block] = await mergedUp([row(1), row(2)], 2);
     const wire = fromBinary(BlockMetaSchema, encodeBlockMeta(block!.meta));
     expect(wire.datasets[0]!.sections.map(({ kind }) => kind)).toEqual([1, 2, 3, 4, 5, 6]);
-    // The metadata as an older reader sees it, which does not know the field.
+    // Simulate an older reader, which does not know about the `optionalSections` field and ignores
+    // it.
     const older = blockMetaFromWire({
       ...wire,
       datasets: wire.datasets.map((dataset) => ({ ...dataset, optionalSections: [] })),

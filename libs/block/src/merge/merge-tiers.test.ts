@@ -14,7 +14,7 @@ import { readDataset } from "../../test/support/read-dataset.ts";
 import { readBlockMeta, tierOfLevel, TIERS } from "../index.ts";
 
 const HOUR = 3_600_000;
-/** Start of an hour. */
+/** A timestamp that falls exactly on the hour. */
 const START = 1_700_002_800_000;
 const SUMS = TIERS.filter(({ resolutionMs }) => resolutionMs > 0);
 const DAY = 4;
@@ -45,7 +45,7 @@ const anyPlacedRow: fc.Arbitrary<PlacedRow> = fc.record({
 const identityOf = ({ service, row }: PlacedRow): string =>
   JSON.stringify([service, row.labels, row.timeMs, row.timeRestNanos, row.id]);
 
-/** Distinct rows, each with the blocks that contain it. */
+/** Generates distinct rows and assigns each row to one or more of three blocks. */
 const anySplit = fc.uniqueArray(
   fc.record({ placed: anyPlacedRow, blocks: fc.subarray([0, 1, 2], { minLength: 1 }) }),
   { selector: ({ placed }) => identityOf(placed), minLength: 1, maxLength: 24 },
@@ -54,7 +54,10 @@ type Split = { placed: PlacedRow; blocks: number[] }[];
 
 const placedIn = (split: Split): PlacedRow[] => split.map(({ placed }) => placed);
 
-/** Builds blocks of level 1, the lowest level that can be summed. */
+/**
+ * Builds level 1 blocks from the rows, because level 0 segments cannot be merged directly into a
+ * tier.
+ */
 async function blocksOf(split: Split): Promise<StoredBlock[]> {
   const merged = [0, 1, 2].map(async (number) => {
     const rows = placedIn(split.filter(({ blocks }) => blocks.includes(number)));
@@ -72,7 +75,10 @@ async function mergedTo(level: number, blocks: readonly StoredBlock[]): Promise<
 const summed = (blocks: readonly StoredBlock[], level: number): Promise<Merged> =>
   merge(blocks, undefined, level);
 
-/** Expected sums by series, bucket and stack trace, with the time of the latest row. */
+/**
+ * Computes the expected result of summing the rows. There is one line per series and time bucket,
+ * containing the timestamp of the bucket's latest row and the sum for each stack trace.
+ */
 function model(placed: readonly PlacedRow[], resolutionMs: number): string[] {
   const sums = new Map<string, { time: number; rest: number; samples: Map<string, bigint> }>();
   for (const { service, row } of placed) {
@@ -87,7 +93,7 @@ function model(placed: readonly PlacedRow[], resolutionMs: number): string[] {
   return Array.from(sums, ([key, { time, rest, samples }]) => textOf(key, [time, rest], [...samples])).sort();
 }
 
-/** Actual sums in blocks, in the format of {@link model}. */
+/** Reads the summed rows from the blocks and returns them in the same format as {@link model}. */
 async function sumsOf(blocks: readonly StoredBlock[], resolutionMs: number): Promise<string[]> {
   const texts = blocks.flatMap(({ meta, bytes }) =>
     meta.datasets.map(async (dataset) =>
@@ -100,7 +106,10 @@ async function sumsOf(blocks: readonly StoredBlock[], resolutionMs: number): Pro
   return (await Promise.all(texts)).flat(2).sort();
 }
 
-/** Combines stack traces that differ only in their addresses, since they have the same text. */
+/**
+ * Adds up the samples whose stack traces have the same text. This combines stack traces that differ
+ * only in their addresses.
+ */
 function sumByStack(samples: RowSketch["samples"]): [string, bigint][] {
   const sums = new Map<string, bigint>();
   for (const [stack, value] of samples) sums.set(stack, (sums.get(stack) ?? 0n) + value);
@@ -318,7 +327,8 @@ describe("a rewritten block of a tier", () => {
       expect(whole).toMatchObject({ rowsIn: 2, rowsOut: 1, summedRows: 0 });
       expect(whole.blocks[0]!.meta).toMatchObject({ level, origin: { isRewrite: true } });
       expect(await sumsOf(whole.blocks, HOUR)).toEqual(model(rows.slice(2), HOUR));
-      // A sum is found only by the time of its latest row, not by an earlier one.
+      // A summed row carries the timestamp of its latest input row, so a deletion that covers only
+      // earlier input rows has no effect.
       const early = await merge(sources, deleted(START, START + 2));
       expect(await rowsOf(early.blocks)).toEqual(await rowsOf(sources));
     },

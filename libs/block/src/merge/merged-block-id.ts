@@ -3,19 +3,21 @@ import { ulidFrom, ulidTimeMs } from "@hearth/runtime";
 import type { DatasetMeta } from "../block-meta.ts";
 
 /**
- * Increase this when merges of the same sources start to produce different metadata. A change in
- * any section changes the id anyway.
+ * A version number that is hashed into the ID of every merged block. Increment it if a code change
+ * makes the same sources produce different metadata. Changes to section contents need no new
+ * version, because the section checksums are hashed too.
  */
 const MERGE_VERSION = 2;
 
 /**
- * Derives the id of a merged block from the time of its newest source and a hash of its sources and
- * content. Repeating a merge therefore overwrites the same object, and no other merge can overwrite
- * it.
+ * Derives a deterministic ULID for a merged block. The timestamp comes from the newest source, and
+ * the remaining bits are a hash of the source IDs and the block's content. Retrying a merge
+ * therefore overwrites the same object, while different merges never overwrite each other's output.
  *
- * @param merged.sources - sorted ids.
- * @param merged.datasets - all datasets of the block.
- * @param merged.deletionsApplied - as recorded in the block's origin.
+ * @param merged.sources - the IDs of the source blocks, sorted.
+ * @param merged.datasets - all datasets in the merged block.
+ * @param merged.deletionsApplied - the sequence number of the latest applied deletion, as recorded
+ *   in the block's origin.
  */
 export function mergedBlockId(merged: {
   readonly sources: readonly string[];

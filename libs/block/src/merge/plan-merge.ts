@@ -3,50 +3,54 @@ import { isUlid } from "@hearth/runtime";
 import type { BlockMeta, DatasetMeta } from "../block-meta.ts";
 import { type Tier, tierOfLevel } from "../tiers.ts";
 
-/** Plan of a merge. It does not depend on the order in which the blocks are given. */
+/**
+ * Describes the blocks that a merge will produce and the source datasets that go into them. The
+ * plan does not depend on the order of the source blocks.
+ */
 export interface MergePlan {
-  /** Sorted ids. */
+  /** The IDs of the source blocks, sorted. */
   readonly sources: readonly string[];
   readonly shard: number;
   /**
-   * Level of the outputs: the next level, the source's own level for a rewrite, or the level of
-   * {@link tier}.
+   * The level of the output blocks, which is normally one above the level of the sources. A rewrite
+   * keeps the source's level, and a merge into a tier uses the level of {@link tier}.
    */
   readonly level: number;
-  /** Absent if the output level is not a tier. */
+  /** The tier that the sources are merged into, or undefined for an ordinary merge or a rewrite. */
   readonly tier?: Tier;
   readonly isRewrite: boolean;
-  /** Sorted by tenant. */
+  /** The blocks to produce, one per tenant, sorted by tenant. */
   readonly outputs: readonly PlannedOutput[];
 }
 
 export interface PlannedOutput {
   readonly tenant: string;
-  /** Sorted by service. */
+  /** The datasets that the output block will contain, sorted by service. */
   readonly datasets: readonly PlannedDataset[];
 }
 
 /** The profiles of one tenant and service. */
 export interface PlannedDataset {
   readonly service: string;
-  /** Parts of the dataset, sorted by block id. */
+  /** The source datasets that are merged into this dataset, sorted by block ID. */
   readonly parts: readonly PlannedPart[];
 }
 
 export interface PlannedPart {
-  /** Block id. */
+  /** The ID of the source block that contains the dataset. */
   readonly block: string;
   readonly dataset: DatasetMeta;
 }
 
 /**
- * Plans a merge. Datasets without rows are left out.
+ * Plans a merge by grouping the source datasets by tenant and service. Empty datasets are skipped.
  *
- * @param blocks - distinct blocks of one shard and level.
- * @param isRewrite - rewrites a single block of level 1 or above at its own level.
- * @param outputLevel - level of a tier above the blocks' level; the blocks must belong to one
- * tenant. 0: the next level.
- * @throws {InvalidArgumentError} if the blocks cannot be merged like this.
+ * @param blocks - the source blocks, which must be distinct and have the same shard and level.
+ * @param isRewrite - whether to rewrite a single block without changing its level. The block must
+ *   be at level 1 or higher.
+ * @param outputLevel - the level of the tier to merge into, or 0 to merge into the next level. To
+ *   merge into a tier, the blocks must be below the tier's level and belong to one tenant.
+ * @throws {InvalidArgumentError} if the blocks do not meet these requirements.
  */
 export function planMerge(blocks: readonly BlockMeta[], isRewrite = false, outputLevel = 0): MergePlan {
   const sorted = blocks.toSorted((a, b) => compare(a.id, b.id));
@@ -80,7 +84,8 @@ function checkRewrite(sorted: readonly BlockMeta[], outputLevel: number): void {
 }
 
 /**
- * A merge may produce a tier only if `outputLevel` asks for one, never just by going up a level.
+ * Checks that the blocks can be merged into the requested level. A tier must be requested
+ * explicitly with `outputLevel`, so an ordinary merge is rejected if the next level is a tier.
  */
 function checkLevels(sorted: readonly BlockMeta[], outputLevel: number): void {
   const { level, tenant } = sorted[0]!;

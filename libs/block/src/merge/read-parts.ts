@@ -2,23 +2,30 @@ import type { StoredSection } from "../dataset-reader.ts";
 import type { PlannedPart } from "./plan-merge.ts";
 import type { SourceReader } from "./source-reader.ts";
 
-/** Result of reading a part. */
+/** The outcome of reading one dataset from a source block. */
 export type PartRead =
   | { readonly type: "read"; readonly sections: readonly StoredSection[] }
   | { readonly type: "failed"; readonly error: unknown };
 
 /**
- * Reads parts in order, some of them in advance. Parts that are waiting stay compressed to save
- * memory.
+ * Reads the source datasets ("parts") of a merge in order, prefetching the next few. Prefetched
+ * datasets stay compressed to save memory.
  */
 export class PartReads {
   readonly #parts: Iterator<PlannedPart>;
   readonly #readers: ReadonlyMap<string, SourceReader>;
   readonly #signal: AbortSignal;
-  /** Reads in progress and waiting results, in order. Never empty while there are parts left. */
+  /**
+   * The queue of reads that have been started but not yet consumed by {@link next}. It only becomes
+   * empty once all parts have been consumed.
+   */
   readonly #started: Promise<PartRead>[] = [];
 
-  /** @param options.maxReads - number of datasets to read concurrently, at least 1. */
+  /**
+   * Starts prefetching the first parts immediately.
+   *
+   * @param options.maxReads - the number of datasets to read concurrently, at least 1.
+   */
   constructor(
     parts: readonly PlannedPart[],
     readers: ReadonlyMap<string, SourceReader>,
@@ -30,7 +37,10 @@ export class PartReads {
     for (let i = 0; i < maxReads; i++) this.#start();
   }
 
-  /** Returns the next part. Never rejects. Must not be called more often than there are parts. */
+  /**
+   * Returns the result of reading the next part. A failed read is reported in the result, so the
+   * promise never rejects. Call this method at most once per part.
+   */
   async next(): Promise<PartRead> {
     const read = await this.#started.shift()!;
     this.#start();

@@ -3,8 +3,9 @@ import { fetchStoredSections, type RangeReader, type StoredSection } from "../da
 import { DATASET_SECTIONS } from "../decode-dataset.ts";
 
 /**
- * An object with several datasets is read in one piece if it is no larger than this, because extra
- * requests would cost more than the extra bytes.
+ * If a block has several datasets and is no larger than this, we fetch all of them in a single
+ * request. For such a small block, downloading some unneeded bytes is cheaper than making more
+ * requests.
  */
 const WHOLE_READ_BYTES = 1 << 20;
 
@@ -12,7 +13,10 @@ const WHOLE_READ_BYTES = 1 << 20;
 export class SourceReader {
   readonly #meta: BlockMeta;
   readonly #reader: RangeReader;
-  /** Everything before the metadata, once it has been requested. */
+  /**
+   * The cached bytes of all datasets in the block. This is only used for blocks that are fetched in
+   * a single request, and is set by the first read.
+   */
   #whole: Promise<Uint8Array> | undefined;
   #bytesRead = 0;
 
@@ -25,7 +29,12 @@ export class SourceReader {
     return this.#bytesRead;
   }
 
-  /** @throws {DataLossError} if the metadata lacks a section; errors of the reader pass through. */
+  /**
+   * Fetches the sections that are needed to decode a dataset. Errors from the underlying reader are
+   * propagated unchanged.
+   *
+   * @throws {DataLossError} if a required section is not listed in the metadata.
+   */
   fetch(dataset: DatasetMeta, signal: AbortSignal): Promise<readonly StoredSection[]> {
     const { id: block, datasets, sizeBytes } = this.#meta;
     const readsWhole = datasets.length > 1 && sizeBytes <= WHOLE_READ_BYTES;
@@ -33,7 +42,7 @@ export class SourceReader {
     return fetchStoredSections(dataset, DATASET_SECTIONS, { reader, block }, signal);
   }
 
-  /** Like {@link fetch}, but always reads from the object itself. */
+  /** Like {@link fetch}, but bypasses the cached bytes and always reads from storage. */
   fetchAgain(dataset: DatasetMeta, signal: AbortSignal): Promise<readonly StoredSection[]> {
     const options = { reader: { read: this.#read }, block: this.#meta.id };
     return fetchStoredSections(dataset, DATASET_SECTIONS, options, signal);

@@ -6,7 +6,9 @@ import { encodeParquet, type ParquetColumn } from "../codec/parquet-writer.ts";
 import { asInt32, asUint32, float64, idColumns, int32, joinIds } from "../codec/parquet-columns.ts";
 import type { SampleSharing } from "./shared-samples.ts";
 
-/** Rows, and how they share samples. */
+/**
+ * A dataset's rows, together with a record of which rows reuse the stored samples of another row.
+ */
 export interface StoredRows {
   readonly rows: RowColumns;
   readonly sharing: SampleSharing;
@@ -40,9 +42,11 @@ export function encodeProfiles({ rows, sharing }: StoredRows): Uint8Array {
 }
 
 /**
- * @param counts - number of series and samples in the dataset.
+ * Decodes a dataset's rows from its `profiles` section, which is a Parquet file.
+ *
+ * @param counts - the number of series and samples in the dataset.
  * @throws {DataLossError} if the file is damaged, or a row refers to a series or sample that does
- * not exist.
+ *   not exist.
  */
 export function decodeProfiles(bytes: Uint8Array, counts: { series: number; samples: number }): StoredRows {
   const columns = decodeParquet(bytes, "profiles");

@@ -15,8 +15,9 @@ export interface DatasetRollups {
 }
 
 /**
- * Writes a directory of the profile types, the profile marks of both ends, and then the stack
- * traces and sums of each type.
+ * Encodes the `rollup` section. It starts with a directory of the profile types, followed by the
+ * marks (ID hashes) of the dataset's earliest and latest profiles. The stack traces and sums for
+ * each profile type come last.
  */
 export function encodeRollups({ types, ends }: DatasetRollups, memory: Memory = heap): Uint8Array {
   const directory = new VarintWriter(memory);
@@ -43,10 +44,11 @@ export function encodeRollups({ types, ends }: DatasetRollups, memory: Memory = 
 }
 
 /**
- * Decodes the rollups of the given profile types only.
+ * Decodes the rollups for the given profile types and skips all others.
  *
- * @returns the rollups in the order of `profileTypes`; undefined if one of them is missing.
- * @throws {DataLossError} if the section is damaged or its sums do not add up.
+ * @returns the rollups in the order of `profileTypes`, or undefined if any requested type has no
+ *   rollup.
+ * @throws {DataLossError} if the section is damaged or its sums do not match the stored totals.
  */
 export function decodeRollups(
   bytes: Uint8Array,
@@ -75,8 +77,9 @@ interface DirectoryEntry {
   /** Number of stack traces. */
   readonly count: number;
   /**
-   * The low parts are stored divided by this number. 0 means that they are stored as they are,
-   * followed by high parts.
+   * The common factor that the sums were divided by before they were stored. The special value 0
+   * means that the sums were not divided and are stored in two columns: first their low parts, then
+   * their high parts.
    */
   readonly unit: number;
   readonly sizeBytes: number;
@@ -108,9 +111,7 @@ function readMarked(reader: VarintReader): MarkedProfiles {
   return { startMs, endMs, marks };
 }
 
-/**
- * Writes the differences between consecutive stack traces, followed by the sums, column by column.
- */
+/** Writes a rollup column by column: first the delta-encoded stack trace indexes, then the sums. */
 function writeSums(writer: VarintWriter, { stacktrace, value }: Rollup, unit: number): void {
   for (let i = 0, last = 0; i < stacktrace.length; i++) {
     writer.uint(stacktrace[i]! - last);
@@ -123,8 +124,8 @@ function writeSums(writer: VarintWriter, { stacktrace, value }: Rollup, unit: nu
 
 function readSums(bytes: Uint8Array, entry: DirectoryEntry): Rollup {
   const { profileType, rowCount, count, unit } = entry;
-  // Every entry takes at least two bytes. Checking this keeps damaged data from requesting
-  // gigabytes of memory.
+  // Every entry takes at least two bytes, so reject a count that cannot fit in the data. Otherwise,
+  // a corrupt count could make us allocate gigabytes of memory.
   if (count * 2 > bytes.length)
     throw new DataLossError(`block: more entries than bytes: section=${SECTION} entries=${count}`);
   const reader = new VarintReader(bytes, SECTION);
@@ -148,7 +149,8 @@ function readSums(bytes: Uint8Array, entry: DirectoryEntry): Rollup {
   reader.end();
   const value = { low, high };
   const total = sumOf(value);
-  // Old blocks may hold totals beyond the current cap of sums, so apply the cap here.
+  // `sumOf` caps its result at the largest supported value, but old blocks may store a total above
+  // that cap. Apply the same cap to the stored total before comparing the two.
   const stored = sumOf({ low: Float64Array.of(entry.total.low), high: Float64Array.of(entry.total.high) });
   if (total.low !== stored.low || total.high !== stored.high)
     throw new DataLossError(`block: sums do not add up: section=${SECTION} type=${profileType}`);
@@ -162,8 +164,8 @@ function writeText(writer: VarintWriter, text: string): void {
 }
 
 /**
- * Greatest common divisor of all values; 1 if there are none. The values of a CPU profile are
- * multiples of its period.
+ * Returns the greatest common divisor of the values, or 1 if there are none. Dividing by it saves
+ * space for CPU profiles, whose values are all multiples of the sampling period.
  */
 function greatestDivisor(values: Float64Array): number {
   let divisor = 0;

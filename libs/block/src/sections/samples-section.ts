@@ -7,8 +7,8 @@ import type { StoredRows } from "./profiles-section.ts";
 import { expandSamples, storedSamples } from "./shared-samples.ts";
 
 /**
- * Encodes the samples of all rows, one row after another, as a Parquet file. Columns for the high
- * part of large values, for spans and for traces exist only if a sample needs them.
+ * Encodes the samples of all rows as a Parquet file, in row order. The columns for span IDs, trace
+ * IDs and the high parts of large values are only written if at least one sample needs them.
  */
 export function encodeSamples({ rows, sharing }: StoredRows, samples: SampleColumns): Uint8Array {
   const { stacktraceDelta, value, spanId, traceId } = storedSamples(rows, samples, sharing);
@@ -23,10 +23,12 @@ export function encodeSamples({ rows, sharing }: StoredRows, samples: SampleColu
 }
 
 /**
- * @param stored - rows of the same dataset.
- * @param counts - number of samples and stack traces in the dataset.
+ * Decodes a dataset's `samples` section, which is a Parquet file.
+ *
+ * @param stored - the dataset's decoded rows.
+ * @param counts - the number of samples and stack traces in the dataset.
  * @throws {DataLossError} if the file is damaged, or a sample refers to a stack trace that does not
- * exist.
+ *   exist.
  */
 export function decodeSamples(
   bytes: Uint8Array,
@@ -52,7 +54,11 @@ export function decodeSamples(
   return { count, stacktrace, ...rest };
 }
 
-/** Blocks of format version 1 store all stack traces in full, without sharing. */
+/**
+ * Returns the stack trace index of every sample. Format version 1 stores the indexes directly.
+ * Newer blocks store deltas and share samples between rows, so their samples have to be expanded
+ * first.
+ */
 function readStacktraces(
   columns: ParquetColumns,
   { rows, sharing }: StoredRows,

@@ -8,9 +8,11 @@ import { VarintReader, VarintWriter } from "../codec/varint-columns.ts";
 import { readStrings, writeStrings } from "./tree-section.ts";
 
 /**
- * Writes the strings, the number of series, the label columns, and the fingerprints (8 bytes each).
- * A label column consists of its name, its distinct values, and for each series the index of its
- * value + 1, or 0 if the series does not have the label.
+ * Encodes the `series` section, which contains a string table, the number of series, one column per
+ * label, and the fingerprints (8 bytes each).
+ *
+ * A label column consists of the label's name, a list of its distinct values, and one number per
+ * series. That number is a 1-based index into the list, or 0 if the series does not have the label.
  */
 export function encodeSeriesSection(series: readonly Series[], memory: Memory = heap): Uint8Array {
   const index = buildSeriesIndex(series);
@@ -37,7 +39,11 @@ export function encodeSeriesSection(series: readonly Series[], memory: Memory = 
   return writer.finish();
 }
 
-/** @throws {DataLossError} if the section is damaged, or an index is out of range. */
+/**
+ * Decodes a dataset's `series` section.
+ *
+ * @throws {DataLossError} if the section is damaged, or an index is out of range.
+ */
 export function decodeSeriesSection(bytes: Uint8Array): SeriesIndex {
   const reader = new VarintReader(bytes, "series");
   const strings = readStrings(reader);

@@ -11,7 +11,7 @@ import {
   storedSamples,
 } from "./shared-samples.ts";
 
-/** Stack traces with their values, and optionally a span. */
+/** The samples of one row. Each sample has a stack trace, a value and an optional span ID. */
 type Row = readonly (readonly [stacktrace: number, value: bigint, span?: number])[];
 
 type Rows = Pick<RowColumns, "count" | "firstSample">;
@@ -68,7 +68,8 @@ const counts = fc.constantFrom<readonly bigint[]>(
 );
 const unit = fc.constantFrom(1n, 2n, 3n, 10_000_000n, 2n ** 40n);
 /**
- * Generates rows that share either nothing, their stack traces, or both stack traces and values.
+ * Generates rows from a small set of choices, so that some rows have the same stack traces, some
+ * also have the same values, and some have nothing in common.
  */
 const anyRow = fc
   .tuple(stacks, counts, unit, fc.option(fc.nat(2), { nil: undefined }))
@@ -80,7 +81,10 @@ const anyRow = fc
     ),
   );
 
-/** The same profile as sample counts and as CPU time, with 10 ms per sample. */
+/**
+ * `counted` and `timed` describe the same profile, once as sample counts and once as CPU time at 10
+ * ms per sample.
+ */
 const counted: Row = [
   [3, 2n],
   [5, 7n],

@@ -16,32 +16,53 @@ import { finish, mix, SlotTable } from "@hearth/symbols";
 /** Records which rows reuse the stack traces or values of an earlier row. */
 export interface SampleSharing {
   /**
-   * For each row, the distance to an earlier row with the same stack traces, spans and traces in
-   * the same order; 0 if there is none. Absent if all are 0.
+   * For each row, how many rows to go back to find a row with the same sequence of stack traces,
+   * span IDs and trace IDs. An entry is 0 if there is no such row. The column is omitted if every
+   * entry would be 0.
    */
   readonly like: Int32Array | undefined;
   /**
-   * 1 if the row also has the same values as that row, after division by each row's unit; otherwise
-   * 0. Absent if all are 0.
+   * For each row, 1 if it also reuses the values of the earlier row that `like` points to, and 0
+   * otherwise. Values can be reused if they are equal after each row has been divided by its own
+   * `unit`. The column is omitted if every entry would be 0.
    */
   readonly likeValues: Int32Array | undefined;
-  /** Divisor of each row's values, at least 1. Absent if all are 1. */
+  /**
+   * The common factor that each row's values are divided by before they are stored. It is always at
+   * least 1, and the column is omitted if it is 1 for every row.
+   */
   readonly unit: Float64Array | undefined;
 }
 
 /** Samples in their stored form. */
 export interface StoredSamples {
-  /** Difference to the previous stack trace in the row; 0 in rows that share their stack traces. */
+  /**
+   * Each sample's stack trace index, stored as the delta from the previous sample in the row. A row
+   * that reuses the stack traces of an earlier row stores zeros instead.
+   */
   readonly stacktraceDelta: Int32Array;
-  /** Values divided by the row's unit; 0 in rows that share their values. */
+  /**
+   * Each sample's value, divided by the common factor (`unit`) of its row. A row that reuses the
+   * values of an earlier row stores zeros instead.
+   */
   readonly value: ExactColumn;
-  /** 0 in rows that share their stack traces. */
+  /**
+   * Each sample's span ID. A row that reuses the stack traces of an earlier row stores zeros
+   * instead.
+   */
   readonly spanId: Uint8Array | undefined;
-  /** 0 in rows that share their stack traces. */
+  /**
+   * Each sample's trace ID. A row that reuses the stack traces of an earlier row stores zeros
+   * instead.
+   */
   readonly traceId: Uint8Array | undefined;
 }
 
-/** Determines which rows can share samples. @param memory - allocator for the result. */
+/**
+ * Finds the rows that can reuse the stack traces or values of an earlier row.
+ *
+ * @param memory - the allocator for the result.
+ */
 export function shareSamples(rows: RowColumns, samples: SampleColumns, memory: Memory = heap): SampleSharing {
   const { count, firstSample } = rows;
   const unit = unitsOf(rows, samples.value, memory);
@@ -143,8 +164,8 @@ interface SampleRange {
 }
 
 /**
- * Greatest common divisor of each row's values; 1 for rows with values of 2^52 or more. Undefined
- * if all are 1.
+ * Computes each row's unit, which is the greatest common divisor of its values. A row that contains
+ * a value of 2^52 or more always gets the unit 1. Returns undefined if every row's unit is 1.
  */
 function unitsOf(
   { count, firstSample }: RowColumns,
@@ -173,8 +194,8 @@ function greatestDivisor(values: Float64Array, { first, end }: SampleRange): num
   for (let i = first + 1; i < end && unit !== 1; i++) {
     const value = values[i]!;
     const quotient = value / unit;
-    // For whole numbers below 2^52, the quotient is a whole number only if the division leaves no
-    // remainder.
+    // Check whether `unit` divides `value`. Floating-point division is safe here, because with
+    // integers below 2^52 a fractional quotient is never rounded to a whole number.
     if (quotient !== Math.floor(quotient)) unit = greatestCommonDivisor(value, unit);
   }
   return Math.max(1, unit);
@@ -239,7 +260,9 @@ function writeDeltas(to: Int32Array, stacktrace: Uint32Array, first: number, end
   }
 }
 
-/** Reverses {@link writeDeltas}, modulo 2^32. */
+/**
+ * Decodes the deltas written by {@link writeDeltas} in place. The additions wrap around at 2^32.
+ */
 function sumDeltas(numbers: Uint32Array, first: number, end: number): void {
   for (let i = first, last = 0; i < end; i++) numbers[i] = last = (last + numbers[i]!) >>> 0;
 }

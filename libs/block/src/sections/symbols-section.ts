@@ -19,9 +19,11 @@ import { readStrings, writeStrings } from "./tree-section.ts";
  */
 
 /**
- * @param symbols - arranged by `arrangeSymbols`: the first `nameCount` strings are function names,
- * and locations are sorted by address.
- * @returns the section, valid until `memory` is reset.
+ * Encodes a dataset's `symbols` section.
+ *
+ * @param symbols - the output of `arrangeSymbols`, in which the first `nameCount` strings are
+ *   function names and the locations are sorted by address.
+ * @returns the encoded section, which is only valid until `memory` is reset.
  */
 export function encodeSymbols(symbols: Symbols, nameCount: number, memory: Memory = heap): Uint8Array {
   const writer = new VarintWriter(memory);
@@ -36,9 +38,11 @@ export function encodeSymbols(symbols: Symbols, nameCount: number, memory: Memor
 }
 
 /**
- * @param names - the section `names` of the same dataset, which may also contain names that no
- * function uses.
- * @param memory - allocator for the symbols.
+ * Decodes a dataset's `symbols` section.
+ *
+ * @param names - the dataset's decoded `names` section, which supplies the function names. It may
+ *   also contain names that no function uses.
+ * @param memory - the allocator for the decoded symbols.
  * @throws {DataLossError} if the section is damaged, or an index is out of range.
  */
 export function decodeSymbols(bytes: Uint8Array, names: StringColumn, memory: Memory = heap): Symbols {
@@ -136,7 +140,10 @@ function readFunctions(reader: VarintReader, memory: Memory): FunctionColumns {
   return { name, systemName, filename, startLine };
 }
 
-/** Locations are sorted by address, so the differences between neighbors are small. */
+/**
+ * Writes the locations with delta-encoded addresses. The deltas are small because the locations are
+ * sorted by address.
+ */
 function writeLocations(writer: VarintWriter, locations: LocationColumns): void {
   const { mapping, addressLow, addressHigh, firstLine, isFolded } = locations;
   const count = mapping.length;
@@ -165,7 +172,7 @@ function readLocations(reader: VarintReader, memory: Memory): LocationColumns {
   return { mapping, addressLow, addressHigh, firstLine, isFolded };
 }
 
-/** Line numbers are stored relative to the first line of their function. */
+/** Writes the line table. Each line number is stored relative to the first line of its function. */
 function writeLines(
   writer: VarintWriter,
   { functionIndex, line }: LineColumns,
@@ -185,7 +192,11 @@ function readLines(reader: VarintReader, { startLine }: FunctionColumns, memory:
   return { functionIndex, line };
 }
 
-/** A stack trace usually follows directly after its parent, so the distance is small. */
+/**
+ * Writes the stack traces, each of which consists of a parent stack trace and one more location.
+ * The parent is stored as a relative index, which is small because most stack traces directly
+ * follow their parent.
+ */
 function writeStacktraces(writer: VarintWriter, { parent, location }: StacktraceColumns): void {
   writer.uint(parent.length);
   for (let i = 1; i < parent.length; i++) writer.uint(i - parent[i]!);

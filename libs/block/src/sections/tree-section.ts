@@ -4,7 +4,7 @@ import { checkBelow, checkParents, type StringColumn } from "@hearth/symbols";
 import type { CallTree } from "../call-tree.ts";
 import { VarintReader, VarintWriter } from "../codec/varint-columns.ts";
 
-/** Encodes the section `names`. */
+/** Encodes a dataset's `names` section. */
 export function encodeNames(names: StringColumn, memory: Memory = heap): Uint8Array {
   const writer = new VarintWriter(memory);
   writeStrings(writer, names);
@@ -12,7 +12,9 @@ export function encodeNames(names: StringColumn, memory: Memory = heap): Uint8Ar
 }
 
 /**
- * @param memory - allocator for the offsets; the names themselves share the memory of `bytes`.
+ * Decodes a dataset's `names` section. The returned names point into `bytes` and are not copied.
+ *
+ * @param memory - the allocator for the string offsets.
  * @throws {DataLossError} if the section is damaged.
  */
 export function decodeNames(bytes: Uint8Array, memory: Memory = heap): StringColumn {
@@ -29,7 +31,11 @@ export function writeStrings(writer: VarintWriter, { bytes, offsets }: StringCol
   writer.bytes(bytes);
 }
 
-/** @throws {DataLossError} if the list is truncated. */
+/**
+ * Reads a list of strings that was written by {@link writeStrings}.
+ *
+ * @throws {DataLossError} if the list is truncated.
+ */
 export function readStrings(reader: VarintReader, memory: Memory = heap): StringColumn {
   const count = reader.count();
   const offsets = memory.uint32(count + 1);
@@ -43,8 +49,8 @@ export function readStrings(reader: VarintReader, memory: Memory = heap): String
 }
 
 /**
- * For each node, writes the distance to its parent and its name. Then, for each stack trace, writes
- * its node as the difference from that of the previous stack trace.
+ * Encodes a dataset's `tree` section as three columns: each node's parent (as a relative index),
+ * each node's name, and each stack trace's node (delta-encoded).
  */
 export function encodeTree(
   { parent, name, nodeOf }: Omit<CallTree, "names">,
@@ -60,7 +66,9 @@ export function encodeTree(
 }
 
 /**
- * @param names - the section `names` of the same dataset.
+ * Decodes a dataset's `tree` section.
+ *
+ * @param names - the dataset's decoded `names` section.
  * @throws {DataLossError} if the section is damaged, or an index is out of range.
  */
 export function decodeTree(bytes: Uint8Array, names: StringColumn): CallTree {

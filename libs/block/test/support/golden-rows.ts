@@ -2,7 +2,10 @@ import type { RowSketch } from "@hearth/testing";
 
 const START = 1_772_445_600_000;
 
-/** Content of the golden blocks, by tenant. It covers every feature of the format. */
+/**
+ * The rows stored in the golden blocks, by tenant. Together they exercise every feature of the
+ * format.
+ */
 export const goldenRows: Readonly<Record<string, readonly RowSketch[]>> = {
   acme: [
     {
@@ -57,7 +60,10 @@ export const goldenRows: Readonly<Record<string, readonly RowSketch[]>> = {
   ],
 };
 
-/** Rows that often share stack traces, so that their types get rollups. */
+/**
+ * The golden rows repeated three times, so that each stack trace occurs often enough for the writer
+ * to store rollups.
+ */
 export const rolledUpRows: Readonly<Record<string, readonly RowSketch[]>> = {
   acme: goldenRows["acme"]!.flatMap((row) =>
     [0, 1, 2].map((again) => ({ ...row, timeMs: row.timeMs + again * 60_000, id: row.id + again * 10 })),
@@ -65,11 +71,13 @@ export const rolledUpRows: Readonly<Record<string, readonly RowSketch[]>> = {
 };
 
 /**
- * A profile per pod. Its sample types share stack traces, and values that differ only by a unit.
+ * Rows that exercise sample sharing, with one CPU profile per pod. The two sample types of each CPU
+ * profile have the same stack traces, and their values differ only by a constant factor.
  */
 export const sharedRows: Readonly<Record<string, readonly RowSketch[]>> = {
   acme: [
-    // No common ratio, and one value is beyond 2^52.
+    // These two rows cannot share their values, because the values are not proportional and one of
+    // them exceeds 2^52.
     heapRow("alloc_objects:count", [3n, 5n, 1n]),
     heapRow("alloc_space:bytes", [96n, 40n, 2n ** 60n]),
     ...["a", "b", "c"].map((pod, number) => cpuRow("cpu:nanoseconds", { pod, number, unit: 10_000_000n })),
@@ -108,7 +116,7 @@ function heapRow(type: string, [main, work, leaf]: readonly [bigint, bigint, big
   };
 }
 
-/** Rows that are summed in the blocks of tiers. */
+/** The input rows from which the golden block of each tier was built. */
 export const tierSources: readonly RowSketch[] = [
   tierRow("a", 0, 1, [
     ["main", 10n],
@@ -123,10 +131,12 @@ export const tierSources: readonly RowSketch[] = [
   tierRow("b", 15, 4, [["main;0x7f01", 1n]]),
 ];
 
-/** The same rows, unsummed. */
+/** The expected rows in the "day" tier, which stores its input rows without summing them. */
 export const gatheredRows: Readonly<Record<string, readonly RowSketch[]>> = { acme: tierSources };
 
-/** Sums per 5 minutes. The ids of sums are those in the stored block. */
+/**
+ * The expected rows in the 5-minute tier. The IDs of summed rows were copied from the golden block.
+ */
 export const fiveMinuteRows: Readonly<Record<string, readonly RowSketch[]>> = {
   acme: [
     tierRow("a", 60, 14, [
@@ -141,7 +151,7 @@ export const fiveMinuteRows: Readonly<Record<string, readonly RowSketch[]>> = {
   ],
 };
 
-/** Sums per hour, made from the sums per 5 minutes. */
+/** The expected rows in the 1-hour tier, which is built from the 5-minute tier. */
 export const oneHourRows: Readonly<Record<string, readonly RowSketch[]>> = {
   acme: [
     tierRow("a", 360, 174, [

@@ -25,7 +25,7 @@ export interface StoredBlock {
   readonly bytes: Uint8Array;
 }
 
-/** Returns an id whose time increases with `number`. */
+/** Returns a block ID (a ULID) whose timestamp increases with `number`. */
 export function blockId(number: number): string {
   return `01J2VJ${String(number).padStart(3, "0")}DC160REPAD2VN88XN`;
 }
@@ -33,8 +33,8 @@ export function blockId(number: number): string {
 const SEGMENT = { tenant: "", shard: 7, level: 0, createdBy: "writer-0" };
 
 /**
- * Builds a segment from rows, with datasets in the order of their first row. Without rows, the
- * object is empty.
+ * Builds a segment from the given rows. Datasets are written in the order in which they first
+ * appear in the input. If there are no rows, the result is a zero-length object.
  */
 export function segmentOf(placed: readonly PlacedRow[], number: number): StoredBlock {
   if (placed.length === 0) return emptySegment(number);
@@ -102,7 +102,10 @@ export async function merge(
   return { ...counts, blocks: outputs.map(({ meta, sink }) => ({ meta, bytes: sink.build() })) };
 }
 
-/** All rows of the blocks as sorted text, independent of how they are distributed. */
+/**
+ * Returns the rows of all the blocks as a sorted list of strings, so that tests can compare them
+ * regardless of which block holds which row.
+ */
 export async function rowsOf(blocks: readonly StoredBlock[]): Promise<string[]> {
   const datasets = blocks.flatMap(({ meta, bytes }) => meta.datasets.map((dataset) => ({ dataset, bytes })));
   const placed = await Promise.all(
@@ -113,7 +116,10 @@ export async function rowsOf(blocks: readonly StoredBlock[]): Promise<string[]> 
   return placed.flat().map(rowText).sort();
 }
 
-/** A row as text, independent of the order of its samples. A span of zero counts as none. */
+/**
+ * Formats a row as a string for comparisons. The order of the samples does not affect the result,
+ * and a missing span ID is treated as 0.
+ */
 export function rowText({ tenant, service, row }: PlacedRow): string {
   const samples = row.samples.map(([stack, value, span]) => `${stack}=${value}@${span ?? 0}`).sort();
   return JSON.stringify([tenant, service, row.labels, row.timeMs, row.timeRestNanos ?? 0, row.id, samples]);

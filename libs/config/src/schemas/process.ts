@@ -1,6 +1,9 @@
 import { defineSettings, setting } from "../setting.ts";
 
-/** The parts that a process can run. `all` means every part. */
+/**
+ * The services that can be selected with `-target`. The value `all` runs every service in one
+ * process.
+ */
 export const TARGETS = [
   "all",
   "distributor",
@@ -12,7 +15,10 @@ export const TARGETS = [
 ] as const;
 export type Target = (typeof TARGETS)[number];
 
-/** The original's other targets, each with the part that does its job here, if any. */
+/**
+ * Maps each `-target` name that exists only in Pyroscope to the Hearth service that replaces it, or
+ * to undefined if Hearth has no equivalent.
+ */
 const SUCCESSORS = {
   ingester: "segment-writer",
   compactor: "compaction-worker",
@@ -26,12 +32,18 @@ const SUCCESSORS = {
 } as const satisfies Record<string, Target | undefined>;
 type OriginalTarget = keyof typeof SUCCESSORS;
 
-/** Returns the parts that the names in `-target` stand for. */
+/**
+ * Returns the services to run for the given `-target` names, translating Pyroscope's names to their
+ * Hearth equivalents.
+ */
 export function targetsOf(names: readonly (Target | OriginalTarget)[]): Target[] {
   return names.flatMap((name) => (isOriginal(name) ? (SUCCESSORS[name] ?? []) : name));
 }
 
-/** Explains what becomes of each name in `-target` that only the original has. */
+/**
+ * Returns a warning for each `-target` name that exists only in Pyroscope, explaining how Hearth
+ * handles it.
+ */
 export function targetWarnings(names: readonly (Target | OriginalTarget)[]): string[] {
   return names
     .filter(isOriginal)

@@ -2,7 +2,7 @@ import { defineSettings, setting } from "../setting.ts";
 
 const PORT = { min: 0, max: 65_535 } as const;
 
-/** Largest limit that Connect supports. */
+/** The highest message size limit that the Connect library accepts. */
 const MAX_MESSAGE_BYTES = 2 ** 32 - 1;
 
 export const serverSettings = defineSettings("Server", {

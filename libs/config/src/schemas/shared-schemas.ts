@@ -7,7 +7,10 @@ import { serverSettings } from "./server.ts";
 import { storageSettings } from "./storage.ts";
 import { tracingSettings } from "./tracing.ts";
 
-/** Settings that every process has. The composition root adds the schemas of the services. */
+/**
+ * The schemas of the settings that all processes share. Service-specific schemas are added by the
+ * code that assembles the process.
+ */
 export const sharedSchemas = {
   process: processSettings,
   server: serverSettings,

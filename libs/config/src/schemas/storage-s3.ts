@@ -123,7 +123,10 @@ export function* s3Problems(settings: S3Settings): Generator<string> {
   yield* encryptionProblems(settings);
 }
 
-/** A key without its type is refused, because it would silently go unused. */
+/**
+ * Validates the server-side encryption settings. Setting a key without the matching encryption type
+ * is an error, because the key would otherwise be silently ignored.
+ */
 function* encryptionProblems(settings: S3Settings): Generator<string> {
   const { s3SseType: type, s3SseCustomerKey: key, s3SseKmsEncryptionContext: context } = settings;
   if (type === "SSE-C" && Buffer.from(key, "base64").length !== 32)

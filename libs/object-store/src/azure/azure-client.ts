@@ -20,7 +20,10 @@ import { openContainer, type Container } from "./container.ts";
 
 const NAMES = { put: "Put Blob", get: "Get Blob", delete: "Delete Blob", list: "List Blobs" };
 
-/** Azure lists many more properties per object than S3, so its pages must be shorter. */
+/**
+ * The page size for listings. It is smaller than for S3, because Azure returns many more properties
+ * per object.
+ */
 const BLOBS_PER_PAGE = 100;
 
 const KNOWN_CODES: ReadonlyMap<string, readonly [kind: FailureKind, advice?: string]> = new Map([
@@ -107,12 +110,15 @@ class AzureClient implements BucketClient {
       permission: "the role Storage Blob Data Contributor on the container",
       identity: this.#identity,
       bucket: this.#container.containerName,
-      // The rest of the URL may contain a SAS token.
+      // Report only the origin, because the rest of the URL may contain a secret SAS token.
       endpoint: new URL(this.#container.url).origin,
     };
   }
 
-  /** The library shares its connections within the process, and idle ones don't keep it alive. */
+  /**
+   * There is nothing to close. The Azure SDK shares its connections across the process, and idle
+   * connections do not prevent the process from exiting.
+   */
   async [Symbol.asyncDispose](): Promise<void> {}
 }
 
@@ -124,7 +130,8 @@ function throwRequestError(error: unknown): never {
   };
   if (statusCode === undefined) throw asRequestError(error);
   const code = details?.errorCode ?? `HTTP ${statusCode}`;
-  // Only the first line is an explanation. The others hold the request's ID and time.
+  // Keep only the first line of Azure's error message. The remaining lines just contain the request
+  // ID and a timestamp.
   const [kind, advice = message.split("\n", 1)[0]] = KNOWN_CODES.get(code) ?? [kindOfStatus(statusCode)];
   throw new RequestError(kind, code, advice);
 }

@@ -8,14 +8,15 @@ import { FailedPreconditionError } from "@hearth/errors";
 
 export interface Container {
   readonly client: ContainerClient;
-  /** Says which credentials the client uses, without revealing them. */
+  /** A description of the credentials that the client uses. It contains no secrets. */
   readonly identity: string;
 }
 
 const NO_RETRIES: StoragePipelineOptions = { retryOptions: { maxTries: 1 } };
 
 /**
- * Chooses the credentials and creates the library's client. It sends no request.
+ * Creates an Azure SDK client for the container, with the credentials selected by the settings.
+ * This does not send any requests.
  *
  * @throws {FailedPreconditionError} if the connection string is malformed.
  */

@@ -6,7 +6,10 @@ import { UnavailableError } from "@hearth/errors";
 import { STAGING_FOLDER } from "../key.ts";
 import { errnoOf, readFailure } from "./file-errors.ts";
 
-/** The folder of the bucket is missing or empty, so it is unknown which objects exist. */
+/**
+ * Thrown when the bucket's root folder is missing or empty, which means that we cannot tell which
+ * objects exist.
+ */
 export class BucketGoneError extends UnavailableError {
   constructor(options: ErrorOptions) {
     super(
@@ -17,10 +20,12 @@ export class BucketGoneError extends UnavailableError {
 }
 
 /**
- * Distinguishes a missing object from a missing bucket. A disk that is not mounted looks like an
- * empty folder. If all objects seemed to be deleted, callers would also delete everything that
- * refers to them. The staging folder marks a folder as a bucket. If only this folder is missing,
- * somebody has probably removed empty folders, and it is created again.
+ * Checks that the bucket itself still exists after a file was not found. An unmounted disk looks
+ * like an empty folder. If we reported its objects as missing, callers would delete all their
+ * references to those objects.
+ *
+ * We recognize a bucket by its staging folder. If the staging folder is gone but other files
+ * remain, someone has probably just cleaned up empty folders, so we recreate it.
  *
  * @param cause - the original "not found" error.
  * @throws {BucketGoneError} if the bucket is missing.
@@ -37,8 +42,8 @@ export async function expectBucket(root: string, cause: unknown): Promise<void> 
 }
 
 /**
- * Whether the bucket contains any file. Folders do not count: a put may have created them at the
- * mount point of an unmounted disk.
+ * Returns whether the bucket contains at least one file. Folders alone prove nothing, because a
+ * `put` may have created them under the mount point while the disk was unmounted.
  */
 async function holdsFile(root: string): Promise<boolean> {
   try {
@@ -49,23 +54,27 @@ async function holdsFile(root: string): Promise<boolean> {
   return false;
 }
 
-/** Creates the staging folder, which other users of the machine must not access. */
+/** Creates the staging folder, with permissions that keep other users on the machine out. */
 export async function makeStaging(root: string): Promise<void> {
   await mkdir(join(root, STAGING_FOLDER), { recursive: true, mode: 0o700 });
 }
 
-/** A file or link with such a name takes the place of a folder that segments need. */
+/**
+ * Matches the names of the folders that segments are stored under. Entries with these names are
+ * checked even if they are files or symlinks, because they could block the folder from being
+ * created.
+ */
 const SEGMENT_FOLDER_NAME = /^(?:\d+|anonymous)$/u;
 
 /**
- * Checks that this process can write to a folder and its subfolders. Some may belong to another
- * user if the server previously ran as that user.
+ * Checks that this process can write to a folder and its subfolders. The subfolders need checking
+ * too, because the server may have created them while running as a different user.
  *
- * @param depth - number of levels of subfolders to check.
+ * @param depth - the number of levels of subfolders to check.
  */
 export async function expectWritable(folder: string, depth: number): Promise<void> {
   try {
-    // The slash makes this fail for a file.
+    // The trailing slash makes the check fail if the path is a file rather than a folder.
     await access(`${folder}/`, constants.W_OK | constants.X_OK);
     if (depth === 0) return;
     for (const entry of await readdir(folder, { withFileTypes: true })) {
@@ -73,7 +82,7 @@ export async function expectWritable(folder: string, depth: number): Promise<voi
         await expectWritable(join(folder, entry.name), depth - 1);
     }
   } catch (error) {
-    // A missing folder is created when it is needed.
+    // A missing folder is fine, because it will be created on demand.
     if (errnoOf(error) !== "ENOENT") throw error;
   }
 }

@@ -4,28 +4,34 @@ import { dirname } from "node:path";
 import { errnoOf } from "./file-errors.ts";
 
 /**
- * Maximum number of remembered durable folders. When there are more, the oldest is forgotten, which
- * only costs an additional fsync.
+ * The maximum number of folders that we remember as already durable. Beyond this, the oldest entry
+ * is evicted, which only costs an extra fsync if that folder is used again.
  */
 const MAX_KNOWN = 4096;
 
 /**
- * Creates folders that survive a crash. A new entry in a folder is durable only after that folder
- * has been synced. A new folder therefore requires syncing its parent, and so on up to the root.
- * Concurrent callers share the syncs of a folder.
+ * Creates folders in a way that survives a crash. A directory entry only becomes durable once the
+ * containing folder has been fsynced, so creating a folder requires syncing its ancestors up to the
+ * root. Concurrent requests to sync the same folder are combined.
  */
 export class DurableFolders {
   readonly #root: string;
-  /** Folders whose own entry is durable, or is being made durable. */
+  /**
+   * The folders that have been created or are being created. Each promise resolves once its folder
+   * is durable.
+   */
   readonly #known = new Map<string, Promise<void>>();
   readonly #running = new Map<string, Promise<void>>();
   /**
-   * Syncs that start when the current sync of the folder ends. The current one may have missed
-   * entries that were created after it started.
+   * For each folder, the next sync, which is queued behind the running sync. New callers cannot
+   * rely on the running sync, because it may have started before they created their files.
    */
   readonly #waiting = new Map<string, Promise<void>>();
 
-  /** @param root - absolute path of a folder that exists and is durable. */
+  /**
+   * Manages the folders below `root`, which must be the absolute path of an existing, durable
+   * folder.
+   */
   constructor(root: string) {
     this.#root = root;
   }
@@ -43,8 +49,8 @@ export class DurableFolders {
   }
 
   /**
-   * Call this if the folder or one of its parents may have been removed. The next `ensure` then
-   * creates it again.
+   * Forgets that a folder and its ancestors exist, so that the next `ensure` recreates them. Call
+   * this when any of them may have been removed.
    */
   forget(folder: string): void {
     for (let path = folder; path !== this.#root; path = dirname(path)) this.#known.delete(path);
@@ -72,7 +78,7 @@ export class DurableFolders {
       await createFolder(folder);
     } catch (error) {
       if (errnoOf(error) !== "ENOENT" || parent === this.#root) throw error;
-      // The parent was removed after it had been created.
+      // Someone removed the parent folder after we created it, so recreate it and try again.
       this.forget(parent);
       await this.ensure(parent);
       await createFolder(folder);
@@ -105,8 +111,8 @@ export async function syncFolder(folder: string): Promise<void> {
 }
 
 /**
- * Creates a folder. An existing folder is fine, but may have been created by another process that
- * has not synced it yet.
+ * Creates a folder if it does not exist yet. The caller must sync the parent either way, because
+ * another process may have created the folder without syncing it yet.
  */
 async function createFolder(folder: string): Promise<void> {
   try {

@@ -16,7 +16,7 @@ export function readFailure(key: string, error: unknown): unknown {
   return storageFailure(key, error);
 }
 
-/** Converts an error from reading a single object when the bucket itself works. */
+/** Wraps a read error that affects only one object, while the rest of the bucket is working. */
 export function objectFailure(key: string, error: unknown): ObjectUnreadableError {
   return new ObjectUnreadableError(key, problemOf(error), { cause: error });
 }
@@ -30,7 +30,10 @@ export function writeFailure(key: string, error: unknown): unknown {
   return storageFailure(key, error);
 }
 
-/** System error messages contain paths. These stay in `cause`, which clients do not see. */
+/**
+ * Converts a system error to an `UnavailableError`. The original message contains file paths, so we
+ * keep it only in `cause`, which is not sent to clients.
+ */
 function storageFailure(key: string, error: unknown): unknown {
   if (error instanceof DomainError || errnoOf(error) === undefined) return error;
   return new UnavailableError(`object storage failed: ${problemOf(error)}: key=${key}`, { cause: error });

@@ -125,8 +125,8 @@ describe("FilesystemObjectStore", () => {
 
   it("reports an unreadable object as damaged if the disk works otherwise", async () => {
     await store.put("a/b", Uint8Array.of(5), {}, signal);
-    // Linux does not allow reading the first page of a process. As with a bad sector, the file can
-    // be opened, but reading fails with EIO.
+    // Simulate a bad sector by linking to /proc/self/mem. Linux lets us open this file, but reading
+    // its first page fails with EIO.
     await symlink("/proc/self/mem", join(dir, "a/bad"));
     const read = (): Promise<unknown> => store.getRange("a/bad", { offset: 0, length: 1 }, signal);
     await expect(read()).rejects.toThrow(DataLossError);
@@ -170,7 +170,7 @@ describe("FilesystemObjectStore", () => {
       () => store.list("", {}, signal)[Symbol.asyncIterator]().next(),
     ];
     await rename(dir, `${dir}-elsewhere`);
-    // The mount point of a disk remains as an empty folder.
+    // Simulate an unmounted disk, which leaves an empty folder at its mount point.
     await mkdir(dir);
     for (const use of uses) await expect(use()).rejects.toThrow(BucketGoneError);
     expect(await readdir(dir)).toEqual([]);

@@ -1,7 +1,8 @@
 /**
- * A bucket in a local folder. A put writes a staged file, syncs it, renames it to its key, and
- * syncs the folder. After a crash, either the old or the new object exists, and every acknowledged
- * object is on disk. All operations are asynchronous, and several processes may share the folder.
+ * An object store backed by a local folder. A `put` writes and syncs a temporary file, renames the
+ * file to its final path, and then syncs the containing folder. A crash therefore leaves either the
+ * old or the new version of an object, and never loses an acknowledged write. All operations are
+ * asynchronous, and several processes may share the folder.
  */
 import { link, open, readdir, rename, rmdir, stat, unlink, type FileHandle } from "node:fs/promises";
 import { hostname } from "node:os";
@@ -28,15 +29,21 @@ import { listFolder } from "./list-folder.ts";
 import { isAbandoned, stagedFileName } from "./staged-file.ts";
 
 /**
- * Size of the file that `checkAccess` writes: that of a small segment, since a nearly full disk
- * might still accept a smaller file.
+ * The size of the test file that `checkAccess` writes. It is as large as a small segment, because a
+ * nearly full disk might accept a tiny file and still fail real writes.
  */
 const PROBE_BYTES = 64 * 1024;
 
-/** Ranges longer than this are compared with the file size before memory is allocated. */
+/**
+ * For reads longer than this, we check that the range fits within the file before allocating a
+ * buffer.
+ */
 const CHECKED_LENGTH = 1 << 20;
 
-/** Number of permanent folder levels below `segments`: `{shard}/anonymous`. */
+/**
+ * The number of folder levels below `segments` that `checkAccess` inspects. This covers the
+ * long-lived `{shard}/anonymous` folders.
+ */
 const SEGMENT_FOLDER_DEPTH = 2;
 
 export interface FilesystemObjectStoreDeps {
@@ -44,7 +51,10 @@ export interface FilesystemObjectStoreDeps {
   readonly random: Random;
 }
 
-/** Call {@link start} before writing. An existing bucket can be read without it. */
+/**
+ * Stores objects as files in a local folder. Call {@link start} before writing. Reading from an
+ * existing bucket does not require that call.
+ */
 export class FilesystemObjectStore implements ObjectStore, AsyncDisposable {
   readonly #root: string;
   readonly #staging: string;
@@ -53,7 +63,10 @@ export class FilesystemObjectStore implements ObjectStore, AsyncDisposable {
   /** Operations in progress, including those that callers no longer wait for. */
   readonly #pending = new Set<Promise<unknown>>();
 
-  /** @param settings.dir - root folder of the bucket. {@link start} creates it if necessary. */
+  /**
+   * Creates a store whose root folder is `settings.dir`. If the folder does not exist, {@link
+   * start} creates it.
+   */
   constructor(settings: { dir: string }, deps: FilesystemObjectStoreDeps) {
     this.#root = resolve(settings.dir);
     this.#staging = join(this.#root, STAGING_FOLDER);
@@ -62,8 +75,8 @@ export class FilesystemObjectStore implements ObjectStore, AsyncDisposable {
   }
 
   /**
-   * Creates the root folder, and removes the staged files of crashed puts. Must be called once,
-   * before the first write.
+   * Creates the root folder and removes temporary files left behind by crashed writers. Call this
+   * once, before the first write.
    */
   async start(signal: AbortSignal): Promise<void> {
     throwIfAborted(signal);
@@ -72,7 +85,10 @@ export class FilesystemObjectStore implements ObjectStore, AsyncDisposable {
     await this.#removeAbandoned(signal).catch(rethrowOpening);
   }
 
-  /** Waits for operations that callers have abandoned. */
+  /**
+   * Waits for all pending file operations to finish, including those whose callers have already
+   * aborted.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     while (this.#pending.size > 0) await Promise.allSettled(this.#pending);
   }
@@ -148,7 +164,10 @@ export class FilesystemObjectStore implements ObjectStore, AsyncDisposable {
     await this.#folders.sync(dirname(path));
   }
 
-  /** Writes a staged file. Retries once if somebody has removed the empty staging folder. */
+  /**
+   * Writes a temporary file to the staging folder. If the staging folder has been removed, we
+   * recreate it and retry once.
+   */
   async #stage(staged: string, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
     try {
       await writeDurably(staged, bytes, signal);
@@ -160,8 +179,8 @@ export class FilesystemObjectStore implements ObjectStore, AsyncDisposable {
   }
 
   /**
-   * Renames the staged file to its key. Retries once if somebody has removed the empty folder in
-   * the meantime.
+   * Moves a staged file to its final path. If the destination folder has been removed in the
+   * meantime, we recreate it and retry once.
    */
   async #publish(staged: string, path: string, key: string, options: PutOptions): Promise<void> {
     const move = options.ifNoneMatch === "*" ? moveUnlessTaken : rename;
@@ -213,13 +232,14 @@ export class FilesystemObjectStore implements ObjectStore, AsyncDisposable {
   }
 
   /**
-   * Whether an error concerns only this object, for example because of its permissions or a bad
-   * sector, and the bucket works otherwise.
+   * Returns whether a read error is limited to this object, such as wrong file permissions or a bad
+   * sector. We find out by checking whether a different operation on the bucket succeeds.
    */
   async #concernsOnlyObject(key: string, error: unknown): Promise<boolean> {
     const errno = errnoOf(error);
     const tryOthers = {
-      // Requires access to every parent folder, but not to the object.
+      // `stat` needs access to all parent folders but not to the file itself. If it succeeds, only
+      // the file's own permissions are wrong.
       EACCES: () => stat(join(this.#root, key)),
       EPERM: () => stat(join(this.#root, key)),
       EIO: () => this.#tryWriting(new AbortController().signal),
@@ -239,8 +259,8 @@ export class FilesystemObjectStore implements ObjectStore, AsyncDisposable {
   }
 
   /**
-   * Rejects as soon as the signal aborts. The work itself continues, and closing the store waits
-   * for it.
+   * Waits for `work`, but rejects as soon as the signal is aborted. The work keeps running in the
+   * background, so we track it in order to wait for it when the store is closed.
    */
   async #run<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
     this.#pending.add(work);
@@ -292,7 +312,10 @@ async function writeDurably(path: string, bytes: Uint8Array, signal: AbortSignal
   }
 }
 
-/** Unlike a rename, a link fails if the target exists. */
+/**
+ * Moves a file without overwriting the target. We use `link` because, unlike `rename`, it fails if
+ * the target already exists.
+ */
 async function moveUnlessTaken(from: string, to: string): Promise<void> {
   await link(from, to);
   await unlink(from);
@@ -315,7 +338,10 @@ async function checkEnd(handle: FileHandle, key: string, range: ByteRange): Prom
   if (range.offset + range.length > size) throw rangeBeyondEnd(key, range);
 }
 
-/** Waits for both promises, even if one rejects, so that no work continues unnoticed. */
+/**
+ * Waits for both promises to settle before rethrowing any error, so that no work is left running in
+ * the background.
+ */
 async function bothDone(first: Promise<void>, second: Promise<void>): Promise<void> {
   const results = await Promise.allSettled([first, second]);
   for (const result of results) if (result.status === "rejected") throw result.reason;
@@ -331,8 +357,8 @@ function isRunning(pid: number): boolean {
 }
 
 /**
- * Converts errors while the store starts. At this point, ENOENT does not mean that the bucket has
- * disappeared, but that a folder cannot be created.
+ * Rethrows a startup error as a write failure. We skip the usual check for a missing bucket,
+ * because ENOENT during startup only means that a folder could not be created.
  */
 function rethrowOpening(error: unknown): never {
   throw writeFailure(STAGING_FOLDER, error);
@@ -342,7 +368,10 @@ function ignoreMissing(error: unknown): undefined {
   if (errnoOf(error) !== "ENOENT" && errnoOf(error) !== "ENOTDIR") throw error;
 }
 
-/** Ignores errors because the folder contains other objects, no longer exists, or is in use. */
+/**
+ * Ignores the `rmdir` errors that mean the folder is not empty or is already gone, and rethrows all
+ * other errors.
+ */
 function ignoreUsed(error: unknown): void {
   const errno = errnoOf(error);
   if (errno !== "ENOTEMPTY" && errno !== "EEXIST" && errno !== "ENOENT" && errno !== "ENOTDIR") throw error;

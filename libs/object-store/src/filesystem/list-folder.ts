@@ -8,9 +8,9 @@ import type { ListEntry, ListOptions } from "../object-store.ts";
 import { expectBucket } from "./bucket-folder.ts";
 import { errnoOf, readFailure } from "./file-errors.ts";
 
-/** Parameters of a listing, the same for all of its folders. */
+/** The parameters of a `list` call, which stay the same as it recurses through the folders. */
 export interface Listing {
-  /** Absolute path. */
+  /** The absolute path of the bucket's root folder. */
   readonly root: string;
   readonly prefix: string;
   readonly options: ListOptions;
@@ -18,9 +18,9 @@ export interface Listing {
 }
 
 /**
- * Lists the entries below `folder`, a key prefix that is empty or ends with `/`. Folders are sorted
- * with this `/` as part of their names, as in the keys of their objects: `a-b` comes before the
- * content of `a`.
+ * Recursively lists the entries below `folder`, which must be an empty string or end with `/`. To
+ * yield objects in key order, we sort folder names with their trailing slash. For example, `a-b`
+ * comes before everything in `a/`.
  */
 export async function* listFolder(listing: Listing, folder: string): AsyncGenerator<ListEntry> {
   const { prefix, options } = listing;
@@ -72,8 +72,8 @@ async function statObject({ root }: Listing, key: string): Promise<ListEntry | u
 }
 
 /**
- * Whether a folder contains an object. Crashes and puts in progress may leave empty folders, which
- * do not exist in the key space of a bucket.
+ * Returns whether a folder contains an object at any depth. Crashes and unfinished writes can leave
+ * empty folders, which must not show up in listings.
  */
 async function holdsObjects(listing: Listing, folder: string): Promise<boolean> {
   for (const name of await namesIn(listing, folder)) {

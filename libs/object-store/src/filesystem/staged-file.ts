@@ -1,14 +1,18 @@
 /**
- * Names of staged files: `{host}.{pid}.{random}`. A crash leaves such files behind, and the next
- * start removes them if their writer no longer runs. Removing a file that is still being written is
- * harmless: its put fails before it is acknowledged.
+ * Objects are first written to a temporary ("staged") file named `{host}.{pid}.{random}`. A crash
+ * can leave such files behind, so on startup we remove those whose writer is no longer running.
+ * Removing an active file by mistake loses no data, because its `put` then fails instead of being
+ * acknowledged.
  */
 
-/** The process that looks for abandoned files. */
+/**
+ * Information about the current process and host, used to decide whether a staged file has been
+ * abandoned.
+ */
 export interface StagingObserver {
   readonly host: string;
   readonly pid: number;
-  /** Unix milliseconds. */
+  /** The time at which this process started, in Unix milliseconds. */
   readonly processStartMs: number;
   readonly nowMs: number;
   /** Whether a process with this id is running on this host. */
@@ -16,25 +20,33 @@ export interface StagingObserver {
 }
 
 /**
- * Maximum age of a staged file, far longer than any put takes. It applies to files from other
- * hosts, whose processes cannot be checked.
+ * A staged file older than this is considered abandoned, since no write takes anywhere near as
+ * long. We need this rule for files from other hosts, where we cannot check whether the writer is
+ * still running.
  */
 const MAX_AGE_MS = 3_600_000;
 
-/** @param random - distinguishes the writes of one process. */
+/**
+ * Returns the name for a new staged file.
+ *
+ * @param random - random bytes that make the name unique among the writes of one process.
+ */
 export function stagedFileName(owner: { host: string; pid: number }, random: Uint8Array): string {
   return `${owner.host}.${owner.pid}.${Buffer.from(random).toString("hex")}`;
 }
 
 /**
- * Whether the writer of a staged file no longer runs. `modifiedMs` is the time of the last change.
+ * Returns whether a staged file was left behind by a process that is no longer running.
+ *
+ * @param modifiedMs - the file's last modification time.
  */
 export function isAbandoned(name: string, modifiedMs: number, observer: StagingObserver): boolean {
   if (observer.nowMs - modifiedMs > MAX_AGE_MS) return true;
   const [, host, pidText] = /^(.*)\.([0-9]+)\.[0-9a-f]+$/.exec(name) ?? [];
   if (host !== observer.host || pidText === undefined) return false;
   const pid = Number(pidText);
-  // Restarted containers often assign the same process id again.
+  // A restarted container often gets the same PID as before. A file with our PID is therefore
+  // abandoned if it was last modified before this process started.
   if (pid === observer.pid) return modifiedMs < observer.processStartMs;
   return !observer.isRunning(pid);
 }

@@ -35,7 +35,10 @@ const SCOPE = "https://www.googleapis.com/auth/devstorage.read_write";
 
 type Request = Omit<HttpRequest, "origin" | "headers"> & { readonly headers?: HeaderMap };
 
-/** The fields that we read from objects, listings and errors of the JSON API. */
+/**
+ * The fields that we read from GCS JSON API responses. This one type covers object metadata,
+ * listings and errors.
+ */
 interface Resource {
   readonly kind?: string;
   readonly name?: string;
@@ -47,7 +50,10 @@ interface Resource {
   readonly error?: { readonly message?: string };
 }
 
-/** Google Cloud Storage through its JSON API. Google's library finds and renews the credentials. */
+/**
+ * A client for Google Cloud Storage that calls the JSON API directly. It uses Google's auth library
+ * to find and refresh credentials.
+ */
 export class GcsClient implements BucketClient {
   readonly #bucket: string;
   readonly #origin: string;
@@ -144,7 +150,10 @@ export class GcsClient implements BucketClient {
     return `${this.#objectsPath}/${encode(key)}`;
   }
 
-  /** A 404 can also mean that the bucket is missing. If its text doesn't say, a listing does. */
+  /**
+   * Sends a request for a single object. A 404 can mean that either the object or the whole bucket
+   * is missing. Unless the response says that it is the object, we list the bucket to find out.
+   */
   async #sendToObject(request: Request, signal: AbortSignal): Promise<HttpResponse> {
     const response = await this.#send(request, signal);
     if (response.status !== 404) return successful(response);
@@ -164,7 +173,11 @@ export class GcsClient implements BucketClient {
   }
 }
 
-/** @throws {RequestError} unless the status is 2xx. */
+/**
+ * Returns the response unchanged if it has a 2xx status.
+ *
+ * @throws {RequestError} for any other status.
+ */
 function successful(response: HttpResponse): HttpResponse {
   const { status } = response;
   if (status < 300) return response;
@@ -175,7 +188,7 @@ function successful(response: HttpResponse): HttpResponse {
   throw new RequestError(kindOfStatus(status), `HTTP ${status}`, explanation);
 }
 
-/** Returns an empty resource if the body is not JSON. */
+/** Parses a response body as JSON. Returns an empty object if the body is not valid JSON. */
 function resourceOf(response: HttpResponse): Resource {
   try {
     return (JSON.parse(textOf(response)) as Resource | null) ?? {};

@@ -1,4 +1,7 @@
-/** Hashes, sends and receives bodies of any size without blocking the event loop. */
+/**
+ * Helpers for hashing, sending and receiving HTTP bodies. Large bodies are processed in slices so
+ * that they do not block the event loop.
+ */
 import { createHash, subtle } from "node:crypto";
 import { scheduler } from "node:timers/promises";
 import { joinBytes } from "@hearth/runtime";
@@ -7,10 +10,13 @@ import type { ByteRange } from "../object-store.ts";
 import { RequestError } from "./bucket-client.ts";
 
 const SLICE_BYTES = 1 << 20;
-/** Web Crypto hashes in the thread pool, but first copies its input on the calling thread. */
+/**
+ * The largest body that we hash with Web Crypto. Web Crypto does the hashing in the thread pool,
+ * but it first copies the input on the calling thread, so a larger body would block the event loop.
+ */
 const MAX_COPIED_BYTES = 16 << 20;
 
-/** Splits a body into slices, and lets other work run between them. */
+/** Splits a body into slices, yielding to the event loop between slices. */
 export async function* slicesOf(bytes: Uint8Array): AsyncGenerator<Buffer> {
   const whole = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   for (let start = 0; start < whole.length; start += SLICE_BYTES) {
@@ -34,7 +40,7 @@ async function hashInSlices(algorithm: string, bytes: Uint8Array): Promise<Buffe
   return hash.digest();
 }
 
-/** Collects a response body in an `ArrayBuffer` of its own. */
+/** Reads an entire response body into a newly allocated `ArrayBuffer`. */
 export async function readBody(body: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   let sizeBytes = 0;
@@ -46,11 +52,13 @@ export async function readBody(body: AsyncIterable<Uint8Array>): Promise<Uint8Ar
 }
 
 /**
- * Returns the requested range from a response. It tells a short object, which is damaged, from a
- * short response, which only needs a retry.
+ * Extracts the requested byte range from a response body.
  *
- * @param contentRange - the response header; absent if a proxy sent the whole object instead.
- * @throws {RequestError}
+ * @param contentRange - the `Content-Range` header, which is missing if a proxy sent the whole
+ *   object.
+ * @throws {RequestError} if the response does not cover the range. The error's kind is `too-short`
+ *   if the object itself is too short and therefore damaged, or `transient` if only the response
+ *   was incomplete and the read can be retried.
  */
 export function rangeOfResponse(
   body: Uint8Array,
@@ -64,13 +72,17 @@ export function rangeOfResponse(
   return body.length === length ? body : body.slice(offset - start, offset - start + length);
 }
 
-/** Returns the offset of a response body in its object, and the size of the object. */
+/**
+ * Parses a `Content-Range` header to find where the response body starts within the object, and how
+ * large the whole object is.
+ */
 export function placeOfResponse(
   body: Uint8Array,
   contentRange: string | undefined,
 ): { start: number; sizeBytes: number } {
   if (contentRange === undefined) return { start: 0, sizeBytes: body.length };
-  // Some servers describe an empty object as `0--1/0`.
+  // Allow a negative end offset, because some servers report the range of an empty object as
+  // `0--1/0`.
   const match = /^bytes (\d+)--?\d+\/(\d+)$/u.exec(contentRange);
   if (!match) throw new RequestError("refused", "InvalidResponse", `invalid Content-Range: ${contentRange}`);
   return { start: Number(match[1]), sizeBytes: Number(match[2]) };

@@ -1,16 +1,23 @@
 import type { ByteRange, ListEntry, ListOptions, ObjectInfo, PutOptions } from "../object-store.ts";
 
 /**
- * Speaks the protocol of one storage service. Each call is a single attempt and fails with a
- * {@link RequestError}; `RemoteObjectStore` adds retries, time limits and the storage prefix.
+ * Implements the protocol of one storage service. Each call makes a single attempt and throws a
+ * {@link RequestError} if it fails. `RemoteObjectStore` adds retries, timeouts and the storage
+ * prefix.
  */
 export interface BucketClient extends AsyncDisposable {
   put(key: string, bytes: Uint8Array, options: PutOptions, signal: AbortSignal): Promise<void>;
-  /** Reads exactly `range`, or the whole object. The result has its own `ArrayBuffer`. */
+  /**
+   * Reads exactly the bytes in `range`, or the whole object if no range is given. The result has
+   * its own `ArrayBuffer`.
+   */
   get(key: string, range: ByteRange | undefined, signal: AbortSignal): Promise<Uint8Array>;
   head(key: string, signal: AbortSignal): Promise<ObjectInfo>;
   delete(key: string, signal: AbortSignal): Promise<void>;
-  /** The page may be unsorted, and may contain entries before `startAfter`. */
+  /**
+   * Returns one page of a listing. The page may be unsorted and may contain entries that come
+   * before `startAfter`, so the caller has to sort and filter it.
+   */
   list(request: PageRequest, signal: AbortSignal): Promise<Page>;
   /** Describes an operation on the objects below `prefix`, for error messages. */
   describe(operation: Operation, prefix: string): OperationFacts;
@@ -18,18 +25,21 @@ export interface BucketClient extends AsyncDisposable {
 
 export type Operation = "put" | "get" | "delete" | "list";
 
-/** None of these fields contains a secret. */
+/** Details about a storage operation, for use in error messages. They never contain secrets. */
 export interface OperationFacts {
   /** The service's name for the operation, such as `PutObject`. */
   readonly name: string;
-  /** The permission that the operation needs, and on which resource. */
+  /** The permission that the operation requires, and the resource it must be granted on. */
   readonly permission: string;
   readonly identity: string;
   readonly bucket: string;
   readonly endpoint: string;
 }
 
-/** Entries per page of a listing. Pages are parsed on the main thread, so they must be small. */
+/**
+ * The maximum number of entries in one page of a listing. We keep pages small because parsing them
+ * blocks the main thread.
+ */
 export const PAGE_ENTRIES = 250;
 
 export interface PageRequest extends ListOptions {
@@ -40,34 +50,43 @@ export interface PageRequest extends ListOptions {
 
 export interface Page {
   readonly entries: readonly ListEntry[];
-  /** Undefined on the last page. */
+  /** The token for requesting the next page, or `undefined` if this is the last page. */
   readonly nextToken: string | undefined;
 }
 
 export type FailureKind =
-  /** The bucket exists, but the object does not. A bare 404 does not prove this. */
+  /**
+   * The bucket exists, but the object does not. A 404 status alone is not enough to conclude this,
+   * because it could also mean that the bucket is missing.
+   */
   | "missing"
-  /** A conditional put found an object. */
+  /** A conditional put failed because the object already exists. */
   | "exists"
-  /** The object ends before the requested range does. */
+  /** The requested range extends past the end of the object. */
   | "too-short"
   /** This one object cannot be read, for example because it was archived. */
   | "unreadable"
-  /** The same request may succeed in a moment. */
+  /** The failure is temporary, so retrying the request may succeed. */
   | "transient"
-  /** The identity lacks a permission. */
+  /** The user or role that made the request lacks a required permission. */
   | "denied"
   /** The request will keep failing until the settings or the bucket change. */
   | "refused";
 
-/** One request to a storage service failed. */
+/** Thrown when a single request to a storage service fails. */
 export class RequestError extends Error {
   override readonly name = "RequestError";
   readonly kind: FailureKind;
-  /** The code from the service or the system, such as `SlowDown` or `ECONNRESET`. */
+  /**
+   * The error code from the storage service or the operating system, such as `SlowDown` or
+   * `ECONNRESET`.
+   */
   readonly code: string;
 
-  /** @param explanation - tells the operator what happened or what to do; may be empty. */
+  /**
+   * Creates an error with `explanation` as its message. The explanation is optional, and tells the
+   * operator what happened or how to fix it.
+   */
   constructor(kind: FailureKind, code: string, explanation = "") {
     super(explanation);
     this.kind = kind;
@@ -75,7 +94,10 @@ export class RequestError extends Error {
   }
 }
 
-/** Classifies a failure for which the service's own code tells us nothing more. */
+/**
+ * Classifies a failure by its HTTP status. This is the fallback for responses that have no more
+ * specific error code.
+ */
 export function kindOfStatus(status: number): FailureKind {
   if (status === 403) return "denied";
   if (status === 412) return "exists";
@@ -85,8 +107,9 @@ export function kindOfStatus(status: number): FailureKind {
 }
 
 /**
- * Converts an error from the network or a client library. The original is not kept as the cause,
- * because libraries attach the request to it, including its credentials.
+ * Converts an error from the network or a client library to a `RequestError`. We don't keep the
+ * original error as the cause, because libraries attach the request to their errors, and that could
+ * leak credentials.
  */
 export function asRequestError(error: unknown): RequestError {
   if (error instanceof RequestError) return error;
@@ -95,10 +118,11 @@ export function asRequestError(error: unknown): RequestError {
 }
 
 /**
- * Guards against a proxy that sends a login or maintenance page with status 200, which must not
- * pass for a stored, damaged or missing object.
+ * Throws unless a response really came from the storage service. A proxy may answer with a login or
+ * maintenance page and status 200. We must not mistake such a page for a successful write, or for a
+ * damaged or missing object.
  *
- * @param isGenuine - whether the response has something that only the storage service sends.
+ * @param isGenuine - whether the response contains something that only the storage service sends.
  */
 export function expectGenuine(isGenuine: boolean): asserts isGenuine {
   if (isGenuine) return;

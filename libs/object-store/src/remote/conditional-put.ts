@@ -1,10 +1,12 @@
 /**
- * Conditional puts on any service. Some S3 servers refuse `If-None-Match`, and others silently
- * ignore it, so we try it on a scratch object before we rely on it.
+ * Implements conditional puts, which create an object only if it doesn't exist yet. Some S3 servers
+ * reject the `If-None-Match` header and others silently ignore it, so we test the header on a
+ * scratch object before relying on it.
  *
- * Without it, writers take a lock: each stores a marker, lists the markers, and proceeds only if
- * its own is the only one. Of any two writers, at least one sees the other's marker, provided that
- * listings include all completed puts.
+ * If the header doesn't work, writers take a lock instead. Each writer stores a marker object,
+ * lists all markers, and proceeds only if it finds no marker besides its own. When two writers
+ * race, at least one of them sees the other's marker, provided that listings include all completed
+ * puts.
  */
 import { hash } from "node:crypto";
 import { UnavailableError } from "@hearth/errors";
@@ -16,7 +18,10 @@ import { SCRATCH_BYTES, withScratchObject, type ScratchObject } from "./scratch-
 import { StorageError } from "./storage-error.ts";
 
 const LOCK_LIMIT = { ms: 60_000, what: "a conditional put" };
-/** A marker of this age was left by a crashed process. */
+/**
+ * Lock markers older than this are ignored, because we assume that a crashed process left them
+ * behind.
+ */
 const LOCK_EXPIRY_MS = 2 * LOCK_LIMIT.ms;
 
 class LockedError extends UnavailableError {}
@@ -38,7 +43,11 @@ export class ConditionalPuts {
     this.#deps = deps;
   }
 
-  /** @throws {ObjectExistsError} */
+  /**
+   * Stores an object only if its key is not in use yet.
+   *
+   * @throws {ObjectExistsError} if the object already exists.
+   */
   async put(key: string, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
     this.#isNative ??= await this.#probe(signal);
     if (this.#isNative) return this.#bucket.put(key, bytes, { ifNoneMatch: "*" }, signal);
@@ -52,11 +61,15 @@ export class ConditionalPuts {
     return retry(attempt, LOCK_RETRIES, this.#deps, signal);
   }
 
-  /** Returns whether the service refuses to overwrite an object when it is asked not to. */
+  /**
+   * Tests whether the service supports conditional puts, by trying to overwrite a scratch object
+   * with `If-None-Match` set.
+   */
   #probe(signal: AbortSignal): Promise<boolean> {
     const overwrite = async ({ key }: ScratchObject): Promise<boolean> => {
       try {
-        // The content must differ, or a retry would mistake the existing object for its own.
+        // Write different bytes than the scratch object has. Otherwise, a retried put would find
+        // identical content, assume that its first attempt had stored it, and report success.
         await this.#bucket.put(key, SCRATCH_BYTES.subarray(1), { ifNoneMatch: "*" }, signal);
         return false;
       } catch (error) {
@@ -83,7 +96,10 @@ export class ConditionalPuts {
     );
   }
 
-  /** Ages are measured against our own marker, so that only the service's clock matters. */
+  /**
+   * Returns whether our lock marker is the only one that hasn't expired. We use our own marker's
+   * timestamp as the current time, so the result doesn't depend on the local clock.
+   */
   async #isOnlyMarker({ key, prefix }: ScratchObject, signal: AbortSignal): Promise<boolean> {
     let ownUnixMs = -Infinity;
     let latestOtherUnixMs = 0;

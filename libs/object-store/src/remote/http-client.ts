@@ -4,13 +4,13 @@ import { Agent, EnvHttpProxyAgent, type buildConnector, type Dispatcher } from "
 import type { ByteRange } from "../object-store.ts";
 import { readBody, slicesOf } from "./body.ts";
 
-/** Header names are in lowercase. */
+/** HTTP header values, keyed by lowercase header name. */
 export type HeaderMap = Readonly<Record<string, string>>;
 
 export interface HttpRequest {
   readonly method: "GET" | "PUT" | "POST" | "DELETE";
   readonly origin: string;
-  /** Encoded path and query. */
+  /** The URL-encoded path and query string. */
   readonly path: string;
   readonly headers: HeaderMap;
   readonly body?: Uint8Array | undefined;
@@ -24,15 +24,21 @@ export interface HttpResponse {
 
 export interface HttpOptions {
   readonly connect?: buildConnector.BuildOptions;
-  /** 0 for no limit. */
+  /** The maximum number of open connections, or 0 for no limit. */
   readonly maxConnections?: number;
 }
 
 const LOOPBACK = /^(?:localhost|127\.[\d.]+|\[::1\])$/u;
-/** AWS closes idle connections after about 20 seconds. Closing first avoids failed requests. */
+/**
+ * How long we keep an idle connection open. AWS closes idle connections after about 20 seconds, so
+ * we close ours earlier to avoid sending a request on a connection that is being closed.
+ */
 const IDLE_CONNECTION_MS = 15_000;
 
-/** Pooled connections to a storage service. They go through `HTTPS_PROXY` unless it is local. */
+/**
+ * An HTTP client with a pool of connections to a storage service. It honors `HTTPS_PROXY`, unless
+ * the endpoint is a loopback address.
+ */
 export class HttpClient implements AsyncDisposable {
   readonly #agent: Dispatcher;
 
@@ -42,7 +48,7 @@ export class HttpClient implements AsyncDisposable {
     this.#agent = isLocal ? new Agent(options) : new EnvHttpProxyAgent({ ...options, requestTls: connect });
   }
 
-  /** Returns the complete response, whatever its status. */
+  /** Sends a request and reads the complete response. An error status does not make it throw. */
   async send({ body, headers, ...target }: HttpRequest, signal: AbortSignal): Promise<HttpResponse> {
     const response = await this.#agent.request({
       ...target,
@@ -70,13 +76,16 @@ export function rangeHeader(range: ByteRange | undefined): HeaderMap {
   return range ? { range: `bytes=${range.offset}-${range.offset + range.length - 1}` } : {};
 }
 
-/** Returns the query with its `?`, leaving out parameters that have no value. */
+/** Builds a query string, including the leading `?`. Parameters without a value are omitted. */
 export function queryString(query: Readonly<Record<string, string | undefined>>): string {
   const pairs = Object.entries(query).flatMap(([name, value]) => (value ? [`${name}=${encode(value)}`] : []));
   return pairs.length > 0 ? `?${pairs.join("&")}` : "";
 }
 
-/** Percent-encodes everything but the unreserved characters of RFC 3986, as signatures require. */
+/**
+ * Percent-encodes all characters except those that RFC 3986 lists as unreserved. Request signatures
+ * require this strict encoding.
+ */
 export function encode(text: string): string {
   return encodeURIComponent(text).replaceAll(
     /[!'()*]/gu,

@@ -17,12 +17,16 @@ import { RetryingBucket, type RemoteDeps, type RemoteSettings } from "./retrying
 import { withScratchObject } from "./scratch-object.ts";
 
 /**
- * How long a successful put counts as proof that writing is allowed. Health checks arrive every few
- * seconds, and providers charge about ten times as much for a write as for a read.
+ * For this long after a successful put, health checks assume that we still have write access and
+ * only test a read. This saves money, because health checks run every few seconds and a write costs
+ * about ten times as much as a read.
  */
 const WRITE_PROOF_MS = 5 * 60_000;
 
-/** A bucket in S3, Google Cloud Storage or Azure Blob Storage. Closing it closes its client. */
+/**
+ * An object store backed by a bucket in S3, Google Cloud Storage or Azure Blob Storage. Disposing
+ * the store also closes its client.
+ */
 export class RemoteObjectStore implements ObjectStore, AsyncDisposable {
   readonly #client: BucketClient;
   readonly #deps: RemoteDeps;
@@ -66,7 +70,10 @@ export class RemoteObjectStore implements ObjectStore, AsyncDisposable {
     await this.#bucket.delete(key, signal);
   }
 
-  /** Skips names that are not valid keys: scratch objects and folder markers of other tools. */
+  /**
+   * Lists the entries under `prefix`. Entries whose names are not valid keys are skipped, which
+   * hides our scratch objects and the folder markers that other tools create.
+   */
   async *list(prefix: string, options: ListOptions, signal: AbortSignal): AsyncGenerator<ListEntry> {
     checkPrefix(prefix);
     for await (const entry of this.#bucket.list(prefix, options, signal)) {
@@ -74,7 +81,10 @@ export class RemoteObjectStore implements ObjectStore, AsyncDisposable {
     }
   }
 
-  /** Writes a scratch object. After a recent successful put, it only checks that reads work. */
+  /**
+   * Checks access to the bucket by writing a scratch object. If a put has succeeded recently, we
+   * skip the write and only check that reads work.
+   */
   async checkAccess(signal: AbortSignal): Promise<void> {
     throwIfAborted(signal);
     if (this.#deps.clock.monotonicMs() - this.#wroteAtMs < WRITE_PROOF_MS) {

@@ -39,7 +39,7 @@ export interface RemoteDeps {
 interface Request {
   readonly operation: Operation;
   readonly key: string;
-  /** Expected size of the transfer, which extends the time limit. */
+  /** The expected number of bytes to transfer. Larger transfers get a longer timeout. */
   readonly sizeBytes?: number;
   readonly range?: ByteRange;
 }
@@ -47,16 +47,23 @@ interface Request {
 const MIB = 1 << 20;
 const TIMEOUT_MS_PER_MIB = 1_000;
 const HEDGE_MS_PER_MIB = 50;
-/** Assumed size of an object that is read whole. The largest such objects are metastore backups. */
+/**
+ * The object size that we assume when choosing the timeout for reading a whole object. The largest
+ * objects that are read this way are metastore backups.
+ */
 const WHOLE_OBJECT_BYTES = 256 * MIB;
 
-/** These budgets keep a process from multiplying its load on a struggling service. */
+/**
+ * Rate limits for retries and hedged reads. They keep us from piling extra requests onto a storage
+ * service that is already struggling.
+ */
 const RETRY_BUDGET = { ratePerSecond: 20, burst: 100 };
 const HEDGE_BUDGET = { ratePerSecond: 5, burst: 20 };
 
 /**
- * Adds the storage prefix, time limits, retries and hedged reads to a client, and converts its
- * errors to those of `ObjectStore`. It does not check keys, so it can reach the staging folder.
+ * Wraps a `BucketClient` to add the storage prefix, timeouts, retries and hedged reads, and
+ * converts the client's errors to `ObjectStore` errors. Keys are not validated here, so callers can
+ * also access the reserved staging folder.
  */
 export class RetryingBucket {
   readonly #client: BucketClient;
@@ -89,7 +96,8 @@ export class RetryingBucket {
         return this.#client.put(this.#prefix + key, bytes, options, stop);
       });
     } catch (error) {
-      // After a lost response, the retry of a conditional put finds the object that we stored.
+      // If a conditional put succeeds but its response is lost, the retry fails because the object
+      // now exists. We count that as success if the object contains exactly our bytes.
       const mayBeOurs = error instanceof ObjectExistsError && attemptCount > 1;
       if (!mayBeOurs || Buffer.compare(await this.get(key, signal), bytes) !== 0) throw error;
     }

@@ -14,8 +14,9 @@ export const SCRATCH_BYTES: Uint8Array = Buffer.from("This is a temporary object
 const CLEANUP_MS = 2_000;
 
 /**
- * Runs `work` while a small object with a new name exists in a subfolder of the staging folder.
- * Removing it afterwards is best effort, and is tried even if `signal` has aborted.
+ * Creates a small, uniquely named object in a subfolder of the staging folder, runs `work`, and
+ * then removes the object. The removal is best effort, and is attempted even if `signal` has
+ * aborted.
  */
 export async function withScratchObject<T>(
   bucket: RetryingBucket,

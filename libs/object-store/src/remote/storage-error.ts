@@ -5,9 +5,9 @@ import type { OperationFacts, RequestError } from "./bucket-client.ts";
 const MAX_EXPLANATION_CHARACTERS = 600;
 
 /**
- * The storage service failed or refused a request. Even a missing permission counts as
- * `unavailable`, so that agents keep their profiles and retry. The message names neither the bucket
- * nor the identity, because clients see it.
+ * Thrown when the storage service fails or rejects a request. The code is always `unavailable`,
+ * even for a missing permission, so that agents keep their profiles and retry. Clients can see the
+ * message, so it doesn't reveal the bucket name or the identity we use.
  */
 export class StorageError extends UnavailableError {
   readonly failure: RequestError;

@@ -7,14 +7,22 @@ export interface BucketAddress {
   readonly origin: string;
   /** Value of the `Host` header. */
   readonly host: string;
-  /** `/bucket`, or empty if the host name contains the bucket. */
+  /**
+   * The path prefix `/<bucket>`, or an empty string if the bucket name is part of the host name.
+   */
   readonly path: string;
 }
 
-/** Providers that prefer or require the bucket in the host name. */
+/**
+ * Matches the endpoints of providers that prefer or require virtual-hosted addressing, where the
+ * bucket name is part of the host name.
+ */
 const VIRTUAL_HOSTED =
   /^(?:s3[.-].*amazonaws\.com(?:\.cn)?|storage\.googleapis\.com|.*\.aliyuncs\.com|.*\.myqcloud\.com)$/u;
-/** Other names are invalid in DNS, or contain dots, which wildcard certificates don't match. */
+/**
+ * Matches bucket names that can safely be used as a subdomain. Such a name must be valid in DNS and
+ * must not contain dots, because a wildcard certificate covers only one subdomain level.
+ */
 const HOST_LABEL = /^[a-z\d][a-z\d-]*$/u;
 
 export function bucketAddress(settings: S3Settings, region: string): BucketAddress {

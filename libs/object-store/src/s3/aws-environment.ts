@@ -4,7 +4,10 @@ import type { S3Settings } from "@hearth/config";
 import { RequestError } from "../remote/bucket-client.ts";
 import type { Credentials } from "./credentials.ts";
 
-/** The marks that the AWS SDK puts on credentials, and how we describe their sources. */
+/**
+ * Maps each source tag that the AWS SDK attaches to credentials to a description for our error
+ * messages.
+ */
 const SOURCES = [
   ["CREDENTIALS_ENV_VARS_STS_WEB_ID_TOKEN", () => `role ${process.env["AWS_ROLE_ARN"]}`],
   ["CREDENTIALS_PROFILE", () => `AWS profile ${process.env["AWS_PROFILE"] ?? "default"}`],
@@ -17,14 +20,14 @@ export function regionOfEnvironment(): string | undefined {
 }
 
 /**
- * Returns the credentials from the settings, or else those that the AWS SDK finds. Every call reads
- * token and profile files again, since they may have been rotated.
+ * Returns the credentials from the settings, or asks the AWS SDK if none are configured. Token and
+ * profile files are read again on every call, because they may have been rotated.
  *
- * @throws {RequestError} if there are none.
+ * @throws {RequestError} if no credentials can be found.
  */
 export async function fetchCredentials(settings: S3Settings, region: string): Promise<Credentials> {
   if (settings.s3AccessKeyId === "") return fetchFromSdk(region);
-  // Kubernetes secrets that were made with `echo` end in a newline.
+  // Trim the values, because Kubernetes secrets that were created with `echo` end in a newline.
   const accessKeyId = settings.s3AccessKeyId.trim();
   return {
     accessKeyId,
@@ -58,7 +61,10 @@ async function fetchFromSdk(region: string): Promise<Credentials> {
   }
 }
 
-/** Shows only the end of the ID, because people sometimes swap it with the secret. */
+/**
+ * Describes an access key for error messages. We show only the last four characters of the key ID,
+ * because people sometimes enter the secret key in its place.
+ */
 function keyName(accessKeyId: string): string {
   return `access key …${accessKeyId.slice(-4)}`;
 }

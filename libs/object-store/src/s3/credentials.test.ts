@@ -5,7 +5,7 @@ import { CredentialCache } from "./credentials.ts";
 
 const MINUTE_MS = 60_000;
 
-/** The source issues numbered keys that are valid for an hour. */
+/** Creates a cache whose fake credential source issues numbered keys, each valid for an hour. */
 function setUp() {
   const clock = new ManualClock();
   const source = { fetchCount: 0, isDown: false };

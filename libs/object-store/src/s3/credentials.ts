@@ -4,26 +4,35 @@ export interface Credentials {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
   readonly sessionToken: string | undefined;
-  /** Infinity if they don't expire. */
+  /** When the credentials expire, or Infinity if they never do. */
   readonly expiresUnixMs: number;
-  /** Says whose credentials these are, without revealing them. */
+  /** A description of who the credentials belong to. It contains no secrets. */
   readonly identity: string;
 }
 
-/** EC2 publishes new credentials at least five minutes before the old ones expire. */
+/**
+ * We start refreshing credentials this long before they expire. EC2 publishes new credentials at
+ * least five minutes in advance, so they are available by then.
+ */
 const REFRESH_AHEAD_MS = 5 * 60_000;
-/** Minimum pause between fetches, so that a failure doesn't cause one fetch per request. */
+/**
+ * The minimum pause between two attempts to fetch credentials. Without it, every request would
+ * trigger a new attempt while the credential source is failing.
+ */
 const FETCH_PAUSE_MS = 5_000;
 const FETCH_LIMIT = { ms: 30_000, what: "fetching credentials" };
 
-/** Keeps credentials, and replaces them in the background shortly before they expire. */
+/** Caches credentials and refreshes them in the background shortly before they expire. */
 export class CredentialCache {
   readonly #fetch: () => Promise<Credentials>;
   readonly #clock: Clock;
   #current: Credentials | undefined;
   #rejected: Credentials | undefined;
   #lastFetch: Promise<Credentials> | undefined;
-  /** Monotonic time; Infinity while a fetch is running. */
+  /**
+   * The earliest monotonic time at which the next fetch may start, or Infinity while a fetch is
+   * running.
+   */
   #nextFetchMs = -Infinity;
 
   constructor(fetch: () => Promise<Credentials>, clock: Clock) {
@@ -35,13 +44,18 @@ export class CredentialCache {
     return this.#current?.identity ?? "an unknown identity";
   }
 
-  /** @throws the error of the last fetch, if there are no usable credentials. */
+  /**
+   * Returns the cached credentials, or fetches new ones if they are missing, expired or rejected.
+   *
+   * @throws the error from the last fetch, if there are no usable credentials.
+   */
   async get(): Promise<Credentials> {
     const current = this.#current;
     if (current === undefined || current === this.#rejected) return this.#refresh();
     const leftMs = current.expiresUnixMs - this.#clock.nowMs();
     if (leftMs <= 0) return this.#refresh();
-    // A failure matters only once the current credentials have expired, and is reported then.
+    // Refresh in the background and ignore errors, because the current credentials still work. If
+    // fetching is still failing when they expire, the caller gets the error then.
     if (leftMs < REFRESH_AHEAD_MS) this.#refresh().catch(() => undefined);
     return current;
   }

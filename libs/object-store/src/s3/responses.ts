@@ -1,4 +1,7 @@
-/** Reads listings and errors from S3, and explains the errors that settings can cause. */
+/**
+ * Parses S3 listings and error responses, and adds advice to errors that may be caused by wrong
+ * settings.
+ */
 import { XMLParser } from "fast-xml-parser";
 
 import type { ListEntry } from "../object-store.ts";
@@ -38,7 +41,10 @@ const parser = new XMLParser({
 const NOT_S3 = "the response did not come from S3; check -storage.s3.endpoint and any proxy in front of it";
 const WRONG_REGION = "check -storage.s3.region and -storage.s3.endpoint";
 
-/** Error codes that mean something other than their HTTP status suggests, or that need advice. */
+/**
+ * The S3 error codes that need special handling, either because their HTTP status would be
+ * misclassified or because we have advice for the operator.
+ */
 const KNOWN_CODES: ReadonlyMap<string, readonly [kind: FailureKind, advice?: string]> = new Map([
   ["NoSuchKey", ["missing"]],
   ["InvalidObjectState", ["unreadable"]],
@@ -61,7 +67,12 @@ const KNOWN_CODES: ReadonlyMap<string, readonly [kind: FailureKind, advice?: str
   ["OperationAborted", ["transient"]],
 ]);
 
-/** @throws {RequestError} unless the body is a complete page, so that no object is overlooked. */
+/**
+ * Decodes one page of a bucket listing.
+ *
+ * @throws {RequestError} if the page is incomplete, because accepting it would silently skip
+ *   objects.
+ */
 export function decodePage(body: Uint8Array): Page {
   const text = new TextDecoder().decode(body);
   const result = text.trimEnd().endsWith("</ListBucketResult>") ? parse(text).ListBucketResult : undefined;
@@ -80,7 +91,7 @@ export function decodePage(body: Uint8Array): Page {
   return { entries: [...objects, ...folders], nextToken: hasMore ? NextContinuationToken : undefined };
 }
 
-/** Returns an empty document if the body is not an S3 error. */
+/** Parses the body of an S3 error response. Returns an empty document for any other body. */
 export function decodeError(body: Uint8Array): ErrorDocument {
   return parse(new TextDecoder().decode(body)).Error ?? {};
 }

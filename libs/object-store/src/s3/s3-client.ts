@@ -22,7 +22,11 @@ import { S3Connection, type S3Deps } from "./s3-connection.ts";
 
 const NAMES = { put: "PutObject", get: "GetObject", delete: "DeleteObject", list: "ListObjectsV2" };
 
-/** @throws {FailedPreconditionError} if the file with certificate authorities cannot be read. */
+/**
+ * Creates a client for the configured S3 bucket.
+ *
+ * @throws {FailedPreconditionError} if the CA certificate file cannot be read.
+ */
 export async function openS3Client(settings: S3Settings, clock: Clock): Promise<BucketClient> {
   if (settings.s3TlsCaPath === "") return new S3Client(settings, { clock, ca: undefined });
   const ca = await readFile(settings.s3TlsCaPath, "utf8").catch((error: Error) => {
@@ -31,7 +35,10 @@ export async function openS3Client(settings: S3Settings, clock: Clock): Promise<
   return new S3Client(settings, { clock, ca });
 }
 
-/** Uses only four operations of S3, in their plainest form, so that compatible servers work too. */
+/**
+ * A client for one S3 bucket. It uses only four basic operations, so that it also works with
+ * S3-compatible servers.
+ */
 class S3Client implements BucketClient {
   readonly #settings: S3Settings;
   readonly #connection: S3Connection;
@@ -44,7 +51,8 @@ class S3Client implements BucketClient {
   }
 
   async put(key: string, body: Uint8Array, { ifNoneMatch }: PutOptions, signal: AbortSignal): Promise<void> {
-    // Signatures of version 2 don't cover the body, so it needs a checksum of its own.
+    // Version 2 signatures don't cover the request body, so we protect the body with an MD5
+    // checksum.
     const needsMd5 = this.#settings.s3SendContentMd5 || this.#settings.s3SignatureVersion === "v2";
     const headers = {
       ...this.#encryption.put,
@@ -61,8 +69,9 @@ class S3Client implements BucketClient {
   }
 
   /**
-   * Reads the first byte, which costs the same as a HEAD request. A failed HEAD has no body, so it
-   * cannot tell a missing object from a missing bucket, or an expired token from a wrong clock.
+   * Returns an object's size and modification time. We GET the first byte instead of sending a HEAD
+   * request, which would cost the same. HEAD responses have no error body, so we couldn't tell a
+   * missing object from a missing bucket, or an expired token from clock skew.
    */
   async head(key: string, signal: AbortSignal): Promise<ObjectInfo> {
     const { body, headers } = await this.#getObject(key, { offset: 0, length: 1 }, signal).catch(
@@ -121,7 +130,7 @@ function permissionFor(operation: Operation, prefix: string, settings: S3Setting
   const bucket = `arn:aws:s3:::${settings.s3BucketName}`;
   if (operation === "list") return `s3:ListBucket on ${bucket}`;
   const needs = [`s3:${NAMES[operation]} on ${bucket}/${prefix}*`];
-  // Without this permission, S3 answers AccessDenied for objects that don't exist.
+  // Reads also need s3:ListBucket. Without it, S3 reports a missing object as AccessDenied.
   if (operation === "get") needs.push(`s3:ListBucket on ${bucket}`);
   if (settings.s3SseType === "SSE-KMS" && operation !== "delete")
     needs.push(`kms:${operation === "put" ? "GenerateDataKey" : "Decrypt"} on the KMS key`);

@@ -13,9 +13,9 @@ import { signedHeaders, type Signer, type UnsignedRequest } from "./signature.ts
 
 export interface S3Request {
   readonly method: "GET" | "PUT" | "DELETE";
-  /** Empty for requests about the bucket. */
+  /** The object key, or an empty string if the request is for the bucket itself. */
   readonly key: string;
-  /** Parameters without a value are left out. */
+  /** The query parameters. Parameters without a value are omitted from the URL. */
   readonly query?: Readonly<Record<string, string | undefined>>;
   readonly headers?: HeaderMap;
   readonly body?: Uint8Array;
@@ -23,7 +23,7 @@ export interface S3Request {
 
 export interface S3Deps {
   readonly clock: Clock;
-  /** Certificate authorities in PEM format that replace the built-in ones. */
+  /** PEM-encoded CA certificates to trust instead of the built-in ones. */
   readonly ca: string | undefined;
 }
 
@@ -31,8 +31,9 @@ const EMPTY_HASH = hash("sha256", "");
 const CREDENTIAL_CODES = /Token|InvalidAccessKeyId|SignatureDoesNotMatch/u;
 
 /**
- * Sends signed requests to one bucket over pooled connections. When the server complains about the
- * region, the time or the credentials, it corrects them for the next attempt.
+ * Sends signed requests to one bucket over pooled connections. If the server rejects a request
+ * because of a wrong region, clock skew or stale credentials, we correct the problem for the next
+ * attempt.
  */
 export class S3Connection implements AsyncDisposable {
   readonly #settings: S3Settings;
@@ -41,7 +42,7 @@ export class S3Connection implements AsyncDisposable {
   readonly #http: HttpClient;
   #region: string;
   #address: BucketAddress;
-  /** The server's time minus ours. */
+  /** How far the server's clock is ahead of ours. */
   #skewMs = 0;
 
   constructor(settings: S3Settings, { clock, ca }: S3Deps) {
@@ -70,7 +71,11 @@ export class S3Connection implements AsyncDisposable {
     return this.#credentials.identity;
   }
 
-  /** @throws {RequestError} unless the status is 2xx. */
+  /**
+   * Signs and sends a request.
+   *
+   * @throws {RequestError} if the request fails or the response status is not 2xx.
+   */
   async send(request: S3Request, signal: AbortSignal): Promise<HttpResponse> {
     const bodyHash = request.body ? (await sha256Of(request.body)).toString("hex") : EMPTY_HASH;
     const signer: Signer = {

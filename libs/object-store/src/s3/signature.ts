@@ -6,9 +6,12 @@ import type { Credentials } from "./credentials.ts";
 
 export interface UnsignedRequest {
   readonly method: string;
-  /** Encoded path and query, as they are sent. */
+  /** The URL-encoded path and query string, exactly as they are sent to the server. */
   readonly path: string;
-  /** Encoded path that includes the bucket, even if the host name contains it. */
+  /**
+   * The URL-encoded path for version 2 signatures. It always starts with the bucket name, even with
+   * virtual-hosted addressing.
+   */
   readonly resource: string;
   readonly headers: HeaderMap;
   /** SHA-256 of the body, in hex. */
@@ -22,7 +25,7 @@ export interface Signer {
   readonly date: Date;
 }
 
-/** Returns the headers of the request, together with those that authenticate it. */
+/** Signs a request and returns its headers with the authentication headers added. */
 export function signedHeaders(request: UnsignedRequest, signer: Signer): HeaderMap {
   const { sessionToken } = signer.credentials;
   const headers = { ...request.headers, ...(sessionToken ? { "x-amz-security-token": sessionToken } : {}) };
@@ -36,7 +39,8 @@ function withVersion4(request: UnsignedRequest, { credentials, region, date }: S
     "x-amz-date": date.toISOString().replaceAll(/[-:]|\.\d+/gu, ""),
     "x-amz-content-sha256": bodyHash,
   };
-  // Caching proxies drop these two headers, which would invalidate a signature that covers them.
+  // Leave these two headers out of the signature. Caching proxies drop them, which would otherwise
+  // make the signature invalid.
   const { range: _range, "if-none-match": _condition, ...covered } = headers;
   const { accessKeyId, secretAccessKey } = credentials;
   const authorization = signV4(
@@ -50,7 +54,10 @@ function withVersion4(request: UnsignedRequest, { credentials, region, date }: S
   return { ...headers, authorization };
 }
 
-/** Source: "Signing and authenticating REST requests (signature version 2)", S3 API Reference. */
+/**
+ * Signs a request with signature version 2. See "Signing and authenticating REST requests
+ * (signature version 2)" in the S3 API Reference.
+ */
 function withVersion2({ method, resource, headers }: UnsignedRequest, signer: Signer): HeaderMap {
   const date = signer.date.toUTCString();
   const amzNames = Object.keys(headers).filter((name) => name.startsWith("x-amz-"));

@@ -18,7 +18,7 @@ export interface RealServer {
   readonly command: (port: number, sparePort: number) => string;
   readonly flags: (port: number, bucket: string) => string[];
   readonly createBucket: (flags: string[]) => Promise<unknown>;
-  /** Additional flags with which the contract is checked once more. */
+  /** Sets of extra flags. The contract tests are repeated once for each set. */
   readonly variants?: readonly string[][];
 }
 
@@ -89,7 +89,10 @@ export const SERVERS: readonly RealServer[] = [
   },
 ];
 
-/** Starts a server with an empty bucket, and returns its port. Disposing `resources` ends it. */
+/**
+ * Starts a server with an empty bucket and returns its port. The server is stopped when `resources`
+ * is disposed.
+ */
 export async function startServer(server: RealServer, resources: AsyncDisposableStack): Promise<number> {
   const cwd = await mkdtemp(join(tmpdir(), "hearth-store-"));
   resources.defer(() => rm(cwd, { recursive: true, maxRetries: 3 }));

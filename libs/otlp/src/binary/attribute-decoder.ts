@@ -34,7 +34,8 @@ export function readKeyValueAndUnit(reader: WireReader, end: number): OtlpAttrib
 }
 
 /**
- * Returns a string, an integer, or the only element of a list; `undefined` for all other values.
+ * Decodes an `AnyValue` that holds a string or an integer, either directly or as the only element
+ * of a list. Returns `undefined` for all other values.
  */
 function readAnyValue(reader: WireReader, limit: number): OtlpAttributeValue {
   const end = reader.nestedEnd(limit);

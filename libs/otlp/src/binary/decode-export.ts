@@ -20,12 +20,14 @@ import { readSample } from "./sample-decoder.ts";
 import { detectSampleLayout } from "./sample-layout.ts";
 
 /**
- * Decodes an uncompressed `ExportProfilesServiceRequest` in the layouts of OTLP 1.8 and later. The
- * first pass only records the positions of samples. Their layout can be detected once all tables
- * are known; then they are decoded.
+ * Decodes an uncompressed `ExportProfilesServiceRequest` from OTLP 1.8 or later.
+ *
+ * Decoding takes two passes, because the field layout of samples varies between versions and can
+ * only be detected once all tables have been read. The first pass reads the tables and records
+ * where each sample is, and the second pass decodes the samples.
  *
  * @throws {InvalidArgumentError} if the message is invalid, has an older layout, or exceeds the
- * limits.
+ *   limits.
  */
 export function decodeOtlpExport(bytes: Uint8Array, limits: OtlpLimits = DEFAULT_OTLP_LIMITS): OtlpExport {
   return new ExportDecoder(new WireReader(bytes, { subject: "otlp export", ...limits })).decode();
@@ -177,7 +179,11 @@ class ExportDecoder {
     return profile;
   }
 
-  /** Up to OTLP 1.7, field 3 was a list, field 5 the duration and field 6 the period type. */
+  /**
+   * Throws if the tag shows that the profile comes from OTLP 1.7 or earlier. In those versions,
+   * three fields had different wire types: field 3 was a list, field 5 was the duration, and field
+   * 6 was the period type.
+   */
   #refuseOlderLayouts(tag: number): void {
     if (tag !== bytesTag(3) && tag !== numberTag(5) && tag !== bytesTag(6)) return;
     throw unsupportedLayout("OTLP 1.7 or earlier");

@@ -149,8 +149,8 @@ function readStack(reader: WireReader, end: number, { stacks }: DictionaryBuilde
 }
 
 /**
- * Decodes one field of a message. If it is `field`, packed or not, its numbers are passed to `add`;
- * other fields are skipped.
+ * Reads a repeated index field, packed or unpacked, and passes each index to `add`. If `tag`
+ * belongs to a field other than `field`, that field is skipped instead.
  */
 export function readIndexes(
   reader: WireReader,

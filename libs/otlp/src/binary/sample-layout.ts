@@ -1,12 +1,12 @@
 import { bytesTag, fixedTag, numberTag, type WireReader } from "@hearth/protobuf-wire";
 
 /**
- * Field numbers of a `Sample`. OTLP releases changed them without changing the package name, so the
- * layout must be detected from the bytes:
+ * The field numbers of a `Sample` message. OTLP 1.10 renumbered these fields without changing the
+ * package name, so we have to detect the layout from the encoded bytes:
  *
- * | | 1 | 2 | 3 | 4 | 5 |
- * | 1.8, 1.9 | stack | values | attributes | link | timestamps |
- * | since 1.10 | stack | attributes | link | values | timestamps |
+ * | Version    | 1     | 2          | 3          | 4      | 5          |
+ * | 1.8, 1.9   | stack | values     | attributes | link   | timestamps |
+ * | since 1.10 | stack | attributes | link       | values | timestamps |
  */
 export interface SampleLayout {
   readonly values: number;
@@ -14,9 +14,9 @@ export interface SampleLayout {
   readonly link: number;
 }
 
-/** OTLP 1.8 and 1.9. */
+/** The field numbers in OTLP 1.8 and 1.9. */
 const EARLIER_LAYOUT: SampleLayout = { values: 2, attributes: 3, link: 4 };
-/** Since OTLP 1.10. */
+/** The field numbers in OTLP 1.10 and later. */
 const CURRENT_LAYOUT: SampleLayout = { values: 4, attributes: 2, link: 3 };
 
 /** Positions of the `Sample` messages in the input. */
@@ -26,16 +26,18 @@ export interface SampleRanges {
 }
 
 /**
- * Detects the layout of a message from its samples. Fields 3 and 4 are each a list in one layout
- * and a number in the other, so the first sample is nearly always enough. If no sample has either
- * field, field 2 decides:
+ * Detects which field layout an export uses by examining its samples. Fields 3 and 4 have different
+ * wire types in the two layouts, so the first sample nearly always settles the question.
  *
- * - In a sample without timestamps it must be the values, as in the earlier layout, since every
- *   sample has values or timestamps.
- * - In a sample with timestamps it can be attributes, as in the current layout, if all its numbers
- *   are above 0 and exist in the attribute table.
+ * If no sample has field 3 or 4, we look at field 2, which holds values in the earlier layout and
+ * attribute indexes in the current layout:
  *
- * The current layout is chosen if it fits all samples.
+ * - If the sample has no timestamps, field 2 must hold values, because every sample needs either
+ *   values or timestamps.
+ * - If the sample has timestamps, field 2 may hold attribute indexes, provided that all its numbers
+ *   are valid, nonzero indexes into the attribute table.
+ *
+ * We choose the current layout if it is consistent with every sample.
  */
 export function detectSampleLayout(
   reader: WireReader,
@@ -89,8 +91,9 @@ function examineSample(
     reader.skip(tag, end);
   }
   reader.closeAt(end);
-  // A number in field 4 is a link, unless there is no such link, or the sample would then have
-  // neither values nor timestamps.
+  // A single number in field 4 is either a link (earlier layout) or an unpacked value (current
+  // layout). It must be a value if it is too large for a link index, or if the sample has no other
+  // values and no timestamps. Otherwise, we assume that it is a link.
   if (linkOrValue >= 0)
     return (!hasField2 && !hasTimestamps) || linkOrValue >= linkCount ? "current" : "earlier";
   if (!hasField2) return "may be current";

@@ -13,8 +13,9 @@ export interface AttributePolicy {
 }
 
 /**
- * Excludes ids of threads, processors and processes, times, and ids of spans, which are stored as
- * links. No values are lost: those of samples that differ only in excluded attributes are summed.
+ * The default policy excludes attributes with many distinct values, such as timestamps and the IDs
+ * of threads, CPUs and processes. It also excludes span IDs, which are stored as links. No sample
+ * values are lost, because samples that differ only in excluded attributes are summed.
  */
 export const DEFAULT_ATTRIBUTE_POLICY: AttributePolicy = {
   excluded: [
@@ -57,7 +58,7 @@ export class AttributeFilter {
 
   /** Whether an attribute of a resource or scope becomes a label. */
   keeps(key: string): boolean {
-    // The server sets these labels itself.
+    // Skip empty keys, and label names that are reserved for the server.
     if (key === "" || key.startsWith("__") || key === "service_name") return false;
     return !this.#excluded.has(key) && !this.#excludedPrefixes.some((prefix) => key.startsWith(prefix));
   }

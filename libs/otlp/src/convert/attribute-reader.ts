@@ -5,15 +5,16 @@ import type { OtlpAttribute, OtlpStrings } from "../otlp-export.ts";
 export interface TextAttribute {
   readonly key: string;
   /**
-   * Empty if the value cannot be a label: only a string, an integer or a list with a single such
-   * element can.
+   * The value as text, or an empty string if it cannot be used as a label value. Only strings and
+   * integers can be used, either directly or as the only element of a list.
    */
   readonly value: string;
 }
 
 /**
- * Longest key or value that is kept, in bytes or characters. It is far above any label limit, and
- * bounds the cost of long strings that many attributes or profiles refer to.
+ * Attribute keys and values are truncated to this length, counted in bytes for string table entries
+ * and in characters otherwise. The length is far above any label limit. Its purpose is to bound the
+ * work we do when many attributes or profiles refer to a huge string.
  */
 const MAX_TEXT_LENGTH = 16_384;
 
@@ -56,8 +57,8 @@ export class AttributeReader {
   }
 
   /**
-   * Returns attribute `index`, or `undefined` if the index, or a string that the attribute refers
-   * to, is out of range.
+   * Returns entry `index` of the attribute table with its strings resolved. Returns `undefined` if
+   * there is no such entry, or if the entry refers to a string that doesn't exist.
    */
   tableEntry(index: number): TextAttribute | undefined {
     const attribute = this.#attributes[index];
@@ -65,7 +66,10 @@ export class AttributeReader {
     return (this.#resolved[index] ??= this.resolve(attribute));
   }
 
-  /** @returns `undefined` if the attribute refers to a string that is out of range. */
+  /**
+   * Resolves an attribute's key and value to text. Returns `undefined` if either refers to a string
+   * that doesn't exist.
+   */
   resolve({ key, keyIndex, value }: OtlpAttribute): TextAttribute | undefined {
     const keyText = key === "" ? this.text(keyIndex) : key;
     const valueText = typeof value === "number" ? this.text(value) : (value ?? "");
@@ -80,7 +84,7 @@ export class AttributeReader {
     return new Uint8Array(BigUint64Array.of(xxHash64(bytes), xxHash64(bytes, 1n)).buffer);
   }
 
-  /** Returns the cached hash of a text. */
+  /** Returns the hash of a string, and caches it for later calls. */
   hashOf(text: string): bigint {
     const known = this.#hashes.get(text);
     if (known !== undefined) return known;

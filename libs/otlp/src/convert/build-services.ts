@@ -2,7 +2,7 @@ import { profileIdOf, RowBuilder, type ProfileColumns, type SeriesLabelRules } f
 import type { ConvertedExport, ConvertedProfile } from "./converted-export.ts";
 
 export interface ServiceColumns {
-  /** Value of the label `service_name` of all series. */
+  /** The value of the `service_name` label, which is the same for all series in these columns. */
   readonly serviceName: string;
   readonly profile: ProfileColumns;
 }
@@ -13,8 +13,8 @@ export interface BuildServicesOptions {
 }
 
 /**
- * Builds the rows of an export, one set of columns per service. The services share one symbol
- * table, and each uses only part of it.
+ * Builds the rows for an export and returns one set of columns per service. All services share the
+ * same symbol table, so it may contain symbols that a given service doesn't use.
  */
 export function buildServices(
   { profiles, symbols }: Pick<ConvertedExport, "profiles" | "symbols">,
@@ -31,7 +31,8 @@ function addProfile(
   tenant: string,
   builderOfService: (service: string) => RowBuilder,
 ): void {
-  // The payload identifies resource and scope, so labels are not needed here.
+  // We can leave the labels out of the profile ID, because the payload already includes a hash of
+  // the resource and scope attributes.
   const profileId = profileIdOf({ tenant, labels: [], timeNanos: head.timeNanos, payload, uploadId });
   for (const group of groups) {
     const service = group.labels.find(({ name }) => name === "service_name")?.value ?? "";

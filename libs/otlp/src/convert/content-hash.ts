@@ -1,7 +1,7 @@
 /**
- * Content hashes of stack traces (MurmurHash3). They become part of profile ids and must therefore
- * be the same in every process and every release. Hash tables use the keyed hash of
- * `@hearth/symbols` instead.
+ * MurmurHash3 helpers for hashing the content of stack traces. The hashes become part of profile
+ * IDs, so they must be the same in every process and every release. For hash tables, use the keyed
+ * hash from `@hearth/symbols` instead.
  */
 
 /** Mixes `value` into `hash` (the mixing step of MurmurHash3). Both are 32-bit numbers. */
@@ -26,8 +26,8 @@ export function finish(hash: number): number {
 }
 
 /**
- * Hashes `bytes[start, end)` in words of four bytes. The last word always covers the last four
- * bytes and may overlap the one before.
+ * Hashes `bytes[start, end)`, four bytes at a time. If the length is not a multiple of four, the
+ * last read overlaps the previous read, so that it ends exactly at `end`.
  */
 export function hashBytes(bytes: DataView, start: number, end: number): number {
   const last = end - 4;

@@ -24,18 +24,18 @@ import { ScopeLabels } from "./scope-labels.ts";
 import { SymbolsConverter } from "./symbols-converter.ts";
 
 export interface ConvertOptions {
-  /** Time of profiles without a timestamp. */
+  /** The timestamp to use for profiles that don't have their own. */
   readonly nowNanos: bigint;
   readonly limits: ConvertLimits;
   readonly attributes?: AttributePolicy;
   /**
-   * Relabels and validates each label set, once per resource and scope. By default, label sets are
-   * not changed.
+   * Relabels and validates a label set. Results are cached within each resource and scope. If this
+   * is omitted, label sets are left unchanged.
    */
   readonly prepareLabels?: PrepareLabels;
 }
 
-/** Defaults of the original. */
+/** The default limits, which match Pyroscope's. */
 export const DEFAULT_CONVERT_LIMITS: ConvertLimits = {
   maxSamplesPerProfile: 16_000,
   maxAttributesPerSample: 100,
@@ -48,9 +48,10 @@ const DEFAULT_DURATION_NANOS = 10_000_000_000;
 const INT64_LIMIT = 2n ** 63n;
 
 /**
- * Converts an export to the input for building rows. The dictionary becomes symbols that all
- * profiles share. Each profile becomes a head and one group of samples per label set. A profile
- * that cannot be stored is rejected without affecting the others.
+ * Converts an OTLP export to the form from which rows are built. The export's dictionary becomes a
+ * symbol table that all profiles share. Each profile is split into its metadata (the head) and one
+ * group of samples per label set. A profile that cannot be stored is rejected without affecting the
+ * rest of the export.
  */
 export function convertOtlpExport(exported: OtlpExport, options: ConvertOptions): ConvertedExport {
   return new ExportConverter(exported, options).convert();
@@ -132,11 +133,12 @@ class ExportConverter {
     }
   }
 
-  /** @returns `undefined` if there is nothing to store. */
+  /** Converts one profile, or returns `undefined` if it has no samples to store. */
   #convertProfile(profile: OtlpProfile, labels: ScopeLabels, index: number): ConvertedProfile | undefined {
     if (hasOnlyPayload(profile)) throw unreadPayload(profile);
-    // A profile without samples measured nothing. It must have a type, but some senders leave the
-    // names in it empty.
+    // Skip a profile without samples, since there is nothing to store. We still require it to have
+    // a sample type, but don't validate the type, because some senders leave its name and unit
+    // empty.
     const isEmpty = profile.firstSample === profile.endSample;
     if (isEmpty && profile.sampleType !== undefined) return undefined;
     const kind = this.#kinds.read(profile);

@@ -5,7 +5,7 @@ import { OUT_OF_RANGE } from "../otlp-export.ts";
 
 /** A converted export, from which rows are built. */
 export interface ConvertedExport {
-  /** Profiles in the order of the export, without rejected and empty ones. */
+  /** The converted profiles, in their original order. Rejected and empty profiles are left out. */
   readonly profiles: readonly ConvertedProfile[];
   /** The converted dictionary, which all profiles share. Most profiles use few of its entries. */
   readonly symbols: Symbols;
@@ -20,51 +20,60 @@ export interface ConvertedExport {
 /** Counts for metrics and logs. */
 export interface ConvertCounts {
   readonly receivedProfiles: number;
-  /** Profiles that cannot be stored. */
+  /** The number of profiles that were rejected. */
   readonly rejectedProfiles: number;
   readonly receivedSamples: number;
-  /** Stack traces that were dropped because their values add up to less than 0. */
+  /** The number of stack traces that were dropped because the sum of their values is negative. */
   readonly negativeValues: number;
-  /** Samples that were dropped because their value is 0. */
+  /** The number of samples that were dropped because their value is 0. */
   readonly zeroSamples: number;
-  /** Samples that were dropped by the tenant's relabeling rules. */
+  /** The number of samples that the tenant's relabeling rules dropped. */
   readonly relabelDroppedSamples: number;
-  /** Attributes that were dropped because their label set was full, counted once per label set. */
+  /**
+   * The number of attributes that were dropped to stay within the limit on labels per series. An
+   * attribute counts once for each label set that it was dropped from.
+   */
   readonly trimmedLabels: number;
-  /** Stack traces that were truncated to the maximum depth. */
+  /** The number of stack traces that were truncated to the maximum depth. */
   readonly truncatedStacks: number;
 }
 
 /**
- * Applies a tenant's rules to a label set. Returns the new label set, `undefined` if the rules drop
- * its samples, or a refusal.
+ * Applies a tenant's relabeling and validation rules to a label set, and returns the resulting
+ * labels. Returns `undefined` if samples with these labels should be dropped, or a `LabelRefusal`
+ * if the labels are invalid.
  */
 export type PrepareLabels = (labels: Labels) => Labels | undefined | LabelRefusal;
 
 export interface LabelRefusal {
-  /** Label `reason` of the metrics that count discarded profiles. */
+  /** The value for the `reason` label on the metrics that count discarded profiles. */
   readonly reason: string;
   readonly message: string;
 }
 
-/** Maximum number of rejections that are reported individually. All are counted. */
+/**
+ * The maximum number of rejected profiles that are reported individually. Any further rejections
+ * are only counted.
+ */
 export const MAX_REJECTIONS = 1000;
 
 export interface ConvertedProfile {
-  /** Index in the export. */
+  /** The position of this profile in the export. */
   readonly index: number;
   readonly head: Omit<ProfileHead, "profileId">;
   /** The `profile_id` that the sender chose, if any. It tells identical profiles apart. */
   readonly uploadId: string | undefined;
-  /** Labels of the first group, for messages. */
+  /** The labels of the first sample group, used to identify the profile in error messages. */
   readonly labels: Labels;
   /**
-   * Identifies the profile in `profileIdOf`, by its samples and the attributes of its resource and
-   * scope. It does not depend on the numbering of the dictionary. Identical profiles of one export
-   * get different payloads.
+   * The bytes from which `profileIdOf` derives the profile's ID. They cover the samples and the
+   * resource and scope attributes, and don't depend on the order of dictionary entries. If an
+   * export contains identical profiles, each still gets a different payload.
    */
   readonly payload: Uint8Array;
-  /** One group per distinct label set. Groups may differ in `service_name`. */
+  /**
+   * The profile's samples, grouped by label set. Different groups may belong to different services.
+   */
   readonly groups: readonly SampleGroup[];
 }
 
@@ -72,8 +81,9 @@ export interface ProfileRejection {
   /** Index of the profile in the export. */
   readonly index: number;
   /**
-   * Label `reason` of the metrics that count discarded profiles: `malformed_profile`,
-   * `samples_limit`, `sample_labels_limit`, or the reason of a {@link LabelRefusal}.
+   * The value for the `reason` label on the metrics that count discarded profiles. It is
+   * `malformed_profile`, `samples_limit`, `sample_labels_limit`, or the reason from a {@link
+   * LabelRefusal}.
    */
   readonly reason: string;
   readonly message: string;
@@ -83,18 +93,27 @@ export interface ProfileRejection {
 export interface ConvertLimits {
   readonly maxSamplesPerProfile: number;
   readonly maxAttributesPerSample: number;
-  /** Deeper stacks are truncated to the frames nearest the root. */
+  /**
+   * The maximum number of frames in a stack trace. Deeper stacks keep only the frames nearest the
+   * root.
+   */
   readonly maxStacktraceDepth: number;
-  /** Longer strings are truncated at the front. */
+  /**
+   * The maximum length of a symbol string, such as a function name. Longer strings are shortened by
+   * cutting off their beginning.
+   */
   readonly maxSymbolValueLengthBytes: number;
-  /** Further attributes are dropped; see {@link ConvertCounts.trimmedLabels}. */
+  /**
+   * The maximum number of labels in a series. Attributes that don't fit are dropped and counted in
+   * {@link ConvertCounts.trimmedLabels}.
+   */
   readonly maxLabelNamesPerSeries: number;
 }
 
 /**
- * Thrown when a profile cannot be converted, and turned into a {@link ProfileRejection}. It is not
- * an `Error`, because capturing stack traces would dominate the cost when many profiles are
- * invalid.
+ * Thrown when a profile cannot be converted. The converter catches it and records a {@link
+ * ProfileRejection}. This class doesn't extend `Error`, because capturing stack traces would
+ * dominate the conversion time when many profiles are invalid.
  */
 export class RejectedProfile {
   readonly message: string;

@@ -4,7 +4,7 @@ import type { SampleGroup } from "@hearth/profile";
 import { SPAN_ID_BYTES, TRACE_ID_BYTES, type LinkConverter } from "./link-converter.ts";
 
 /**
- * Samples of a profile with the same label set. Values with the same stack trace and link are
+ * Collects a profile's samples for one label set. Samples with the same stack trace and link are
  * summed.
  */
 export class GroupBuilder {
@@ -13,7 +13,7 @@ export class GroupBuilder {
   readonly #positions = new Map<number, number>();
   stacktraces: number[] = [];
   links: number[] = [];
-  /** Exact values, as bigints above 2^53. */
+  /** The summed values. Sums above 2^53 are stored as bigints to keep them exact. */
   values: (number | bigint)[] = [];
 
   constructor(labels: Labels, links: LinkConverter) {
@@ -21,7 +21,10 @@ export class GroupBuilder {
     this.#links = links;
   }
 
-  /** @param value - may be negative, since a profile can be the difference of two others. */
+  /**
+   * Adds a sample to the group. The value may be negative, because a profile can be a diff of two
+   * other profiles.
+   */
   add(stacktrace: number, link: number, value: number | bigint): void {
     const key = stacktrace * this.#links.count + link;
     const known = this.#positions.get(key);

@@ -8,8 +8,8 @@ import { profileKind, type ProfileKind } from "./profile-kind.ts";
 const encoder = new TextEncoder();
 
 /**
- * Determines the kind of each profile in an export, and limits the total length of their types to
- * {@link MAX_PROFILE_TYPES_BYTES}.
+ * Determines the `ProfileKind` of each profile in an export. It also limits the combined length of
+ * the export's distinct profile types to {@link MAX_PROFILE_TYPES_BYTES}.
  */
 export class KindReader {
   readonly #strings: OtlpStrings;
@@ -22,7 +22,11 @@ export class KindReader {
     this.#reader = reader;
   }
 
-  /** @throws {RejectedProfile} if a type is missing or too long. */
+  /**
+   * Determines a profile's kind from its sample type and period type.
+   *
+   * @throws {RejectedProfile} if the sample type is missing, or if either type is too long.
+   */
   read({ sampleType, periodType, period }: OtlpProfile): ProfileKind {
     const type = sampleType === undefined ? undefined : this.#typeOf("sample_type", sampleType);
     if (type === undefined || type.type === "")

@@ -5,8 +5,8 @@ export const SPAN_ID_BYTES = 8;
 export const TRACE_ID_BYTES = 16;
 
 /**
- * Numbers links by content: equal links have the same number, and 0 means "none". Ids of the wrong
- * length are treated as missing.
+ * Deduplicates an export's span links by giving equal links the same number. Number 0 means that
+ * there is no link. A trace or span ID with the wrong length is treated as missing.
  */
 export class LinkConverter {
   readonly #numbers: Uint32Array;
@@ -35,7 +35,11 @@ export class LinkConverter {
     return this.#spanIds.length;
   }
 
-  /** @throws {RejectedProfile} if the index is out of range. */
+  /**
+   * Returns the deduplicated number for entry `index` of the export's link table.
+   *
+   * @throws {RejectedProfile} if the index is out of range.
+   */
   number(index: number): number {
     if (index === 0) return 0;
     const number = this.#numbers[index];

@@ -11,16 +11,20 @@ import { Uint32List } from "../uint32-list.ts";
 import { textIndex } from "./string-converter.ts";
 
 /**
- * The number of location 0 of the dictionary, which means "none" and is dropped from stack traces.
+ * The location number that means "no location". It stands for the dictionary's empty entry 0, and
+ * is left out of stack traces.
  */
 export const NO_LOCATION = 0;
 
 export interface ConvertedLocations {
   readonly locations: LocationColumns;
   readonly lines: LineColumns;
-  /** New number of each location of the dictionary, or {@link NO_LOCATION}. */
+  /**
+   * Maps each location index in the dictionary to its index in `locations`, or to {@link
+   * NO_LOCATION}.
+   */
   readonly numbers: Uint32Array;
-  /** Flags of each mapping of the dictionary, as in `MappingColumns.flags`. */
+  /** The flags for each mapping in the dictionary, in the same format as `MappingColumns.flags`. */
   readonly mappingFlags: Uint8Array;
 }
 
@@ -30,16 +34,16 @@ const HAS_LINE_NUMBERS = 4;
 const ALL_FLAGS = HAS_FUNCTIONS | HAS_FILENAMES | HAS_LINE_NUMBERS;
 
 /**
- * Converts locations and lines. An invalid reference must not discard the whole stack trace. A
- * location without valid functions falls back to its address, then to its binary, and finally to an
- * unknown frame.
+ * Converts the dictionary's locations and their lines. We don't want to lose a whole stack trace to
+ * one invalid reference, so a location without a valid function is identified by its address or its
+ * binary instead. If it has neither, it becomes an unknown frame.
  *
- * A mapping is flagged as having functions (or files, or line numbers) if all its locations have
- * them. The addresses of a mapping with functions are no longer needed. They are dropped, so that
- * locations that differ only in their address are merged.
+ * A mapping is flagged as having functions if all of its locations have a function, and likewise
+ * for file names and line numbers. Locations in a mapping with functions no longer need their
+ * addresses. We drop those addresses, which lets us merge locations that are otherwise equal.
  *
- * @param functions - functions of the dictionary, with the same numbers, followed by one for
- * unknown frames.
+ * @param functions - the dictionary's functions at their original indexes, followed by a
+ *   placeholder function for unknown frames.
  */
 export function convertLocations(dictionary: OtlpDictionary, functions: FunctionColumns): ConvertedLocations {
   const flags = mappingFlags(dictionary, functions);
@@ -87,16 +91,19 @@ function unknownFunction({ name }: FunctionColumns): number {
   return name.length - 1;
 }
 
-/** Returns 0, which means "none", for mappings that do not exist. */
+/** Returns `index` if that mapping exists. Otherwise returns 0, which means "no mapping". */
 function mappingOf(index: number, flags: Uint8Array): number {
   return index < flags.length ? index : 0;
 }
 
-/** Computes the flags of each mapping, including mapping 0 even if the dictionary has none. */
+/**
+ * Computes the flags for each mapping. The result always has an entry for mapping 0, even if the
+ * dictionary's mapping table is empty.
+ */
 function mappingFlags({ mappings, locations }: OtlpDictionary, functions: FunctionColumns): Uint8Array {
   const flags = new Uint8Array(Math.max(1, mappings.count)).fill(ALL_FLAGS);
   const isUsed = new Uint8Array(flags.length);
-  // Location 0 is empty and belongs to no mapping.
+  // Start at 1, because location 0 is an empty placeholder that belongs to no mapping.
   for (let i = 1; i < locations.count; i++) {
     const mapping = mappingOf(locations.mapping[i]!, flags);
     isUsed[mapping] = 1;
@@ -113,7 +120,7 @@ function mappingFlags({ mappings, locations }: OtlpDictionary, functions: Functi
   return flags.map((flag, mapping) => (isUsed[mapping] === 1 ? flag : 0));
 }
 
-/** Distinct locations. Location 0 is empty. */
+/** A table that stores each distinct location once. Location 0 is an empty placeholder. */
 class LocationTable {
   readonly #slots = new SlotTable(256);
   readonly #mapping = new Uint32List();
@@ -128,20 +135,22 @@ class LocationTable {
     this.intern(0, 0, 0);
   }
 
-  /** Whether lines were added since the last location. */
+  /** Whether any lines have been added to the location that is being built. */
   get hasNewLines(): boolean {
     return this.#line.count > this.#lastLine();
   }
 
-  /** Adds a line to the location that {@link intern} will complete. */
+  /**
+   * Adds a line to the location that is being built. Call {@link intern} to finish the location.
+   */
   addLine(functionIndex: number, line: number): void {
     this.#lineFunction.append(functionIndex);
     this.#line.append(line);
   }
 
   /**
-   * Completes the current location with the lines added since the last call, and returns its
-   * number.
+   * Finishes the location that is being built and returns its number. If the table already has an
+   * equal location, that entry is reused.
    */
   intern(mapping: number, addressLow: number, addressHigh: number): number {
     const hash = this.#hash(mapping, addressLow, addressHigh);
@@ -193,8 +202,8 @@ class LocationTable {
   build(): Pick<ConvertedLocations, "locations" | "lines"> {
     return {
       locations: {
-        // Mappings are shifted by one, because the dictionary's mapping 0 may have flags, whereas
-        // our mapping 0 must be empty.
+        // Shift the mapping indexes up by one. Our mapping 0 must be empty, but the dictionary's
+        // mapping 0 may have flags, so it needs its own entry.
         mapping: this.#mapping.build().map((mapping, index) => (index === 0 ? 0 : mapping + 1)),
         addressLow: this.#addressLow.build(),
         addressHigh: this.#addressHigh.build(),

@@ -2,12 +2,12 @@ import type { TypeAndUnit } from "@hearth/profile";
 
 /** The name of a profile, and what its values measure. */
 export interface ProfileKind {
-  /** Value of `__name__`; never empty. */
+  /** The value of the `__name__` label. It is never empty. */
   readonly name: string;
   readonly sampleType: TypeAndUnit;
-  /** Absent if the profile has no period. */
+  /** The type and unit of the sampling period, or `undefined` if the profile has no period. */
   readonly periodType: TypeAndUnit | undefined;
-  /** Whether values count events, each of which stands for one period. */
+  /** Whether the sample values are event counts that must be multiplied by the sampling period. */
   readonly isScaledByPeriod: boolean;
   /**
    * Whether the number of values may differ from the number of timestamps, as in off-CPU profiles.
@@ -15,7 +15,7 @@ export interface ProfileKind {
   readonly hasManyValues: boolean;
 }
 
-/** Period types that are also names of profiles. */
+/** Period types that are used directly as the profile name. */
 const NAMES: ReadonlySet<string> = new Set([
   "block",
   "goroutine",
@@ -26,7 +26,9 @@ const NAMES: ReadonlySet<string> = new Set([
   "wall",
 ]);
 
-/** Names for sample types that are unambiguous. */
+/**
+ * Maps a sample type to a profile name, for sample types that occur in only one kind of profile.
+ */
 const NAME_OF_TYPE: ReadonlyMap<string, string> = new Map([
   ["cpu", "process_cpu"],
   ["off_cpu", "off_cpu"],
@@ -43,20 +45,26 @@ const NAME_OF_TYPE: ReadonlyMap<string, string> = new Map([
   ["space", "memory"],
 ]);
 
-/** Names by period type, for all other sample types. */
+/**
+ * Maps a period type to a profile name. It is used when the sample type is not in `NAME_OF_TYPE`.
+ */
 const NAME_OF_PERIOD_TYPE: ReadonlyMap<string, string> = new Map([
   ["cpu", "process_cpu"],
   ["space", "memory"],
 ]);
 
 /**
- * Derives the name of a profile from its types. Counted CPU samples (`samples:count` per
- * `cpu:nanoseconds`) become CPU time, as in Go's own profiles. For other profiles, a period type
- * that is itself a profile name wins. The fallbacks are, in order: a known name for the sample type
- * or period type, the period type, and the sample type.
+ * Derives a profile's kind from its sample type and period type. CPU sample counts (`samples:count`
+ * with the period type `cpu:nanoseconds`) are converted to CPU time, to match Go's own profiles.
+ * Any other profile takes the first name that applies from this list:
  *
- * @param sampleType - `type` must not be empty.
- * @param periodType - absent if the profile has no period.
+ * 1. The period type, if it is a well-known profile name.
+ * 2. The well-known name associated with the sample type, or else with the period type.
+ * 3. The period type, if there is one.
+ * 4. The sample type.
+ *
+ * @param sampleType - the sample type, whose `type` must not be empty.
+ * @param periodType - the period type, or `undefined` if the profile has no period.
  */
 export function profileKind(sampleType: TypeAndUnit, periodType: TypeAndUnit | undefined): ProfileKind {
   if (isCountedCpu(sampleType, periodType)) {

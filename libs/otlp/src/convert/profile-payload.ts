@@ -3,7 +3,10 @@ import type { GroupBuilder } from "./group-builder.ts";
 import type { LinkConverter } from "./link-converter.ts";
 
 export interface PayloadParts {
-  /** Distinguishes resources with equal labels. */
+  /**
+   * A hash of all resource and scope attributes. It tells resources apart even if they end up with
+   * the same labels.
+   */
   readonly scopeIdentity: Uint8Array;
   readonly groups: readonly GroupBuilder[];
   readonly links: LinkConverter;
@@ -16,8 +19,9 @@ const HASH_BYTES = 4;
 const LINK_BYTES = 24;
 
 /**
- * Encodes the content of a profile independently of the dictionary: a sender that retries may batch
- * the same profile with others, which changes the dictionary but not the payload.
+ * Encodes a profile's content as the bytes from which its ID is derived. The encoding avoids
+ * dictionary indexes, because a sender may retry the profile in a different batch with a different
+ * dictionary, and the ID must stay the same.
  */
 export function profilePayload({ scopeIdentity, groups, links, hashOf }: PayloadParts): Uint8Array {
   const count = groups.reduce((sum, { values }) => sum + values.length, 0);
@@ -46,13 +50,18 @@ function writeValue(view: DataView, at: number, value: number | bigint): void {
 }
 
 /**
- * Distinguishes identical payloads of one export by a number in their last four bytes, so that none
- * is dropped as a duplicate.
+ * Makes identical payloads within an export unique by writing a sequence number into their last
+ * four bytes. Otherwise, identical profiles would get the same ID and be dropped as duplicates.
  */
 export class PayloadNumbering {
   readonly #counts = new Map<string, number>();
 
-  /** @param context - other properties that distinguish profiles: their time and type. */
+  /**
+   * Writes a sequence number into the last four bytes of `payload`.
+   *
+   * @param context - the profile's time and type. Payloads are numbered separately for each
+   *   context.
+   */
   number(payload: Uint8Array, context: string): void {
     const key = `${context} ${xxHash64(payload)}`;
     const count = this.#counts.get(key) ?? 0;

@@ -2,18 +2,27 @@ import { indexOutOfRange, RejectedProfile } from "./converted-export.ts";
 import type { AttributeFilter } from "./attribute-policy.ts";
 import type { AttributeReader, TextAttribute } from "./attribute-reader.ts";
 
-/** The part of a series that comes from sample attributes. Equal parts are the same object. */
+/**
+ * The labels that a sample's own attributes contribute to its series. Instances are interned, so
+ * they can be compared by identity.
+ */
 export interface SampleSeries {
-  /** Attributes that become labels, sorted by key, keys distinct. */
+  /** The attributes that become labels, sorted by key and without duplicate keys. */
   readonly attributes: readonly TextAttribute[];
-  /** Value of `service.name`, which overrides that of the resource. Empty if missing. */
+  /**
+   * The sample's `service.name` attribute, or an empty string if it has none. It overrides the
+   * resource's service name.
+   */
   readonly service: string;
 }
 
 const NO_ATTRIBUTES: SampleSeries = { attributes: [], service: "" };
 const SERVICE_KEY = "service.name";
 
-/** Maps lists of attribute indexes to the few distinct sets that form series. */
+/**
+ * Converts each sample's attribute indexes to a `SampleSeries`. Results are cached, because many
+ * samples share the same few attribute sets.
+ */
 export class SampleAttributes {
   readonly #reader: AttributeReader;
   readonly #filter: AttributeFilter;
@@ -27,8 +36,10 @@ export class SampleAttributes {
   }
 
   /**
-   * @param indexes - indexes of the attribute table.
-   * @throws {RejectedProfile} if one is out of range.
+   * Returns the `SampleSeries` for a sample with the given attributes.
+   *
+   * @param indexes - the sample's indexes into the attribute table.
+   * @throws {RejectedProfile} if an index is out of range.
    */
   seriesOf(indexes: Uint32Array): SampleSeries {
     if (indexes.length === 0) return NO_ATTRIBUTES;
@@ -77,7 +88,8 @@ export class SampleAttributes {
   }
 
   /**
-   * Numbers distinct texts, so that comparing sets does not depend on the length of their texts.
+   * Returns a unique number for each distinct string. We compare attribute sets by these numbers,
+   * which stays cheap even when the strings are long.
    */
   #number(text: string): number {
     const known = this.#numbers.get(text);

@@ -2,7 +2,10 @@ import type { OtlpSamples } from "../otlp-export.ts";
 import { RejectedProfile } from "./converted-export.ts";
 
 export interface ValueRules {
-  /** Multiplier for values that count events; 1 for all others. */
+  /**
+   * The factor to multiply each value by. It is the sampling period for event counts that need
+   * scaling, and 1 otherwise.
+   */
   readonly scale: bigint;
   /**
    * Whether the number of values may differ from the number of timestamps, as in off-CPU profiles.
@@ -13,12 +16,13 @@ export interface ValueRules {
 const INT64_LIMIT = 2n ** 63n;
 
 /**
- * Returns the value of sample `index`: the sum of its values, or the number of its timestamps if it
- * has no values. Several values require the same number of timestamps, except in off-CPU profiles.
+ * Returns the total value of sample `index`. This is the sum of its values or, if it has none, the
+ * number of its timestamps. A sample with several values must have one timestamp per value, except
+ * in off-CPU profiles.
  *
- * @returns the exact value, as a bigint above 2^53. It may be negative.
- * @throws {RejectedProfile} if the number of values does not match the timestamps, or the result
- * does not fit in 64 bits.
+ * @returns the exact total, which may be negative. Totals above 2^53 are returned as bigints.
+ * @throws {RejectedProfile} if the numbers of values and timestamps don't match, or if the total
+ *   does not fit in 64 bits.
  */
 export function sampleValue(samples: OtlpSamples, index: number, rules: ValueRules): number | bigint {
   const { valueCount, timestampCount } = samples;

@@ -9,7 +9,7 @@ import type { SampleSeries } from "./sample-attributes.ts";
 export interface ScopeLabelOptions {
   readonly reader: AttributeReader;
   readonly filter: AttributeFilter;
-  /** 0 means no limit. */
+  /** The maximum number of labels in a series, or 0 for no limit. */
   readonly maxLabelNamesPerSeries: number;
   readonly prepareLabels: PrepareLabels;
 }
@@ -25,13 +25,20 @@ const MAX_ATTRIBUTES = 1024;
 const UNKNOWN_SERVICE = "unknown_service";
 
 /**
- * Builds the label sets of one resource and scope. If several attributes have the same key, the
- * first non-empty value wins: resource before scope before sample.
+ * Builds the label sets for the profiles in one resource and scope. If several attributes have the
+ * same key, we use the first non-empty value, looking at the resource first, then the scope, and
+ * then the sample.
  */
 export class ScopeLabels {
-  /** Attributes of resource and scope, at most as many as fit in a label set. */
+  /**
+   * The resource and scope attributes that become labels, truncated to the maximum size of a label
+   * set.
+   */
   readonly #attributes: ReadonlyMap<string, string>;
-  /** Number of attributes that do not fit in any label set. */
+  /**
+   * The number of resource and scope attributes that were left out of `#attributes` because there
+   * were too many.
+   */
   readonly #leftOutCount: number;
   readonly #service: string;
   readonly #maxCount: number;
@@ -58,18 +65,22 @@ export class ScopeLabels {
     this.identity = reader.identityOf(all);
   }
 
-  /** Attributes that were dropped because their label set was full, counted once per label set. */
+  /**
+   * The number of attributes that were dropped to stay within the limit on labels per series. An
+   * attribute counts once for each label set that it was dropped from.
+   */
   get trimmedCount(): number {
     return this.#trimmedCount;
   }
 
   /**
-   * Returns the label set of samples after applying the tenant's rules, sorted and without the
-   * labels of the profile type. Equal sets are the same object, even for different samples.
+   * Returns the sorted labels for a sample, after applying the tenant's rules. The labels that
+   * describe the profile type are not included. Label sets are interned, so they can be compared by
+   * identity.
    *
-   * @param profileName - value of `__name__`.
-   * @returns `undefined` if the rules drop the samples.
-   * @throws {RejectedProfile} if the rules refuse the label set.
+   * @param profileName - the value of the `__name__` label.
+   * @returns `undefined` if the rules drop samples with these labels.
+   * @throws {RejectedProfile} if the rules reject the label set as invalid.
    */
   labels(profileName: string, series: SampleSeries): Labels | undefined {
     const outcome = this.#outcome(profileName, series);
@@ -113,8 +124,8 @@ export class ScopeLabels {
       if (values.size < this.#maxCount || values.has(key)) values.set(key, value);
       else this.#trimmedCount++;
     };
-    // Sample attributes take precedence if there is not enough room, since they distinguish the
-    // series of a profile.
+    // Add the sample's attributes first, so that they are kept if we reach the label limit. They
+    // matter most, because they tell the series within a profile apart.
     for (const { key, value } of attributes) add(key, this.#attributes.get(key) ?? value);
     for (const [key, value] of this.#attributes) add(key, value);
     this.#trimmedCount += this.#leftOutCount;

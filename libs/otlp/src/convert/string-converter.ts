@@ -2,10 +2,11 @@ import type { StringColumn } from "@hearth/symbols";
 import type { OtlpStrings } from "../otlp-export.ts";
 
 /**
- * Copies the strings of the dictionary, keeping their numbers, and appends `more`. String 0 is
- * always empty. Strings above the limit are truncated at the front, on a character boundary.
+ * Copies the dictionary's strings into a column at their original indexes, and appends the strings
+ * in `more`. String 0 is always empty. If a string is too long, its beginning is cut off at a
+ * character boundary.
  *
- * @param maxLengthBytes - 0 means no limit.
+ * @param maxLengthBytes - the maximum length of a string, or 0 for no limit.
  */
 export function convertStrings(
   { count, bytes, offsets }: OtlpStrings,

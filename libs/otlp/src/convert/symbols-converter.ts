@@ -14,22 +14,25 @@ import { convertLocations, NO_LOCATION, type ConvertedLocations } from "./locati
 import { convertStrings, textIndex } from "./string-converter.ts";
 import { Uint32List } from "../uint32-list.ts";
 
-/** Attributes with a build id, in order of preference. Every debugger knows the first kind. */
+/**
+ * The attributes that can hold a binary's build ID, in order of preference. The GNU build ID comes
+ * first because every debugger understands it.
+ */
 const BUILD_ID_KEYS = [
   "process.executable.build_id.gnu",
   "process.executable.build_id.go",
   "process.executable.build_id.htlhash",
 ];
 
-/** Name of unknown frames, as in pprof profiles. */
+/** The function name that we give to unknown frames. We use the same name for pprof profiles. */
 const UNKNOWN_FRAME = "[unknown]";
 
 const UNSEEN = 0xff_ff_ff_ff;
 const MAX_EXPECTED_STACKTRACES = 1 << 16;
 
 /**
- * Converts a dictionary to symbols. Its tables are converted immediately, but each stack only when
- * a sample first uses it.
+ * Converts an OTLP dictionary to `Symbols`. Stacks are converted lazily, when a sample first refers
+ * to them. All other tables are converted in the constructor.
  */
 export class SymbolsConverter {
   readonly #dictionary: OtlpDictionary;
@@ -40,7 +43,10 @@ export class SymbolsConverter {
   readonly #converted: ConvertedLocations;
   /** Stack traces as pairs of (parent, location). Pair 0 is the root. */
   readonly #stacktraces: PairInterner;
-  /** Stack trace number of each stack of the dictionary. */
+  /**
+   * Maps each stack index in the dictionary to its stack trace number, or to `UNSEEN` if the stack
+   * hasn't been converted yet.
+   */
   readonly #numbers: Uint32Array;
   #truncatedCount = 0;
   /** Number of frames in all stack traces. */
@@ -87,8 +93,8 @@ export class SymbolsConverter {
   }
 
   /**
-   * Returns a hash of the content of a stack trace, which does not depend on the numbering of the
-   * dictionary.
+   * Returns a hash of a stack trace's content. The hash doesn't depend on the order of entries in
+   * the dictionary.
    */
   stacktraceHash(stacktrace: number): number {
     return this.#stacktraceHashes.at(stacktrace);
@@ -182,8 +188,8 @@ export class SymbolsConverter {
 }
 
 /**
- * Assigns string numbers to build ids and other texts that may not be in the string table. They
- * follow the strings of the dictionary.
+ * Assigns string indexes to build IDs and other strings that may be missing from the dictionary's
+ * string table. The new indexes start right after the end of that table.
  */
 class BuildIds {
   readonly texts: string[] = [];
@@ -212,7 +218,7 @@ class BuildIds {
     return text === "" ? 0 : this.number(text);
   }
 
-  /** Returns the string number of `text`. */
+  /** Returns the string index for `text`, assigning a new index on first use. */
   number(text: string): number {
     const known = this.#numbers.get(text);
     if (known !== undefined) return known;
@@ -223,9 +229,9 @@ class BuildIds {
 }
 
 /**
- * Converts mapping `i` of the dictionary to mapping `i + 1`, after our own empty one. The
- * dictionary's mapping 0 also means "none", but its flags say whether locations without a mapping
- * have functions.
+ * Converts the dictionary's mappings, moving mapping `i` to index `i + 1` because our mapping 0
+ * must be empty. The dictionary's mapping 0 also means "no mapping", but it needs its own entry to
+ * hold the flags for locations that have no mapping.
  */
 function convertMappings(
   { mappings, strings }: OtlpDictionary,
@@ -260,10 +266,11 @@ function convertMappings(
 }
 
 /**
- * Converts functions. One without a name gets its system name or file name, since a flame graph
- * needs something to show.
+ * Converts the dictionary's functions, and appends a placeholder function for unknown frames. If a
+ * function has no name, we use its system name or file name, so that flame graphs have something to
+ * show.
  *
- * @param unknownName - name of an additional last function, for unknown frames.
+ * @param unknownName - the string index of the placeholder's name.
  */
 function convertFunctions({ functions, strings }: OtlpDictionary, unknownName: number): FunctionColumns {
   const count = Math.max(1, functions.count) + 1;

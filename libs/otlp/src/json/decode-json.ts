@@ -29,12 +29,12 @@ import {
 import { parseJson } from "./parse-json.ts";
 
 /**
- * Decodes an export in JSON. Accepts both OTLP's own format (ids in hex, unknown fields ignored,
- * integers for enums) and plain protobuf JSON (ids in base64). Since fields have names, all layouts
- * since OTLP 1.8 are decoded the same way.
+ * Decodes a JSON export. It accepts both OTLP's JSON format (hex IDs, integer enums, unknown fields
+ * ignored) and plain protobuf JSON (base64 IDs). JSON identifies fields by name rather than by
+ * number, so the same code handles every version since OTLP 1.8.
  *
  * @throws {InvalidArgumentError} if the message is invalid, has an older layout, or exceeds the
- * limits.
+ *   limits.
  */
 export function decodeOtlpExportJson(
   input: string | Uint8Array,

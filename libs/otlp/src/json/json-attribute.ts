@@ -11,7 +11,8 @@ export function readJsonAttribute(attribute: JsonObject): OtlpAttribute {
 }
 
 /**
- * Returns a string, an integer, or the only element of a list; `undefined` for all other values.
+ * Decodes an `AnyValue` that holds a string or an integer, either directly or as the only element
+ * of a list. Returns `undefined` for all other values.
  */
 function readAnyValue(value: JsonObject): OtlpAttributeValue {
   const list = fieldOf(value, "arrayValue", "array_value");

@@ -10,8 +10,8 @@ import { OUT_OF_RANGE } from "../otlp-export.ts";
 export type JsonObject = Readonly<Record<string, unknown>>;
 
 /**
- * Returns the value of a field under the first name that is present, or `undefined` if it is absent
- * or `null`.
+ * Looks up a field that may appear under any of several names, and returns the first value found.
+ * Returns `undefined` if the field is absent or `null`.
  */
 export function fieldOf(object: JsonObject, ...names: readonly string[]): unknown {
   for (const name of names) {
@@ -22,9 +22,9 @@ export function fieldOf(object: JsonObject, ...names: readonly string[]): unknow
 }
 
 /**
- * Returns a message, empty if absent.
+ * Returns a field's value as an object, or an empty object if the field is absent.
  *
- * @throws {InvalidArgumentError} naming the field.
+ * @throws {InvalidArgumentError} if the value is not an object. The message includes `name`.
  */
 export function objectOf(value: unknown, name: string): JsonObject {
   if (value === undefined) return {};
@@ -35,9 +35,9 @@ export function objectOf(value: unknown, name: string): JsonObject {
 }
 
 /**
- * Returns a list, empty if absent.
+ * Returns a field's value as an array, or an empty array if the field is absent.
  *
- * @throws {InvalidArgumentError} naming the field.
+ * @throws {InvalidArgumentError} if the value is not an array. The message includes `name`.
  */
 export function listOf(value: unknown, name: string): readonly unknown[] {
   if (value === undefined) return [];
@@ -46,9 +46,9 @@ export function listOf(value: unknown, name: string): readonly unknown[] {
 }
 
 /**
- * Returns a string, empty if absent.
+ * Returns a field's value as a string, or an empty string if the field is absent.
  *
- * @throws {InvalidArgumentError} naming the field.
+ * @throws {InvalidArgumentError} if the value is not a string. The message includes `name`.
  */
 export function textOf(value: unknown, name: string): string {
   if (value === undefined) return "";
@@ -56,7 +56,10 @@ export function textOf(value: unknown, name: string): string {
   return value;
 }
 
-/** Returns a 64-bit integer, 0 if absent. */
+/**
+ * Parses a 64-bit integer field, which may be a JSON number or a string. Returns 0 if the field is
+ * absent.
+ */
 export function integerOf(value: unknown, name: string): bigint {
   if (value === undefined) return 0n;
   if (typeof value === "number" && Number.isInteger(value)) return BigInt(value);
@@ -65,8 +68,8 @@ export function integerOf(value: unknown, name: string): bigint {
 }
 
 /**
- * Returns a table index, 0 if absent. It is `OUT_OF_RANGE` if it is negative or does not fit in 32
- * bits.
+ * Parses a field that holds a table index. Returns 0 if the field is absent, and `OUT_OF_RANGE` if
+ * the index is negative or does not fit in 32 bits.
  */
 export function indexOf(value: unknown, name: string): number {
   if (value === undefined) return 0;
@@ -82,10 +85,10 @@ export function int32Of(value: unknown, name: string): number {
 }
 
 /**
- * Returns a trace or span id, in hex as in OTLP, or in base64 as in plain protobuf JSON. The two
- * have different lengths, so they cannot be confused.
+ * Parses a trace or span ID. OTLP writes IDs in hex, while plain protobuf JSON uses base64. We
+ * accept both encodings and tell them apart by their length.
  *
- * @param sizeBytes - 16 or 8.
+ * @param sizeBytes - 16 for a trace ID, or 8 for a span ID.
  */
 export function idOf(value: unknown, name: string, sizeBytes: number): Uint8Array {
   const text = textOf(value, name);
@@ -94,7 +97,11 @@ export function idOf(value: unknown, name: string, sizeBytes: number): Uint8Arra
   return Buffer.from(text, "base64");
 }
 
-/** @param reason - describes the problem and names the field. */
+/**
+ * Creates the error for an invalid JSON export.
+ *
+ * @param reason - what is wrong, including the name of the affected field.
+ */
 export function malformedJson(reason: string, options?: ErrorOptions): InvalidArgumentError {
   return new InvalidArgumentError(`otlp export in JSON is invalid: ${reason}`, options);
 }

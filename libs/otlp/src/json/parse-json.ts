@@ -1,6 +1,9 @@
 import { malformedJson } from "./json-values.ts";
 
-/** A number with this many digits may exceed the precision of a double. */
+/**
+ * Matches a JSON number with 16 or more digits, which a double may not be able to represent
+ * exactly.
+ */
 const LONG_NUMBER = /[:,[]\s*-?\d{16}/;
 
 /**
@@ -20,8 +23,8 @@ export function parseJson(input: string | Uint8Array): unknown {
 }
 
 /**
- * Maximum number of values in a document. A value of a few bytes takes much more memory once it is
- * parsed.
+ * The maximum number of values in a JSON document. Limiting the body size is not enough, because a
+ * value that is only a few bytes long takes much more memory once it is parsed.
  */
 const MAX_VALUES = 4_000_000;
 const [COMMA, BRACKET, BRACE] = Buffer.from(",[{");

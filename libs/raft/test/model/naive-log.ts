@@ -3,11 +3,17 @@ import type { LogEntry, LogPosition } from "../../src/index.ts";
 
 interface Kept {
   readonly entry: LogEntry;
-  /** The Ready that writes this entry, or undefined if there is none yet. */
+  /**
+   * The sequence number of the `Ready` that writes this entry, or undefined if the entry hasn't
+   * been handed out for writing yet.
+   */
   seq: number | undefined;
 }
 
-/** The log as a simple list, with linear searches: a model for comparison. */
+/**
+ * A simple reference implementation that tests compare with `RaftLog`. It keeps all entries in an
+ * array and uses linear searches.
+ */
 export class NaiveLog {
   start: LogPosition;
   #kept: Kept[] = [];

@@ -1,4 +1,4 @@
-/** Random choices determined by a seed, so each case is reproducible. */
+/** A seeded random number generator, which makes every test case reproducible. */
 export class Chance {
   #state: number;
 
@@ -6,7 +6,7 @@ export class Chance {
     this.#state = Math.imul(seed + 1, 0x9e3779b1) >>> 0;
   }
 
-  /** Uniformly distributed in `[0, 1)` (Mulberry32). */
+  /** Returns a uniformly distributed number in `[0, 1)`, using the Mulberry32 algorithm. */
   next(): number {
     this.#state = (this.#state + 0x6d2b79f5) >>> 0;
     let t = Math.imul(this.#state ^ (this.#state >>> 15), 1 | this.#state);
@@ -14,7 +14,7 @@ export class Chance {
     return ((t ^ (t >>> 14)) >>> 0) / 2 ** 32;
   }
 
-  /** An integer in `[from, to]`. */
+  /** Returns a random integer between `from` and `to`, inclusive. */
   between(from: number, to: number): number {
     return from + Math.floor(this.next() * (to - from + 1));
   }
@@ -34,8 +34,8 @@ export class Chance {
 }
 
 /**
- * Returns the seeds in `[0, count)` whose case fails, at most the first three. Use them to
- * reproduce a failure.
+ * Runs a randomized check with each seed in `[0, count)`, and returns the failing seeds so that
+ * they can be replayed. It stops after three failures.
  */
 export function wrongSeeds(count: number, isRight: (chance: Chance, seed: number) => boolean): number[] {
   const wrong: number[] = [];

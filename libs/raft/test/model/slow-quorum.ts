@@ -1,8 +1,8 @@
 import type { Membership, NodeId } from "../../src/index.ts";
 
 /**
- * Majorities computed directly from the definition, by trying all sets of nodes. A set is a bit
- * mask, with `a` as the lowest bit, to keep this reasonably fast.
+ * A brute-force reference implementation of quorums, which tries every subset of nodes. To keep it
+ * reasonably fast, sets of nodes are represented as bit masks, with node `a` in the lowest bit.
  */
 
 export function setOf(nodes: Iterable<NodeId>): number {
@@ -11,7 +11,10 @@ export function setOf(nodes: Iterable<NodeId>): number {
   return set;
 }
 
-/** Whether `has` contains a majority of `voters` and, if there are any, of `outgoing`. */
+/**
+ * Returns whether the node set `has` contains a majority of `voters`. In a joint configuration, it
+ * must also contain a majority of `outgoing`.
+ */
 export function slowIsQuorum(membership: Membership, has: number): boolean {
   return hasMajorities(halvesOf(membership), has);
 }
@@ -24,7 +27,7 @@ export function slowQuorumIndex(membership: Membership, indexes: ReadonlyMap<Nod
   return Math.max(...candidates);
 }
 
-/** Tries all combinations of votes that are still missing. */
+/** Determines an election's outcome by trying every way that the remaining nodes could vote. */
 export function slowVoteOutcome(
   membership: Membership,
   votes: ReadonlyMap<NodeId, boolean>,
@@ -47,7 +50,10 @@ export function alwaysShareANode(a: Membership, b: Membership): boolean {
   );
 }
 
-/** The sets of voters in which a majority is needed. */
+/**
+ * Returns the voter sets that each need a majority. A joint configuration has two such sets, and
+ * any other configuration has one.
+ */
 function halvesOf({ voters, outgoing }: Membership): number[] {
   return outgoing.length === 0 ? [setOf(voters)] : [setOf(voters), setOf(outgoing)];
 }

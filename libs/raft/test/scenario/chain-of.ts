@@ -2,7 +2,10 @@ import { crc32 } from "node:zlib";
 
 import { ENTRY_TYPES, type LogPosition, type UnchainedEntry } from "../../src/index.ts";
 
-/** Same as in the metastore: CRC-32 of the previous chain value and the whole entry. */
+/**
+ * Computes the chain checksum in the same way as the metastore, as a CRC-32 over the previous
+ * checksum and the whole entry.
+ */
 export function chainOf(chainBefore: number, { term, index, type, payload }: UnchainedEntry): number {
   const head = new DataView(new ArrayBuffer(21));
   head.setUint32(0, chainBefore);
@@ -12,5 +15,8 @@ export function chainOf(chainBefore: number, { term, index, type, payload }: Unc
   return crc32(payload, crc32(new Uint8Array(head.buffer)));
 }
 
-/** The start of every log. All nodes of a new cluster have the same initial snapshot. */
+/**
+ * The position at which each member's log starts, since all members of a new cluster begin with the
+ * same snapshot.
+ */
 export const bootstrap: LogPosition = { index: 1, term: 1, chain: 1 };

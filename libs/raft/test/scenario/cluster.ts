@@ -13,19 +13,30 @@ export interface ClusterPlan {
   /** Nodes with an empty disk that are not members yet. */
   readonly joiners: readonly NodeId[];
   readonly settings: Partial<RaftSettings>;
-  /** Election timeouts of the nodes in ticks. By default, they are E, E + 1 and so on. */
+  /**
+   * Each node's election timeout in ticks. By default, the first node gets `electionTicks`, the
+   * second gets `electionTicks + 1`, and so on.
+   */
   readonly timeouts: readonly number[];
 }
 
-/** A low value keeps the traces short. */
+/**
+ * The base election timeout for scenarios. We keep it low so that the printed traces stay short.
+ */
 const ELECTION_TICKS = 3;
 
-/** The nodes and the network of a scenario. Checks rules that must always hold. */
+/**
+ * A simulated Raft cluster for scenario tests. It owns the nodes and the network, and checks Raft's
+ * safety invariants.
+ */
 export class Cluster {
   readonly network = new ScriptedNetwork();
   readonly #nodes = new Map<NodeId, ScriptedNode>();
   readonly #print: (line: string) => void;
-  /** The entry applied at each index, on any node. */
+  /**
+   * The entry that was first applied at each index. We use it to check that all nodes apply the
+   * same entries.
+   */
   readonly #applied = new Map<number, string>();
   readonly #leaders = new Map<number, NodeId>();
 
@@ -36,7 +47,8 @@ export class Cluster {
     const members = membersOf(membership);
     for (const [at, id] of [...members, ...joiners].entries()) {
       const timeout = plan.timeouts[at] ?? settings.electionTicks + (at % settings.electionTicks);
-      // The middle of the interval for which the core chooses this timeout.
+      // Compute the fixed "random" number that makes the core choose exactly this timeout. Adding
+      // 0.5 guards against rounding errors.
       const random = (timeout - settings.electionTicks + 0.5) / settings.electionTicks;
       this.#add(id, { settings, random, stored: members.includes(id) ? firstDisk(membership) : emptyDisk() });
     }
@@ -52,7 +64,10 @@ export class Cluster {
     return node;
   }
 
-  /** Delivers a message, sent or forged, to its receiver. */
+  /**
+   * Delivers a message to its receiver. The message may come from a node or be forged by the
+   * scenario.
+   */
   arrive(message: Message): void {
     const node = this.node(message.to);
     const loaded = this.#load(message);
@@ -62,7 +77,8 @@ export class Cluster {
   }
 
   /**
-   * Persists all writes and delivers all wanted messages until there are none left. No time passes.
+   * Completes pending writes and delivers the messages that match `isWanted`, repeating until
+   * nothing is left to do. The nodes' clocks don't advance.
    */
   stabilize(isWanted: (message: Message) => boolean = () => true): void {
     for (let round = 0; round < 1_000; round++) {
@@ -79,7 +95,7 @@ export class Cluster {
     return node.isUp ? `${node.id} ${statusText(node.core.status())}` : `${node.id} down`;
   }
 
-  /** Checks what Raft guarantees at any time. */
+  /** Checks Raft's guarantee that there is at most one leader in each term. */
   check(): void {
     for (const { id, core } of this.nodes.filter((node) => node.isUp)) {
       const { role, term, leader } = core.status();
@@ -112,8 +128,8 @@ export class Cluster {
   }
 
   /**
-   * Loads the entries that an Append refers to. This may happen late, because a leader never
-   * rewrites its log.
+   * Loads an Append's entries from the sender's disk if the message only specifies their range. It
+   * is safe to do this as late as delivery time, because a leader never overwrites its own entries.
    */
   #load(message: Message): Message | undefined {
     if (message.type !== "append" || message.rangeEnd === undefined) return message;

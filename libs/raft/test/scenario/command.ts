@@ -4,8 +4,8 @@ import type { NodeId } from "../../src/index.ts";
 import type { Pair } from "./scripted-network.ts";
 
 /**
- * A command of a scenario. For example, `deliver a->b only=append` has the word `a->b` and the
- * option `only`.
+ * One parsed line of a scenario file. For example, `deliver a->b only=append` has the name
+ * `deliver`, the positional argument ("word") `a->b`, and the option `only`.
  */
 export class Command {
   readonly name: string;
@@ -29,7 +29,10 @@ export class Command {
     return word;
   }
 
-  /** Returns undefined if the argument is missing. */
+  /**
+   * Parses the argument at position `at` as a whole number. Returns undefined if the argument is
+   * missing.
+   */
   count(at: number): number | undefined {
     const word = this.words[at];
     return word === undefined ? undefined : wholeNumber(word);
@@ -68,7 +71,10 @@ export class Command {
       .map((side) => side.split(" ").filter(Boolean));
   }
 
-  /** Options that the command does not know, which are mistakes in the scenario. */
+  /**
+   * Returns the names of the options that were given but never read. The command does not support
+   * these options, so they indicate a mistake in the scenario.
+   */
   unread(): string[] {
     return [...this.#options.keys()].filter((name) => !this.#read.has(name));
   }

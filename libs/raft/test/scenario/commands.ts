@@ -20,7 +20,11 @@ const SETTINGS: readonly (keyof RaftSettings)[] = [
   "cachedBytes",
 ];
 
-/** `nodes a b c learners=d outgoing=a,b joiners=e timeouts=3,5 electionTicks=3` */
+/**
+ * Creates the cluster that a `nodes` command describes. For example:
+ *
+ *   nodes a b c learners=d outgoing=a,b joiners=e timeouts=3,5 electionTicks=3
+ */
 export function startCluster(command: Command, print: Print): Cluster {
   const settings = Object.fromEntries(
     SETTINGS.map((name) => [name, command.number(name)] as const).filter(([, value]) => value !== undefined),
@@ -34,7 +38,7 @@ export function startCluster(command: Command, print: Print): Cluster {
   return new Cluster({ membership, joiners: command.list("joiners"), settings, timeouts }, print);
 }
 
-/** The commands of scenarios, described in the README of this folder. */
+/** The commands that a scenario can use, by name. The README in this folder describes them. */
 export const COMMANDS: Readonly<Record<string, Run>> = {
   log: putLog,
   tick(cluster, command) {
@@ -136,7 +140,11 @@ export const COMMANDS: Readonly<Record<string, Run>> = {
   disk: printDisk,
 };
 
-/** `log b 1 1 2 term=3 vote=c`: restarts b with entries 2, 3 and 4 of these terms on its disk. */
+/**
+ * Runs the `log` command, which replaces a node's log and restarts the node. For example, `log b 1
+ * 1 2 term=3 vote=c` gives node b three entries (indexes 2 to 4) with the terms 1, 1 and 2, and
+ * records that b voted for c in term 3.
+ */
 function putLog(cluster: Cluster, command: Command): void {
   const node = cluster.node(command.word(0));
   const { start } = node.disk.stored;
@@ -152,7 +160,10 @@ function putLog(cluster: Cluster, command: Command): void {
   node.start();
 }
 
-/** `propose a hello times=3` */
+/**
+ * Runs the `propose` command. For example, `propose a hello times=3` proposes the payload "hello"
+ * to node a three times.
+ */
 function propose(cluster: Cluster, command: Command, print: Print): void {
   const payload = new TextEncoder().encode(command.word(1));
   for (let times = command.number("times") ?? 1; times > 0; times--) {
@@ -165,7 +176,10 @@ function propose(cluster: Cluster, command: Command, print: Print): void {
   }
 }
 
-/** `compact a 5`: writes a snapshot at index 5 to a's disk and removes the log up to there. */
+/**
+ * Runs the `compact` command. For example, `compact a 5` makes node a store a snapshot at index 5
+ * and discard its log up to that index.
+ */
 function compact(cluster: Cluster, command: Command): void {
   const node = cluster.node(command.word(0));
   const index = command.count(1) ?? 0;
@@ -175,7 +189,10 @@ function compact(cluster: Cluster, command: Command): void {
   node.act((core) => core.compacted(index));
 }
 
-/** Selects waiting messages by `a->b`, `only=type`, `first=n` and `skip=n`. */
+/**
+ * Removes and returns the queued messages that match the command's filters: `a->b`, `only=type`,
+ * `first=n` and `skip=n`.
+ */
 function takeMessages(cluster: Cluster, command: Command): ReturnType<Cluster["network"]["take"]> {
   const only = command.option("only");
   const skip = command.number("skip") ?? 0;

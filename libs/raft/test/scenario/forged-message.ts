@@ -9,8 +9,9 @@ import type { Pair } from "./scripted-network.ts";
 type Envelope = Pair & { readonly term: number };
 
 /**
- * Creates a message that no node has sent: a late one, or one from a faulty node or a node outside
- * the scenario. By default, the fields match the receiver's own log.
+ * Fabricates a message that no node in the scenario has sent. Use it to simulate a delayed message,
+ * or a message from a faulty or unknown node. By default, the fields are consistent with the
+ * receiver's own log.
  */
 export function forgeMessage(command: Command, receiver: ScriptedNode): Message {
   const pair = command.pair();
@@ -80,8 +81,8 @@ function lastOf(command: Command): { lastIndex: number; lastTerm: number } {
 }
 
 /**
- * Handles `prev=3@2 entries=4@2,5@3`. With `chain=other`, the sender's log differs somewhere before
- * `prev`.
+ * Builds an append message from options such as `prev=3@2 entries=4@2,5@3`. The option
+ * `chain=other` simulates a sender whose log diverges from the receiver's somewhere before `prev`.
  */
 function forgeAppend(envelope: Envelope, command: Command, receiver: ScriptedNode): Message {
   const place = parsePosition(command.option("prev") ?? "");
@@ -113,7 +114,10 @@ function forgeSnapshot(envelope: Envelope, command: Command, receiver: ScriptedN
   };
 }
 
-/** Creates entries with these indexes and terms. Equal positions have equal content. */
+/**
+ * Creates log entries that follow `before` and have the given indexes and terms. Entries with the
+ * same index and term always get the same payload.
+ */
 export function entriesAfter(
   before: LogPosition,
   places: readonly { index: number; term: number }[],

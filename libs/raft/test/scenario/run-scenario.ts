@@ -7,7 +7,7 @@ import { COMMANDS, startCluster } from "./commands.ts";
 /**
  * Runs the commands of a scenario.
  *
- * @returns its text, with the actual trace below each command.
+ * @returns the text of the scenario, with each command followed by the trace that it produced.
  */
 export function runScenario(text: string): string {
   const output: string[] = [];
@@ -49,7 +49,10 @@ function runCommand(line: string, cluster: Cluster | undefined, print: (line: st
   return after;
 }
 
-/** For steps that only prepare a scenario, the trace is limited to changes of status. */
+/**
+ * Returns whether the line is only a setup step. For such steps we print just the node statuses
+ * that changed, instead of the full trace.
+ */
 function isQuiet(line: string): boolean {
   return /^(?:quiet|lead|elect) /u.test(line);
 }

@@ -11,7 +11,10 @@ const scenarios = readdirSync(folder)
   .map((file) => ({ file, text: readFileSync(join(folder, file), "utf8") }))
   .map((scenario) => ({ ...scenario, name: ruleOf(scenario.text) }));
 
-/** Accepts the actual traces as expected ones. Review them before you commit. */
+/**
+ * Whether to overwrite the expected traces in the scenario files with the actual traces. Review the
+ * diff before you commit it.
+ */
 const isUpdating = process.env["UPDATE_SCENARIOS"] === "1";
 
 describe("the core", () => {

@@ -30,7 +30,9 @@ export class ScriptedDisk {
     return this.#waiting.length;
   }
 
-  /** The oldest unfinished write, or undefined if there is none. */
+  /**
+   * The sequence number of the oldest unfinished write, or undefined if all writes have finished.
+   */
   get oldestSeq(): number | undefined {
     return this.#waiting[0]?.seq;
   }
@@ -44,13 +46,16 @@ export class ScriptedDisk {
     for (const { write } of this.#waiting.splice(0, count)) this.#apply(write);
   }
 
-  /** Ends the process. Of the unfinished writes, only the oldest `keepCount` are stored. */
+  /**
+   * Simulates a crash. The oldest `keepCount` unfinished writes reach the disk, and the rest are
+   * lost.
+   */
   crash(keepCount: number): void {
     this.sync(keepCount);
     this.#waiting = [];
   }
 
-  /** Loses the last entries although they were synced. */
+  /** Simulates a faulty disk by dropping the last `count` entries, even though they were synced. */
   lose(count: number): void {
     this.#stored.entries.splice(-count);
   }
@@ -70,7 +75,10 @@ export class ScriptedDisk {
     stored.membership = membership;
   }
 
-  /** After a restart, the state machine continues from the snapshot. */
+  /**
+   * Returns the state that a node starts from. The applied index is the snapshot's index, because a
+   * restarted state machine resumes from the snapshot.
+   */
   raftStart(): RaftStart {
     const { term, vote, start, membership, entries } = this.#stored;
     return { term, vote, start, membership, entries: [...entries], applied: start.index };

@@ -6,12 +6,15 @@ export interface Pair {
   readonly to: NodeId;
 }
 
-/** Messages wait in a queue per pair of nodes until the scenario delivers them. */
+/**
+ * A simulated network that holds messages until the scenario delivers them. It keeps one queue for
+ * each pair of sender and receiver.
+ */
 export class ScriptedNetwork {
   #queues = new Map<string, Message[]>();
   /**
-   * Only nodes on the same side reach each other. A node on no side is isolated. Undefined without
-   * a partition.
+   * The groups into which the network is partitioned, or undefined if there is no partition. Nodes
+   * can only reach nodes in the same group, so a node that is not in any group is isolated.
    */
   #sides: readonly (readonly NodeId[])[] | undefined;
 
@@ -27,7 +30,10 @@ export class ScriptedNetwork {
     return this.#sides !== undefined && !this.#sides.some((side) => side.includes(from) && side.includes(to));
   }
 
-  /** @returns false if a partition loses the message. */
+  /**
+   * Queues a message. If a partition separates the sender from the receiver, drops the message and
+   * returns false.
+   */
   send(message: Message): boolean {
     if (this.isCut(message)) return false;
     const key = `${message.from}->${message.to}`;
@@ -36,8 +42,9 @@ export class ScriptedNetwork {
   }
 
   /**
-   * Removes and returns waiting messages, sorted by pair. Messages that were sent before a
-   * partition are only included if their pair is requested explicitly.
+   * Removes and returns the queued messages that `isWanted` accepts, ordered by sender and
+   * receiver. Connections that a partition has cut are skipped, unless `pair` names the connection
+   * explicitly.
    */
   take(pair: Pair | undefined, isWanted: (message: Message) => boolean): Message[] {
     const taken: Message[] = [];

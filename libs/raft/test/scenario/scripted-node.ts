@@ -10,15 +10,21 @@ export interface ScriptedNodeDeps {
   readonly id: NodeId;
   readonly disk: ScriptedDisk;
   readonly settings: RaftSettings;
-  /** Constant, so the election timeout is known. */
+  /**
+   * The value that the node's random number generator always returns. Fixing it makes the election
+   * timeout predictable.
+   */
   readonly random: number;
   readonly print: (line: string) => void;
-  /** @returns false if the message is lost. */
+  /** Hands a message to the network. Returns false if the network drops it. */
   readonly send: (message: Message) => boolean;
   readonly onApplied: (entries: readonly LogEntry[]) => void;
 }
 
-/** A core with its disk. Executes Readies in the required order and prints a trace. */
+/**
+ * A node in a scenario, made up of a Raft core and its disk. It carries out each `Ready` from the
+ * core in the required order, and prints a trace of what it does.
+ */
 export class ScriptedNode {
   readonly #deps: ScriptedNodeDeps;
   #core: RaftCore | undefined;
@@ -26,9 +32,11 @@ export class ScriptedNode {
   #bootId = 0;
   #lastSeq = 0;
   #lastStatus: RaftStatus | undefined;
-  /** Messages that wait until their Ready is on disk. */
+  /**
+   * Outgoing messages that are held back until the `Ready` that produced them has been persisted.
+   */
   #held: { readonly seq: number; readonly messages: readonly Message[] }[] = [];
-  /** Reads without a result yet. */
+  /** The IDs of the reads that are still waiting for a result. */
   #reads = new Set<number>();
 
   constructor(deps: ScriptedNodeDeps) {
@@ -81,7 +89,10 @@ export class ScriptedNode {
     }
   }
 
-  /** Stops executing Readies, so several inputs accumulate. */
+  /**
+   * Stops taking work from the core, so that the effects of several inputs accumulate in one
+   * `Ready`.
+   */
   pause(): void {
     this.#isPaused = true;
   }
@@ -123,8 +134,8 @@ export class ScriptedNode {
   }
 
   /**
-   * Sends messages that were waiting for their Ready. All Readies before the oldest unfinished
-   * write are on disk.
+   * Sends the held messages whose `Ready` has now been persisted. Writes finish in order, so every
+   * `Ready` before the oldest unfinished write is on disk.
    */
   #release(): void {
     const persistedSeq = (this.disk.oldestSeq ?? this.#lastSeq + 1) - 1;
@@ -147,7 +158,10 @@ export class ScriptedNode {
     return { ...message, snapshot: { position, membership } };
   }
 
-  /** A node may only apply entries that are on its own disk. */
+  /**
+   * Applies committed entries. They are loaded from the disk to verify that the node never applies
+   * an entry before storing it.
+   */
   #applyEntries({ from, to }: { from: number; to: number }): void {
     const entries = this.disk.load(from, to + 1);
     invariant(entries, `${this.id} applies entries that are not on its disk: from=${from} to=${to}`);

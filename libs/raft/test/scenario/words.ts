@@ -1,7 +1,7 @@
 import { decodeMembership, type LogEntry, type Membership, type Message } from "../../src/index.ts";
 import type { RaftStatus, ReadyWrite } from "../../src/index.ts";
 
-/** The wording of traces. A position in the log is printed as `index@term`. */
+/** Formatting helpers for scenario traces. A log position is printed as `index@term`. */
 
 export function positionText({ index, term }: { index: number; term: number }): string {
   return `${index}@${term}`;

@@ -29,10 +29,13 @@ export interface StartOptions {
   readonly services?: readonly ServiceRegistration[];
   readonly routes?: readonly Routes[];
   readonly checks?: readonly ReadinessCheck[];
-  /** Default: one whose status only the test changes. */
+  /** The health status to report. By default, the status changes only when the test sets it. */
   readonly health?: HealthStatus;
   readonly settings?: Partial<ListenerSettings>;
-  /** Default: reads the tenant header. null starts an internal listener. */
+  /**
+   * Determines the tenants of a request. The default reads them from the tenant header. Pass null
+   * to start an internal listener.
+   */
   readonly resolveTenants?: TenantResolver | null;
 }
 

@@ -18,7 +18,10 @@ export interface Authority {
 const AUTHORIZATION = /^AWS4-HMAC-SHA256 Credential=([^/]+)\/(\S+), ?SignedHeaders=(\S+), ?Signature=(\w+)$/u;
 const MAX_SKEW_MS = 15 * 60_000;
 
-/** Verifies a signature of version 4, and returns the error that S3 would send, if any. */
+/**
+ * Verifies a request's AWS Signature Version 4. Returns the error that S3 would send, or undefined
+ * if the request is valid.
+ */
 export function authenticate(
   request: IncomingMessage,
   body: Buffer,

@@ -11,7 +11,7 @@ export interface StoredObject {
   readonly modified: Date;
 }
 
-/** The objects of the test server, and the replies that S3 gives about them. */
+/** The in-memory bucket of the test server. Each operation returns the reply that S3 would send. */
 export class S3Bucket {
   readonly objects = new Map<string, StoredObject>();
 
@@ -38,7 +38,10 @@ export class S3Bucket {
     return { status: 204 };
   }
 
-  /** Answers ListObjectsV2. A continuation token is the last name of the previous page. */
+  /**
+   * Handles a ListObjectsV2 request. We use the last key or prefix on each page as the continuation
+   * token.
+   */
   list(query: URLSearchParams): S3Reply {
     const prefix = query.get("prefix") ?? "";
     const nameOf = (key: string): string => {

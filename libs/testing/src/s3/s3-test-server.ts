@@ -16,29 +16,29 @@ import { errorReply, S3Bucket, type S3Reply, type StoredObject } from "./s3-buck
 
 export interface S3Call {
   readonly operation: "put" | "get" | "list" | "delete";
-  /** The prefix, for `list`. */
+  /** The object key, or the key prefix if the operation is `list`. */
   readonly key: string;
   readonly headers: IncomingHttpHeaders;
 }
 
 export type S3Fault =
   | keyof typeof REFUSALS
-  /** Never answers. */
+  /** The server never responds. */
   | "hang"
-  /** Resets the connection before reading the body. */
+  /** The server resets the connection before reading the request body. */
   | "reset"
-  /** Performs the operation, and closes the connection halfway through the response. */
+  /** The server performs the operation, but closes the connection halfway through the response. */
   | "truncated"
-  /** Performs the operation, and closes the connection without a response. */
+  /** The server performs the operation, but closes the connection without responding. */
   | "lost-response"
-  /** Moves the server's clock an hour ahead, where it stays. */
+  /** The server's clock jumps ahead by an hour, and stays ahead for later requests. */
   | "clock-skew"
   | { readonly delayMs: number }
   | { readonly ignoresHeader: string };
 
 const HTML = { "content-type": "text/html" };
 
-/** Faults that replace the operation with a fixed reply. */
+/** Faults in which the server skips the operation and sends a canned reply. */
 const REFUSALS = {
   "slow-down": errorReply(503, "SlowDown"),
   "expired-credentials": errorReply(400, "ExpiredToken"),
@@ -55,19 +55,22 @@ const SECRET = "test-secret";
 
 /** An S3 server with one bucket in memory. It verifies signatures and can inject faults. */
 export class S3TestServer implements AsyncDisposable {
-  /** Chooses the fault for each request. */
+  /**
+   * Called for each request to choose the fault to inject, if any. By default, no faults are
+   * injected.
+   */
   plan: (call: S3Call) => S3Fault | undefined = () => undefined;
   region = "us-east-1";
-  /** How far the server's clock is ahead. */
+  /** How far the server's clock is ahead of the real time. */
   skewMs = 0;
   readonly accounts = new Map<string, Account>([[ACCESS_KEY_ID, { secretAccessKey: SECRET }]]);
-  /** Requests and connections received so far. */
+  /** The number of requests received for each operation, and the number of connections accepted. */
   readonly counts = { put: 0, get: 0, list: 0, delete: 0, connections: 0 };
   readonly #bucket = new S3Bucket();
   readonly #server: Server;
   #endpoint = "";
 
-  /** Listens on a free port of the loopback address. */
+  /** Starts a server on a free port of the loopback interface. */
   static async start(tls?: ServerOptions): Promise<S3TestServer> {
     const s3 = new S3TestServer(tls ? createTlsServer(tls) : createServer());
     await once(s3.#server.listen(0, "127.0.0.1"), "listening");
@@ -88,7 +91,7 @@ export class S3TestServer implements AsyncDisposable {
     return this.#bucket.objects;
   }
 
-  /** The flags with which a process uses this server. */
+  /** The command-line flags that make a Hearth process use this server as its object storage. */
   get flags(): string[] {
     return [
       "-storage.backend=s3",

@@ -1,4 +1,7 @@
-/** The worker and a model of the metastore exchange polls, any of which may be lost. */
+/**
+ * Tests the worker's job tracking against a model of the metastore, over a network that may lose
+ * any poll request or response.
+ */
 import { describe, expect, it } from "@jest/globals";
 import { invariant } from "@hearth/errors";
 import fc from "fast-check";
@@ -51,7 +54,7 @@ interface StoredJob {
   holder: "worker" | "other" | "nobody" | "done";
 }
 
-/** The simplest metastore that keeps its side of the contract. */
+/** A minimal model of the metastore that follows the job polling protocol. */
 class ModelMetastore {
   readonly jobs: StoredJob[] = [];
   /** Names of the runs whose reports were accepted. */
@@ -106,12 +109,12 @@ function toJob({ job, token, sizeBytes }: StoredJob): Job {
   return compaction({ job, token }, { sources: [blockMeta({ id: `B${job}`, sizeBytes })] });
 }
 
-/** The worker under test, with its invariants. */
+/** Wraps the worker state under test and checks its invariants. */
 class CheckedWorker {
   held: HeldJobs = noJobs(limits);
   /** Current runs, keyed by job number. */
   readonly runs = new Map<number, { claim: JobClaim; name: string; sizeBytes: number; isStopped: boolean }>();
-  /** Runs that ended without being stopped, and are not reported yet. */
+  /** The runs that finished on their own (without being stopped) and have not been reported yet. */
   readonly unreported = new Map<string, JobClaim>();
   #runCount = 0;
 
@@ -211,8 +214,8 @@ describe("a worker and a metastore", () => {
         const metastore = new ModelMetastore();
         const worker = new CheckedWorker();
         for (const each of steps) take(each, metastore, worker);
-        // Once no more messages are lost, every job gets done, within as many rounds as there are
-        // jobs and old runs.
+        // From here on no messages are lost, so every job must complete. The number of rounds
+        // needed is bounded by the number of jobs plus the number of leftover runs.
         take({ type: "release" }, metastore, worker);
         for (let round = 0; round < 2 * metastore.jobs.length + 5; round++) {
           take({ type: "poll", fate: "answered" }, metastore, worker);

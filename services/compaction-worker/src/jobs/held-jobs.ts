@@ -1,18 +1,19 @@
 /**
- * The jobs that a worker holds, and what it reports to the metastore. Polls and answers may get
- * lost, leases may expire, and the metastore may offer a job that the worker already has. To lose
- * no job, and never to run one twice at the same time, the worker follows these rules:
+ * Tracks the jobs that a worker holds and decides what to report to the metastore. Polls and their
+ * responses can be lost, leases can expire, and the metastore may offer a job that the worker
+ * already has. These rules ensure that the worker never loses a job and never runs the same job
+ * twice at once:
  *
- * - A job runs from the first answer that offers it until it ends. A second run never starts before
- *   the first has ended, even if the first is already being stopped.
- * - An outcome is included in every poll until one of these polls is answered, or until the claim
- *   is revoked.
+ * - A job starts when it is first offered. A second run of the job cannot start until the first run
+ *   has ended, even if the first run has already been asked to stop.
+ * - A job's outcome is resent with every poll until the metastore responds or revokes the worker's
+ *   claim on the job.
  * - A revoked job is stopped, and its outcome is not reported.
- * - If a poll does not name a job, the metastore offers the job again. The worker can therefore
- *   ignore an offer that it cannot take yet.
+ * - If a poll does not mention an assigned job, the metastore offers the job again. The worker can
+ *   therefore safely ignore an offer that it cannot accept yet.
  *
- * Only one poll is in flight at a time. All functions are pure: the caller starts and stops the
- * jobs.
+ * Only one poll is in flight at a time. All functions here are pure, so it is up to the caller to
+ * start and stop the jobs.
  */
 import { assertNever, invariant } from "@hearth/errors";
 import {
@@ -27,15 +28,18 @@ import {
 export interface WorkerLimits {
   /** Maximum number of concurrent jobs, at least 1. */
   readonly maxJobs: number;
-  /** Maximum total source size of the running jobs. A single job may exceed it if it runs alone. */
+  /**
+   * The maximum combined size of the source blocks of all running jobs. A job that is larger than
+   * this can still run, but only on its own.
+   */
   readonly maxSourceBytes: number;
 }
 
 export interface HeldJobs {
   readonly limits: WorkerLimits;
-  /** Keyed by job number; at most one claim is held per job. */
+  /** The held jobs, keyed by job number. The worker holds at most one claim per job. */
   readonly jobs: ReadonlyMap<number, HeldJob>;
-  /** The worker takes no more jobs. */
+  /** True once the worker is shutting down and no longer accepts jobs. */
   readonly isClosing: boolean;
 }
 
@@ -47,12 +51,14 @@ interface HeldJob {
 
 type Stage =
   | { readonly type: "running" }
-  /** Asked to stop, but still running. */
+  /** The job has been asked to stop, but is still running. */
   | { readonly type: "stopping"; readonly whenStopped: "return" | "forget" }
-  /** Waiting to be reported. `sizeBytes` is the encoded size of the report. */
+  /**
+   * The job has ended and is waiting to be reported. `sizeBytes` is the encoded size of its report.
+   */
   | { readonly type: "ended"; readonly outcome: JobOutcome; readonly sizeBytes: number };
 
-/** Content of a poll. */
+/** The request that a worker sends when it polls the metastore. */
 export interface Poll {
   readonly jobCapacity: number;
   readonly byteCapacity: number;
@@ -68,25 +74,28 @@ export interface PollAnswer {
   readonly unreadable: readonly { readonly claim: JobClaim; readonly reason: string }[];
   readonly revoked: readonly JobClaim[];
   readonly refusals: readonly { readonly claim: JobClaim; readonly reason: string }[];
-  /** A lease expires when it has not been renewed by a poll for this long. */
+  /** The lease duration. A lease expires unless a poll renews it within this time. */
   readonly leaseMs: number;
 }
 
-/** The new state, and what the caller must do. */
+/**
+ * The result of a state transition: the new state, and the jobs that the caller must start or stop.
+ */
 export interface Change {
   readonly held: HeldJobs;
   readonly start: readonly Job[];
   readonly stop: readonly JobClaim[];
   /**
-   * Outcomes that need not be reported any more. `refusal` is the reason if the metastore did not
-   * accept one.
+   * The outcomes that no longer need to be reported. If the metastore rejected an outcome,
+   * `refusal` gives the reason.
    */
   readonly settled: readonly (JobReport & { readonly refusal: string | undefined })[];
 }
 
 /**
- * Size limit of the reports in one poll, since every poll becomes an entry of the replicated log.
- * The other reports wait for the next poll. A single report may exceed the limit.
+ * The maximum combined size of the job reports in one poll. The limit exists because each poll
+ * becomes an entry in the metastore's replicated log. Reports that do not fit wait for the next
+ * poll, and a report that is larger than the limit is sent on its own.
  */
 const MAX_REPORT_BYTES = 1 << 20;
 
@@ -95,9 +104,10 @@ export function noJobs(limits: WorkerLimits): HeldJobs {
 }
 
 /**
- * Plans the next poll.
+ * Decides what to send in the next poll.
  *
- * @param isResting - the worker takes no jobs for a while, after a storage failure.
+ * @param isResting - true while the worker is backing off after a storage failure. The poll then
+ *   asks for no new jobs.
  */
 export function planPoll(held: HeldJobs, isResting: boolean): Poll {
   const jobs = [...held.jobs.values()];
@@ -113,7 +123,7 @@ export function planPoll(held: HeldJobs, isResting: boolean): Poll {
   };
 }
 
-/** Applies the answer to `poll`. */
+/** Updates the held jobs with the metastore's response to `poll`. */
 export function applyAnswer(before: HeldJobs, poll: Poll, answer: PollAnswer): Change {
   const jobs = new Map(before.jobs);
   const change = { start: [] as Job[], stop: [] as JobClaim[], settled: [] as Change["settled"][number][] };
@@ -132,7 +142,11 @@ export function applyAnswer(before: HeldJobs, poll: Poll, answer: PollAnswer): C
   return { held: { ...before, jobs }, ...change };
 }
 
-/** Records that a job has ended. @param sizeBytes - encoded size of the report. */
+/**
+ * Records that a job has ended.
+ *
+ * @param sizeBytes - the encoded size of the job's report.
+ */
 export function applyEnd(before: HeldJobs, report: JobReport, sizeBytes: number): HeldJobs {
   const { claim, outcome } = report;
   const job = before.jobs.get(claim.job);
@@ -144,19 +158,19 @@ export function applyEnd(before: HeldJobs, report: JobReport, sizeBytes: number)
 }
 
 /**
- * Stops all running jobs because their leases must be assumed lost. Outcomes that are waiting are
- * still reported: the metastore decides whether they count.
+ * Stops all running jobs, for use when their leases may have expired. Jobs that have already
+ * finished are still reported, and the metastore decides whether to accept their outcomes.
  */
 export function applyLostLeases(before: HeldJobs): Change {
   return stopRunning(before, "forget");
 }
 
-/** Takes no more jobs. */
+/** Marks the worker as closing, so that it accepts no more jobs. */
 export function applyClosing(before: HeldJobs): HeldJobs {
   return { ...before, isClosing: true };
 }
 
-/** Stops the running jobs, to return them to the metastore. */
+/** Stops the running jobs so that they can be returned to the metastore. */
 export function applyReturn(before: HeldJobs): Change {
   return stopRunning(before, "return");
 }
@@ -189,10 +203,11 @@ function takeOrLeave(
   change: { start: Job[]; stop: JobClaim[]; settled: Change["settled"][number][] },
 ): void {
   const known = jobs.get(job.claim.job);
-  // Ignore an offer that is repeated, or that comes from an outdated answer.
+  // Ignore duplicate and stale offers, whose token is no newer than the token we already hold.
   if (known !== undefined && job.claim.token <= known.claim.token) return;
   if (known !== undefined) revoke(jobs, known.claim, change);
-  // The previous run must end first.
+  // If the previous run of this job is still stopping, ignore the offer. The metastore will repeat
+  // it later.
   if (jobs.has(job.claim.job)) return;
   const sourceBytes = sourceBytesOf(job);
   if (held.isClosing || !fits(held, sourceBytes)) {
@@ -204,12 +219,18 @@ function takeOrLeave(
   change.start.push(job);
 }
 
-/** Outcome of a job that never ran. Its report is small enough to count as 0 bytes. */
+/**
+ * Creates the entry for a job that ended without ever running. Its report is so small that we count
+ * it as 0 bytes.
+ */
 function ended(claim: JobClaim, outcome: JobOutcome): HeldJob {
   return { claim, sourceBytes: 0, stage: { type: "ended", outcome, sizeBytes: 0 } };
 }
 
-/** Drops a held claim: stops its job, or discards its outcome. */
+/**
+ * Gives up a claim. If the job is still running, it is stopped. If it has already ended, its
+ * outcome is discarded.
+ */
 function revoke(
   jobs: Map<number, HeldJob>,
   claim: JobClaim,
@@ -259,7 +280,10 @@ function fits(held: HeldJobs, bytes: number): boolean {
   return jobCount < held.limits.maxJobs && sourceBytes + bytes <= held.limits.maxSourceBytes;
 }
 
-/** Number and total size of the jobs that are running or being stopped. */
+/**
+ * Returns the number of jobs that are running or still stopping, and the total size of their source
+ * blocks.
+ */
 function load({ jobs }: HeldJobs): { readonly jobCount: number; readonly sourceBytes: number } {
   let jobCount = 0;
   let sourceBytes = 0;

@@ -2,8 +2,8 @@ import type { BlockMeta, MergeDeletions, SourceFault } from "@hearth/block";
 import type { BlockLocation } from "@hearth/object-store";
 
 /**
- * One assignment of a job. The metastore issues both numbers; the token increases with each
- * assignment.
+ * Identifies one assignment of a job to a worker. The metastore issues both the job number and the
+ * token, and increases the token each time it assigns the job.
  */
 export interface JobClaim {
   readonly job: number;
@@ -13,51 +13,61 @@ export interface JobClaim {
 export type Job = CompactionJob | ObjectRemovalJob;
 
 /**
- * Merges blocks. The result is one block per tenant at the next level, or a single tenant's block
- * of a tier. A tenant whose rows have all been deleted gets no block.
+ * A job that merges blocks. An ordinary merge produces one block per tenant at the next level. A
+ * job that builds a tier (a level for past days) produces one block for a single tenant. If all of
+ * a tenant's rows have been deleted, no block is written for that tenant.
  */
 export interface CompactionJob {
   readonly type: "compaction";
   readonly claim: JobClaim;
   readonly shard: number;
-  /** Level of the sources. */
+  /** The compaction level of the source blocks. */
   readonly level: number;
-  /** Sorted by id. */
+  /** The blocks to merge, sorted by id. */
   readonly sources: readonly BlockMeta[];
-  /** Rows to leave out, and whether to rewrite a single block at its own level. */
+  /**
+   * The deletions to apply during the merge. This also says whether the job is a rewrite, which
+   * replaces a single block without changing its level.
+   */
   readonly deletions: MergeDeletions;
-  /** Level of the tier to produce; 0 for an ordinary merge or a rewrite. */
+  /**
+   * The level of the output block if the job builds a tier, or 0 for an ordinary merge or a
+   * rewrite.
+   */
   readonly outputLevel: number;
 }
 
-/** Removes objects that nothing refers to any more. */
+/** A job that removes unreferenced objects from the bucket. */
 export interface ObjectRemovalJob {
   readonly type: "object removal";
   readonly claim: JobClaim;
   readonly objects: readonly BlockLocation[];
 }
 
-/** Number of source rows that are not in any output, by reason. */
+/** Counts the source rows that do not appear in any output block, broken down by reason. */
 export interface DroppedRows {
-  /** Duplicates of a row in another source. */
+  /** The number of rows dropped because they duplicate a row in another source block. */
   readonly repeatedRows: number;
-  /** Rows deleted on request, by tenant. */
+  /** The number of rows dropped because of a deletion request, per tenant. */
   readonly deletedRows: ReadonlyMap<string, number>;
-  /** Rows that were added to another row of a tier. */
+  /** The number of rows that were summed into another row while building a tier. */
   readonly summedRows: number;
 }
 
 /** Outcome of a job. */
 export type JobOutcome =
-  /** All outputs are stored. */
+  /** The compaction succeeded, and all output blocks have been stored. */
   | ({ readonly type: "compacted"; readonly outputs: readonly BlockMeta[] } & DroppedRows)
-  /** All objects are gone. */
+  /** All of the job's objects have been removed. */
   | { readonly type: "removed" }
   | { readonly type: "failed"; readonly reason: string; readonly faults: readonly SourceFault[] }
   /** The worker gave up for a reason unrelated to the job, so another worker may succeed. */
   | { readonly type: "returned"; readonly why: ReturnReason; readonly detail?: string };
 
-/** `storage`: this machine currently cannot use the bucket, or its disk for temporary files. */
+/**
+ * The reason why a worker returned a job to the metastore. `storage` means that this machine
+ * currently cannot access the bucket or the disk that holds its temporary files.
+ */
 export type ReturnReason = "canceled" | "closing" | "no room" | "storage";
 
 export interface JobReport {
@@ -65,7 +75,10 @@ export interface JobReport {
   readonly outcome: JobOutcome;
 }
 
-/** Total size of a job's sources; 0 for object removals, which read nothing. */
+/**
+ * Returns the total size of a job's source blocks. Object removals read no blocks, so their size is
+ * 0.
+ */
 export function sourceBytesOf(job: Job): number {
   return job.type === "compaction" ? job.sources.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) : 0;
 }

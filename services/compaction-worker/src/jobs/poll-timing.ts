@@ -3,28 +3,34 @@
 export interface PollTiming {
   /** Time of the first poll. */
   readonly firstPollMs: number;
-  /** Interval between polls when nothing happens. */
+  /** The interval between polls while the worker has nothing to report. */
   readonly intervalMs: number;
 }
 
-/** Outcome of the polls so far. */
+/** A summary of past polls, used to schedule the next poll. */
 export interface PollHistory {
   /**
-   * When the last answered poll was sent. The metastore renewed the leases then or later. Undefined
-   * before the first answer.
+   * The time at which the last successful poll was sent, or undefined if no poll has succeeded yet.
+   * This is the earliest time at which that poll could have renewed the leases.
    */
   readonly renewedMs: number | undefined;
-  /** When the last poll ended, successfully or not. Undefined before the first poll. */
+  /** The time at which the last poll completed or failed, or undefined before the first poll. */
   readonly endedMs: number | undefined;
-  /** Number of failed polls since the last answered one. */
+  /** The number of consecutive failed polls. */
   readonly failureCount: number;
-  /** The metastore does not implement the method: it is older than this worker. */
+  /**
+   * True if the last poll failed with `unimplemented`, which means that the metastore runs an older
+   * version than this worker.
+   */
   readonly isUnimplemented: boolean;
-  /** Lease duration according to the last answer. */
+  /** The lease duration given in the metastore's last response. */
   readonly leaseMs: number;
 }
 
-/** Minimum pause between two polls, so that one poll reports all jobs that end during the pause. */
+/**
+ * The minimum pause between two polls. It allows jobs that end at about the same time to be
+ * reported in a single poll.
+ */
 export const MIN_PAUSE_MS = 100;
 const MIN_BACKOFF_MS = 250;
 const MAX_BACKOFF_MS = 10_000;
@@ -38,7 +44,7 @@ export const noPolls: PollHistory = {
   leaseMs: Infinity,
 };
 
-/** Records an answered poll. */
+/** Records a successful poll. */
 export function stepAnswered(
   history: PollHistory,
   poll: { readonly sentMs: number; readonly endedMs: number; readonly leaseMs: number },
@@ -47,7 +53,7 @@ export function stepAnswered(
   return { ...history, renewedMs: sentMs, endedMs, leaseMs, failureCount: 0, isUnimplemented: false };
 }
 
-/** Records a poll that failed or timed out. Its leases count as not renewed. */
+/** Records a poll that failed or timed out. We assume that such a poll did not renew the leases. */
 export function stepFailed(
   history: PollHistory,
   poll: { readonly endedMs: number; readonly isUnimplemented: boolean },
@@ -56,14 +62,14 @@ export function stepFailed(
 }
 
 /**
- * Time of the next poll.
+ * Returns the time at which the next poll is due.
  *
- * @param now.hasNews - a job has ended since the last poll, or an outcome is waiting to be
- * reported.
- * @param now.holdsLeases - some jobs are running or not yet reported. Their leases are renewed at
- * least three times per lease duration.
- * @param now.jitter - uniform in `[0, 1)`, so that workers that failed together do not retry
- * together.
+ * @param now.hasNews - whether a job has ended since the last poll, or an outcome is still waiting
+ *   to be reported.
+ * @param now.holdsLeases - whether the worker has running or unreported jobs. If so, it polls at
+ *   least three times per lease duration to keep their leases alive.
+ * @param now.jitter - a uniform random number in `[0, 1)`, which spreads out the retries of workers
+ *   that failed at the same time.
  */
 export function nextPollMs(
   history: PollHistory,
@@ -82,7 +88,7 @@ export function nextPollMs(
   return Math.max(soonestMs, (renewedMs ?? endedMs) + Math.min(timing.intervalMs, renewalMs));
 }
 
-/** When the leases must be assumed lost. */
+/** Returns the time after which the worker must assume that its leases have expired. */
 export function leaseEndMs({ renewedMs, leaseMs }: PollHistory): number {
   return renewedMs === undefined ? Infinity : renewedMs + leaseMs;
 }

@@ -1,12 +1,13 @@
 import type { JobOutcome } from "./job.ts";
 
 /**
- * Pause after a storage failure. If this machine cannot reach the bucket, other workers may still
- * be able to. The worker returns its jobs and takes no new ones for a while; otherwise the
- * metastore would assign it the same jobs again at once. The pause doubles with each failure.
+ * The worker's backoff state after a storage failure. When this machine cannot reach the bucket,
+ * the worker returns its jobs so that other workers can try them. It then stops accepting jobs for
+ * a while, because the metastore would otherwise hand the same jobs straight back. The pause
+ * doubles with each consecutive failure.
  */
 export interface Rest {
-  /** On the monotonic clock. */
+  /** The time at which the pause ends, on the monotonic clock. */
   readonly untilMs: number;
   readonly failureCount: number;
 }
@@ -16,11 +17,12 @@ const MAX_REST_MS = 60_000;
 
 export const noRest: Rest = { untilMs: 0, failureCount: 0 };
 
-/** Updates the pause after a job has ended. */
+/** Updates the backoff state with the outcome of a job. */
 export function stepRest(rest: Rest, outcome: JobOutcome, nowMs: number): Rest {
   if (outcome.type === "compacted" || outcome.type === "removed") return noRest;
   if (outcome.type !== "returned" || outcome.why !== "storage") return rest;
-  // Jobs that ran at the same time have hit the same outage: count it once.
+  // A job that fails during the pause has hit the same outage that started the pause, so we don't
+  // count it as another failure.
   if (nowMs < rest.untilMs) return rest;
   const restMs = Math.min(MAX_REST_MS, MIN_REST_MS * 2 ** rest.failureCount);
   return { untilMs: nowMs + restMs, failureCount: rest.failureCount + 1 };

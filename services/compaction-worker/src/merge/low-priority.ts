@@ -2,10 +2,12 @@ import { getPriority, platform, setPriority } from "node:os";
 import { isMainThread } from "node:worker_threads";
 
 /**
- * Lowers the priority of the calling worker thread. Does nothing on the main thread, or on systems
- * other than Linux, where `setPriority()` would slow down the whole process.
+ * Lowers the priority of the calling worker thread. This is a no-op on the main thread. It is also
+ * a no-op on systems other than Linux, because there `setPriority()` would affect the whole
+ * process.
  *
- * @param niceness - 0 to 19. A thread that is already nicer keeps its priority.
+ * @param niceness - the nice value, from 0 to 19. A thread that already has a lower priority is
+ *   left unchanged.
  */
 export function lowerThreadPriority(niceness: number): void {
   if (isMainThread || platform() !== "linux" || getPriority() >= niceness) return;

@@ -1,4 +1,4 @@
-/** Runs in a worker thread: reads the sources of a job and merges them. */
+/** The worker thread code that reads a job's source blocks and merges them. */
 import { isRetryable } from "@hearth/errors";
 import {
   FaultySourcesError,
@@ -19,20 +19,23 @@ import { OutputSpool } from "./output-spool.ts";
 export interface MergeTask {
   readonly sources: readonly BlockMeta[];
   readonly deletions: MergeDeletions;
-  /** Level of the tier to produce; 0 for an ordinary merge or a rewrite. */
+  /**
+   * The level of the output block if the job builds a tier, or 0 for an ordinary merge or a
+   * rewrite.
+   */
   readonly outputLevel: number;
   readonly bucket: BucketHandle;
-  /** Folder for outputs that are too large for memory. Created when needed. */
+  /** The folder for output blocks that do not fit in memory. It is created on first use. */
   readonly folder: string;
   /** Memory limit for the outputs of the job. */
   readonly memoryBytes: number;
-  /** Read limit of this thread; 0 for none. */
+  /** The maximum rate at which this thread may read from the bucket, or 0 for no limit. */
   readonly maxBytesPerSecond: number;
   readonly niceness: number;
 }
 
 const deps = { clock: systemClock, random: systemRandom };
-/** Never aborts: the pool ends the thread when a task is abandoned. */
+/** This signal is never aborted. The pool cancels a task by terminating its thread instead. */
 const { signal } = new AbortController();
 
 /** Merges the sources of a job. Returns the outputs, or the reason why the merge is impossible. */
@@ -70,8 +73,8 @@ function openSources({ sources, bucket, maxBytesPerSecond }: MergeTask): MergeSo
 }
 
 /**
- * Turns errors caused by the sources, the bucket or temporary files into a result, and rethrows all
- * others.
+ * Converts an error into a `Merged` result if it was caused by a source block, the bucket or a
+ * temporary file. Any other error is rethrown.
  */
 function resultOf(error: unknown): Merged {
   if (error instanceof FaultySourcesError) return { type: "faults", faults: error.faults };

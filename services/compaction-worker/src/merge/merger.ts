@@ -6,14 +6,14 @@ import type { CompactionJob, DroppedRows } from "../jobs/job.ts";
 export type Merged =
   | ({
       readonly type: "merged";
-      /** At most one per tenant. */
+      /** The output blocks, at most one per tenant. */
       readonly outputs: readonly MergedOutput[];
     } & DroppedRows)
   /** Some sources are missing or damaged. */
   | { readonly type: "faults"; readonly faults: readonly SourceFault[] }
   /**
-   * The bucket, or the disk for temporary files, cannot be used: a later attempt or another worker
-   * may succeed.
+   * The bucket or the disk for temporary files is unavailable. The job may succeed later or on
+   * another worker.
    */
   | { readonly type: "unavailable"; readonly reason: string };
 
@@ -29,12 +29,13 @@ export type Content =
 
 export interface Merger {
   /**
-   * Merges the sources of a job.
+   * Merges the source blocks of a job and passes the result to `use`.
    *
-   * @param use - receives the result. The temporary files of the outputs are removed when its
-   * promise settles.
-   * @returns the result of `use`.
-   * @throws errors of `use`, the signal's reason, and errors that `Merged` cannot describe.
+   * @param use - a callback that consumes the result. Any temporary output files are removed as
+   *   soon as the callback has finished.
+   * @returns the value returned by `use`.
+   * @throws any error thrown by `use`, the signal's reason if it is aborted, or any merge error
+   *   that cannot be expressed as a `Merged` result.
    */
   merge<T>(job: CompactionJob, use: (merged: Merged) => Promise<T>, signal: AbortSignal): Promise<T>;
 }

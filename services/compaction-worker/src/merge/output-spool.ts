@@ -8,8 +8,9 @@ import type { Content } from "./merger.ts";
 import { tempFileError } from "./temp-file-error.ts";
 
 /**
- * Collects outputs for their upload, in memory up to a limit and then in files. It writes files
- * synchronously, so use it only in a worker thread.
+ * Buffers output blocks until they are uploaded. Blocks are kept in memory up to a limit, and spill
+ * to files beyond that. The files are written synchronously, so use this class only in a worker
+ * thread.
  */
 export class OutputSpool implements Disposable {
   readonly #folder: string;
@@ -18,15 +19,18 @@ export class OutputSpool implements Disposable {
   #usedBytes = 0;
 
   /**
-   * @param folder - created with the first file. The caller removes it.
-   * @param memoryBytes - limit for all outputs together.
+   * Creates an empty spool.
+   *
+   * @param folder - the folder for spilled outputs. It is created on first use, and the caller is
+   *   responsible for removing it.
+   * @param memoryBytes - the memory limit shared by all outputs.
    */
   constructor(folder: string, memoryBytes: number) {
     this.#folder = folder;
     this.#memoryBytes = memoryBytes;
   }
 
-  /** Opens another output. */
+  /** Opens a new output in this spool. */
   open(): SpooledOutput {
     const name = `${this.#outputs.length}.block`;
     const output = new SpooledOutput({
@@ -53,12 +57,18 @@ export class OutputSpool implements Disposable {
 }
 
 interface SpoolSpace {
-  /** Reserves memory; returns false if not enough is left. A negative number releases it. */
+  /**
+   * Reserves memory from the spool's budget, or returns false if not enough is left. Pass a
+   * negative number to release memory.
+   */
   readonly tryReserve: (bytes: number) => boolean;
   readonly openFile: () => { readonly path: string; readonly handle: number };
 }
 
-/** One output. As soon as a part does not fit into memory, the whole output moves to a file. */
+/**
+ * The buffer for one output block. As soon as a write does not fit in memory, the whole output is
+ * moved to a file.
+ */
 export class SpooledOutput implements PartSink, Disposable {
   readonly #space: SpoolSpace;
   #memory: MemoryPartSink | undefined = new MemoryPartSink();
@@ -70,7 +80,11 @@ export class SpooledOutput implements PartSink, Disposable {
     this.#space = space;
   }
 
-  /** @throws {UnavailableError} if the file cannot be written. */
+  /**
+   * Appends bytes to the output, spilling to a file if they do not fit in memory.
+   *
+   * @throws {UnavailableError} if the file cannot be written.
+   */
   write(bytes: Uint8Array): void {
     if (this.#memory !== undefined && this.#space.tryReserve(bytes.length)) {
       this.#usedBytes += bytes.length;
@@ -98,7 +112,7 @@ export class SpooledOutput implements PartSink, Disposable {
     this.#handle = undefined;
   }
 
-  /** Moves the output from memory to a file. @returns the file handle. */
+  /** Moves the output from memory to a file, and returns the file descriptor. */
   #spill(): number {
     const { path, handle } = this.#space.openFile();
     this.#path = path;

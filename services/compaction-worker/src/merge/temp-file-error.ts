@@ -1,8 +1,9 @@
 import { UnavailableError } from "@hearth/errors";
 
 /**
- * Converts an error from reading or writing a temporary file. This machine's disk is full or
- * broken, but the blocks are not at fault: another worker, or a later attempt, may succeed.
+ * Wraps an I/O error on a temporary file in an `UnavailableError`. Such an error means that the
+ * local disk is full or broken, not that the blocks are bad, so the job may succeed later or on
+ * another worker.
  */
 export function tempFileError(error: unknown): UnavailableError {
   const { code } = error as NodeJS.ErrnoException;

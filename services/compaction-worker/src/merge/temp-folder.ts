@@ -1,6 +1,6 @@
 /**
- * Temporary files of one process, inside a folder that other processes may share. Files left behind
- * by a crashed process are removed by the next one that starts on the same machine.
+ * Manages this process's temporary files, inside a parent folder that may be shared with other
+ * processes. If a process crashes, the next process to start on the same machine removes its files.
  */
 import { readdir, rm, stat } from "node:fs/promises";
 import { hostname } from "node:os";
@@ -10,7 +10,9 @@ import type { Random } from "@hearth/runtime";
 
 const PREFIX = "hearth-compaction";
 
-/** Closing it removes all files of this process. */
+/**
+ * This process's folder for temporary files. Disposing of it removes the folder and its contents.
+ */
 export class TempFolder implements AsyncDisposable {
   readonly #parent: string;
   readonly #path: string;
@@ -29,8 +31,9 @@ export class TempFolder implements AsyncDisposable {
   }
 
   /**
-   * Removes the folders of processes that no longer run. @returns the number of removed folders; 0
-   * if the parent folder does not exist.
+   * Removes the folders left behind by processes that are no longer running.
+   *
+   * @returns the number of folders removed, which is 0 if the parent folder does not exist.
    */
   async removeAbandoned(): Promise<number> {
     const names = await readdir(this.#parent).catch((): string[] => []);
@@ -49,8 +52,9 @@ export class TempFolder implements AsyncDisposable {
 }
 
 /**
- * Whether the process that created the folder is gone. A folder with this process's own pid may be
- * from a previous run: a restarted container often assigns the same pid again.
+ * Returns whether the process that created the folder has exited. A restarted container often
+ * reuses the same pid, so a folder with our own pid also counts as abandoned if it was last
+ * modified before this process started.
  */
 async function isAbandoned(name: string, path: string): Promise<boolean> {
   const [prefix, host, pid] = name.split("@");

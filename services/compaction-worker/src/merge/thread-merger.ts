@@ -16,18 +16,26 @@ export interface ThreadMergerSettings {
   readonly niceness: number;
 }
 
-/** Memory limit for the outputs of one job. Outputs that exceed it go to files. */
+/**
+ * The memory limit for the output blocks of one job. Outputs that do not fit are spilled to
+ * temporary files.
+ */
 const OUTPUT_MEMORY_BYTES = 32 << 20;
 const IDLE_MS = 60_000;
 
-/** Merges in worker threads. Canceling a job ends its thread. */
+/** Runs merges in worker threads. Canceling a job terminates its thread. */
 export class ThreadMerger implements Merger, AsyncDisposable {
   readonly #settings: ThreadMergerSettings;
   readonly #files: TempFolder;
   readonly #threads: Threads;
   readonly #pool: WorkerPool<typeof tasks>;
 
-  /** @param files - the caller closes it, after this merger. */
+  /**
+   * Creates the merger and its thread pool.
+   *
+   * @param files - the folder for temporary files. The caller must close it after closing the
+   *   merger.
+   */
   constructor(settings: ThreadMergerSettings, files: TempFolder) {
     const { maxThreads } = settings;
     this.#settings = settings;

@@ -33,12 +33,16 @@ export function encodePoll(worker: string, poll: Poll): PollJobsRequest {
   });
 }
 
-/** Encoded size of a report. */
+/** Returns the size of a job report in its protobuf encoding. */
 export function reportSizeBytes(report: JobReport): number {
   return toBinary(JobReportSchema, encodeReport(report)).length;
 }
 
-/** @throws {DataLossError} if a number is out of range. */
+/**
+ * Converts the metastore's poll response into a {@link PollAnswer}.
+ *
+ * @throws {DataLossError} if a number in the response is out of range.
+ */
 export function decodeAnswer(response: PollJobsResponse): PollAnswer {
   const unreadable: Unreadable[] = [];
   const jobs = [
@@ -50,7 +54,7 @@ export function decodeAnswer(response: PollJobsResponse): PollAnswer {
     unreadable,
     revoked: response.revoked.map(decodeClaim),
     refusals: response.refusals.map(({ claim, reason }) => ({ claim: decodeClaim(claim), reason })),
-    // Without a lease duration, leases do not expire.
+    // If the response has no lease duration, treat the leases as never expiring.
     leaseMs: toNumber(response.leaseMs) || Infinity,
   };
 }
@@ -127,7 +131,10 @@ function encodeOutcome(outcome: JobOutcome): MessageInitShape<typeof JobReportSc
   }
 }
 
-/** The index needs only `deletionsApplied` of a block's origin; the object keeps the rest. */
+/**
+ * Trims a block's metadata for the metastore's index, which needs only the `deletionsApplied` field
+ * of `origin`. The full origin remains available in the stored block.
+ */
 function indexEntryOf({ origin, ...meta }: BlockMeta): BlockMeta {
   const deletionsApplied = origin?.deletionsApplied;
   if (deletionsApplied === undefined) return meta;

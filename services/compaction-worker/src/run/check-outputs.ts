@@ -44,7 +44,7 @@ export function problemOfOutputs(
   return `rows do not add up: sources=${rowsIn} outputs=${rowsOut} repeated=${repeatedRows} deleted=${deleted} summed=${summedRows}`;
 }
 
-/** Distinct tenants, sorted. */
+/** Returns the distinct tenants that have data in the blocks, in sorted order. */
 function tenantsOf(blocks: readonly BlockMeta[]): string[] {
   return [...new Set(blocks.flatMap(({ datasets }) => datasets.map(({ tenant }) => tenant)))].sort();
 }

@@ -38,8 +38,8 @@ export class JobRunner {
   }
 
   /**
-   * Runs a job and returns its outcome; never rejects. When `signal` aborts, the job ends soon with
-   * the outcome `returned`.
+   * Runs a job and returns its outcome. The promise never rejects. If `signal` is aborted, the job
+   * stops shortly afterwards with the outcome `returned`.
    */
   async run(job: Job, signal: AbortSignal): Promise<JobOutcome> {
     try {
@@ -146,7 +146,10 @@ function statusOf(outcome: JobOutcome): Status {
   return isMissing ? "block_not_found" : "failure";
 }
 
-/** Reason that is safe to send to another process. The log has the details. */
+/**
+ * Describes an error in a form that is safe to send to another process. The details of unexpected
+ * errors appear only in the local log.
+ */
 function reasonOf(error: unknown): string {
   if (error instanceof DomainError || error instanceof InvariantError) return error.message;
   return `internal error: name=${error instanceof Error ? error.name : typeof error}`;

@@ -15,8 +15,8 @@ export interface OutputStoreDeps {
 }
 
 /**
- * Maximum number of concurrent uploads over all jobs. This limits memory usage, because an output
- * in a file is read completely before its upload.
+ * The maximum number of concurrent uploads across all jobs. This bounds memory usage, because an
+ * output that was spilled to a file must be read back into memory in full to be uploaded.
  */
 const MAX_CONCURRENT_PUTS = 4;
 
@@ -29,11 +29,12 @@ export class OutputStore {
   }
 
   /**
-   * Stores all outputs, or fails. After a failure, outputs that were already stored are left in
-   * place: their ids are derived from their content, so another run of the job may already have
-   * registered the same objects.
+   * Uploads all output blocks, and fails if any upload fails. Blocks that were uploaded before the
+   * failure must not be cleaned up: block ids are derived from the content, so another run of the
+   * job may already have registered the very same objects.
    *
-   * @throws the bucket's error after all retries, or the signal's reason.
+   * @throws the bucket's error once the retries are exhausted, or the signal's reason if it is
+   *   aborted.
    */
   async store(outputs: readonly MergedOutput[], signal: AbortSignal): Promise<void> {
     const stop = new AbortController();
@@ -57,7 +58,11 @@ export class OutputStore {
   }
 }
 
-/** @throws {UnavailableError} if the file cannot be read. */
+/**
+ * Returns the bytes of an output block, reading them from its temporary file if necessary.
+ *
+ * @throws {UnavailableError} if the file cannot be read.
+ */
 async function bytesOf(content: Content, signal: AbortSignal): Promise<Uint8Array> {
   if (content.type === "memory") return content.bytes;
   try {

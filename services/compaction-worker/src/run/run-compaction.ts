@@ -10,9 +10,10 @@ export interface CompactionDeps {
 }
 
 /**
- * Merges the sources of a job and stores the outputs.
+ * Merges the source blocks of a job and stores the outputs. Faulty sources and storage outages are
+ * reported in the returned outcome.
  *
- * @throws the signal's reason, and errors that concern neither the sources nor the storage.
+ * @throws any other error, including the signal's reason if it is aborted.
  */
 export function runCompaction(
   job: CompactionJob,

@@ -15,10 +15,10 @@ export interface ObjectRemovalDeps {
 const MAX_CONCURRENT_REMOVALS = 16;
 
 /**
- * Removes the objects of a job. An object that does not exist counts as removed. If some objects
- * cannot be removed, the others still are.
+ * Removes the objects listed in a job. An object that does not exist counts as removed. A failure
+ * to remove one object does not stop the remaining removals.
  *
- * @throws the signal's reason when it aborts.
+ * @throws the signal's reason if it is aborted.
  */
 export async function runObjectRemoval(
   job: ObjectRemovalJob,

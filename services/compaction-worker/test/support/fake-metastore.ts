@@ -14,7 +14,7 @@ import type { JobSource } from "../../src/compaction-worker.ts";
 
 /** Fault injected into one poll. */
 export interface PollFault {
-  /** The poll does not reach the metastore. */
+  /** If set, the poll fails with this error before it reaches the metastore. */
   readonly error?: Error;
   /** The metastore processes the poll, but the answer is lost. */
   readonly replyIsLost?: boolean;
@@ -26,7 +26,7 @@ interface FakeJob {
   readonly type: "compaction" | "object removal";
   readonly blocks: readonly BlockMeta[];
   token: number;
-  /** Undefined while no worker holds the job. */
+  /** The name of the worker that holds the job, or undefined if the job is unassigned. */
   holder: string | undefined;
   leaseEndMs: number;
   failureCount: number;
@@ -37,8 +37,8 @@ const BLOCKS_IN_A_JOB = 4;
 const HIGHEST_LEVEL = 3;
 
 /**
- * A simple model of the metastore's side of compaction. It assigns jobs of up to four blocks of the
- * same tenant and level, up to level 3.
+ * A simple model of the metastore's role in compaction. Each job that it assigns merges up to four
+ * blocks with the same tenant and level. Blocks are compacted until they reach level 3.
  */
 export class FakeMetastore implements JobSource {
   readonly index = new Map<string, BlockMeta>();
@@ -86,7 +86,10 @@ export class FakeMetastore implements JobSource {
     for (const job of this.jobs.values()) job.holder = undefined;
   }
 
-  /** Assigns all free jobs to another worker, for the length of a lease. */
+  /**
+   * Assigns all unassigned jobs to a fictitious other worker, which holds them until their leases
+   * expire.
+   */
   giveAway(): void {
     for (const job of this.jobs.values()) if (job.holder === undefined) this.#assign(job, "another worker");
   }

@@ -2,7 +2,7 @@ import type { BlockMeta, SourceFault } from "@hearth/block";
 
 import type { CompactionJob, JobClaim, ObjectRemovalJob } from "../../src/jobs/job.ts";
 
-/** Metadata of a block, by default without datasets. */
+/** Builds block metadata for a test. By default, the block has no datasets. */
 export function blockMeta(sketch: Partial<BlockMeta> & { readonly id: string }): BlockMeta {
   return {
     formatVersion: 1,

@@ -4,7 +4,10 @@ import { workerTask } from "@hearth/worker-pool";
 
 import { lowerThreadPriority } from "../../src/merge/low-priority.ts";
 
-/** Applies both values in turn. @returns the niceness of this thread after each of them. */
+/**
+ * Lowers the thread's priority with each of the two nice values in turn, and returns the thread's
+ * actual niceness after each call.
+ */
 export const niceness = workerTask(([first, second]: readonly [number, number]) => {
   lowerThreadPriority(first);
   const before = getPriority();

@@ -9,7 +9,7 @@ import type { CompactionJob } from "../../src/jobs/job.ts";
 import type { Merged, MergedOutput, Merger } from "../../src/merge/merger.ts";
 import { blockMeta } from "./jobs.ts";
 
-/** `tenant/name`. The same row may be in several blocks. */
+/** A row of a text block, in the form `tenant/name`. The same row may appear in several blocks. */
 export type Row = string;
 
 export interface TextBlock {
@@ -17,7 +17,11 @@ export interface TextBlock {
   readonly bytes: Uint8Array;
 }
 
-/** @param place.tenant - empty for a segment. */
+/**
+ * Builds a text block that contains the given rows.
+ *
+ * @param place.tenant - the block's tenant, or an empty string if the block is a segment.
+ */
 export function textBlock(
   place: { readonly id: string; readonly tenant: string; readonly shard: number; readonly level: number },
   rows: readonly Row[],
@@ -40,7 +44,11 @@ export function textBlock(
   return { meta: blockMeta({ ...place, sizeBytes: bytes.length, datasets }), bytes };
 }
 
-/** @throws {SyntaxError} if the bytes are not a text block. */
+/**
+ * Decodes the rows of a text block.
+ *
+ * @throws {SyntaxError} if the bytes are not a text block.
+ */
 export function rowsOf(bytes: Uint8Array): Row[] {
   return JSON.parse(Buffer.from(bytes).toString()) as Row[];
 }
@@ -48,7 +56,7 @@ export function rowsOf(bytes: Uint8Array): Row[] {
 /** Merges text blocks from a bucket. */
 export class TextMerger implements Merger {
   readonly #store: ObjectStore;
-  /** Awaited before each merge ends. */
+  /** A hook that each merge awaits before it finishes, which lets a test keep the merge running. */
   readonly #pause: (job: CompactionJob, signal: AbortSignal) => Promise<void>;
 
   constructor(store: ObjectStore, pause: (job: CompactionJob, signal: AbortSignal) => Promise<void>) {
@@ -97,8 +105,8 @@ function merged(job: CompactionJob, rows: readonly Row[]): Merged {
 }
 
 /**
- * Derives the id from the time of the newest source and from the merged content, like the real
- * merge.
+ * Builds the output block for one tenant. As in a real merge, the block id is derived from the
+ * timestamp of the newest source block and from the merged content.
  */
 function output(job: CompactionJob, tenant: string, rows: readonly Row[]): MergedOutput {
   const newest =

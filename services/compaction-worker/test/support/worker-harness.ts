@@ -16,11 +16,14 @@ export interface HarnessOptions {
   readonly options?: Partial<CompactionWorkerOptions>;
   readonly storeFault?: (operation: ObjectOperation) => Fault;
   readonly pollFault?: (request: PollJobsRequest) => PollFault;
-  /** Awaited before each merge ends. */
+  /** A hook that each merge awaits before it finishes, which lets a test keep the merge running. */
   readonly pause?: (job: CompactionJob, signal: AbortSignal) => Promise<void>;
 }
 
-/** Creates a bucket, a metastore and a manual clock, and starts workers on request. */
+/**
+ * Creates an in-memory bucket, a fake metastore and a manual clock, along with functions for
+ * starting workers that use them.
+ */
 export function makeHarness({ options, storeFault, pollFault, pause }: HarnessOptions = {}) {
   const clock = new ManualClock();
   const bucket = new MemoryObjectStore({ clock });
@@ -63,7 +66,10 @@ export function makeHarness({ options, storeFault, pollFault, pause }: HarnessOp
     worker.start();
     return worker;
   };
-  /** Starts a worker, and advances the clock for it while it closes. */
+  /**
+   * Starts a worker and returns a handle for closing it. The handle also advances the manual clock,
+   * so that the shutdown can complete.
+   */
   const runWorker = (): AsyncDisposable => {
     const worker = startWorker();
     const close = async (): Promise<void> => {

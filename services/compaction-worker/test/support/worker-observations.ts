@@ -9,8 +9,8 @@ const { signal } = new AbortController();
 type Harness = ReturnType<typeof makeHarness>;
 
 /**
- * Stores and registers segments. Each contains one row that no other has, and two that are in every
- * segment.
+ * Stores and registers `count` segments. Each segment has one unique row, plus two rows that are
+ * duplicated in every segment.
  */
 export async function storeSegments(harness: Harness, count: number, rowBytes = 1): Promise<TextBlock[]> {
   const ulids = new UlidFactory({ clock: harness.clock, random: seededRandom(7) });
@@ -35,18 +35,21 @@ export async function keysIn({ bucket }: Harness): Promise<string[]> {
   return keys;
 }
 
-/** Outcomes of the accepted reports, as named in the protocol. */
+/**
+ * Returns the outcome of each report that the metastore accepted, using the protobuf field names.
+ */
 export function outcomes({ taken }: FakeMetastore): (string | undefined)[] {
   return taken.map(({ outcome }) => outcome.case);
 }
 
-/** Number of reports in each poll. */
+/** Returns the number of job reports in each poll sent so far. */
 export function reportsOf({ requests }: FakeMetastore): number[] {
   return requests.map(({ reports }) => reports.length);
 }
 
 /**
- * Holds merges until `open()` is called, and counts those that started and those that were stopped.
+ * Creates a gate that blocks merges until `open()` is called. It also counts how many merges were
+ * started and how many were stopped.
  */
 export function gate() {
   const opened = Promise.withResolvers<void>();

@@ -18,21 +18,28 @@ export interface AggregatorDeps {
   readonly metrics: DistributorMetrics;
 }
 
-/** Batches that are held until their period is over, and are summed into one batch then. */
+/**
+ * A set of batches that are held until the aggregation period ends, and are then summed into a
+ * single batch.
+ */
 interface HeldBatches {
   readonly batches: KeyedBatch[];
   readonly outcome: PromiseWithResolvers<StoreOutcome>;
   sizeBytes: number;
 }
 
-/** Limit of bytes held for all tenants. Above it, profiles are sent without aggregation. */
+/**
+ * The maximum total size of held batches, across all tenants. Once it is reached, further profiles
+ * are sent without aggregation.
+ */
 const MAX_HELD_BYTES = 64 * 2 ** 20;
 
 /**
- * Sums the batches of frequent series before they are sent. If the previous batch of a series
- * arrived recently, the next ones are held for the tenant's aggregation period and sent as one
- * batch. Other batches are sent at once. Clients are answered when their profiles are stored,
- * unless the tenant has `async_ingest`.
+ * Sums the batches of frequently pushed series before sending them to segment writers. When a batch
+ * arrives soon after the previous batch of its series, we collect that series' batches for the
+ * tenant's aggregation period and then send their sum. All other batches are sent immediately.
+ * Either way, the client gets its response only once its profiles are stored, unless the tenant has
+ * `async_ingest` enabled.
  */
 export class Aggregator implements AsyncDisposable {
   readonly #deps: AggregatorDeps;
@@ -48,10 +55,12 @@ export class Aggregator implements AsyncDisposable {
   }
 
   /**
-   * Sends or holds the batches of one push. Never rejects.
+   * Sends each batch of a push immediately, or holds it for aggregation. The returned promise never
+   * rejects.
    *
-   * @param signal - limits sending, not the time for which batches are held.
-   * @returns the outcome of each batch, in order. Outcomes of held batches are promises.
+   * @param signal - aborts the immediate sends. It has no effect on held batches.
+   * @returns the outcome of each batch, in order. For a held batch, the entry is a promise of its
+   *   outcome.
    */
   async send(
     tenant: string,
@@ -94,7 +103,10 @@ export class Aggregator implements AsyncDisposable {
     await this.#tasks.stop();
   }
 
-  /** @returns the outcome, or undefined if too many bytes are held already. */
+  /**
+   * Holds a batch for aggregation and returns a promise of its outcome. If holding the batch would
+   * exceed `MAX_HELD_BYTES`, it is not held and the result is undefined.
+   */
   #hold(tenant: string, batch: KeyedBatch, limits: TenantLimits): Promise<StoreOutcome> | undefined {
     const sizeBytes = batch.columns.length;
     if (this.#heldBytes + sizeBytes > MAX_HELD_BYTES) return undefined;
@@ -128,7 +140,10 @@ export class Aggregator implements AsyncDisposable {
     }
   }
 
-  /** Sends the sum of held batches. The time limit starts now, not when the batches arrived. */
+  /**
+   * Sums the held batches and sends the result. The timeout starts now, so it does not include the
+   * time that the batches spent waiting.
+   */
   async #sendSum(
     tenant: string,
     batches: readonly KeyedBatch[],

@@ -4,11 +4,11 @@ import type { TenantLimits } from "@hearth/tenant-limits";
 import type { Batch } from "../batch.ts";
 import type { EncodedProfile } from "../worker/prepare-profiles.ts";
 
-/** A batch of one pushed profile that can be aggregated. */
+/** A batch from one pushed profile, with the keys needed to aggregate it. */
 export interface KeyedBatch extends Batch {
   /**
-   * Batches with equal keys may be summed: same tenant, service, profile name, labels and time
-   * window.
+   * The aggregation key, made up of the tenant, service, profile name, labels and time window.
+   * Batches with the same key can be summed.
    */
   readonly key: string;
   /** Identifies the pushed profile and service. A retry has the same ID. */
@@ -21,10 +21,10 @@ export function isAggregated({ aggregationWindowMs, aggregationPeriodMs }: Tenan
 }
 
 /**
- * Adds keys to the batches of a profile.
+ * Attaches an aggregation key and an ID to each batch of a profile.
  *
- * @param labels - labels as the client sent them. The session is ignored, so that instances of a
- * service are summed.
+ * @param labels - the labels as the client sent them. The session ID label is left out of the key,
+ *   so that profiles from different instances of a service can be summed.
  */
 export function keyedBatches(
   tenant: string,

@@ -1,7 +1,10 @@
 import type { StoreOutcome } from "../batch.ts";
 import { ExpiringMap } from "../expiring-map.ts";
 
-/** Minimum time for which a profile is remembered. Clients retry sooner than that. */
+/**
+ * The minimum time for which a profile is remembered. Client retries are expected to arrive within
+ * this window.
+ */
 const REMEMBERED_MS = 5 * 60_000;
 const MAX_PROFILES = 50_000;
 
@@ -9,7 +12,7 @@ const MAX_PROFILES = 50_000;
 export interface Attempt {
   /** `aggregated` if the profile was summed with others, otherwise `direct`. */
   readonly type: "direct" | "aggregated";
-  /** Never rejects. */
+  /** The eventual outcome of the attempt. The promise never rejects. */
   readonly outcome: Promise<StoreOutcome>;
 }
 
@@ -18,19 +21,21 @@ interface Entry extends Attempt {
 }
 
 /**
- * Recent attempts to store profiles, by profile ID. An aggregated profile has a new ID, so storage
- * does not recognize its parts if they are pushed again. Instead, a retry gets the outcome of the
- * first attempt.
+ * Remembers recent attempts to store profiles, by profile ID, so that retries are not counted
+ * twice. Storage normally detects duplicates by their ID, but an aggregated profile is stored under
+ * a new ID. We therefore detect the retry here and give it the outcome of the first attempt.
  *
- * If a direct attempt failed, the profile may still have been stored. Its retry must not be
- * aggregated either, so that storage recognizes the ID. A failed aggregated attempt is forgotten.
+ * If a direct (unaggregated) attempt failed, the profile may have been stored anyway. Its retry
+ * must also be sent directly, so that storage can recognize the ID. If an aggregated attempt
+ * failed, we forget the attempt and treat the retry as a new profile.
  */
 export class RecentProfiles {
   readonly #entries = new ExpiringMap<string, Entry>(MAX_PROFILES);
 
   /**
-   * @returns the outcome of the previous attempt, `retry` if that was direct and failed, or
-   * undefined if the profile is new.
+   * Looks up the previous attempt to store a profile and returns its outcome. Returns `retry`
+   * instead if the profile was sent directly and the attempt failed, or undefined if the profile is
+   * new.
    */
   find(id: string, nowMs: number): Promise<StoreOutcome> | "retry" | undefined {
     this.#entries.expire(nowMs, REMEMBERED_MS);

@@ -1,17 +1,23 @@
 import { ExpiringMap } from "../expiring-map.ts";
 
-/** Limit of remembered keys. Forgetting one only means that its next profile is not aggregated. */
+/**
+ * The maximum number of series keys to remember. Evicting a key is harmless: the next profile of
+ * that series is simply sent without aggregation.
+ */
 const MAX_KEYS = 100_000;
 
 /**
- * Distinguishes series that arrive often from rare ones. Only frequent series are aggregated, so
- * that rare ones need not wait for the aggregation period.
+ * Tracks how often each series is pushed. Only frequent series are aggregated, so that infrequent
+ * series are not needlessly delayed by the aggregation period.
  */
 export class SeriesFrequency {
   readonly #lastArrivalMs = new ExpiringMap<string, number>(MAX_KEYS);
   #longestPeriodMs = 0;
 
-  /** Records an arrival. @returns true if the previous one was at most `periodMs` ago. */
+  /**
+   * Records that a profile has arrived for `key`, and returns whether the previous profile for that
+   * key arrived within the last `periodMs`.
+   */
   isFrequent(key: string, nowMs: number, periodMs: number): boolean {
     this.#longestPeriodMs = Math.max(this.#longestPeriodMs, periodMs);
     this.#lastArrivalMs.expire(nowMs, this.#longestPeriodMs);

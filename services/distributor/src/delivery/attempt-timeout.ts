@@ -1,17 +1,18 @@
 /**
- * Minimum timeout. Storing takes about a second on a busy system, so a shorter one would cause
- * needless retries.
+ * The shortest time we wait for a segment writer before trying another. A write takes about a
+ * second on a busy system, so a shorter timeout would cause needless retries.
  */
 const MIN_ATTEMPT_MS = 1000;
 
 /**
- * Calculates how long to wait for a segment writer before trying the next one: half of the
- * remaining time. Even if several writers hang, there is time left for others, and a writer that is
- * merely slow is rarely abandoned. The last writer gets all the remaining time, as does any writer
- * if half of it would be too short.
+ * Returns how long to wait for a segment writer before moving on to the next writer. This is
+ * normally half of the remaining time, which is usually enough for a slow writer and still leaves
+ * time to fail over if several writers hang. A writer gets all of the remaining time if it is the
+ * last candidate, or if half would be less than `MIN_ATTEMPT_MS`.
  *
- * @param remainingMs - time until the limit of the whole request.
- * @param writersLeft - number of writers not tried yet, including this one; at least 1.
+ * @param remainingMs - the time left until the request's deadline.
+ * @param writersLeft - the number of writers not yet tried, including the current writer (so at
+ *   least 1).
  */
 export function attemptTimeoutMs({
   remainingMs,

@@ -9,9 +9,10 @@ import {
 } from "@hearth/errors";
 
 /**
- * Creates the error of one batch that a segment writer did not store.
+ * Converts a batch failure reported by a segment writer into an error for the client.
  *
- * @param code - a Connect code as received, possibly unknown.
+ * @param code - the Connect error code that the writer sent, which may be a code we do not
+ *   recognize.
  */
 export function batchError(code: number, message: string): DomainError {
   switch (code) {
@@ -24,7 +25,8 @@ export function batchError(code: number, message: string): DomainError {
     case Code.DeadlineExceeded:
       return new DeadlineExceededError(message);
     default:
-      // Any other failure is the writer's: the client may retry, and must not see internal details.
+      // Any other code indicates a problem in the segment writer. Tell the client to retry, without
+      // exposing the internal details.
       return new UnavailableError("a segment writer could not store the profiles; retry", {
         cause: new Error(message),
         retryAfterMs: RETRY_AFTER_MS,

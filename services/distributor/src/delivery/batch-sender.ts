@@ -11,18 +11,21 @@ export interface BatchSenderDeps {
   readonly clock: Clock;
   readonly metrics: DistributorMetrics;
   readonly logger: Logger;
-  /** Time limit of a push whose client waits for the outcome. */
+  /**
+   * The time limit for a synchronous push, where the client waits until its profiles are stored.
+   */
   readonly timeLimitMs: number;
 }
 
 /**
- * Limit of acknowledged bytes that are still being sent. Above it, clients wait for their outcome.
+ * The maximum total size of batches that have been acknowledged but are still being sent in the
+ * background. Once it is reached, further pushes are handled synchronously.
  */
 const MAX_BACKGROUND_BYTES = 64 * 2 ** 20;
 
 /**
- * Sends batches to segment writers, in one request per shard. Clients of tenants with
- * `async_ingest` are answered without waiting for the writers.
+ * Sends batches to segment writers, using one request per shard. If the tenant has `async_ingest`
+ * enabled, the batches are sent in the background and the client gets its response immediately.
  */
 export class BatchSender implements AsyncDisposable {
   readonly #deps: BatchSenderDeps;
@@ -35,9 +38,10 @@ export class BatchSender implements AsyncDisposable {
   }
 
   /**
-   * Never rejects.
+   * Sends the batches to their segment writers. The returned promise never rejects.
    *
-   * @returns the outcome of each batch, in order. Batches sent in the background count as stored.
+   * @returns the outcome of each batch, in order. Batches sent in the background are reported as
+   *   stored.
    */
   async send(
     tenant: string,
@@ -56,7 +60,10 @@ export class BatchSender implements AsyncDisposable {
     await this.#background.stop();
   }
 
-  /** @returns false, without sending anything, if too many background bytes are in flight. */
+  /**
+   * Starts sending the batches in the background. Returns false and sends nothing if that would
+   * exceed `MAX_BACKGROUND_BYTES`.
+   */
   #sendInBackground(tenant: string, batches: readonly Batch[], limits: TenantLimits): boolean {
     const sizeBytes = sizeOf(batches);
     if (this.#backgroundBytes + sizeBytes > MAX_BACKGROUND_BYTES) return false;
@@ -131,7 +138,7 @@ export class BatchSender implements AsyncDisposable {
 
 interface ShardGroup {
   readonly target: ShardWriters;
-  /** Indexes of its batches. */
+  /** The indexes of the batches that belong to this shard. */
   readonly indexes: number[];
 }
 

@@ -13,7 +13,10 @@ import type { LimitsSource, TenantLimits } from "@hearth/tenant-limits";
 import type { Batch } from "../batch.ts";
 import type { KnownWriter, Router, ShardWriters } from "./writer-client.ts";
 
-/** Enough to include an available writer even if most of a large cluster is down. */
+/**
+ * The maximum number of segment writers to consider for a batch. It is high enough that we should
+ * find an available writer even when most of a large cluster is down.
+ */
 const MAX_CANDIDATES = 24;
 
 /** Spreads batches over the known segment writers by tenant, service and labels. */
@@ -25,13 +28,18 @@ export class PlacementRouter implements Router {
   #slots: SlotTable = slotTable([]);
   #byId: ReadonlyMap<string, KnownWriter> = new Map();
 
-  /** @param knownWriters - returns the current writers, as the same array until they change. */
+  /**
+   * Creates a router that initially has no placement rules.
+   *
+   * @param knownWriters - returns the current segment writers. It should return the same array
+   *   instance until the set of writers changes.
+   */
   constructor(knownWriters: () => readonly KnownWriter[], deps: { limits: LimitsSource }) {
     this.#knownWriters = knownWriters;
     this.#limits = deps.limits;
   }
 
-  /** Replaces the rules for busy datasets. */
+  /** Replaces the placement rules, which spread busy datasets over several shards. */
   setRules(rules: readonly PlacementRule[]): void {
     this.#rules = new Map(rules.map((rule) => [`${rule.tenant}/${rule.service}`, rule]));
   }
@@ -58,7 +66,8 @@ export class PlacementRouter implements Router {
   }
 
   /**
-   * Ignores an empty list once writers are known, so that a failed lookup does not stop ingestion.
+   * Rebuilds the slot table if the list of writers has changed. If the new list is empty, we keep
+   * the old writers, so that a failed service discovery lookup does not stop ingestion.
    */
   #updateSlots(writers: readonly KnownWriter[]): void {
     if (writers === this.#writers || (writers.length === 0 && this.#writers.length > 0)) return;
@@ -68,7 +77,7 @@ export class PlacementRouter implements Router {
   }
 }
 
-/** The limits of a tenant that its placement rules must respect. */
+/** Extracts the tenant limits that constrain adaptive placement. */
 export function adaptationLimitsOf(limits: TenantLimits): AdaptationLimits {
   return {
     unitBytes: limits.placementUnitSizeBytes,
@@ -97,8 +106,9 @@ function tenantShardsOf(limits: TenantLimits): number {
 }
 
 /**
- * Derives a number in `[0, 1)` from the first profile's ID. Unlike a random one, it sends a
- * repeated push to the same shard, where compaction drops the copy.
+ * Derives a number in `[0, 1)` from the ID of the batch's first profile. We use this instead of a
+ * random number so that a retried push goes to the same shard, where compaction can drop the
+ * duplicate.
  */
 function profileUnit(columns: Uint8Array): number {
   const [high = 0, low = 0] = profileIdsIn(columns);

@@ -5,7 +5,7 @@ import type { PlacementRouter } from "./placement-router.ts";
 
 export interface RulePollingDeps {
   readonly router: Pick<PlacementRouter, "setRules">;
-  /** Sends the current rules to the metastore's leader, and returns the next ones. */
+  /** Sends the current placement rules to the metastore's leader, and returns the updated rules. */
   readonly poll: (rules: PlacementRule[], signal: AbortSignal) => Promise<PlacementRule[]>;
   readonly clock: Clock;
   readonly registry: MetricRegistry;
@@ -13,7 +13,8 @@ export interface RulePollingDeps {
 }
 
 /**
- * Keeps the router's rules up to date. While the metastore is down, the last ones stay in force.
+ * Polls the metastore for placement rules and passes them to the router, until `stop` is aborted.
+ * While the metastore is down, the router keeps using the most recent rules.
  */
 export async function followRulesUntil(
   deps: RulePollingDeps,

@@ -18,17 +18,17 @@ export interface ShardRequest {
 
 export interface SendOptions {
   readonly clock: Pick<Clock, "monotonicMs" | "sleep">;
-  /** Time for all attempts together. */
+  /** The total time allowed for all attempts. */
   readonly timeLimitMs: number;
   /** Called before each attempt with the address of the writer. */
   readonly onAttempt: (address: string) => void;
 }
 
 /**
- * Sends one request to the segment writers of a shard, one after the other, until one accepts it.
- * Never rejects.
+ * Sends a request to a shard, trying its segment writers in turn until a writer accepts the
+ * request. The returned promise never rejects.
  *
- * @param writers - preferred writer first.
+ * @param writers - the writers to try, in order of preference.
  * @returns the outcome of each batch, in order.
  */
 export async function sendToShard(
@@ -48,8 +48,8 @@ export async function sendToShard(
 }
 
 /**
- * Converts a failure to store profiles into the error for the client. If our own time limit was
- * exceeded, the client may retry.
+ * Converts a failure to store profiles into the error that the client receives. An internal timeout
+ * is reported as `unavailable`, so that the client retries.
  */
 export function storeError(error: unknown): Error {
   if (error instanceof DomainError && error.code === Code.DeadlineExceeded)
@@ -60,7 +60,10 @@ export function storeError(error: unknown): Error {
   return error instanceof Error ? error : new Error(String(error));
 }
 
-/** Tries the next writer whenever the writer, not the request, caused the failure. */
+/**
+ * Pushes the request to each writer in turn until a push succeeds. It gives up early if the request
+ * itself is at fault, because another writer would fail in the same way.
+ */
 async function pushToFirstAvailable(
   { tenant, shard, batches }: ShardRequest,
   writers: readonly KnownWriter[],
@@ -73,7 +76,8 @@ async function pushToFirstAvailable(
   for (const [index, { address, client }] of candidates.entries()) {
     const remainingMs = endMs - clock.monotonicMs();
     const writersLeft = candidates.length - index;
-    // The last writer gets all the remaining time, which the caller's signal already limits.
+    // The last writer gets all the remaining time. It needs no deadline of its own, because the
+    // caller's signal already enforces the overall time limit.
     using limit =
       writersLeft > 1 ? deadline(attemptTimeoutMs({ remainingMs, writersLeft }), clock, signal) : undefined;
     try {
@@ -88,8 +92,8 @@ async function pushToFirstAvailable(
 }
 
 /**
- * Whether a segment writer in this process has taken over the memory of the columns. They are empty
- * then, and cannot be sent again.
+ * Returns whether an in-process segment writer has taken ownership of any batch's buffer. A
+ * transferred buffer appears empty, so the batch cannot be resent to another writer.
  */
 function isTransferred(batches: readonly Batch[]): boolean {
   return batches.some(({ columns }) => columns.length === 0);
@@ -107,7 +111,10 @@ function failsOnAnyWriter(error: unknown): boolean {
   return error instanceof DomainError && FINAL_CODES.has(error.code);
 }
 
-/** @param failures - the batches that the writer did not store. All others are stored. */
+/**
+ * Expands a writer's list of failed batches into one outcome per batch. Any batch that is not
+ * listed in `failures` was stored.
+ */
 function outcomesOf(count: number, failures: PushResponse["failures"]): StoreOutcome[] {
   const outcomes: StoreOutcome[] = Array.from({ length: count });
   for (const { batch, code, message } of failures) {
@@ -120,7 +127,10 @@ function outcomesOf(count: number, failures: PushResponse["failures"]): StoreOut
   return outcomes;
 }
 
-/** Failures of segment writers are never the client's fault, so it may retry. */
+/**
+ * Converts a segment writer failure into a retryable error, since such a failure is never the
+ * client's fault.
+ */
 function writerFailure(cause: unknown): DomainError {
   if (cause instanceof DomainError && cause.code === Code.ResourceExhausted) return cause;
   return new UnavailableError("no segment writer could store the profiles; retry", {

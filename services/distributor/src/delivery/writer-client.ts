@@ -2,17 +2,17 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { PushRequestSchema, PushResponse } from "@hearth/proto/hearth/segmentwriter/v1";
 import type { Batch } from "../batch.ts";
 
-/** Calls one segment writer. */
+/** An RPC client for a single segment writer. */
 export interface SegmentWriterClient {
   push(request: MessageInitShape<typeof PushRequestSchema>, signal: AbortSignal): Promise<PushResponse>;
 }
 
 export interface KnownWriter {
-  /** Ends in a number, which determines the order of writers: see `slotTable`. */
+  /** The writer's ID. Its numeric suffix determines the order of the writers (see `slotTable`). */
   readonly id: string;
   readonly address: string;
   readonly client: SegmentWriterClient;
-  /** False while calls to the writer are expected to fail. */
+  /** Returns false while calls to the writer are expected to fail. */
   readonly isAvailable?: () => boolean;
 }
 
@@ -24,6 +24,10 @@ export interface ShardWriters {
 
 /** Decides which shard a batch belongs to. */
 export interface Router {
-  /** @throws {UnavailableError} if no segment writer is known. */
+  /**
+   * Returns the shard for a batch, along with the segment writers to try.
+   *
+   * @throws {UnavailableError} if no segment writer is known.
+   */
   route(tenant: string, batch: Batch): ShardWriters;
 }

@@ -2,7 +2,8 @@ import type { FastifyInstance, FastifyRequest } from "fastify";
 import { clientSignal, tenantOf, type WriteRouteDeps } from "./write-request.ts";
 
 /**
- * Applies the artificial delay of each tenant to the successful responses of all routes in `scope`.
+ * Delays the successful responses of all routes in `scope` by the tenant's configured artificial
+ * delay.
  */
 export function delayResponses(scope: FastifyInstance, deps: WriteRouteDeps): void {
   const startsMs = new WeakMap<FastifyRequest, number>();

@@ -12,14 +12,16 @@ export interface WriteRouteDeps {
   readonly delay: ArtificialDelay;
   readonly mirror?: Mirror | undefined;
   /**
-   * Returns the tenant named by the request headers. @throws {UnauthenticatedError} unless there is
-   * exactly one.
+   * Returns the tenant ID given in the request headers.
+   *
+   * @throws {UnauthenticatedError} if the headers do not specify exactly one tenant.
    */
   readonly resolveTenant: (header: Headers) => string;
 }
 
 /**
- * Returned as status 413. No RPC code maps to it, so the server's error handler reads `statusCode`.
+ * The error for a request body that exceeds the size limit. No RPC code maps to HTTP status 413, so
+ * the error carries an explicit `statusCode` for the server's error handler.
  */
 export class BodyTooLargeError extends Error {
   override readonly name = "BodyTooLargeError";
@@ -43,8 +45,8 @@ export function readBodiesAsBytes(scope: FastifyInstance, deps: WriteRouteDeps):
 }
 
 /**
- * Refuses requests without a valid tenant, or with a `Content-Length` above its limit, before
- * reading the body.
+ * Rejects a request before its body is read if it has no valid tenant, or if its `Content-Length`
+ * exceeds the tenant's limit.
  */
 export function refuseByHeaders(scope: FastifyInstance, deps: WriteRouteDeps): void {
   scope.addHook("onRequest", async (request) => {
@@ -53,7 +55,11 @@ export function refuseByHeaders(scope: FastifyInstance, deps: WriteRouteDeps): v
   });
 }
 
-/** @throws {UnauthenticatedError} */
+/**
+ * Returns the tenant ID of a request.
+ *
+ * @throws {UnauthenticatedError} if the request does not specify exactly one tenant.
+ */
 export function tenantOf(request: FastifyRequest, deps: Pick<WriteRouteDeps, "resolveTenant">): string {
   const headers = new Headers();
   const tenant = request.headers[TENANT_HEADER];
@@ -61,19 +67,30 @@ export function tenantOf(request: FastifyRequest, deps: Pick<WriteRouteDeps, "re
   return deps.resolveTenant(headers);
 }
 
-/** Returns where to send a copy of the request; undefined if nowhere. */
+/**
+ * Returns the mirror that should receive a copy of the request. Returns undefined if mirroring is
+ * disabled or the request is itself a mirrored copy.
+ */
 export function mirrorFor(request: FastifyRequest, { mirror }: WriteRouteDeps): Mirror | undefined {
   return MIRRORED_HEADER in request.headers ? undefined : mirror;
 }
 
-/** Returns the body that {@link readBodiesAsBytes} read. @throws {BodyTooLargeError} */
+/**
+ * Returns the request body, as read by {@link readBodiesAsBytes}.
+ *
+ * @throws {BodyTooLargeError} if the body exceeds `limitBytes`.
+ */
 export function bodyOf(request: FastifyRequest, limitBytes: number): Uint8Array {
   const body = request.body instanceof Uint8Array ? request.body : new Uint8Array(0);
   checkBodySize(body.length, limitBytes);
   return body;
 }
 
-/** @param limitBytes - 0 means no limit. @throws {BodyTooLargeError} */
+/**
+ * Checks the size of a request body against a limit. A limit of 0 disables the check.
+ *
+ * @throws {BodyTooLargeError} if the limit is exceeded.
+ */
 export function checkBodySize(sizeBytes: number, limitBytes: number): void {
   if (limitBytes > 0 && sizeBytes > limitBytes) throw new BodyTooLargeError(limitBytes);
 }

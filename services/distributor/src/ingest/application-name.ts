@@ -1,10 +1,13 @@
 import { InvalidArgumentError, shorten } from "@hearth/errors";
 import type { Label } from "@hearth/labels";
 
-/** Parameter `name` of `/ingest`: `service{key=value,key=value}`. */
+/** The parsed `name` parameter of `/ingest`, which has the form `service{key=value,key=value}`. */
 export interface ApplicationName {
   readonly service: string;
-  /** Names are distinct. If a key is repeated, its last value counts. */
+  /**
+   * The key-value pairs between the braces. If a key appears more than once, only its last value is
+   * kept.
+   */
   readonly tags: readonly Label[];
 }
 
@@ -12,11 +15,11 @@ const SERVICE_CHARACTERS = /[A-Za-z0-9_.\-/]/;
 const KEY_CHARACTERS = /[A-Za-z0-9_.]/;
 
 /**
- * Parses an application name. There is no quoting: values cannot contain `,` or `}`, but may
- * contain `=`.
+ * Parses an application name. The syntax has no quoting, so values cannot contain `,` or `}`,
+ * although they may contain `=`.
  *
- * @throws {InvalidArgumentError} if the name has another form. Unclosed braces and text after the
- * closing brace are errors as well, since guessing could lose a tag.
+ * @throws {InvalidArgumentError} if the name is malformed. This includes an unclosed brace and text
+ *   after the closing brace, because guessing what the client meant could silently drop a tag.
  */
 export function parseApplicationName(text: string): ApplicationName {
   const open = text.indexOf("{");

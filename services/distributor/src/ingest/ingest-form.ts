@@ -19,8 +19,8 @@ const MAX_PARTS = 16;
 const SLICE_BYTES = 16 * 1024;
 
 /**
- * Limit of `sample_type_config`, which is parsed on the main thread. Real ones have a few hundred
- * bytes.
+ * The maximum size of the `sample_type_config` part, which must stay small because it is parsed on
+ * the main thread. In practice, it is a few hundred bytes.
  */
 const MAX_CONFIG_BYTES = 64 * 1024;
 
@@ -87,16 +87,20 @@ async function contentOf(chunks: readonly Buffer[] | undefined): Promise<Uint8Ar
   );
 }
 
-/** Creates the error for a repeated part. Accepting it would silently lose all parts but one. */
+/**
+ * Creates the error for a form that has several parts with the same name. If we accepted such a
+ * form, we would keep one of those parts and silently lose the rest.
+ */
 function repeatedPart(name: string): InvalidArgumentError {
   return new InvalidArgumentError(`form has several parts named ${shorten(name)}; send one request for each`);
 }
 
 /**
- * Parses the part `sample_type_config`, a JSON object with sample types as keys. Only
- * `display-name` is used, since clients no longer send cumulative profiles.
+ * Parses the `sample_type_config` form part, a JSON object keyed by sample type. We only read each
+ * type's `display-name`, and can ignore the other options because clients no longer send cumulative
+ * profiles.
  *
- * @throws {UnreadableProfileError} if the part has another form.
+ * @throws {UnreadableProfileError} if the part is malformed or too large.
  */
 export function parseSampleTypeConfig(bytes: Uint8Array): SampleTypeConfig {
   if (bytes.length > MAX_CONFIG_BYTES) {

@@ -12,7 +12,9 @@ export interface IngestParameters {
 }
 
 /**
- * @param query - if a parameter is repeated, its first value counts.
+ * Parses the query parameters of an `/ingest` request. If a parameter is repeated, its first value
+ * is used.
+ *
  * @throws {InvalidArgumentError} if a parameter is invalid.
  */
 export function parseIngestParameters(query: URLSearchParams, nowNanos: bigint): IngestParameters {

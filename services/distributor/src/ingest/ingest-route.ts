@@ -30,8 +30,8 @@ interface Upload {
 }
 
 /**
- * Adds `POST /ingest` and `POST /pyroscope/ingest`, used by SDKs. Metadata is in the query
- * parameters.
+ * Registers `POST /ingest` and `POST /pyroscope/ingest`, the endpoints that SDKs upload profiles
+ * to. Both take the profile's metadata as query parameters.
  */
 export async function registerIngestRoutes(app: FastifyInstance, deps: IngestRouteDeps): Promise<void> {
   await app.register(async (scope) => {
@@ -74,12 +74,11 @@ async function ingest(request: FastifyRequest, reply: FastifyReply, deps: Ingest
 }
 
 /**
- * Reads the profile in the body.
+ * Reads the profile from the request body.
  *
- * @returns undefined if the body is empty, which every format except pprof treats as a profile
- * without stacks.
- * @throws {InvalidArgumentError} if the body is empty and the format is pprof, or if the format is
- * not supported.
+ * @returns the upload, or undefined if the body is empty. In every format except pprof, an empty
+ *   body is a valid profile with no stacks.
+ * @throws {InvalidArgumentError} if a pprof body is empty, or if the format is not supported.
  */
 async function readProfile(
   request: FastifyRequest,
@@ -132,7 +131,8 @@ function profileOf(
 }
 
 /**
- * Returns whether the body has the content encoding gzip. A worker thread decompresses it.
+ * Returns whether the `Content-Encoding` header specifies gzip. The body itself is decompressed
+ * later, in a worker thread.
  *
  * @throws {InvalidArgumentError} if the encoding is not supported.
  */

@@ -2,10 +2,10 @@ import { InvalidArgumentError, shorten } from "@hearth/errors";
 
 const SECOND = 1_000_000_000n;
 const DAY = 86_400n * SECOND;
-/** Profile times are signed 64-bit nanoseconds. */
+/** The latest time a profile can have, since timestamps are signed 64-bit nanoseconds. */
 const MAX_NANOS = 2n ** 63n - 1n;
 
-/** Units by the prefix of their name. The first match counts. */
+/** The time units, each recognized by a prefix of its name. The first matching prefix wins. */
 const UNITS: readonly (readonly [prefix: string, nanos: bigint])[] = [
   ["s", SECOND],
   ["mon", 30n * DAY],
@@ -19,13 +19,14 @@ const UNITS: readonly (readonly [prefix: string, nanos: bigint])[] = [
 ];
 
 /**
- * Parses a time parameter of `/ingest`: `now`, `now-1h30m`, a date `20260302`, RFC 3339, or Unix
- * time in seconds, milliseconds, microseconds or nanoseconds, depending on the number of digits.
+ * Parses a time parameter of `/ingest`. It accepts `now`, a relative time such as `now-1h30m`, a
+ * date such as `20260302`, an RFC 3339 timestamp, or a Unix time. The number of digits determines
+ * whether a Unix time is in seconds, milliseconds, microseconds or nanoseconds.
  *
- * @param name - name of the parameter for error messages.
- * @returns Unix nanoseconds; `nowNanos` if the text is empty.
- * @throws {InvalidArgumentError} for any other text: guessing would store the profile at the wrong
- * time.
+ * @param name - the name of the parameter, for error messages.
+ * @returns the time in Unix nanoseconds, or `nowNanos` if the text is empty.
+ * @throws {InvalidArgumentError} for any other text, because a wrong guess would store the profile
+ *   at the wrong time.
  */
 export function parseTimeParameter(name: string, text: string, nowNanos: bigint): bigint {
   const cleaned = text.replaceAll(/[\s_,]/g, "");
@@ -72,7 +73,7 @@ function fromOffset(text: string, nowNanos: bigint): bigint | undefined {
   return match[1] === "-" ? nowNanos - offset : nowNanos + offset;
 }
 
-/** Sums numbers with units, such as `1h30min`. */
+/** Parses a duration such as `1h30min` into nanoseconds. Returns undefined if a unit is unknown. */
 function sumOfParts(text: string): bigint | undefined {
   let sum = 0n;
   for (const [, count = "0", unit = ""] of text.matchAll(/(\d+)([a-zA-Z]+)/g)) {
@@ -90,7 +91,10 @@ function fromRfc3339(text: string): bigint | undefined {
   return Number.isNaN(ms) ? undefined : BigInt(ms) * 1_000_000n;
 }
 
-/** `Date.parse` accepts February 30 as March 2. */
+/**
+ * Returns whether the date really exists. `Date.parse` alone is not enough, because it rolls a date
+ * like February 30 over into March.
+ */
 function isCalendarDate(date: string): boolean {
   const ms = Date.parse(`${date}T00:00:00Z`);
   return !Number.isNaN(ms) && new Date(ms).toISOString().startsWith(date);

@@ -3,14 +3,14 @@ import type { Clock } from "@hearth/runtime";
 import { ExpiringMap } from "../expiring-map.ts";
 
 /**
- * Minimum time for which an item remains active after it was last pushed. The maximum is twice as
- * long.
+ * How long an item stays active after it was last pushed. Expiry is approximate, so an item may
+ * stay active for up to twice this time.
  */
 const ACTIVE_MS = 10 * 60_000;
 /** Maximum number of tenants whose items are remembered. */
 const MAX_TENANTS = 100_000;
 
-/** Creates the error for new items above the limit. */
+/** Creates the error to return when new items would put a tenant over its limit. */
 export type TooMany = (counts: {
   readonly tenant: string;
   readonly limit: number;
@@ -19,9 +19,9 @@ export type TooMany = (counts: {
 }) => ResourceExhaustedError;
 
 /**
- * Limits the number of active items of a tenant, such as its series. Above the limit, new items are
- * refused and active ones still pass. Memory is bounded, since only tenants with a limit are
- * tracked.
+ * Limits how many distinct items, such as series, a tenant can have active at once. When the tenant
+ * reaches the limit, new items are rejected, but items that are already active are still accepted.
+ * Tenants without a limit are not tracked, which keeps memory usage bounded.
  */
 export class ActiveItems {
   readonly #clock: Clock;

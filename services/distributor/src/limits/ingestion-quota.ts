@@ -9,13 +9,13 @@ interface Period {
   admitted: number;
 }
 
-/** Maximum number of tenants and usage groups whose periods are remembered. */
+/** The maximum number of tenants and usage groups for which we track a sampling period. */
 const MAX_PERIODS = 10_000;
 
 /**
- * Enforces quotas of tenants and their usage groups. An external system measures the usage and
- * marks a quota as reached in the tenant's limits. Until it is reset, only a fixed number of pushes
- * per period is admitted as a sample, and all others are refused.
+ * Enforces the ingestion quotas of tenants and their usage groups. An external system measures
+ * usage, and sets a flag in the tenant's limits when a quota has been reached. From then until the
+ * quota resets, we admit only a fixed number of pushes per sampling period and reject the rest.
  */
 export class IngestionQuota {
   readonly #clock: Clock;
@@ -26,8 +26,10 @@ export class IngestionQuota {
   }
 
   /**
-   * @throws {ResourceExhaustedError} if the tenant's quota is reached and the push is not in the
-   * sample.
+   * Checks a push against the tenant's overall quota.
+   *
+   * @throws {ResourceExhaustedError} if the quota has been reached and no more pushes are allowed
+   *   in the current sampling period.
    */
   check(tenant: string, limit: IngestionLimit | null): void {
     if (!limit?.limit_reached || this.#admit(tenant, limit)) return;
@@ -35,8 +37,8 @@ export class IngestionQuota {
   }
 
   /**
-   * Returns the usage groups whose quota is reached (`throttled`), and those among them whose
-   * sample is used up as well (`exhausted`).
+   * Returns the usage groups that have reached their quota as `throttled`. A throttled group is
+   * also listed in `exhausted` if it is allowed no more pushes in the current sampling period.
    */
   throttledGroups(
     tenant: string,
@@ -51,15 +53,16 @@ export class IngestionQuota {
   }
 
   /**
-   * Counts a push with profiles of a usage group whose quota is reached.
+   * Counts a push against the sampling allowance of a usage group that has reached its quota.
    *
-   * @returns the error to refuse these profiles with, or undefined if the push is in the sample.
+   * @returns undefined if the push is admitted, or an error for the group's profiles if the
+   *   allowance is used up.
    */
   admitGroup(tenant: string, limit: IngestionLimit, group: string): ResourceExhaustedError | undefined {
     return this.#admit(keyOf(tenant, group), limit) ? undefined : this.groupError(limit, group);
   }
 
-  /** Creates the error for profiles of a usage group whose quota is reached. */
+  /** Creates the error that tells a client that a usage group has reached its quota. */
   groupError(limit: IngestionLimit, group: string): ResourceExhaustedError {
     const allowed = formatMib(limit.usage_groups[group]?.period_limit_mb ?? 0);
     return this.#quotaError(limit, allowed, ` of usage group ${group}`);
@@ -95,7 +98,10 @@ export class IngestionQuota {
   }
 }
 
-/** Tenant IDs cannot contain a zero byte, so keys are unambiguous. */
+/**
+ * Returns the map key for a tenant's usage group. The zero byte is a safe separator, because tenant
+ * IDs cannot contain it.
+ */
 function keyOf(tenant: string, group: string): string {
   return `${tenant}\0${group}`;
 }
@@ -104,7 +110,7 @@ function periodMsOf({ sampling }: IngestionLimit): number {
   return parseDuration(sampling.period) ?? 0;
 }
 
-/** Formats 1024 as `1.0 GiB`. */
+/** Formats a size given in MiB using a suitable unit. For example, 1024 becomes `1.0 GiB`. */
 function formatMib(mib: number): string {
   const units = ["MiB", "GiB", "TiB", "PiB"];
   const exponent = Math.min(units.length - 1, Math.max(0, Math.floor(Math.log2(Math.max(1, mib)) / 10)));

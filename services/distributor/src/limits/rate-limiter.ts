@@ -4,23 +4,30 @@ import type { Clock } from "@hearth/runtime";
 
 const MIB = 2 ** 20;
 /**
- * Tokens for each byte of indexed text, which consists of the names of services and profile types.
- * The metastore keeps several copies of it: in its log, its memory and its snapshots.
+ * The number of tokens charged per byte of indexed text, meaning the names of services and profile
+ * types. This text costs extra because the metastore keeps several copies of it: in its log, in
+ * memory and in snapshots.
  */
 const INDEX_COST = 8;
 /**
- * Indexed text may overdraw the bucket by this many tokens, which covers the profile types of one
- * profile. Otherwise, the largest allowed profile could never pass.
+ * The number of tokens by which the charge for indexed text may overdraw a bucket. It is enough to
+ * cover the profile type names of one profile. Without this allowance, a profile of the maximum
+ * size could need more tokens than the bucket holds, and would never be admitted.
  */
 const MAX_DEBT_BYTES = INDEX_COST * MAX_PROFILE_TYPES_BYTES;
-/** Once there are more buckets than this, the full ones are removed. */
+/**
+ * The number of token buckets at which we start evicting the buckets that have refilled completely.
+ */
 const MAX_IDLE_BUCKETS = 10_000;
 
-/** Rate limit of a tenant. Its settings count MiB. */
+/** A tenant's rate limit. Fields that end in `Mb` are measured in MiB. */
 export interface Rate {
-  /** MiB per second; 0 means no limit. */
+  /** The sustained rate in MiB per second, or 0 for no limit. */
   readonly ingestionRateMb: number;
-  /** Burst in MiB. It is increased if the largest allowed profile would not fit. */
+  /**
+   * The burst size in MiB. If it is smaller than the maximum profile size, the maximum profile size
+   * is used instead.
+   */
   readonly ingestionBurstSizeMb: number;
   readonly maxProfileSizeBytes: number;
 }
@@ -28,11 +35,11 @@ export interface Rate {
 interface Bucket {
   tokens: number;
   refilledMs: number;
-  /** The tenant's rate when the bucket was last used. */
+  /** The rate limit that applied to the tenant when this bucket was last used. */
   rate: Rate;
 }
 
-/** A token bucket per tenant, with one token per byte. */
+/** Limits each tenant's ingestion rate with a token bucket, where one token represents one byte. */
 export class RateLimiter {
   readonly #clock: Clock;
   readonly #buckets = new Map<string, Bucket>();
@@ -42,10 +49,10 @@ export class RateLimiter {
   }
 
   /**
-   * Checks whether `sizeBytes` would pass now, without taking any tokens. Use it with an estimate
-   * before any work is done.
+   * Checks whether a push of `sizeBytes` would currently be admitted, without taking any tokens.
+   * Call this with an estimated size to reject a push before doing any work on it.
    *
-   * @throws {ResourceExhaustedError} if the rate is exceeded.
+   * @throws {ResourceExhaustedError} if the rate limit is exceeded.
    */
   check(tenant: string, sizeBytes: number, rate: Rate): void {
     if (rate.ingestionRateMb === 0) return;
@@ -55,9 +62,11 @@ export class RateLimiter {
   }
 
   /**
-   * Takes tokens for `sizeBytes` and for the text that the index keeps, or none at all.
+   * Takes tokens for a push of `sizeBytes`, plus a surcharge for the `indexedBytes` of text that it
+   * adds to the metastore's index.
    *
-   * @throws {ResourceExhaustedError} if the rate is exceeded.
+   * @throws {ResourceExhaustedError} if the rate limit is exceeded, in which case no tokens are
+   *   taken.
    */
   take(tenant: string, sizeBytes: number, rate: Rate, indexedBytes = 0): void {
     if (rate.ingestionRateMb === 0) return;
@@ -70,7 +79,10 @@ export class RateLimiter {
     bucket.tokens -= sizeBytes + indexCost;
   }
 
-  /** Takes tokens even if there are too few, so that the tenant's next pushes have to wait. */
+  /**
+   * Takes tokens even if that leaves the bucket with a negative balance. The tenant then has to
+   * wait for the bucket to refill before it can push again.
+   */
   overdraw(tenant: string, sizeBytes: number, rate: Rate): void {
     if (rate.ingestionRateMb > 0) this.#refilled(tenant, rate).tokens -= sizeBytes;
   }
@@ -88,7 +100,9 @@ export class RateLimiter {
     return bucket;
   }
 
-  /** A full bucket equals a new one, so nothing is lost by removing it. */
+  /**
+   * Evicts all full buckets. This loses no information, because a new bucket also starts out full.
+   */
   #removeFull(nowMs: number): void {
     for (const [tenant, bucket] of this.#buckets)
       if (tokensAt(nowMs, bucket) >= burstBytes(bucket.rate)) this.#buckets.delete(tenant);
@@ -105,8 +119,10 @@ function burstBytes({ ingestionBurstSizeMb, maxProfileSizeBytes }: Rate): number
 }
 
 /**
- * @param push - `indexBytes` is the part of `sizeBytes` caused by indexed text, `tokens` the number
- * of available tokens.
+ * Creates the error for a push that exceeds the rate limit.
+ *
+ * @param push.indexBytes - the portion of `sizeBytes` that is charged for indexed text.
+ * @param push.tokens - the number of tokens currently available.
  */
 function rateError(
   tenant: string,

@@ -5,7 +5,9 @@ import type { TenantLimits } from "@hearth/tenant-limits";
 import type { PreparedBatch } from "../worker/prepared-batch.ts";
 import { ActiveItems, type TooMany } from "./active-items.ts";
 
-/** Time after which a client should try new series again. */
+/**
+ * How long a client should wait before retrying a push that was rejected by one of these limits.
+ */
 const RETRY_AFTER_MS = 60_000;
 
 /** Limits the active series, label names and profile types of each tenant. */
@@ -20,7 +22,10 @@ export class SeriesLimits {
     this.#profileTypes = new ActiveItems({ ...deps, tooMany: tooManyProfileTypes });
   }
 
-  /** @returns the error to refuse the batches with, or undefined. */
+  /**
+   * Checks the batches against the tenant's limits on label names, profile types and series.
+   * Returns an error if a limit would be exceeded, or undefined if the batches are admitted.
+   */
   admit(
     tenant: string,
     limits: Pick<

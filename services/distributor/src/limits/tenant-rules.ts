@@ -33,7 +33,9 @@ export function relabelConfigOf(limits: TenantLimits): RelabelConfig {
   };
 }
 
-/** Converts a rule from the spelling of Prometheus's YAML. */
+/**
+ * Converts a rule from the Prometheus YAML format, with its snake_case keys, into a `RelabelRule`.
+ */
 function toRule(rule: ConfiguredRule): RelabelRule {
   return {
     action: rule.action,

@@ -8,10 +8,16 @@ import type { DistributorSettings } from "../config.ts";
 import type { DistributorMetrics } from "../metrics.ts";
 import type { RequestCopy } from "./request-copy.ts";
 
-/** Marks a copy. It is not copied again, or two servers that mirror each other would never stop. */
+/**
+ * The header that marks a request as a mirrored copy. Such requests are never mirrored again, which
+ * prevents an endless loop between two servers that mirror to each other.
+ */
 export const MIRRORED_HEADER = "x-hearth-mirrored";
 
-/** Each copy counts with at least this size, which also limits the number of connections. */
+/**
+ * The minimum size that each mirrored request counts for against the in-flight byte limit. This
+ * makes the byte limit cap the number of open connections as well.
+ */
 const MIN_COPY_BYTES = 64 * 1024;
 const WARNING_INTERVAL_MS = 60_000;
 
@@ -24,8 +30,9 @@ export interface MirrorDeps {
 }
 
 /**
- * Sends copies of accepted requests to a second server. Clients never wait for it, and do not
- * notice if it fails. Copies are not repeated, because Pyroscope would count them twice.
+ * Sends copies of accepted requests to a second server. Mirroring happens in the background, so
+ * clients never wait for it or see its errors. Failed copies are not retried, because a Pyroscope
+ * server would count any duplicate twice.
  */
 export class Mirror implements AsyncDisposable {
   readonly #settings: MirrorSettings;
@@ -89,7 +96,8 @@ export class Mirror implements AsyncDisposable {
       signal: limit.signal,
     });
     if (statusCode < 300) return body.dump();
-    // The first chunk explains the refusal, and the rest may have any size.
+    // Read only the first chunk of the error response. It is enough to explain the failure, and the
+    // full body could be arbitrarily large.
     for await (const chunk of body) throw new Error(`status ${statusCode}: ${shorten(String(chunk))}`);
     throw new Error(`status ${statusCode}`);
   }

@@ -4,18 +4,27 @@ import { PusherService, PushRequestSchema, type PushRequest } from "@hearth/prot
 import { methodPath } from "@hearth/rpc";
 import { FormData } from "undici";
 
-/** A client's request as plain HTTP. It never contains the client's credentials. */
+/**
+ * A copy of a client's request, in a form that can be sent to the mirror over plain HTTP. It never
+ * contains the client's credentials.
+ */
 export interface RequestCopy {
-  /** Includes the query, but not this server's path prefix. */
+  /** The request path, including the query string but without this server's path prefix. */
   readonly path: string;
   readonly headers: Readonly<Record<string, string | undefined>>;
   /** Approximate size of the body. */
   readonly sizeBytes: number;
-  /** Encodes the body, which is not needed if the copy is dropped. */
+  /**
+   * Returns the encoded body. Encoding is deferred so that no work is wasted if the copy is
+   * dropped.
+   */
   readonly body: () => Uint8Array | FormData;
 }
 
-/** Copies a push as a Connect call, whichever protocol the client used. */
+/**
+ * Creates a copy of a Push request. The copy always uses the Connect protocol, regardless of the
+ * protocol that the client used.
+ */
 export function pushCopy(request: PushRequest): RequestCopy {
   const sizes = request.series.flatMap(({ labels, samples }) => [
     ...labels.map(({ name, value }) => name.length + value.length),

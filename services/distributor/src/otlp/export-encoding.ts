@@ -5,10 +5,13 @@ import { ExportProfilesServiceResponseSchema } from "@hearth/proto/opentelemetry
 import type { ExportCompression, ExportTask } from "../worker/prepare-export.ts";
 import type { PartialSuccess } from "./partial-success.ts";
 
-/** Encoding of OTLP over HTTP. Responses use the encoding of the request. */
+/** The encoding of an OTLP/HTTP message. A response uses the same encoding as its request. */
 export type ExportEncoding = ExportTask["encoding"];
 
-/** @returns undefined if OTLP does not use this content type. Its parameters are ignored. */
+/**
+ * Returns the OTLP encoding for a content type, or undefined if OTLP does not support that type.
+ * Parameters such as `charset` are ignored.
+ */
 export function encodingOf(contentType: string | undefined): ExportEncoding | undefined {
   const [type = ""] = (contentType ?? "").split(";", 1);
   switch (type.trim().toLowerCase()) {
@@ -22,7 +25,11 @@ export function encodingOf(contentType: string | undefined): ExportEncoding | un
   }
 }
 
-/** @throws {InvalidArgumentError} if the encoding is not supported. */
+/**
+ * Returns the compression specified by a `Content-Encoding` header.
+ *
+ * @throws {InvalidArgumentError} if the encoding is not supported.
+ */
 export function compressionOf(contentEncoding: string | undefined): ExportCompression {
   const name = (contentEncoding ?? "").trim().toLowerCase();
   switch (name) {
@@ -60,7 +67,10 @@ export function encodeResponse(encoding: ExportEncoding, partialSuccess: Partial
     : Buffer.from(toBinary(ExportProfilesServiceResponseSchema, response));
 }
 
-/** Encodes a `google.rpc.Status`: `code` is field 1, `message` field 2. */
+/**
+ * Encodes a `google.rpc.Status`. The protobuf form is written by hand, with `code` as field 1 and
+ * `message` as field 2.
+ */
 export function encodeStatus(encoding: ExportEncoding, status: { code: number; message: string }): Buffer {
   if (encoding === "json") return Buffer.from(JSON.stringify(status));
   const writer = new BinaryWriter();

@@ -16,7 +16,10 @@ import { rawExportSchema, rawProfilesService } from "./raw-export.ts";
 /** Size limit of a gRPC or Connect message. */
 const READ_MAX_BYTES = 100 * 2 ** 20;
 
-/** Creates `opentelemetry…ProfilesService/Export` for gRPC and Connect. */
+/**
+ * Creates the handler for OpenTelemetry's `ProfilesService/Export` RPC, served over gRPC and
+ * Connect.
+ */
 export function exportService(
   distributor: Distributor,
   delay: ArtificialDelay,
@@ -28,7 +31,8 @@ export function exportService(
   ): Promise<ExportProfilesServiceResponse> => {
     const startMs = delay.start();
     const tenant = onlyTenant(context.values.get(tenantsKey));
-    // Use the received bytes if possible: encoding a large request again takes long.
+    // Reuse the bytes as they were received if they are available, because re-encoding a large
+    // request is slow.
     const body = context.values.get(receivedMessageKey)?.bytes ?? toBinary(rawExportSchema, request);
     const pushed = { body, encoding: "protobuf", compression: "identity" } as const;
     const partialSuccess = partialSuccessOf(await distributor.pushExport(tenant, pushed, context.signal));

@@ -25,13 +25,15 @@ import {
 } from "./export-encoding.ts";
 
 /**
- * Path of the RPC. Clients may also send OTLP over HTTP to it; the content type distinguishes the
- * two.
+ * The URL path of the Export RPC. Clients may also send OTLP/HTTP requests to this path, and we
+ * tell the two protocols apart by content type.
  */
 const RPC_PATH = methodPath(ProfilesService.method.export);
 const ENCODING = "otlpEncoding";
 
-/** Adds the routes of OTLP over HTTP: `POST /v1development/profiles` and the path of the RPC. */
+/**
+ * Registers the OTLP/HTTP handler for `POST /v1development/profiles` and for the Export RPC's path.
+ */
 export async function registerOtlpRoutes(app: FastifyInstance, deps: WriteRouteDeps): Promise<void> {
   addEncodingConstraint(app);
   await app.register(async (scope) => {
@@ -48,8 +50,8 @@ export async function registerOtlpRoutes(app: FastifyInstance, deps: WriteRouteD
 }
 
 /**
- * Allows routes to require an encoding, as detected by {@link encodingOf}. Routes without this
- * constraint accept any.
+ * Adds a Fastify constraint that lets a route match only requests with a given encoding, as
+ * detected by {@link encodingOf}. Routes without the constraint match any encoding.
  */
 function addEncodingConstraint(app: FastifyInstance): void {
   if (app.hasConstraintStrategy(ENCODING)) return;
@@ -77,7 +79,8 @@ async function exportProfiles(
     const partialSuccess = await store(request, reply, encoding, deps);
     return await reply.type(mediaTypeOf(encoding)).send(encodeResponse(encoding, partialSuccess));
   } catch (error) {
-    // The server logs unexpected errors and hides their details from the client.
+    // Rethrow unexpected errors to the server's error handler, which logs them and hides the
+    // details from the client.
     if (!(error instanceof DomainError)) throw error;
     return sendStatus(reply, encoding, error);
   }
@@ -99,7 +102,10 @@ async function store(
   return partialSuccess;
 }
 
-/** OTLP requires errors as `google.rpc.Status` in the encoding of the request. */
+/**
+ * Sends an error response in the form that OTLP requires: a `google.rpc.Status` in the same
+ * encoding as the request.
+ */
 function sendStatus(reply: FastifyReply, encoding: ExportEncoding, error: DomainError): FastifyReply {
   if (error.retryAfterMs !== undefined) reply.header("Retry-After", retryAfterSeconds(error.retryAfterMs));
   return reply

@@ -8,10 +8,10 @@ export interface PartialSuccess {
 }
 
 /**
- * Creates the response to an export.
+ * Builds the `partial_success` field of an export response, or returns undefined if all profiles
+ * were accepted.
  *
- * @returns undefined if all profiles were accepted.
- * @throws {InvalidArgumentError} if all profiles were refused.
+ * @throws {InvalidArgumentError} if all profiles were rejected.
  */
 export function partialSuccessOf({
   receivedProfiles,

@@ -13,7 +13,7 @@ import { ProfilesService } from "@hearth/proto/opentelemetry/proto/collector/pro
  * get them, we declare the embedded messages as `bytes` fields, which have the same wire encoding.
  */
 
-/** An `ExportProfilesServiceRequest` whose parts are not decoded. */
+/** An `ExportProfilesServiceRequest` whose embedded messages are left as raw bytes. */
 export interface RawExport {
   readonly resourceProfiles: readonly Uint8Array[];
   readonly dictionary: Uint8Array;

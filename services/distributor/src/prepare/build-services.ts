@@ -28,13 +28,13 @@ export interface ServicesInput {
 
 export interface BuiltServices {
   readonly services: readonly ServiceProfile[];
-  /** Number of stack values that are not stored because they are negative. */
+  /** The number of values that were dropped because the sum for their stack trace was negative. */
   readonly negativeValues: number;
 }
 
 /**
- * Builds the rows of each service, one for each label set and sample type, with the symbols they
- * use.
+ * Builds the rows and symbols for each service in a profile. A service gets one row for each
+ * combination of label set and sample type.
  */
 export function buildServices({
   profile,
@@ -69,8 +69,9 @@ export function buildServices({
     if (builder.rowCount > 0) services.push({ serviceName, profile: builder.build(symbols) });
   }
   const { negativeSums: negativeValues } = summer;
-  // If services share symbols, or if negative values left some unused, copy only those that each
-  // service uses.
+  // A single service normally uses all of the symbols, so we are done. If there are several
+  // services, or if dropping negative values may have left symbols unused, each service gets a copy
+  // of just the symbols it needs.
   if (services.length < 2 && negativeValues === 0) return { services, negativeValues };
   return {
     services: services.map(({ serviceName, profile: rows }) => ({
@@ -83,7 +84,7 @@ export function buildServices({
 
 interface Stacks {
   readonly symbols: Symbols;
-  /** Index of the stack trace of each selected sample. */
+  /** For each selected sample, the index of its stack trace. */
   readonly stacktrace: Uint32Array;
 }
 
@@ -105,7 +106,11 @@ function buildStacks(profile: WorkingProfile, samples: Uint32Array): Stacks {
   return profile.mayHaveEqualFunctions ? mergeEqual({ symbols, stacktrace }) : { symbols, stacktrace };
 }
 
-/** @throws {ProfileRejectedError} if the stack traces have far more frames than locations. */
+/**
+ * Limits the number of frames that the stack traces expand to when inlined calls are counted.
+ *
+ * @throws {ProfileRejectedError} if the stack traces have far more frames than locations.
+ */
 function checkFrameCount({ pprof, stackLocations }: WorkingProfile, tree: StackTree): void {
   const { firstLine } = pprof.locations;
   const { usedLocations } = tree;

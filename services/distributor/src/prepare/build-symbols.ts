@@ -14,20 +14,25 @@ import type { WorkingProfile } from "./working-profile.ts";
 
 /** Selects the symbols to copy from a profile. */
 export interface UsedSymbols {
-  /** Locations by their new number. Entry 0 is the empty location. */
+  /**
+   * For each new location number, the location's index in the original profile. Entry 0 is the
+   * empty location.
+   */
   readonly locations: Uint32Array;
-  /** 1 for each location of the profile whose address is not stored. */
+  /** One flag per location in the profile, set to 1 if the location's address should be dropped. */
   readonly dropsAddress: Uint8Array;
   readonly stacktraces: StacktraceColumns;
 }
 
 /**
- * Copies the symbols that stack traces use, numbered by first use. Strings are copied as bytes.
+ * Copies the symbols that the stack traces refer to, renumbering them in order of first use.
+ * Strings are copied as raw bytes.
  *
- * If only some locations of a mapping have functions, the mapping is split in two: one without
- * addresses, which is identical in every process that runs the binary, and one with addresses,
- * which is marked as not symbolized. For {@link Numbering}, entry `i` is mapping `i` with
- * addresses, and entry `mappings.count + i` is the same mapping without them.
+ * If only some of a mapping's locations have function names, the mapping is split in two. The
+ * symbolized locations get a copy without addresses, which is identical in every process that runs
+ * the binary. The remaining locations get a copy that keeps its addresses and is marked as not
+ * symbolized. In the {@link Numbering} of mappings, entry `i` is mapping `i` with addresses, and
+ * entry `mappings.count + i` is its copy without addresses.
  */
 export function buildSymbols(profile: WorkingProfile, used: UsedSymbols): Symbols {
   const mappings = new Numbering(2 * profile.pprof.mappings.count, profile.memory);
@@ -45,13 +50,19 @@ export function buildSymbols(profile: WorkingProfile, used: UsedSymbols): Symbol
   };
 }
 
-/** Numbers entries in the order of their first use. Entry 0 is always number 0. */
+/**
+ * Assigns consecutive numbers to the entries of a table, in order of first use. Entry 0 always
+ * keeps number 0.
+ */
 class Numbering {
   readonly #numbers: Uint32Array;
   readonly #entries: Uint32Array;
   #count = 1;
 
-  /** @param count - total number of entries. May be 0; the empty entry always exists. */
+  /**
+   * Creates a numbering for a table with `count` entries. The empty entry (entry 0) is always
+   * included, even if `count` is 0.
+   */
   constructor(count: number, memory: Memory) {
     this.#numbers = memory.uint32(count);
     this.#entries = memory.uint32(Math.max(1, count));
@@ -66,7 +77,10 @@ class Numbering {
     return number;
   }
 
-  /** Entries by their number. Only valid until the next entry is numbered. */
+  /**
+   * The original index of each entry, in order of the assigned numbers. The view is only valid
+   * until another entry is numbered.
+   */
   get entries(): Uint32Array {
     return this.#entries.subarray(0, this.#count);
   }
@@ -120,7 +134,8 @@ function copyLines(
 
 function copyMappings(profile: WorkingProfile, mappings: Numbering, strings: Numbering): MappingColumns {
   const from = profile.pprof.mappings;
-  // Entries from `from.count` on have no addresses: reading beyond the end of a column yields 0.
+  // Entries at or above `from.count` stand for mappings without addresses. They index past the end
+  // of the column, so their addresses default to 0.
   const address = (column: Uint32Array | undefined): Uint32Array =>
     Uint32Array.from(mappings.entries, (entry) => column?.[entry] ?? 0);
   const copied = mappings.entries.map((entry) => entry % from.count);
@@ -184,9 +199,11 @@ interface Gathering {
 }
 
 /**
- * Copies strings next to each other. First the whole byte range is copied into the result buffer,
- * behind the result itself; then each string is moved within the buffer. Moving bytes within a
- * buffer needs no view, and creating a view costs more than moving a name.
+ * Packs the selected strings into one contiguous buffer.
+ *
+ * Copying each string from the source buffer would need a subarray view, which costs more than the
+ * copy itself. Instead, we copy the whole source range into scratch space at the end of the result
+ * buffer, and then move each string into place with `copyWithin`, which needs no view.
  */
 function gather(profile: WorkingProfile, { entries, offsets, first, end }: Gathering): Uint8Array {
   const total = offsets[entries.length]!;

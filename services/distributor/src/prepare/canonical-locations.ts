@@ -2,22 +2,24 @@ import type { Memory } from "@hearth/arena";
 import type { PprofProfile } from "@hearth/pprof";
 import { finish, mix } from "@hearth/symbols";
 
-/** Flag of a mapping whose functions are known. */
+/** The mapping flag that indicates that the mapping has been symbolized. */
 export const HAS_FUNCTIONS = 1;
 
-/** Locations of a profile without duplicates. */
+/** The result of deduplicating a profile's locations. */
 export interface CanonicalLocations {
-  /** For each location, the first location that is equal to it. */
+  /** For each location, the index of the first location that is equal to it. */
   readonly first: Uint32Array;
-  /** 1 for each location whose address is not stored. */
+  /** One flag per location, set to 1 if the location's address should be dropped. */
   readonly dropsAddress: Uint8Array;
 }
 
 /**
- * Finds equal locations. The address of a location is neither compared nor stored if its function
- * is known and its mapping claims to be symbolized: there is one address per call site, so a few
- * hundred lines of code have thousands of them. Such a mapping may still have locations without a
- * function. These keep their address, since nothing else distinguishes them.
+ * Finds the duplicates among a profile's locations.
+ *
+ * If a location has a function and its mapping is marked as symbolized, we neither compare nor
+ * store its address. Every call site has its own address, so a few hundred lines of code would
+ * otherwise produce thousands of distinct locations. Locations without a function always keep their
+ * address, even in a symbolized mapping, because nothing else tells them apart.
  */
 export function canonicalLocations(profile: PprofProfile, memory: Memory): CanonicalLocations {
   const { locations } = profile;

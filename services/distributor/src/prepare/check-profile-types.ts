@@ -5,7 +5,7 @@ import type { LabelGroup } from "./split-samples.ts";
 import { malformed } from "./validate-profile.ts";
 
 /**
- * Limits the total text of the profile types that a profile adds: see {@link
+ * Checks that the combined length of a profile's profile type IDs does not exceed {@link
  * MAX_PROFILE_TYPES_BYTES}.
  *
  * @throws {ProfileRejectedError} if the limit is exceeded.

@@ -6,7 +6,8 @@ import { malformed } from "./validate-profile.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
 /**
- * Checks that the total of each sample type is small enough for sums over many profiles.
+ * Checks that the total of each sample type is small enough that many profiles can be summed
+ * without overflowing.
  *
  * @throws {ProfileRejectedError} if a total is too large.
  */
@@ -21,8 +22,8 @@ export function checkTotals({ pprof }: WorkingProfile, types: readonly StoredTyp
 }
 
 /**
- * Sums every `step`-th value, starting at `first`, if it is positive. The result is rounded to a
- * double.
+ * Sums the values at `first`, `first + step` and so on, skipping negative values. The result is
+ * rounded to double precision.
  */
 function sumOfPositive({ low, high }: ExactColumn, first: number, step: number): number {
   let sum = 0;

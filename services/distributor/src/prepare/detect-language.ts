@@ -12,7 +12,10 @@ const LANGUAGE_OF_SPY = new Map([
   ["pyroscope-rs", "rust"],
 ]);
 
-/** Prefixes and suffixes of strings by language, checked in this order. */
+/**
+ * The string prefixes and suffixes that are characteristic of each language. They are checked in
+ * this order.
+ */
 const MARKS = [
   { language: "go", marks: [".go", "/usr/local/go/"] },
   { language: "java", marks: ["java/", "sun/"] },
@@ -24,11 +27,12 @@ const MARKS = [
 ].flatMap(({ language, marks }) => marks.map((mark) => ({ language, mark: Buffer.from(mark) })));
 
 /**
- * Detects the language of the profiled program: from the agent's name, or from the first string
- * that starts or ends like a file or package of a known language.
+ * Detects the language of the profiled program from the agent's name. If that name is not
+ * recognized, we look for the first string in the profile that resembles a file or package name of
+ * a known language.
  *
- * @param spyName - label `pyroscope_spy`, empty if absent.
- * @returns `unknown` if nothing matches.
+ * @param spyName - the value of the `pyroscope_spy` label, or an empty string if there is none.
+ * @returns the language, or `unknown` if nothing matches.
  */
 export function detectLanguage(profile: WorkingProfile, spyName: string): string {
   return LANGUAGE_OF_SPY.get(spyName) ?? languageOfStrings(profile);

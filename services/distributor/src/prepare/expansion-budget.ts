@@ -2,24 +2,34 @@ import type { Labels } from "@hearth/labels";
 
 import { ProfileRejectedError } from "./rejection.ts";
 
-/** Allows 16,000 label sets of 800 bytes with two sample types. */
+/**
+ * The budget that every upload gets, however small it is. This is enough for 16,000 label sets of
+ * 800 bytes each, with two sample types.
+ */
 const MIN_LIMIT_BYTES = 32 * 2 ** 20;
 const LIMIT_PER_UPLOADED_BYTE = 10;
 /** Approximate size of the labels that describe the profile type of a series. */
 const SERIES_OVERHEAD_BYTES = 200;
-/** Each service becomes a dataset, which takes milliseconds to build however small it is. */
+/**
+ * The fixed cost charged for each service. Every service becomes a dataset, and even a tiny dataset
+ * takes milliseconds to build.
+ */
 const SERVICE_OVERHEAD_BYTES = 8 * 1024;
 
 /**
- * Limits how much an upload grows in one step of preparing it. An upload contains each string once,
- * but every series gets a copy of its labels, and every service a copy of its symbols. The methods
- * throw {@link ProfileRejectedError} once the limit is exceeded.
+ * Limits how much an upload can expand during a single preparation step. An upload contains each
+ * string only once, but preparing it copies the labels into every series and the symbols into every
+ * service. The methods throw {@link ProfileRejectedError} once the budget is exceeded.
  */
 export class ExpansionBudget {
   #limitBytes: number;
   #sizeBytes = 0;
 
-  /** @param uploadBytes - decompressed size of an upload with many profiles. */
+  /**
+   * Creates a budget that scales with the size of the upload.
+   *
+   * @param uploadBytes - the decompressed size of the upload. Omit it to get the minimum budget.
+   */
   constructor(uploadBytes = 0) {
     this.#limitBytes = Math.max(MIN_LIMIT_BYTES, LIMIT_PER_UPLOADED_BYTE * uploadBytes);
   }

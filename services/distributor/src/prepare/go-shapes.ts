@@ -3,8 +3,9 @@ import type { WorkingProfile } from "./working-profile.ts";
 const SHAPE = "[go.shape.";
 
 /**
- * Removes the type arguments that the Go compiler adds to the names of generic functions, such as
- * `Map[go.shape.int]`. They mean nothing to readers and split one function into many.
+ * Removes the type arguments that the Go compiler adds to the names of generic functions, as in
+ * `Map[go.shape.int]`. They are meaningless to users, and make one function appear as many
+ * different functions.
  */
 export function removeGoShapes(profile: WorkingProfile): void {
   const all = asBuffer(profile.bytes);
@@ -19,13 +20,19 @@ export function removeGoShapes(profile: WorkingProfile): void {
   }
 }
 
-/** Searches all strings at once, since hardly any profile has shapes. */
+/**
+ * Returns whether any string contains a `go.shape` type argument. Few profiles have any, so one
+ * search over the whole string table usually lets us skip the per-string work.
+ */
 function hasShapes(profile: WorkingProfile, all: Buffer): boolean {
   const { first, end } = profile.stringBounds();
   return all.subarray(first, end).includes(SHAPE);
 }
 
-/** Unclosed brackets are left unchanged. */
+/**
+ * Returns the text with every `[go.shape.…]` argument list removed. A list with no closing bracket
+ * is left unchanged.
+ */
 export function withoutGoShapes(text: string): string {
   let result = "";
   let position = 0;
@@ -38,7 +45,7 @@ export function withoutGoShapes(text: string): string {
   }
 }
 
-/** @returns the position at which the bracket at `start` is closed, or -1. */
+/** Returns the position of the `]` that matches the `[` at `start`, or -1 if there is none. */
 function closingBracket(text: string, start: number): number {
   let depth = 0;
   for (let position = start; position < text.length; position++) {

@@ -3,22 +3,24 @@ import { finish, mix, SlotTable } from "@hearth/symbols";
 import type { WorkingProfile } from "./working-profile.ts";
 
 /**
- * Repairs stacks that the Go runtime truncated. It keeps only the frames nearest the leaf, 32 in
- * memory profiles and 64 in CPU profiles, so the roots are missing. If the 16 frames nearest the
- * root of a truncated stack also appear in another stack, but further from its root, then the
- * frames between them and that root are the missing ones.
+ * Repairs stacks that the Go runtime has truncated. The runtime keeps only the frames nearest the
+ * leaf (32 in memory profiles and 64 in CPU profiles), so deep stacks lose their roots.
  *
- * Stacks are grouped by their root-most frames, and each group is compared with all others. The
- * stack that supplies the missing frames may be truncated itself, so the chain of groups is
- * followed to its end.
+ * To recover the lost frames, we take the outermost 16 frames of a truncated stack and look for the
+ * same sequence in another stack. If the other stack has additional callers above that sequence, we
+ * assume that those callers are the missing frames.
+ *
+ * Stacks with the same outermost frames form a group, and each group is matched against all other
+ * groups. The group that supplies the missing frames may itself be truncated, so we repeat the
+ * process until no further callers are found.
  */
 
-/** Number of frames that two stacks must have in common. */
+/** The number of consecutive frames that two stacks must share to be considered a match. */
 const WINDOW = 16;
-/** Maximum number of frames that one group adds to another. */
+/** The maximum number of missing frames that can be recovered from a single match. */
 const MAX_SHIFT = 8;
 const MIN_DEPTH = WINDOW + MAX_SHIFT;
-/** Maximum length of a chain of groups. */
+/** The maximum number of successive matches to follow when repairing a stack. */
 const MAX_HOPS = 56;
 
 const HEAP_TYPES = new Set(["alloc_objects", "alloc_space", "inuse_objects", "inuse_space"]);
@@ -26,19 +28,25 @@ const HEAP_TYPES = new Set(["alloc_objects", "alloc_space", "inuse_objects", "in
 /** Samples whose stacks have the same `MIN_DEPTH` frames nearest the root. */
 interface Group {
   readonly samples: number[];
-  /** End of the first sample's stack, at the root, in the profile's stack locations. */
+  /**
+   * The offset in `stackLocations` at which the first sample's stack ends. Stacks are stored leaf
+   * first, so this is the root end.
+   */
   readonly end: number;
 }
 
-/** A group that contains the searched frames `shift` frames away from its root. */
+/**
+ * A group that can supply missing frames. Its stacks contain the matched frames, with `shift` more
+ * frames between the match and the root.
+ */
 interface Source {
   readonly group: Group;
   readonly shift: number;
 }
 
 /**
- * Repairs the stacks of a profile if its sample types and depths suggest that the runtime truncated
- * them.
+ * Repairs a profile's stacks if its sample types and stack depths suggest that the Go runtime
+ * truncated them.
  *
  * @returns the number of repaired stacks.
  */
@@ -80,9 +88,10 @@ function groupByRoot({ stackLocations, stackStart, stackEnd, memory }: WorkingPr
 }
 
 /**
- * Orders groups by their root-most frames, so that the order of samples doesn't matter when two
- * groups could supply the missing frames equally well. Location numbers are compared byte by byte,
- * the lowest first, as Pyroscope does: both then choose the same group.
+ * Orders groups by their outermost frames. When two groups could supply the missing frames equally
+ * well, this order breaks the tie, so the result does not depend on the order of the samples. We
+ * compare location numbers least significant byte first, in order to pick the same group as
+ * Pyroscope does.
  */
 function compareRoots(a: Group, b: Group, locations: Uint32Array): number {
   for (let fromRoot = MIN_DEPTH; fromRoot > 0; fromRoot--) {
@@ -99,8 +108,8 @@ function reverseBytes(word: number): number {
 }
 
 /**
- * Finds, for each window of frames, the group in which it is furthest from the root, since that
- * group can add the most frames.
+ * Maps each window of frames to the group that has the most callers above that window, since that
+ * group can supply the most missing frames.
  */
 function findSources(
   groups: readonly Group[],
@@ -118,8 +127,9 @@ function findSources(
 }
 
 /**
- * Returns the frames that the group lacks, from its end to the root. If groups lack each other's
- * frames, the program is recursive and the actual depth is unknown; nothing is added then.
+ * Returns the frames that are missing from a group's stacks, ordered from the truncation point to
+ * the root. If the matches form a cycle, the program is recursive and we cannot tell the true
+ * depth, so no frames are returned.
  */
 function missingTail(group: Group, sources: FrameTable<Source>, locations: Uint32Array): readonly number[] {
   const tail: number[] = [];
@@ -135,22 +145,23 @@ function missingTail(group: Group, sources: FrameTable<Source>, locations: Uint3
 }
 
 /**
- * Returns the start of the window of frames that ends `shift` frames away from the group's root.
+ * Returns the offset in `stackLocations` of the `WINDOW` frames nearest the group's root, after
+ * skipping the outermost `shift` frames.
  */
 function windowStart({ end }: Group, shift: number): number {
   return end - WINDOW - shift;
 }
 
 /**
- * Maps sequences of `length` locations to values. A sequence is identified by the position of its
- * first location.
+ * A hash map whose keys are sequences of `length` consecutive locations. Callers specify a key by
+ * its start offset in the `locations` array.
  */
 class FrameTable<T> {
   readonly values: T[] = [];
   readonly #locations: Uint32Array;
   readonly #length: number;
   readonly #slots: SlotTable;
-  /** Position of the first location of each value's sequence. */
+  /** For each entry in `values`, the offset in `#locations` at which its key starts. */
   readonly #starts: number[] = [];
 
   constructor(locations: Uint32Array, length: number, memory: Memory) {
@@ -163,7 +174,7 @@ class FrameTable<T> {
     return this.values[this.#find(start, this.#hash(start))];
   }
 
-  /** Adds or replaces the value of a sequence. */
+  /** Sets the value for the sequence that begins at `start`, replacing any existing value. */
   set(start: number, value: T): void {
     const hash = this.#hash(start);
     const known = this.#find(start, hash);

@@ -7,11 +7,14 @@ import { sampleTypeNames } from "./sample-types.ts";
 import { NANOS_OF_1970 } from "./validate-profile.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
-/** Adjustments for pprof profiles sent to `/ingest`: names, times and quirks of old agents. */
+/**
+ * Adjusts pprof profiles that were sent to `/ingest`, filling in missing names and timestamps and
+ * working around the quirks of older agents.
+ */
 
 const SCRIPTING_SPIES = new Set(["pyspy", "rbspy", "scripting"]);
 
-/** Applies if the client sends no `sample_type_config`. */
+/** The display names of sample types, used when the client sends no `sample_type_config`. */
 const DEFAULT_DISPLAY_NAMES: ReadonlyMap<string, string> = new Map([
   ["samples", "cpu"],
   ["goroutine", "goroutines"],
@@ -19,7 +22,7 @@ const DEFAULT_DISPLAY_NAMES: ReadonlyMap<string, string> = new Map([
   ["delay", "mutex_duration"],
 ]);
 
-/** Profile names by sample type. The first match counts. */
+/** The rules for deriving a profile name from a sample type. The first matching rule wins. */
 const PROFILE_NAMES: readonly { readonly name: string; readonly matches: (type: string) => boolean }[] = [
   { name: "process_cpu", matches: (type) => type.includes("cpu") },
   {
@@ -32,24 +35,29 @@ const PROFILE_NAMES: readonly { readonly name: string; readonly matches: (type: 
   { name: "goroutines", matches: (type) => type.includes("goroutines") },
 ];
 
-/** Detects .NET agents. Their profiles need `repairFunctionIds` of `decodePprof`. */
+/**
+ * Returns whether the profile came from a .NET agent. Such profiles must be decoded with the
+ * `repairFunctionIds` option of `decodePprof`.
+ */
 export function isDotnet(hints: IngestHints): boolean {
   if (hints.spyName === "dotnetspy") return true;
   return hints.spyName === "unknown" && hints.sampleTypeConfig?.has("inuse-space") === true;
 }
 
 /**
- * Returns the time of the profile, or the parameter `from` if the agent did not set a valid one.
+ * Returns the profile's own timestamp, falling back to the request's `from` parameter if the agent
+ * did not set a valid timestamp.
  */
 export function timeOrFrom(timeNanos: bigint, hints: IngestHints): bigint {
   return timeNanos >= 0n && timeNanos < NANOS_OF_1970 ? hints.fromNanos : timeNanos;
 }
 
 /**
- * Corrects function names of some agents.
+ * Prefixes function names with their file names if the profile came from an agent for a scripting
+ * language.
  *
- * @param maxSizeBytes - maximum size of the profile, and also of all names created here.
- * @throws {ProfileRejectedError} if the names are larger.
+ * @param maxSizeBytes - the profile size limit, which also caps the total size of the new names.
+ * @throws {ProfileRejectedError} if the new names exceed that limit.
  */
 export function applyIngestHints(profile: WorkingProfile, hints: IngestHints, maxSizeBytes: number): void {
   if (SCRIPTING_SPIES.has(hints.spyName)) prefixFilenames(profile, hints.spyName, maxSizeBytes);
@@ -59,8 +67,8 @@ export function applyIngestHints(profile: WorkingProfile, hints: IngestHints, ma
 function prefixFilenames(profile: WorkingProfile, spyName: string, maxSizeBytes: number): void {
   const { functions, lines }: PprofProfile = profile.pprof;
   const used = new Set(lines.functionIndex);
-  // Functions share the string of their file, but each gets its own copy here. Without a limit, a
-  // small profile could exhaust the memory.
+  // The profile stores each file name once, but here we copy it into the name of every function in
+  // that file. We limit the total size, because a small profile could otherwise exhaust our memory.
   let sizeBytes = 0;
   for (let index = 1; index < functions.count; index++) {
     if (!used.has(index) || !isInRange(profile, functions.name[index]!, functions.filename[index]!)) continue;
@@ -90,17 +98,23 @@ function namesTooLarge(spyName: string, maxSizeBytes: number): ProfileRejectedEr
   );
 }
 
-/** Indexes out of range are refused later, with the name of the field. */
+/**
+ * Returns whether all of the string indexes are valid. An invalid index need not be reported here,
+ * because validation rejects it later with an error that names the field.
+ */
 function isInRange(profile: WorkingProfile, ...indexes: readonly number[]): boolean {
   return indexes.every((index) => index < profile.stringCount);
 }
 
-/** Name of a profile whose sample types have no names. Its values are still valid. */
+/**
+ * The fallback name for a profile whose sample types are unnamed. We still store such a profile,
+ * because its values are valid.
+ */
 const UNKNOWN_NAME = "unknown";
 
 /**
- * Adds the label `__name__` unless the client has set it. The name is derived from the sample
- * types.
+ * Adds a `__name__` label derived from the sample types, unless the client has already set that
+ * label.
  */
 export function withProfileName(
   labels: readonly Label[],
@@ -112,7 +126,10 @@ export function withProfileName(
   return [...labels, { name: "__name__", value: name }];
 }
 
-/** Derives a profile name from sample types. @returns an empty string if there are none. */
+/**
+ * Derives a profile name from the sample types. Returns an empty string if there are no sample
+ * types.
+ */
 export function profileName(
   types: readonly string[],
   { sampleTypeConfig }: Pick<IngestHints, "sampleTypeConfig">,

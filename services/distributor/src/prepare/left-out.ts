@@ -3,7 +3,10 @@ import type { PprofProfile } from "@hearth/pprof";
 import type { UsageVerdict } from "../usage/judge-series.ts";
 import type { PreparedProfile } from "./prepared-profile.ts";
 
-/** Creates the outcome of a profile that its usage groups drop or refuse completely. */
+/**
+ * Creates an empty result for a profile that is not stored at all, because the rules of its usage
+ * groups dropped or refused it.
+ */
 export function leftOut(
   usage: UsageVerdict,
   profile: { readonly labels: Labels; readonly pprof: PprofProfile; readonly payload: Uint8Array },

@@ -3,19 +3,19 @@ import type { PprofFunctions, PprofLocations, PprofProfile } from "@hearth/pprof
 import type { WorkingProfile } from "./working-profile.ts";
 
 /**
- * Some writers refer to mappings, functions or locations that their profile does not contain, or
- * omit names of functions. The values of such stacks are still valid, so they are kept, and each
- * frame shows the best description available: its function name, file, address or binary, or else
- * {@link UNKNOWN_FRAME}. No frame has an empty name, since flame graphs could not show it.
+ * Some profilers omit function names, or refer to mappings, functions or locations that are not in
+ * the profile. The sample values are still valid, so we keep these stacks and give each frame the
+ * best name available: its function, file, address or binary, with {@link UNKNOWN_FRAME} as the
+ * last resort. No frame is left unnamed, because a flame graph could not display it.
  */
 
-/** Name of a frame without any description, as in `perf`. */
+/** The placeholder name for a frame that we know nothing about. Linux `perf` uses the same name. */
 const UNKNOWN_FRAME = "[unknown]";
 
 /**
- * Repairs the frames of a profile in place. Afterwards, all references are valid.
+ * Repairs the frames of a profile in place, so that all references are valid afterwards.
  *
- * @returns the number of invalid references.
+ * @returns the number of invalid references that were repaired.
  */
 export function mendFrames(profile: WorkingProfile): number {
   const isKnown = nameFunctions(profile);
@@ -27,9 +27,11 @@ export function mendFrames(profile: WorkingProfile): number {
 }
 
 /**
- * Replaces a missing function name by the system name or the file name.
+ * Fills in each missing function name with the function's system name, or failing that, its file
+ * name.
  *
- * @returns 1 for each function that has a name now. Function 0 means "no function".
+ * @returns one flag per function, set to 1 if the function now has a name. The flag at index 0 is
+ *   never set, because that index means "no function".
  */
 function nameFunctions(profile: WorkingProfile): Uint8Array {
   const { name, systemName, filename, count } = profile.pprof.functions;
@@ -74,7 +76,10 @@ function countBrokenFrames({ stackLocations, pprof }: WorkingProfile): number {
   return broken;
 }
 
-/** Location 0 means "no location". */
+/**
+ * Returns whether an index refers to an existing location. Index 0 is reserved to mean "no
+ * location".
+ */
 function isLocation(location: number, count: number): boolean {
   return location !== 0 && location < count;
 }
@@ -95,8 +100,9 @@ function isBlank(profile: WorkingProfile, index: number): boolean {
 }
 
 /**
- * Removes lines without a known function. Locations without any other description get a line with
- * an unknown function. One new location of this kind replaces all references to missing locations.
+ * Rebuilds the location table, dropping lines whose function is missing or unnamed. A location that
+ * is left with no lines, address or binary is attributed to the `[unknown]` function. References to
+ * missing locations are redirected to a single new `[unknown]` location.
  */
 function rebuildFrames(profile: WorkingProfile, isKnown: Uint8Array): void {
   const { pprof, memory, stackLocations } = profile;

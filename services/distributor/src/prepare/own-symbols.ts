@@ -3,9 +3,10 @@ import type { ProfileColumns } from "@hearth/profile";
 import { pickSymbols } from "@hearth/symbols";
 
 /**
- * Copies only the symbols that one service uses. The services of a profile or export share their
- * symbols, but are sent to different writers, and in an export of 60 services each uses only a few
- * percent.
+ * Returns a service's profile with only the symbols that the service uses. All services in an
+ * upload start out sharing one symbol table, but they are sent to different segment writers.
+ * Sending the whole table to every writer would be wasteful: in an export with 60 services, each
+ * service uses only a few percent of it.
  */
 export function withOwnSymbols(profile: ProfileColumns, memory: Memory = heap): ProfileColumns {
   const { samples } = profile;

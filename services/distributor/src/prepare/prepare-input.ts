@@ -4,28 +4,40 @@ import type { Label, LabelLimits, Labels } from "@hearth/labels";
 export interface PushedProfile {
   /** Labels of the series, in any order. */
   readonly labels: readonly Label[];
-  /** A pprof profile, compressed with gzip or not. */
+  /** A pprof profile, optionally gzipped. */
   readonly body: Uint8Array;
-  /** Whether the request had `Content-Encoding: gzip`. The content may be compressed once more. */
+  /**
+   * Whether the request had `Content-Encoding: gzip`. The profile inside may itself be gzipped, in
+   * which case the body is compressed twice.
+   */
   readonly hasGzipEncoding?: boolean;
   /** ID that the client gave the profile. See {@link uploadIdOf}. */
   readonly id?: string;
-  /** Set for profiles sent to `/ingest`. */
+  /** Additional request parameters, present only if the profile was sent to `/ingest`. */
   readonly ingest?: IngestHints;
 }
 
-/** A pushed profile with the limits of its tenant: plain data for a worker thread. */
+/**
+ * A pushed profile together with its tenant's limits. It contains only plain data, so that it can
+ * be sent to a worker thread.
+ */
 export interface PrepareInput extends PushedProfile {
   readonly tenant: string;
   readonly nowNanos: bigint;
   readonly limits: PrepareLimits;
 }
 
-/** Limits of a tenant. 0 means no limit, except in `labels` and for `maxSessionsPerSeries`. */
+/**
+ * The tenant limits that apply while preparing a profile. A value of 0 means no limit, except in
+ * `labels` and `maxSessionsPerSeries`.
+ */
 export interface PrepareLimits {
   readonly labels: LabelLimits;
   readonly disableLabelSanitization: boolean;
-  /** 0 removes session IDs. */
+  /**
+   * The maximum number of distinct session IDs per series. If it is 0, session IDs are removed
+   * altogether.
+   */
   readonly maxSessionsPerSeries: number;
   readonly maxProfileSizeBytes: number;
   readonly maxProfileStacktraceSamples: number;
@@ -35,8 +47,8 @@ export interface PrepareLimits {
   readonly rejectOlderThanMs: number;
   readonly rejectNewerThanMs: number;
   /**
-   * Whether the default relabeling rules apply, one of which renames sample types: see
-   * `SeriesLabelRules`.
+   * Whether to apply the default relabeling rule that renames the CPU samples of `wall` profiles.
+   * See `SeriesLabelRules`.
    */
   readonly renameWallCpu: boolean;
 }
@@ -44,30 +56,35 @@ export interface PrepareLimits {
 /** Parameters of `/ingest` that affect how a profile is prepared. */
 export interface IngestHints {
   readonly spyName: string;
-  /** Parameter `from`. Replaces a missing time. */
+  /** The request's `from` parameter, used as the timestamp if the profile has none. */
   readonly fromNanos: bigint;
-  /** Part `sample_type_config` of the form, by sample type. */
+  /** The contents of the `sample_type_config` form part, keyed by sample type. */
   readonly sampleTypeConfig?: ReadonlyMap<string, { readonly displayName?: string }>;
 }
 
-/** Applies relabeling rules to a label set. Returns undefined if they drop it. */
+/**
+ * Applies relabeling rules to a label set. Returns the new labels, or undefined if the rules drop
+ * the label set.
+ */
 export type Relabel = (labels: Labels) => Labels | undefined;
 
 /**
- * The compiled relabeling rules of a tenant. A function is undefined if there are no rules for it.
+ * A tenant's compiled relabeling rules. A field is undefined if the tenant has no rules of that
+ * kind.
  */
 export interface Relabeling {
   readonly series?: Relabel | undefined;
   /**
-   * Relabels the labels of the series plus `__type__` and `__unit__`. If it drops them, that sample
-   * type is not stored.
+   * The rules that decide which sample types are stored. They are applied to the series labels plus
+   * `__type__` and `__unit__`, and a sample type is discarded if the rules drop its label set.
    */
   readonly sampleType?: Relabel | undefined;
 }
 
 /**
- * Returns the ID by which a retry is recognized. Empty IDs and all-zero UUIDs do not count, since
- * clients that send them give every profile the same one.
+ * Returns the client-assigned ID that lets us recognize a retry, if the profile has one. Empty IDs
+ * and all-zero UUIDs are treated as missing, because clients send these same values for every
+ * profile.
  */
 export function uploadIdOf({ id = "" }: Pick<PushedProfile, "id">): string | undefined {
   return /[^0-]/.test(id) ? id : undefined;

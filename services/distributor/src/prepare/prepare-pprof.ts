@@ -47,24 +47,26 @@ const MAX_PROFILE_SIZE_BYTES = 256 << 20;
 
 export interface PrepareOptions {
   /**
-   * Memory for everything except the decompressed body, including the returned rows. Defaults to
-   * the heap.
+   * The allocator for all working data and for the returned rows, but not for the decompressed
+   * body. Defaults to the heap.
    */
   readonly memory?: Memory;
   /**
-   * Applies the tenant's usage groups. Called once per profile. Undefined if the tenant has none.
+   * A callback that applies the tenant's usage group rules, called once per profile. It is
+   * undefined if the tenant has no usage groups.
    */
   readonly judge?: SeriesJudge | undefined;
 }
 
 /**
- * Turns a pushed profile into rows for segment writers: decompresses, decodes, validates, repairs
- * known defects of agents, splits samples by their labels, and applies the tenant's relabeling
- * rules. It is pure and runs in worker threads.
+ * Turns a pushed profile into rows for the segment writers. It decompresses, decodes and validates
+ * the profile, repairs known agent defects, splits the samples by their labels, and applies the
+ * tenant's relabeling rules. The function is pure and runs in worker threads.
  *
- * @returns the rows of each service, or why the profile is rejected.
- * @remarks The order of the checks decides which error a client gets. Labels are cheap to validate,
- * so they come first unless relabeling rules could still correct them.
+ * @returns the rows for each service, or the reason why the profile was rejected.
+ * @remarks If a profile has several problems, the order of the checks determines which error the
+ *   client sees. We validate labels first because that is cheap, unless relabeling rules might
+ *   still fix them.
  */
 export function preparePprof(
   input: PrepareInput,
@@ -96,10 +98,10 @@ export function preparePprof(
 }
 
 /**
- * Sorts the labels that the client sent and adds a missing service name. The labels may not be
- * final yet, because relabeling rules can correct them or the profile name has yet to be derived.
- * In that case, only duplicate names are refused here, and the final label sets are validated
- * later.
+ * Sorts and validates the labels that the client sent, and adds a default service name if there is
+ * none. The labels are not final yet if relabeling rules may change them, or if the profile name
+ * still has to be derived. In those cases we only check for duplicate names here, and validate the
+ * final label sets later.
  */
 function initialLabels({ labels, limits, ingest }: PrepareInput, relabel: Relabel | undefined): Labels {
   const hasService = labels.some(({ name }) => name === "service_name");
@@ -143,7 +145,8 @@ function prepare(
     repairFunctionIds: ingest !== undefined && isDotnet(ingest),
     memory,
   });
-  // Some other protobuf messages decode as a profile without errors.
+  // Protobuf messages of other types can decode as pprof without an error. If the result looks
+  // empty, check whether the body is actually in another format.
   if (pprof.sampleTypes.length === 0 || pprof.strings.count === 0) refuseForeignFormat(payload);
   const profile = new WorkingProfile(pprof, memory);
   checkSampleTypes(profile);
@@ -221,8 +224,8 @@ type Mended = Pick<
 >;
 
 /**
- * Enforces the limits of the tenant, validates the profile, and repairs defects that leave most of
- * the profile usable.
+ * Enforces the tenant's limits, validates the profile, and repairs minor defects that do not
+ * justify rejecting it.
  *
  * @throws {ProfileRejectedError} if the profile violates a rule.
  */

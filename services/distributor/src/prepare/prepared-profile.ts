@@ -2,7 +2,9 @@ import type { LabelReason } from "@hearth/labels";
 import type { ProfileColumns } from "@hearth/profile";
 import type { UsageVerdict } from "../usage/judge-series.ts";
 
-/** Why a profile was discarded: the label `reason` of the counters. */
+/**
+ * The reason why a profile was discarded, as reported in the `reason` label of the discard metrics.
+ */
 export type DiscardReason =
   | LabelReason
   | "malformed_profile"
@@ -17,72 +19,84 @@ export type PrepareOutcome = PreparedProfile | RejectedProfile;
 
 export interface PreparedProfile {
   readonly type: "prepared";
-  /** Empty if no sample is left to store, which is not an error. */
+  /**
+   * The rows to store for each service. The list is empty if no samples remain, which is not an
+   * error.
+   */
   readonly services: readonly ServiceProfile[];
   readonly counts: PrepareCounts;
-  /** Undefined if the tenant has no usage groups. */
+  /**
+   * The result of applying the tenant's usage group rules, or undefined if the tenant has no usage
+   * groups.
+   */
   readonly usage?: UsageVerdict | undefined;
 }
 
 export interface ServiceProfile {
-  /** Label `service_name` of all series. */
+  /** The value of the `service_name` label, which is the same for all series in `profile`. */
   readonly serviceName: string;
   readonly profile: ProfileColumns;
 }
 
-/** A profile that is not stored. The client gets the error `invalid_argument`. */
+/**
+ * A profile that was rejected and will not be stored. The client receives an `invalid_argument`
+ * error.
+ */
 export interface RejectedProfile {
   readonly type: "rejected";
   readonly reason: DiscardReason;
   readonly message: string;
   /** Whether the body cannot be read as a profile at all, as opposed to violating a rule. */
   readonly isUnreadable: boolean;
-  /** 0 if decompression failed. */
+  /** The size of the body after decompression, or 0 if it was not successfully decompressed. */
   readonly decompressedSizeBytes: number;
   /**
-   * Undefined if the tenant has no usage groups, or if the profile was rejected before its labels
-   * were known.
+   * The result of applying the tenant's usage group rules. It is undefined if the tenant has no
+   * usage groups, or if the profile was rejected before its labels were known.
    */
   readonly usage?: UsageVerdict | undefined;
 }
 
-/** Counts for metrics and logs. */
+/** Statistics collected while preparing a profile, for use in metrics and logs. */
 export interface PrepareCounts {
   readonly decompressedSizeBytes: number;
-  /** Label `__name__` of the profile as received. */
+  /** The profile's `__name__` label, before relabeling. */
   readonly profileName: string;
   readonly language: string;
   readonly receivedSamples: number;
-  /** Values that are not stored because the values of a stack trace add up to less than 0. */
+  /** The number of values that were dropped because the sum for their stack trace was negative. */
   readonly negativeValues: number;
-  /** Samples whose stored values are all zero. */
+  /**
+   * The number of samples that were dropped because their value was zero for every stored sample
+   * type.
+   */
   readonly zeroSamples: number;
-  /** References to mappings, functions or locations that are missing or have no name. */
+  /** The number of references to mappings, functions or locations that are missing or unnamed. */
   readonly danglingReferences: number;
-  /** Samples dropped by the tenant's relabeling rules. */
+  /** The number of samples dropped by the tenant's relabeling rules. */
   readonly relabelDroppedSamples: number;
-  /** Sample types dropped by the tenant's relabeling rules. */
+  /** The number of sample types dropped by the tenant's relabeling rules. */
   readonly droppedSampleTypes: number;
-  /** Numeric sample labels, which are not stored. */
+  /** The number of sample labels that were ignored because their value is numeric. */
   readonly numericLabels: number;
-  /** Sample labels with a truncated value, counted once per label set. */
+  /** The number of sample labels whose value was truncated, counted once per distinct label set. */
   readonly truncatedLabels: number;
   /**
-   * Sample labels removed because their name is invalid or the set was full, counted once per label
-   * set.
+   * The number of sample labels that were removed because their name was invalid or there were too
+   * many labels. They are counted once per distinct label set.
    */
   readonly droppedLabels: number;
   /**
-   * Values of `span_id` and `trace_id` that are not hex or have the wrong length. Their samples are
-   * kept.
+   * The number of `span_id` and `trace_id` values that were not hexadecimal or had the wrong
+   * length. The samples themselves are still stored.
    */
   readonly badSpanIds: number;
-  /** Stacks truncated because they were too deep. */
+  /** The number of stacks that were truncated because they were too deep. */
   readonly truncatedStacks: number;
-  /** Strings truncated because they were too long. */
+  /** The number of strings that were truncated because they were too long. */
   readonly truncatedStrings: number;
-  /** Strings with invalid UTF-8 that was replaced. */
+  /** The number of strings in which invalid UTF-8 was replaced. */
   readonly repairedStrings: number;
-  /** Stacks truncated by the Go runtime whose missing frames were restored. */
+  /** The number of stacks that we restored after the Go runtime had truncated them. */
   readonly repairedStacks: number;
 }

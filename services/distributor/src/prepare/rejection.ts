@@ -2,7 +2,10 @@ import { InvalidArgumentError } from "@hearth/errors";
 
 import type { DiscardReason } from "./prepared-profile.ts";
 
-/** The profile violates a rule of its tenant or of the format. None of it is stored. */
+/**
+ * Thrown when a profile is malformed or violates one of its tenant's limits. No part of the profile
+ * is stored.
+ */
 export class ProfileRejectedError extends InvalidArgumentError {
   readonly reason: DiscardReason;
 

@@ -3,16 +3,16 @@ import { isAscii, isUtf8 } from "node:buffer";
 import { malformed } from "./validate-profile.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
-/** Number of bytes of an invalid name that errors show. */
+/** The maximum number of bytes of an invalid name to include in an error message. */
 const SHOWN_BYTES = 32;
 
 /**
- * Replaces invalid UTF-8 by U+FFFD. It occurs in labels with binary digests and in file names with
- * other encodings. Names of functions and sample types are not repaired, since they would no longer
- * match those of other profiles.
+ * Replaces invalid UTF-8 sequences with U+FFFD. Such sequences turn up in labels that hold binary
+ * digests and in file names that use another encoding. We do not repair the names of functions or
+ * sample types, because the altered names would no longer match the names in other profiles.
  *
  * @returns the number of repaired strings.
- * @throws {ProfileRejectedError} if a function or sample type has an invalid name.
+ * @throws {ProfileRejectedError} if the name of a function or sample type is not valid UTF-8.
  */
 export function repairStrings(profile: WorkingProfile): number {
   const broken = brokenStrings(profile);
@@ -27,8 +27,9 @@ export function repairStrings(profile: WorkingProfile): number {
 }
 
 /**
- * Nearly all strings are ASCII, which is cheap to check: first for all strings together, then for
- * each one. Only the others are validated.
+ * Returns the indexes of the strings that are not valid UTF-8. Nearly all strings are ASCII, so we
+ * run a cheap ASCII check first on the whole table and then on each string. Only non-ASCII strings
+ * get the full UTF-8 validation.
  */
 function brokenStrings(profile: WorkingProfile): ReadonlySet<number> {
   const { bytes, stringStart, stringEnd, stringCount } = profile;

@@ -4,17 +4,17 @@ import { finish, mix, SlotTable } from "@hearth/symbols";
 import type { WorkingProfile } from "./working-profile.ts";
 
 /**
- * Labels of samples: sets that become labels of series, and span and trace IDs that stay with the
- * samples.
+ * The labels attached to a profile's samples. Ordinary labels are grouped into sets and later
+ * become series labels, while span and trace IDs are stored per sample.
  */
 export interface SampleLabels {
-  /** Number of the label set of each selected sample. */
+  /** For each selected sample, the index of its label set in `sets`. */
   readonly setOf: Uint32Array;
-  /** The distinct label sets. If a name is repeated, its last value counts. */
+  /** The distinct label sets. If a sample repeats a label name, only the last value is kept. */
   readonly sets: readonly (readonly Label[])[];
-  /** 8 bytes for each selected sample; undefined if none has a span ID. */
+  /** The span IDs, 8 bytes per selected sample, or undefined if no sample has a span ID. */
   readonly spanId: Uint8Array | undefined;
-  /** 16 bytes for each selected sample; undefined if none has a trace ID. */
+  /** The trace IDs, 16 bytes per selected sample, or undefined if no sample has a trace ID. */
   readonly traceId: Uint8Array | undefined;
   readonly numericLabels: number;
   readonly badSpanIds: number;
@@ -27,9 +27,10 @@ const MEANING = { plain: 1, spanId: 2, profileId: 3, traceId: 4, base: 5 } as co
 type Meaning = (typeof MEANING)[keyof typeof MEANING];
 
 /**
- * Older agents call the span ID `profile_id`. `pprof::base` marks samples that `go tool pprof
- * -diff_base` subtracts. As a series label, it would separate them from the samples that they are
- * to be subtracted from.
+ * The sample labels that get special treatment. `profile_id` is the name that older agents use for
+ * the span ID. `pprof::base` marks the baseline samples in the output of `go tool pprof
+ * -diff_base`. We drop that label, because it would put the baseline into a separate series, where
+ * it could not be subtracted from the other samples.
  */
 const MEANINGS: ReadonlyMap<string, Meaning> = new Map([
   ["span_id", MEANING.spanId],
@@ -39,10 +40,11 @@ const MEANINGS: ReadonlyMap<string, Meaning> = new Map([
 ]);
 
 /**
- * Reads the labels of samples. Strings are collected into distinct sets, `span_id` and `trace_id`
- * into columns. Numbers and empty strings are ignored.
+ * Reads the labels of the selected samples. `span_id` and `trace_id` go into their own columns, and
+ * other string labels are collected into distinct label sets. Labels with a numeric or empty value
+ * are ignored.
  *
- * @param samples - indexes of the selected samples.
+ * @param samples - the indexes of the selected samples.
  */
 export function readSampleLabels(profile: WorkingProfile, samples: Uint32Array): SampleLabels {
   if (profile.pprof.labels.count === 0) return withoutLabels(profile.memory.uint32(samples.length));
@@ -65,13 +67,22 @@ function withoutLabels(setOf: Uint32Array): SampleLabels {
 class SampleLabelReader {
   readonly #profile: WorkingProfile;
   readonly #setOf: Uint32Array;
-  /** Meaning of a label by the string index of its key; 0 if not determined yet. */
+  /**
+   * Caches the `Meaning` of each label key by its string index. An entry of 0 means that the key
+   * has not been looked up yet.
+   */
   readonly #meanings: Uint8Array;
   readonly #sets = new SlotTable();
-  /** Key and text of each label, one set after the other. `#setEnd` has the end of each set. */
+  /**
+   * The labels of all distinct sets, flattened into (key, value) pairs of string indexes. `#setEnd`
+   * holds the offset at which each set ends.
+   */
   readonly #pairs: number[] = [];
   readonly #setEnd: number[] = [];
-  /** Key and text of the current sample's labels, sorted by key. */
+  /**
+   * The current sample's labels, flattened into (key, value) pairs of string indexes and sorted by
+   * key.
+   */
   #current: number[] = [];
   readonly #equalsCurrent = (set: number): boolean => this.#isCurrent(set);
   #spanId: Uint8Array | undefined;
@@ -85,7 +96,11 @@ class SampleLabelReader {
     this.#meanings = profile.memory.uint8(profile.stringCount);
   }
 
-  /** @param position - position among the selected samples. */
+  /**
+   * Reads the labels of one sample.
+   *
+   * @param position - the sample's position in the list of selected samples.
+   */
   read(sample: number, position: number): void {
     const { samples, labels } = this.#profile.pprof;
     const end = samples.labelEnd[sample]!;
@@ -124,7 +139,11 @@ class SampleLabelReader {
     return meaning;
   }
 
-  /** @param replaces - whether to replace a span ID that the sample already has. */
+  /**
+   * Parses a label value and records it as the sample's span ID.
+   *
+   * @param replaces - whether to overwrite a span ID that the sample already has.
+   */
   #readSpan(text: number, position: number, replaces: boolean): void {
     this.#spanId ??= this.#profile.memory.uint8(SPAN_ID_BYTES * this.#setOf.length);
     const target = this.#spanId.subarray(SPAN_ID_BYTES * position, SPAN_ID_BYTES * (position + 1));
@@ -142,8 +161,8 @@ class SampleLabelReader {
   }
 
   /**
-   * Keeps the current set sorted by key. Sets are small, so insertion is fast. If a key is
-   * repeated, its last text is kept.
+   * Inserts a label into the current set, keeping the set sorted by key. If the key is already
+   * present, its value is replaced. Sets are small, so a linear search is fast enough.
    */
   #insertPair(key: number, text: number): void {
     const pairs = this.#current;
@@ -194,8 +213,8 @@ function presentOrNone(ids: Uint8Array | undefined): Uint8Array | undefined {
 }
 
 /**
- * Parses hex digits that fill `target` exactly. Otherwise returns false and leaves `target`
- * unchanged.
+ * Decodes a hexadecimal string into `target`. Returns false and leaves `target` unchanged if the
+ * string has the wrong length or contains an invalid digit.
  */
 function parseHex(bytes: Uint8Array, start: number, end: number, target: Uint8Array): boolean {
   if (end - start !== 2 * target.length) return false;

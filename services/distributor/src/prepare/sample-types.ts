@@ -8,15 +8,15 @@ export interface StoredType {
   readonly type: string;
   readonly unit: string;
   /**
-   * Indexes of the values to sum for each sample. There are several if the profile lists the type
-   * repeatedly.
+   * The positions of this type's values within each sample. If the profile lists the same type more
+   * than once, there are several positions, and their values are summed.
    */
   readonly columns: readonly number[];
 }
 
 /**
- * Converts names of sample types to their stored form. The new names are added as strings, since
- * the old strings may be used elsewhere.
+ * Converts sample type names to the form in which they are stored. Each new name is appended to the
+ * string table, because other parts of the profile may still refer to the old string.
  */
 export function renameSampleTypes(profile: WorkingProfile): void {
   const sampleTypes = profile.pprof.sampleTypes.map((sampleType) => {
@@ -30,18 +30,18 @@ export function renameSampleTypes(profile: WorkingProfile): void {
 }
 
 /**
- * Returns whether one of the sample types is the count `samples`. All values of a sample then
- * describe the same events, so if one is negative, all are wrong. Other profiles measure
- * independent things, such as allocated memory and memory in use, so some values can be wrong and
- * others right.
+ * Returns whether the profile has a sample type named `samples`, which determines how negative
+ * values are handled. In such a profile, all values of a sample describe the same events, so one
+ * negative value invalidates them all. Other profiles measure independent quantities, such as
+ * allocated and in-use memory, so a negative value does not affect the remaining values.
  */
 export function countsSamples(types: readonly string[]): boolean {
   return types.includes("samples");
 }
 
 /**
- * Returns the names of sample types in a profile that is not validated yet. Indexes out of range
- * are skipped.
+ * Returns the names of a profile's sample types. This is safe to call before validation, because
+ * out-of-range string indexes are skipped.
  */
 export function sampleTypeNames(profile: WorkingProfile): string[] {
   return profile.pprof.sampleTypes

@@ -5,14 +5,14 @@ import type { WorkingProfile } from "./working-profile.ts";
 
 /** Indexes of the samples to store. */
 export interface SelectedSamples {
-  /** In ascending order. */
+  /** The indexes of the selected samples, in ascending order. */
   readonly samples: Uint32Array;
   readonly zeroSamples: number;
 }
 
 /**
- * Selects samples with at least one nonzero stored value. Negative values count, since they reduce
- * the sum of their stack trace.
+ * Selects the samples that have a nonzero value for at least one stored sample type. Samples with
+ * negative values are selected too, because they reduce the sum for their stack trace.
  */
 export function selectSamples(
   { memory, pprof: { samples, sampleTypes } }: WorkingProfile,

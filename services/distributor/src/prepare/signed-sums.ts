@@ -6,7 +6,10 @@ import { ExactSums, WORD, type ExactColumn } from "@hearth/exact-integers";
  */
 export class SignedSums {
   readonly #positive: ExactSums;
-  /** Sums of the absolute values of negative values; undefined as long as there are none. */
+  /**
+   * The summed magnitudes of the negative values. This is allocated when the first negative value
+   * is added.
+   */
   #negative: ExactSums | undefined;
   readonly #memory: Memory;
 
@@ -15,7 +18,10 @@ export class SignedSums {
     this.#memory = memory;
   }
 
-  /** Adds `high · 2^52 + low`. The two must not have different signs. */
+  /**
+   * Adds the value `high · 2^52 + low` to the sum at `index`. `high` and `low` must not have
+   * opposite signs.
+   */
   add(index: number, low: number, high: number): void {
     if (low >= 0) this.#positive.add(index, low, high);
     else this.#addNegative(index, -low, -high);
@@ -27,9 +33,10 @@ export class SignedSums {
   }
 
   /**
-   * Sets negative sums to zero. Call this once, after all values are added.
+   * Computes the final sums, and replaces any negative sum with zero. Call this once, after all
+   * values have been added.
    *
-   * @returns the indexes of the negative sums.
+   * @returns the indexes of the sums that were negative.
    */
   removeNegative(): number[] {
     const removed: number[] = [];
@@ -52,7 +59,7 @@ export class SignedSums {
     this.#positive.clear(index);
   }
 
-  /** The sums. Only valid after {@link removeNegative}. */
+  /** The final sums, which are valid only after {@link removeNegative} has been called. */
   get positive(): ExactColumn {
     return this.#positive;
   }

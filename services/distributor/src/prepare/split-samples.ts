@@ -21,22 +21,22 @@ import { ProfileRejectedError } from "./rejection.ts";
 /** A label set and the samples that have it. */
 export interface LabelGroup {
   readonly labels: Labels;
-  /** Positions among the selected samples, ascending. */
+  /** The positions of this group's samples in the list of selected samples, in ascending order. */
   readonly positions: Uint32Array;
 }
 
 export interface SplitSamples {
   readonly groups: readonly LabelGroup[];
-  /** Samples dropped by relabeling rules. */
+  /** The number of samples dropped by relabeling rules. */
   readonly droppedSamples: number;
-  /** Sample labels with a truncated value, counted once per label set. */
+  /** The number of sample labels whose value was truncated, counted once per distinct label set. */
   readonly truncatedLabels: number;
-  /** Removed sample labels, counted once per label set. */
+  /** The number of sample labels that were removed, counted once per distinct label set. */
   readonly droppedLabels: number;
 }
 
 export interface SplitInput {
-  /** Labels of the profile, sorted, with distinct names. */
+  /** The profile's own labels, sorted and without duplicate names. */
   readonly labels: Labels;
   /** For each selected sample, the index of its labels in `sets`. */
   readonly setOf: Uint32Array;
@@ -55,11 +55,12 @@ interface OpenGroup {
 const DROPPED = 0xff_ff_ff_ff;
 
 /**
- * Splits samples by their labels. Labels of samples are added to those of the profile, which take
- * precedence. Then the tenant's relabeling rules are applied, and label sets that became equal are
- * merged. Sample labels that exceed a limit are truncated or removed.
+ * Groups samples by their labels. Each sample's labels are combined with the profile's labels, and
+ * the profile's value wins if a name appears in both. We then apply the tenant's relabeling rules
+ * and merge any label sets that have become equal. Sample labels that exceed a limit are truncated
+ * or removed.
  *
- * @throws {ProfileRejectedError} if the labels of the profile itself violate a rule.
+ * @throws {ProfileRejectedError} if the profile's own labels violate a rule.
  */
 export function splitSamples({ labels, setOf, sets, relabel, limits }: SplitInput): SplitSamples {
   const groups: OpenGroup[] = [];
@@ -94,7 +95,8 @@ function namesOf(labels: Labels, relabel: Relabel | undefined): ReadonlySet<stri
 /**
  * Truncates or removes sample labels to fit the tenant's limits.
  *
- * @param fixed - names of labels that do not come from samples. They are not changed.
+ * @param fixed - the names of the labels that must be left unchanged because they did not come from
+ *   a sample.
  */
 export function fitSampleLabels(
   labels: Labels,
@@ -105,7 +107,8 @@ export function fitSampleLabels(
 }
 
 function joinLabels(labels: Labels, sampleLabels: readonly Label[]): Labels {
-  // `labelSet` keeps the first of several labels with the same name: that of the profile.
+  // When a name is repeated, `labelSet` keeps the first label, so the profile's labels take
+  // precedence.
   return sampleLabels.length === 0 ? labels : labelSet([...labels, ...sampleLabels]);
 }
 
@@ -133,11 +136,11 @@ function collect(
 }
 
 /**
- * Validates labels as received from a client or as left by relabeling rules.
+ * Validates and normalizes labels that came from a client or from relabeling rules. The labels are
+ * sorted, and sanitized unless the tenant has disabled sanitization. Labels that would be
+ * overwritten when the profile is stored are removed.
  *
- * @param labels - in any order, possibly with duplicate names.
- * @returns sorted labels, sanitized unless the tenant has disabled that, and without those that are
- * replaced when the profile is stored.
+ * @param labels - the labels to check, which may be unsorted and contain duplicate names.
  * @throws {ProfileRejectedError} if a label violates a rule.
  */
 export function checkLabels(labels: readonly Label[], limits: PrepareLimits): Labels {
@@ -151,9 +154,10 @@ export function checkLabels(labels: readonly Label[], limits: PrepareLimits): La
 }
 
 /**
- * @param labels - sorted.
- * @throws {ProfileRejectedError} if a name is repeated: relabeling rules would see only one of its
- * values.
+ * Checks that no label name is repeated, since relabeling rules would see only one of the values.
+ *
+ * @param labels - the labels to check, sorted by name.
+ * @throws {ProfileRejectedError} if a name is repeated.
  */
 export function checkDistinctNames(labels: readonly Label[]): void {
   const repeated = labels.find(({ name }, index) => name === labels[index - 1]?.name);
@@ -164,7 +168,10 @@ export function checkDistinctNames(labels: readonly Label[]): void {
   );
 }
 
-/** Groups by the label `service_name`, in the order of the first group of each service. */
+/**
+ * Partitions label groups by their `service_name` label. Services are listed in order of first
+ * appearance.
+ */
 export function groupByService<G extends { readonly labels: Labels }>(
   groups: readonly G[],
 ): Map<string, G[]> {

@@ -2,27 +2,39 @@ import { grown, type Memory } from "@hearth/arena";
 import { PairInterner, type StacktraceColumns } from "@hearth/symbols";
 
 /**
- * A tree of stack traces that starts at the root, so that stacks with the same root frames share
- * nodes. Locations are numbered from 1, in the order of their first use.
+ * A prefix tree of stack traces, in which stacks that begin with the same root frames share nodes.
+ * The tree renumbers locations from 1, in order of first use.
  */
 export class StackTree {
-  /** Pairs of parent node and location number. Pair 0 is the root. */
+  /**
+   * The nodes of the tree, each stored as a (parent node, location number) pair. Node 0 is the
+   * root.
+   */
   readonly #nodes: PairInterner;
   /**
-   * For each node, the child that was visited last; 0 means none. The next stack trace nearly
-   * always continues there.
+   * For each node, the most recently visited child, or 0 if there is none. The next stack trace
+   * nearly always takes the same branch, so checking this child first saves a hash lookup.
    */
   #lastChild: Uint32Array;
   /**
-   * Number of each location of the profile; 0 if it has none yet. Equal locations share a number.
+   * Maps each location index in the profile to its number in the tree, or to 0 if the location has
+   * not been used yet. Equal locations share a number.
    */
   readonly #locationNumber: Uint32Array;
-  /** Locations of the profile by their number. Entry 0 is the empty location. */
+  /**
+   * Maps each location number in the tree back to its index in the profile. Entry 0 is the empty
+   * location.
+   */
   readonly #used: Uint32Array;
   #usedCount = 1;
   readonly #memory: Memory;
 
-  /** @param locationCount - number of locations in the profile, including the empty one. */
+  /**
+   * Creates a tree that contains only the root.
+   *
+   * @param locationCount - the number of locations in the profile, including the empty location at
+   *   index 0.
+   */
   constructor(locationCount: number, memory: Memory) {
     this.#memory = memory;
     this.#nodes = new PairInterner(locationCount * 2, memory);
@@ -33,11 +45,13 @@ export class StackTree {
   }
 
   /**
-   * Adds a stack trace.
+   * Adds a stack trace to the tree.
    *
-   * @param locations - the stack is `[start, end)`, leaf first.
-   * @param canonical - for each location, the equal location to use instead.
-   * @returns the node of the leaf; 0 if there are no locations.
+   * @param locations - an array that holds the stack's locations in the range `[start, end)`, leaf
+   *   first.
+   * @param canonical - maps each location to its canonical equivalent, so that duplicates share a
+   *   node.
+   * @returns the stack's leaf node, or 0 if the stack is empty.
    */
   insert(locations: Uint32Array, start: number, end: number, canonical: Uint32Array): number {
     const numbers = this.#locationNumber;
@@ -52,7 +66,8 @@ export class StackTree {
   }
 
   /**
-   * Locations that stack traces use, by their number in the tree. Entry 0 is the empty location.
+   * Maps each location number in the tree back to its index in the profile. Entry 0 is the empty
+   * location.
    */
   get usedLocations(): Uint32Array {
     return this.#used.subarray(0, this.#usedCount);

@@ -4,9 +4,10 @@ import { countsSamples, sampleTypeNames } from "./sample-types.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
 /**
- * Reduces a profile to one sample with the totals of its values, without stack trace and labels.
- * Negative values are ignored. If {@link countsSamples} is true, so is the rest of their sample.
- * Samples with the wrong number of values are ignored as well.
+ * Replaces a profile's samples with a single sample that holds their totals and has no stack trace
+ * or labels. The totals exclude negative values, as well as samples that have the wrong number of
+ * values. If {@link countsSamples} is true for the profile, a sample with any negative value is
+ * excluded entirely.
  */
 export function stripSamples(profile: WorkingProfile): void {
   const { samples, sampleTypes } = profile.pprof;

@@ -7,47 +7,51 @@ import { SignedSums } from "./signed-sums.ts";
 
 /** The selected samples of a profile. */
 export interface SummableSamples {
-  /** Stack trace of each sample. */
+  /** For each selected sample, the index of its stack trace. */
   readonly stacktrace: Uint32Array;
   /** Number of stack traces. */
   readonly stacktraceCount: number;
-  /** Index of each sample in the profile. */
+  /** For each selected sample, its index in the original profile. */
   readonly sample: Uint32Array;
-  /** Values of all samples in the profile, `typeCount` for each sample. */
+  /** The values of all samples in the profile, with `typeCount` consecutive values per sample. */
   readonly value: ExactColumn;
   readonly typeCount: number;
   readonly types: readonly StoredType[];
   /**
-   * Whether a negative sum invalidates the other values of its stack trace: see `countsSamples`.
+   * If true, a negative sum for one sample type also discards the stack trace's sums for all other
+   * types. See `countsSamples`.
    */
   readonly isAllOrNothing: boolean;
   readonly spanId: Uint8Array | undefined;
   readonly traceId: Uint8Array | undefined;
-  /** Memory for the sums. */
+  /** The allocator to use for the sums. */
   readonly memory: Memory;
 }
 
-/** The sums of a group: one sample for each combination of stack trace, span and trace. */
+/**
+ * The summed samples of one label group. There is one sample for each combination of stack trace,
+ * span ID and trace ID.
+ */
 export interface SummedSamples {
   readonly count: number;
   readonly stacktrace: Uint32Array;
-  /** One column for each stored sample type. */
+  /** The summed values, with one column for each stored sample type. */
   readonly values: readonly ExactColumn[];
   readonly spanId: Uint8Array | undefined;
   readonly traceId: Uint8Array | undefined;
 }
 
 /**
- * Sums the values of equal samples, one group at a time. Negative sums become zero and are not
- * stored. They occur in profiles that are the difference of two others, such as
- * `/debug/pprof/heap?seconds=30`: a stack trace may have freed more memory than it allocated.
+ * Sums samples that have the same stack trace, span ID and trace ID, one label group at a time.
+ * Negative sums are set to zero and are not stored. They can occur in delta profiles such as
+ * `/debug/pprof/heap?seconds=30`, where a stack trace may have freed more memory than it allocated.
  */
 export class SampleSummer {
   readonly #samples: SummableSamples;
   #negativeSums = 0;
   /**
-   * Maps each stack trace to its slot in the current group plus 1, or to 0 if it has none. Only
-   * samples without spans use this.
+   * For each stack trace, its 1-based output slot in the current group, or 0 if it has no slot yet.
+   * This table is used only when the profile has no span or trace IDs.
    */
   readonly #slotOfStacktrace: Uint32Array;
 
@@ -61,7 +65,11 @@ export class SampleSummer {
     return this.#negativeSums;
   }
 
-  /** @param positions - positions of the group's samples. */
+  /**
+   * Sums the samples of one label group.
+   *
+   * @param positions - the positions of the group's samples in the list of selected samples.
+   */
   sum(positions: Uint32Array): SummedSamples {
     const { spanId, traceId } = this.#samples;
     const hasSpans = spanId !== undefined || traceId !== undefined;
@@ -149,11 +157,14 @@ export class SampleSummer {
   }
 }
 
-/** Assigns samples to slots. Samples with the same stack trace, span and trace share one. */
+/**
+ * An assignment of samples to output slots. Samples with the same stack trace, span ID and trace ID
+ * share a slot.
+ */
 interface Slots {
-  /** Slot of each sample of the group. */
+  /** For each sample in the group, the slot that it is summed into. */
   readonly slotOf: Uint32Array;
-  /** First sample of each slot. */
+  /** For each slot, the position of the first sample assigned to it. */
   readonly first: Uint32Array;
 }
 

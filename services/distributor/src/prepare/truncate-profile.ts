@@ -4,12 +4,12 @@ import { malformed } from "./validate-profile.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
 /**
- * Truncates stacks that are too deep to the frames nearest the root. Inlined calls count as frames.
- * All frames of a location are kept or removed together.
+ * Truncates stacks that are too deep, keeping the frames nearest the root. Inlined calls count as
+ * frames, but a location is never split: its frames are either all kept or all removed.
  *
- * @param maxDepth - 0 means no limit.
+ * @param maxDepth - the maximum number of frames per stack, or 0 for no limit.
  * @returns the number of truncated stacks.
- * @throws {ProfileRejectedError} if a single location has more frames than a stack may have.
+ * @throws {ProfileRejectedError} if a single location has more than `maxDepth` frames.
  */
 export function truncateStacks(profile: WorkingProfile, maxDepth: number): number {
   if (maxDepth === 0) return 0;
@@ -31,14 +31,20 @@ export function truncateStacks(profile: WorkingProfile, maxDepth: number): numbe
   return truncated;
 }
 
-/** Returns at least 1, since a location without lines counts as a frame. */
+/**
+ * Returns the largest number of lines in any one location. The result is at least 1, because a
+ * location without lines still counts as a frame.
+ */
 function maxLineCount({ count, firstLine }: PprofLocations): number {
   let max = 1;
   for (let index = 1; index < count; index++) max = Math.max(max, firstLine[index + 1]! - firstLine[index]!);
   return max;
 }
 
-/** Returns the start of the part of a stack that fits into `maxDepth`, counted from the root. */
+/**
+ * Returns the new start offset of a sample's stack after truncating it to at most `maxDepth`
+ * frames. Stacks are stored leaf first, so advancing the start drops frames from the leaf end.
+ */
 function startOfKept(profile: WorkingProfile, sample: number, maxDepth: number): number {
   const { stackLocations, stackStart, stackEnd } = profile;
   const { count, firstLine } = profile.pprof.locations;
@@ -53,9 +59,10 @@ function startOfKept(profile: WorkingProfile, sample: number, maxDepth: number):
 }
 
 /**
- * Truncates strings that are too long to their last bytes, without splitting a character.
+ * Truncates strings that are too long, keeping the end of each string and never splitting a UTF-8
+ * character.
  *
- * @param maxLengthBytes - 0 means no limit.
+ * @param maxLengthBytes - the maximum length of a string, or 0 for no limit.
  * @returns the number of truncated strings.
  */
 export function truncateStrings(profile: WorkingProfile, maxLengthBytes: number): number {
@@ -72,8 +79,8 @@ export function truncateStrings(profile: WorkingProfile, maxLengthBytes: number)
 }
 
 /**
- * Returns the first start of a character at or after `start`. If there is none within 4 bytes,
- * returns `start`.
+ * Returns the first UTF-8 character boundary at or after `start`. Falls back to `start` if there is
+ * no boundary within 4 bytes.
  */
 function characterStart(bytes: Uint8Array, start: number, end: number): number {
   for (let position = start; position < Math.min(start + 4, end); position++) {

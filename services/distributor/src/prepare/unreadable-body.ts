@@ -1,20 +1,24 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import { recognizeForeignFormat } from "@hearth/pprof";
 
-/** Number of bytes that an error shows. */
+/** The number of leading bytes of the body to include in an error message. */
 const SHOWN_BYTES = 8;
 
-/** @throws {InvalidArgumentError} if the body has another known format. */
+/**
+ * Rejects a body that we recognize as being in a format other than pprof.
+ *
+ * @throws {InvalidArgumentError} with a message that names the detected format.
+ */
 export function refuseForeignFormat(body: Uint8Array): void {
   const message = describeForeignFormat(body);
   if (message !== undefined) throw new InvalidArgumentError(message);
 }
 
 /**
- * Explains to the client why a body cannot be read.
+ * Builds an error message that tells the client why its request body could not be read.
  *
- * @param body - decompressed if possible.
- * @param problem - error of the decoder.
+ * @param body - the decompressed body, or the raw body if decompression failed.
+ * @param problem - the decoder's error message.
  */
 export function explainUnreadable(body: Uint8Array, problem: string): string {
   const start = Buffer.from(body.subarray(0, SHOWN_BYTES)).toString("hex");

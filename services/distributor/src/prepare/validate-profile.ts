@@ -10,17 +10,17 @@ import type { WorkingProfile } from "./working-profile.ts";
 
 const NANOS_PER_MS = 1_000_000n;
 /**
- * Length of the year 1970. A profile dated in that year has no real timestamp, or one in the wrong
- * unit.
+ * The end of 1970, in Unix nanoseconds. If a profile is dated earlier than this, its timestamp is
+ * either missing or in the wrong unit.
  */
 export const NANOS_OF_1970 = 365n * 86_400_000n * NANOS_PER_MS;
 /** Maximum number of sample types, far more than any profiler measures at once. */
 const MAX_SAMPLE_TYPES = 1000;
 
 /**
- * Checks the limits on samples and their labels.
+ * Checks the limits on the number of samples and the number of labels per sample.
  *
- * @param labels - sorted, for error messages.
+ * @param labels - the profile's sorted labels, used only in error messages.
  * @throws {ProfileRejectedError} if a limit is exceeded.
  */
 export function checkLimits(profile: WorkingProfile, labels: Labels, limits: PrepareLimits): void {
@@ -61,9 +61,10 @@ export interface TimeWindow {
 }
 
 /**
- * Returns the time of a profile, or the current time if it has none.
+ * Validates and returns a profile's timestamp. A profile without a timestamp gets the current time.
  *
- * @throws {ProfileRejectedError} unless the time is strictly inside the tenant's ingestion window.
+ * @throws {ProfileRejectedError} if the timestamp is not strictly inside the tenant's ingestion
+ *   window.
  */
 export function checkTime(timeNanos: bigint, labels: Labels, window: TimeWindow): bigint {
   if (timeNanos <= 0n) return window.nowNanos;
@@ -111,9 +112,9 @@ function checkDistinctIds(table: string, repeatedId: bigint | undefined): void {
 }
 
 /**
- * Limits the sample types and the period type. They are decoded to strings and become part of each
- * series. Without a limit, many types that share one long string could take many times the memory
- * of the profile.
+ * Limits the number of sample types, and the length of the names and units of the sample and period
+ * types. These strings are decoded and copied into every series. Without the limits, a profile
+ * whose types all share one long string could expand to many times its size in memory.
  *
  * @throws {ProfileRejectedError} if a limit is exceeded.
  */
@@ -128,7 +129,10 @@ export function checkSampleTypes(profile: WorkingProfile): void {
   if (periodType !== undefined) checkTypeTexts(profile, "the period type", periodType);
 }
 
-/** String indexes out of range are refused later, with the name of the field. */
+/**
+ * Checks that a type's name and unit are not too long. Out-of-range string indexes are ignored
+ * here, because `checkForm` rejects them later with an error that names the field.
+ */
 function checkTypeTexts(
   { stringStart, stringEnd }: WorkingProfile,
   subject: string,

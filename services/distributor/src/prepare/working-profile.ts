@@ -2,25 +2,37 @@ import { heap, type Memory } from "@hearth/arena";
 import type { PprofProfile, PprofSamples } from "@hearth/pprof";
 
 /**
- * A decoded profile that can be modified: strings can be replaced and added, stacks truncated and
- * extended. It owns the columns of the decoded profile and changes them in place.
+ * A mutable wrapper around a decoded profile, which lets callers add or replace strings and
+ * truncate or extend stacks. It takes ownership of the decoded profile's columns and modifies them
+ * in place.
  */
 export class WorkingProfile {
   pprof: PprofProfile;
-  /** Memory for everything derived from the profile until its rows are encoded. */
+  /**
+   * The allocator for all data derived from this profile, up to the point where its rows are
+   * encoded.
+   */
   readonly memory: Memory;
-  /** Grows when strings are replaced. `stringStart` and `stringEnd` are offsets into it. */
+  /**
+   * The buffer that holds the strings, at the offsets given by `stringStart` and `stringEnd`. It
+   * grows as strings are added or replaced.
+   */
   #bytes: Uint8Array;
-  /** The same memory as `#bytes`, for reading text. */
+  /** A `Buffer` view of `#bytes`, used to decode strings. */
   #text: Buffer;
   #bytesUsed: number;
   #stringStart: Uint32Array;
   #stringEnd: Uint32Array;
   #stringCount: number;
-  /** Whether changes to names may have made functions equal. */
+  /**
+   * True if functions have been renamed, which may have created duplicates that need to be merged.
+   */
   mayHaveEqualFunctions = false;
 
-  /** Location indexes, leaf first. The stack of sample `i` is `[stackStart[i], stackEnd[i])`. */
+  /**
+   * The location indexes of all stacks. The stack of sample `i` occupies the range `[stackStart[i],
+   * stackEnd[i])`, leaf first.
+   */
   stackLocations: Uint32Array;
   stackStart: Uint32Array;
   stackEnd: Uint32Array;
@@ -56,14 +68,14 @@ export class WorkingProfile {
   }
 
   /**
-   * Decodes string `index`. Only use this for the few strings that decisions depend on, not for
-   * symbols.
+   * Decodes the string at `index`. Use this only for the few strings that we need to inspect.
+   * Symbols should stay as bytes.
    */
   text(index: number): string {
     return this.#text.toString("utf8", this.#stringStart[index], this.#stringEnd[index]);
   }
 
-  /** Range of {@link bytes} that contains all strings: `[first, end)`. */
+  /** Returns the range `[first, end)` of {@link bytes} that contains all strings. */
   stringBounds(): { first: number; end: number } {
     let first = this.#bytes.length;
     let end = 0;
@@ -82,7 +94,7 @@ export class WorkingProfile {
     this.#stringEnd[index] = this.#bytesUsed;
   }
 
-  /** @returns the index of the new string. */
+  /** Appends a string to the string table and returns its index. */
   addString(content: Uint8Array): number {
     const index = this.#stringCount++;
     if (index >= this.#stringStart.length) {
@@ -93,7 +105,11 @@ export class WorkingProfile {
     return index;
   }
 
-  /** @param tails - locations to append after the root of a stack, by sample index. */
+  /**
+   * Extends stacks with additional callers at their root end.
+   *
+   * @param tails - the locations to append to each stack, keyed by sample index.
+   */
   extendStacks(tails: ReadonlyMap<number, readonly number[]>): void {
     let size = this.stackLocations.length;
     for (const [sample, tail] of tails)
@@ -133,7 +149,7 @@ function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** Each stack starts where the previous one ends. */
+/** Returns the start offset of each sample's stack, which is where the previous stack ends. */
 function startsOf({ count, locationEnd }: PprofSamples, memory: Memory): Uint32Array {
   const starts = memory.uint32(count);
   starts.set(locationEnd.subarray(0, -1), Math.min(1, count));

@@ -7,8 +7,9 @@ import type { ProfileCounters } from "./profile-counters.ts";
 
 const MIB = 2 ** 20;
 /**
- * The batches prepared from a push may be this many times its size, plus one MiB, at no extra cost.
- * Any excess counts against the tenant's rate limit.
+ * The factor by which a push may grow during preparation at no extra cost. If its batches are
+ * larger than this multiple of the push's size plus 1 MiB, the excess counts against the tenant's
+ * rate limit.
  */
 const FREE_GROWTH = 10;
 
@@ -18,16 +19,16 @@ export interface Push {
   readonly limits: TenantLimits;
   readonly profileCount: number;
   /**
-   * When the request was received or, if it is a retry, when the first attempt was. Profiles
-   * without a time get this one.
+   * The time at which the request was first received. A retry keeps the time of the original
+   * attempt. This is used as the timestamp of any profile that has none.
    */
   readonly receivedNanos: bigint;
 }
 
 /**
- * Admits or refuses a push by its size, and by the quota and rate of its tenant. This happens
- * twice, because the size of a body is only known once it is decompressed: first with an estimate,
- * before any work is done, then with the actual size.
+ * Admits or rejects a push based on its size and on the tenant's quota and rate limit. The true
+ * size is not known until the body has been decompressed, so each push is checked twice: once with
+ * an estimated size before any work is done, and again with the actual size.
  */
 export class Admission {
   readonly #quota: IngestionQuota;
@@ -41,12 +42,13 @@ export class Admission {
   }
 
   /**
-   * Refuses a push before any work is done for it. Does not count against the rate.
+   * Checks a push against the limits before any work is done on it. This check does not consume
+   * rate limit tokens.
    *
-   * @param size - `receivedBytes` is the size as received, `estimatedBytes` a guess at the
-   * decompressed size.
+   * @param size.receivedBytes - the size of the push as received.
+   * @param size.estimatedBytes - the estimated size after decompression.
    * @throws {InvalidArgumentError} if the request is too large.
-   * @throws {ResourceExhaustedError} if the tenant is over its quota or rate.
+   * @throws {ResourceExhaustedError} if the tenant is over its quota or rate limit.
    */
   checkEstimate(push: Push, size: { receivedBytes: number; estimatedBytes: number }): void {
     const { tenant, limits } = push;
@@ -61,13 +63,14 @@ export class Admission {
   }
 
   /**
-   * Counts a push against the tenant's rate. The size limit of a request applies to the sum of its
-   * profiles.
+   * Charges a prepared push against the tenant's rate limit, and checks the combined size of its
+   * profiles against the request size limit.
    *
-   * @param size - `indexedBytes` is the text of service names and profile types. The metastore
-   * keeps it in memory, so it costs more than bytes in object storage. `preparedBytes` is the
-   * size of the batches, in which labels and symbols may be repeated many times.
-   * @throws as {@link checkEstimate}.
+   * @param size.indexedBytes - the size of the service and profile type names. They are charged at
+   *   a higher rate than other data, because the metastore keeps them in memory.
+   * @param size.preparedBytes - the size of the batches, in which labels and symbols may be
+   *   repeated many times.
+   * @throws the same errors as {@link checkEstimate}.
    */
   charge(push: Push, size: { sizeBytes: number; indexedBytes: number; preparedBytes: number }): void {
     const { sizeBytes, indexedBytes, preparedBytes } = size;

@@ -5,14 +5,14 @@ export interface ArtificialDelayDeps {
   readonly limits: LimitsSource;
   readonly clock: Clock;
   readonly random: Random;
-  /** Ends all delays when the server stops. */
+  /** Aborts when the server shuts down, which cuts all delays short. */
   readonly stopping: AbortSignal;
 }
 
 /** A successful response that may be delayed. */
 export interface DelayedResponse {
   readonly tenant: string;
-  /** When its request was received, by the monotonic clock. */
+  /** The time at which the request was received, on the monotonic clock. */
   readonly startMs: number;
   /** Aborts when the client disconnects. */
   readonly signal: AbortSignal;
@@ -30,12 +30,18 @@ export class ArtificialDelay {
     this.#deps = deps;
   }
 
-  /** Call when a request is received. @returns its {@link DelayedResponse.startMs}. */
+  /**
+   * Returns the value to use for {@link DelayedResponse.startMs}. Call this when the request
+   * arrives.
+   */
   start(): number {
     return this.#deps.clock.monotonicMs();
   }
 
-  /** Await before a successful response is sent. The header `Server-Timing` reports the delay. */
+  /**
+   * Waits for the remainder of the tenant's delay, and reports the wait in the `Server-Timing`
+   * header. Await this before sending a successful response.
+   */
   async wait({ tenant, startMs, signal, setHeader }: DelayedResponse): Promise<void> {
     const { limits, clock, random, stopping } = this.#deps;
     const { ingestionArtificialDelayMs: targetMs } = limits.limitsFor(tenant);
@@ -54,10 +60,10 @@ export class ArtificialDelay {
 }
 
 /**
- * Calculates the rest of a delay in whole milliseconds.
+ * Returns how much longer a response must be delayed, in whole milliseconds. The target delay is
+ * jittered by up to 10%, so that clients do not synchronize.
  *
- * @param delay - `targetMs` is varied by up to 10% so that clients do not synchronize. `randomUnit`
- * is uniform in `[0, 1)`.
+ * @param delay.randomUnit - a uniform random number in `[0, 1)`.
  */
 export function remainingDelayMs(delay: { targetMs: number; elapsedMs: number; randomUnit: number }): number {
   const variedMs = delay.targetMs * (0.9 + 0.2 * delay.randomUnit);

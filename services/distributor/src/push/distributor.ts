@@ -45,19 +45,22 @@ export interface DistributorDeps {
 
 interface Prepared {
   readonly outcome: EncodedOutcome;
-  /** Set if the profile was rejected. */
+  /** The error for the client, if the profile was rejected. */
   readonly error: Error | undefined;
 }
 
 /** A prepared profile that is within all limits. */
 interface Accepted {
-  /** Index in the push. */
+  /** The index of the profile within the push. */
   readonly index: number;
   readonly profile: PushedProfile;
   readonly encoded: EncodedProfile;
 }
 
-/** The outcome of a profile, or a promise of it while a batch is held for aggregation. */
+/**
+ * The outcome of storing a profile. It is a promise if one of the profile's batches is still being
+ * held for aggregation.
+ */
 type PendingOutcome = StoreOutcome | Promise<StoreOutcome>;
 
 const MIB = 2 ** 20;
@@ -91,12 +94,16 @@ export class Distributor {
     this.#usage = new UsageGate({ quota, random: deps.random });
   }
 
-  /** Maximum size of a request body as received; 0 means no limit. */
+  /** Returns the tenant's size limit for a request body as received, or 0 if there is no limit. */
   maxBodyBytes(tenant: string): number {
     return this.#deps.limits.limitsFor(tenant).ingestionBodyLimitMb * MIB;
   }
 
-  /** Maximum size of a form, which may contain a profile and the previous one; 0 means no limit. */
+  /**
+   * Returns the tenant's size limit for a multipart form, or 0 if there is no limit. It leaves room
+   * for two profiles, because a form may include the previous profile as well as the current
+   * profile.
+   */
   maxFormBytes(tenant: string): number {
     const { maxProfileSizeBytes } = this.#deps.limits.limitsFor(tenant);
     const maxBodyBytes = this.maxBodyBytes(tenant);
@@ -105,11 +112,12 @@ export class Distributor {
   }
 
   /**
-   * Stores the profiles of one request. A profile that fails does not affect the others.
+   * Stores the profiles of one request. Each profile succeeds or fails independently. If the
+   * request is rejected as a whole, this method throws and nothing is stored.
    *
    * @returns the outcome of each profile, in order.
-   * @throws {InvalidArgumentError} if the request as a whole is invalid, `ResourceExhaustedError`
-   * if the tenant is over its quota or rate. No profile is stored then.
+   * @throws {InvalidArgumentError} if the request as a whole is invalid.
+   * @throws {ResourceExhaustedError} if the tenant is over its quota or rate limit.
    */
   async push(tenant: string, profiles: readonly PushedProfile[], signal: AbortSignal): Promise<PushOutcomes> {
     if (profiles.length === 0) throw new InvalidArgumentError("no profiles received");
@@ -147,18 +155,20 @@ export class Distributor {
         if (uploadIdOf(profile) === undefined) numberProfiles(encoded.batches);
       return this.#send(push, accepted, errors, limited);
     });
-    // The time limit does not apply to batches that are held for aggregation.
+    // The push timeout does not apply to batches that are held for aggregation, so we wait for them
+    // outside `#withTimeLimit`.
     if (outcomes.every(isKnown)) return outcomes;
     return untilAborted(Promise.all(outcomes.map(async (outcome) => outcome)), signal);
   }
 
   /**
-   * Stores an export of OpenTelemetry profiles.
+   * Stores the profiles in an OpenTelemetry export request. If this method throws, part of the
+   * export may already have been stored, but retrying it does not create duplicates.
    *
-   * @returns which profiles were refused. All others are stored.
-   * @throws {InvalidArgumentError} if the body is not an export, `ResourceExhaustedError` if the
-   * tenant is over its quota or rate, or the reason why segment writers did not store it. Part of
-   * the export may be stored then; a retry does not duplicate it.
+   * @returns the profiles that were rejected. All other profiles were stored.
+   * @throws {InvalidArgumentError} if the body is not a valid export request.
+   * @throws {ResourceExhaustedError} if the tenant is over its quota or rate limit.
+   * @throws the segment writer's error if a batch could not be stored.
    */
   async pushExport(tenant: string, pushed: PushedExport, signal: AbortSignal): Promise<ExportOutcome> {
     const content = { tenant, profiles: [{ labels: [], body: pushed.body }] };
@@ -191,7 +201,10 @@ export class Distributor {
     });
   }
 
-  /** Limits the time for storing a push. When it is exceeded, the client may retry. */
+  /**
+   * Runs `work` under the push timeout. A timeout is reported as `unavailable`, so that the client
+   * retries.
+   */
   async #withTimeLimit<T>(signal: AbortSignal, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
     using timeout = deadline(this.#timeoutMs, this.#deps.clock, signal);
     try {
@@ -219,8 +232,9 @@ export class Distributor {
   }
 
   /**
-   * Prepares profiles in worker threads. Inputs are created and outcomes counted task by task,
-   * since doing this for thousands of profiles at once would delay other requests.
+   * Prepares the profiles in worker threads. We build the inputs and record the metrics one task at
+   * a time, because doing so for thousands of profiles at once would block the main thread and
+   * delay other requests.
    */
   async #prepare(push: Push, profiles: readonly PushedProfile[], signal: AbortSignal): Promise<Prepared[]> {
     const { clock, preparer } = this.#deps;
@@ -290,7 +304,10 @@ export class Distributor {
     return prepared;
   }
 
-  /** @returns for each profile the reason why it must not be stored, or undefined. */
+  /**
+   * Checks each prepared profile against the usage group quotas and the series limits. Returns one
+   * entry per profile: an error if the profile is rejected, or undefined if it may be stored.
+   */
   #applyLimits(push: Push, prepared: readonly Prepared[]): StoreOutcome[] {
     const checkQuota = this.#usage.quotaCheckOf(push);
     return prepared.map(({ outcome, error }) => {
@@ -308,10 +325,12 @@ export class Distributor {
   }
 
   /**
-   * Sends the batches of all accepted profiles together, so that each shard gets one request.
+   * Sends the batches of all accepted profiles together, so that each shard receives a single
+   * request.
    *
-   * @param errors - for each profile of the push, why it was not accepted.
-   * @returns the outcome of each profile of the push.
+   * @param errors - the rejection error for each profile in the push, or undefined if the profile
+   *   was accepted.
+   * @returns the outcome of each profile in the push.
    */
   async #send(
     { tenant, limits }: Push,
@@ -340,7 +359,12 @@ export class Distributor {
     return outcomes;
   }
 
-  /** @throws the first error if a batch was not stored. Batches without an error are stored. */
+  /**
+   * Checks an export's batches against the series limits, and sends the batches that pass.
+   *
+   * @throws the first error if any batch was rejected or could not be stored. The remaining batches
+   *   are still stored.
+   */
   async #sendExport(push: Push, batches: readonly PreparedBatch[], signal: AbortSignal): Promise<void> {
     const { tenant, limits } = push;
     const limitErrors = batches.map((batch) => this.#seriesLimits.admit(tenant, limits, [batch]));
@@ -354,8 +378,10 @@ export class Distributor {
 }
 
 /**
- * @param refused - errors of profiles over a quota, by their index in the export.
- * @throws {ResourceExhaustedError} if all profiles are over a quota.
+ * Combines an export's invalid and over-quota profiles into a single outcome.
+ *
+ * @param refused - the quota errors, keyed by the profile's index in the export.
+ * @throws {ResourceExhaustedError} if every profile is over a quota.
  */
 function exportOutcome(
   { receivedProfiles, rejections }: EncodedExport,
@@ -370,7 +396,7 @@ function exportOutcome(
   };
 }
 
-/** Combines the outcomes of two batches of one profile. */
+/** Combines the outcomes of two batches from the same profile, keeping the first error. */
 function firstError(a: PendingOutcome, b: PendingOutcome): PendingOutcome {
   if (a === undefined) return b;
   return a instanceof Promise ? a.then(async (error) => error ?? (await b)) : a;
@@ -381,8 +407,9 @@ function isKnown(outcome: PendingOutcome): outcome is StoreOutcome {
 }
 
 /**
- * Truncates a body that is too large, even allowing for the overhead of gzip. The worker thread
- * refuses it because of its size, so there is no need to copy all of it.
+ * Truncates an oversized body to one byte more than the size limit (including the allowance for
+ * gzip overhead). The worker thread still rejects the body as too large, and we avoid copying all
+ * of it.
  */
 function truncateOversized(body: Uint8Array, { maxProfileSizeBytes }: PrepareInput["limits"]): Uint8Array {
   return maxProfileSizeBytes > 0 ? body.subarray(0, maxProfileSizeBytes + MAX_GZIP_OVERHEAD_BYTES + 1) : body;
@@ -411,8 +438,8 @@ function sizesOf(batches: readonly PreparedBatch[]): { indexedBytes: number; pre
 }
 
 /**
- * Size of the text that the metastore's index keeps for each block. Text that batches share counts
- * once.
+ * Returns the size of the service and profile type names, which the metastore's index stores for
+ * each block. A name that appears in several batches is counted once.
  */
 function indexedBytesOf(batches: readonly PreparedBatch[]): number {
   const texts = new Set(batches.flatMap(({ serviceName, profileTypes }) => [serviceName, ...profileTypes]));

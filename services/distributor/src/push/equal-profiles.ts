@@ -27,7 +27,10 @@ import { ProfileNumbers } from "./profile-numbers.ts";
  * above, must get the same time, because rows with different times count as different.
  */
 
-/** Minimum time for which requests are remembered. Clients retry sooner than that. */
+/**
+ * The minimum time for which a request is remembered. Client retries are expected to arrive within
+ * this window.
+ */
 const REMEMBERED_MS = 5 * 60_000;
 const MAX_CONTENTS = 50_000;
 const MAX_FAILED_REQUESTS = 10_000;
@@ -35,53 +38,67 @@ const MAX_UPLOADS = 50_000;
 
 /** Number of bytes at each end of a body that are hashed to recognize a retry. */
 const END_BYTES = 4096;
-/** Number of profiles that are hashed. A request may contain thousands. */
+/**
+ * The maximum number of profiles to hash per request. This bounds the cost for requests that
+ * contain thousands of profiles.
+ */
 const HASHED_PROFILES = 500;
 
-/** The content of a request, by which a retry is recognized. */
+/** The parts of a request that we compare in order to recognize a retry. */
 export interface PushContent {
   readonly tenant: string;
   readonly profiles: readonly Pick<PushedProfile, "labels" | "body" | "id">[];
 }
 
-/** When a request started or, if it is a retry, when the first attempt did. */
+/** Records when a request started. A retry inherits the start of the original attempt. */
 interface Start {
-  /** Position in the sequence of starts and responses of all requests. */
+  /**
+   * The logical start time, taken from a counter that advances whenever any request starts or
+   * succeeds.
+   */
   readonly step: number;
   readonly nanos: bigint;
 }
 
-/** Assigns IDs to the profiles of `batches`. Identical profiles in flight get different ones. */
+/**
+ * Assigns the final IDs to the profiles in `batches`. Identical profiles that are in flight at the
+ * same time get different IDs.
+ */
 export type NumberProfiles = (batches: readonly PreparedBatch[]) => void;
 
-/** Passed to the function that stores a push. */
+/** The context that `EqualProfiles.track` passes to the callback that stores a push. */
 export interface TrackedPush {
   readonly numberProfiles: NumberProfiles;
-  /** When the request was received or, if it is a retry, when the first attempt was. */
+  /**
+   * The time at which the request was first received. A retry keeps the time of the original
+   * attempt.
+   */
   readonly receivedNanos: bigint;
 }
 
 export interface PushWork<T> {
   readonly store: (push: TrackedPush) => Promise<T>;
-  /** Whether the response reports that all profiles were stored. */
+  /** Returns whether the result of `store` indicates that all profiles were stored. */
   readonly isStored: (result: T) => boolean;
 }
 
-/** Releases a profile's number. See `ProfileNumbers.release`. */
+/** Releases the sequence number that was assigned to a profile. See `ProfileNumbers.release`. */
 type Release = (answeredStep: number | undefined) => void;
 
-/** Distinguishes identical profiles of several senders from a profile that is pushed again. */
+/**
+ * Decides whether identical profiles came from different senders or are retries of the same push.
+ */
 export class EqualProfiles {
   readonly #clock: Pick<Clock, "monotonicMs" | "nowNanos">;
   readonly #numbers = new ExpiringMap<string, ProfileNumbers>(MAX_CONTENTS);
-  /** Failed requests that have not been retried yet, by the hash of their content. */
+  /** The start times of failed requests that have not been retried yet, keyed by content hash. */
   readonly #failed = new ExpiringMap<string, Start[]>(MAX_FAILED_REQUESTS);
   /**
    * Maps the content hash of a request to the time when it was first received. Only requests whose
    * profiles all have IDs are recorded.
    */
   readonly #uploads = new ExpiringMap<string, bigint>(MAX_UPLOADS);
-  /** Counts the starts and responses of requests. */
+  /** A logical clock that advances whenever a request starts or succeeds. */
   #step = 0;
 
   constructor(deps: { clock: Pick<Clock, "monotonicMs" | "nowNanos"> }) {
@@ -89,9 +106,10 @@ export class EqualProfiles {
   }
 
   /**
-   * Stores a push, which counts as in flight until the work is done or the client disconnects.
+   * Runs `work.store` for a push, and tracks the push as in flight until the work finishes or the
+   * client disconnects.
    *
-   * @param client - aborts when the client disconnects.
+   * @param client - a signal that aborts when the client disconnects.
    */
   async track<T>(content: PushContent, client: AbortSignal, work: PushWork<T>): Promise<T> {
     const start = this.#start(content);
@@ -140,7 +158,8 @@ export class EqualProfiles {
   }
 
   /**
-   * @returns when the request was first received if all its profiles have IDs, otherwise `nanos`.
+   * Returns the time at which this request was first received. We only track that time if all of
+   * the request's profiles have client-assigned IDs. For other requests, the result is `nanos`.
    */
   #firstUploadNanos(content: PushContent, nanos: bigint): bigint {
     if (content.profiles.some((profile) => uploadIdOf(profile) === undefined)) return nanos;
@@ -165,7 +184,10 @@ export class EqualProfiles {
   }
 }
 
-/** Hashes both ends of the first bodies, so that large requests cost no more than small ones. */
+/**
+ * Hashes a request's content. To bound the cost for large requests, the hash covers only the first
+ * `HASHED_PROFILES` profiles, and only the start and end of each body.
+ */
 function hashOf({ tenant, profiles }: PushContent): string {
   const hash = createHash("sha256").update(JSON.stringify([tenant, profiles.length]));
   for (const profile of profiles.slice(0, HASHED_PROFILES)) {

@@ -4,9 +4,9 @@ import { isGzip } from "@hearth/pprof";
 const MAX_DEFLATE_RATIO = 1032;
 
 /**
- * Estimates the decompressed size of a body from the trailer of its last gzip member. The trailer
- * may be wrong, so the result is limited to what deflate can achieve. Use it only for decisions
- * that are repeated with the actual size.
+ * Estimates a body's decompressed size from the trailer of its last gzip member. The trailer may be
+ * wrong, so we cap the estimate at deflate's maximum compression ratio. Use the estimate only for
+ * early checks that are later repeated with the actual size.
  */
 export function estimateDecompressedBytes(body: Uint8Array): number {
   if (!isGzip(body)) return body.length;

@@ -1,6 +1,10 @@
 import { noTenant, severalTenants } from "@hearth/tenancy";
 
-/** Returns the tenant of a push. @throws {UnauthenticatedError} unless there is exactly one. */
+/**
+ * Returns the single tenant that a push belongs to.
+ *
+ * @throws {UnauthenticatedError} if the request does not specify exactly one tenant.
+ */
 export function onlyTenant(tenants: readonly string[]): string {
   const [tenant, ...others] = tenants;
   if (tenant === undefined) throw noTenant();

@@ -11,13 +11,14 @@ import type { EncodedProfile } from "../worker/prepare-profiles.ts";
 import type { PreparedBatch } from "../worker/prepared-batch.ts";
 
 /**
- * Limit of distinct label values that clients choose. Each value adds a dozen lines to a histogram.
+ * The maximum number of distinct values for a metric label whose values come from clients. Each new
+ * value adds about a dozen time series to a histogram.
  */
 const MAX_VALUES = 100;
 const MAX_VALUES_PER_TENANT = 20;
 const OTHER = "other";
 
-/** Values of the label `defect` and the counts they report. */
+/** Pairs each value of the `defect` metric label with the `PrepareCounts` field that it reports. */
 const DEFECTS = [
   ["negative_value", "negativeValues"],
   ["dangling_reference", "danglingReferences"],
@@ -29,18 +30,20 @@ const DEFECTS = [
   ["invalid_span_id", "badSpanIds"],
 ] as const satisfies readonly (readonly [string, keyof PrepareCounts])[];
 
-/** Missing counts are 0. */
+/** The number of defects of each kind. A missing field is treated as 0. */
 type DefectCounts = Partial<Pick<PrepareCounts, (typeof DEFECTS)[number][1]>>;
 
 /**
- * Counts received and discarded profiles. Names chosen by clients are bounded before they become
- * labels.
+ * Records metrics about received and discarded profiles. Where a metric label holds a
+ * client-supplied name, the number of distinct values is capped.
  */
 export class ProfileCounters {
   readonly #metrics: DistributorMetrics;
   readonly #usage: UsageCounters;
   readonly #types = new ClientNames();
-  /** Names with their versions. */
+  /**
+   * Limits the number of distinct OpenTelemetry scopes (name and version) used in metric labels.
+   */
   readonly #scopes = new ClientNames();
 
   constructor(metrics: DistributorMetrics) {
@@ -52,19 +55,28 @@ export class ProfileCounters {
     this.#metrics.pushBatchSeries.observe({ tenant }, profileCount);
   }
 
-  /** @param reason - value of the label `reason`. */
+  /**
+   * Records the number and size of discarded profiles.
+   *
+   * @param reason - the value for the `reason` metric label.
+   */
   discarded(reason: string, tenant: string, amount: { profileCount: number; sizeBytes: number }): void {
     this.#metrics.discardedSamples.inc({ reason, tenant }, amount.profileCount);
     this.#metrics.discardedBytes.inc({ reason, tenant }, amount.sizeBytes);
   }
 
-  /** Counts one profile, also for its usage groups. */
+  /** Records one discarded profile, in the metrics of both its tenant and its usage groups. */
   discardedProfile(reason: string, tenant: string, sizeBytes: number, usage: UsageVerdict | undefined): void {
     this.discarded(reason, tenant, { profileCount: 1, sizeBytes });
     this.#usage.discarded(usage?.groups ?? [], { reason, tenant }, sizeBytes);
   }
 
-  /** @param pushed - `elapsedSeconds` is the profile's share of the time that its task took. */
+  /**
+   * Records the metrics for a successfully prepared profile.
+   *
+   * @param pushed.elapsedSeconds - this profile's share of the time taken by its worker thread
+   *   task.
+   */
   prepared(
     tenant: string,
     { counts, batches, usage }: EncodedProfile,
@@ -91,7 +103,8 @@ export class ProfileCounters {
   }
 
   /**
-   * Counts an export of OpenTelemetry profiles. Its size is only known for all profiles together.
+   * Records the metrics for an OpenTelemetry export. Sizes are recorded for the export as a whole,
+   * because the sizes of its individual profiles are not known.
    */
   exported(
     tenant: string,
@@ -111,8 +124,9 @@ export class ProfileCounters {
   }
 
   /**
-   * Counts an export for the usage groups of its tenant. The profiles share one dictionary, so the
-   * size of the export is divided among them by their number of samples.
+   * Records an export in the metrics of the tenant's usage groups. The profiles in an export share
+   * one dictionary and have no size of their own, so we divide the export's size among them in
+   * proportion to their sample counts.
    */
   judged(tenant: string, judged: readonly JudgedProfile[], decompressedSizeBytes: number): void {
     if (judged.length === 0) this.#usage.received([], { type: "otlp", tenant }, decompressedSizeBytes);
@@ -128,8 +142,8 @@ export class ProfileCounters {
   }
 
   /**
-   * Counts batches of an export that are not stored. Since a batch does not record which rows came
-   * from the same profile, each row counts as a profile.
+   * Records the rejected batches of an export as discarded. Each row is counted as one profile,
+   * because a batch does not track which rows came from the same profile.
    */
   refusedBatches(reason: string, tenant: string, batches: readonly PreparedBatch[]): void {
     for (const { rowCount, columns } of batches)
@@ -160,7 +174,10 @@ export class ProfileCounters {
   }
 }
 
-/** Names chosen by clients, bounded per tenant and in total. */
+/**
+ * Limits the number of distinct client-supplied names in a metric label, both per tenant and
+ * overall. Names beyond the limit are reported as `other`.
+ */
 class ClientNames {
   readonly #ofTenants = new TenantNames(MAX_VALUES_PER_TENANT, OTHER);
   readonly #all = new BoundedLabel(MAX_VALUES, OTHER);

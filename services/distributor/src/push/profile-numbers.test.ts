@@ -2,14 +2,17 @@ import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 import { ProfileNumbers } from "./profile-numbers.ts";
 
-/** A simple model that tracks the state of each number. */
+/** A simple reference model of `ProfileNumbers` that tracks the state of each sequence number. */
 class Model {
   readonly inFlight: number[] = [];
   readonly failed = new Set<number>();
-  /** Steps in which requests were answered, by number. */
+  /**
+   * Maps each sequence number that a successful request has released to the step in which that
+   * request was answered.
+   */
   readonly answered = new Map<number, number>();
 
-  /** Returns the numbers that a request started at `startStep` may get. */
+  /** Returns the sequence numbers that would be valid for a request that started at `startStep`. */
   allowed(startStep: number): number[] {
     if (this.failed.size > 0) return [...this.failed];
     const before = [...this.answered].filter(([, step]) => step < startStep).map(([number]) => number);
@@ -32,7 +35,7 @@ const anyEvent = fc.record({
   type: fc.constantFrom("take", "take", "answer", "fail"),
   /** Number of steps since the request started. */
   stepsAgo: fc.nat({ max: 5 }),
-  /** Index of the request in flight that ends. */
+  /** Selects which in-flight request is answered or fails. */
   index: fc.nat({ max: 5 }),
 });
 

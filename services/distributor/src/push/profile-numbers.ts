@@ -1,6 +1,6 @@
 /**
- * Hands out sequence numbers that tell identical profiles apart. At most one request holds a number
- * at a time.
+ * Hands out sequence numbers that tell identical profiles apart. Each number is held by at most one
+ * request at a time.
  */
 export class ProfileNumbers {
   #count = 0;
@@ -13,9 +13,10 @@ export class ProfileNumbers {
   #next = 0;
 
   /**
-   * Takes a number for a request that started at `startStep`. It prefers the number of a failed
-   * request, whose profile may already be stored. Next, it tries that of a request that was
-   * answered before this one started. Otherwise, it creates a new number.
+   * Assigns a sequence number to a request that started at `startStep`. We first try to reuse the
+   * number of a failed request, because that request's profile may have been stored anyway. Failing
+   * that, we reuse the number of a request that succeeded before `startStep`. If neither exists,
+   * the request is not a retry and gets a new number.
    */
   take(startStep: number): number {
     const failed = this.#failed.pop();
@@ -30,7 +31,11 @@ export class ProfileNumbers {
     return oldest.number;
   }
 
-  /** @param answeredStep - step in which the request succeeded; undefined if it failed. */
+  /**
+   * Releases a number when its request ends, so that a retry can reuse it.
+   *
+   * @param answeredStep - the step in which the request succeeded, or undefined if it failed.
+   */
   release(number: number, answeredStep: number | undefined): void {
     if (answeredStep === undefined) this.#failed.push(number);
     else this.#answered.push({ number, step: answeredStep });

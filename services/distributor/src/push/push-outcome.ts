@@ -8,25 +8,28 @@ import {
 } from "@hearth/errors";
 import type { StoreOutcome } from "../batch.ts";
 
-/** Result of an export of OpenTelemetry profiles. */
+/** The result of an OpenTelemetry export request. */
 export interface ExportOutcome {
   readonly receivedProfiles: number;
-  /** Refused profiles, in the order of the export. All others are stored. */
+  /**
+   * The rejected profiles, in the order in which they appear in the export. All other profiles were
+   * stored.
+   */
   readonly rejections: readonly { readonly index: number; readonly message: string }[];
 }
 
 /**
- * Outcome of each profile of a push, in order. A profile without anything to store counts as
- * stored.
+ * The outcome of each profile in a push, in order. A profile that has no data to store counts as a
+ * success.
  */
 export type PushOutcomes = readonly StoreOutcome[];
 
 /**
- * Combines the errors of a push into one. Its other profiles remain stored, so the message says how
- * many failed.
+ * Combines the per-profile errors of a push into a single error for the client. A push can succeed
+ * partially, so the message says how many profiles failed.
  *
- * @param describe - names a profile in the message.
- * @returns undefined if no profile failed.
+ * @param describe - returns the text that identifies a profile in the message.
+ * @returns the combined error, or undefined if no profile failed.
  */
 export function requestError(outcomes: PushOutcomes, describe: (index: number) => string): StoreOutcome {
   const failed = [...outcomes.keys()].filter((index) => outcomes[index] !== undefined);
@@ -43,8 +46,9 @@ export function requestError(outcomes: PushOutcomes, describe: (index: number) =
 }
 
 /**
- * Prefers errors for which a retry makes sense, so that the client retries. Pushing the stored
- * profiles again does no harm.
+ * Chooses which of two failed profiles to report. A retryable error wins over a client error, so
+ * that the client retries the push. This is safe, because resending the profiles that were already
+ * stored does no harm.
  */
 function moreImportant(outcomes: PushOutcomes, chosen: number | undefined, index: number): number {
   if (chosen === undefined) return index;

@@ -1,9 +1,9 @@
 /**
- * Processes items in order, several at a time. Each lane takes the next item when it has finished
- * one, so waiting items cost nothing, however many there are.
+ * Processes items in order, running at most `laneCount` at a time. Each lane is a loop that picks
+ * up the next item as soon as it is free, so items that are still waiting add no overhead.
  *
- * @returns the results in the order of the items.
- * @throws the error of the first item that fails. No further items are started then.
+ * @returns the results, in the same order as the items.
+ * @throws the first error that occurs. No further items are started after a failure.
  */
 export async function runInLanes<T, R>(
   items: readonly T[],

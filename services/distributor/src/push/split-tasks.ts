@@ -2,16 +2,19 @@ import type { TenantLimits } from "@hearth/tenant-limits";
 import type { PushedProfile } from "../prepare/index.ts";
 import { estimateDecompressedBytes } from "./estimate-size.ts";
 
-/** Task size that is worth a round trip to a worker thread. Smaller profiles share a task. */
+/**
+ * The target size of a task, large enough to justify the round trip to a worker thread. Smaller
+ * profiles are combined into one task.
+ */
 const TASK_BYTES = 128 * 1024;
 const TASK_PROFILES = 64;
 /**
- * Usual compression ratio. Profiles that claim a higher one count for more than their compressed
- * size.
+ * The typical compression ratio of a profile. When filling a task, we count a profile that
+ * compresses better than this as its estimated decompressed size divided by this ratio.
  */
 const USUAL_RATIO = 8;
 
-/** Number of tasks of one push that may run at the same time. */
+/** Returns the maximum number of worker thread tasks that a single push may run concurrently. */
 export function concurrencyOf({ pushMaxConcurrency }: TenantLimits): number {
   return pushMaxConcurrency > 0 ? pushMaxConcurrency : Infinity;
 }

@@ -1,4 +1,7 @@
 import { InvalidArgumentError } from "@hearth/errors";
 
-/** The body cannot be read as a profile. `/ingest` answers with 422 instead of 400. */
+/**
+ * Thrown when a request body cannot be parsed as a profile. `/ingest` responds to this error with
+ * status 422 rather than 400.
+ */
 export class UnreadableProfileError extends InvalidArgumentError {}

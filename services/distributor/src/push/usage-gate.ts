@@ -16,7 +16,10 @@ export class UsageGate {
     this.#random = deps.random;
   }
 
-  /** @returns undefined if the tenant has no usage groups. */
+  /**
+   * Returns the usage group rules and the random seed that a worker thread needs for this push, or
+   * undefined if the tenant has no usage groups.
+   */
   taskOf({ tenant, limits }: Push): UsageTask | undefined {
     const { usageGroups, samplingRules, ingestionLimit, keepStrippedProfiles } = limits;
     if (usageGroups === null) return undefined;
@@ -33,8 +36,9 @@ export class UsageGate {
   }
 
   /**
-   * Returns a function that admits profiles of one push or returns the error to refuse them with.
-   * The push counts once for each usage group, however many of its profiles belong to the group.
+   * Creates a function that checks each profile in a push against the quotas of its usage groups,
+   * and returns an error if the profile must be rejected. The push is counted only once per usage
+   * group, no matter how many of its profiles belong to that group.
    */
   quotaCheckOf({ tenant, limits }: Push): (verdict: UsageVerdict | undefined) => Error | undefined {
     const { ingestionLimit } = limits;
@@ -50,15 +54,17 @@ export class UsageGate {
   /**
    * Counts an export against the quotas of its usage groups.
    *
-   * @returns errors of the profiles that must not be stored at all, by their index in the export.
+   * @returns an error for each profile that was rejected entirely, keyed by the profile's index in
+   *   the export.
    */
   chargeExport(push: Push, judged: readonly JudgedProfile[]): Map<number, ResourceExhaustedError> {
     const checkQuota = this.quotaCheckOf(push);
     const refused = new Map<number, ResourceExhaustedError>();
     for (const { index, verdict } of judged) {
       if (verdict.fate !== "refuse") {
-        // The rows are built already and cannot be removed. If another push used up the quota in
-        // the meantime, this one is admitted anyway.
+        // Count the push, but ignore the result of the check. This profile's rows have already been
+        // built and cannot be removed, so we admit it even if another push has used up the quota in
+        // the meantime.
         checkQuota(verdict);
         continue;
       }

@@ -5,11 +5,12 @@ import type { Distributor } from "../push/distributor.ts";
 import { requestError } from "../push/push-outcome.ts";
 
 /**
- * The main thread hashes and copies the labels of a series once for each of its profiles. This
- * limit allows 3,000 profiles with 30 labels of 60 characters each.
+ * The maximum total length of the labels in one request. A series' labels count once for each of
+ * its profiles, because the main thread hashes and copies them that many times. The limit allows
+ * for 3,000 profiles, each with 30 labels of 60 characters.
  */
 const MAX_LABEL_CHARACTERS = 8 * 2 ** 20;
-/** Cost of a label apart from its text. */
+/** The fixed cost charged for each label, on top of the length of its name and value. */
 const LABEL_OVERHEAD_CHARACTERS = 32;
 
 /** Handles `push.v1.PusherService/Push`. The response is empty. */

@@ -2,29 +2,33 @@ import type { Label } from "@hearth/labels";
 import { UsageGroups, type UsageGroup } from "./usage-groups.ts";
 
 /**
- * How a tenant's usage groups affect its series: which groups count a series, whether a group is
- * over its quota, and which share of its profiles is kept. This is plain data for worker threads,
- * since all labels of a series are only known there.
+ * The rules for a tenant's usage groups: which series belong to each group, which groups are over
+ * their quota, and what fraction of each group's profiles is kept. The rules are plain data so that
+ * they can be sent to worker threads, which are the only place where a series' full label set is
+ * known.
  *
- * Names of groups may contain labels. Such a group can be referred to by its expanded name or by
- * its configured one: see {@link UsageGroup}.
+ * A group's name may contain label placeholders. Rules can refer to such a group by either its
+ * expanded name or its configured name; see {@link UsageGroup}.
  */
 export interface UsageRules {
-  /** Selectors by configured name. */
+  /** The label selector of each group, keyed by the group's configured name. */
   readonly groups: Readonly<Record<string, string>>;
-  /** Share of profiles to keep, `0 <= probability <= 1`, by expanded or configured name. */
+  /**
+   * The fraction of profiles to keep in each group, from 0 to 1 inclusive. The key is the group's
+   * expanded or configured name.
+   */
   readonly probabilities: Readonly<Record<string, number>>;
-  /** Groups over their quota, by expanded or configured name. */
+  /** The names (expanded or configured) of the groups that have exceeded their quota. */
   readonly throttled: readonly string[];
-  /** Throttled groups whose profiles are all refused at the moment. */
+  /** The throttled groups for which every profile is currently refused. */
   readonly exhausted: readonly string[];
   /** Whether to keep the totals of profiles that sampling drops. */
   readonly keepStripped: boolean;
 }
 
 /**
- * Marks profiles reduced to their totals. Queries ignore them unless the tenant wants them
- * included.
+ * The label that marks a profile that sampling has reduced to its totals. Queries ignore such
+ * profiles unless the tenant has opted to include them.
  */
 export const SAMPLED_LABEL: Readonly<Record<string, string>> = { __sampled__: "true" };
 
@@ -36,7 +40,10 @@ export interface UsageVerdict {
   readonly fate: "keep" | "strip" | "drop" | "refuse";
   /** Expanded names of the groups that the series belongs to. */
   readonly groups: readonly string[];
-  /** The groups over their quota, as named in {@link UsageRules.throttled}. */
+  /**
+   * The groups that this series belongs to and that have exceeded their quota. The names match the
+   * entries of {@link UsageRules.throttled}.
+   */
   readonly throttledBy: readonly string[];
 }
 
@@ -53,7 +60,11 @@ export class UsageJudge {
     this.#groups = new UsageGroups(rules.groups);
   }
 
-  /** @param randomUnit - uniform in `[0, 1)`. It decides whether the profile is in the sample. */
+  /**
+   * Decides whether to keep, strip, drop or refuse a profile with the given labels.
+   *
+   * @param randomUnit - a uniform random number in `[0, 1)`, used for the sampling decision.
+   */
   judge(labels: readonly Label[], randomUnit: number): UsageVerdict {
     const { throttled, exhausted, keepStripped } = this.#rules;
     const groups = this.#groups.of(labels);
@@ -70,8 +81,11 @@ export class UsageJudge {
 }
 
 /**
- * Returns the lowest probability of the groups, or 1 if none has one. Groups with labels in their
- * names only count if no other group has a probability.
+ * Returns the sampling probability for a series that belongs to `groups`. This is the lowest
+ * probability configured for any of the groups, or 1 if none is configured.
+ *
+ * Groups with fixed names take precedence: groups with templated names are considered only if no
+ * group with a fixed name has a probability.
  *
  * @remarks The order of the groups does not matter.
  */
@@ -90,7 +104,10 @@ export function probabilityOf(
   return found === Infinity ? 1 : found;
 }
 
-/** Tenants choose the names, so one may be `constructor`. */
+/**
+ * Looks up `name` while ignoring inherited properties. Tenants choose their own group names, so a
+ * group could be called `constructor`.
+ */
 function ownValue(values: Readonly<Record<string, number>>, name: string): number | undefined {
   return Object.hasOwn(values, name) ? values[name] : undefined;
 }

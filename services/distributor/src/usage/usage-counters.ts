@@ -2,13 +2,13 @@ import type { DistributorMetrics } from "../metrics.ts";
 import { TenantNames } from "../tenant-names.ts";
 
 /**
- * Limit of distinct groups per tenant. A tenant configures at most 50, but a name that contains
- * labels can expand to many groups.
+ * The maximum number of distinct usage groups that the metrics track per tenant. A tenant can
+ * configure at most 50 groups, but a name with label placeholders can expand into many more.
  */
 const MAX_GROUPS = 100;
 /**
- * Label value for profiles without a group and for groups above the limit. Tenants cannot use this
- * name.
+ * The `usage_group` label value for profiles that belong to no group, and for any groups beyond
+ * {@link MAX_GROUPS}. The name is reserved, so tenants cannot use it for a group of their own.
  */
 const NO_GROUP = "other";
 
@@ -21,7 +21,12 @@ export class UsageCounters {
     this.#metrics = metrics;
   }
 
-  /** @param labels - `type` is the name of the profile, bounded by the caller. */
+  /**
+   * Adds `bytes` to the received-bytes counter of each group.
+   *
+   * @param labels - the metric labels. `type` is the profile name, and the caller must limit its
+   *   cardinality.
+   */
   received(groups: readonly string[], labels: { type: string; tenant: string }, bytes: number): void {
     for (const usage_group of this.#labelsOf(labels.tenant, groups))
       this.#metrics.usageGroupReceivedBytes.inc({ ...labels, usage_group }, bytes);
@@ -34,7 +39,8 @@ export class UsageCounters {
 
   #labelsOf(tenant: string, groups: readonly string[]): Iterable<string> {
     if (groups.length === 0) return [NO_GROUP];
-    // Groups above the limit share a label value, which must count only once.
+    // All groups beyond `MAX_GROUPS` map to the same label value. Deduplicate the values so that
+    // the bytes are added to that counter only once.
     return new Set(groups.map((group) => this.#names.of(tenant, group)));
   }
 }

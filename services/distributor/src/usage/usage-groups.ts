@@ -8,7 +8,10 @@ import {
 
 /** A usage group that a series belongs to. */
 export interface UsageGroup {
-  /** Name with labels filled in: `team/${labels.team}` becomes `team/shop`. */
+  /**
+   * The group's name with its label placeholders expanded. For example, `team/${labels.team}`
+   * becomes `team/shop`.
+   */
   readonly name: string;
   /** Name as configured by the tenant. */
   readonly configuredName: string;
@@ -24,7 +27,12 @@ interface Rule {
 export class UsageGroups {
   readonly #rules: readonly Rule[];
 
-  /** @param selectors - selectors by name. They were validated with the tenant's limits. */
+  /**
+   * Parses the name template and the selector of each group.
+   *
+   * @param selectors - the label selectors, keyed by group name. They have already been validated
+   *   as part of the tenant's limits.
+   */
   constructor(selectors: Readonly<Record<string, string>>) {
     this.#rules = Object.entries(selectors).map(([configuredName, selector]) => ({
       configuredName,
@@ -34,9 +42,10 @@ export class UsageGroups {
   }
 
   /**
-   * Returns the groups of a series, in the order of the configuration.
+   * Returns the groups that a series belongs to, in the order they were configured.
    *
-   * @remarks Unlike in a query, a matcher never matches a missing label, not even `{pod!="a"}`.
+   * @remarks Matching is stricter than in queries, because the label must be present. For example,
+   *   `{pod!="a"}` does not match a series that has no `pod` label.
    */
   of(labels: readonly Label[]): UsageGroup[] {
     const values = new Map(labels.map(({ name, value }) => [name, value]));

@@ -8,11 +8,11 @@ export type ExportEncoding = "protobuf" | "json";
 const CONTENT_TYPES = { protobuf: "application/x-protobuf", json: "application/json" } as const;
 
 /**
- * Decodes an export.
+ * Decodes an OTLP export request.
  *
- * @param body - decompressed.
- * @throws {InvalidArgumentError} if it is not an export. The message names the format that was
- * recognized.
+ * @param body - the decompressed request body.
+ * @throws {InvalidArgumentError} if the body is not a valid export. If the body appears to be in
+ *   another known format, the error message names that format.
  */
 export function decodeExport(body: Uint8Array, encoding: ExportEncoding): OtlpExport {
   if (encoding === "protobuf" && beginsLikePprof(body))
@@ -26,14 +26,17 @@ export function decodeExport(body: Uint8Array, encoding: ExportEncoding): OtlpEx
 }
 
 /**
- * A pprof profile starts with a sample type (field 1) whose first field is a number. An export
- * never does.
+ * Returns whether the body looks like a pprof profile. A pprof profile starts with a sample type
+ * message (field 1) whose first field is a number, whereas an OTLP export never starts this way.
  */
 function beginsLikePprof(body: Uint8Array): boolean {
   return body[0] === 0x0a && body[2] === 0x08;
 }
 
-/** @returns undefined if the body may be a damaged export. */
+/**
+ * Guesses the format of a body that failed to decode, and returns a hint for the error message.
+ * Returns undefined if the body could simply be a corrupt export.
+ */
 function describe(body: Uint8Array, encoding: ExportEncoding): string | undefined {
   if (isGzip(body)) return "gzip data; set the header Content-Encoding to gzip";
   const isJson = /^\s*[{[]/.test(Buffer.from(body.subarray(0, 100)).toString("latin1"));

@@ -5,7 +5,10 @@ import type { SampleGroup } from "@hearth/profile";
 import { groupByService } from "../prepare/split-samples.ts";
 import { SAMPLED_LABEL, type SeriesJudge, type UsageVerdict } from "../usage/judge-series.ts";
 
-/** The verdict on one service of one profile of an export. */
+/**
+ * The usage verdict for a profile in an OTLP export. A profile that covers several services gets a
+ * separate verdict for each service.
+ */
 export interface JudgedProfile {
   /** Index of the profile in the export. */
   readonly index: number;
@@ -22,8 +25,11 @@ export interface JudgedExport {
 }
 
 /**
- * Judges each service of each profile by the labels of its first series. These labels are already
- * relabeled, whereas pprof profiles are judged before relabeling.
+ * Applies the tenant's usage rules to the profiles in an OTLP export. Each service within a profile
+ * is judged separately, using the labels of the service's first series.
+ *
+ * Note that relabeling has already been applied at this point, whereas pprof profiles are judged
+ * before relabeling.
  */
 export function judgeExport(profiles: readonly ConvertedProfile[], judge: SeriesJudge): JudgedExport {
   const judged: JudgedProfile[] = [];

@@ -30,7 +30,10 @@ export interface PushedExport {
   readonly compression: ExportCompression;
 }
 
-/** A pushed export with the limits and rules of its tenant: plain data for a worker thread. */
+/**
+ * A pushed export together with the tenant's limits and rules, as plain data that can be sent to a
+ * worker thread.
+ */
 export interface ExportTask extends PushedExport {
   readonly tenant: string;
   /** Maximum size of the decompressed body; 0 means no limit. */
@@ -38,7 +41,7 @@ export interface ExportTask extends PushedExport {
   readonly nowNanos: bigint;
   readonly limits: PrepareLimits;
   readonly relabel: RelabelConfig;
-  /** Undefined if the tenant has no usage groups. */
+  /** The tenant's usage rules, or undefined if the tenant has no usage groups. */
   readonly usage?: UsageTask | undefined;
 }
 
@@ -51,23 +54,28 @@ export interface EncodedExport {
   readonly receivedProfiles: number;
   readonly receivedSamples: number;
   readonly relabelDroppedSamples: number;
-  /** Number of repaired, truncated or removed parts, by defect. */
+  /**
+   * The number of values, stack traces and labels that had to be repaired, truncated or removed.
+   */
   readonly defects: Pick<
     PrepareCounts,
     "negativeValues" | "truncatedStacks" | "truncatedLabels" | "droppedLabels"
   >;
   readonly decompressedSizeBytes: number;
-  /** Verdicts by the tenant's usage groups; empty if it has none. */
+  /**
+   * The verdicts from applying the tenant's usage rules. The list is empty if the tenant has no
+   * usage groups.
+   */
   readonly judged: readonly JudgedProfile[];
   /** Whether every profile has a `profile_id`, in which case retries are recognized by that ID. */
   readonly hasUploadIds: boolean;
 }
 
 /**
- * Decodes an export and encodes one batch per service. Profiles that violate a rule are rejected;
- * the others are kept.
+ * Decodes an OTLP export and encodes its profiles as one batch per service. A profile that fails
+ * validation is rejected without affecting the rest of the export.
  *
- * @param arena - memory of the thread. The result does not refer to it.
+ * @param arena - the thread's scratch memory. The result holds no references into it.
  * @throws {InvalidArgumentError} if the body is not an export or is too large.
  */
 export function prepareExport(task: ExportTask, arena: Arena = new Arena()): EncodedExport {
@@ -110,7 +118,8 @@ function checkSeries(profiles: readonly ConvertedProfile[], budget: ExpansionBud
 }
 
 /**
- * All services share the symbols of the export. Each batch only contains the symbols that it uses.
+ * Encodes one batch per service. The services in an export share a single symbol table, so we copy
+ * into each batch only the symbols that it uses.
  */
 function encodeEach(
   services: readonly ServiceColumns[],
@@ -157,10 +166,16 @@ function convertLimits(limits: PrepareLimits): ConvertLimits {
   };
 }
 
-/** Labels added by the conversion. All others are attributes, which may be truncated or removed. */
+/**
+ * The labels that the OTLP conversion adds itself. All other labels come from OTLP attributes, and
+ * may be truncated or removed to fit the tenant's limits.
+ */
 const OWN_LABELS: ReadonlySet<string> = new Set(["__name__", "__otel__", "service_name"]);
 
-/** Relabels label sets by the rules of a tenant, fits them to its limits and validates them. */
+/**
+ * Applies a tenant's relabeling rules to a label set, trims the result to fit the tenant's limits,
+ * and validates it.
+ */
 class LabelRules {
   readonly #limits: PrepareLimits;
   readonly #relabel: Relabel | undefined;
@@ -204,7 +219,10 @@ function withinWindow(
   return { profiles: kept, rejections: all };
 }
 
-/** Returns the result of `check`, or the reason for which it rejects the profile. */
+/**
+ * Runs `check` and returns its result. If `check` throws a `ProfileRejectedError`, returns the
+ * error's reason and message instead.
+ */
 function refusalOr<T>(check: () => T): T | { reason: string; message: string } {
   try {
     return check();

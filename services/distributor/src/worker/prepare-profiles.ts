@@ -14,7 +14,7 @@ import { judgeOf, type UsageTask } from "./usage-judge.ts";
 export interface PrepareTask {
   readonly inputs: readonly PrepareInput[];
   readonly relabel: RelabelConfig;
-  /** Undefined if the tenant has no usage groups. */
+  /** The tenant's usage rules, or undefined if the tenant has no usage groups. */
   readonly usage?: UsageTask | undefined;
 }
 

@@ -2,12 +2,18 @@ import { labelValue } from "@hearth/labels";
 import { encodeProfileColumns, type ProfileColumns } from "@hearth/profile";
 import type { Batch } from "../batch.ts";
 
-/** A batch made by a worker thread, with the facts that limits and metrics need. */
+/**
+ * A batch produced by a worker thread, along with the metadata needed to enforce limits and update
+ * metrics.
+ */
 export interface PreparedBatch extends Batch {
   readonly rowCount: number;
-  /** Distinct label names of all series. */
+  /** The distinct label names across all series in the batch. */
   readonly labelNames: readonly string[];
-  /** Distinct profile types of all series. `MAX_PROFILE_TYPES_BYTES` bounds their text. */
+  /**
+   * The distinct profile types across all series in the batch. Their combined length is limited by
+   * `MAX_PROFILE_TYPES_BYTES`.
+   */
   readonly profileTypes: readonly string[];
   readonly columns: Uint8Array<ArrayBuffer>;
 }
@@ -28,7 +34,10 @@ export function encodeBatches(
     }));
 }
 
-/** Buffers to transfer to the main thread instead of copying them. */
+/**
+ * Returns the batches' underlying buffers, so that they can be transferred to the main thread
+ * rather than copied.
+ */
 export function buffersOf(batches: readonly PreparedBatch[]): ArrayBuffer[] {
   return batches.map(({ columns }) => columns.buffer);
 }

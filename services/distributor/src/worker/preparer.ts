@@ -6,13 +6,18 @@ import type * as tasks from "./prepare-worker.ts";
 
 /** Prepares pushed profiles and exports. */
 export interface Preparer {
-  /** @returns the outcome of each profile, in order. */
+  /** Prepares the task's pprof profiles and returns their outcomes in input order. */
   prepareProfiles(task: PrepareTask, signal: AbortSignal): Promise<EncodedOutcome[]>;
-  /** @throws {InvalidArgumentError} if the body is not an export. */
+  /**
+   * Decodes an OTLP export and encodes its profiles as one batch per service.
+   *
+   * @throws {InvalidArgumentError} if the body is not an export.
+   */
   prepareExport(task: ExportTask, signal: AbortSignal): Promise<EncodedExport>;
   /**
-   * Sums columns of one service into one row per series. @throws {DataLossError} if they are
-   * damaged.
+   * Sums several encoded profiles from the same service into one row per series.
+   *
+   * @throws {DataLossError} if the encoded data is corrupt.
    */
   sumProfiles(parts: readonly Uint8Array[], signal: AbortSignal): Promise<Uint8Array>;
 }
@@ -39,8 +44,9 @@ export class PoolPreparer implements Preparer, AsyncDisposable {
   }
 
   /**
-   * Converts a `PushRequest` from JSON to protobuf. @throws {InvalidArgumentError} if it is
-   * invalid.
+   * Converts a `PushRequest` from JSON to protobuf.
+   *
+   * @throws {InvalidArgumentError} if the request is invalid.
    */
   async pushRequestToBinary(json: Uint8Array, tenant: string, signal: AbortSignal): Promise<Uint8Array> {
     const copy = await transferableCopy(json);
@@ -63,8 +69,8 @@ function tenantOf({ inputs }: PrepareTask): string {
 }
 
 /**
- * Copies a body into a new buffer, which can be transferred to another thread. The original is a
- * view of the request, which must stay intact.
+ * Copies a body into a new buffer that can be transferred to another thread. We cannot transfer the
+ * original, because it is a view into the request's buffer, which must remain usable.
  */
 function transferableCopy(body: Uint8Array): Promise<Uint8Array<ArrayBuffer>> {
   return joinBytes([body], body.length);

@@ -3,8 +3,8 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { PushRequestSchema } from "@hearth/proto/push/v1";
 
 /**
- * Maximum number of values in a request. A value may take only a few bytes, but parsing creates an
- * object for it.
+ * The maximum number of JSON values in a request. A size limit alone is not enough, because the
+ * parser allocates an object for each value even if the value is only a few bytes long.
  */
 const MAX_VALUES = 1_000_000;
 const [COMMA, BRACKET, BRACE] = Buffer.from(",[{");

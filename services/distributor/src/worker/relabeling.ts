@@ -14,8 +14,9 @@ export interface RelabelConfig {
 }
 
 /**
- * Compiled rules by their JSON. Most tenants have the same rules, and compiling a regular
- * expression takes longer than preparing a profile.
+ * A cache of compiled relabeling rules, keyed by the JSON of their configuration. Caching pays off
+ * because most tenants use the same rules, and compiling a regular expression takes longer than
+ * preparing a profile.
  */
 const compiled = new Map<string, Relabeling>();
 const MAX_COMPILED = 1000;

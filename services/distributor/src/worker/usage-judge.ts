@@ -4,15 +4,18 @@ import { UsageJudge, type SeriesJudge, type UsageRules } from "../usage/judge-se
 /** The usage groups of a tenant as plain data for worker threads. */
 export interface UsageTask {
   readonly rules: UsageRules;
-  /** Seed of the random numbers for sampling, one for each judged profile. */
+  /** The seed for the random generator used in sampling. One number is drawn per judged profile. */
   readonly seed: number;
 }
 
-/** Compiled rules by their JSON. */
+/** A cache of compiled usage rules, keyed by the JSON of the rules. */
 const compiled = new Map<string, UsageJudge>();
 const MAX_COMPILED = 1000;
 
-/** Creates the judge of one task. Each call draws the next random number for sampling. */
+/**
+ * Returns a function that applies the task's usage rules to a series. Each call to that function
+ * draws a new random number for its sampling decision.
+ */
 export function judgeOf({ rules, seed }: UsageTask): SeriesJudge {
   const random = seededRandom(seed);
   const judge = compiledJudge(rules);

@@ -4,7 +4,10 @@ import { describe, expect, it } from "@jest/globals";
 
 import { prepared, rowsOf } from "./prepared-view.ts";
 
-/** Formats each location, except the empty one, as `address in binary, flags`. */
+/**
+ * Formats each location as `<address> in <binary> from <start>, flags <flags>`, skipping the empty
+ * location at index 0.
+ */
 function addressesOf({ locations, mappings, strings }: Symbols): string[] {
   return Array.from(locations.mapping, (mapping, index) => {
     const binary = stringAt(strings, mappings.filename[mapping]!);

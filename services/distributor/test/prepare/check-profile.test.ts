@@ -12,10 +12,10 @@ const sketch: PprofSketch = {
   samples: [{ stack: ["leaf", "main"], values: [1] }],
 };
 const tiny = buildPprof(sketch);
-/** End of the error for long names and units of types. */
+/** The end of the error message that is reported when a type's name or unit is too long. */
 const TOO_LONG = "bytes, but the limit is 256: move variable parts into labels";
 
-/** Creates a profile of one sample and appends fields to it. */
+/** Returns a single-sample profile followed by the extra protobuf fields that `write` emits. */
 function tinyWith(write: (out: ProtoWriter) => unknown): Uint8Array {
   const out = new ProtoWriter();
   write(out);

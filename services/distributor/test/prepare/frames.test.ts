@@ -4,9 +4,11 @@ import { describe, expect, it } from "@jest/globals";
 import { prepared, rowsOf } from "./prepared-view.ts";
 
 /**
- * A profile with the strings `""`, `cpu`, `main`, `system`, `file.c` and `/bin/app`, the mapping 1
- * (`/bin/app`), the function 1 (`main`) and the location 1 in it. Its one sample has the value 4
- * and the stack `2;1`.
+ * Builds a minimal profile and lets `write` append more fields to it. The profile contains:
+ *
+ * - the strings `""`, `cpu`, `main`, `system`, `file.c` and `/bin/app`
+ * - mapping 1 (`/bin/app`), function 1 (`main`), and location 1, which refers to that function
+ * - a single sample with value 4, whose stack consists of locations 2 and 1
  */
 function profileWith(write: (out: ProtoWriter) => unknown): Uint8Array {
   const out = new ProtoWriter();

@@ -5,10 +5,10 @@ import { preparePprof, type Relabeling } from "../../src/prepare/index.ts";
 import { inputOf } from "./prepared-view.ts";
 
 /**
- * Prepares bodies created by `mutate`. Whatever the bytes, preparing must return an outcome, and
- * prepared symbols must be valid.
+ * Fuzzes `preparePprof` with inputs produced by `mutate`. For any input, `preparePprof` must return
+ * an outcome rather than throw, and an accepted profile must have valid symbols.
  *
- * @throws any error that preparing throws.
+ * @throws any error thrown while preparing a profile.
  * @returns the number of rejected profiles.
  */
 export function fuzzPreparePprof(options: {

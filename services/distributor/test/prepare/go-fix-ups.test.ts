@@ -65,8 +65,8 @@ describe("stacks truncated by the Go runtime", () => {
       ["x", ...trunk.slice(9, 40)],
       ["y", ...trunk.slice(9, 40)],
     ];
-    // The truncated stack ends at f31. The others contain f16 to f31, eight frames away from their
-    // root.
+    // The truncated stack ends at f31. The two complete stacks share frames f16 to f31 with it, and
+    // also contain the eight missing frames between f31 and the root.
     expect(stacksOf(heap([truncated, ...whole]))).toEqual({
       stacks: [trunk.join(";"), ...whole.map((stack) => stack.join(";"))],
       repaired: 1,
@@ -113,7 +113,8 @@ describe("stacks truncated by the Go runtime", () => {
 
   it("are repaired the same way, whatever the order of samples", () => {
     const truncated = trunk.slice(0, 32);
-    // Both contain callers of f31, but different ones.
+    // Either candidate could complete the truncated stack, but they disagree about the callers of
+    // f31.
     const candidates = ["p", "q"].map((root) => ["x", ...trunk.slice(9, 32), ...frames(root, 0, 8)]);
     const locations = [...trunk, "x", ...frames("p", 0, 8), ...frames("q", 0, 8)].map((name) => [name]);
     const repairedIn = (stacks: string[][]): string[] =>

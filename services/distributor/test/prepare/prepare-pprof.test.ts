@@ -19,7 +19,7 @@ const cpu: PprofSketch = {
 const rowsOfSamples = (samples: readonly SampleSketch[], changes: InputChanges = {}): RowView[] =>
   rowsOf(prepared(buildPprof({ ...cpu, samples }), changes));
 
-/** Returns the samples of the second sample type by label set. */
+/** Returns the samples of the `cpu:nanoseconds` sample type, keyed by label set. */
 const cpuRows = (rows: readonly RowView[]): Record<string, RowView["samples"]> =>
   Object.fromEntries(
     rows

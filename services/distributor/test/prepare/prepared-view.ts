@@ -12,8 +12,8 @@ import {
 } from "../../src/prepare/index.ts";
 
 /**
- * Shows prepared profiles as plain objects and creates inputs with defaults, for the tests in this
- * folder.
+ * Helpers for the tests in this folder. They build inputs with default values and convert prepared
+ * profiles to plain objects.
  */
 
 export const defaultLimits: PrepareLimits = {
@@ -73,10 +73,16 @@ export function rejection(body: Uint8Array, changes: InputChanges = {}, relabeli
 
 /** A stored row. */
 export interface RowView {
-  /** Labels except those of the profile type, as `name=value` in the stored order. */
+  /**
+   * The row's labels as `name=value` pairs in stored order, omitting the labels that describe the
+   * profile type.
+   */
   readonly labels: string;
   readonly profileType: string;
-  /** Values by `leaf;…;root`, followed by span ID and trace ID in hex. */
+  /**
+   * The value of each sample. The key is the stack trace (`leaf;…;root`), followed by the span ID
+   * and trace ID in hex if the sample has them.
+   */
   readonly samples: Readonly<Record<string, bigint>>;
 }
 
@@ -128,8 +134,8 @@ function hexOrNothing(id: Uint8Array | undefined): string {
 }
 
 /**
- * Returns the function names, leaf first, with inlined calls. Frames without a function show their
- * address.
+ * Formats a stack trace as a list of function names, leaf first, including inlined calls. A frame
+ * that has no function is shown as its address.
  */
 export function stackOf(symbols: Symbols, stacktrace: number): string {
   const { stacktraces, locations, lines, functions, strings } = symbols;

@@ -7,9 +7,9 @@ import type { Relabeling } from "../../src/prepare/index.ts";
 import { prepared, rowsOf, type RowView } from "./prepared-view.ts";
 
 /**
- * Compares splitting and summing with a simple model. For each sample type and label set, the model
- * sums values by stack trace and span, and keeps the positive sums. The order of rows and samples
- * is ignored.
+ * Checks the code that splits and sums samples against a simple reference model. For each sample
+ * type and label set, the model sums the values by stack trace and span, and keeps only positive
+ * sums. The comparison ignores the order of rows and samples.
  */
 
 const sampleTypes: PprofSketch["sampleTypes"] = [
@@ -42,8 +42,8 @@ const samples = fc.array(sample, { maxLength: 30 });
 const seriesLabels = { __name__: "memory", service_name: "shop", pod: "p1" };
 
 /**
- * Relabeling rules and their equivalents in the model, which maps the job of each sample and keeps
- * or drops the label set.
+ * The relabeling rules under test, each with its equivalent in the reference model. In the model,
+ * `jobOf` rewrites a sample's `job` label and `keeps` decides whether the label set is kept.
  */
 const rules = {
   none: { relabeling: {}, jobOf: (job: string) => job, keeps: () => true },

@@ -14,7 +14,7 @@ const CPU: PprofSketch["sampleTypes"] = [
   ["cpu", "nanoseconds"],
 ];
 
-/** Returns the samples of each stored profile type by the name of its sample type. */
+/** Returns the samples of each stored row, keyed by sample type name. */
 function samplesByType(rows: readonly RowView[]): Record<string, RowView["samples"]> {
   return Object.fromEntries(rows.map(({ profileType, samples }) => [profileType.split(":")[1]!, samples]));
 }

@@ -7,7 +7,10 @@ import { registerIngestRoutes } from "../../src/ingest/ingest-route.ts";
 import { registerOtlpRoutes } from "../../src/otlp/otlp-routes.ts";
 import type { TestBench } from "./fakes.ts";
 
-/** Creates the HTTP routes for use with `inject`, which needs no port. */
+/**
+ * Creates a Fastify app with the distributor's HTTP routes. Tests call it through `inject`, so it
+ * does not need to listen on a port.
+ */
 export async function testApp({ distributor, clock, delay }: TestBench): Promise<FastifyInstance> {
   const resolver = tenantResolver({ multitenancyEnabled: true });
   const resolveTenant = (header: Headers): string => resolver.forWrite(header.get(TENANT_HEADER));

@@ -30,7 +30,10 @@ export const NOW_NANOS = BigInt(NOW_MS) * 1_000_000n;
 
 export const { signal } = new AbortController();
 
-/** A clock that tests advance. Sleepers wake when their time has come or their signal aborts. */
+/**
+ * A fake clock that tests advance manually. A `sleep` call ends when the clock reaches its deadline
+ * or its signal is aborted.
+ */
 export class ManualClock implements Clock {
   #elapsedMs = 0;
   #sleepers: { readonly untilMs: number; readonly wake: () => void }[] = [];
@@ -43,7 +46,9 @@ export class ManualClock implements Clock {
     for (const { wake } of due) wake();
   }
 
-  /** Waits until something sleeps for a time that `matches`. @returns the time. */
+  /**
+   * Waits for the next `sleep` call whose duration satisfies `matches`, and returns that duration.
+   */
   nextSleepMs(matches: (ms: number) => boolean): Promise<number> {
     return new Promise((resolve) => {
       const listener = (ms: number): void => {
@@ -55,7 +60,7 @@ export class ManualClock implements Clock {
     });
   }
 
-  /** Remaining time of each sleeper. */
+  /** The time remaining for each pending `sleep` call. */
   get sleepersMs(): number[] {
     return this.#sleepers.map(({ untilMs }) => untilMs - this.#elapsedMs);
   }
@@ -81,7 +86,10 @@ export class ManualClock implements Clock {
 export type WriterRequest = MessageInitShape<typeof PushRequestSchema>;
 type Answer = (request: WriterRequest, signal: AbortSignal) => Promise<PushResponse> | PushResponse;
 
-/** Records requests. By default, it responds that everything is stored. */
+/**
+ * A fake segment writer that records the requests it receives. By default, it reports that every
+ * batch was stored.
+ */
 export class FakeWriter implements SegmentWriterClient {
   readonly requests: WriterRequest[] = [];
   answer: Answer = () => create(PushResponseSchema);
@@ -101,7 +109,7 @@ export class FakeWriter implements SegmentWriterClient {
     };
   }
 
-  /** Columns of all batches, in order. */
+  /** The decoded columns of every batch received so far, in order of arrival. */
   get columns(): ProfileColumns[] {
     return this.requests.flatMap(({ batches = [] }) =>
       batches.map(({ columns = new Uint8Array(0) }) => decodeProfileColumns(columns)),
@@ -113,7 +121,7 @@ export class FakeWriter implements SegmentWriterClient {
   }
 }
 
-/** Routes services to the given shards, and all others to shard 1. */
+/** Creates a router that looks up each service's shard in `shards`, defaulting to shard 1. */
 export function fakeRouter(
   clients: readonly SegmentWriterClient[],
   shards: Record<string, number> = {},
@@ -149,11 +157,17 @@ export interface TestBench {
   readonly writer: FakeWriter;
   readonly clock: ManualClock;
   readonly events: readonly LogEvent[];
-  /** Returns the value of a series, given as `name{labels}` without the `pyroscope_` prefix. */
+  /**
+   * Returns the current value of a metric, specified as `name{labels}` without the `pyroscope_`
+   * prefix.
+   */
   metric(series: string): Promise<number | undefined>;
 }
 
-/** Creates a distributor that prepares on the current thread and sends to fake writers. */
+/**
+ * Creates a distributor that prepares profiles on the current thread and sends them to fake segment
+ * writers.
+ */
 export function testBench(setup: Setup = {}): TestBench {
   const clock = new ManualClock();
   const registry = new MetricRegistry();
@@ -217,7 +231,7 @@ export function pushedCpu(service: string, sketch: Partial<PprofSketch> = {}): P
   };
 }
 
-/** Creates a profile without a name, which is refused. */
+/** Creates a profile that the distributor will refuse because it has no `__name__` label. */
 export function pushedNameless(service: string): PushedProfile {
   return { ...pushedCpu(service), labels: [{ name: "service_name", value: service }] };
 }

@@ -3,7 +3,9 @@ import type { BlockMeta } from "@hearth/block";
 import type { BlockPlace } from "./block-place.ts";
 import { Partition, type TimeRange } from "./partition.ts";
 
-/** Each partition covers six hours of creation time. */
+/**
+ * The time span of a partition. Blocks are grouped into six-hour partitions by their creation time.
+ */
 export const PARTITION_MS = 6 * 60 * 60 * 1000;
 
 export interface TenantStats {
@@ -16,33 +18,41 @@ export interface TenantStats {
 }
 
 /**
- * A partition is rebuilt in memory once its removed rows outnumber both this limit and its
- * remaining blocks.
+ * The threshold for reclaiming the memory of removed rows. A partition is rebuilt once it has more
+ * than this many removed rows and they also outnumber its live rows.
  */
 const VACUUM_ROWS = 1_024;
 
 const ALL_TIME: TimeRange = { startMs: -Infinity, endMs: Infinity };
 
 /**
- * All registered blocks, by partition (creation time of the block) → tenant → shard. Each partition
- * knows the time range of its data, so queries also find profiles that were pushed long after they
- * were taken.
+ * The index of all registered blocks. Blocks are grouped into partitions by creation time, and
+ * within a partition by tenant and shard.
+ *
+ * Each partition also tracks the time range of the data it contains. This lets queries find
+ * profiles that were pushed long after they were recorded.
  */
 export class BlockIndex {
-  /** By partition number: creation time divided by {@link PARTITION_MS}. */
+  /**
+   * The partitions, keyed by partition number. A block's partition number is its creation time
+   * divided by {@link PARTITION_MS}.
+   */
   readonly #partitions = new Map<number, Partition>();
   #sortedNumbers: number[] = [];
 
   /**
-   * Adds a valid block.
+   * Adds a block that has already been validated.
    *
-   * @returns false when its id is already registered; the first registration stands.
+   * @returns false if a block with the same ID is already registered, in which case the existing
+   *   block is kept.
    */
   add(block: BlockMeta, stampMs: number): boolean {
     return this.#partitionFor(partitionNumber(block.id)).add(block, stampMs);
   }
 
-  /** @returns the removed block, or undefined when it was not registered. */
+  /**
+   * Removes a block from the index and returns it, or returns undefined if it was not registered.
+   */
   remove(id: string): BlockMeta | undefined {
     const block = this.get(id);
     if (!block) return undefined;
@@ -59,8 +69,8 @@ export class BlockIndex {
   }
 
   /**
-   * Finds the row of a block; undefined when it is not registered. The row number is valid until
-   * the next removal.
+   * Returns the partition and row that hold a block, or undefined if the block is not registered.
+   * The row number remains valid only until the next time a block is removed.
    */
   locate(id: string): { readonly partition: Partition; readonly row: number } | undefined {
     if (!isUlid(id)) return undefined;
@@ -69,7 +79,10 @@ export class BlockIndex {
     return partition && row !== undefined ? { partition, row } : undefined;
   }
 
-  /** Yields the places of all blocks, by partition and then in order of registration. */
+  /**
+   * Yields the {@link BlockPlace} of every block, ordered by partition and then by registration
+   * order.
+   */
   *places(): Generator<BlockPlace> {
     for (const [, partition] of this.partitions()) {
       for (const row of partition.rows()) yield partition.place(row);
@@ -77,9 +90,10 @@ export class BlockIndex {
   }
 
   /**
-   * Returns the next blocks in the order of their ids, all of one partition.
+   * Returns up to `maxCount` blocks that follow `afterId`, in ID order. The result never spans more
+   * than one partition.
    *
-   * @param afterId - empty to start with the first block.
+   * @param afterId - the ID to continue after, or an empty string to start at the first block.
    */
   placesAfter(afterId: string, maxCount: number): BlockPlace[] {
     for (const [number, partition] of this.partitions()) {
@@ -118,7 +132,9 @@ export class BlockIndex {
     return [...tenants].toSorted();
   }
 
-  /** Returns undefined when the tenant has no data. */
+  /**
+   * Returns a tenant's statistics across all partitions, or undefined if the tenant has no data.
+   */
   tenantStats(tenant: string): TenantStats | undefined {
     let sum: TenantStats | undefined;
     for (const partition of this.#partitions.values()) {

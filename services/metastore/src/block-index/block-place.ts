@@ -1,7 +1,10 @@
-/** Identity, location and size of a block: all that compaction needs to plan. */
+/**
+ * The identity, location and size of a block. This is all that the compaction planner needs to know
+ * about it.
+ */
 export interface BlockPlace {
   readonly id: string;
-  /** Empty for a segment. */
+  /** The tenant that owns the block, or an empty string if the block is a segment. */
   readonly tenant: string;
   readonly shard: number;
   readonly level: number;

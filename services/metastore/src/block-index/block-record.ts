@@ -4,12 +4,16 @@ import type { ByteReader, ByteWriter } from "../encoding/bytes.ts";
 import type { DatasetKind, Vocabulary } from "./vocabulary.ts";
 
 /**
- * Encodes blocks for the index, without their ids. Each dataset is stored as its kind, a length and
- * its numbers, so that queries can skip datasets that do not match.
+ * Encodes block metadata as compact records for the index. A record does not include the block's
+ * ID.
+ *
+ * Each dataset is stored as its kind (a reference into the vocabulary), a byte length, and then its
+ * numeric fields. The length lets a query skip over datasets whose kind does not match.
  */
 
 /**
- * Records refer to section kinds and codecs by their positions in these lists. Only append to them.
+ * Records identify section kinds and codecs by their index in these lists, so new entries must only
+ * be added at the end.
  */
 const SECTION_KINDS: readonly SectionKind[] = [
   "series",
@@ -62,12 +66,16 @@ export function encodeRecord(
     out.integer(scratch.length);
     out.bytes(scratch.written());
   }
-  // Optional last field. Most blocks never had deletions applied, so their records end here.
+  // The last field is optional. It is omitted if no deletion has been applied to the block, which
+  // is the common case.
   const applied = block.origin?.deletionsApplied ?? 0;
   if (applied > 0) out.integer(applied);
 }
 
-/** Returns the number of the last deletion applied when the block was written; 0 for none. */
+/**
+ * Returns the number that identifies the last deletion applied when the block was written, or 0 if
+ * no deletion was applied.
+ */
 export function decodeDeletionsApplied(bytes: ByteReader): number {
   for (let left = skipRecordHead(bytes); left > 0; left--) {
     bytes.integer();
@@ -105,10 +113,10 @@ export function skipRecordHead(bytes: ByteReader): number {
 }
 
 /**
- * Reads the numbers of a dataset.
+ * Decodes a dataset's numeric fields and combines them with the names from `kind`.
  *
- * @param kind - the vocabulary entry of the dataset.
- * @throws {DataLossError} when the record ends early or names an unknown section.
+ * @param kind - the dataset's vocabulary entry.
+ * @throws {DataLossError} if the record is truncated or refers to an unknown section kind or codec.
  */
 export function decodeDataset(bytes: ByteReader, kind: DatasetKind, blockMinTimeMs: number): DatasetMeta {
   const minTimeMs = blockMinTimeMs + bytes.integer();

@@ -7,21 +7,24 @@ const BLOCK_LIMITS = {
   datasets: 65_536,
   sections: 64,
   hostLength: 16_384,
-  /** Deletions are numbered by the time of the request in milliseconds. */
+  /**
+   * This limit must fit a timestamp, because a deletion's number is the time it was requested, in
+   * milliseconds.
+   */
   deletionsApplied: 2 ** 48,
 } as const;
 
-/** Valid tenant names, as in `X-Scope-OrgID`. */
+/** Matches valid tenant names. The rules are the same as for the `X-Scope-OrgID` header. */
 const TENANT_PATTERN = /^[a-zA-Z0-9!\-_.*'()]{1,150}$/;
 
 /**
- * Returns why a block cannot be registered; undefined when it can. A block that passes is safe to
- * store and to return: the ranges of its parts nest, its tenant fits into an object key, and its
- * numbers are exact.
+ * Validates a block for registration. Returns the reason for refusing the block, or undefined if it
+ * is valid. A valid block is safe to store and serve: every dataset and section lies within its
+ * parent's range, the tenant name can be used in an object key, and all numbers are safe integers.
  *
- * Checked before the proposal, so that the writer gets an error, and again when the command is
- * applied, because log entries are not trusted. The reasons can end up in the replicated state:
- * changing a text requires a new `STATE_VERSION`.
+ * The check runs twice. It runs before the command is proposed, so that the writer gets an error,
+ * and again when the command is applied, because log entries are not trusted. The returned messages
+ * can end up in the replicated state, so changing their wording requires a new `STATE_VERSION`.
  */
 export function blockRefusal(block: BlockMeta): string | undefined {
   if (!isUlid(block.id)) return "the id is not a ulid";

@@ -2,7 +2,7 @@ import { blockMetaFromWire, type BlockMeta } from "@hearth/block";
 import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
 import { blockRefusal } from "./check-block.ts";
 
-/** A block that may be registered, or the reason why it may not. */
+/** The result of validating a block: either the valid block or the reason it was refused. */
 export type CheckedBlock =
   | { readonly type: "valid"; readonly block: BlockMeta }
   | { readonly type: "refused"; readonly id: string; readonly reason: string };
@@ -19,7 +19,10 @@ export function checkWireBlock(wire: WireBlockMeta): CheckedBlock {
   return reason ? { type: "refused", id: shortId(wire.id), reason } : { type: "valid", block };
 }
 
-/** An invalid id can have any length. Keeps enough of it to identify the block. */
+/**
+ * Truncates a block ID for use in a refusal. An invalid ID can be arbitrarily long, so we keep only
+ * enough to identify the block.
+ */
 function shortId(id: string): string {
   return id.slice(0, 64).toWellFormed();
 }

@@ -25,44 +25,55 @@ export interface TimeRange {
 export interface TenantRows {
   readonly shards: Map<number, RowList>;
   blockCount: number;
-  /** Size of the tenant's own blocks plus its datasets in segments. */
+  /**
+   * The total size of the tenant's own blocks, plus the size of its datasets in shared segments.
+   */
   sizeBytes: number;
-  /** Time range of the data, both ends inclusive. Read it through {@link Partition.tenantTimes}. */
+  /**
+   * The time range of the tenant's data, both ends inclusive. These fields can be stale, so use
+   * {@link Partition.tenantTimes} to read them.
+   */
   minTimeMs: number;
   maxTimeMs: number;
   /** Whether a block was removed since the time range was computed. */
   areTimesStale: boolean;
-  /** When a block of the tenant was last registered, Unix milliseconds. */
+  /** The time at which the tenant's most recent block was registered, in Unix milliseconds. */
   lastIngestMs: number;
   /** Hash of the tenant's name. */
   readonly nameHash: HashWords;
 }
 
 /**
- * A partition at one point in time. Rows and vocabulary are append-only, so the counts and the
- * removal marks are enough to read that state later.
+ * A point-in-time view of a partition. Rows and vocabulary entries are append-only, so they do not
+ * need to be copied. It is enough to record how many there were and which rows were marked as
+ * removed.
  */
 export interface PartitionCapture {
   readonly partition: Partition;
   readonly rowCount: number;
-  /** 1 for each row that had been removed. */
+  /** One flag per row, set to 1 if the row had been removed when the capture was taken. */
   readonly isRemoved: Uint8Array;
   readonly vocabulary: VocabularyExtent;
-  /** Sorted by tenant. */
+  /** The time of each tenant's most recent block registration, sorted by tenant. */
   readonly lastIngest: readonly (readonly [tenant: string, lastIngestMs: number])[];
 }
 
 const INITIAL_ROWS = 16;
 
 /**
- * The blocks created within the same six hours. Each block is a row in typed-array columns. Rows
- * are only appended; a removed block's row is marked and skipped. `#byId` and the lists per tenant
- * and shard order the rows by block id.
+ * The part of the index that holds the blocks created in one six-hour window.
+ *
+ * Each block is stored as a row across several typed-array columns. Rows are append-only: removing
+ * a block just marks its row so that readers skip it. Separate lists keep the row numbers sorted by
+ * block ID, both for the whole partition (`#byId`) and for each tenant and shard.
  */
 export class Partition {
   readonly vocabulary: Vocabulary;
   readonly tenants = new Map<string, TenantRows>();
-  /** Time range of the data of all blocks ever added, both ends inclusive. */
+  /**
+   * The time range of the partition's data, both ends inclusive. It does not shrink when blocks are
+   * removed.
+   */
   minTimeMs = Infinity;
   maxTimeMs = -Infinity;
 
@@ -77,8 +88,9 @@ export class Partition {
   #isRemoved = new Uint8Array(INITIAL_ROWS);
   #removedCount = 0;
   /**
-   * These arrays are indexed by kind number. They hold the current number of datasets of each kind,
-   * and the time range (both ends inclusive) of all datasets of that kind that were ever added.
+   * Statistics for each dataset kind, indexed by kind number: how many datasets of the kind
+   * currently exist, and the time range they span (both ends inclusive). The range does not shrink
+   * when datasets are removed.
    */
   readonly #kindCounts: number[] = [];
   readonly #kindMinTimes: number[] = [];
@@ -101,7 +113,7 @@ export class Partition {
     return this.#digest;
   }
 
-  /** Includes rows of removed blocks. */
+  /** The number of rows, including those whose blocks have been removed. */
   get rowCount(): number {
     return this.#records.count;
   }
@@ -135,7 +147,7 @@ export class Partition {
     return true;
   }
 
-  /** @returns false when there is no such block. */
+  /** Removes a block from the partition. Returns false if the partition does not contain it. */
   remove(id: string): boolean {
     const row = this.rowOf(id);
     if (row === undefined) return false;
@@ -149,8 +161,8 @@ export class Partition {
   }
 
   /**
-   * Returns a copy without the removed rows. It shares the vocabulary, but its rows have new
-   * numbers.
+   * Returns a copy of the partition without the removed rows. The copy shares this partition's
+   * vocabulary, but its rows are renumbered.
    */
   vacuumed(): Partition {
     const fresh = new Partition(this.vocabulary);
@@ -171,14 +183,17 @@ export class Partition {
     return readUlidWords(this.#ids, row * ULID_WORDS);
   }
 
-  /** Returns the number of the last deletion applied when the block was written; 0 for none. */
+  /**
+   * Returns the number that identifies the last deletion applied when the block was written, or 0
+   * if no deletion was applied.
+   */
   deletionsApplied(row: number): number {
     return this.#deletionsApplied[row]!;
   }
 
   /**
-   * Returns the time range of a tenant's data, both ends inclusive; undefined when it has none
-   * here.
+   * Returns the time range of a tenant's data (both ends inclusive), or undefined if the tenant has
+   * no data in this partition.
    */
   tenantTimes(tenant: string): { minTimeMs: number; maxTimeMs: number } | undefined {
     const rows = this.tenants.get(tenant);
@@ -200,27 +215,27 @@ export class Partition {
     return this.#minTimes[row]! < range.endMs && this.#maxTimes[row]! >= range.startMs;
   }
 
-  /** Time of the earliest data in a row, Unix milliseconds. */
+  /** Returns the time of the earliest data in a row, in Unix milliseconds. */
   minTimeOf(row: number): number {
     return this.#minTimes[row]!;
   }
 
-  /** Time of the latest data in a row, Unix milliseconds. */
+  /** Returns the time of the latest data in a row, in Unix milliseconds. */
   maxTimeOf(row: number): number {
     return this.#maxTimes[row]!;
   }
 
-  /** Whether all data of a row is within `range`. */
+  /** Returns whether all of the row's data falls within `range`. */
   rowIsInside(row: number, range: TimeRange): boolean {
     return this.#minTimes[row]! >= range.startMs && this.#maxTimes[row]! < range.endMs;
   }
 
-  /** Whether all data of a row is older than `timeMs`. */
+  /** Returns whether all of the row's data is older than `timeMs`. */
   rowEndsBefore(row: number, timeMs: number): boolean {
     return this.#maxTimes[row]! < timeMs;
   }
 
-  /** Returns the time of the newest data in a row, by tenant. */
+  /** Returns a map from each tenant in the row to the timestamp of that tenant's newest data. */
   newestOf(row: number): Map<string, number> {
     const newest = new Map<string, number>();
     this.forEachDataset(row, (kind, numbers) => {
@@ -232,7 +247,8 @@ export class Partition {
   }
 
   /**
-   * Returns whether the datasets of a kind are inside `range`, judged by their common time range.
+   * Returns whether the datasets of the given kind lie inside, outside or partly inside `range`.
+   * The check uses the overall time range of these datasets rather than examining each one.
    */
   kindPlace(kind: number, range: TimeRange): "inside" | "outside" | "partly" {
     const minTimeMs = this.#kindMinTimes[kind] ?? Infinity;
@@ -242,14 +258,14 @@ export class Partition {
     return minTimeMs >= range.startMs && maxTimeMs < range.endMs ? "inside" : "partly";
   }
 
-  /** Orders rows by id. */
+  /** Compares two rows by their block IDs. */
   compareRows(a: number, b: number): number {
     return compareUlidWords(this.#ids, a * ULID_WORDS, this.#ids, b * ULID_WORDS);
   }
 
   /**
-   * Calls `visit` for each dataset of a row, with a reader at the dataset's numbers. `visit` may
-   * leave the reader anywhere.
+   * Calls `visit` for each dataset in a row, passing a reader positioned at the dataset's numeric
+   * fields. `visit` does not have to read all of the fields.
    */
   forEachDataset(row: number, visit: (kind: number, numbers: ByteReader) => void): void {
     const record = this.#records.record(row);
@@ -263,8 +279,11 @@ export class Partition {
   }
 
   /**
-   * Decodes the block in `row`, with only those datasets that overlap `range` and for which
-   * `select` returns a kind. The returned kind may have fewer label sets.
+   * Decodes the block in `row`, keeping only the datasets that overlap `range` and are accepted by
+   * `select`.
+   *
+   * `select` returns the dataset's kind to accept it, or undefined to skip it. It may also filter
+   * the label sets of the kind that it returns.
    */
   block(
     row: number,
@@ -287,7 +306,8 @@ export class Partition {
   }
 
   /**
-   * Reads the time range of a dataset, both ends inclusive, from a reader at the dataset's numbers.
+   * Reads a dataset's time range, both ends inclusive. `numbers` must be positioned at the start of
+   * the dataset's numeric fields.
    */
   datasetTimes(row: number, numbers: ByteReader): { minTimeMs: number; maxTimeMs: number } {
     const minTimeMs = this.#minTimes[row]! + numbers.integer();
@@ -316,7 +336,8 @@ export class Partition {
   }
 
   /**
-   * @returns the new row.
+   * Appends a row that was written by {@link encodeRow}, and returns its row number.
+   *
    * @throws {DataLossError} if the data is truncated or refers to an unknown vocabulary entry.
    */
   restoreRow(bytes: ByteReader): number {
@@ -348,9 +369,9 @@ export class Partition {
   }
 
   /**
-   * Updates everything that is derived from the record.
+   * Updates the time ranges, counts and per-tenant lists to include a newly appended row.
    *
-   * @returns the tenants with data in the row.
+   * @returns the tenants that have data in the row.
    */
   #indexRow(row: number): TenantRows[] {
     const head = decodeRecordHead(new ByteReader(this.#records.record(row)), this.vocabulary);
@@ -385,8 +406,8 @@ export class Partition {
   }
 
   /**
-   * Removes a row from everything that is derived from records. Time ranges are kept, or marked as
-   * stale.
+   * Removes a row from the counts and the per-tenant lists. Time ranges are not recomputed here:
+   * the tenants' ranges are marked as stale, and the other ranges are left unchanged.
    */
   #unlistRow(row: number): void {
     const head = decodeRecordHead(new ByteReader(this.#records.record(row)), this.vocabulary);

@@ -1,15 +1,18 @@
 import { grown } from "@hearth/arena";
 /**
- * Limits for the size of a chunk. Within them, each new chunk is as large as all earlier ones
- * together, since a partition can hold ten blocks or a million.
+ * The minimum and maximum chunk size. A partition can hold anywhere from ten blocks to a million,
+ * so chunks start small, and each new chunk doubles the store's capacity until the maximum chunk
+ * size is reached.
  */
 const MIN_CHUNK_BYTES = 4 * 1024;
 const MAX_CHUNK_BYTES = 1024 * 1024;
 
 /**
- * Append-only byte strings, numbered from 0. They share large chunks: a typed array per record
- * would cost more memory than most records hold, and a single array would be copied whenever it
- * grows.
+ * An append-only store of binary records, numbered from 0.
+ *
+ * Records are packed into large chunks. Giving each record its own typed array would add more
+ * overhead than the size of a typical record, and a single large array would have to be copied
+ * every time it grew.
  */
 export class RecordStore {
   readonly #chunks: Uint8Array[] = [];
@@ -17,7 +20,10 @@ export class RecordStore {
   #chunkUsed = 0;
   #chunkBytes = 0;
   #count = 0;
-  /** Three numbers per record: chunk, start and end within the chunk. */
+  /**
+   * The location of each record, stored as three numbers: the chunk index, and the start and end
+   * offsets within that chunk.
+   */
   #places = new Uint32Array(3 * 16);
 
   get count(): number {
@@ -28,7 +34,7 @@ export class RecordStore {
     return this.#chunkBytes + this.#places.byteLength;
   }
 
-  /** @returns the number of the new record. */
+  /** Appends a copy of `record` and returns its record number. */
   append(record: Uint8Array): number {
     const chunk = this.#chunkFor(record.length);
     chunk.set(record, this.#chunkUsed);
@@ -41,7 +47,7 @@ export class RecordStore {
     return this.#count++;
   }
 
-  /** Returns a view of a record; `number < count`. */
+  /** Returns a view of a record without copying it. `number` must be less than `count`. */
   record(number: number): Uint8Array {
     const place = number * 3;
     const chunk = this.#chunks[this.#places[place]!]!;

@@ -1,7 +1,10 @@
 import { grown } from "@hearth/arena";
 import { invariant } from "@hearth/errors";
 
-/** Row numbers in one typed array, in an order defined by the owner. */
+/**
+ * A sorted list of row numbers, backed by a typed array. The caller supplies the comparison
+ * function.
+ */
 export class RowList {
   #rows = new Uint32Array(4);
   #count = 0;
@@ -10,12 +13,15 @@ export class RowList {
     return this.#count;
   }
 
-  /** Returns the row at `position < count`. */
+  /** Returns the row at `position`, which must be less than `count`. */
   at(position: number): number {
     return this.#rows[position]!;
   }
 
-  /** Inserts a row at its place in the order. Fast near the end, where new blocks go. */
+  /**
+   * Inserts a row in sorted order. Insertion is fastest near the end of the list, which is where
+   * new blocks usually belong.
+   */
   insert(row: number, compare: (a: number, b: number) => number): void {
     if (this.#count === this.#rows.length) this.#rows = grown(this.#rows, this.#rows.length + 1);
     const isLast = this.#count === 0 || compare(this.#rows[this.#count - 1]!, row) < 0;
@@ -25,7 +31,7 @@ export class RowList {
     this.#count++;
   }
 
-  /** Removes a row. `compare` must be the order used by {@link insert}. */
+  /** Removes a row. `compare` must be the same comparison that was passed to {@link insert}. */
   remove(row: number, compare: (a: number, b: number) => number): void {
     const position = this.lowerBound((other) => compare(other, row) < 0);
     invariant(this.#rows[position] === row && position < this.#count, `no such row: ${row}`);
@@ -34,8 +40,8 @@ export class RowList {
   }
 
   /**
-   * Returns the first position for which `isBefore` is false. `isBefore` must be true for a prefix
-   * of the rows.
+   * Uses binary search to find the first position at which `isBefore` is false. All rows that
+   * satisfy `isBefore` must come before all rows that do not.
    */
   lowerBound(isBefore: (row: number) => boolean): number {
     let low = 0;

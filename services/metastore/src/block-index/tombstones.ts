@@ -2,29 +2,38 @@ import { ulidTimeMs } from "@hearth/runtime";
 import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/state-digest.ts";
 import { placeOf, type BlockPlace } from "./block-place.ts";
 
-/** A block that has left the index, and whose object is to be removed or was removed. */
+/**
+ * The record of a block that has left the index. The block's object is either awaiting removal from
+ * the bucket or has already been removed.
+ */
 export interface Tombstone extends BlockPlace {
   /**
-   * When a worker reported that it removed the object; undefined until then. All times are log
-   * times.
+   * The log time at which a worker reported removing the object, or undefined if that has not
+   * happened yet.
    */
   readonly removedMs: number | undefined;
-  /** When the block left the index. */
+  /** The log time at which the block left the index. */
   readonly sinceMs: number;
   /** Whether the object is in a removal job. */
   readonly isTaken: boolean;
-  /** Whether the block was never registered, so that its profiles are stored nowhere else. */
+  /**
+   * Whether the block is an orphan, meaning that it was never registered. Unlike those of a
+   * compacted block, an orphan's profiles are not stored anywhere else.
+   */
   readonly isOrphan: boolean;
 }
 
 /**
- * Blocks that have left the index. They are remembered even after their objects are removed, so
- * that a late registration cannot bring them back.
+ * Tracks the blocks that have left the index. A tombstone is kept for a while even after its object
+ * is removed, so that a late registration cannot resurrect the block.
  */
 export class Tombstones {
   /** Tombstones whose objects still exist, in the order in which the blocks left the index. */
   readonly #present = new Map<string, Tombstone>();
-  /** Tombstones whose objects were removed, in the order of the reports. */
+  /**
+   * Tombstones whose objects have been removed, in the order in which workers reported the
+   * removals.
+   */
   readonly #removed = new Map<string, Tombstone>();
   readonly #digest = new DigestSum();
   readonly #hash = new ElementHash();
@@ -50,7 +59,8 @@ export class Tombstones {
   }
 
   /**
-   * Yields the tombstones whose objects still exist, then the others, oldest first in each group.
+   * Yields all tombstones. Those whose objects still exist come first, followed by those whose
+   * objects have been removed. Each group is ordered oldest first.
    */
   *all(): Generator<Tombstone> {
     yield* this.#present.values();
@@ -61,7 +71,10 @@ export class Tombstones {
     this.restore({ ...placeOf(block), sinceMs, removedMs: undefined, isTaken: false, isOrphan });
   }
 
-  /** Adds a tombstone from a snapshot. Call it in the order of {@link all}. */
+  /**
+   * Restores a tombstone from a snapshot. Tombstones must be restored in the order in which {@link
+   * all} yields them.
+   */
   restore(tombstone: Tombstone): void {
     const map = tombstone.removedMs === undefined ? this.#present : this.#removed;
     map.set(tombstone.id, tombstone);
@@ -69,8 +82,8 @@ export class Tombstones {
   }
 
   /**
-   * Takes up to `count` tombstones for a removal job, oldest first. Considers only blocks that left
-   * the index by `beforeMs`.
+   * Reserves up to `count` tombstones for a removal job and returns their IDs, oldest first. Only
+   * blocks that left the index at or before `beforeMs` are eligible.
    */
   take(count: number, beforeMs: number): string[] {
     const ids: string[] = [];
@@ -92,14 +105,14 @@ export class Tombstones {
   }
 
   /**
-   * Whether an object with data of the tenant still exists. Considers only blocks that left the
-   * index by `untilMs`.
+   * Returns whether any object that is awaiting removal may contain data for `tenant`. Only blocks
+   * that left the index at or before `untilMs` are considered.
    */
   hasPresentOf(tenant: string, untilMs: number): boolean {
     return !this.#presentOf(tenant, untilMs).next().done;
   }
 
-  /** Counts the objects described at {@link hasPresentOf}. */
+  /** Like {@link hasPresentOf}, but returns the number of matching objects. */
   countPresentOf(tenant: string, untilMs: number): number {
     return [...this.#presentOf(tenant, untilMs)].length;
   }
@@ -125,9 +138,11 @@ export class Tombstones {
   }
 
   /**
-   * Forgets tombstones whose objects were removed by `beforeMs`. A tombstone is kept if the time in
-   * its id is later: the block would still look new, and could be registered again without a check
-   * that its object exists.
+   * Drops the tombstones whose objects were removed at or before `beforeMs`.
+   *
+   * A tombstone is kept if the timestamp in its block ID is later than `beforeMs`. Registration
+   * does not check that the object exists for a block that looks recent, so without the tombstone
+   * the block could be registered again.
    */
   forgetRemoved(beforeMs: number): void {
     for (const tombstone of this.#removed.values()) {

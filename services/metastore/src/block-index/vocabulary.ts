@@ -2,7 +2,10 @@ import { DataLossError } from "@hearth/errors";
 import type { Labels } from "@hearth/labels";
 import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/state-digest.ts";
 
-/** Properties that the datasets of many blocks share. */
+/**
+ * The tenant, service and label sets of a dataset. The same combination typically recurs in many
+ * blocks.
+ */
 export interface DatasetKind {
   readonly tenant: string;
   readonly service: string;
@@ -10,8 +13,9 @@ export interface DatasetKind {
 }
 
 /**
- * Entries refer to each other by number. A label set consists of alternating names and values. A
- * kind consists of a tenant and a service, followed by label sets.
+ * The raw contents of a vocabulary, in which entries refer to each other by index. A label set is a
+ * list of string indexes, alternating between names and values. A kind lists the string indexes of
+ * its tenant and service, followed by the indexes of its label sets.
  */
 export interface VocabularyEntries {
   readonly strings: readonly string[];
@@ -27,12 +31,14 @@ export interface VocabularyExtent {
 }
 
 /**
- * Strings, label sets and dataset kinds that the blocks of a partition share. Segments repeat the
- * same tenants, services and profile types twice a second, so a block stores one number per
- * dataset: its *kind*, which stands for tenant, service and label sets.
+ * Interns the strings, label sets and dataset kinds used by the blocks in a partition.
  *
- * A vocabulary is append-only while its partition lives, so a snapshot can read it while blocks are
- * added.
+ * New segments arrive twice a second and repeat the same tenants, services and profile types. To
+ * save memory, each combination of tenant, service and label sets is stored once, as a *kind*, and
+ * datasets refer to their kind by number.
+ *
+ * A vocabulary is append-only for the lifetime of its partition, so a snapshot can read it while
+ * blocks are being added.
  */
 export class Vocabulary {
   readonly #digest = new DigestSum();
@@ -40,11 +46,17 @@ export class Vocabulary {
   readonly #strings = new Interned<string>((value, number) =>
     this.#digest.add(this.#hash.begin(ELEMENT.string).word(number).text(value).end()),
   );
-  /** Each entry holds the string numbers of alternating names and values. */
+  /**
+   * The interned label sets. Each is a list of indexes into `#strings`, alternating between label
+   * names and values.
+   */
   readonly #labelSets = new Interned<readonly number[]>((parts, number) =>
     this.#note(ELEMENT.labelSet, number, parts),
   );
-  /** Tenant and service as string numbers, then label set numbers. */
+  /**
+   * The interned kinds. Each lists the indexes of its tenant and service in `#strings`, followed by
+   * indexes into `#labelSets`.
+   */
   readonly #kinds = new Interned<readonly number[]>((parts, number) =>
     this.#note(ELEMENT.kind, number, parts),
   );
@@ -53,7 +65,7 @@ export class Vocabulary {
   /** Kind numbers by tenant, then by service. */
   readonly #kindsByService = new Map<string, Map<string, number[]>>();
 
-  /** Covers all entries and their numbers. */
+  /** A digest of all vocabulary entries and the numbers assigned to them. */
   get digest(): HashWords {
     return this.#digest;
   }
@@ -70,14 +82,19 @@ export class Vocabulary {
     return this.#strings.intern(value, value);
   }
 
-  /** @throws {DataLossError} if there is no such string. */
+  /**
+   * Returns the string with the given number.
+   *
+   * @throws {DataLossError} if there is no such string.
+   */
   string(number: number): string {
     return known(this.#strings.values[number]);
   }
 
   kindNumber(kind: DatasetKind): number {
     const alike = this.#kindsByService.get(kind.tenant)?.get(kind.service) ?? [];
-    // Most kinds are known already, and comparing is ten times cheaper than looking up every label.
+    // Fast path: the kind has usually been seen before. Comparing it with the service's known kinds
+    // is ten times cheaper than looking up each of its labels.
     for (const number of alike) {
       const known = this.#resolvedKinds[number];
       if (known && haveSameLabels(known.labelSets, kind.labelSets)) return number;
@@ -87,7 +104,11 @@ export class Vocabulary {
     return this.#addKind(parts);
   }
 
-  /** @throws {DataLossError} if there is no such kind. */
+  /**
+   * Returns the dataset kind with the given number.
+   *
+   * @throws {DataLossError} if there is no such kind.
+   */
   kind(number: number): DatasetKind {
     return known(this.#resolvedKinds[number]);
   }
@@ -144,8 +165,8 @@ export class Vocabulary {
   }
 
   /**
-   * Returns the entries that existed at `extent`. Restore strings first, then label sets, then
-   * kinds.
+   * Returns the entries that existed when `extent` was recorded. To rebuild a vocabulary from them,
+   * restore the strings first, then the label sets, and then the kinds.
    */
   entries(extent: VocabularyExtent): VocabularyEntries {
     return {
@@ -159,13 +180,21 @@ export class Vocabulary {
     this.stringNumber(value);
   }
 
-  /** @throws {DataLossError} if a number is unknown. */
+  /**
+   * Restores a label set from a snapshot.
+   *
+   * @throws {DataLossError} if it refers to an unknown string.
+   */
   restoreLabelSet(parts: readonly number[]): void {
     if (parts.length % 2 !== 0) throw new DataLossError("a label set has a name without a value");
     this.#addLabelSet(parts);
   }
 
-  /** @throws {DataLossError} if a number is unknown. */
+  /**
+   * Restores a dataset kind from a snapshot.
+   *
+   * @throws {DataLossError} if it refers to an unknown string or label set.
+   */
   restoreKind(parts: readonly number[]): void {
     this.#addKind(parts);
   }

@@ -3,15 +3,15 @@ import type { BlockMeta } from "@hearth/block";
 import { ObjectUnreadableError, parseObjectKey } from "@hearth/object-store";
 import { blockRefusal } from "../block-index/check-block.ts";
 
-/** Why an object of the bucket is not registered. */
+/** The reason why an object in the bucket could not be registered as a block. */
 export type RefusalKind =
   /** The key is not a block key. */
   | "foreign"
-  /** The object is not a block, or its end is damaged. */
+  /** The object is not a block, or the metadata at the end of the object is corrupt. */
   | "damaged"
-  /** A valid block, but under the key of another one. */
+  /** The object is a valid block, but it is stored under a key that does not match its metadata. */
   | "misplaced"
-  /** The metadata can be decoded but violates a rule. */
+  /** The metadata can be decoded but fails validation. */
   | "invalid"
   /** Reading the object failed. */
   | "unreadable"
@@ -24,11 +24,14 @@ export interface Refusal {
   readonly reason: string;
 }
 
-/** Facts about a block that its key contains. */
+/** The fields that are encoded in a block's object key. */
 export interface BlockKeyParts {
   readonly id: string;
   readonly shard: number;
-  /** Undefined for a segment, which holds data of many tenants. */
+  /**
+   * The tenant that owns the block. It is undefined for segments, which hold data from many
+   * tenants.
+   */
   readonly tenant: string | undefined;
 }
 
@@ -46,10 +49,10 @@ export function parseBlockKey(key: string): BlockKeyParts | undefined {
 }
 
 /**
- * Checks the metadata found in an object: it must match the object's key and size, and be valid.
+ * Checks that the metadata read from an object is valid and matches the object's key and size.
  *
- * @param object.sizeBytes - size of the whole object, as listed by the bucket.
- * @returns why the block cannot be registered; undefined when it can.
+ * @param object.sizeBytes - the size of the whole object, according to the bucket listing.
+ * @returns the reason for refusing the block, or undefined if it can be registered.
  */
 export function metaRefusal(
   object: { readonly place: BlockKeyParts; readonly sizeBytes: number },
@@ -66,8 +69,8 @@ export function metaRefusal(
 }
 
 /**
- * Classifies a failed read: bytes that are not a block are damaged, everything else is a failure of
- * the bucket.
+ * Classifies an error from reading a block. The object is reported as `damaged` if its contents are
+ * not a valid block. Any other error is treated as a storage failure and reported as `unreadable`.
  */
 export function readRefusal(error: unknown): Omit<Refusal, "key"> {
   const reason = error instanceof Error ? error.message : String(error);

@@ -8,10 +8,11 @@ export interface ListedObject {
 }
 
 /**
- * Lists all objects in the folders of blocks, including unknown keys; segments come last. After an
- * error, the listing continues after the last key.
+ * Lists every object under the block prefix and then under the segment prefix, including objects
+ * with unrecognized keys. If the listing fails, it is retried from the last key returned.
  *
- * @throws {UnavailableError} when the bucket still fails after all {@link OUTAGE_RETRIES}.
+ * @throws {UnavailableError} if the bucket is still failing once {@link OUTAGE_RETRIES} is
+ *   exhausted.
  */
 export async function* listBlockObjects(
   deps: { readonly objectStore: Pick<ObjectStore, "list">; readonly clock: Clock; readonly random: Random },

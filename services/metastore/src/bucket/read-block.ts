@@ -6,7 +6,10 @@ import { parseBlockKey, metaRefusal, readRefusal, type Refusal } from "./judge-o
 import type { ListedObject } from "./list-blocks.ts";
 import { OBJECT_RETRIES } from "./retry-policy.ts";
 
-/** The metadata must fit into one command, together with the command's other fields. */
+/**
+ * The maximum size of a block's metadata. The metadata must fit in a single log command, with room
+ * left for the command's other fields.
+ */
 const MAX_META_BYTES = MAX_COMMAND_BYTES - 64 * 1024;
 
 export interface ReadBlock {
@@ -23,9 +26,10 @@ export type ReadOutcome =
   | { readonly type: "refused"; readonly refusal: Refusal };
 
 /**
- * Reads and checks the metadata of an object.
+ * Reads and validates the block metadata stored in an object.
  *
- * @throws only the signal's reason; every other failure is an outcome.
+ * @throws the abort reason if `signal` is aborted. All other failures are reported in the return
+ *   value.
  */
 export async function readBlock(
   deps: {

@@ -1,13 +1,17 @@
 import { Code, DomainError, isRetryable } from "@hearth/errors";
 import type { RetryPolicy } from "@hearth/runtime";
 
-/** Timeouts are retried too, since all calls made with these policies are idempotent. */
+/**
+ * Returns whether a failed call should be retried. Timeouts are safe to retry as well, because the
+ * policies in this file are only used for idempotent calls.
+ */
 function isRetryableOrTimeout(error: unknown): boolean {
   return isRetryable(error) || (error instanceof DomainError && error.code === Code.DeadlineExceeded);
 }
 
 /**
- * Retries calls to the bucket or the metastore for about two minutes, enough for either to restart.
+ * The retry policy for calls to the bucket or the metastore. It keeps trying for about two minutes,
+ * which is long enough to ride out a restart.
  */
 export const OUTAGE_RETRIES: RetryPolicy = {
   attempts: 120,
@@ -16,5 +20,8 @@ export const OUTAGE_RETRIES: RetryPolicy = {
   isRetryable: isRetryableOrTimeout,
 };
 
-/** Retries reading a single object only briefly, so that it does not hold up the others. */
+/**
+ * The retry policy for reading a single object. It gives up quickly so that one unreadable object
+ * does not hold up the rest.
+ */
 export const OBJECT_RETRIES: RetryPolicy = { ...OUTAGE_RETRIES, attempts: 5 };

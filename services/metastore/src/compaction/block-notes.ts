@@ -1,13 +1,22 @@
 import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/state-digest.ts";
 
-/** Restriction on the jobs of a block, after earlier jobs with it failed. */
+/**
+ * A restriction on how a block may be compacted, recorded after a job that included the block has
+ * failed.
+ */
 export type BlockNote =
-  /** Jobs with this block failed for an unknown reason, so its next job has no other source. */
+  /**
+   * A job that included this block kept failing for an unknown reason, so the block must be
+   * compacted on its own next time.
+   */
   | { readonly type: "solo" }
   /** The block is left out of all jobs until an operator releases it. */
   | { readonly type: "quarantined"; readonly reason: string; readonly sinceMs: number };
 
-/** Notes by block id, with a digest. Most blocks have none. */
+/**
+ * Stores each block's {@link BlockNote} and maintains a digest of all notes. Most blocks do not
+ * have a note.
+ */
 export class BlockNotes {
   readonly #notes = new Map<string, BlockNote>();
   readonly #digest = new DigestSum();
@@ -29,7 +38,7 @@ export class BlockNotes {
     return this.#notes.get(id)?.type === "quarantined";
   }
 
-  /** Sorted by block id. */
+  /** Returns all notes, sorted by block ID. */
   all(): [id: string, note: BlockNote][] {
     return [...this.#notes].toSorted(([a], [b]) => (a < b ? -1 : 1));
   }

@@ -2,22 +2,26 @@ import { type BlockMeta, tierOfLevel } from "@hearth/block";
 import type { CompactionJob } from "./job-table.ts";
 import type { DroppedRows } from "./poll.ts";
 
-/** The job that produced the outputs, and what it was allowed to delete. */
+/**
+ * The context needed to validate a job's outputs: the job itself, and the tenants whose rows it was
+ * allowed to delete.
+ */
 export interface OutputTerms {
   readonly job: Pick<CompactionJob, "isRewrite" | "deletionsUpTo" | "outputLevel">;
-  /** Tenants with a deletion that the job applied to at least one source. */
+  /** The tenants for which the job applied a deletion to at least one source block. */
   readonly deletingTenants: ReadonlySet<string>;
 }
 
 /**
- * Checks that the outputs of a job can replace its sources. There must be one output per tenant,
- * and together they must have every row, except those that were repeated, deleted, or, in a tier,
- * summed into another row. The outputs must be valid blocks.
+ * Checks that a job's output blocks can safely replace its source blocks. There must be one output
+ * per tenant, and every source row must be accounted for: it either appears in an output, or was
+ * dropped as a duplicate, deleted, or summed into another row by a tier job. The caller must
+ * already have validated each output block.
  *
- * The result can end up in the replicated state, as the reason of a quarantine: changing a text
- * requires a new `STATE_VERSION`.
+ * The returned message can end up in the replicated state as the reason for a quarantine, so
+ * changing its wording requires a new `STATE_VERSION`.
  *
- * @returns why the outputs cannot replace the sources; undefined when they can.
+ * @returns the reason for refusing the outputs, or undefined if they are acceptable.
  */
 export function outputsRefusal(
   sources: readonly BlockMeta[],

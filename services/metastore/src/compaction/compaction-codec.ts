@@ -10,8 +10,8 @@ import type { Tombstone } from "../block-index/tombstones.ts";
  */
 
 /**
- * Job types in snapshots. `compactionWithDeletions` adds the fields for deletions, and
- * `tierCompaction` also the level of the tier.
+ * The type tags used for jobs in snapshots. `compactionWithDeletions` extends `compaction` with the
+ * deletion fields, and `tierCompaction` extends it further with the output level.
  */
 const JOB = { compaction: 1, removal: 2, compactionWithDeletions: 5, tierCompaction: 6 } as const;
 /** Bits of a tombstone's flags. */

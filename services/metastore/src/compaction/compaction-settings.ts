@@ -1,35 +1,48 @@
-/** When blocks of one level are merged, and how many at once. */
+/** The merge policy for one level: when its blocks are merged, and how many go into each job. */
 export interface LevelSettings {
   readonly maxBlocks: number;
   /** Maximum total size of a job's sources. */
   readonly maxBytes: number;
-  /** Once the oldest block of a queue has this age, a job is created even if it is not full. */
+  /**
+   * Once the oldest block in a queue reaches this age, a job is created even if there are too few
+   * blocks to fill it.
+   */
   readonly maxAgeMs: number;
 }
 
 /**
- * Settings of the planner. The leader puts them into each command, so that all nodes plan the same
- * jobs.
+ * Settings for the compaction planner. The leader includes them in each poll command, so that all
+ * nodes plan the same jobs.
  */
 export interface CompactionSettings {
-  /** By level of the sources, {@link MAX_LEVEL} entries. */
+  /**
+   * The merge policy for each level, indexed by the level of the source blocks. There are {@link
+   * MAX_LEVEL} entries.
+   */
   readonly levels: readonly LevelSettings[];
   readonly leaseMs: number;
   /** After this many failures a job is split, to find the block that makes it fail. */
   readonly maxFailures: number;
-  /** How long the objects of merged blocks are kept for queries that are still running. */
+  /**
+   * How long to keep a block's object after the block has been merged, so that running queries can
+   * still read it.
+   */
   readonly tombstoneDelayMs: number;
   /** Maximum number of objects per removal job. */
   readonly removalBatch: number;
   /**
-   * Time from the request of a deletion until blocks with deleted rows are rewritten. Blocks that
-   * are merged before then need no rewrite.
+   * How long to wait after a deletion is requested before rewriting the affected blocks. A normal
+   * merge also drops deleted rows, so blocks that are merged in the meantime do not need a rewrite.
    */
   readonly rewriteDelayMs: number;
-  /** A block that has waited this long without others to merge with is merged alone. 0: never. */
+  /**
+   * How long a block waits for other blocks to merge with before it is compacted on its own. A
+   * value of 0 means that it waits indefinitely.
+   */
   readonly loneAgeMs: number;
   /**
-   * How long a deletion remains in force after its data is gone, so that it also covers late data.
+   * How long a deletion remains in force after its data is gone, so that it also applies to data
+   * that arrives late.
    */
   readonly deletionKeepMs: number;
 }

@@ -29,38 +29,40 @@ import type { TierPlan } from "./tier-plan.ts";
 import { WaitingBlocks, type ReadyJob } from "./waiting-blocks.ts";
 
 /**
- * A tombstone is kept until both the removal of its object and the time in its id are this far in
- * the past; see docs/compaction.md.
+ * How long a tombstone is kept after its object is removed. If the timestamp in the block's ID is
+ * later than the removal, the period is measured from that timestamp instead. See
+ * docs/compaction.md.
  */
 const REMEMBERED_MS = 2 * 60 * 60 * 1_000;
 
-/** The part of a snapshot that belongs to compaction. */
+/** The compaction state that is saved in a snapshot. */
 export interface CompactionCapture {
   readonly lastNumber: number;
   readonly jobs: readonly Job[];
-  /** Sorted by block id. */
+  /** The notes on solo and quarantined blocks, sorted by block ID. */
   readonly notes: readonly (readonly [id: string, note: BlockNote])[];
   readonly tombstones: readonly Tombstone[];
   readonly orphans: WatchCapture;
 }
 
 /**
- * Refuses a late registration of a block whose object was given up as an orphan. Its profiles are
- * stored nowhere else, so the writer must not believe that they are safe.
+ * The error message for a registration that arrives after the block's object has been discarded as
+ * an orphan. The block's profiles are not stored anywhere else, so the writer must be told that
+ * they are lost.
  *
- * The text is part of the replicated state: changing it requires a new `STATE_VERSION`.
+ * This message is part of the replicated state, so changing it requires a new `STATE_VERSION`.
  */
 export const GIVEN_UP =
   "its object was found without a registration for long, and is given up: push it again";
 
 /**
- * Compaction as part of the replicated state: which blocks wait, which are in jobs, which worker
- * holds each job, and which objects are to be removed. Only commands change it, and it reads no
- * clock.
+ * The replicated state for compaction. It tracks which blocks are queued for merging, which blocks
+ * are in jobs, which worker holds each job, and which objects are awaiting removal. The state
+ * changes only through log commands and never depends on the local clock.
  *
- * Every registered block below {@link MAX_LEVEL} is in exactly one place: waiting, in a job, or
- * quarantined. Blocks of that level and above never wait; they are in a job only to be rewritten,
- * gathered or summed. `checkCompaction` in `invariants.ts` checks this.
+ * Every registered block below {@link MAX_LEVEL} is in exactly one of three states: queued, in a
+ * job, or quarantined. Blocks at or above that level are never queued, and join a job only to be
+ * rewritten, gathered or summed. `checkCompaction` in `invariants.ts` verifies these rules.
  */
 export class Compaction {
   readonly #index: BlockIndex;
@@ -71,21 +73,21 @@ export class Compaction {
   readonly tombstones = new Tombstones();
   readonly orphans = new OrphanWatch();
   readonly counts = new JobCounts();
-  /** The last number given to a job or token; both use the same sequence. */
+  /** The most recently issued job number or lease token. Both are drawn from this one counter. */
   #lastNumber = 0;
   readonly #hash = new ElementHash();
 
-  /** @param deletions - must belong to the same index. */
+  /** Creates an empty compaction state. `deletions` must have been created for the same `index`. */
   constructor(index: BlockIndex, deletions: Deletions) {
     this.#index = index;
     this.#deletions = deletions;
   }
 
   /**
-   * Registers a block. Does nothing if the block was registered before, even if it has since left
-   * the index.
+   * Registers a block. This is a no-op if the block was registered before, even if it has since
+   * left the index.
    *
-   * @returns why the block was refused; undefined when it is or was registered.
+   * @returns the reason for refusing the block, or undefined on success (including the no-op case).
    */
   addBlock(block: BlockMeta, stampMs: number): string | undefined {
     const tombstone = this.tombstones.get(block.id);
@@ -97,7 +99,10 @@ export class Compaction {
     return undefined;
   }
 
-  /** Applies the reports of a worker, renews its leases, and assigns jobs to it. */
+  /**
+   * Handles a worker's poll by applying its job reports, renewing its leases and assigning it new
+   * jobs.
+   */
   poll(poll: Poll, nowMs: number): PollResult {
     const refusals: { claim: JobClaim; reason: string }[] = [];
     for (const report of poll.reports) {
@@ -139,8 +144,8 @@ export class Compaction {
   }
 
   /**
-   * Creates the jobs that gather or sum the blocks of past days. They wait for a worker that
-   * supports tiers.
+   * Creates the jobs that gather or sum blocks from past days into tiers. The jobs stay unassigned
+   * until a worker that supports tiers polls for work.
    */
   planTiers(plan: TierPlan): TiersPlanned {
     const { notes, jobs } = this;
@@ -150,10 +155,10 @@ export class Compaction {
   }
 
   /**
-   * Removes blocks from the index if all their data has expired, and dissolves the jobs they are
-   * in.
+   * Removes the blocks whose data has fully expired from the index, and cancels any jobs that
+   * include them.
    *
-   * @returns the number of removed blocks.
+   * @returns the number of blocks removed.
    */
   expire(expiry: Expiry, nowMs: number): number {
     const blocks = expiredBlocks(this.#index, expiry);
@@ -162,9 +167,9 @@ export class Compaction {
   }
 
   /**
-   * Releases blocks from quarantine: those in `ids`, or all if `ids` is empty.
+   * Releases the given blocks from quarantine. If `ids` is empty, releases every quarantined block.
    *
-   * @returns the number of released blocks.
+   * @returns the number of blocks released.
    */
   release(ids: readonly string[]): number {
     const wanted = new Set(ids);
@@ -180,9 +185,9 @@ export class Compaction {
   }
 
   /**
-   * Removes lost blocks from the index, and dissolves the jobs they are in.
+   * Removes lost blocks from the index and cancels any jobs that include them.
    *
-   * @returns the number of removed blocks.
+   * @returns the number of blocks removed.
    */
   giveUp(ids: readonly string[], nowMs: number): number {
     const blocks = [...new Set(ids)].flatMap((id) => this.#index.get(id) ?? []);
@@ -191,8 +196,8 @@ export class Compaction {
   }
 
   /**
-   * Records the unknown objects that a sweep found. Those that have been orphans for long enough
-   * become tombstones.
+   * Records the unregistered objects that a sweep found in the bucket. Any object that has stayed
+   * unregistered for the whole grace period gets a tombstone, which schedules its removal.
    */
   noteOrphans(notes: OrphanNotes, nowMs: number): OrphansNoted {
     const index = {
@@ -225,7 +230,10 @@ export class Compaction {
     this.#lastNumber = lastNumber;
   }
 
-  /** Adds a block that is already in the index. Call it before restoring jobs and notes. */
+  /**
+   * Queues a block that has been restored into the index from a snapshot. All blocks must be
+   * restored before any jobs or notes.
+   */
   restoreBlock(place: BlockPlace): void {
     this.waiting.add(place);
   }
@@ -241,14 +249,16 @@ export class Compaction {
   }
 
   /**
-   * Whether there has been no job and no removed block yet. In that case, compaction adds nothing
-   * to the digest.
+   * True until the first job is created or the first block is removed. While this is true, the
+   * compaction state is left out of the digest.
    */
   get #isUntouched(): boolean {
     return this.#lastNumber === 0 && this.tombstones.count === 0;
   }
 
-  /** Removes blocks from the index without a replacement, and dissolves the jobs they are in. */
+  /**
+   * Removes blocks from the index without replacing them, and cancels any jobs that include them.
+   */
   #removeBlocks(blocks: readonly BlockPlace[], nowMs: number): void {
     for (const block of blocks) {
       if (!this.waiting.remove(block)) this.#takeFromJob(block);
@@ -263,7 +273,10 @@ export class Compaction {
     this.tombstones.add(block, nowMs);
   }
 
-  /** Dissolves the job that has the block, if any; its other sources wait again. */
+  /**
+   * Cancels the job that includes `block`, if there is one, and requeues the job's other source
+   * blocks.
+   */
   #takeFromJob(block: BlockPlace): void {
     for (const job of this.jobs.all()) {
       if (job.type === "compaction" && job.blocks.includes(block.id)) this.#dissolve(job);
@@ -272,13 +285,14 @@ export class Compaction {
   }
 
   /**
-   * Applies a report.
+   * Applies a worker's report on the outcome of a job.
    *
-   * @returns why it was refused; undefined when it took effect.
+   * @returns the reason for refusing the report, or undefined if it was accepted.
    */
   #settle({ worker, settings }: Poll, { claim, outcome }: JobReport, nowMs: number): string | undefined {
     const job = this.#heldJob(claim, worker);
-    // The worker repeats a report because the first response was lost.
+    // If the outputs have already been registered, the worker is resending its report because our
+    // first response was lost. Treat that as success.
     if (!job && outcome.type === "compacted" && this.#areKnown(outcome.outputs)) return undefined;
     if (!job) return "the worker no longer holds the job";
     switch (outcome.type) {
@@ -311,9 +325,10 @@ export class Compaction {
   }
 
   /**
-   * Replaces the sources of a job with its outputs in one step.
+   * Atomically replaces a job's source blocks with its output blocks. If the outputs are refused,
+   * nothing is changed.
    *
-   * @returns why the outputs were refused, with nothing changed; undefined on success.
+   * @returns the reason for refusing the outputs, or undefined on success.
    */
   #replaceSources(
     job: CompactionJob,
@@ -332,16 +347,17 @@ export class Compaction {
     const reason = outputsRefusal(sources, valid, dropped, { job, deletingTenants });
     if (reason !== undefined) return reason;
     this.#complete(job);
-    // Add the outputs first: otherwise a partition could lose its last block and be dropped in
-    // between.
+    // Add the outputs before removing the sources. Otherwise a partition could become empty for a
+    // moment and be dropped.
     for (const output of valid) this.addBlock(output, 0);
     for (const source of sources) this.#bury(placeOf(source), nowMs);
     return undefined;
   }
 
   /**
-   * Whether a deletion touched a source after the job was assigned. Rows that are already part of a
-   * sum cannot be deleted from it.
+   * Returns whether a tier job must be redone because a deletion requested after the job was
+   * assigned affects one of its sources. We cannot apply the deletion to the output later, because
+   * rows cannot be separated once they have been summed.
    */
   #isOutdated({ outputLevel, blocks, deletionsUpTo }: CompactionJob): boolean {
     if (outputLevel === 0) return false;
@@ -355,8 +371,9 @@ export class Compaction {
   }
 
   /**
-   * Quarantines the sources at fault. If the cause is unknown, the job is retried, and finally
-   * split.
+   * Handles a failed job. If the worker identified faulty source blocks, they are quarantined.
+   * Otherwise the job is retried until it has failed `maxFailures` times, and is then split so that
+   * each source is compacted on its own.
    */
   #fail(
     job: CompactionJob,
@@ -380,7 +397,7 @@ export class Compaction {
     this.#dissolve(job);
   }
 
-  /** Deletes a job. Its sources wait again, except those in quarantine. */
+  /** Cancels a job and requeues its source blocks, except for any that are quarantined. */
   #dissolve(job: CompactionJob): void {
     this.jobs.delete(job.number);
     this.counts.note("evicted", levelOf(job));
@@ -417,8 +434,8 @@ export class Compaction {
   }
 
   /**
-   * Chooses jobs for a worker, as far as its capacity allows: first unassigned jobs, then merges of
-   * waiting blocks, rewrites, object removals, and tiers.
+   * Assigns jobs to a worker until its capacity is used up. The order of priority is: existing
+   * unassigned jobs, new merges, rewrites, object removals, and finally tier jobs.
    */
   #assignJobs(poll: Poll, nowMs: number): void {
     const { worker, settings, appliesDeletions, sumsRows } = poll;
@@ -440,7 +457,8 @@ export class Compaction {
       }
     };
     holdWaiting((job) => !isTierJob(job));
-    // A long queue can fill several jobs, so ask until there are no more.
+    // `readyJobs` returns at most one job per queue, but a long queue can fill several. Keep
+    // calling it until no more jobs can be assigned.
     for (let isNew = true; isNew && room.jobs > 0;) {
       isNew = false;
       for (const ready of this.readyJobs(settings, nowMs)) {
@@ -470,8 +488,8 @@ export class Compaction {
   }
 
   /**
-   * Creates the job that rewrites one block without its deleted rows. A segment becomes blocks of
-   * level 1, as in any merge.
+   * Creates a job that rewrites a single block without its deleted rows. If the block is a segment,
+   * the job is treated as a normal merge and produces level 1 blocks.
    */
   #beginRewrite(block: BlockPlace): CompactionJob {
     const { tenant, shard, level, sizeBytes } = block;
@@ -490,7 +508,9 @@ export class Compaction {
     return { type: "removal", number: ++this.#lastNumber, blocks, ...UNASSIGNED };
   }
 
-  /** Returns the claims that the worker holds but did not name in its poll. */
+  /**
+   * Returns the claims for jobs that are assigned to the worker but were not listed in its poll.
+   */
   #unnamed({ worker, held }: Poll): JobClaim[] {
     const named = new Set(held.map(({ job }) => job));
     const claims: JobClaim[] = [];
@@ -512,7 +532,10 @@ export class Compaction {
     );
   }
 
-  /** Whether the block is registered, was registered, or was given up as an orphan. */
+  /**
+   * Returns whether the block is in the index or has a tombstone. This includes blocks that were
+   * discarded as orphans.
+   */
   #isKnown(id: string): boolean {
     return this.tombstones.has(id) || this.#index.has(id);
   }
@@ -530,8 +553,8 @@ export class Compaction {
 const UNASSIGNED = { token: 0, worker: "", leaseEndsMs: 0, failures: 0 };
 
 /**
- * Reserves a worker's capacity for a job, and returns false if the job does not fit. A job larger
- * than the whole capacity is only given to a worker without other jobs.
+ * Reserves part of a worker's capacity for a job, or returns false if the job does not fit. As an
+ * exception, a worker that has no other jobs may take a job that exceeds its byte capacity.
  */
 function tryReserve(room: { jobs: number; bytes: number; isEmpty: boolean }, sizeBytes: number): boolean {
   if (room.jobs === 0 || (sizeBytes > room.bytes && !room.isEmpty)) return false;

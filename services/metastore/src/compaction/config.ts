@@ -11,7 +11,10 @@ const NANOS_PER_MS = 1e6;
 
 type Settings = Values<typeof compactionFields>;
 
-/** A number of nanoseconds, as in Pyroscope, or text such as `36s`. */
+/**
+ * A duration, given either as a number of nanoseconds (as in Pyroscope) or as a string such as
+ * `36s`.
+ */
 const duration = z
   .union([z.number(), z.string()])
   .refine(
@@ -101,7 +104,7 @@ export const compactionFields = {
   }),
 };
 
-/** Converts the settings to those of the planner. */
+/** Builds the compaction planner's settings from the user's configuration. */
 export function compactionSettingsOf(settings: Settings): CompactionSettings {
   return {
     levels: defaultCompactionSettings.levels.map((byDefault, position) => {

@@ -1,11 +1,14 @@
 /**
- * Chooses the blocks of past days that are merged into tiers. A block belongs to the day (UTC) of
- * its newest data. Once a day has been over for long enough, all its blocks of one tenant, shard
- * and level go into as few jobs as possible, and each job produces one block of the coarsest tier
- * that is due. Late data is summed with its day, or separately if the day has already been summed.
- * If no sum is due, small blocks are gathered.
+ * Plans the jobs that merge blocks from past days into tiers. A block belongs to the UTC day that
+ * contains its newest data.
  *
- * A block is never summed again into the same tier, so a day can have several blocks of one tier.
+ * Once a day is old enough, its blocks are grouped by tenant, shard and level, and each group is
+ * packed into as few jobs as possible. Each job produces one block in the coarsest tier that the
+ * day qualifies for. If the day does not qualify for summing, its small blocks are gathered into
+ * larger ones instead.
+ *
+ * Data that arrives after its day has been summed is summed separately. A block is never summed
+ * into the same tier twice, so a day can end up with several blocks in one tier.
  */
 import type { BlockNotes } from "./block-notes.ts";
 import { MAX_LEVEL } from "./compaction-settings.ts";
@@ -24,16 +27,16 @@ export interface TierView {
   readonly notes: BlockNotes;
 }
 
-/** Sources of one job for a tier. */
+/** The source blocks for a tier job that is ready to be created. */
 export interface DueTierJob extends ReadyJob {
-  /** Level of the tier. */
+  /** The level of the tier that the job produces. */
   readonly outputLevel: number;
 }
 
 /** Result of a `PlanTiers` command. */
 export interface TiersPlanned {
   readonly jobCount: number;
-  /** Whether everything that is due is now in a job. */
+  /** True if all due jobs were created, or false if planning stopped at the job limit. */
   readonly isComplete: boolean;
 }
 
@@ -51,8 +54,8 @@ interface DueGroup {
 export const DAY_MS = 24 * 60 * 60 * 1_000;
 
 /**
- * Returns the jobs that are due, up to the limit of the plan. The order, by tenant, day, shard and
- * level, is the same on every node.
+ * Returns the tier jobs that are due, staying within `plan.maxJobs`. The jobs are sorted by tenant,
+ * day, shard and level, so every node computes the same list.
  */
 export function dueTierJobs(
   view: TierView,
@@ -123,7 +126,10 @@ function addDue(
   }
 }
 
-/** Returns the level of the coarsest tier that a block is due for; 0 for none. */
+/**
+ * Returns the level of the coarsest tier that a block is ready to be summed into, or 0 if there is
+ * no such tier.
+ */
 function dueLevel(level: number, dayEndMs: number, cutoffs: readonly TierCutoff[]): number {
   let due = 0;
   if (level < MAX_LEVEL) return due;

@@ -1,19 +1,20 @@
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { BlockPlace } from "../block-index/block-place.ts";
 
-/** Retention limits for one command. */
+/** The parameters of a command that removes expired blocks. */
 export interface Expiry {
   /**
-   * By tenant: the time before which data has expired, Unix milliseconds. Data of other tenants is
-   * kept.
+   * The retention cutoff for each tenant, in Unix milliseconds. Data older than the cutoff has
+   * expired. Tenants without an entry keep all of their data.
    */
   readonly cutoffs: ReadonlyMap<string, number>;
   readonly maxBlocks: number;
 }
 
 /**
- * Finds up to `maxBlocks` blocks whose data has all expired. A segment expires once the data of all
- * its tenants has expired. The order, by partition and then id, is the same on every node.
+ * Finds up to `maxBlocks` blocks whose data has fully expired. A segment qualifies only when the
+ * data of every tenant in it has expired. The result is sorted by partition and then by ID, so
+ * every node computes the same list.
  */
 export function expiredBlocks(index: BlockIndex, { cutoffs, maxBlocks }: Expiry): BlockPlace[] {
   const found: BlockPlace[] = [];

@@ -1,7 +1,9 @@
 /**
- * Chooses small blocks of a past day to merge into fewer blocks. All rows are kept, but queries
- * over weeks open fewer objects. The size per service is limited, because a query for one hour
- * still reads the whole dataset of a service.
+ * Plans gathering, which merges the small blocks from a past day into fewer, larger blocks.
+ * Gathering keeps every row, and lets queries that span weeks open fewer objects.
+ *
+ * We limit how much data each service may have in a gathered block, because even a one-hour query
+ * has to read the service's whole dataset.
  */
 import { TIERS } from "@hearth/block";
 import type { BlockNotes } from "./block-notes.ts";
@@ -13,7 +15,7 @@ import type { GatherRule, TierPlan } from "./tier-plan.ts";
 /** Level of gathered blocks. */
 export const GATHERED_LEVEL = TIERS.find(({ resolutionMs }) => resolutionMs === 0)!.level;
 
-/** Whether a block may be gathered, judged by its level, size and day. */
+/** Returns whether a block is eligible for gathering, based on its level, size and day. */
 export function isGatherable(
   { level, sizeBytes }: BlockPlace,
   dayEndMs: number,
@@ -23,9 +25,9 @@ export function isGatherable(
 }
 
 /**
- * Groups blocks into the sources of jobs.
+ * Splits blocks into groups, each of which will be gathered by one job.
  *
- * @param blocks - blocks of one tenant, shard and day, sorted by id.
+ * @param blocks - blocks from a single tenant, shard and day, sorted by ID.
  */
 export function* gatheredTogether(
   blocks: readonly BlockPlace[],
@@ -37,7 +39,8 @@ export function* gatheredTogether(
   let taken: BlockPlace[] = [];
   let sizes = new DatasetSizes();
   for (const block of blocks) {
-    // Skip blocks that failed together with others, and those that are already large enough.
+    // Skip blocks that must be compacted alone because of an earlier failure, and blocks that are
+    // already large enough.
     if (notes.isSolo(block.id)) continue;
     const own = new DatasetSizes();
     for (const { service, sizeBytes } of index.get(block.id)?.datasets ?? []) own.add(service, sizeBytes);
@@ -57,7 +60,7 @@ export function* gatheredTogether(
   if (taken.length >= minBlocks) yield taken;
 }
 
-/** Stored size by service. */
+/** Tracks the total stored size of each service's datasets. */
 class DatasetSizes {
   readonly #bytes = new Map<string, number>();
   totalBytes = 0;
@@ -75,7 +78,10 @@ class DatasetSizes {
     return Math.max(0, ...this.#bytes.values());
   }
 
-  /** Returns the largest combined size of any service that occurs in `others`. */
+  /**
+   * Returns the size that the largest service would have after adding `others`. Only services that
+   * appear in `others` are considered.
+   */
   largestWith(others: DatasetSizes): number {
     let largest = 0;
     for (const [service, sizeBytes] of others.#bytes)

@@ -6,10 +6,10 @@ import { MAX_LEVEL } from "./compaction-settings.ts";
 import type { CompactionJob } from "./job-table.ts";
 
 /**
- * Checks the invariants of compaction, which hold between any two commands. Looks at every block,
- * so it is meant for tests and investigations.
+ * Checks the compaction invariants, which must hold after every command. This scans every block, so
+ * it is intended for tests and debugging.
  *
- * @returns one sentence per violation.
+ * @returns a description of each violation.
  */
 export function checkCompaction(
   index: BlockIndex,
@@ -40,8 +40,8 @@ export function checkCompaction(
   }
   for (const { id, level } of index.places()) {
     const found = places.get(id) ?? [];
-    // Blocks from the highest merged level up never wait. They can be in one job, or in quarantine
-    // after it failed.
+    // A block at or above `MAX_LEVEL` is never queued, although it may be in one job or in
+    // quarantine. Every other block must be in exactly one place.
     if (level >= MAX_LEVEL ? found.length > 1 || found[0] === "waits" : found.length !== 1)
       problems.push(`${id} of level ${level} is in ${found.length} places: ${found.join(", ")}`);
     if (compaction.tombstones.has(id)) problems.push(`${id} is registered and has a tombstone`);
@@ -77,7 +77,10 @@ function jobProblems(job: CompactionJob, index: BlockIndex): string[] {
   return problems;
 }
 
-/** Checks the cached set of touched blocks against the index and the deletions. */
+/**
+ * Checks that the cached set of blocks affected by deletions matches the set recomputed from the
+ * index.
+ */
 function touchedProblems(index: BlockIndex, { scopes, touched }: Deletions): string[] {
   const problems: string[] = [];
   let count = 0;

@@ -1,6 +1,6 @@
 /**
- * Counts job events between scrapes, by level of the sources. Each node counts for itself; this is
- * not part of the replicated state.
+ * Counts the job events since the last metrics scrape, grouped by source block level. The counts
+ * are local to each node and are not part of the replicated state.
  */
 export class JobCounts {
   #counts = new Map<string, number>();
@@ -10,7 +10,7 @@ export class JobCounts {
     this.#counts.set(key, (this.#counts.get(key) ?? 0) + 1);
   }
 
-  /** Calls `visit` for each counter and resets them. */
+  /** Calls `visit` for each counter and resets all counters to zero. */
   take(visit: (event: JobEvent, level: string, count: number) => void): void {
     const counts = this.#counts;
     this.#counts = new Map();

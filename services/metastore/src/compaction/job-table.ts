@@ -6,36 +6,39 @@ interface Assignment {
   readonly token: number;
   /** The worker that holds the lease; empty while the job is unassigned. */
   readonly worker: string;
-  /** Log time in Unix milliseconds; 0 while the job is unassigned. */
+  /**
+   * The log time at which the lease expires, in Unix milliseconds, or 0 if the job is unassigned.
+   */
   readonly leaseEndsMs: number;
   readonly failures: number;
 }
 
-/** Blocks to be merged into blocks of a higher level, or one block to be rewritten. */
+/** A job that either merges blocks into a higher level or rewrites a single block. */
 export interface CompactionJob extends Assignment {
   readonly type: "compaction";
-  /** Empty when the sources are segments. */
+  /** The tenant that owns the source blocks, or an empty string if they are segments. */
   readonly tenant: string;
   readonly shard: number;
-  /** Level of the sources. */
+  /** The level of the source blocks. */
   readonly level: number;
-  /** Sorted by id. */
+  /** The IDs of the source blocks, in ascending order. */
   readonly blocks: readonly string[];
   readonly sizeBytes: number;
   /**
-   * Whether the only source is rewritten without its deleted rows, as a block of the same level.
+   * Whether the job rewrites a single block to drop its deleted rows. The output of a rewrite stays
+   * at the same level as its source.
    */
   readonly isRewrite: boolean;
   /**
-   * Level of the tier that the sources are gathered or summed into; 0 for an ordinary merge or
+   * For a tier job, the level of the tier that it produces. This is 0 for an ordinary merge or a
    * rewrite.
    */
   readonly outputLevel: number;
-  /** The holder of the current lease applies deletions up to this number. */
+  /** The highest deletion number that the worker holding the current lease must apply. */
   readonly deletionsUpTo: number;
 }
 
-/** Blocks that have left the index, and whose objects are to be removed. */
+/** A job that removes objects from the bucket after their blocks have left the index. */
 export interface RemovalJob extends Assignment {
   readonly type: "removal";
   readonly blocks: readonly string[];
@@ -48,9 +51,9 @@ export interface JobClaim {
   readonly token: number;
 }
 
-/** All unfinished jobs by number, with a digest. */
+/** Stores all unfinished jobs and maintains a digest of them. */
 export class JobTable {
-  /** In order of their numbers. */
+  /** The jobs, keyed by job number and kept in ascending order. */
   readonly #jobs = new Map<number, Job>();
   readonly #digest = new DigestSum();
   readonly #hash = new ElementHash();
@@ -67,7 +70,7 @@ export class JobTable {
     return this.#jobs.get(number);
   }
 
-  /** In order of their numbers. */
+  /** Returns all jobs in ascending order of job number. */
   all(): IterableIterator<Job> {
     return this.#jobs.values();
   }
@@ -98,7 +101,10 @@ export class JobTable {
   }
 }
 
-/** Level of the sources as a metric label; empty for object removals. */
+/**
+ * Returns the level of a job's source blocks for use as a metric label, or an empty string for a
+ * removal job.
+ */
 export function levelOf(job: Job): string {
   return job.type === "compaction" ? String(job.level) : "";
 }
@@ -121,7 +127,8 @@ export function hashJob(hash: ElementHash, job: Job): HashWords {
   if (job.type === "compaction") {
     hash.text(job.tenant).integer(job.shard).integer(job.level).integer(job.sizeBytes);
     hash.word(job.isRewrite ? 1 : 0).integer(job.deletionsUpTo);
-    // Omitted when 0, so that digests without tiers match those of older versions.
+    // Leave out `outputLevel` when it is 0, so that non-tier jobs hash the same as they did in
+    // older versions.
     if (job.outputLevel > 0) hash.integer(job.outputLevel);
   }
   for (const id of job.blocks) hash.text(id);

@@ -19,9 +19,9 @@ const MAX_REASON_LENGTH = 1_000;
 const MAX_COUNT = 100_000;
 
 /**
- * Decodes a poll from the log without trusting it.
+ * Decodes and validates a poll command from the log.
  *
- * @returns the poll, or why it is invalid.
+ * @returns the poll, or an error message if the command is invalid.
  */
 export function pollFromWire({ request, settings }: PollJobsCommand): Poll | string {
   if (!request || !settings) return "the poll is incomplete";
@@ -74,7 +74,8 @@ function settingsFromWire(wire: WireSettings): CompactionSettings | undefined {
     maxFailures: wire.maxFailures,
     tombstoneDelayMs: Number(wire.tombstoneDelayMs),
     removalBatch: wire.deletionBatch,
-    // 0 in commands of older leaders, which support neither deletions nor merging lone blocks.
+    // The next three fields are 0 in commands from older leaders, which did not support deletions
+    // or compacting a lone block.
     rewriteDelayMs: Number(wire.rewriteDelayMs),
     deletionKeepMs: Number(wire.deletionKeepMs),
     loneAgeMs: Number(wire.loneAgeMs),
@@ -128,7 +129,7 @@ function outcomeFromWire(outcome: WireReport["outcome"]): JobOutcome | undefined
   }
 }
 
-/** @returns undefined when a number is out of range. */
+/** Decodes a job claim. Returns undefined if the job number or the token is out of range. */
 export function claimFromWire({ job, token }: WireClaim): JobClaim | undefined {
   const claim = { job: Number(job), token: Number(token) };
   return isSafe(claim.job) && isSafe(claim.token) ? claim : undefined;

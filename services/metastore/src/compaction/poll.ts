@@ -2,22 +2,29 @@ import type { CheckedBlock } from "../block-index/check-wire-block.ts";
 import type { CompactionSettings } from "./compaction-settings.ts";
 import type { JobClaim } from "./job-table.ts";
 
-/** A worker's report on its jobs, and its request for more. */
+/** A request in which a compaction worker reports on its current jobs and asks for new ones. */
 export interface Poll {
   readonly worker: string;
-  /** How many more jobs the worker accepts. */
+  /** The number of additional jobs that the worker can take on. */
   readonly jobCapacity: number;
-  /** Total size of the sources of new jobs that the worker accepts. */
+  /**
+   * The number of additional bytes that the worker can take on, measured as the total size of the
+   * new jobs' source blocks.
+   */
   readonly byteCapacity: number;
   /** Jobs that the worker is still working on. Their leases are renewed. */
   readonly held: readonly JobClaim[];
   readonly reports: readonly JobReport[];
   readonly settings: CompactionSettings;
   /**
-   * Whether the worker can drop deleted rows. Other workers get no job whose sources contain any.
+   * Whether the worker supports dropping deleted rows. If it does not, it is never assigned a job
+   * whose source blocks contain deleted rows.
    */
   readonly appliesDeletions: boolean;
-  /** Whether the worker can sum rows over time. Other workers get no job for a tier. */
+  /**
+   * Whether the worker supports summing rows over time. If it does not, it is never assigned a tier
+   * job.
+   */
   readonly sumsRows: boolean;
 }
 
@@ -32,34 +39,34 @@ export type JobOutcome =
   | { readonly type: "removed" }
   | { readonly type: "returned" };
 
-/** Rows of a job's sources that are missing from its outputs. */
+/** Counts the source rows that a job left out of its outputs, broken down by reason. */
 export interface DroppedRows {
-  /** Rows that the sources contained more than once. */
+  /** The number of rows dropped as duplicates. */
   readonly repeatedRows: number;
-  /** Deleted rows by tenant. */
+  /** The number of rows dropped by deletions, keyed by tenant. */
   readonly deletedRows: ReadonlyMap<string, number>;
-  /** Rows that were summed into another row. */
+  /** The number of rows that were summed into another row. */
   readonly summedRows: number;
 }
 
-/** A source that makes a job fail. */
+/** A source block that caused a job to fail. */
 export interface SourceFault {
   readonly block: string;
-  /** Shown to operators. */
+  /** A description of the problem, which is shown to operators. */
   readonly reason: string;
 }
 
 /** The response to a poll. */
 export interface PollResult {
   /**
-   * Jobs that the worker holds but did not name: new ones, and those that it never received because
-   * a response was lost.
+   * The jobs that are assigned to the worker but were not listed in its poll. These are either new
+   * assignments or earlier assignments that the worker missed because a response was lost.
    */
   readonly assigned: readonly JobClaim[];
   /** Claims that are no longer valid. */
   readonly revoked: readonly JobClaim[];
-  /** Reports that had no effect. */
+  /** The job reports that were refused, each with the reason. */
   readonly refusals: readonly { readonly claim: JobClaim; readonly reason: string }[];
-  /** Numbers of deletions whose data is now gone from the bucket. */
+  /** The deletions whose data is now gone from the bucket, identified by deletion number. */
   readonly deletionsDone: readonly number[];
 }

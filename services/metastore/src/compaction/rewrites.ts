@@ -9,18 +9,23 @@ export interface RewriteView {
   readonly touched: TouchedBlocks;
   readonly jobs: JobTable;
   readonly notes: BlockNotes;
-  /** Log time. */
+  /** The current log time. */
   readonly nowMs: number;
   readonly rewriteDelayMs: number;
 }
 
-/** Maximum number of covered blocks that a command removes, so that applying it stays fast. */
+/**
+ * The maximum number of fully deleted blocks that one command removes. The limit keeps each command
+ * quick to apply.
+ */
 const COVERED_BATCH = 500;
 
 /**
- * Returns the blocks that still contain deleted rows because no merge picked them up in time. Each
- * is rewritten by itself. Low levels come first, then older blocks. Most blocks of low levels are
- * merged before they are due.
+ * Returns the blocks that must be rewritten to drop their deleted rows, sorted by level and then
+ * oldest first. Each block is rewritten by a job of its own.
+ *
+ * A rewrite is needed only if no normal merge has picked up the block within the rewrite delay, so
+ * it is rarely needed for low-level blocks.
  */
 export function dueRewrites(view: RewriteView): BlockPlace[] {
   const { touched } = view;
@@ -46,8 +51,9 @@ export function coveredBlocks(touched: TouchedBlocks): BlockPlace[] {
 
 function isDue({ place, sinceMs }: TouchedBlock, { notes, nowMs, rewriteDelayMs }: RewriteView): boolean {
   if (notes.isQuarantined(place.id) || nowMs - sinceMs < rewriteDelayMs) return false;
-  // Late blocks also get time to be merged first, unless the id shows that the writer's clock was
-  // ahead.
+  // A block created after the deletion request also gets the full delay, to give a normal merge a
+  // chance to pick it up. A negative age means that the writer's clock was ahead, in which case we
+  // do not wait.
   const ageMs = nowMs - ulidTimeMs(place.id);
   return ageMs < 0 || ageMs >= rewriteDelayMs;
 }

@@ -7,23 +7,24 @@ import {
 } from "@hearth/proto/hearth/metastore/v1";
 
 /**
- * Returns the age at which data of a tenant is summed, in milliseconds by tier name; 0 or absent
- * means never. The limits may change at run time.
+ * Returns a map from tier name to the age, in milliseconds, at which the tenant's data is summed
+ * into that tier. A zero or missing entry disables the tier. The ages come from the tenant's
+ * limits, which may change at run time.
  */
 export type TierAges = (tenant: string) => Readonly<Record<string, number>>;
 
-/** Days of one tenant that are due for one tier. */
+/** Specifies which days of a tenant's data are old enough to be summed into a given tier. */
 export interface TierCutoff {
   readonly tenant: string;
   /** Level of the tier. */
   readonly level: number;
-  /** Days that ended at this time or earlier are due. Unix milliseconds. */
+  /** The cutoff in Unix milliseconds. A day is due if it ended at or before this time. */
   readonly beforeMs: number;
 }
 
 /**
- * Days to sum or gather into tiers, and limits for jobs. Part of the command, so that all nodes
- * plan the same jobs.
+ * Specifies which days to sum or gather into tiers, and the limits on the resulting jobs. The plan
+ * is included in the log command so that all nodes create the same jobs.
  */
 export interface TierPlan {
   readonly cutoffs: readonly TierCutoff[];
@@ -31,23 +32,33 @@ export interface TierPlan {
   readonly maxJobs: number;
   /** Maximum number of sources per job. */
   readonly maxBlocks: number;
-  /** Maximum total size of a job's sources. A larger block gets its own job. */
+  /**
+   * The maximum total size of a job's source blocks. A block that exceeds this limit by itself gets
+   * a job of its own.
+   */
   readonly maxBytes: number;
-  /** Absent when nothing is to be gathered. */
+  /** The rule for gathering small blocks. If it is absent, no blocks are gathered. */
   readonly gather?: GatherRule;
 }
 
-/** Selects small blocks of past days to merge into fewer ones. Applies to all tenants. */
+/**
+ * The rule that decides which small blocks from past days are merged into larger ones. The same
+ * rule applies to all tenants.
+ */
 export interface GatherRule {
-  /** Selects days that ended after `sinceMs`, and no later than `beforeMs`. Unix milliseconds. */
+  /**
+   * A day is eligible if it ended after `sinceMs` and no later than `beforeMs`. Both times are in
+   * Unix milliseconds.
+   */
   readonly sinceMs: number;
   readonly beforeMs: number;
   /**
-   * Maximum stored size of one service in all sources of a job. A query for part of the day has to
-   * read all of it.
+   * The maximum stored size of any one service's data, summed over a job's source blocks. The size
+   * is limited because a query has to read the whole gathered dataset even if it covers only part
+   * of the day.
    */
   readonly maxDatasetBytes: number;
-  /** Larger blocks are left as they are. */
+  /** Blocks larger than this size are not gathered. */
   readonly maxBlockBytes: number;
   /** Minimum number of sources per job. */
   readonly minBlocks: number;
@@ -78,9 +89,9 @@ export function tierPlanToWire({
 }
 
 /**
- * Decodes a plan from the log without trusting it.
+ * Decodes and validates a tier plan from the log.
  *
- * @returns the plan, or why it is invalid.
+ * @returns the plan, or an error message if it is invalid.
  */
 export function tierPlanFromWire(wire: PlanTiersCommand): TierPlan | string {
   const { maxJobs, maxBlocks } = wire;

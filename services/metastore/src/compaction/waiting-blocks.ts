@@ -3,30 +3,38 @@ import { ulidTimeMs } from "@hearth/runtime";
 import type { BlockPlace } from "../block-index/block-place.ts";
 import { MAX_LEVEL, type LevelSettings } from "./compaction-settings.ts";
 
-/** Sources of a job that could start now. */
+/** The source blocks for a compaction job that is ready to start. */
 export interface ReadyJob {
   readonly tenant: string;
   readonly shard: number;
   readonly level: number;
-  /** Sorted by id. */
+  /** The source blocks, sorted by ID. */
   readonly blocks: readonly BlockPlace[];
   readonly sizeBytes: number;
 }
 
 export interface PlanView {
   readonly levels: readonly LevelSettings[];
-  /** Age at which a block without others to merge with is merged alone. 0: never. */
+  /**
+   * How long a block waits for other blocks to merge with before it is compacted on its own. A
+   * value of 0 means that it waits indefinitely.
+   */
   readonly loneAgeMs: number;
   /** Log time in Unix milliseconds. */
   readonly nowMs: number;
-  /** Whether a block needs its own job because earlier jobs with it failed. */
+  /**
+   * Returns whether a block must be compacted on its own because an earlier job that included it
+   * failed.
+   */
   isSolo(id: string): boolean;
 }
 
 /**
- * Blocks that wait to be merged, in one queue per level, shard and tenant. The queues are not
- * stored in snapshots: they follow from the index, the jobs and the quarantine. They are sorted by
- * id, so that every node has the same queues.
+ * The blocks that are waiting to be merged, with one queue per level, shard and tenant.
+ *
+ * The queues are not saved in snapshots, because they can be rebuilt from the index, the jobs and
+ * the list of quarantined blocks. Each queue is sorted by block ID so that its order is the same on
+ * every node.
  */
 export class WaitingBlocks {
   readonly #queues = new Map<string, BlockPlace[]>();
@@ -44,7 +52,7 @@ export class WaitingBlocks {
     queue.splice(position, 0, block);
   }
 
-  /** @returns false when the block was not waiting. */
+  /** Removes a block from its queue. Returns false if the block was not queued. */
   remove(block: BlockPlace): boolean {
     const key = keyOf(block);
     const queue = this.#queues.get(key);
@@ -55,7 +63,10 @@ export class WaitingBlocks {
     return true;
   }
 
-  /** Returns at most one job per queue. Low levels come first, then older blocks. */
+  /**
+   * Returns the jobs that are ready to start, at most one per queue. They are sorted by ascending
+   * level, and oldest first within a level.
+   */
   readyJobs(view: PlanView): ReadyJob[] {
     const ready: ReadyJob[] = [];
     for (const queue of this.#queues.values()) {
@@ -72,8 +83,8 @@ export class WaitingBlocks {
 }
 
 /**
- * Returns a job for the blocks at the head of a queue; undefined when the queue should wait for
- * more.
+ * Builds a job from the blocks at the head of a queue, or returns undefined if the queue should
+ * wait for more blocks.
  */
 function readyJob(queue: readonly BlockPlace[], view: PlanView): ReadyJob | undefined {
   const [first] = queue;
@@ -106,7 +117,7 @@ function keyOf({ tenant, shard, level }: BlockPlace): string {
 
 /** Returns the first position whose id is not less than `id`. */
 function positionOf(queue: readonly BlockPlace[], id: string): number {
-  // New blocks usually come last.
+  // Fast path: a new block usually belongs at the end of the queue.
   if (queue.length > 0 && queue.at(-1)!.id < id) return queue.length;
   let low = 0;
   let high = queue.length;

@@ -9,7 +9,9 @@ import type { Deletion } from "./deletion.ts";
  * truncated, or a matcher is invalid.
  */
 
-/** Operators are stored as their positions in this list. Only append to it. */
+/**
+ * An operator is encoded as its index in this list, so new entries must only be added at the end.
+ */
 const OPERATORS: readonly MatchOperator[] = ["=", "!=", "=~", "!~"];
 
 export function encodeDeletion(deletion: Deletion, out: ByteWriter): void {

@@ -6,17 +6,29 @@ import { kindScope, type KindScope } from "./deletion-scopes.ts";
 
 /** Estimated effect of a deletion, based on the index. */
 export interface DeletionReach {
-  /** Blocks that contain only covered rows, and would be removed. */
+  /**
+   * The number of blocks that would be removed outright, because the deletion matches all of their
+   * rows.
+   */
   readonly wholeBlocks: number;
-  /** Blocks that may also contain other rows, and would be rewritten. */
+  /**
+   * The number of blocks that would be rewritten, because the deletion may match only some of their
+   * rows.
+   */
   readonly partialBlocks: number;
-  /** Upper limit of the rows that would be deleted: all rows of the affected datasets. */
+  /**
+   * An upper bound on the number of profiles that would be deleted. It counts every row in the
+   * affected datasets.
+   */
   readonly profiles: number;
   /** Stored size of the affected datasets. */
   readonly sizeBytes: number;
 }
 
-/** Estimates the reach of a deletion. Examines every block with data of the tenant. */
+/**
+ * Estimates how much data a deletion would affect. This scans the index entry of every block that
+ * holds data for the tenant.
+ */
 export function reachOf(index: BlockIndex, deletion: CompiledDeletion): DeletionReach {
   const sum = { wholeBlocks: 0, partialBlocks: 0, profiles: 0, sizeBytes: 0 };
   for (const [, partition] of index.partitions()) {

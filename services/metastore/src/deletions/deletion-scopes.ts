@@ -6,25 +6,29 @@ import type { DatasetKind, Vocabulary } from "../block-index/vocabulary.ts";
 import type { Deletion } from "./deletion.ts";
 import type { DeletionTable } from "./deletion-table.ts";
 
-/** A deletion that may cover series of a dataset kind. */
+/** Describes how a deletion applies to a dataset kind whose series it may match. */
 export interface KindScope<D extends CompiledDeletion = Deletion> {
   readonly deletion: D;
   /**
-   * One entry per label set of the kind; 1 if the deletion covers every series with these labels.
+   * One flag for each of the kind's label sets, set to 1 if the deletion matches every series with
+   * those labels.
    */
   readonly coveredSets: Uint8Array;
-  /** Whether the deletion covers every series of the kind. */
+  /** Whether the deletion matches every series in datasets of this kind. */
   readonly isWhole: boolean;
 }
 
 /** How deletions affect a block. */
 export interface RowScope {
   /**
-   * Deletions that may cover rows of the block and have not been applied to it, in order of their
-   * numbers. Never empty.
+   * The deletions that may match rows in the block and have not yet been applied to it, sorted by
+   * deletion number. The list is never empty.
    */
   readonly deletions: readonly Deletion[];
-  /** Whether each dataset is completely covered by one of the deletions. */
+  /**
+   * Whether the entire block is deleted, meaning that each of its datasets is fully covered by one
+   * of the deletions.
+   */
   readonly isCovered: boolean;
 }
 
@@ -37,15 +41,15 @@ export interface DataTimes {
 const NONE: readonly KindScope[] = [];
 
 /**
- * Finds the deletions that affect a dataset, based on the data in the index: tenant, service and
- * profile types. Matchers on other labels are evaluated when the block is read. Results are cached
- * per dataset kind, which many blocks share.
+ * Determines which deletions affect a dataset, using only the information in the index: the tenant,
+ * service and profile types. Matchers on other labels are evaluated later, when the block is read.
+ * Results are cached per dataset kind, because many blocks share the same kinds.
  */
 export class DeletionScopes {
   readonly #table: DeletionTable;
   /**
-   * Cached by vocabulary and then by kind number. The vocabulary is the key because it survives
-   * when its partition is rebuilt.
+   * The cached results of {@link ofKind}, keyed by vocabulary and then by kind number. We key on
+   * the vocabulary rather than the partition because a rebuilt partition keeps the same vocabulary.
    */
   #decided = new WeakMap<Vocabulary, (readonly KindScope[] | undefined)[]>();
   #version = 0;
@@ -54,7 +58,10 @@ export class DeletionScopes {
     this.#table = table;
   }
 
-  /** Returns the deletions in force that may cover series of a kind, by number. */
+  /**
+   * Returns the active deletions that may match series in the given dataset kind, sorted by
+   * deletion number.
+   */
   ofKind({ vocabulary }: Partition, kindNumber: number): readonly KindScope[] {
     if (this.#table.inForceCount === 0) return NONE;
     if (this.#version !== this.#table.version) {
@@ -66,12 +73,12 @@ export class DeletionScopes {
     return (kinds[kindNumber] ??= this.#decide(vocabulary.kind(kindNumber)));
   }
 
-  /** @returns undefined when no deletion affects the block. */
+  /** Returns how deletions affect the block in `row`, or undefined if no deletion affects it. */
   ofRow(partition: Partition, row: number): RowScope | undefined {
     if (this.#table.inForceCount === 0) return undefined;
     const applied = partition.deletionsApplied(row);
-    // Keyed by number, because cached scopes of different kinds can hold different versions of a
-    // deletion.
+    // Deduplicate by deletion number rather than by object identity, because the scopes cached for
+    // different kinds can hold different versions of the same deletion.
     const found = new Map<number, Deletion>();
     let isCovered = true;
     partition.forEachDataset(row, (kind, numbers) => {
@@ -91,7 +98,10 @@ export class DeletionScopes {
   }
 }
 
-/** Whether a deletion covers part of a time range and has not been applied to the block yet. */
+/**
+ * Returns whether a deletion overlaps `times` and has not yet been applied to the block. `applied`
+ * identifies the last deletion that was applied to the block.
+ */
 export function touches({ deletion }: KindScope, times: DataTimes, applied: number): boolean {
   return deletion.number > applied && times.minTimeMs < deletion.endMs && times.maxTimeMs >= deletion.startMs;
 }
@@ -102,8 +112,8 @@ export function isInside(times: DataTimes, { startMs, endMs }: Deletion): boolea
 }
 
 /**
- * Determines how a deletion affects a kind of the same tenant; undefined when it covers no series
- * of it.
+ * Determines how a deletion affects a dataset kind, or returns undefined if the deletion matches
+ * none of the kind's series. The kind and the deletion must belong to the same tenant.
  */
 export function kindScope<D extends CompiledDeletion>(
   { labelSets, service }: DatasetKind,
@@ -120,9 +130,11 @@ export function kindScope<D extends CompiledDeletion>(
 }
 
 /**
- * Returns whether a deletion covers all, possibly some, or none of the series with these labels.
+ * Determines how many of the series with these labels a deletion matches: all, none, or possibly
+ * some.
  *
- * @param known - names of the labels that `labels` would contain if the series had them.
+ * @param known - the label names that the index records. If one of these names is missing from
+ *   `labels`, the series do not have that label. Matchers on other names cannot be evaluated here.
  */
 function verdictOf(
   labels: Labels,

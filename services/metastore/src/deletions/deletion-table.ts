@@ -3,16 +3,18 @@ import { DELETION_LIMITS, hashDeletion, type Deletion } from "./deletion.ts";
 
 const NONE: readonly Deletion[] = [];
 
-/** All known deletions, in force and ended, with a digest. */
+/** Stores all known deletions, both active and ended, and maintains a digest of them. */
 export class DeletionTable {
-  /** By number, ascending. */
+  /** The deletions that are in force, keyed by deletion number and kept in ascending order. */
   readonly #inForce = new Map<number, Deletion>();
   readonly #byTenant = new Map<string, readonly Deletion[]>();
-  /** In the order in which they ended. */
+  /** The deletions that are no longer in force, in the order in which they ended. */
   readonly #ended = new Map<number, Deletion>();
   readonly #digest = new DigestSum();
   readonly #hash = new ElementHash();
-  /** Highest number ever given, including numbers from before the index was rebuilt. */
+  /**
+   * The highest deletion number ever issued, including numbers issued before the index was rebuilt.
+   */
   #lastNumber = 0;
   #version = 0;
 
@@ -24,7 +26,7 @@ export class DeletionTable {
     return this.#lastNumber;
   }
 
-  /** Changes whenever the set of deletions in force changes. */
+  /** A counter that changes whenever a deletion comes into force or ends. */
   get version(): number {
     return this.#version;
   }
@@ -33,17 +35,20 @@ export class DeletionTable {
     return this.#inForce.size;
   }
 
-  /** By number, ascending. */
+  /** Returns the deletions that are in force, in ascending order of deletion number. */
   inForce(): IterableIterator<Deletion> {
     return this.#inForce.values();
   }
 
-  /** Returns the deletions in force of a tenant, by number. */
+  /** Returns the deletions that are in force for a tenant, sorted by deletion number. */
   ofTenant(tenant: string): readonly Deletion[] {
     return this.#byTenant.get(tenant) ?? NONE;
   }
 
-  /** Yields deletions in force by number, then ended ones in the order in which they ended. */
+  /**
+   * Yields all deletions. The active deletions come first, sorted by number, followed by the ended
+   * deletions in the order in which they ended.
+   */
   *all(): Generator<Deletion> {
     yield* this.#inForce.values();
     yield* this.#ended.values();
@@ -63,14 +68,17 @@ export class DeletionTable {
   }
 
   /**
-   * Ensures that new deletions get numbers above this one. After the index was rebuilt, registered
-   * blocks can name deletions that this state does not know.
+   * Ensures that future deletions are numbered above `number`. This matters after an index rebuild,
+   * when registered blocks can refer to deletions that are no longer in this table.
    */
   raise(number: number): void {
     this.#lastNumber = Math.max(this.#lastNumber, number);
   }
 
-  /** Adds or replaces a deletion. An ended deletion must have been in force before. */
+  /**
+   * Adds or replaces a deletion. A deletion may be marked as ended only if it was previously in
+   * force.
+   */
   set(deletion: Deletion): void {
     const { number, tenant } = deletion;
     const before = this.#inForce.get(number);

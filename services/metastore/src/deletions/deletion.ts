@@ -4,32 +4,38 @@ import { isTenant } from "../block-index/check-block.ts";
 import { ELEMENT, type ElementHash, type HashWords } from "../encoding/state-digest.ts";
 
 /**
- * A requested deletion and its progress. All times are in Unix milliseconds. Except for the range,
- * they are log times.
+ * A requested deletion and its progress. All times are in Unix milliseconds. `startMs` and `endMs`
+ * refer to profile timestamps, and the other times are log times.
  */
 export interface Deletion extends CompiledDeletion {
-  /** 16 bytes as Latin-1 characters, or empty. Identifies retries of a request. */
+  /**
+   * The ID used to recognize retries of the request. It is either 16 bytes stored as a Latin-1
+   * string, or empty.
+   */
   readonly requestId: string;
   readonly requestedMs: number;
   readonly requestedBy: string;
   readonly reason: string;
   /**
-   * When the last block with covered rows left the index; undefined while such a block is
-   * registered.
+   * The time at which the last block with matching rows left the index, or undefined if such a
+   * block is still registered.
    */
   readonly clearedMs: number | undefined;
   /**
-   * When the last object with covered rows was removed from the bucket. If this is set, so is
-   * {@link clearedMs}.
+   * The time at which the last object with matching rows was removed from the bucket. If this is
+   * set, {@link clearedMs} is set too.
    */
   readonly goneMs: number | undefined;
-  /** When the deletion stopped being in force. It is then kept for audits only. */
+  /**
+   * The time at which the deletion ceased to be in force. After that, its record is kept only for
+   * auditing.
+   */
   readonly endedMs: number | undefined;
 }
 
-/** A request to delete rows of a tenant. */
+/** A request to delete some of a tenant's data. */
 export interface DeletionRequest extends Omit<DataDeletion, "number"> {
-  /** 0 means the time of the request. */
+  /** The end of the time range to delete, or 0 to delete up to the time of the request. */
   readonly endMs: number;
   readonly requestId: string;
   readonly requestedBy: string;
@@ -44,17 +50,20 @@ export const DELETION_LIMITS = {
   valueLength: 4_096,
   requestedByLength: 256,
   reasonLength: 1_000,
-  /** Maximum number in force per tenant; settings can lower it. */
+  /**
+   * The maximum number of deletions that a tenant can have in force. Operators can configure a
+   * lower limit.
+   */
   inForce: 1_000,
-  /** Ended deletions of all tenants that are kept for audits. */
+  /** The maximum number of ended deletions kept for auditing, across all tenants. */
   ended: 10_000,
 } as const;
 
 /**
- * Checks a request independently of the state. Called before the proposal, so that the caller gets
- * an error, and again when the command is applied.
+ * Runs the checks on a deletion request that do not depend on the metastore's state. They run
+ * before the command is proposed, so that the caller gets an error, and again when it is applied.
  *
- * @returns why the request is invalid; undefined when it is valid.
+ * @returns an error message, or undefined if the request is valid.
  */
 export function requestRefusal(request: DeletionRequest): string | undefined {
   const { tenant, matchers, startMs, endMs, requestedBy, reason, requestId } = request;

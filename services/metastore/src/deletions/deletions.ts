@@ -14,18 +14,20 @@ export type RequestOutcome =
   | { readonly type: "deletion-refused"; readonly reason: string }
   | { readonly type: "rejected"; readonly reason: string };
 
-/** The part of a snapshot that belongs to deletions. */
+/** The deletion state that is saved in a snapshot. */
 export interface DeletionsCapture {
   readonly lastNumber: number;
-  /** In the order of {@link DeletionTable.all}. */
+  /** All deletions, in the order in which {@link DeletionTable.all} yields them. */
   readonly deletions: readonly Deletion[];
 }
 
 /**
- * User-requested deletions as part of the replicated state. A deletion is a predicate on rows.
- * Queries skip covered rows as soon as the request is applied. Each block records the last deletion
- * that was applied when it was written, so the index tells which blocks still contain deleted rows.
- * A deletion stays in force for some time after its data is gone, so that it also covers late data.
+ * The replicated state for user-requested deletions. A deletion is a predicate on rows, and queries
+ * start skipping the matching rows as soon as the request is applied.
+ *
+ * Each block records the last deletion that was applied when it was written, so we can tell from
+ * the index which blocks may still contain deleted rows. A deletion stays in force for a while
+ * after its data is gone, so that it also applies to data that arrives late.
  */
 export class Deletions {
   readonly table = new DeletionTable();
@@ -38,9 +40,9 @@ export class Deletions {
   }
 
   /**
-   * Applies a request.
+   * Validates a deletion request and puts the deletion into force.
    *
-   * @param nowMs - log time. Data with a later timestamp is not covered.
+   * @param nowMs - the current log time. The deletion never applies to data with a later timestamp.
    */
   request(request: DeletionRequest, nowMs: number): RequestOutcome {
     const reason = requestRefusal(request);
@@ -60,8 +62,9 @@ export class Deletions {
       return { type: "rejected", reason: `start is not in the past: start=${request.startMs} now=${nowMs}` };
     }
     const { matchers, startMs, requestedBy, reason: why } = request;
-    // After the index was rebuilt, blocks can name deletions that are unknown here. Deriving the
-    // new number from the log time keeps it above theirs.
+    // After an index rebuild, blocks can refer to earlier deletions that are missing from the
+    // table. Basing the new deletion number on the log time ensures that it is higher than any of
+    // those earlier numbers.
     const number = Math.max(this.table.lastNumber + 1, nowMs);
     const range = { number, tenant, matchers, startMs, endMs };
     const audit = { requestId, requestedMs: nowMs, requestedBy, reason: why };
@@ -71,7 +74,10 @@ export class Deletions {
     return { type: "deletion-requested", number };
   }
 
-  /** Updates progress after a block was registered. */
+  /**
+   * Records which deletions affect a newly registered block, and marks those deletions as
+   * unfinished.
+   */
   noteAdded(id: string): void {
     const found = this.#index.locate(id);
     if (!found) return;
@@ -83,14 +89,14 @@ export class Deletions {
     for (const { number } of scope.deletions) this.#reopen(number);
   }
 
-  /** Updates progress after a block left the index. */
+  /** Stops tracking a block that has left the index. */
   noteRemoved(id: string): void {
     this.touched.delete(id);
   }
 
   /**
-   * Returns the deletions that affect the given blocks, in order of their numbers. Omits those with
-   * a number above `upTo`.
+   * Returns the deletions that affect the given blocks, sorted by deletion number. Deletions
+   * numbered above `upTo` are left out.
    */
   ofBlocks(ids: readonly string[], upTo: number): Deletion[] {
     const numbers = new Set(ids.flatMap((id) => this.touched.get(id)?.deletions ?? []));
@@ -101,10 +107,10 @@ export class Deletions {
   }
 
   /**
-   * Updates the progress of all deletions.
+   * Updates the progress of every deletion that is in force.
    *
    * @param keepMs - how long a deletion stays in force after its data is gone.
-   * @returns the numbers of deletions whose data has just gone.
+   * @returns the number of each deletion whose data this call found to be gone from the bucket.
    */
   advance(tombstones: Tombstones, { nowMs, keepMs }: { nowMs: number; keepMs: number }): number[] {
     const gone: number[] = [];
@@ -118,8 +124,9 @@ export class Deletions {
   }
 
   /**
-   * Whether {@link advance} may soon change something: a deletion affects no more blocks, but its
-   * data is not known to be gone.
+   * Whether {@link advance} may soon have progress to record. This is the case when a deletion no
+   * longer affects any registered block, but its data has not yet been confirmed gone from the
+   * bucket.
    */
   get isMoving(): boolean {
     for (const { number, goneMs } of this.table.inForce()) {
@@ -138,7 +145,10 @@ export class Deletions {
     return { lastNumber: this.table.lastNumber, deletions: [...this.table.all()] };
   }
 
-  /** Call this after restoring all blocks and deletions. */
+  /**
+   * Recomputes which blocks are affected by deletions. Call this after all blocks and deletions
+   * have been restored from a snapshot.
+   */
   finishRestore(): void {
     for (const tenant of new Set(Array.from(this.table.inForce(), (deletion) => deletion.tenant))) {
       this.#findTouched(tenant);
@@ -146,8 +156,9 @@ export class Deletions {
   }
 
   /**
-   * Resets the progress of a deletion when late data arrives. This cannot wait for the next {@link
-   * advance}: the block may have left the index by then, while its object still exists.
+   * Marks a deletion as unfinished again because matching data has arrived late. This must happen
+   * immediately. By the next call to {@link advance}, the late block may have left the index, and
+   * we would not notice that its object is still in the bucket.
    */
   #reopen(number: number): void {
     const deletion = this.table.get(number);
@@ -170,7 +181,7 @@ export class Deletions {
     return nowMs - goneMs >= keepMs ? { ...deletion, endedMs: nowMs } : deletion;
   }
 
-  /** Finds the affected blocks of a tenant. */
+  /** Scans a tenant's blocks and records those that are affected by a deletion. */
   #findTouched(tenant: string): void {
     for (const [, partition] of this.#index.partitions()) {
       const shards = partition.tenants.get(tenant)?.shards.values() ?? [];

@@ -3,7 +3,7 @@ import { DomainError } from "@hearth/errors";
 import type { LabelMatcher, RequestDeletionCommand } from "@hearth/proto/hearth/metastore/v1";
 import type { DeletionRequest } from "./deletion.ts";
 
-/** Fields that the RPC and the command for a deletion request share. */
+/** The deletion request fields that are common to the RPC message and the log command. */
 export type WireRequest = Pick<
   RequestDeletionCommand,
   "tenant" | "matchers" | "startTimeMs" | "endTimeMs" | "requestedBy" | "reason" | "requestId"
@@ -25,15 +25,18 @@ export function requestToWire(
 }
 
 /**
- * Decodes a request from the log without trusting it.
+ * Decodes a deletion request from the log, treating it as untrusted input.
  *
- * @returns the request, or why it is invalid.
+ * @returns the request, or an error message if it is invalid.
  */
 export function requestFromWire(wire: RequestDeletionCommand): DeletionRequest | string {
   return readRequest(wire, wire.maxInForce);
 }
 
-/** Like {@link requestFromWire}, but for an RPC, which has no `maxInForce`. */
+/**
+ * Like {@link requestFromWire}, but takes `maxInForce` as an argument because the RPC message has
+ * no such field.
+ */
 export function readRequest(wire: WireRequest, maxInForce: number): DeletionRequest | string {
   const matchers = readMatchers(wire.matchers);
   if (typeof matchers === "string") return matchers;

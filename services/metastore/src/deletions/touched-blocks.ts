@@ -4,21 +4,24 @@ import type { RowScope } from "./deletion-scopes.ts";
 /** A registered block that may contain deleted rows. */
 export interface TouchedBlock {
   readonly place: BlockPlace;
-  /** Numbers of the deletions in ascending order. Never empty. */
+  /**
+   * The deletions that affect this block, as deletion numbers in ascending order. The list is never
+   * empty.
+   */
   readonly deletions: readonly number[];
-  /** When the first of these deletions was requested. */
+  /** The time at which the earliest deletion affecting this block was requested. */
   readonly sinceMs: number;
   /** Whether the block contains only deleted rows. */
   readonly isCovered: boolean;
 }
 
 /**
- * Registered blocks that are affected by deletions in force. Derived from the index and the
- * deletions, so not part of snapshots.
+ * Tracks the registered blocks that are affected by active deletions. This set is not saved in
+ * snapshots, because it can be recomputed from the index and the deletions.
  */
 export class TouchedBlocks {
   readonly #blocks = new Map<string, TouchedBlock>();
-  /** Number of affected blocks by deletion number. */
+  /** Maps each deletion number to the count of blocks that the deletion affects. */
   readonly #counts = new Map<number, number>();
   #coveredCount = 0;
 
@@ -39,7 +42,7 @@ export class TouchedBlocks {
     return this.#blocks.get(id);
   }
 
-  /** In no particular order. */
+  /** Returns all affected blocks, in no particular order. */
   all(): IterableIterator<TouchedBlock> {
     return this.#blocks.values();
   }

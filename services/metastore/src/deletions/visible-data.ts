@@ -6,18 +6,24 @@ import type { Deletions } from "./deletions.ts";
 
 /** How deletions affect a dataset. */
 export interface DatasetScope {
-  /** Deletions that may cover rows of the dataset, in order of their numbers. Never empty. */
+  /**
+   * The deletions that may match rows in the dataset, sorted by deletion number. The list is never
+   * empty.
+   */
   readonly deletions: readonly Deletion[];
-  /** One entry per label set of the dataset's kind; 1 if all rows with these labels are covered. */
+  /**
+   * One flag for each of the dataset's label sets, set to 1 if every row with those labels is
+   * deleted.
+   */
   readonly coveredSets: Uint8Array;
   readonly isCovered: boolean;
 }
 
 /**
- * Determines which deletions affect a dataset and have not been applied to it; undefined when there
- * are none.
+ * Finds the deletions that affect a dataset and have not yet been applied to it. Returns undefined
+ * if there are none.
  *
- * @param times - time range of the dataset.
+ * @param times - the dataset's time range.
  */
 export function datasetScope(
   scopes: DeletionScopes,
@@ -42,7 +48,8 @@ export function datasetScope(
 }
 
 /**
- * Returns the totals of a tenant without data known to be deleted; undefined when nothing is left.
+ * Returns a tenant's statistics, excluding any data that is known to be deleted. Returns undefined
+ * if the tenant has no data left.
  */
 export function visibleStats(
   index: BlockIndex,

@@ -109,7 +109,7 @@ export class ByteReader {
     return (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0;
   }
 
-  /** Returns a view, not a copy. */
+  /** Reads the next `count` bytes. The result is a view into the input rather than a copy. */
   bytes(count: number): Uint8Array {
     const at = this.#advance(count);
     return this.#bytes.subarray(at, at + count);
@@ -132,7 +132,8 @@ export class ByteReader {
 }
 
 const encoder = new TextEncoder();
-// Fails on invalid UTF-8. Replacing such bytes would silently change the data.
+// Throw on invalid UTF-8, because substituting replacement characters would silently alter the
+// data.
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 function truncated(): DataLossError {

@@ -1,12 +1,17 @@
 /**
- * An incrementally maintained digest of the state. Each element of the state (such as a block row,
- * a string or a remembered result) has a hash, and the digest is their sum. Adding an element adds
- * its hash, removing it subtracts the hash. So an update only costs as much as the change itself,
- * and the digest depends only on the current elements, not on their history. It consists of two
- * independent 32-bit lanes. This detects errors, but not deliberate collisions.
+ * An incrementally maintained digest of the metastore's state.
  *
- * Derived data (bounds, counts, order by id) is not included. If you change what is hashed,
- * increase `STATE_VERSION`: nodes of different versions do not compare their digests.
+ * Each element of the state, such as a block row, a string or a cached command result, has a hash,
+ * and the digest is the sum of those hashes. Adding an element adds its hash, and removing the
+ * element subtracts it. As a result, the cost of an update is proportional to the size of the
+ * change, and the digest depends only on the current elements, not on their history.
+ *
+ * The digest consists of two independent 32-bit lanes. That is enough to detect accidental
+ * differences, but it does not protect against deliberate collisions. Derived data, such as bounds,
+ * counts and sort order, is not hashed.
+ *
+ * If you change what is hashed, increase `STATE_VERSION` so that old and new nodes do not compare
+ * their digests.
  */
 
 const C1 = 0xcc9e_2d51;
@@ -14,36 +19,41 @@ const C2 = 0x1b87_3593;
 const D1 = 0x239b_961b;
 const D2 = 0xab0e_9789;
 
-/** Two 32-bit words. */
+/** A 64-bit hash, stored as two 32-bit words. */
 export interface HashWords {
   readonly high: number;
   readonly low: number;
 }
 
 /**
- * Computes the hash of one element: call {@link begin}, add its parts, then call {@link end} and
- * read {@link high} and {@link low}. The object is reusable. Both lanes are 32-bit MurmurHash3
- * (Appleby 2011); the second one uses different multipliers.
+ * A reusable hasher for elements of the state. To hash an element, call {@link begin}, add the
+ * element's fields, call {@link end}, and read the result from {@link high} and {@link low}. Each
+ * half is a 32-bit MurmurHash3 (Appleby 2011), with different multipliers for `low`.
  */
 export class ElementHash implements HashWords {
   high = 0;
   low = 0;
 
-  /** @param type - keeps elements of different types apart, even if their parts are equal. */
+  /**
+   * Starts hashing a new element.
+   *
+   * @param type - a tag that makes elements of different types hash differently even if their
+   *   fields are equal.
+   */
   begin(type: number): this {
     this.high = 0x9747_b28c;
     this.low = 0x5bd1_e995;
     return this.word(type);
   }
 
-  /** @param value - only its low 32 bits are used. */
+  /** Adds the low 32 bits of `value` to the hash. */
   word(value: number): this {
     this.high = mixHigh(this.high, value);
     this.low = mixLow(this.low, value);
     return this;
   }
 
-  /** @param value - an integer, `0 <= value < 2^53`. */
+  /** Adds an integer in the range `0 <= value < 2^53` to the hash. */
   integer(value: number): this {
     return this.word(value).word(Math.floor(value / 2 ** 32));
   }
@@ -64,7 +74,7 @@ export class ElementHash implements HashWords {
     return this.word(rest).word(length);
   }
 
-  /** Hashes UTF-16 code units. */
+  /** Adds a string to the hash, as UTF-16 code units. */
   text(value: string): this {
     const { length } = value;
     let { high, low } = this;
@@ -89,7 +99,7 @@ export class ElementHash implements HashWords {
   }
 }
 
-/** Sums the hashes of elements, separately for each lane. */
+/** A running sum of element hashes. The high and low words are summed independently. */
 export class DigestSum implements HashWords {
   #high = 0;
   #low = 0;
@@ -112,13 +122,13 @@ export class DigestSum implements HashWords {
     this.#low = (this.#low - element.low) | 0;
   }
 
-  /** 16 hexadecimal digits. */
+  /** Formats the digest as 16 hexadecimal digits. */
   toString(): string {
     return hex(this.#high) + hex(this.#low);
   }
 }
 
-/** Element types, which are part of each hash. */
+/** The type tags that are mixed into each element's hash. */
 export const ELEMENT = {
   stamp: 1,
   result: 2,

@@ -1,6 +1,6 @@
 /**
- * ULIDs as four 32-bit words, most significant first. They need a quarter of the memory of their
- * text, and compare as numbers.
+ * Stores ULIDs as four 32-bit words, most significant first. This form takes a quarter of the
+ * memory of a string and can be compared numerically.
  */
 
 const ALPHABET = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
@@ -13,7 +13,7 @@ for (let digit = 0; digit < ALPHABET.length; digit++) DIGITS[ALPHABET.charCodeAt
 
 /** Writes `ulid`, which must be canonical, to `words[at, at + 4)`. */
 export function writeUlidWords(ulid: string, words: Uint32Array, at: number): void {
-  // Never more than 37 bits are pending, so doubles hold them exactly.
+  // `pending` never holds more than 37 bits, so a double represents it exactly.
   let pending = 0;
   let pendingBits = -2; // 26 digits of 5 bits make 130 bits. The first two are always zero.
   let next = at;
@@ -49,7 +49,7 @@ export function readUlidWords(words: Uint32Array, at: number): string {
   return text;
 }
 
-/** Compares two ULIDs. The order is the same as for their text. */
+/** Compares two ULIDs stored as words. They sort in the same order as their string forms. */
 export function compareUlidWords(a: Uint32Array, aAt: number, b: Uint32Array, bAt: number): number {
   for (let i = 0; i < ULID_WORDS; i++) {
     const difference = a[aAt + i]! - b[bAt + i]!;

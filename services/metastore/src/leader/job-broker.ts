@@ -23,9 +23,12 @@ export interface JobBrokerDeps {
   readonly proposer: CommandProposer;
   readonly stateMachine: MetastoreStateMachine;
   readonly metrics: MetastoreMetrics;
-  /** Workers get no jobs from a metastore that does not own the bucket. */
+  /** Used to check that this metastore owns the bucket. If it does not, no jobs are handed out. */
   readonly ownership: Pick<BucketOwnership, "confirm" | "isForeign">;
-  /** Called with the numbers of deletions whose data is now gone from the bucket. */
+  /**
+   * Called when deletions complete, meaning that their data is gone from the bucket. `numbers`
+   * identifies the completed deletions.
+   */
   readonly onDeletionsDone: (numbers: readonly number[]) => void;
 }
 
@@ -33,7 +36,7 @@ export interface JobBrokerDeps {
 export interface CompactionOrder {
   readonly job: CompactionJob;
   readonly sources: readonly BlockMeta[];
-  /** Rows covered by these deletions are dropped. */
+  /** The deletions to apply. The worker drops every row that matches one of them. */
   readonly deletions: readonly DataDeletion[];
 }
 
@@ -58,9 +61,11 @@ export class JobBroker {
   }
 
   /**
-   * @throws {InvalidArgumentError} when the poll is invalid.
-   * @throws {UnavailableError} when the poll may not have been applied. The worker can repeat it
-   *   unchanged.
+   * Handles a worker's poll and returns the jobs that the worker should start or abandon.
+   *
+   * @throws {InvalidArgumentError} if the poll is invalid.
+   * @throws {UnavailableError} if the poll may not have been applied. The worker can safely resend
+   *   the same request.
    */
   async poll(request: PollJobsRequest, signal: AbortSignal): Promise<WorkOrder> {
     const { proposer, metrics, ownership } = this.#deps;
@@ -81,13 +86,15 @@ export class JobBroker {
     if (result.deletionsDone.length > 0) this.#deps.onDeletionsDone(result.deletionsDone);
     const order = workOrderOf(result, this.#deps.stateMachine.state, this.#settings.leaseMs);
     if (order.removals.length === 0 || (await ownership.confirm(signal))) return order;
-    // The worker must not remove any objects now. It gets these jobs again with its next poll.
+    // We could not confirm that we still own the bucket, so withhold the removal jobs. They stay
+    // assigned to the worker and are offered again on its next poll.
     return { ...order, removals: [] };
   }
 
   /**
-   * Whether a poll can be answered without a log entry because there is nothing to do. At least one
-   * poll per {@link MAX_SILENCE_MS} is logged, since log time only advances with new entries.
+   * Returns whether a poll would change nothing, in which case it can be answered without writing a
+   * log entry. We still log at least one poll every {@link MAX_SILENCE_MS}, because log time
+   * advances only when entries are written.
    */
   #isIdle({ worker, held, reports, sumsRows }: PollJobsRequest): boolean {
     const { log, clock, proposer, stateMachine } = this.#deps;
@@ -100,7 +107,10 @@ export class JobBroker {
   }
 }
 
-/** Revokes all jobs of a worker, so that it removes no more objects, and refuses its reports. */
+/**
+ * Builds a response that refuses all of a worker's reports and revokes all of its jobs, so that it
+ * stops removing objects from the bucket.
+ */
 function revokeAll({ held, reports }: PollJobsRequest): Omit<WorkOrder, "leaseMs"> {
   const reason = "the bucket belongs to another metastore";
   const claimOf = ({ claim }: PollJobsRequest["reports"][number]) => (claim && claimFromWire(claim)) ?? [];

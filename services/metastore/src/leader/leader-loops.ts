@@ -25,13 +25,13 @@ export interface LeaderLoopDeps {
   readonly logger: Logger;
   readonly retentionMsOf: (tenant: string) => number;
   readonly tierAgesMsOf: TierAges;
-  /** Returns whether this node leads and the metastore still owns the bucket. */
+  /** Returns whether this node is the leader and the metastore still owns the bucket. */
   readonly mayCleanUp: (signal: AbortSignal) => Promise<boolean>;
 }
 
 /**
- * Starts the background work of the leader. The loops run on every node, but work only while it
- * leads, so that a new leader continues at once.
+ * Starts the leader's background loops. Every node runs the loops so that a new leader can take
+ * over immediately, but they stay idle unless the node is the leader.
  */
 export function startLeaderLoops(tasks: TaskGroup, deps: LeaderLoopDeps, settings: MetastoreSettings): void {
   const { metrics, stateMachine } = deps;

@@ -10,36 +10,51 @@ import type { GatherRule, TierAges, TierCutoff } from "../compaction/tier-plan.t
 
 export interface TierDeps {
   readonly proposer: Pick<CommandProposer, "commandVersion" | "propose">;
-  /** Returns the state as applied on this node. */
+  /** Returns this node's local copy of the metastore state. */
   readonly state: () => MetastoreState;
   readonly tierAgesMsOf: TierAges;
-  /** See {@link GatherRule.maxDatasetBytes}. 0 disables gathering. */
+  /**
+   * The per-service size limit for gathered blocks, or 0 to disable gathering. See {@link
+   * GatherRule.maxDatasetBytes}.
+   */
   readonly gatherDatasetBytes: number;
 }
 
 export interface TierLoopDeps extends TierDeps {
-  /** Returns whether this node leads and the metastore still owns the bucket. */
+  /** Returns whether this node is the leader and the metastore still owns the bucket. */
   readonly mayCleanUp: (signal: AbortSignal) => Promise<boolean>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-/** Extra time before a day is summed or gathered, so that late data has arrived and been merged. */
+/**
+ * An extra delay before a day's blocks are summed or gathered. It gives late data time to arrive
+ * and be merged.
+ */
 export const TIER_SETTLE_MS = 3 * 60 * 60 * 1_000;
-/** `maxJobs` limits all tier jobs that exist at a time, because each one enlarges the state. */
+/**
+ * The limits for tier jobs. `maxJobs` caps how many can exist at once, because every job adds to
+ * the size of the replicated state.
+ */
 const PLAN_LIMITS = { maxJobs: 100, maxBlocks: 200, maxBytes: 128 * 1024 * 1024 };
 /**
- * Blocks are gathered only within this time after their day ended. Otherwise every plan would have
- * to examine all older blocks again.
+ * How far back the planner looks for days to gather. Without this limit, every planning run would
+ * have to re-examine all older blocks.
  */
 const GATHER_WITHIN_MS = 2 * DAY_MS;
 const GATHER_LIMITS = { maxBlockBytes: 16 * 1024 * 1024, minBlocks: 4 };
-/** Planning interval while more jobs are due than may exist at once. */
+/**
+ * The shorter planning interval used when there is a backlog, meaning that the job limit kept the
+ * previous run from creating all due jobs.
+ */
 export const BACKLOG_INTERVAL_MS = 60_000;
 
 const NOTHING: TiersPlanned = { jobCount: 0, isComplete: true };
 
-/** Returns the days that are due for each tier. Tenants without tiers are omitted. */
+/**
+ * Returns a cutoff for each tier that a tenant has enabled. Days that ended by the cutoff are ready
+ * to be summed into that tier.
+ */
 export function tierCutoffsOf(
   tenants: readonly string[],
   { nowMs, settleMs, tierAgesMsOf }: { nowMs: number; settleMs: number; tierAgesMsOf: TierAges },
@@ -55,9 +70,9 @@ export function tierCutoffsOf(
 }
 
 /**
- * Returns the rule for gathering blocks of recent days; undefined when gathering is disabled.
+ * Returns the rule for gathering blocks from recent days, or undefined if gathering is disabled.
  *
- * @param limits - a `maxDatasetBytes` of 0 disables gathering.
+ * @param limits - the size limits for gathering. Setting `maxDatasetBytes` to 0 disables it.
  */
 export function gatherRuleOf(
   { nowMs, settleMs }: { nowMs: number; settleMs: number },
@@ -69,10 +84,11 @@ export function gatherRuleOf(
 }
 
 /**
- * Creates jobs for the days that are due now. Call it on the leader.
+ * Creates tier jobs for the days that are ready to be summed or gathered. This must be called on
+ * the leader.
  *
- * @throws {UnavailableError} when the jobs may not have been created. The next call creates those
- *   that are missing.
+ * @throws {UnavailableError} if the jobs may not have been created. The next call creates any
+ *   missing jobs.
  */
 export async function planTiers(deps: TierDeps, signal: AbortSignal): Promise<TiersPlanned> {
   const { proposer, state, tierAgesMsOf, gatherDatasetBytes } = deps;
@@ -94,7 +110,10 @@ export async function planTiers(deps: TierDeps, signal: AbortSignal): Promise<Ti
   return { jobCount, isComplete: result.isComplete };
 }
 
-/** Plans tiers every `intervalMs` while this node leads. The first run waits for one interval. */
+/**
+ * Plans tier jobs every `intervalMs` while this node is the leader. The first run starts after one
+ * full interval.
+ */
 export async function planTiersUntil(
   deps: TierLoopDeps,
   intervalMs: number,

@@ -6,7 +6,10 @@ import type { CompactionSettings } from "../compaction/compaction-settings.ts";
 import type { JobEvent } from "../compaction/job-counts.ts";
 import { levelOf } from "../compaction/job-table.ts";
 
-/** Maximum number of tenants that get their own series. The rest are counted together. */
+/**
+ * The maximum number of tenants that get their own metric series. Any further tenants share a
+ * single label value.
+ */
 const MAX_TENANTS = 1_000;
 
 /** Updates the compaction metrics on each scrape. */
@@ -20,7 +23,7 @@ export class CompactionMetrics {
     this.#settings = settings;
   }
 
-  /** @param nowMs - log time. */
+  /** Updates the metrics from the compaction state. `nowMs` is the current log time. */
   publish(compaction: Compaction, nowMs: number): void {
     this.#publishEvents(compaction);
     this.#publishJobs(compaction);

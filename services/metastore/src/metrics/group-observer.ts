@@ -8,15 +8,21 @@ export interface GroupObserverDeps {
   readonly metrics: MetastoreMetrics;
   readonly raftMetrics: RaftMetrics;
   readonly logger: Logger;
-  /** Without peers, changes of role and leader are logged at debug level only. */
+  /**
+   * Whether this node has peers. If it runs alone, role and leader changes are logged only at debug
+   * level.
+   */
   readonly hasPeers: boolean;
-  /** Name of the command that was applied last, for labels. */
+  /** Returns the name of the most recently applied command, for use as a metric label. */
   readonly lastCommand: () => string;
   /** Called when the process must restart because a write failed. */
   readonly onFailed: (problem: string, cause: unknown) => void;
 }
 
-/** Counts and logs what happens to the replicated log of this node. */
+/**
+ * Returns an observer that turns events from this node's replicated log into metrics and log
+ * messages.
+ */
 export function observeLog(deps: GroupObserverDeps): LogObserver {
   const { metrics, raftMetrics, logger, hasPeers, lastCommand, onFailed } = deps;
   const statusLevel = hasPeers ? "info" : "debug";
@@ -51,7 +57,10 @@ export function observeLog(deps: GroupObserverDeps): LogObserver {
   };
 }
 
-/** Counts a comparison of the nodes' states, and logs it if the states differ. */
+/**
+ * Records the outcome of a state comparison between nodes in the metrics, and logs an error if
+ * their states differ.
+ */
 export function reportVerdict(
   { index, verdict, digests }: VerdictReport,
   { raftMetrics, logger }: Pick<GroupObserverDeps, "raftMetrics" | "logger">,

@@ -2,7 +2,7 @@ import { buckets, counter, gauge, histogram, type MetricRegistry } from "@hearth
 
 export type MetastoreMetrics = ReturnType<typeof metastoreMetrics>;
 
-/** Every metric of the metastore. */
+/** Defines all of the metastore's metrics. */
 export function metastoreMetrics(registry: MetricRegistry) {
   return registry.define({
     state: gauge("metastore_raft_state", "1 for the current state of the node; other states are absent.", [

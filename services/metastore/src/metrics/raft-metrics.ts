@@ -5,16 +5,22 @@ import type { MetastoreMetrics } from "./metrics.ts";
 import type { StateVerdict } from "../raft/check/judge-states.ts";
 import type { TransportObserver } from "../raft/transport/index.ts";
 
-/** Maximum number of peers that get their own series. The rest are counted together. */
+/**
+ * The maximum number of peers that get their own metric series. Any further peers share a single
+ * label value.
+ */
 const MAX_PEERS = 32;
-/** Writes of the log that take longer are counted as late, whether or not they succeed. */
+/** A log write that takes at least this long is counted as late, even if it eventually succeeds. */
 export const LATE_WRITE_MS = 10_000;
 
 /** Metrics of the Raft group: traffic, roles, elections and alarms. */
 export class RaftMetrics {
   readonly #metrics: MetastoreMetrics;
   readonly #peers = new BoundedLabel(MAX_PEERS);
-  /** Counts the traffic between nodes. Totals of frames are published on each scrape. */
+  /**
+   * Counts the traffic between nodes. Frame counts are accumulated in memory and added to the
+   * metrics on each scrape.
+   */
   readonly transportObserver: TransportObserver;
   #leader: string | undefined;
   #role: RaftStatus["role"] = "follower";
@@ -42,9 +48,9 @@ export class RaftMetrics {
   }
 
   /**
-   * Publishes the leader's view of its peers. Called on each scrape.
+   * Publishes the leader's view of its peers. This is called on each scrape.
    *
-   * @param peers - empty on other nodes.
+   * @param peers - the status of each peer, or an empty list if this node is not the leader.
    */
   publishPeers(peers: readonly PeerStatus[]): void {
     const { peerMatchIndex, peerState, peerInFlight, peerRegressed } = this.#metrics;
@@ -58,23 +64,31 @@ export class RaftMetrics {
     }
   }
 
-  /** Counts that this node has stopped working. */
+  /** Increments the alarm counter when this node becomes corrupt or fails. */
   noteProblem(role: "corrupt" | "failed"): void {
     this.#metrics.alarms.inc({ kind: role });
   }
 
-  /** Counts a problem of the group, such as a node that lost entries. */
+  /**
+   * Increments the alarm counter for a problem in the Raft group, such as a peer that has lost
+   * entries.
+   */
   noteAlarm(kind: string): void {
     this.#metrics.alarms.inc({ kind });
   }
 
-  /** Counts a comparison of the nodes' states. */
+  /**
+   * Records the outcome of a state comparison between nodes, and raises an alarm if their states
+   * differ.
+   */
   noteVerdict(outcome: StateVerdict["type"]): void {
     this.#metrics.stateChecks.inc({ outcome });
     if (outcome === "diverged" || outcome === "undecided") this.noteAlarm(`state-${outcome}`);
   }
 
-  /** Counts changes of the leader, and elections that this node stands for. */
+  /**
+   * Updates the counters for leader changes and for elections in which this node is a candidate.
+   */
   noteStatus({ role, term, leader }: Pick<RaftStatus, "role" | "term" | "leader">): void {
     const known = leader === undefined ? undefined : `${term} ${leader}`;
     if (known !== undefined && known !== this.#leader) this.#metrics.leaderChanges.inc();
@@ -87,9 +101,10 @@ export class RaftMetrics {
   }
 
   /**
-   * Counts the current write if it is late. Called periodically.
+   * Increments the write timeout counter if the pending write is late. This is called periodically,
+   * but counts each write only once.
    *
-   * @param elapsedMs - duration of the oldest pending write; 0 if there is none.
+   * @param elapsedMs - how long the oldest pending write has been running, or 0 if there is none.
    */
   checkWrite(elapsedMs: number): void {
     if (elapsedMs < LATE_WRITE_MS) this.#isLateCounted = false;
@@ -99,14 +114,20 @@ export class RaftMetrics {
     }
   }
 
-  /** Counts a finished write if it was late and has not been counted yet. */
+  /**
+   * Called when a write finishes. Counts the write as a timeout if it was late and {@link
+   * checkWrite} has not already counted it.
+   */
   noteWritten(elapsedMs: number): void {
     this.checkWrite(elapsedMs);
     this.#isLateCounted = false;
   }
 }
 
-/** Plain counters, because adding to a number is cheaper than updating a metric with labels. */
+/**
+ * Accumulates traffic totals between scrapes. Incrementing a plain number for each frame is cheaper
+ * than updating a labeled metric.
+ */
 class Traffic {
   frameCount = 0;
   sizeBytes = 0;

@@ -4,7 +4,10 @@ import { STATE_NAMES } from "../raft/admin/state-name.ts";
 import type { LogStatus } from "../raft/replicated-log/replicated-log.ts";
 import type { MetastoreMetrics } from "./metrics.ts";
 
-/** Sets the gauges of the log, the index and the deletions. Called on each scrape. */
+/**
+ * Updates the gauges for the Raft log, the block index and deletions. This is called on each
+ * scrape.
+ */
 export function publishStateMetrics(
   metrics: MetastoreMetrics,
   status: LogStatus,

@@ -38,11 +38,17 @@ export interface CompactionAdminDeps {
 
 /** Maximum number of block ids per request. */
 const MAX_IDS = 10_000;
-/** A page of lookups takes a few seconds in a remote bucket. */
+/**
+ * The number of objects that one `findMissingBlocks` call looks up. This many lookups take a few
+ * seconds against a remote bucket.
+ */
 const LOOKUPS_PER_PAGE = 1_000;
 const CONCURRENT_LOOKUPS = 16;
 
-/** `CompactionAdminService`: lets operators inspect compaction and release blocks. */
+/**
+ * Implements `CompactionAdminService`, which lets operators inspect compaction and release blocks
+ * from quarantine.
+ */
 export function compactionAdminService(deps: CompactionAdminDeps): ServiceRegistration {
   return implement(CompactionAdminService, {
     getCompactionReport: (_request, context) =>

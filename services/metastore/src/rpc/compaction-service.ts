@@ -17,10 +17,13 @@ import type { JobClaim } from "../compaction/job-table.ts";
 import { MAX_COMMAND_BYTES } from "../state/command-codec.ts";
 import type { JobBroker, WorkOrder } from "../leader/job-broker.ts";
 
-/** A request is about as large as the command that it becomes. */
+/**
+ * The maximum request size. It is based on the command size limit, because a request is turned into
+ * a log command of about the same size.
+ */
 const READ_MAX_BYTES = MAX_COMMAND_BYTES + 1024;
 
-/** `CompactionService`: assigns jobs to compaction workers. */
+/** Implements `CompactionService`, which assigns jobs to compaction workers. */
 export function compactionService(deps: { broker: JobBroker }): ServiceRegistration {
   return implement(
     CompactionService,

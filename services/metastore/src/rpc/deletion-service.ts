@@ -23,7 +23,7 @@ import type { Reader } from "../state-reader.ts";
 export interface DeletionServiceDeps {
   readonly registry: DeletionRegistry;
   readonly reader: Reader;
-  /** Maximum number of deletions in force per tenant. */
+  /** The maximum number of deletions that a tenant can have in force at the same time. */
   readonly maxInForce: number;
 }
 
@@ -34,7 +34,10 @@ const STATES: Readonly<Record<DeletionStage, DeletionState>> = {
   ended: DeletionState.ENDED,
 };
 
-/** `DataDeletionService`: user-requested deletions. */
+/**
+ * Implements `DataDeletionService`, which lets users request the deletion of data and track its
+ * progress.
+ */
 export function deletionService(deps: DeletionServiceDeps): ServiceRegistration {
   return implement(DataDeletionService, {
     requestDeletion: (request, context) => requestDeletion(deps, request, context.signal),
@@ -62,7 +65,11 @@ async function requestDeletion(
   return create(RequestDeletionResponseSchema, { reach, deletion: statusToWire(status) });
 }
 
-/** @throws {InvalidArgumentError} when a matcher has an unknown type. */
+/**
+ * Converts a deletion request from its wire format.
+ *
+ * @throws {InvalidArgumentError} if a matcher has an unknown type.
+ */
 export function requestOf(wire: WireRequest, maxInForce: number): DeletionRequest {
   const request = readRequest(wire, maxInForce);
   if (typeof request === "string") throw new InvalidArgumentError(request);

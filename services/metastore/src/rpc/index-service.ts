@@ -17,17 +17,23 @@ import { MAX_COMMAND_BYTES } from "../state/command-codec.ts";
 import type { BucketOwnership } from "../leader/ownership/bucket-ownership.ts";
 import type { Reader } from "../state-reader.ts";
 
-/** Maximum number of ids per lookup. */
+/** The maximum number of block ids in a `getBlocks` request. */
 const MAX_IDS = 10_000;
-/** A request is about as large as the command that it becomes. */
+/**
+ * The maximum request size. It is based on the command size limit, because a request is turned into
+ * a log command of about the same size.
+ */
 const READ_MAX_BYTES = MAX_COMMAND_BYTES + 1024;
 
-/** `IndexService`: registers blocks, looks them up by id, and takes over the bucket. */
+/**
+ * Implements `IndexService`, which has methods to register blocks, look them up by id, and take
+ * over ownership of the bucket.
+ */
 export function indexService(deps: {
   registry: BlockRegistry;
   reader: Reader;
   ownership: Pick<BucketOwnership, "lossProblem" | "takeOver">;
-  /** Called after a request whose blocks were all registered. */
+  /** Called after an `addBlocks` request, but only if all of its blocks were registered. */
   onAdded?: (blocks: AddBlocksRequest["blocks"]) => void;
 }): ServiceRegistration {
   return implement(
@@ -52,8 +58,10 @@ async function addBlocks(
   signal: AbortSignal,
 ): Promise<AddBlocksResponse> {
   const { lossProblem } = ownership;
-  // Data stored in this place will be lost. Refuse each block instead of failing the call: after a
-  // failed call, the writer would store a dead letter there, and report success.
+  // `lossProblem` means that anything written to the bucket right now would be lost, for example
+  // because its disk is not mounted. We refuse each block rather than failing the whole call. If
+  // the call failed, the segment writer would store a dead letter in the same bucket and report
+  // success to the client.
   const refusals = lossProblem
     ? request.blocks.map(({ id }) => ({ block: id, reason: lossProblem }))
     : await registry.register(request.blocks, request, signal);

@@ -27,7 +27,7 @@ import type { Reader } from "../state-reader.ts";
 import { TenantTurns } from "./metadata-queries/tenant-turns.ts";
 import { WireBlocks } from "./metadata-queries/wire-blocks.ts";
 
-/** Fields that the requests of both methods share. */
+/** The fields common to `queryMetadata` and `queryMetadataLabels` requests. */
 interface WireQuery {
   readonly tenants: readonly string[];
   readonly startTimeMs: bigint;
@@ -35,13 +35,18 @@ interface WireQuery {
   readonly matchers: readonly LabelMatcher[];
 }
 
-/** Size of the cache for block messages; a dataset takes about 2 kB. */
+/** The capacity of the block metadata cache, in datasets. Each cached dataset takes about 2 kB. */
 const KEPT_DATASETS = 8_000;
 
-/** `MetadataQueryService`: finds the blocks or label sets that may match a query. */
+/**
+ * Implements `MetadataQueryService`, which finds the blocks or label sets that may match a query.
+ */
 export function metadataQueryService(deps: {
   reader: Reader;
-  /** Returns whether registrations are suspended, so that new blocks wait as dead letters. */
+  /**
+   * Returns whether block registration is suspended. While it is, new blocks wait in the bucket as
+   * dead letters.
+   */
   newBlocksWait: () => boolean;
 }): ServiceRegistration {
   const wire = new WireBlocks(KEPT_DATASETS);
@@ -74,14 +79,19 @@ export function metadataQueryService(deps: {
 }
 
 /**
- * Whether the query has a regular expression. Matching it against all names can take tens of
+ * Returns whether the query contains a regular expression. Such queries are treated as expensive,
+ * because matching a regular expression against every name in the index can take tens of
  * milliseconds.
  */
 function hasPattern({ matchers }: WireQuery): boolean {
   return matchers.some((matcher) => conditionFromWire(matcher).operator.endsWith("~"));
 }
 
-/** @throws {InvalidArgumentError} */
+/**
+ * Converts a request into a {@link MetadataQuery}.
+ *
+ * @throws {InvalidArgumentError} if the request has no tenants or contains an invalid matcher.
+ */
 function decodeQuery(request: WireQuery): MetadataQuery {
   if (request.tenants.length === 0) throw new InvalidArgumentError("the request names no tenant");
   return {
@@ -94,7 +104,10 @@ function decodeQuery(request: WireQuery): MetadataQuery {
   };
 }
 
-/** Caches the results of a predicate, because most values occur in every partition. */
+/**
+ * Memoizes a predicate. Most label values occur in every partition, so they would otherwise be
+ * matched many times.
+ */
 function rememberingAnswers(predicate: LabelPredicate): LabelPredicate {
   const answers = new Map<string, boolean>();
   return {
@@ -110,8 +123,9 @@ function rememberingAnswers(predicate: LabelPredicate): LabelPredicate {
 }
 
 /**
- * Returns the deletions that affect the blocks, each once, and for each affected block the
- * positions of its deletions in that list.
+ * Encodes the deletions that affect the given blocks. Each deletion appears once in `deletions`.
+ * `blockDeletions` has an entry for each affected block, which refers to that block's deletions by
+ * their index in the list.
  */
 function wireDeletions(blocks: readonly MatchingBlock[]): {
   deletions: WireDeletion[];

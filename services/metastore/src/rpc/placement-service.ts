@@ -5,7 +5,10 @@ import { implement, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import { notLeader } from "../raft/node/not-leader.ts";
 
-/** `PlacementService`: tells distributors which datasets need several shards. */
+/**
+ * Implements `PlacementService`, which tells distributors which datasets need to be spread over
+ * several shards.
+ */
 export function placementService(deps: {
   placement: AdaptivePlacement;
   clock: Clock;
@@ -21,8 +24,9 @@ export function placementService(deps: {
 }
 
 /**
- * Counts the samples of new segments. Symbols are left out: each shard repeats them, so a dataset
- * would seem to grow with every shard that it is given.
+ * Reports the size of each dataset in newly registered segments to adaptive placement. Only the
+ * samples section is counted. Symbols are duplicated in every shard, so including them would make a
+ * dataset appear to grow each time it was given another shard.
  */
 export function observeSegments(
   placement: AdaptivePlacement,

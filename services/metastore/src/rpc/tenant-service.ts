@@ -13,11 +13,14 @@ import type { Reader } from "../state-reader.ts";
 export interface TenantServiceDeps {
   readonly reader: Reader;
   readonly deletions: DeletionRegistry;
-  /** Maximum number of deletions in force per tenant. */
+  /** The maximum number of deletions that a tenant can have in force at the same time. */
   readonly maxInForce: number;
 }
 
-/** `TenantService`: lists tenants and their totals, and deletes all data of a tenant. */
+/**
+ * Implements `TenantService`, which has methods to list tenants, get a tenant's statistics, and
+ * delete all of a tenant's data.
+ */
 export function tenantService(deps: TenantServiceDeps): ServiceRegistration {
   return implement(TenantService, {
     async deleteTenant({ tenant, requestedBy, reason }, context) {

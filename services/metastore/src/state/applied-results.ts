@@ -3,32 +3,38 @@ import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/sta
 
 export const REMEMBERED_RESULTS = 10_000;
 
-/** Only results of registrations are remembered. Repeating any other command is harmless. */
+/**
+ * A command result that is stored so that a retry gets the same response. Only block registrations
+ * need this, because all other commands are safe to repeat.
+ */
 export type RememberedResult = Extract<CommandResult, { readonly type: "blocks-added" | "rejected" }>;
 
-/** Result types in the state digest. */
+/** The numeric code that represents each result type in the state digest. */
 export const RESULT: Readonly<Record<RememberedResult["type"], number>> = { "blocks-added": 1, rejected: 2 };
 
 export interface AppliedResult {
-  /** 16 bytes as Latin-1 characters. */
+  /** The 16-byte request id, stored as a Latin-1 string. */
   readonly requestId: string;
-  /** CRC-32 of the command's body. The same id with a different body is a different command. */
+  /**
+   * The CRC-32 of the command's body. A command counts as a retry only if both its request id and
+   * this checksum match.
+   */
   readonly bodyCrc: number;
   readonly result: RememberedResult;
 }
 
 /**
- * Results of the last {@link REMEMBERED_RESULTS} registrations, so that a client that lost the
- * response can repeat its request and get the same result. The oldest is forgotten first; commands
- * must therefore be harmless when applied again.
+ * Stores the results of the last {@link REMEMBERED_RESULTS} registrations, so that a client that
+ * lost a response can retry and get the same result. The oldest results are evicted first. A retry
+ * that arrives after eviction is applied again, so commands must still be idempotent.
  */
 export class AppliedResults {
-  /** In the order in which they were applied. */
+  /** The results, keyed by request id, in the order their commands were applied. */
   readonly #byRequest = new Map<string, AppliedResult>();
   readonly #digest = new DigestSum();
   readonly #hash = new ElementHash();
 
-  /** Covers all results, but not their order. */
+  /** An order-independent digest of all stored results. */
   get digest(): HashWords {
     return this.#digest;
   }
@@ -47,7 +53,7 @@ export class AppliedResults {
     this.#forget(oldest);
   }
 
-  /** In the order in which they were applied. */
+  /** Returns all stored results, in the order their commands were applied. */
   all(): AppliedResult[] {
     return [...this.#byRequest.values()];
   }

@@ -27,42 +27,63 @@ import { tierPlanFromWire, tierPlanToWire, type TierPlan } from "../compaction/t
 import { checkWireBlock, type CheckedBlock } from "../block-index/check-wire-block.ts";
 
 /**
- * Version of the state machine. Raise it with every change that lets two versions compute different
- * states from the same log: new commands, new effects, new parts of the digest, and changed texts
- * that are stored in the state (refusals of blocks, reasons of quarantines).
+ * The version of the state machine. Increment it whenever a change could make old and new code
+ * compute different states from the same log. This includes adding a command, changing a command's
+ * effects, adding to the digest, and rewording text that is stored in the state, such as the reason
+ * for refusing or quarantining a block.
  */
 export const STATE_VERSION = 5;
 /** Oldest command version that this code can encode; {@link STATE_VERSION} is the newest. */
 export const OLDEST_COMMAND_VERSION = 1;
-/** First version with polls and expiring blocks. */
+/** The first command version that supports polling for compaction jobs and expiring blocks. */
 export const COMPACTION_VERSION = 2;
-/** First version that notes orphans. */
+/** The first command version that supports recording orphaned objects. */
 export const ORPHANS_VERSION = 3;
-/** First version that can release blocks from quarantine. */
+/** The first command version that supports releasing blocks from quarantine. */
 export const RELEASE_VERSION = 3;
-/** First version that keeps optional sections of blocks; older ones do not know the field. */
+/**
+ * The first command version that preserves a block's optional sections. Older versions do not
+ * recognize the field.
+ */
 export const OPTIONAL_SECTIONS_VERSION = 3;
-/** First version with user-requested deletions. */
+/** The first command version that supports user-requested deletions. */
 export const DELETION_VERSION = 3;
-/** First version that gathers and sums old data, and merges lone blocks. */
+/**
+ * The first command version that supports compacting old data into tiers, and compacting a block
+ * that has no other blocks to merge with.
+ */
 export const TIERS_VERSION = 4;
-/** First version that can give up lost blocks. */
+/** The first command version that supports dropping lost blocks from the index. */
 export const GIVE_UP_VERSION = 5;
-/** First version that writes an owner record into the bucket. */
+/**
+ * The first command version that supports claiming ownership of the bucket with an owner record.
+ */
 export const OWNER_VERSION = 5;
 export const REQUEST_ID_BYTES = 16;
-/** Checked before a proposal and again when a command is applied. */
+/**
+ * The maximum size of an encoded command. The limit is checked before a command is proposed, and
+ * again when it is applied.
+ */
 export const MAX_COMMAND_BYTES = 8 * 1024 * 1024;
 
-/** Lower field numbers belong to the envelope, all others to the body. */
+/**
+ * The lowest protobuf field number that belongs to a command's body. Fields with lower numbers make
+ * up the envelope.
+ */
 const FIRST_BODY_FIELD = CommandSchema.field.addBlocks.number;
 
 export interface CommandEnvelope {
-  /** From {@link OLDEST_COMMAND_VERSION} to {@link STATE_VERSION}; all nodes must support it. */
+  /**
+   * The command version, between {@link OLDEST_COMMAND_VERSION} and {@link STATE_VERSION}
+   * inclusive. Every node in the group must support this version.
+   */
   readonly version: number;
-  /** Time of the leader's clock, Unix nanoseconds. */
+  /** The timestamp that the leader assigned to the command, in Unix nanoseconds. */
   readonly stampNanos: bigint;
-  /** {@link REQUEST_ID_BYTES} long, or empty for commands that are never repeated. */
+  /**
+   * The id used to detect retries. It is {@link REQUEST_ID_BYTES} bytes long, or empty for commands
+   * that are never retried.
+   */
   readonly requestId: Uint8Array;
 }
 
@@ -70,7 +91,10 @@ export type DecodedCommand =
   | {
       readonly type: "add-blocks";
       readonly stampNanos: bigint;
-      /** {@link REQUEST_ID_BYTES} Latin-1 characters, or empty when the command has no id. */
+      /**
+       * The request id as a string of {@link REQUEST_ID_BYTES} Latin-1 characters, or an empty
+       * string if the command has no id.
+       */
       readonly requestId: string;
       readonly bodyCrc: number;
       readonly blocks: readonly CheckedBlock[];
@@ -94,7 +118,10 @@ export type DecodedCommand =
       readonly stampNanos: bigint;
       readonly requestId: string;
       readonly bodyCrc: number;
-      /** Blocks to release or give up. If empty, all quarantined blocks are released. */
+      /**
+       * The ids of the blocks to release from quarantine or drop from the index. An empty list
+       * releases all quarantined blocks.
+       */
       readonly ids: readonly string[];
       /** Whether the blocks are removed from the index instead of being released. */
       readonly givesUp: boolean;
@@ -131,16 +158,16 @@ export type DecodedCommand =
   | { readonly type: "unsupported"; readonly version: number };
 
 /**
- * Encodes the registration of blocks.
+ * Encodes a command that registers blocks.
  *
- * @throws if `envelope.version` is not supported, like all encoders here.
+ * @throws if `envelope.version` is not supported. The same is true of every encoder in this file.
  */
 export function encodeAddBlocks(blocks: readonly WireBlockMeta[], envelope: CommandEnvelope): Uint8Array {
   const value = create(AddBlocksCommandSchema, { blocks: [...blocks] });
   return encodeCommand({ case: "addBlocks", value }, envelope);
 }
 
-/** Encodes a worker's poll. */
+/** Encodes a compaction worker's poll for jobs as a command. */
 export function encodePollJobs(
   request: PollJobsRequest,
   settings: CompactionSettings,
@@ -157,12 +184,15 @@ export function encodePollJobs(
   return encodeCommand({ case: "pollJobs", value }, envelope);
 }
 
-/** Disables the settings that a command of this version cannot contain. */
+/**
+ * Returns the settings with any features turned off that the given command version does not
+ * support.
+ */
 export function settingsInVersion(settings: CompactionSettings, version: number): CompactionSettings {
   return version < TIERS_VERSION ? { ...settings, loneAgeMs: 0 } : settings;
 }
 
-/** Encodes the removal of expired blocks. */
+/** Encodes a command that removes expired blocks from the index. */
 export function encodeExpireBlocks({ cutoffs, maxBlocks }: Expiry, envelope: CommandEnvelope): Uint8Array {
   invariant(
     envelope.version >= COMPACTION_VERSION,
@@ -176,7 +206,9 @@ export function encodeExpireBlocks({ cutoffs, maxBlocks }: Expiry, envelope: Com
 }
 
 /**
- * Encodes the release of quarantined blocks (all if `ids` is empty), or the removal of lost ones.
+ * Encodes a command that releases blocks from quarantine. An empty `ids` list releases all
+ * quarantined blocks. If `givesUp` is set, the command instead treats the listed blocks as lost and
+ * drops them from the index.
  */
 export function encodeReleaseBlocks(
   ids: readonly string[],
@@ -191,7 +223,7 @@ export function encodeReleaseBlocks(
   return encodeCommand({ case: "releaseBlocks", value }, envelope);
 }
 
-/** Encodes the unknown objects found by a sweep. */
+/** Encodes a command that records the orphaned objects found by a sweep of the bucket. */
 export function encodeNoteOrphans(notes: OrphanNotes, envelope: CommandEnvelope): Uint8Array {
   invariant(
     envelope.version >= ORPHANS_VERSION,
@@ -223,7 +255,7 @@ export function encodeRequestDeletion(request: DeletionRequest, envelope: Comman
   return encodeCommand({ case: "requestDeletion", value }, envelope);
 }
 
-/** Encodes the plan for gathering and summing past days. */
+/** Encodes a command that plans the compaction of past days' data into tiers. */
 export function encodePlanTiers(plan: TierPlan, envelope: CommandEnvelope): Uint8Array {
   invariant(
     envelope.version >= TIERS_VERSION,
@@ -232,7 +264,7 @@ export function encodePlanTiers(plan: TierPlan, envelope: CommandEnvelope): Uint
   return encodeCommand({ case: "planTiers", value: tierPlanToWire(plan) }, envelope);
 }
 
-/** Encodes the ID under which this metastore owns its bucket. */
+/** Encodes a command that records the owner ID with which this metastore claims its bucket. */
 export function encodeClaimBucket(claim: OwnerClaim, envelope: CommandEnvelope): Uint8Array {
   invariant(
     envelope.version >= OWNER_VERSION,
@@ -250,7 +282,10 @@ function encodeCommand(
   return toBinary(CommandSchema, create(CommandSchema, { version, stampNanos, requestId, body }));
 }
 
-/** Decodes a command from the log. Never throws, whatever the bytes are. */
+/**
+ * Decodes a command from the log. This never throws. Malformed input is returned as an `invalid`
+ * command.
+ */
 export function decodeCommand(bytes: Uint8Array): DecodedCommand {
   if (bytes.length > MAX_COMMAND_BYTES) return { type: "invalid", reason: "the command is too large" };
   let command;
@@ -324,16 +359,17 @@ export function decodeCommand(bytes: Uint8Array): DecodedCommand {
 }
 
 /**
- * Removes the sections that an older version would not decode, so that all nodes get the same
- * state.
+ * Strips the optional sections from a command's blocks. Nodes running an older version do not
+ * decode these sections, so newer nodes must ignore them too in order to reach the same state.
  */
 function dropOptionalSections({ body }: Command): void {
   for (const { datasets } of blocksOf(body)) for (const dataset of datasets) dataset.optionalSections = [];
 }
 
 /**
- * Removes the fields for sums and lone blocks, which older versions do not decode. A worker may
- * send them before all metastore nodes are upgraded.
+ * Clears the fields of a poll command that were introduced in {@link TIERS_VERSION}. A worker may
+ * send these fields before all metastore nodes have been upgraded. Older nodes do not decode them,
+ * so newer nodes must ignore them too.
  */
 function dropSums({ body }: Command): void {
   if (body.case !== "pollJobs") return;

@@ -8,12 +8,14 @@ import type { RequestOutcome } from "../deletions/deletions.ts";
 export type CommandResult =
   | { readonly type: "blocks-added"; readonly refusals: readonly BlockRefusal[] }
   | ({ readonly type: "jobs-polled" } & PollResult)
-  /** `isComplete`: no expired blocks are left. */
+  /**
+   * Expired blocks were removed from the index. `isComplete` is true if no expired blocks remain.
+   */
   | { readonly type: "blocks-expired"; readonly blockCount: number; readonly isComplete: boolean }
   | ({ readonly type: "orphans-noted" } & OrphansNoted)
   | { readonly type: "blocks-released"; readonly blockCount: number }
   | ({ readonly type: "tiers-planned" } & TiersPlanned)
-  /** `claim`: the claim that is now in force. */
+  /** A claim on the bucket was processed. `claim` is the ownership claim that is now in force. */
   | { readonly type: "bucket-claimed"; readonly claim: OwnerClaim }
   | Exclude<RequestOutcome, { type: "rejected" }>
   /** The command is invalid; nothing was changed. */
@@ -25,7 +27,10 @@ export type CommandResult =
   | { readonly type: "unsupported"; readonly version: number };
 
 export interface BlockRefusal {
-  /** The id as given in the block, which may be invalid. */
+  /**
+   * The id of the refused block, exactly as it was submitted. It is not necessarily a valid block
+   * id.
+   */
   readonly block: string;
   readonly reason: string;
 }

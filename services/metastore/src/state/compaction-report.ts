@@ -8,7 +8,10 @@ import type { TierAges } from "../compaction/tier-plan.ts";
 import type { CompactionSettings } from "../compaction/compaction-settings.ts";
 import type { Job } from "../compaction/job-table.ts";
 
-/** The report is for people, so long lists are truncated. Counts always cover all items. */
+/**
+ * The maximum number of jobs or quarantined blocks listed in a report. Longer lists are truncated
+ * to keep the report readable, but the counts always include every item.
+ */
 const MAX_ITEMS = 100;
 const MAX_TENANTS = 1_000;
 
@@ -16,7 +19,7 @@ const MAX_TENANTS = 1_000;
 export interface CompactionReport {
   /** Timestamp of the last applied command. */
   readonly logTimeMs: number;
-  /** Levels that have blocks, in ascending order. */
+  /** A report for each level that has blocks, in ascending order of level. */
   readonly levels: readonly LevelReport[];
   readonly jobs: readonly Job[];
   readonly jobCount: number;
@@ -31,13 +34,16 @@ export interface LevelReport {
   readonly level: number;
   readonly blockCount: number;
   readonly sizeBytes: number;
-  /** Blocks that wait to be merged; included in {@link blockCount}. */
+  /** The number of blocks waiting to be merged. These are also included in {@link blockCount}. */
   readonly waitingBlockCount: number;
   readonly waitingBytes: number;
   readonly queueCount: number;
-  /** Jobs that could start now. */
+  /** The number of jobs that are ready to start. */
   readonly readyJobCount: number;
-  /** Creation time of the oldest waiting block that has others to merge with. */
+  /**
+   * The creation time of the oldest block waiting to be merged, ignoring blocks that have nothing
+   * to merge with.
+   */
   readonly oldestWaitingMs: number | undefined;
 }
 
@@ -48,35 +54,38 @@ export interface QuarantinedBlock {
 }
 
 export interface TombstoneReport {
-  /** Objects that are still to be removed. */
+  /** The number of tombstones whose objects have yet to be removed from the bucket. */
   readonly storedCount: number;
   readonly storedBytes: number;
   readonly oldestSinceMs: number | undefined;
-  /** Tombstones of removed objects. */
+  /** The number of tombstones whose objects have already been removed. */
   readonly removedCount: number;
 }
 
 export interface TenantReport {
   readonly tenant: string;
   readonly stats: TenantStats;
-  /** 0 keeps data forever. */
+  /** The tenant's retention period, or 0 if its data is kept forever. */
   readonly retentionMs: number;
   /**
-   * When the first data expires, and when all current data will have expired; undefined if it is
+   * The times at which the tenant's oldest and newest data will expire, or undefined if its data is
    * kept forever.
    */
   readonly expiry: { readonly beginsMs: number; readonly endsMs: number } | undefined;
-  /** Tiers that the tenant uses or has data in, by level. */
+  /** A report for each summed tier that the tenant has enabled or has data in, ordered by level. */
   readonly tiers: readonly TierReport[];
 }
 
 const SUMS = TIERS.filter(({ resolutionMs }) => resolutionMs > 0);
 
-/** Data of a tenant in one tier. */
+/** Summarizes a tenant's data in one tier. */
 export interface TierReport {
-  /** Level of the tier. */
+  /** The compaction level of the blocks in this tier. */
   readonly level: number;
-  /** Age at which days are summed; 0 if no further days are to be summed. */
+  /**
+   * The age at which a day's data is summed into this tier, or 0 if the tier is no longer enabled
+   * for the tenant.
+   */
   readonly afterMs: number;
   readonly blockCount: number;
   readonly sizeBytes: number;
@@ -90,8 +99,8 @@ export interface ReportSettings {
 }
 
 /**
- * Creates the report. Visits every block once, which takes a few milliseconds for tens of thousands
- * of blocks.
+ * Builds the compaction report. This scans the whole index, which takes a few milliseconds for tens
+ * of thousands of blocks.
  */
 export function compactionReport(state: MetastoreState, settings: ReportSettings): CompactionReport {
   const { index, compaction, lastStampMs } = state;
@@ -201,7 +210,7 @@ interface Blocks {
   sizeBytes: number;
 }
 
-/** Returns the totals of all summed blocks, keyed by `level/tenant`. */
+/** Returns the number and total size of the blocks in each summed tier, keyed by `level/tenant`. */
 function blocksOfTiers({ index }: MetastoreState): ReadonlyMap<string, Blocks> {
   const found = new Map<string, Blocks>();
   for (const { level, tenant, sizeBytes } of index.places()) {

@@ -2,11 +2,11 @@ import type { MetastoreState } from "./metastore-state.ts";
 import type { Deletion } from "../deletions/deletion.ts";
 
 /**
- * Progress of a deletion:
+ * The stage that a deletion has reached:
  *
- * - `rewriting`: registered blocks still contain covered rows.
- * - `removing`: only objects that are kept for running queries still contain them.
- * - `gone`: no object contains them. Late data is still deleted.
+ * - `rewriting`: some registered blocks still contain the deleted rows.
+ * - `removing`: the rows remain only in old objects that are being kept for running queries.
+ * - `gone`: no object contains the rows any more. Matching data that arrives late is still deleted.
  * - `ended`: the deletion is no longer in force.
  */
 export type DeletionStage = "rewriting" | "removing" | "gone" | "ended";
@@ -14,11 +14,14 @@ export type DeletionStage = "rewriting" | "removing" | "gone" | "ended";
 export interface DeletionStatus {
   readonly deletion: Deletion;
   readonly stage: DeletionStage;
-  /** Registered blocks that may still contain covered rows. */
+  /** The number of registered blocks that may still contain rows matched by the deletion. */
   readonly touchedBlocks: number;
-  /** Quarantined blocks among them, which are not rewritten. */
+  /** How many of the `touchedBlocks` are in quarantine. Quarantined blocks are not rewritten. */
   readonly quarantinedBlocks: number;
-  /** Objects with data of the tenant that are still to be removed. */
+  /**
+   * The number of objects that hold the tenant's data and are still waiting to be removed from the
+   * bucket.
+   */
   readonly pendingObjects: number;
 }
 

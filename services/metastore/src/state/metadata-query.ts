@@ -17,8 +17,9 @@ export interface LabelPredicate {
 export interface MetadataQuery extends TimeRange {
   readonly tenants: readonly string[];
   /**
-   * All predicates must hold. If a dataset's label set lacks the label of a predicate, the
-   * predicate is ignored here, and evaluated when the block is read.
+   * The label conditions, all of which must match. If a predicate refers to a label that is not in
+   * a dataset's indexed label set, the metastore skips that predicate. It is evaluated later, when
+   * the block is read.
    */
   readonly predicates: readonly LabelPredicate[];
 }
@@ -32,13 +33,13 @@ export interface MatchingBlock {
   readonly row: number;
   readonly shard: number;
   /**
-   * Identifies the matching datasets and label sets. Together with partition and row, it is a cache
-   * key for {@link read}.
+   * A string that identifies which of the block's datasets and label sets matched. Together with
+   * `partition` and `row`, it can be used as a cache key for the result of {@link read}.
    */
   readonly selection: string;
-  /** Deletions that may cover rows of the matching datasets, by number. */
+  /** The deletions that may affect rows in the matching datasets, sorted by deletion number. */
   readonly deletions: readonly Deletion[];
-  /** Decodes the metadata, reduced to matching datasets and label sets. */
+  /** Decodes the block's metadata, keeping only the matching datasets and label sets. */
   read(): BlockMeta;
 }
 
@@ -64,22 +65,25 @@ export function queryMetadata(
       blocks.push({ partition, row, shard, selection, deletions, read });
     }
   }
-  // The sort is stable, and the blocks of a shard are already in order.
+  // Sorting by shard is enough, because each shard's blocks are already in id order and the sort is
+  // stable.
   return blocks.sort((a, b) => a.shard - b.shard);
 }
 
-/** Label sets known to the index. */
+/** The result of querying the index for label sets. */
 export interface LabelAnswer {
   readonly labelSets: readonly Labels[];
   /**
-   * Whether some label sets occur only in partly deleted datasets, and so may have no rows left.
+   * True if some of the label sets were found only in partially deleted datasets. Those label sets
+   * may not have any rows left.
    */
   readonly mayBeDeleted: boolean;
 }
 
 /**
- * Returns the distinct label sets of matching datasets, reduced to `labelNames` unless that is
- * empty. Label sets whose rows are all deleted are omitted, as far as the index can tell.
+ * Returns the distinct label sets of the matching datasets. If `labelNames` is not empty, only the
+ * labels with those names are kept. A label set is omitted if the index shows that all of its rows
+ * have been deleted.
  */
 export function queryLabels(
   index: BlockIndex,
@@ -103,8 +107,9 @@ export function queryLabels(
 }
 
 /**
- * Builds a unique key. Prefixing each text with its length is cheap, which matters for a hundred
- * thousand label sets.
+ * Builds a string key that uniquely identifies a label set. Each name and value is prefixed with
+ * its length, which is a cheap way to avoid ambiguity. Speed matters here, because a query can
+ * involve a hundred thousand label sets.
  */
 function labelKey(labels: Labels): string {
   let key = "";
@@ -112,22 +117,34 @@ function labelKey(labels: Labels): string {
   return key;
 }
 
-/** A dataset kind that matches a query. */
+/**
+ * Describes how a dataset kind (a combination of tenant, service and label sets) matches a query.
+ */
 interface KindMatch {
-  /** Reduced to the matching label sets. */
+  /** The dataset kind, with only the label sets that match the query. */
   readonly kind: DatasetKind;
-  /** Positions of the matching label sets; undefined when all match. */
+  /**
+   * The indexes of the matching label sets in the original kind, or undefined if all of them match.
+   */
   readonly sets: readonly number[] | undefined;
-  /** The same positions as text; empty when all match. */
+  /**
+   * `sets` formatted as a string for use in cache keys, or an empty string if all label sets match.
+   */
   readonly narrowing: string;
 }
 
-/** Matches each dataset kind once, however many blocks share it. */
+/**
+ * Matches dataset kinds against a query. Results are cached, so each kind is evaluated only once no
+ * matter how many blocks share it.
+ */
 class KindMatcher {
   readonly #partition: Partition;
   readonly #tenants: ReadonlySet<string>;
   readonly #predicates: readonly LabelPredicate[];
-  /** By kind number; null when the kind does not match, undefined when it was not checked yet. */
+  /**
+   * The cached results, indexed by kind number. An element is null if the kind does not match, and
+   * undefined if it has not been checked yet.
+   */
   readonly #decided: (KindMatch | null | undefined)[] = [];
 
   constructor(partition: Partition, query: MetadataQuery) {
@@ -162,9 +179,12 @@ class KindMatcher {
   }
 }
 
-/** The part of a row that a query reads. */
+/** Describes which of a block's datasets a query needs to read. */
 interface DatasetSelection {
-  /** Positions of the matching datasets, each with its narrowing; empty when there are none. */
+  /**
+   * A string that lists the position of each matching dataset, followed by its {@link
+   * KindMatch.narrowing}. It is empty if no dataset matches.
+   */
   readonly selection: string;
   /** Positions of datasets that match but are completely deleted; undefined when there are none. */
   readonly hidden: ReadonlySet<number> | undefined;
@@ -210,8 +230,8 @@ function overlaps(times: { minTimeMs: number; maxTimeMs: number }, range: TimeRa
 }
 
 /**
- * Returns the rows that overlap the range and have data of the tenants, each once, sorted by id
- * within a shard.
+ * Returns the index rows of the blocks that overlap the query's time range and hold data for any of
+ * its tenants. The result has no duplicates, and each shard's rows are sorted by block id.
  */
 function rowsOf(partition: Partition, query: MetadataQuery): { shard: number; row: number }[] {
   const lists = new Map<number, RowList[]>();
@@ -235,20 +255,24 @@ function overlappingRows(partition: Partition, lists: readonly RowList[], range:
       if (partition.rowOverlaps(row, range)) rows.add(row);
     }
   }
-  // A single list is already sorted.
+  // Each list is already sorted, so we only need to sort when several lists were combined.
   return lists.length === 1 ? [...rows] : [...rows].sort((a, b) => partition.compareRows(a, b));
 }
 
-/** A label set in the range. `isSure` is false if all its rows may have been deleted. */
+/**
+ * A label set found in the query's time range. `isSure` is false if deletions may have removed all
+ * of its rows.
+ */
 interface FoundLabels {
   readonly labels: Labels;
   readonly isSure: boolean;
 }
 
 /**
- * Finds the matching label sets of datasets in the range. The common time range of a dataset kind
- * usually decides. Blocks are examined only for kinds that extend beyond the range or are affected
- * by deletions, and only until every label set is settled.
+ * Finds the matching label sets that have data in the query's time range. Usually it is enough to
+ * check the overall time range of each dataset kind. We only scan individual blocks if a kind lies
+ * partly outside the query's range or is affected by deletions, and we stop as soon as all of its
+ * label sets have been confirmed.
  */
 function labelSetsInRange(partition: Partition, scopes: DeletionScopes, query: MetadataQuery): FoundLabels[] {
   const matcher = new KindMatcher(partition, query);
@@ -270,9 +294,11 @@ function labelSetsInRange(partition: Partition, scopes: DeletionScopes, query: M
 }
 
 /**
- * Settles the remaining label sets by examining blocks.
+ * Scans individual blocks to find out which of the undecided label sets have data in the query's
+ * time range.
  *
- * @param unsettled - positions of label sets by kind number. Emptied by this function.
+ * @param unsettled - the indexes of the undecided label sets, keyed by kind number. This function
+ *   removes each label set from the map as it is confirmed.
  */
 function settle(
   partition: Partition,

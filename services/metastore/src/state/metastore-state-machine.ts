@@ -16,12 +16,13 @@ const COMMAND_NAMES = {
   "deletion-refused": "request_deletion",
   rejected: "rejected",
 } as const;
-/** Name of a command in metric labels. */
+/** The name of a command, as used in metric labels. */
 export type CommandName = (typeof COMMAND_NAMES)[keyof typeof COMMAND_NAMES];
 
 /**
- * Connects the state to the replicated log. Keep a reference to this object, not to its state,
- * which is replaced when a snapshot is restored.
+ * Adapts the metastore's state to the interface that the replicated log expects. Callers should
+ * hold on to this object rather than its `state`, because the state is replaced whenever a snapshot
+ * is restored.
  */
 export class MetastoreStateMachine implements StateMachine<CommandResult> {
   #state = new MetastoreState();
@@ -31,7 +32,7 @@ export class MetastoreStateMachine implements StateMachine<CommandResult> {
     return this.#state;
   }
 
-  /** The last applied command, for metrics. */
+  /** The name of the most recently applied command, used to label metrics. */
   get lastCommand(): CommandName {
     return this.#lastCommand;
   }
@@ -66,8 +67,9 @@ export class MetastoreStateMachine implements StateMachine<CommandResult> {
 }
 
 /**
- * Produces snapshots for another metastore that continues from this state: after an import, or a
- * recovery without the majority. See `MetastoreState.becomeSuccessor`.
+ * A state machine whose snapshots serve as the initial state of a new metastore. It is used when
+ * importing a snapshot and when recovering from a lost majority. See
+ * `MetastoreState.becomeSuccessor`.
  */
 export class SuccessorStateMachine extends MetastoreStateMachine {
   override capture(): Iterable<Uint8Array> {

@@ -10,11 +10,14 @@ import type { BlockRefusal, CommandResult } from "./command-result.ts";
 import type { PartitionCapture } from "../block-index/partition.ts";
 import { DigestSum, ELEMENT, ElementHash } from "../encoding/state-digest.ts";
 
-/** The state at one point in time. It can be encoded while commands are applied. */
+/**
+ * A point-in-time view of the state. It can safely be encoded while further commands are being
+ * applied.
+ */
 export interface StateCapture {
   readonly lastStampNanos: bigint;
   readonly results: readonly AppliedResult[];
-  /** Sorted by number. */
+  /** The partitions of the index, sorted by partition number. */
   readonly partitions: readonly (readonly [number: number, partition: PartitionCapture])[];
   readonly compaction: CompactionCapture;
   readonly deletions: DeletionsCapture;
@@ -23,12 +26,15 @@ export interface StateCapture {
 
 export interface StateParts {
   readonly index: BlockIndex;
-  /** `compaction` and `deletions` must belong to `index`. */
+  /**
+   * The compaction state. Both this and `deletions` must have been created with the same `index`
+   * instance as above.
+   */
   readonly compaction: Compaction;
   readonly deletions: Deletions;
   readonly results: AppliedResults;
   readonly lastStampNanos: bigint;
-  /** Defaults to {@link NO_CLAIM}. */
+  /** This metastore's claim to the bucket. Defaults to {@link NO_CLAIM}. */
   readonly ownerClaim?: OwnerClaim;
 }
 
@@ -36,16 +42,17 @@ const NONE_REFUSED: RememberedResult = { type: "blocks-added", refusals: [] };
 const NANOS_PER_MS = 1_000_000n;
 
 /**
- * The replicated state of the metastore. It changes only through {@link apply}, a total and
- * deterministic function: the same log produces the same state on every node, whatever the log
- * contains. It reads no clock: the time comes from the leader's stamps.
+ * The replicated state of the metastore. It changes only through {@link apply}, which is
+ * deterministic and handles any input, so the same log always produces the same state on every
+ * node. The state never reads a clock. It takes the current time from the timestamps that the
+ * leader puts on commands.
  */
 export class MetastoreState {
   readonly index: BlockIndex;
   readonly compaction: Compaction;
   readonly deletions: Deletions;
   readonly #results: AppliedResults;
-  /** Latest stamp of any command. */
+  /** The highest timestamp of any command applied so far. */
   #lastStampNanos: bigint;
   #ownerClaim: OwnerClaim;
 
@@ -58,7 +65,7 @@ export class MetastoreState {
     this.#ownerClaim = from.ownerClaim ?? NO_CLAIM;
   }
 
-  /** The ID under which this metastore owns its bucket. */
+  /** This metastore's claim to the bucket, which contains its owner ID. */
   get ownerClaim(): OwnerClaim {
     return this.#ownerClaim;
   }
@@ -115,10 +122,12 @@ export class MetastoreState {
   }
 
   /**
-   * Prepares this state for another metastore that continues from it. The original metastore may
-   * have registered blocks since, which must not be taken for orphans, so the orphan watch starts
-   * over. The original may also still be running, so the successor takes over the bucket under a
-   * new ID. Then only one of the two keeps writing.
+   * Prepares this state to be used as the starting point of a new metastore.
+   *
+   * The original metastore may have registered more blocks after this state was saved. We restart
+   * orphan tracking so that those blocks are not mistaken for orphans. The original may also still
+   * be running, so the new metastore takes over the bucket under a new owner ID, which stops the
+   * original from writing to it.
    */
   becomeSuccessor(): void {
     this.compaction.orphans.end();
@@ -126,8 +135,8 @@ export class MetastoreState {
   }
 
   /**
-   * Returns a digest of everything in a snapshot: equal states have equal digests. Costs a few
-   * hashes per partition.
+   * Returns a digest of all the state that goes into a snapshot, so equal states have equal
+   * digests. Computing it is cheap, taking only a few hash operations per partition.
    */
   digest(): string {
     const sum = new DigestSum();
@@ -165,7 +174,10 @@ export class MetastoreState {
     return refusals.length === 0 ? NONE_REFUSED : { type: "blocks-added", refusals };
   }
 
-  /** Time never goes back, whatever the leader stamped. */
+  /**
+   * Advances the log time to a command's timestamp. Older timestamps are ignored, so the log time
+   * never moves backward.
+   */
   #advanceTime(stampNanos: bigint): void {
     const beforeMs = this.lastStampMs;
     if (stampNanos > this.#lastStampNanos) this.#lastStampNanos = stampNanos;

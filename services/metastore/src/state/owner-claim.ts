@@ -2,12 +2,16 @@ import type { ByteReader, ByteWriter } from "../encoding/bytes.ts";
 import { ELEMENT, type ElementHash } from "../encoding/state-digest.ts";
 
 /**
- * The ID under which a metastore owns its bucket. It is part of the replicated state, so all nodes
- * of a group share it. It is committed to the log before it is written to the bucket: after a crash
- * in between, the next leader uses the same ID.
+ * Holds the ID that identifies a metastore as the owner of its bucket. The claim is part of the
+ * replicated state, so all nodes in a group share it. The leader commits the ID to the log before
+ * writing it to the bucket. If it crashes between the two steps, the next leader will use the same
+ * ID.
  */
 export interface OwnerClaim {
-  /** Matches {@link OWNER_ID}; empty until the first leader has chosen an ID. */
+  /**
+   * The owner ID, in the format of {@link OWNER_ID}. It is empty until the first leader has chosen
+   * an ID.
+   */
   readonly ownerId: string;
   /** Whether the bucket still has to be taken over from another owner. */
   readonly takesOver: boolean;
@@ -18,17 +22,21 @@ export const OWNER_ID = /^[0-9a-f]{32}$/u;
 export const NO_CLAIM: OwnerClaim = { ownerId: "", takesOver: false };
 
 /**
- * Claim of a metastore that continues from the state of another one. The other one may still be
- * running, so the new one needs its own ID, and takes over the bucket.
+ * The initial claim of a metastore that starts from a copy of another metastore's state. The
+ * original may still be running, so the new metastore must choose its own ID and take over the
+ * bucket.
  */
 export const INHERITED_CLAIM: OwnerClaim = { ownerId: "", takesOver: true };
 
-/** The first ID wins, since two leaders in a row may each have proposed one. */
+/**
+ * Returns the claim that is in force after applying `next`. Two successive leaders may each propose
+ * a different ID, so we keep the first ID and ignore later claims that would change it.
+ */
 export function applyClaim(before: OwnerClaim, next: OwnerClaim): OwnerClaim {
   return before.ownerId === "" || before.ownerId === next.ownerId ? next : before;
 }
 
-/** Whether there is a claim at all. An empty one is omitted from snapshots and digests. */
+/** Returns whether the claim is non-empty. An empty claim is omitted from snapshots and digests. */
 export function isClaim({ ownerId, takesOver }: OwnerClaim): boolean {
   return ownerId !== "" || takesOver;
 }

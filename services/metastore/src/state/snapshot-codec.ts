@@ -21,13 +21,16 @@ import { MetastoreState, type StateCapture } from "./metastore-state.ts";
 import { Partition, type PartitionCapture } from "../block-index/partition.ts";
 
 /**
- * Encodes the state as frames. A frame is a type, followed by items of that type; how items are
- * distributed over frames has no meaning. Equal states produce equal frames, so nodes can compare
- * their hashes.
+ * Encodes the state as a sequence of snapshot frames. Each frame consists of a type code followed
+ * by items of that type. The decoder does not care how items are split across frames. Encoding is
+ * deterministic, so nodes can compare their states by hashing the frames.
  */
 
 const FORMAT = 1;
-/** A frame ends once it has reached this size, so its last item may exceed it. */
+/**
+ * The target size of a frame. The size is checked after each item is written, so the last item can
+ * take a frame over this size.
+ */
 const FRAME_BYTES = 128 * 1024;
 
 const FRAME = {
@@ -40,24 +43,36 @@ const FRAME = {
   lastIngest: 7,
   rows: 8,
   end: 9,
-  /** Last number given to a job or token; omitted if there were no jobs and no tombstones. */
+  /**
+   * Holds the last number allocated to a job or lease token. This frame is omitted if no job has
+   * ever been created and there are no tombstones.
+   */
   compaction: 10,
   jobs: 11,
   blockNotes: 12,
   tombstones: 13,
-  /** Start of the orphan watch; omitted if it has not started. */
+  /**
+   * Holds the time at which orphan tracking started. This frame is omitted if tracking has not
+   * started.
+   */
   orphanWatch: 14,
   orphanCandidates: 15,
-  /** Highest number of a deletion; omitted if there was none. */
+  /**
+   * Holds the highest deletion number assigned so far. This frame is omitted if there has never
+   * been a deletion.
+   */
   lastDeletion: 16,
   deletions: 17,
-  /** Omitted when there is none. */
+  /** Holds the metastore's claim to the bucket. This frame is omitted if there is no claim. */
   ownerClaim: 18,
 } as const;
 
 const RESULT = { blocksAdded: 1, rejected: 2 } as const;
 
-/** Encodes lazily; each frame is a separate array. */
+/**
+ * Encodes a captured state as snapshot frames. Frames are produced lazily, and each has its own
+ * buffer.
+ */
 export function* encodeState(capture: StateCapture): Generator<Uint8Array, void, undefined> {
   let frameCount = 0;
   for (const frame of contentFrames(capture)) {
@@ -74,7 +89,10 @@ export function hashOfState(capture: StateCapture): string {
   return hash.digest("hex");
 }
 
-/** Builds a state from the frames of {@link encodeState}, added in order. */
+/**
+ * Rebuilds a state from the frames produced by {@link encodeState}. The frames must be added in
+ * their original order.
+ */
 export class StateDecoder {
   readonly #results = new AppliedResults();
   readonly #index = new BlockIndex();
@@ -86,7 +104,11 @@ export class StateDecoder {
   #frameCount = 0;
   #isComplete = false;
 
-  /** @throws {DataLossError} if the frame is invalid at this point. */
+  /**
+   * Decodes the next frame.
+   *
+   * @throws {DataLossError} if the frame is malformed or out of order.
+   */
   add(frame: Uint8Array): void {
     const bytes = new ByteReader(frame);
     const type = bytes.integer();
@@ -94,7 +116,11 @@ export class StateDecoder {
     this.#frameCount++;
   }
 
-  /** @throws {DataLossError} if frames are missing. */
+  /**
+   * Returns the decoded state. Call this after adding the last frame.
+   *
+   * @throws {DataLossError} if frames are missing.
+   */
   finish(): MetastoreState {
     if (!this.#isComplete || this.#lastStampNanos === undefined) {
       throw new DataLossError("the snapshot is incomplete");
@@ -204,8 +230,9 @@ function* encodeDeletions({ lastNumber, deletions }: DeletionsCapture): Generato
 }
 
 /**
- * This must be encoded after the blocks. Every block is restored as waiting, and restoring a job or
- * note then takes its blocks out of the queues.
+ * Encodes the compaction state. These frames must come after the blocks, because the decoder first
+ * puts every block into a compaction queue, and then takes blocks back out as it restores the jobs
+ * and notes that refer to them.
  */
 function* encodeCompaction({
   lastNumber,

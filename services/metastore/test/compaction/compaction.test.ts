@@ -31,7 +31,10 @@ const settings: CompactionSettings = {
 };
 const random = seededRandom(7);
 
-/** A state with a manual clock, and the actions of a worker. */
+/**
+ * A test harness that drives a metastore state with a manual clock and plays the role of a
+ * compaction worker.
+ */
 class Bench {
   state = new MetastoreState();
   nowMs = START_MS;
@@ -74,7 +77,7 @@ class Bench {
     return this.poll({ worker, reports, jobCapacity: 0 });
   }
 
-  /** Returns the report of a worker that has finished the job. */
+  /** Returns the outcome that a worker would report after completing the job. */
   compacted({ job }: { job: number }): PollJobsRequest["reports"][number]["outcome"] {
     const outputs = mergedBlocks(this.sourcesOf(job), random).map((one) => blockMetaToWire(one));
     return {
@@ -93,7 +96,10 @@ class Bench {
     return this.state.compaction.jobs.get(job)!.blocks.map((id) => this.state.index.get(id)!);
   }
 
-  /** @returns the number of released or removed blocks. */
+  /**
+   * Releases blocks from quarantine, or drops them from the index if `givesUp` is set. Returns the
+   * number of blocks affected.
+   */
   release(ids: readonly string[], { givesUp } = { givesUp: false }): number {
     const result = this.state.apply(encodeReleaseBlocks(ids, this.#envelope(), { givesUp }));
     const problems = checkCompaction(this.state.index, this.state);
@@ -102,7 +108,7 @@ class Bench {
     return result.blockCount;
   }
 
-  /** Restores the state from a snapshot, as a starting node does. */
+  /** Simulates a restart by taking a snapshot and restoring the state from it. */
   restart(): void {
     const decoder = new StateDecoder();
     for (const frame of encodeState(this.state.capture())) decoder.add(frame);

@@ -23,7 +23,10 @@ interface Sketch {
   readonly isInJob?: boolean;
 }
 
-/** Returns the jobs that are due. Blocks are named by single letters, in order of their ids. */
+/**
+ * Builds an index from `blocks` and returns the tier jobs that are due. Each block has a
+ * single-letter name, and block ids increase in the order the blocks are listed.
+ */
 function dueOf(
   blocks: Readonly<Record<string, Sketch>>,
   cutoffs: readonly Partial<TierCutoff>[],

@@ -12,7 +12,10 @@ import { block, dataset, START_MS, ulidAt } from "../support/blocks.ts";
 const HOUR_MS = 3_600_000;
 const random = seededRandom(3);
 
-/** Creates a block at `hour`, with data of each tenant until the given hour. */
+/**
+ * Returns a block created at `hour`, with one dataset per tenant. `newest` maps each tenant to the
+ * hour at which its data ends.
+ */
 function blockAt(hour: number, newest: Record<string, number>, level = 0) {
   const datasets = Object.entries(newest).map(([tenant, until], n) =>
     dataset({

@@ -26,12 +26,15 @@ interface Sketch {
   readonly level?: number;
   /** When the data of the block ends, in hours since the start of day 0. */
   readonly hour?: number;
-  /** Size of the datasets of service 0, 1, …. */
+  /** The size of each of the block's datasets. The dataset at index `n` belongs to service `n`. */
   readonly bytes?: readonly number[];
   readonly note?: "solo" | "quarantined";
 }
 
-/** Returns the gathering jobs. Blocks are named by single letters, in order of their ids. */
+/**
+ * Builds an index from `blocks` and returns the jobs planned to gather each day's blocks together.
+ * Each block has a single-letter name, and block ids increase in the order the blocks are listed.
+ */
 function gathered(
   blocks: Readonly<Record<string, Sketch>>,
   rule: Partial<typeof RULE> = {},

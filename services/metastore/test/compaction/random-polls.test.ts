@@ -25,13 +25,16 @@ import { slowDigest } from "../support/slow-digest.ts";
 
 const SEEDS = 12;
 const STEPS = 120;
-/** Checking all blocks after every step would take most of the time. */
+/**
+ * The number of steps between consistency checks. Checking every block after every step would
+ * dominate the test's running time.
+ */
 const CHECK_EVERY = 4;
 const HOUR_MS = 3_600_000;
 
 /**
- * A worker from the perspective of the state: it remembers its claims, loses responses, and may
- * report long after its lease ended.
+ * A simulated compaction worker. It remembers which jobs it has claimed, but it may lose responses
+ * or report a result long after its lease has expired.
  */
 interface Worker {
   name: string;
@@ -78,7 +81,10 @@ class Run {
     for (const { datasets } of blocks) this.rows += rowsOf(datasets);
   }
 
-  /** Notes some orphans and some registered blocks, and leaves others out. */
+  /**
+   * Simulates an imperfect orphan sweep, which reports a few registered blocks along with the real
+   * orphans and occasionally misses an object.
+   */
   #sweep(): void {
     this.#orphans.push(this.#segment());
     const registered = [...this.state.index.places()].slice(0, 3);
@@ -127,7 +133,8 @@ class Run {
     });
     const command = encodePollJobs(request, defaultCompactionSettings, this.#envelope());
     const result = this.state.apply(command);
-    // The log can contain a command twice if an earlier leader had already proposed it.
+    // Occasionally apply the command twice. This can happen in a real log if an earlier leader had
+    // already proposed the same command.
     if (this.random.next() < 0.1) this.state.apply(command);
     if (result.type !== "jobs-polled") throw new Error(`unexpected result of a poll: type=${result.type}`);
     if (this.random.next() < 0.15) return;
@@ -150,7 +157,8 @@ class Run {
     if (sources.length === 0)
       return create(JobReportSchema, { claim, outcome: { case: "deleted", value: {} } });
     const outputs = mergedBlocks(sources, this.random).map((one) => blockMetaToWire(one));
-    // The worker sometimes loses an output. That must be refused.
+    // Occasionally leave out one of the outputs. The metastore must refuse such an incomplete
+    // report.
     if (this.random.next() < 0.05) outputs.pop();
     return create(JobReportSchema, { claim, outcome: { case: "compacted", value: { outputs } } });
   }

@@ -34,7 +34,10 @@ let made = 0;
 const ofLevel = (level: number, fields: Partial<BlockMeta> = {}): BlockMeta =>
   block(ulidAt(START_MS + made++, random), { level, tenant: "acme", ...fields });
 
-/** Returns the report of a worker that summed the sources of a tier job into one row. */
+/**
+ * Returns the result that a worker would report after summing all the source rows of a tier job
+ * into a single row.
+ */
 function summed(run: DeletingState, number: number): { outputs: BlockMeta[]; summedRows: number } {
   const job = jobOf(run, number);
   const sources = job.blocks.map((id) => run.state.index.get(id)!);

@@ -14,7 +14,7 @@ const HOUR_MS = 60 * MINUTE_MS;
 const random = seededRandom(1);
 const idAt = (ms: number): string => ulidAt(START_MS + ms, random);
 
-/** Data in a range of minutes, both inclusive. */
+/** Creates a dataset that spans `firstMinute` to `lastMinute`, inclusive. */
 const from = (firstMinute: number, lastMinute: number, fields: Partial<DatasetMeta> = {}): DatasetMeta =>
   dataset({
     minTimeMs: START_MS + firstMinute * MINUTE_MS,
@@ -82,7 +82,7 @@ describe("what queries see of a dataset after a deletion", () => {
     run.register(segment(from(10, 20), from(10, 20, { tenant: "other" })));
     run.delete(request);
     expect(run.visible()).toEqual(want);
-    // Late data is hidden as well.
+    // The deletion also applies to data that is registered after it was requested.
     run.register(segment(from(10, 20)));
     expect(run.visible()).toEqual([...want, ...want]);
   });
@@ -325,7 +325,8 @@ describe("a deletion", () => {
     const [claim] = run.poll().assigned;
     run.finish(claim!, [], { acme: 3 });
     run.poll();
-    // One dataset kind was cached before the deletion was cleared, the other is new.
+    // Register late data for two services. The deletion's scope for "shop" was cached before the
+    // rewrite finished, whereas "till" has not been seen before. The deletion must apply to both.
     const both = segment(from(0, 10), from(0, 10, { service: "till", offset: 400 }));
     run.register(both);
     expect(run.state.deletions.touched.get(both.id)!.deletions).toEqual([number]);

@@ -97,7 +97,8 @@ describe("the digest of a state", () => {
     expect(stateAfter(...other).digest()).not.toBe(stateAfter(base).digest());
   });
 
-  // Nodes of the same version compare their digests. If this digest changes, increase the version.
+  // Nodes that run the same state version compare their digests, so the digest must stay stable. If
+  // your change alters the value below, increment `STATE_VERSION`.
   it("is the same in all programs of one version", () => {
     const state = stateAfter({ request: 1 }, { id: second, request: 2, block: { shard: 0 } });
     expect({ version: STATE_VERSION, digest: state.digest() }).toEqual({

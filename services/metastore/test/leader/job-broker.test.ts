@@ -16,7 +16,7 @@ import { block, clockOfBlocks, START_MS, ulidAt } from "../support/blocks.ts";
 const { signal } = new AbortController();
 const random = seededRandom(5);
 
-/** A broker on a log in memory. */
+/** A job broker backed by an in-memory log. */
 class Fixture {
   readonly stateMachine = new MetastoreStateMachine();
   nowMs = START_MS;

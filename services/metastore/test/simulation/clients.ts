@@ -12,20 +12,20 @@ interface Operation {
   readonly value: number;
   readonly requestId: number;
   readonly invocation: Invocation;
-  /** The highest term that existed when the operation started. */
+  /** The highest term of any running node when the operation started. */
   readonly term: number;
   attempt: number;
 }
 
 /**
- * Clients that read and write registers. Each runs one operation at a time and retries it until it
- * is answered.
+ * Simulates clients that read and write keys in the replicated state machine. Each client runs one
+ * operation at a time, and retries it until it succeeds.
  */
 export class Clients {
   readonly #cluster: Cluster;
   #nextRequestId = 1;
   #hasEnded = false;
-  /** Which node each client considers the leader. */
+  /** For each client, the id of the node it believes to be the leader. */
   readonly #beliefs: (string | undefined)[];
   #open = 0;
   answered = 0;
@@ -36,7 +36,10 @@ export class Clients {
     for (let client = 0; client < cluster.swarm.clients; client++) this.#think(client);
   }
 
-  /** Starts no new operations. Open ones continue until they are answered. */
+  /**
+   * Stops the clients from starting new operations. Operations already in progress continue until
+   * they succeed.
+   */
   end(): void {
     this.#hasEnded = true;
   }

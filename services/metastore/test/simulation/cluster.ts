@@ -22,7 +22,10 @@ import { Seen, type Sight } from "./seen.ts";
 import type { Swarm } from "./swarm.ts";
 import type { World } from "./world.ts";
 
-/** The members, the network between them, and the state shared by the whole simulation. */
+/**
+ * A simulated cluster. It holds the members, the network between them, and the state shared by the
+ * whole simulation.
+ */
 export class Cluster implements World {
   readonly queue = new EventQueue();
   readonly streams: Streams;
@@ -31,7 +34,10 @@ export class Cluster implements World {
   readonly seen = new Seen();
   readonly members: Member[] = [];
   swarm: Swarm;
-  /** Blocked connections, as directed pairs of names. */
+  /**
+   * The network links that are currently blocked. Each entry has the form `from>to` and blocks one
+   * direction only.
+   */
   readonly cuts = new Set<string>();
   readonly #peers: readonly string[];
   readonly #memberships = new Map<string, Membership>();
@@ -45,7 +51,10 @@ export class Cluster implements World {
     for (const name of this.#peers) this.addMember(`${name}/0`);
   }
 
-  /** Adds a node with an empty disk. It only knows the initial members of the cluster. */
+  /**
+   * Adds a node with an empty disk. The new node starts out knowing only the cluster's initial
+   * members.
+   */
   addMember(nodeId: string): Member {
     const [name = ""] = nodeId.split("/");
     const first = firstIdentity({ name: "simulated", peers: this.#peers, nodeName: name });
@@ -64,7 +73,10 @@ export class Cluster implements World {
     return this.members.filter(({ state }) => state === "up");
   }
 
-  /** The leader of the highest term, as seen by an outside observer. */
+  /**
+   * The current leader, if there is one. When several nodes believe they are the leader, this is
+   * the node with the highest term.
+   */
   get leader(): Member | undefined {
     let leader: Member | undefined;
     for (const member of this.members) {
@@ -136,7 +148,9 @@ export class Cluster implements World {
     return count === 2;
   }
 
-  /** Number of process starts. Each one recovers from its disk. */
+  /**
+   * The total number of times that any node has started. Every start exercises recovery from disk.
+   */
   startCount = 0;
 
   noteStart(): void {

@@ -1,6 +1,6 @@
 import { seededRandom, type Random } from "@hearth/runtime";
 
-/** Random choices as needed by a simulation. */
+/** A seeded random number generator with convenience methods for simulations. */
 export class Dice {
   readonly #random: Random;
 
@@ -35,13 +35,20 @@ export class Dice {
     return out;
   }
 
-  /** Mostly small values, and a few large ones. */
+  /**
+   * Returns an exponentially distributed value with the given mean. Most values are small, but a
+   * few are much larger.
+   */
   exponential(mean: number): number {
     return -mean * Math.log(1 - this.#random.next());
   }
 }
 
-/** Separate random streams, so that removing one kind of fault does not change the others. */
+/**
+ * Independent random streams for the different parts of the simulation. With a single shared
+ * stream, turning off a fault in one part would shift the random numbers drawn by all the other
+ * parts.
+ */
 export interface Streams {
   readonly net: Dice;
   readonly disk: Dice;

@@ -1,4 +1,7 @@
-/** Events in virtual time. Simultaneous events run in the order in which they were scheduled. */
+/**
+ * A queue that runs events in simulated time. Events that are due at the same time run in the order
+ * they were scheduled.
+ */
 export class EventQueue {
   nowMs = 0;
   #planned = 0;
@@ -23,7 +26,7 @@ export class EventQueue {
     this.#put(at, time, number, event);
   }
 
-  /** Runs the next event. @returns false if there is none. */
+  /** Advances the time to the next event and runs it. Returns false if the queue is empty. */
   step(): boolean {
     const event = this.#events[0];
     if (!event) return false;

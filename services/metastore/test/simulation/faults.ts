@@ -20,7 +20,7 @@ export class Faults {
     this.#later();
   }
 
-  /** Stops injecting faults, and repairs network, disks and processes. */
+  /** Stops injecting faults, heals the network and the disks, and restarts crashed nodes. */
   end(): void {
     this.#hasEnded = true;
     const { cuts, members, swarm, queue } = this.#cluster;
@@ -31,7 +31,8 @@ export class Faults {
       member.disk.stuckUntilMs = 0;
       member.disk.failsNext = false;
       member.frozenUntilMs = Math.min(member.frozenUntilMs, queue.nowMs);
-      // Only a restart ends a write that is stuck.
+      // Resetting the disk does not release a write that is already stuck, so crash the node and
+      // restart it.
       if (member.state === "up" && (member.node?.writeElapsedMs ?? 0) > 100) member.crash();
       if (member.state === "down" && !this.#operator.isRetired(member)) member.boot();
     }
@@ -105,7 +106,10 @@ export class Faults {
     if (member.state === "down" && !this.#operator.isRetired(member)) member.boot();
   }
 
-  /** Destroys acknowledged data on one disk, provided that a majority stays intact. */
+  /**
+   * Destroys acknowledged data on the victim's disk, but only if a majority of the voters would
+   * still have intact disks.
+   */
   #harm(victim: Member, kind: "wipe" | "rot" | "lying-sync" | "rot-hard-state"): void {
     if (!this.#mayHarm(victim)) return;
     const { streams } = this.#cluster;
@@ -151,7 +155,8 @@ export class Faults {
       for (const b of names.slice(split)) {
         if (a === bridge || b === bridge) continue;
         pairs.add(`${a}>${b}`);
-        // Sometimes only in one direction: requests arrive, but responses do not.
+        // Usually block the reverse direction too. Otherwise the partition is one-way, so that
+        // requests can arrive while their responses are lost.
         if (kind > 0.25) pairs.add(`${b}>${a}`);
       }
     }
@@ -159,7 +164,12 @@ export class Faults {
     this.#healLater(pairs);
   }
 
-  /** @param hearsNothingOnly - whether the member can still send. */
+  /**
+   * Temporarily cuts a member off from all other nodes.
+   *
+   * @param hearsNothingOnly - if true, only incoming messages are blocked, and the member can still
+   *   send.
+   */
   #isolate(member: Member, { hearsNothingOnly = false } = {}): void {
     const { members, cuts } = this.#cluster;
     const pairs = new Set<string>();
@@ -185,8 +195,9 @@ export class Faults {
     if (!leader?.node || voters.length === 0) return;
     const { term } = leader.node.status();
     if (leader.node.transfer(streams.faults.pick(voters)) !== undefined) return;
-    // The old leader cannot receive anything, so until its election timeout there are two nodes
-    // that believe they lead.
+    // Half of the time, block the old leader's incoming messages so that it does not learn about
+    // its successor. Two nodes then believe they are the leader until the old leader's election
+    // timeout expires.
     if (streams.faults.chance(0.5)) this.#isolate(leader, { hearsNothingOnly: true });
     queue.after(2 * ELECTION_MS, () => {
       const status = leader.node?.status();

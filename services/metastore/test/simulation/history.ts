@@ -1,20 +1,27 @@
 import { Violation } from "./violation.ts";
 
-/** A client operation, from its start to its result. */
+/**
+ * Tracks a client operation that is in progress. `floor` is the highest position in the command
+ * order that any completed operation had seen when this operation started.
+ */
 export interface Invocation {
   readonly floor: number;
 }
 
 /**
- * I8: checks that the clients' results are linearizable. The log already orders all commands. So it
- * is sufficient that each operation comes after all operations that ended before it started, and
- * that a read returns the value at its position.
+ * Checks that the results seen by clients are linearizable (invariant I8). The log already puts all
+ * commands in a total order, so two checks are enough. Each operation must be ordered after every
+ * operation that completed before it started, and each read must return the value that was current
+ * at its position in that order.
  */
 export class History {
-  /** All values by key, each with the position of its command. */
+  /**
+   * For each key, every value ever written to it, along with the position of the command that wrote
+   * the value.
+   */
   readonly #values = new Map<number, { position: number; value: number }[]>();
   readonly #positions = new Map<number, number>();
-  /** The latest position of a completed operation. */
+  /** The highest position that any completed operation has written or read at. */
   #ended = 0;
 
   /** Called when the command at `position` is applied for the first time on any node. */
@@ -28,7 +35,10 @@ export class History {
     return { floor: this.#ended };
   }
 
-  /** Called when a client receives the result of a command, which includes its position. */
+  /**
+   * Records and checks a completed write. Called when a client learns that its command was applied
+   * at `position`.
+   */
   wrote({ floor }: Invocation, requestId: number, position: number): void {
     const known = this.#positions.get(requestId);
     if (known !== undefined && known !== position) {
@@ -40,7 +50,10 @@ export class History {
     this.#ended = Math.max(this.#ended, position);
   }
 
-  /** Called when a read was answered from a state with the first `position` commands. */
+  /**
+   * Records and checks a completed read. `position` is the number of commands that the node had
+   * applied when it answered.
+   */
   read({ floor }: Invocation, key: number, position: number, value: number): void {
     if (position < floor)
       throw new Violation("I8", `stale read: at ${position}, but ${floor} had already completed`);

@@ -4,8 +4,8 @@ import { noSchedules, runCrashSchedule } from "../support/crash-schedules.ts";
 import { runSeed } from "./run-seed.ts";
 
 /**
- * Runs seeds until one fails, and prints the result as JSON. `simulate --planted` runs this with a
- * planted bug.
+ * Runs the simulation with successive seeds until a run fails, and prints the result as JSON.
+ * `simulate --planted` uses this script to check that a deliberately injected bug is detected.
  */
 const { values } = parseArgs({
   options: {

@@ -14,13 +14,17 @@ interface NodeView {
   readonly id: string;
   readonly disk: SimulatedDisk;
   /**
-   * Whether the simulation destroyed synced data on its disk. The node is not to blame for that.
+   * Whether the simulation deliberately destroyed synced data on this node's disk. If so, missing
+   * entries on this node do not count as a violation.
    */
   readonly isHarmed: boolean;
 }
 
 export interface LogView {
-  /** Everything before is covered by a snapshot. */
+  /**
+   * The index of the first entry in the log. All earlier entries have been compacted into a
+   * snapshot.
+   */
   readonly firstIndex: number;
   position(index: number): LogPosition | undefined;
 }
@@ -29,16 +33,19 @@ interface Committed {
   readonly term: number;
   readonly chain: number;
   readonly hash: number;
-  /** The entry was committed in this term or earlier. */
+  /** An upper bound on the term in which the entry was committed. */
   readonly knownInTerm: number;
 }
 
-/** Rules that must hold across all nodes and restarts. Each is checked as early as possible. */
+/**
+ * Checks the safety invariants that must hold across all nodes and restarts. Each invariant is
+ * checked as soon as an event could violate it.
+ */
 export class Invariants {
   readonly #leaders = new Map<number, string>();
   readonly #votes = new Map<string, string>();
   readonly #chains = new Map<number, number>();
-  /** By index, starting at 1. */
+  /** The committed entries, stored at their log index. Log indexes start at 1. */
   readonly #committed: (Committed | undefined)[] = [];
   #committedIndex = 1;
   readonly #durableTerms = new Map<string, number>();
@@ -48,7 +55,10 @@ export class Invariants {
     return this.#committedIndex;
   }
 
-  /** I1: there is at most one leader per term. I5: it has all committed entries. */
+  /**
+   * Checks that a newly elected leader is the only leader in its term (invariant I1), and that it
+   * has all committed entries (invariant I5).
+   */
   leads(node: string, term: number, log: LogView): void {
     const other = this.#leaders.get(term);
     if (other !== undefined && other !== node)
@@ -62,7 +72,10 @@ export class Invariants {
     }
   }
 
-  /** I1: a node votes at most once per term, even across restarts. */
+  /**
+   * Checks that a node votes for at most one candidate per term, even across restarts (invariant
+   * I1).
+   */
   votes(node: string, term: number, candidate: string): void {
     const key = `${node} ${term}`;
     const other = this.#votes.get(key);
@@ -72,7 +85,7 @@ export class Invariants {
     this.#votes.set(key, candidate);
   }
 
-  /** I2: the term on disk never decreases. */
+  /** Checks that the term stored on a node's disk never decreases (invariant I2). */
   durableTerm(node: string, term: number): void {
     if (term < (this.#durableTerms.get(node) ?? 0))
       throw new Violation("I2", `the term on the disk of ${node} decreased to ${term}`);
@@ -80,8 +93,9 @@ export class Invariants {
   }
 
   /**
-   * I4: if entries have the same index and term, the logs up to them are equal. This implies I3,
-   * because a leader that rewrote an entry of its own term would violate it.
+   * Checks Raft's log matching property (invariant I4): if two logs contain an entry with the same
+   * index and term, they are identical up to that entry. The same check also catches a leader that
+   * overwrites an entry from its own term (invariant I3).
    */
   writes(node: string, entries: readonly LogEntry[]): void {
     for (const { index, term, chain } of entries) {
@@ -94,7 +108,10 @@ export class Invariants {
     }
   }
 
-  /** I6: all nodes apply the same command at each index, with the same resulting state. */
+  /**
+   * Checks that all nodes apply the same command at each index and reach the same state (invariant
+   * I6).
+   */
   applies(node: string, position: LogPosition, hash: number, nodeTerm: number): void {
     const { index, term, chain } = position;
     const known = this.#committed[index];
@@ -107,7 +124,10 @@ export class Invariants {
     this.#committedIndex = Math.max(this.#committedIndex, index);
   }
 
-  /** I6: a checkpoint contains the state after its entry. */
+  /**
+   * Checks that a checkpoint's hash matches the state after the entry at `index` was applied
+   * (invariant I6).
+   */
   checkpoint(node: string, index: number, hash: number): void {
     const known = this.#committed[index];
     if (known && known.hash !== hash) {
@@ -115,13 +135,19 @@ export class Invariants {
     }
   }
 
-  /** I7: an acknowledged entry is synced on a quorum of one of these configurations. */
+  /**
+   * Checks that an acknowledged entry has been synced to disk by a quorum in at least one of the
+   * given configurations (invariant I7).
+   */
   acknowledges(index: number, memberships: readonly Membership[], nodes: readonly NodeView[]): void {
     if (!this.isHeldByQuorum(index, memberships, nodes))
       throw new Violation("I7", `entry ${index} was acknowledged without a quorum`);
   }
 
-  /** Whether a quorum of one of these configurations has the committed entry on disk. */
+  /**
+   * Returns whether a quorum of nodes has the committed entry on disk. A quorum in any one of the
+   * given configurations is enough.
+   */
   isHeldByQuorum(index: number, memberships: readonly Membership[], nodes: readonly NodeView[]): boolean {
     const committed = this.#committed[index];
     const holds = (id: string): boolean => {
@@ -135,12 +161,18 @@ export class Invariants {
     return memberships.some((membership) => isQuorum(membership, holds));
   }
 
-  /** I9: consecutive configurations differ by one legal step. */
+  /**
+   * Checks that a membership change is a single legal step from the previous configuration
+   * (invariant I9).
+   */
   membership(index: number, before: Membership, after: Membership): void {
     if (!isLegalStep(before, after)) throw new Violation("I9", `illegal configuration at ${index}`);
   }
 
-  /** I10: a message that promises durability is only sent once the data is on disk. */
+  /**
+   * Checks that a node does not acknowledge an entry or announce a vote before it has saved that
+   * entry or vote to disk (invariant I10).
+   */
   sends(node: NodeView, message: Message, position: (index: number) => LogPosition | undefined): void {
     const { disk } = node;
     const hard = disk.hardFacts;
@@ -149,11 +181,13 @@ export class Invariants {
         if (message.rejection) return;
         const { matchIndex } = message;
         const own = position(matchIndex);
-        // The log must have been compacted as well. The snapshot file alone does not determine
-        // where a restart begins.
+        // A snapshot only counts as covering the entry once the log has also been compacted past
+        // it. Having the snapshot file is not enough, because the node might not use that snapshot
+        // after a restart.
         const isCovered = matchIndex <= (disk.start?.index ?? 0);
         const isWitnessed = isCovered || (hard?.witness.index ?? 0) >= matchIndex;
-        // A late response to an earlier leader refers to an entry that has been replaced since.
+        // Skip the check if this is a delayed response to an earlier leader, and the acknowledged
+        // entry has since been replaced by an entry from a later term.
         const isOfLater = own !== undefined && own.term > message.term;
         const isHeld = isCovered || disk.hasEntry(matchIndex, own?.chain);
         if (own && !isOfLater && !(isHeld && isWitnessed)) {
@@ -185,8 +219,9 @@ export class Invariants {
   }
 
   /**
-   * I11: a snapshot matches the state at its index, and only entries covered by a snapshot are
-   * removed from the log.
+   * Checks that a snapshot matches the committed state at its index (invariant I11). The same
+   * invariant also requires that entries stay in the log until a snapshot covers them, which {@link
+   * compacts} checks.
    */
   snapshot(node: string, position: LogPosition, hash: number): void {
     const known = this.#committed[position.index];
@@ -201,7 +236,10 @@ export class Invariants {
     }
   }
 
-  /** The last entry that was committed before `term`. Leaders of that term must have it. */
+  /**
+   * Returns the index of the last entry known to have been committed before `term`. The leader of
+   * that term must have this entry in its log.
+   */
   #committedBefore(term: number): number {
     let index = this.#committedIndex;
     while (index > 0 && (this.#committed[index]?.knownInTerm ?? Infinity) >= term) index--;

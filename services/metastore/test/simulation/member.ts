@@ -24,8 +24,8 @@ const TICK_MS = 100;
 const CHECKPOINT_ENTRIES = 5;
 
 /**
- * One node of the simulated cluster: a disk that survives crashes, and the real node code while the
- * process is running.
+ * A node in the simulated cluster. It runs the real Raft node code on top of a simulated disk. A
+ * crash discards the running node but keeps the disk.
  */
 export class Member {
   readonly id: string;
@@ -33,10 +33,10 @@ export class Member {
   readonly disk: SimulatedDisk;
   state: MemberState = "down";
   node: RaftNode<RegisterResult> | undefined;
-  /** Time since which the member has been down or corrupt. */
+  /** The time at which the member went down or was found to be corrupt. */
   downSinceMs = 0;
   frozenUntilMs = 0;
-  /** Whether the simulation destroyed acknowledged data on its disk. */
+  /** Whether the simulation has deliberately destroyed acknowledged data on this member's disk. */
   isHarmed = false;
   readonly #world: World;
   #life = 0;
@@ -44,7 +44,7 @@ export class Member {
   #lastTerm = 0;
   #candidateTerm = 0;
   #lastResult: { position: number; isFirst: boolean } | undefined;
-  /** Whether a snapshot is being sent to this node or installed. */
+  /** Whether this node is currently receiving or installing a snapshot. */
   isInstalling = false;
 
   constructor(world: World, identity: Identity, position: LogPosition, membership: Membership) {
@@ -62,7 +62,10 @@ export class Member {
     return this.node?.status().role === "leader";
   }
 
-  /** Starts the process. Depending on its disk, it takes part or refuses to start. */
+  /**
+   * Starts the node by recovering from its disk. The node must refuse to start if the disk has lost
+   * acknowledged data, and must start normally otherwise.
+   */
   boot(): void {
     const { disk } = this;
     const isDamaged = disk.isDamaged;
@@ -109,7 +112,10 @@ export class Member {
     });
   }
 
-  /** Runs `action` as soon as the process is not frozen, unless it ends before that. */
+  /**
+   * Runs `action` immediately or, if the process is frozen, as soon as it resumes. The action is
+   * dropped if the process crashes first.
+   */
   #whenAwake(action: () => void): void {
     const { queue } = this.#world;
     if (queue.nowMs >= this.frozenUntilMs) {
@@ -133,7 +139,8 @@ export class Member {
     const { queue } = this.#world;
     queue.after(ms, () => {
       if (life !== this.#life) return;
-      // A frozen process misses its ticks, and gets a single one when it wakes up.
+      // A frozen process receives no ticks. When it resumes, it gets a single tick rather than all
+      // the ticks it missed.
       const isFrozen = queue.nowMs < this.frozenUntilMs;
       if (!isFrozen) this.node?.tick();
       this.#observe();
@@ -233,8 +240,9 @@ export class Member {
     if (checkpoint) invariants.checkpoint(this.id, checkpoint.index, Number(checkpoint.digest));
     if (isNew && applied.term < node.status().term) seen.note("committed by a later term's entry only");
     if (this.#lastResult?.isFirst && this.isLeader && isNew) {
-      // The entry may have been committed under its own configuration, or under a later one that
-      // was already in the log.
+      // The entry may have been committed under the configuration in effect at its index, or under
+      // a later configuration that was already in the log. Accept a quorum from any of these
+      // configurations.
       const later = this.disk.membershipIndexes().filter((index) => index > applied.index);
       const memberships = [applied.index, ...later].map((index) => node.membershipAt(index));
       invariants.acknowledges(applied.index, [...memberships, node.membership], this.#world.members);
@@ -295,7 +303,10 @@ export class Member {
     };
   }
 
-  /** I10: entries that a node counts as stored are on its disk. */
+  /**
+   * Runs a disk operation's completion callback, then checks that the entries the node considers
+   * durable really are on disk (invariant I10).
+   */
   #writeDone(done: () => void): void {
     done();
     const { node } = this;
@@ -325,8 +336,9 @@ export class Member {
   }
 
   /**
-   * I5: an entry may be committed after a node has decided to remove it. The removal is still
-   * allowed if a quorum of other nodes has the entry.
+   * Checks that removing these entries from the log does not lose committed data (invariant I5). An
+   * entry can become committed after this node has already decided to remove it, so we allow the
+   * removal as long as a quorum of the other nodes has the entry.
    */
   #checkRemoved(remove: { readonly from: number; readonly to: number }): void {
     const { node } = this;
@@ -341,8 +353,8 @@ export class Member {
   }
 
   /**
-   * I9: before a leader changes the members, it must have committed an entry of its term and the
-   * previous change.
+   * Checks the preconditions for a membership change (invariant I9). The leader must have committed
+   * an entry in its current term, and any previous membership change must also be committed.
    */
   #checkSettled(entry: LogEntry, written: readonly LogEntry[]): void {
     const { node } = this;
@@ -363,7 +375,11 @@ export class Member {
     );
   }
 
-  /** Checks I1 and I2 after each change, and records notable events. */
+  /**
+   * Runs after each status change to check that a term has at most one leader (invariant I1) and
+   * that the node's term never decreases (invariant I2). Also records notable events, such as split
+   * votes.
+   */
   #observe(): void {
     const { node } = this;
     if (!node) return;

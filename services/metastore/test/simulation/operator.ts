@@ -5,9 +5,12 @@ import type { Member } from "./member.ts";
 
 const POLL_MS = 300;
 const RESTART_MS = 3_500;
-/** A member that lags further behind does not become a voter. */
+/** The maximum number of entries by which a learner can lag and still be promoted to voter. */
 const MAX_LAG = 1_024;
-/** Sometimes another operator reverts a change right away, without waiting for it to finish. */
+/**
+ * The probability that a second operator tries to revert a membership change right away, without
+ * waiting for it to finish.
+ */
 const REVERT_RATE = 0.3;
 const REVERT_WITHIN_MS = 20;
 
@@ -18,15 +21,15 @@ interface Replacement {
 }
 
 /**
- * Simulates an operator. Nodes that lost their disk get a new incarnation, which replaces the old
- * one, and occasionally the members change. The operator performs one change at a time, and retries
- * until it is done.
+ * Simulates a human operator who manages the cluster. The operator replaces each node that has lost
+ * its disk with a new incarnation, and occasionally makes other membership changes. It works on one
+ * change at a time, retrying until that change is complete.
  */
 export class Operator {
   readonly #cluster: Cluster;
   readonly #retired = new Set<string>();
   #replacement: Replacement | undefined;
-  /** Incarnations whose disk was wiped. */
+  /** The ids of the members whose disks have been wiped. */
   readonly #wiped = new Set<string>();
   #target: MembershipTarget | undefined;
   readonly #incarnations = new Map<string, number>();
@@ -36,7 +39,9 @@ export class Operator {
     this.#later();
   }
 
-  /** Whether another incarnation has replaced this member, so it must not start again. */
+  /**
+   * Returns whether a member has been replaced or wiped, in which case it must never be restarted.
+   */
   isRetired(member: Member): boolean {
     return this.#retired.has(member.id) || this.#wiped.has(member.id);
   }
@@ -70,7 +75,10 @@ export class Operator {
     };
   }
 
-  /** Removes voters, leaving at least two, or adds former ones again. */
+  /**
+   * Starts a random change to the size of the group. This either brings former voters back, or
+   * removes some of the current voters while keeping at least two.
+   */
   shrinkOrGrow(): void {
     const { leader, streams, running } = this.#cluster;
     const membership = leader?.node?.membership;
@@ -93,7 +101,10 @@ export class Operator {
     }
   }
 
-  /** Describes the current change, for the error message of a run that does not settle. */
+  /**
+   * Describes the membership change in progress. The description is included in the error message
+   * if the cluster fails to settle at the end of a run.
+   */
   describe(): string {
     return JSON.stringify({
       replacement: this.#replacement,
@@ -125,7 +136,7 @@ export class Operator {
     else if (this.#target) this.#advanceTarget(this.#target);
   }
 
-  /** Restarts processes that ended by themselves because their disk failed. */
+  /** Restarts nodes that shut themselves down after a disk failure. */
   #restartEnded(): void {
     const { members, queue } = this.#cluster;
     for (const member of members) {
@@ -142,15 +153,18 @@ export class Operator {
     if (lost !== undefined) this.#beginReplacement(lost);
   }
 
-  /** Whether a voter was lost. No other one may be removed then. */
+  /**
+   * Returns whether any of the voters has been lost or has a damaged disk. While that is the case,
+   * the operator must not remove another voter.
+   */
   #hasHarmed(voters: readonly string[] = []): boolean {
     return voters.some((id) => this.#isLost(id) || this.#cluster.member(id)?.isHarmed === true);
   }
 
   #isLost(id: string): boolean {
     const member = this.#cluster.member(id);
-    // An abandoned change may reappear under a later leader, which makes a retired node a member
-    // again.
+    // Retired nodes count as lost too. A later leader can revive an abandoned membership change,
+    // which puts a retired node back into the group.
     return this.#wiped.has(id) || this.#retired.has(id) || member?.state === "corrupt";
   }
 
@@ -160,7 +174,8 @@ export class Operator {
     this.#incarnations.set(name, incarnation);
     const fresh = `${name}/${incarnation}`;
     this.#replacement = { old, fresh, wasCutWhenPromoted: false };
-    // A machine runs only one process. If the old incarnation lost its disk, it stops now.
+    // The new incarnation runs on the same machine as the old one. If the old incarnation has lost
+    // its disk, stop it before starting its replacement.
     if (this.#isLost(old)) this.#retire(old);
     this.#cluster.addMember(fresh).boot();
   }
@@ -171,7 +186,8 @@ export class Operator {
     const fresher = this.#cluster.member(fresh);
     if (fresher?.state === "down" && !this.isRetired(fresher)) fresher.boot();
     if (fresher?.state === "corrupt" || (fresher && this.#wiped.has(fresh))) {
-      // The new incarnation was lost as well. Abandon it once it is no longer a member.
+      // The replacement node has lost its data too. Abandon this attempt, after first removing the
+      // node from the group if it is a learner.
       this.#giveUp(replacement);
       return;
     }
@@ -201,7 +217,8 @@ export class Operator {
     if (!node || !node.isMembershipCommitted || isJoint(node.membership)) return;
     const { voters, learners } = node.membership;
     if (voters.includes(fresh)) {
-      // It already is a voter, so it is replaced like any other.
+      // The replacement had already been promoted to voter before it failed, so treat this change
+      // as complete. The node will later be replaced like any other lost voter.
       this.#retire(old);
       this.#replacement = undefined;
     } else if (learners.includes(fresh)) {
@@ -236,7 +253,9 @@ export class Operator {
     else this.#change(target);
   }
 
-  /** @returns whether the change has started. */
+  /**
+   * Asks the leader to change the membership, and returns whether the leader started the change.
+   */
   #change(target: MembershipTarget): boolean {
     const { leader, queue, streams } = this.#cluster;
     const before = leader?.node?.membership;

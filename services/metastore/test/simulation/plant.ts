@@ -6,8 +6,9 @@ import { parseArgs } from "node:util";
 import type { SourceEdit } from "./source-edit.ts";
 
 /**
- * Modifies source files while they are loaded. Must be loaded before all other modules. `--bug` is
- * the name of the bug, `--list` the module that defines it.
+ * Injects a deliberate bug by patching source files as they are imported. This module must be
+ * loaded before any other. `--bug` gives the name of the bug, and `--list` gives the path of the
+ * module that defines it.
  */
 const { values } = parseArgs({
   options: {

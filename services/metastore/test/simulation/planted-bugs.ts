@@ -1,12 +1,16 @@
 import type { SourceEdit } from "./source-edit.ts";
 
 /**
- * Bugs that the simulator must detect. Each replaces one piece of source code. Loading fails unless
- * the quoted text occurs exactly once, so outdated entries are noticed.
+ * Deliberate bugs that the simulator must be able to detect. Each bug is a find-and-replace edit to
+ * a source file. Loading fails unless the search text occurs exactly once, so we notice when an
+ * entry no longer matches the code.
  */
 export interface PlantedBug extends SourceEdit {
   readonly name: string;
-  /** The simulation that detects the bug: a cluster, or a single node on faulty files. */
+  /**
+   * Which simulation is expected to detect the bug: the full cluster simulation, or the crash
+   * schedules that run a single node on a faulty disk.
+   */
   readonly seenBy: "cluster" | "crash schedules";
 }
 

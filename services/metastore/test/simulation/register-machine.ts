@@ -1,6 +1,9 @@
 import type { Outcome, StateMachine, StateRestore } from "../../src/raft/replicated-log/replicated-log.ts";
 
-/** Sets a register. Retries use the same request id. */
+/**
+ * A command that sets the register `key` to `value`. A retried command keeps its original request
+ * id.
+ */
 export interface RegisterCommand {
   readonly requestId: number;
   readonly key: number;
@@ -9,16 +12,16 @@ export interface RegisterCommand {
 
 export interface RegisterResult {
   /**
-   * Position in the order of all commands. It is the same on all nodes, and a retry gets the
-   * position of the first attempt.
+   * The command's position in the order in which commands were applied. The position is the same on
+   * every node, and a retry returns the position of the original command.
    */
   readonly position: number;
   readonly isRepeated: boolean;
 }
 
 /**
- * A state machine with a few registers, the results of earlier requests, and a hash of everything
- * applied.
+ * A small key-value state machine for the simulation. It remembers the result of each request so
+ * that it can deduplicate retries, and keeps a running hash of the commands it has applied.
  */
 export class RegisterMachine implements StateMachine<RegisterResult> {
   #values = new Map<number, number>();
@@ -63,7 +66,10 @@ export class RegisterMachine implements StateMachine<RegisterResult> {
     this.hash = other.hash;
   }
 
-  /** Not needed, because simulated snapshots are plain copies; see `SimulatedDisk`. */
+  /**
+   * This method is never called, because `SimulatedDisk` takes snapshots by copying the machine
+   * directly.
+   */
   capture(): Iterable<Uint8Array> {
     throw new Error("not used");
   }

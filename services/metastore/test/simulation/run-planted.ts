@@ -14,7 +14,10 @@ export interface Hunted {
   readonly caught: string | undefined;
 }
 
-/** Plants each bug in a separate process and runs seeds until one fails. */
+/**
+ * Injects each bug into a separate simulator process, which tries successive seeds until it detects
+ * the bug or has run `maxSeeds` of them.
+ */
 export async function* huntPlanted(maxSeeds: number, only?: string): AsyncGenerator<Hunted> {
   for (const bug of PLANTED_BUGS) {
     if (only !== undefined && !bug.name.includes(only)) continue;

@@ -11,7 +11,7 @@ export interface SeedOutcome {
   readonly swarm: Swarm;
   readonly events: number;
   readonly answered: number;
-  /** Number of process starts. Each one recovers from its disk. */
+  /** The total number of times that any node started. Every start exercises recovery from disk. */
   readonly starts: number;
   readonly seen: Seen;
   readonly lines: readonly string[];
@@ -21,22 +21,28 @@ export interface SeedOutcome {
 export interface SeedOptions {
   /** Number of events to run while faults are being injected. */
   readonly events: number;
-  /** Replaces the parameters that the seed would determine. */
+  /** Overrides the simulation parameters, which are otherwise derived from the seed. */
   readonly swarm?: Swarm;
   /** Whether to keep the latest trace lines. */
   readonly isTraced?: boolean;
 }
 
-/** Without faults, there must be a leader within 20 election timeouts. */
+/**
+ * How long the cluster has to elect a leader after the faults have stopped. This equals 20 election
+ * timeouts.
+ */
 const LEADER_WITHIN_MS = 20_000;
-/** Time limit for replacing lost members, catching up and answering all clients. */
+/**
+ * How long the cluster has to settle after the faults have stopped. By then, lost members must be
+ * replaced, all nodes caught up, and all client requests answered.
+ */
 const SETTLED_WITHIN_MS = 120_000;
 const LOOK_EVERY_EVENTS = 200;
 
 /**
- * Runs one seed. In the first phase there are faults, and invariants are checked at every step.
- * Then the faults end, and the cluster must elect a leader, answer all clients and reach equal
- * states. The same seed always results in exactly the same events.
+ * Runs the simulation with one seed. The first phase injects faults and checks the invariants at
+ * every step. In the second phase the faults stop, and the cluster must elect a leader, answer all
+ * clients and converge on the same state. A given seed always produces exactly the same events.
  */
 export function runSeed(seed: number, options: SeedOptions): SeedOutcome {
   const swarm = options.swarm ?? drawSwarm(seed);
@@ -75,8 +81,10 @@ export function runSeed(seed: number, options: SeedOptions): SeedOutcome {
 }
 
 /**
- * I13: once faults have stopped, there is a leader, all operations complete, and all nodes agree.
- * @returns the number of events.
+ * Runs the simulation after the faults have stopped, and checks liveness (invariant I13): a leader
+ * must be elected, all operations must complete, and all nodes must converge.
+ *
+ * @returns the number of events that were run.
  */
 function settle(cluster: Cluster, clients: Clients, operator: Operator): number {
   const { queue } = cluster;

@@ -1,13 +1,24 @@
 /**
- * Runs the simulated cluster at length:
+ * The command-line entry point for long runs of the cluster simulation.
  *
- *   npm run simulate -- [--seeds 1000] [--first 0] [--events 20000]
- *   npm run simulate -- --seed N [--lines 200]     repeats one seed: parameters, violation, a smaller run, latest events
- *   npm run simulate -- --planted [--only TEXT]    plants known bugs and reports after how many seeds each is detected
- *   npm run simulate -- --schedules 200000         runs single nodes on faulty files, interrupted by crashes
+ * To run a range of seeds:
  *
- * The exit code is 1 if a rule was broken, an event was too rare, or a planted bug was not
- * detected.
+ *     npm run simulate -- [--seeds 1000] [--first 0] [--events 20000]
+ *
+ * To replay a failing seed and print its parameters, violation, last events and a minimized run:
+ *
+ *     npm run simulate -- --seed N [--lines 200]
+ *
+ * To inject known bugs and report how many seeds it takes to detect each bug:
+ *
+ *     npm run simulate -- --planted [--only TEXT]
+ *
+ * To run single nodes with faulty disks and random crashes:
+ *
+ *     npm run simulate -- --schedules 200000
+ *
+ * The exit code is 1 if an invariant was violated, a required scenario occurred too rarely, or an
+ * injected bug went undetected.
  */
 import { parseArgs } from "node:util";
 

@@ -1,11 +1,10 @@
 import { Sightings } from "./sightings.ts";
 
 /**
- * How often each event must occur in a set of runs. If it does not, the simulation has not tested
- * that case.
+ * The minimum number of times each scenario must occur per 1,000 seeds. If a scenario falls short,
+ * the simulation is not testing it adequately.
  */
 export const MUST_BE_SEEN = {
-  /** Per 1,000 seeds. */
   "uncommitted entries overwritten": 200,
   "committed by a later term's entry only": 50,
   "snapshot installed": 200,

@@ -2,8 +2,9 @@ import { runSeed, type SeedOutcome } from "./run-seed.ts";
 import { FAULT_KINDS, type Swarm } from "./swarm.ts";
 
 /**
- * Looks for a smaller run of the same seed that breaks the same rule, by removing faults that are
- * not needed. Each kind of fault has its own random stream, so most other events stay the same.
+ * Minimizes a failing run by turning off faults one at a time, keeping each change if the same seed
+ * still violates the same invariant. The network, disks and fault schedule use separate random
+ * streams, which limits how much each change disturbs the rest of the run.
  */
 export function shrink(outcome: SeedOutcome): SeedOutcome {
   let smallest = outcome;

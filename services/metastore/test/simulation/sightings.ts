@@ -1,10 +1,10 @@
 /**
- * Counts events in simulation runs, and compares them with the required minimum. If an event is too
- * rare, the simulation has not tested that case.
+ * Counts how often notable events occur in simulation runs, and compares each count with a required
+ * minimum. If an event occurs too rarely, the simulation is not testing that case adequately.
  */
 export class Sightings<Sight extends string> {
   readonly counts = new Map<string, number>();
-  /** Per 1,000 seeds. */
+  /** The minimum number of times each event must occur per 1,000 seeds. */
   readonly #wanted: Readonly<Record<Sight, number>>;
 
   constructor(wanted: Readonly<Record<Sight, number>>) {
@@ -28,7 +28,7 @@ export class Sightings<Sight extends string> {
     }));
   }
 
-  /** The events that were too rare in `seedCount` runs. */
+  /** Describes the events that occurred less often than required over `seedCount` runs. */
   missing(seedCount: number): string[] {
     return this.table(seedCount)
       .filter(({ want, have }) => have < want)

@@ -32,12 +32,12 @@ export interface DiskRates {
 export interface Recovered {
   readonly type: "start";
   readonly hard: HardFacts;
-  /** Sequence number of the write made by this start. */
+  /** The sequence number of the hard state write performed during this startup. */
   readonly sequence: number;
   readonly snapshot: StoredSnapshot;
   readonly start: LogPosition;
   readonly entries: readonly LogEntry[];
-  /** Whether damaged entries after the last acknowledged one were removed. */
+  /** Whether recovery truncated a damaged, unacknowledged tail from the log. */
   readonly wasTorn: boolean;
 }
 
@@ -46,16 +46,17 @@ export type DiskRecovery = Recovered | { readonly type: "refused"; readonly reas
 const MAX_RESET_MS = 600;
 
 /**
- * A simulated disk that holds the content of the real files as plain values. A crash keeps
- * everything that was synced and a random prefix of other writes. Either page of a hard-state pair
- * may be torn. Recovery uses the same decision table as on a real disk.
+ * A simulated disk that stores the contents of a node's files as plain in-memory values. After a
+ * crash, all synced writes survive, along with a random prefix of the pending writes. A crash
+ * during a hard state write can tear either of the two pages being written. Recovery uses the same
+ * `planRecovery` logic as a real node.
  */
 export class SimulatedDisk implements NodeDisk {
   readonly #queue: EventQueue;
   readonly #dice: Dice;
   rates: DiskRates;
   readonly #identity: Identity;
-  /** Damaged entries are undefined. */
+  /** The log entries, keyed by index. A damaged entry is stored as undefined. */
   #log = new Map<number, LogEntry | undefined>();
   #start: LogPosition | undefined;
   #pages: Page[] = [undefined, undefined, undefined, undefined];
@@ -65,14 +66,17 @@ export class SimulatedDisk implements NodeDisk {
   #pendingHard: Operation | undefined;
   #freeAtMs = 0;
   #hardFreeAtMs = 0;
-  /** The hard state that is being written. */
+  /** The hard state currently being written, which a crash may leave partially written. */
   #torn: HardFacts | undefined;
   #generation = 0;
-  /** No write finishes before this time. */
+  /** Simulates a stalled disk by delaying new writes until this time. */
   stuckUntilMs = 0;
-  /** Whether the next write fails. */
+  /** If true, the next write will fail. */
   failsNext = false;
-  /** First entry that was reported as synced without being synced. */
+  /**
+   * The index of the first entry that the disk falsely reported as synced. A crash loses this entry
+   * and all later entries.
+   */
   #lyingFrom: number | undefined;
   machine = new RegisterMachine();
 
@@ -91,7 +95,8 @@ export class SimulatedDisk implements NodeDisk {
   }
 
   writeLog(change: LogChange, done: Done): void {
-    // Replacing the whole log by a snapshot takes longest.
+    // Resetting the whole log to install a snapshot is the slowest kind of write, so add an extra
+    // delay.
     if (change.start) this.#freeAtMs = this.#finishMs(this.#freeAtMs) + this.#dice.between(0, MAX_RESET_MS);
     this.#enqueueLog({ apply: () => this.#applyChange(change), tear: () => this.#tear(change), done });
   }
@@ -172,17 +177,23 @@ export class SimulatedDisk implements NodeDisk {
     return this.#newestPage()?.facts;
   }
 
-  /** Whether the entry with this chain value is on disk or covered by a snapshot. */
+  /**
+   * Returns whether the entry at `index` is durable, either because a snapshot covers it or because
+   * the log has it with the given chained checksum.
+   */
   holds(index: number, chain: number): boolean {
     return index <= (this.#snapshots[0]?.position.index ?? 0) || this.hasEntry(index, chain);
   }
 
-  /** Whether the log contains the entry with this chain value. */
+  /** Returns whether the log has an entry at `index` with the given chained checksum. */
   hasEntry(index: number, chain: number | undefined): boolean {
     return this.#log.get(index)?.chain === chain;
   }
 
-  /** Indexes in this range whose entries are committed. */
+  /**
+   * Returns the indexes between `from` and `to`, inclusive, at which this log holds a committed
+   * entry.
+   */
   committedAmong(
     { from, to }: { from: number; to: number },
     committed: { committed(index: number): { chain: number } | undefined },
@@ -195,12 +206,12 @@ export class SimulatedDisk implements NodeDisk {
     return indexes;
   }
 
-  /** Indexes of the entries that contain a configuration. */
+  /** Returns the indexes of all membership entries in the log. */
   membershipIndexes(): number[] {
     return [...this.#log].filter(([, entry]) => entry?.type === "membership").map(([index]) => index);
   }
 
-  /** Whether this range contains a joint configuration. */
+  /** Returns whether any entry between `from` and `to`, inclusive, holds a joint configuration. */
   hasJoint({ from, to }: { from: number; to: number }): boolean {
     for (let index = from; index <= to; index++) {
       const entry = this.#log.get(index);
@@ -236,12 +247,18 @@ export class SimulatedDisk implements NodeDisk {
     return this.#forgetLies();
   }
 
-  /** From now on, a crash loses writes that were reported as synced. */
+  /**
+   * Makes the disk start lying about syncs. New log writes are still reported as synced, but the
+   * next crash will lose them.
+   */
   lie(): void {
     this.#lyingFrom ??= this.lastIndex + 1;
   }
 
-  /** Damages one acknowledged entry that no snapshot covers. @returns false if there is none. */
+  /**
+   * Corrupts or deletes a random acknowledged entry that is not covered by a snapshot. Returns
+   * false if there is no such entry.
+   */
   rotEntry(): boolean {
     const witness = this.hardFacts?.witness.index ?? 0;
     const first = this.newestSnapshot.position.index + 1;
@@ -253,9 +270,10 @@ export class SimulatedDisk implements NodeDisk {
   }
 
   /**
-   * Damages the hard state. It survives if each pair keeps an intact page.
+   * Damages the hard state file, which consists of two pairs of identical pages. This destroys
+   * either one page in each pair, which a node can normally survive, or all four pages.
    *
-   * @returns whether it was lost.
+   * @returns true if no intact page is left.
    */
   rotHardState(): boolean {
     if (this.#dice.chance(0.5)) {
@@ -281,8 +299,8 @@ export class SimulatedDisk implements NodeDisk {
   }
 
   /**
-   * Whether acknowledged data is missing. Determined by checking every entry, independently of the
-   * decision table.
+   * Whether any acknowledged data is missing from the disk. This inspects every entry without using
+   * `planRecovery`, so that it can serve as an independent check on the recovery logic.
    */
   get isDamaged(): boolean {
     const facts = this.hardFacts;
@@ -301,7 +319,10 @@ export class SimulatedDisk implements NodeDisk {
     return before === witness.chain;
   }
 
-  /** Reads everything, decides with the real recovery table, and repairs the files accordingly. */
+  /**
+   * Simulates recovery at startup. It passes the disk's contents to the real `planRecovery`, and
+   * repairs the files according to the resulting plan.
+   */
   recover(nodeName: string): DiskRecovery {
     let refused: DiskRecovery | undefined;
     for (const snapshot of this.#snapshots) {
@@ -407,8 +428,9 @@ export class SimulatedDisk implements NodeDisk {
   }
 
   /**
-   * Loses one entry in the middle, as LevelDB has been seen to do. A batch that also removes
-   * entries is lost completely.
+   * Simulates a torn log write. One entry in the batch is lost while the rest survive, which has
+   * been observed with LevelDB. If the batch also removes entries, the entire batch is lost
+   * instead.
    */
   #tear({ start, remove, entries }: LogChange): void {
     if (start || remove || entries.length === 0) return;
@@ -427,8 +449,11 @@ export class SimulatedDisk implements NodeDisk {
   }
 
   /**
-   * @param areTorn - whether a page that is not written completely is destroyed. Otherwise, it
-   * keeps its old content.
+   * Writes the hard state to the older of the two page pairs.
+   *
+   * @param isWhole - for each of the two pages, whether its write completes.
+   * @param areTorn - if true, an incomplete write destroys the page. Otherwise the page keeps its
+   *   old contents.
    */
   #writePages(facts: HardFacts, isWhole: readonly [boolean, boolean], areTorn = false): void {
     this.#sequence++;

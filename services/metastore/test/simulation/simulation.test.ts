@@ -9,12 +9,16 @@ import { runSeed } from "./run-seed.ts";
 
 const run = promisify(execFile);
 
-/** A short run. Use `npm run simulate` for long ones. */
+/**
+ * The number of seeds to run, kept small so that the test finishes quickly. Use `npm run simulate`
+ * for longer runs.
+ */
 const SEEDS = 200;
 const TIMEOUT_MS = 240_000;
 
 describe("a simulated cluster with faults", () => {
-  // Runs in a separate process, which executes the sources directly and is three times as fast.
+  // Run the simulation in a separate process. Node executes the sources directly there, which is
+  // three times as fast as running them inside the test runner.
   it(
     "breaks no rule and covers all required events",
     async () => {

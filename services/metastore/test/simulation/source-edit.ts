@@ -1,6 +1,9 @@
-/** A replacement in a source file. Loading fails unless `find` occurs exactly once. */
+/**
+ * A find-and-replace edit that is applied to a source file as it is loaded. Loading fails unless
+ * `find` occurs exactly once in the file.
+ */
 export interface SourceEdit {
-  /** Path from the root of the repository. */
+  /** The path of the file, relative to the repository root. */
   readonly file: string;
   readonly find: string;
   readonly replace: string;

@@ -1,15 +1,15 @@
 import { Dice } from "./dice.ts";
 
 /**
- * The parameters of one run. Each seed draws its own combination, because average conditions hide
- * bugs: without message loss, a run gets deeper into restarts, and slow disks cause other orders of
- * events than fast ones.
+ * The parameters of a simulation run. Each seed picks its own random combination, because always
+ * running under average conditions would hide bugs. For example, a run without message loss
+ * explores restarts more deeply, and slow disks produce different event orderings than fast disks.
  */
 export interface Swarm {
   readonly nodes: 1 | 3 | 5;
   readonly clients: number;
   readonly keys: number;
-  /** Mean pause between the operations of a client. */
+  /** The average time that a client waits between operations. */
   readonly thinkMs: number;
   readonly readShare: number;
 
@@ -23,10 +23,12 @@ export interface Swarm {
 
   /** Mean time between faults. */
   readonly meanFaultMs: number;
-  /** Weight of each kind of fault, 0 if it does not occur in this run. */
+  /**
+   * The relative probability of each kind of fault. A weight of 0 disables that fault for the run.
+   */
   readonly faults: Readonly<Record<FaultKind, number>>;
 
-  /** Limit for a single Append. */
+  /** The maximum number of entries in a single Append message. */
   readonly maxAppendEntries: number;
   /** Number of entries that the core keeps in memory. Older ones are read from disk. */
   readonly cachedEntries: number;

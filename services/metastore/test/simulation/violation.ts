@@ -1,7 +1,7 @@
-/** Thrown when a rule of a simulation is broken. */
+/** Thrown when a simulation detects that an invariant has been violated. */
 export class Violation extends Error {
   override readonly name = "Violation";
-  /** Short name of the rule. */
+  /** The short name of the violated invariant, such as `I1`. */
   readonly invariant: string;
 
   constructor(invariant: string, message: string) {

@@ -8,7 +8,7 @@ import type { Member } from "./member.ts";
 import type { Seen } from "./seen.ts";
 import type { Swarm } from "./swarm.ts";
 
-/** The surroundings of a member of the simulated cluster. */
+/** The interface through which a cluster member interacts with the rest of the simulation. */
 export interface World {
   readonly queue: EventQueue;
   readonly streams: Streams;
@@ -22,9 +22,12 @@ export interface World {
   trace(line: () => string): void;
   send(message: Message): void;
   sendSnapshot(from: Member, to: string, term: number, done: (index: number | undefined) => void): void;
-  /** Called when an entry with a configuration is written. */
+  /** Called when a node writes a membership entry to its log. */
   noteMembership(entry: LogEntry): void;
-  /** @returns whether this is the second candidate in this term. */
+  /**
+   * Records that a node has become a candidate. Returns true if it is the second candidate in this
+   * term, which the simulation counts as a split vote.
+   */
   noteCandidate(term: number): boolean;
   /** Called when a process starts. */
   noteStart(): void;

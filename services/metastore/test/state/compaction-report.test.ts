@@ -58,7 +58,8 @@ describe("the compaction report", () => {
       waitingBlockCount: 4,
       waitingBytes: 4 * sizeBytes,
       queueCount: 2,
-      // The lone block is older, but has nothing to be merged with.
+      // The block that is alone in its queue is older than this, but it is ignored because it has
+      // nothing to merge with.
       oldestWaitingMs: START_MS,
     });
     expect(levelOf(report, 3)).toMatchObject({ blockCount: 1, waitingBlockCount: 0, queueCount: 0 });

@@ -19,7 +19,10 @@ interface Model {
 const overlaps = (part: { minTimeMs: number; maxTimeMs: number }, query: MetadataQuery): boolean =>
   part.minTimeMs < query.endMs && part.maxTimeMs >= query.startMs;
 
-/** Naive implementation of a query. */
+/**
+ * A naive reference implementation of a query, for a single dataset. Returns the dataset with only
+ * its matching label sets, or an empty array if nothing matches.
+ */
 function modelDataset(dataset: DatasetMeta, query: MetadataQuery): DatasetMeta[] {
   if (!query.tenants.includes(dataset.tenant) || !overlaps(dataset, query)) return [];
   const labelSets = dataset.labelSets.filter((labels) =>
@@ -68,7 +71,10 @@ const arbitraryDataset = fc
     }),
   );
 
-/** Blocks are created at any time within two days, independently of the time of their data. */
+/**
+ * Generates a random block. Its creation time falls anywhere in a two-day window, and is unrelated
+ * to the timestamps of its data.
+ */
 const arbitraryBlock = fc
   .record({
     createdMs: fc.nat(2 * DAY_MS),

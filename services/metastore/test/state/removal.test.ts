@@ -29,7 +29,10 @@ function anyBlock(n: number): BlockMeta {
   return block(ulidAt(createdMs, random), { level, tenant: level > 0 ? "acme" : "", shard, datasets });
 }
 
-/** Returns everything that queries can see of an index. */
+/**
+ * Runs a range of queries against an index and collects the results, so that two indexes can be
+ * compared.
+ */
 function answersOf(index: BlockIndex): unknown {
   const ranges = [0, 5, 11].map((hour) => START_MS + hour * HOUR_MS);
   const queries = ranges.flatMap((startMs) =>

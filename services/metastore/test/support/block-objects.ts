@@ -4,8 +4,8 @@ import { blockObjectKey, type ObjectStore } from "@hearth/object-store";
 import { block } from "./blocks.ts";
 
 /**
- * A block as stored in the bucket. Metadata and trailer are real; the data before them is not
- * needed here.
+ * A block object for tests. Its metadata and trailer are valid, but its data sections are just
+ * filler, because the metastore tests do not read them.
  */
 export interface BlockObject {
   readonly key: string;
@@ -13,19 +13,22 @@ export interface BlockObject {
   readonly meta: BlockMeta;
 }
 
-/** See `docs/block-format.md`. */
+/** The size of the trailer at the end of a block object. See `docs/block-format.md`. */
 const TRAILER_SIZE_BYTES = 32;
 const FORMAT_VERSION = 1;
 
 const { signal } = new AbortController();
 
-/** Creates the object of a block. The same arguments yield the same object. */
+/** Builds the bucket object for a block. The same arguments always produce the same object. */
 export function blockObject(id: string, fields: Partial<BlockMeta> = {}): BlockObject {
   const meta = sized(block(id, fields));
   return { key: blockObjectKey(meta), bytes: objectBytes(meta), meta };
 }
 
-/** Creates an object that ends with this metadata, even if it contains a wrong size. */
+/**
+ * Encodes a block object with exactly the given metadata. `meta.sizeBytes` is written as is, even
+ * if it does not match the object's real size.
+ */
 export function objectBytes(meta: BlockMeta): Uint8Array {
   const encoded = encodeBlockMeta(meta);
   const metaOffset = bodyBytes(meta);
@@ -57,7 +60,10 @@ function bodyBytes(meta: BlockMeta): number {
   return Math.max(...meta.datasets.map(({ offset, sizeBytes }) => offset + sizeBytes));
 }
 
-/** The metadata contains the size of the object, which depends on the size of the metadata. */
+/**
+ * Returns the metadata with `sizeBytes` set to the object's real size. Changing that field can
+ * change the size of the encoded metadata itself, so we repeat until the value is stable.
+ */
 function sized(meta: BlockMeta): BlockMeta {
   const actual = objectBytes(meta).length;
   return actual === meta.sizeBytes ? meta : sized({ ...meta, sizeBytes: actual });

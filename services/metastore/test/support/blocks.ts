@@ -3,10 +3,16 @@ import type { Labels } from "@hearth/labels";
 import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
 import { systemClock, UlidFactory, type Clock, type Random } from "@hearth/runtime";
 
-/** 2026-01-01T00:00:00Z, the start of a partition. */
+/**
+ * The base time for test data, 2026-01-01T00:00:00Z. It falls exactly on the start of an index
+ * partition.
+ */
 export const START_MS = 1_767_225_600_000;
 
-/** A clock that starts at {@link START_MS}, so that the blocks created here are young. */
+/**
+ * A clock that starts at {@link START_MS}, so that the test blocks appear to have been created
+ * recently.
+ */
 export const clockOfBlocks: Clock = {
   ...systemClock,
   nowMs: () => START_MS + Math.floor(performance.now()),

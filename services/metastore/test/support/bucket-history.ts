@@ -7,15 +7,21 @@ import { START_MS } from "./blocks.ts";
 const TENANTS = ["acme", "other", "third"];
 const SHARDS = [1, 2];
 const MAX_LEVEL = 3;
-/** Levels of tiers, whose sources can have any level from the highest merged one up. */
+/**
+ * The levels of the simulated tiers. A tier block can be built from any lower level that is at
+ * least `MAX_LEVEL`.
+ */
 const TIER_LEVELS = [4, 5];
 
-/** An object in the simulated bucket. A row is the data of one tenant in one segment. */
+/**
+ * An object in the simulated bucket. In this model, each element of `rows` stands for all the data
+ * that one tenant had in one segment.
+ */
 interface StoredBlock {
   readonly id: string;
   readonly shard: number;
   readonly level: number;
-  /** Empty for a segment. */
+  /** The tenant that owns the block, or an empty string if the block is a segment. */
   readonly tenant: string;
   readonly rows: ReadonlySet<string>;
   readonly origin: { readonly sources: readonly string[]; readonly outputCount: number } | undefined;
@@ -28,19 +34,23 @@ interface Job {
 
 export interface HistoryRules {
   /**
-   * Whether objects are removed in the order in which they were replaced. Otherwise some are
-   * removed much later than their outputs.
+   * Whether objects are removed in the order in which they were replaced. If false, a source block
+   * can stay in the bucket long after the blocks compacted from it have been removed.
    */
   readonly deletesInOrder: boolean;
-  /** Whether jobs are dissolved, and repeated by workers whose outputs differ in their bytes. */
+  /**
+   * Whether to simulate retried jobs. A job may then be split into smaller jobs, or rerun by a
+   * worker that encodes the same rows differently.
+   */
   readonly hasRetries: boolean;
 }
 
 /**
- * Simulates a bucket during compaction: segments arrive, jobs are planned, workers stop at any
- * point, outputs replace sources, and replaced objects are removed later, or never.
+ * Simulates how a bucket changes during compaction. Segments arrive, jobs are planned, and outputs
+ * replace their sources. Workers can crash at any point, and replaced objects may be removed late
+ * or not at all.
  *
- * @param dice - random decisions; the simulation ends when they run out.
+ * @param dice - the random numbers that drive each decision. The simulation ends when they run out.
  */
 export class BucketHistory {
   readonly objects = new Map<string, StoredBlock>();
@@ -59,7 +69,7 @@ export class BucketHistory {
     while (this.#at < dice.length) this.#step();
   }
 
-  /** Returns what a rebuild finds. */
+  /** Returns the blocks that an index rebuild would find in the bucket. */
   bucket(): BucketBlocks {
     return bucketOf(this.objects.values());
   }
@@ -90,7 +100,10 @@ export class BucketHistory {
     this.registered.set(block.id, block);
   }
 
-  /** Takes the oldest blocks of a queue, as described in docs/compaction.md. */
+  /**
+   * Plans a job that merges the oldest blocks in a randomly chosen compaction queue, as described
+   * in docs/compaction.md.
+   */
   #planJob(): void {
     const taken = new Set(this.#jobs.flatMap(({ sources }) => sources.map(({ id }) => id)));
     const waiting = [...this.registered.values()].filter(
@@ -101,12 +114,16 @@ export class BucketHistory {
     ];
     const queue = queues[this.#roll(Math.max(1, queues.length))];
     if (!queue) return;
-    // Also takes lone blocks, so that some reach the tiers.
+    // Allow jobs with just one source, so that some blocks climb through the levels far enough to
+    // reach the tiers.
     const sources = queue.toSorted((a, b) => (a.id < b.id ? -1 : 1)).slice(0, 1 + this.#roll(4));
     this.#jobs.push({ sources, outputLevel: sources[0]!.level + 1 });
   }
 
-  /** Merges one or more blocks of a tenant, shard and level into a tier. */
+  /**
+   * Plans a job that merges one or more blocks into a tier. The blocks all have the same tenant,
+   * shard and level.
+   */
   #planTier(): void {
     const taken = new Set(this.#jobs.flatMap(({ sources }) => sources.map(({ id }) => id)));
     const outputLevel = TIER_LEVELS[this.#roll(TIER_LEVELS.length)]!;
@@ -151,7 +168,9 @@ export class BucketHistory {
   }
 }
 
-/** Returns what a rebuild reads from these objects. */
+/**
+ * Converts simulated objects into the block metadata that an index rebuild would read from them.
+ */
 export function bucketOf(objects: Iterable<StoredBlock>): BucketBlocks {
   const segments: { id: string; shard: number }[] = [];
   const merged: MergedBlock[] = [];

@@ -27,11 +27,11 @@ export function noSchedules(): ScheduleOutcome {
 const LIVES = 6;
 
 /**
- * Runs one node through several crashes, with proposals, snapshots and failing writes. After each
- * start it checks that the node runs, that everything acknowledged is present once and in order,
- * and that terms increase.
+ * Crashes and restarts one node several times while proposing commands, taking snapshots and
+ * injecting write failures. After each restart, checks that the node is the leader, that its term
+ * has increased, and that every acknowledged command was applied exactly once and in order.
  *
- * @throws when a check fails; the message contains the seed.
+ * @throws if a check fails. The error message includes the seed.
  */
 export async function runCrashSchedule(seed: number, outcome: ScheduleOutcome): Promise<void> {
   const random = seededRandom(seed);
@@ -52,7 +52,8 @@ export async function runCrashSchedule(seed: number, outcome: ScheduleOutcome): 
       if (node.machine.applied.includes(command)) outcome.unacknowledgedKept++;
       else outcome.unacknowledgedLost++;
     }
-    // Everything that a started node shows counts as acknowledged.
+    // Once a command is visible after a restart, it must never be lost, so we treat it as
+    // acknowledged from here on.
     for (const command of node.machine.applied) acknowledged.add(command);
     known = [...node.machine.applied];
     proposed = await live(node, random, { life, acknowledged, outcome });
@@ -67,7 +68,7 @@ interface LifeFacts {
   readonly outcome: ScheduleOutcome;
 }
 
-/** Starts the node, which may crash several times meanwhile. */
+/** Starts the node, after first crashing it partway through startup a random number of times. */
 async function startWithCrashes(
   node: SimulatedNode,
   random: Random,
@@ -84,9 +85,10 @@ async function startWithCrashes(
 }
 
 /**
- * Proposes, takes snapshots and injects failures until the crash.
+ * Runs a random workload of proposals, snapshots and injected write failures. The caller crashes
+ * the node afterwards.
  *
- * @returns the proposed commands.
+ * @returns the commands that were proposed.
  */
 async function live(node: SimulatedNode, random: Random, facts: LifeFacts): Promise<Set<string>> {
   const proposed = new Set<string>();

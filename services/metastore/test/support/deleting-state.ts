@@ -27,15 +27,19 @@ import { queryLabels, queryMetadata } from "../../src/state/metadata-query.ts";
 import { START_MS } from "./blocks.ts";
 import { deletionRequest } from "./deletions.ts";
 
-/** A state with deletions and a single worker. Checks all invariants after each command. */
+/**
+ * A test harness for deletions. It applies commands directly to a metastore state, plays the role
+ * of a single compaction worker, and checks the compaction invariants after every command.
+ */
 export class DeletingState {
   state = new MetastoreState();
-  /** Log time: a day after the data of the blocks. */
+  /** The timestamp given to each command. It starts one day after the data in the test blocks. */
   nowMs = START_MS + 24 * 3_600_000;
   readonly settings: CompactionSettings;
 
   constructor(settings: Partial<CompactionSettings> = {}) {
-    // By default, single blocks of this age are merged, which would disturb the tests.
+    // With the default settings, a day-old block is compacted even if there is nothing to merge it
+    // with. We turn that off because the extra jobs would interfere with the tests.
     this.settings = { ...defaultCompactionSettings, loneAgeMs: 0, ...settings };
   }
 
@@ -104,7 +108,10 @@ export class DeletingState {
     return this.poll({ reports: [report], jobCapacity: 0 });
   }
 
-  /** Plans sums for the days of acme that ended before `beforeMs`. */
+  /**
+   * Plans tier jobs, which sum up old profiles, for tenant "acme". Only days that ended before
+   * `beforeMs` are eligible.
+   */
   planTiers(beforeMs: number, level = 5): CommandResult {
     const cutoffs = [{ tenant: "acme", level, beforeMs }];
     return this.#apply(
@@ -129,14 +136,17 @@ export class DeletingState {
     return this.poll({ reports, jobCapacity: 0 });
   }
 
-  /** Restores the state from a snapshot, as a starting node does. */
+  /** Simulates a restart by writing the state to a snapshot and restoring it from there. */
   restart(): void {
     const decoder = new StateDecoder();
     for (const frame of encodeState(this.state.capture())) decoder.add(frame);
     this.state = decoder.finish();
   }
 
-  /** Removes the objects of all tombstones. */
+  /**
+   * Advances the time until all tombstones are due, then claims the object removal jobs and reports
+   * them as done.
+   */
   removeObjects(): void {
     this.nowMs += this.settings.tombstoneDelayMs;
     for (const { job, token } of this.poll().assigned) {
@@ -154,8 +164,9 @@ export class DeletingState {
   }
 
   /**
-   * Returns the services of a tenant that queries see, each with the deletions that they must
-   * apply, such as `shop-0-2`. The first deletion has number 0.
+   * Lists the tenant's datasets that are visible to queries. Each entry is the service name
+   * followed by the deletions that a query must apply, counted from 0. For example, `shop-0-2` is
+   * service "shop" with the first and third deletions.
    */
   visible(tenant = "acme"): string[] {
     const { index, deletions } = this.state;
@@ -166,7 +177,7 @@ export class DeletingState {
     });
   }
 
-  /** Number of the first deletion in this state. */
+  /** The number that was assigned to the earliest deletion in this state. */
   get firstNumber(): number {
     return Math.min(...Array.from(this.state.deletions.table.all(), ({ number }) => number));
   }

@@ -2,8 +2,9 @@ import type { BlockIndex } from "../../src/block-index/block-index.ts";
 import type { Partition, TenantRows } from "../../src/block-index/partition.ts";
 
 /**
- * Returns everything that queries depend on, independently of the order of registrations. Omits the
- * times of the last registrations.
+ * Dumps the parts of the index that affect query results, so that tests can compare two indexes.
+ * The dump does not depend on the order in which blocks were registered, and it leaves out the
+ * last-registration timestamps.
  */
 export function dumpIndex(index: BlockIndex): unknown {
   return index.partitions().map(([number, partition]) => ({

@@ -1,27 +1,31 @@
 import type { Directory, DirectoryFile, DiskSpace } from "../../src/raft/disk/directory.ts";
 
 /**
- * Real disks tear writes at sectors. This one uses smaller pieces, because the files in tests are
- * small.
+ * The granularity of torn writes. Real disks tear writes at sector boundaries, but test files are
+ * small, so the simulation uses a much smaller unit.
  */
 const TEAR_BYTES = 16;
 /** Maximum duration of an operation, in turns of the microtask queue. */
 const MAX_TURNS = 6;
 
 interface StoredFile {
-  /** Content at the last sync, which survives a crash. */
+  /** The file's content as of the last sync. This content survives a crash. */
   durable: Uint8Array;
   /** Content that readers see. */
   current: Uint8Array;
-  /** Pieces of {@link TEAR_BYTES} written since the last sync. */
+  /**
+   * The indexes of the chunks that have been written since the last sync. Each chunk is {@link
+   * TEAR_BYTES} long.
+   */
   readonly unsynced: Set<number>;
 }
 
 type NameChange = (names: Map<string, StoredFile>) => void;
 
 /**
- * A directory that can crash, for tests. Synced changes survive. Each piece written since the last
- * sync may survive or not. Of the unsynced renames, only the first ones may survive.
+ * An in-memory directory for crash tests. Synced changes always survive a crash. Each chunk of file
+ * data written since the last sync is kept or lost at random. Unsynced creates, renames and
+ * removals are kept in order up to a random point, and the rest are lost.
  */
 export class FaultyDirectory {
   readonly #random: { next(): number };
@@ -36,13 +40,13 @@ export class FaultyDirectory {
     this.#random = random;
   }
 
-  /** Opens the directory again. Earlier handles are dead. */
+  /** Returns a new handle to the directory and invalidates all earlier handles. */
   open(): Directory {
     this.#generation++;
     return new FaultyHandle(this, this.#generation);
   }
 
-  /** Simulates a power failure, and ends injected failures. */
+  /** Simulates a power failure. This also cancels any failure scheduled with {@link failAfter}. */
   crash(): void {
     this.#generation++;
     this.#operationsUntilFailure = Infinity;
@@ -53,14 +57,14 @@ export class FaultyDirectory {
     this.#names = new Map(this.#durableNames);
   }
 
-  /** Lets `count` more writes and syncs succeed, and fails the next one. */
+  /** Lets `count` more writes or syncs succeed. All later ones fail until the next crash. */
   failAfter(count: number): void {
     this.#operationsUntilFailure = count;
   }
 
   /**
-   * Fails all file operations with `errno`, as the operating system does, until called without one.
-   * The files are not changed.
+   * Makes file operations fail with the operating system error code `errno`, without damaging any
+   * files. Call this again with no argument to restore normal behavior.
    */
   refuse(errno?: string): void {
     this.#refusal = errno;
@@ -74,7 +78,10 @@ export class FaultyDirectory {
     return this.#names.get(name)?.current;
   }
 
-  /** Flips one bit, or removes the file if it is too short. */
+  /**
+   * Flips the given bit in a file. If the bit lies past the end of the file, removes the file
+   * instead.
+   */
   damage(name: string, bit: number): void {
     const file = this.#names.get(name);
     const at = Math.floor(bit / 8);
@@ -92,8 +99,9 @@ export class FaultyDirectory {
   }
 
   /**
-   * Waits like a file operation, then runs `effect` in the same turn, because a crash can come in
-   * the next. Operations on dead handles never finish.
+   * Simulates the latency of a file operation and then runs `effect`. If the handle is no longer
+   * valid, the operation never completes. The validity check and `effect` run in the same
+   * microtask, so that a crash cannot occur between them.
    */
   async turn<T>(generation: number, effect: () => T, { mayBeRefused = true } = {}): Promise<T> {
     for (let turns = Math.floor(this.#random.next() * MAX_TURNS); turns > 0; turns--) await Promise.resolve();
@@ -210,8 +218,8 @@ class FaultyFile implements DirectoryFile {
   }
 
   async writeAt(offset: number, bytes: Uint8Array): Promise<void> {
-    // The handle belongs to a simulated process that has crashed, although its promises are still
-    // running.
+    // A simulated crash does not stop the old process's async code from running. If this handle
+    // belongs to a crashed process, hang forever so that the write cannot change the file.
     if (!this.#disk.isAlive(this.#generation)) await never();
     const file = this.#file;
     const end = offset + bytes.length;

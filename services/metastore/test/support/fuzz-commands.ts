@@ -11,14 +11,18 @@ export interface FuzzOutcome {
   readonly rejected: number;
 }
 
-/** After this many commands, each is applied again, and the states are compared. */
+/**
+ * One in this many commands is applied a second time, to check that repeating it leaves the state
+ * unchanged.
+ */
 const COMPARE_EVERY = 50;
 
 /**
- * Applies random, valid and mutated commands. The default is short enough for regular tests; use a
- * larger `count` for a long run.
+ * Fuzzes the state machine with a mix of random bytes, valid commands and corrupted commands. Use a
+ * small `count` in regular tests and a large one for a long fuzzing run.
  *
- * @throws if applying a command throws, or changes the state the second time.
+ * @throws if applying a command throws, or if applying the same command twice changes the state
+ *   again.
  */
 export function fuzzCommands(options: { seed: number; count: number }): FuzzOutcome {
   const random = seededRandom(options.seed);
@@ -36,8 +40,8 @@ export function fuzzCommands(options: { seed: number; count: number }): FuzzOutc
 }
 
 /**
- * Creates a valid command with up to three blocks, some of them already registered, with or without
- * a request id.
+ * Creates a valid command that registers up to three blocks. Block IDs come from a small pool, so
+ * some blocks may already be registered. About half of the commands have a request ID.
  */
 export function randomCommand(random: Random): Uint8Array {
   const blocks = Array.from({ length: Math.floor(random.next() * 4) }, () => randomBlock(random));

@@ -1,6 +1,6 @@
 import type { Directory, DirectoryFile } from "../../src/raft/disk/directory.ts";
 
-/** Simulates the end of a process just before a chosen change on disk. */
+/** Simulates a process that is killed after making a given number of changes on disk. */
 export class Kill {
   #changesLeft: number;
   /** Whether the process was killed. */
@@ -10,7 +10,11 @@ export class Kill {
     this.#changesLeft = changesBefore;
   }
 
-  /** @throws {KilledError} from the chosen change on. */
+  /**
+   * Counts a disk change that is about to be made.
+   *
+   * @throws {KilledError} once the allowed number of changes has been used up.
+   */
   beforeChange(): void {
     if (this.#changesLeft-- > 0) return;
     this.hasStruck = true;

@@ -1,12 +1,14 @@
 import { DataLossError } from "@hearth/errors";
 import type { Outcome, StateMachine, StateRestore } from "../../src/raft/replicated-log/replicated-log.ts";
 
-/** Prefix of commands that require a newer version. */
+/**
+ * Commands with this prefix are reported as unsupported, as if a newer version had written them.
+ */
 export const FUTURE_COMMAND = "future:";
 
 /**
- * A minimal state machine that records the applied commands. The result is the position in the
- * list.
+ * A minimal state machine that appends each command to a list and returns the command's index in
+ * that list.
  */
 export class ListMachine implements StateMachine<number> {
   applied: string[] = [];

@@ -3,7 +3,8 @@ import { ulidTimeMs, type Random } from "@hearth/runtime";
 import { ulidAt } from "./blocks.ts";
 
 /**
- * Merges blocks like a worker: into one block of the next level per tenant, with all their rows.
+ * Returns the block metadata that a compaction worker would produce by merging `sources`. Each
+ * tenant gets one block at the next level, which holds all of that tenant's rows.
  */
 export function mergedBlocks(sources: readonly BlockMeta[], random: Random): BlockMeta[] {
   const byTenant = new Map<string, DatasetMeta[]>();

@@ -18,9 +18,9 @@ import { MetastoreService, metastoreSettings, type MetastoreSettings } from "../
 
 const LOOK_MS = 10;
 
-/** A metastore node and its operator interface. */
+/** A metastore node together with a client for its admin API. */
 export interface GroupMember {
-  /** `host:port` for its peers. */
+  /** The node's name, which is the `host:port` address that its peers connect to. */
   readonly name: string;
   readonly metastore: MetastoreService;
   readonly admin: Client<typeof RaftNodeService>;
@@ -33,7 +33,11 @@ export class MetastoreGroup implements AsyncDisposable {
   readonly #opened: AsyncDisposableStack;
   readonly members: readonly GroupMember[];
 
-  /** @param more - additional settings for each node. */
+  /**
+   * Starts a group of `count` nodes that share one bucket.
+   *
+   * @param more - additional settings to apply to every node.
+   */
   static async start(count: number, more: Partial<MetastoreSettings> = {}): Promise<MetastoreGroup> {
     const folder = await mkdtemp(join(tmpdir(), "metastore-group-"));
     const names = (await freePorts(count)).map((port) => `127.0.0.1:${port}`);
@@ -51,7 +55,7 @@ export class MetastoreGroup implements AsyncDisposable {
     this.members = members;
   }
 
-  /** Waits until there is a leader that all nodes know, and no membership change is in progress. */
+  /** Waits until all nodes agree on the leader and the term, and every node has become a voter. */
   async settled(): Promise<{ leader: GroupMember; followers: GroupMember[]; term: bigint }> {
     const count = this.members.length;
     for (;;) {
@@ -87,21 +91,23 @@ function voterCount(peers: NodeInfo["peers"]): number {
 
 export interface MemberOptions {
   readonly name: string;
-  /** Peers that the node looks for on its first start. */
+  /**
+   * The names of the bootstrap peers, which the node contacts when it starts for the first time.
+   */
   readonly names: readonly string[];
-  /** Additional settings. */
+  /** Settings that override the test defaults. */
   readonly more?: Partial<MetastoreSettings>;
 }
 
 /**
- * Creates the bucket of a group. Its nodes must share one, since only one metastore can own a
- * bucket.
+ * Creates an in-memory bucket. Pass the same bucket to every node in a group, because the nodes
+ * form a single metastore that owns the bucket.
  */
 export function newBucket(): ObjectStore {
   return new MemoryObjectStore({ clock: systemClock });
 }
 
-/** Whether the bucket has an owner record. */
+/** Returns whether a metastore has claimed the bucket by writing an owner record. */
 export async function hasOwner(bucket: ObjectStore): Promise<boolean> {
   const { signal } = new AbortController();
   return await bucket.head(METASTORE_OWNER_KEY, signal).then(
@@ -150,7 +156,10 @@ export async function startMember(
   return { name, metastore, registry, admin: createClient(RaftNodeService, transport) };
 }
 
-/** Returns different ports that were free a moment ago. */
+/**
+ * Finds `count` distinct free ports. The ports are not reserved, so another process could still
+ * take them.
+ */
 export async function freePorts(count: number): Promise<number[]> {
   const servers = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
   const ports = servers.map(async (server) => {
@@ -166,7 +175,7 @@ export async function until(condition: () => Promise<boolean>): Promise<void> {
   while (!(await condition())) await systemClock.sleep(LOOK_MS);
 }
 
-/** Returns the names of the voters, as this node knows them. */
+/** Returns the names of the voters according to the given node. */
 export async function votersOf({ admin }: GroupMember): Promise<string[]> {
   const { node } = await admin.nodeInfo({});
   return (node?.peers ?? [])
@@ -174,7 +183,7 @@ export async function votersOf({ admin }: GroupMember): Promise<string[]> {
     .map(({ serverId }) => serverId.slice(0, serverId.indexOf("/")));
 }
 
-/** Returns which of these blocks the node finds. */
+/** Looks up blocks on the given node and returns the IDs of the blocks that were found. */
 export async function blocksOf({ metastore }: GroupMember, ids: readonly string[]): Promise<string[]> {
   const index = createClient(IndexService, inProcessTransport(metastore.services, []));
   const { blocks } = await index.getBlocks({ ids: [...ids] });

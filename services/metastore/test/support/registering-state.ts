@@ -13,7 +13,7 @@ import { CPU, dataset, labelsOf, MEMORY, START_MS, ulidAt } from "./blocks.ts";
 
 const HOUR_MS = 3_600_000;
 
-/** Creates blocks of several shards, tenants, levels and partitions. */
+/** Creates `count` test blocks spread across several shards, tenants, levels and partitions. */
 export function population(count: number, random: Random): BlockObject[] {
   return Array.from({ length: count }, (_, at) => {
     const id = ulidAt(START_MS + at * HOUR_MS, random);
@@ -29,11 +29,18 @@ export function population(count: number, random: Random): BlockObject[] {
   });
 }
 
-/** A metastore reduced to registrations: the real state machine without a log. */
+/**
+ * A fake metastore that only supports block registration. It applies commands directly to the real
+ * state machine, without a Raft log.
+ */
 export class RegisteringState {
   readonly state = new MetastoreState();
   readonly calls: AddBlocksRequest[] = [];
-  /** Called before each request with its number. Can make it fail. */
+  /**
+   * A hook for injecting failures, called before each request with the request's zero-based index.
+   * Return `error` to fail the request. If `replyIsLost` is also set, the request takes effect
+   * before it fails.
+   */
   failure: (call: number) => { error?: Error; replyIsLost?: boolean } = () => ({});
   #stamp = 1_000_000_000_000_000_000n;
 

@@ -5,7 +5,7 @@ import { SnapshotStore } from "../../src/raft/replicated-log/snapshot-store.ts";
 import { FaultyDirectory } from "./faulty-directory.ts";
 import { ListMachine } from "./list-machine.ts";
 
-/** A clock that stands still. Sleeping takes one turn of the event loop. */
+/** A frozen clock. The time is always zero, and `sleep` resolves immediately. */
 export const stillClock: Clock = {
   nowMs: () => 0,
   nowNanos: () => 0n,
@@ -17,7 +17,10 @@ export const TRAILING_ENTRIES = 4;
 export const TRAILING_BYTES = 1_000;
 export const CHECKPOINT_ENTRIES = 3;
 
-/** A node on disks that can crash, tear writes, fail and decay. The disks outlive the node. */
+/**
+ * A Raft node on simulated disks, which can inject crashes, torn writes, I/O errors and corruption.
+ * The disks keep their contents when the node restarts.
+ */
 export class SimulatedNode {
   readonly kv: FaultyKvDisk;
   readonly directory: FaultyDirectory;
@@ -44,7 +47,9 @@ export class SimulatedNode {
     this.snapshots.crash();
   }
 
-  /** Starts a new process on the same disks. {@link log} still has to be started. */
+  /**
+   * Simulates launching a new process on the same disks. The caller must then start {@link log}.
+   */
   boot(): void {
     this.machine = new ListMachine();
     this.problems = [];

@@ -11,8 +11,8 @@ export function storeIn(directory: Directory): SnapshotStore {
 }
 
 /**
- * Returns the header of a snapshot of three nodes. Simulated disks need `compression: "none"`,
- * since compressing takes real time.
+ * Creates a snapshot header for a three-node group. Tests on simulated disks must pass
+ * `compression: "none"`, because compression runs in real time, outside the simulation's control.
  */
 export function snapshotHeader(fields: {
   index: number;

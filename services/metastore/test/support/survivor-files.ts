@@ -31,15 +31,17 @@ export const survivorCluster: ClusterSettings = {
 };
 export const survivorIdentity = firstIdentity({ name: "metastore", peers: PEERS, nodeName: "a:1" });
 
-/** Indexes of the snapshot, the last acknowledged entry and the last entry. */
+/**
+ * The log indexes of the snapshot, the last acknowledged entry and the last entry, respectively.
+ */
 export const SNAPSHOT_INDEX = 5;
 export const WITNESS_INDEX = 8;
 export const LAST_INDEX = 12;
 const SECOND_TERM_FROM = 10;
 
 /**
- * Entries 2 to 12 of a group of three, in two terms. It is unknown whether the last ones were
- * committed.
+ * The log of the surviving node from a three-node group. It holds entries 2 to 12, which span two
+ * terms. The node cannot tell whether the last few entries were committed.
  */
 export const survivorEntries: readonly LogEntry[] = entriesOf();
 export const allCommands: readonly string[] = commandsUpTo(LAST_INDEX);
@@ -77,12 +79,16 @@ function commandsUpTo(index: number): string[] {
     .map(({ payload }) => new TextDecoder().decode(payload));
 }
 
-/** The files of a stopped node from a group of three, on a real disk. */
+/** A fixture that writes the files of one stopped node from a three-node group to a real disk. */
 export class SurvivorFiles implements AsyncDisposable {
   readonly root: string;
   readonly folders: NodeFolders;
 
-  /** @param isSplit - whether snapshots have their own directory. */
+  /**
+   * Writes the node's files to a new temporary directory.
+   *
+   * @param isSplit - whether to keep snapshots in a separate directory from the Raft log.
+   */
   static async write({ isSplit = false } = {}): Promise<SurvivorFiles> {
     const root = await mkdtemp(join(tmpdir(), "survivor-"));
     const raftDir = join(root, "raft");
@@ -120,7 +126,10 @@ export class SurvivorFiles implements AsyncDisposable {
     await snapshots.write(header, machine.capture(), Infinity, signal);
   }
 
-  /** Returns what a start finds. */
+  /**
+   * Opens the files the way a node does at startup, and returns the outcome together with the
+   * restored state machine.
+   */
   async open() {
     const machine = new ListMachine();
     const storage = await openStorage(
@@ -135,7 +144,11 @@ export class SurvivorFiles implements AsyncDisposable {
     return { storage, machine };
   }
 
-  /** @param change - changes to the recovery's dependencies. */
+  /**
+   * Runs {@link recoverNode} on these files.
+   *
+   * @param change - lets a test replace some of the dependencies that the recovery uses.
+   */
   async recover(
     acceptDataLoss: boolean,
     {

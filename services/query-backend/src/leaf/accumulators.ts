@@ -23,32 +23,50 @@ import { TimeSeriesSum } from "./time-series-query.ts";
 /** The parts of a dataset that a query reads in addition to its series. */
 export interface Needs {
   readonly rows?: boolean;
-  /** Whether rollups of whole profile types can replace the rows. */
+  /**
+   * Whether the query can use rollups, the precomputed sums for each profile type, instead of
+   * reading rows.
+   */
   readonly rollups?: boolean;
-  /** Set if the query sums values by the nodes of this tree. */
+  /**
+   * The shared call tree to map the dataset's stack traces into. It is set only if the query sums
+   * values per tree node.
+   */
   readonly nodesIn?: SharedTree;
-  /** Set if the query sums values by the stack traces of these symbols. */
+  /**
+   * The shared symbol table to map the dataset's stack traces into. It is set only if the query
+   * sums values per stack trace.
+   */
   readonly stacktracesIn?: SharedSymbols;
-  /** Whether the query needs the dataset's own call tree, to find call sites. */
+  /** Whether the query needs the dataset's own call tree in order to filter by call site. */
   readonly tree?: boolean;
 }
 
-/** The selected part of one dataset. Parts that no query needs are absent. */
+/**
+ * The data that was selected from one dataset. An optional field is filled in only if at least one
+ * query needs it.
+ */
 export interface Selection {
   /** Position of the block in the request. */
   readonly block: number;
   readonly index: SeriesIndex;
-  /** Numbers of the matching series, ascending. */
+  /** The indexes of the matching series, in ascending order. */
   readonly series: Uint32Array;
   readonly rows?: RowColumns;
-  /** Rows of `series` within the time range, without repeated profiles. */
+  /**
+   * The indexes of the rows that belong to a matching series and fall within the query's time
+   * range. Duplicate profiles are excluded.
+   */
   readonly selected: Uint32Array;
   readonly samples?: SampleColumns;
-  /** Sums that replace rows and samples. */
+  /** Precomputed sums. When present, they are used instead of `rows` and `samples`. */
   readonly rollups?: readonly Rollup[];
-  /** For each stack trace, its node in `nodesIn`. */
+  /** Maps each of the dataset's stack traces to its node in the shared tree, `Needs.nodesIn`. */
   readonly nodes?: Uint32Array;
-  /** For each stack trace, its number in `stacktracesIn`. */
+  /**
+   * Maps each of the dataset's stack traces to its index in the shared symbol table,
+   * `Needs.stacktracesIn`.
+   */
   readonly stacktraces?: Uint32Array;
   readonly tree?: CallTree;
 }
@@ -56,12 +74,16 @@ export interface Selection {
 /** Collects the result of one query over several datasets. */
 export interface Accumulator {
   readonly needs: Needs;
-  /** @returns the number of samples read. */
+  /** Adds one dataset's selected data to the result and returns the number of samples read. */
   add(selection: Selection): number;
   report(): LeafReport;
 }
 
-/** @param blockCount - number of blocks in the request. */
+/**
+ * Creates the accumulator for the given type of query.
+ *
+ * @param blockCount - the number of blocks in the request.
+ */
 export function accumulatorOf(query: LeafQuery, tables: SharedTables, blockCount: number): Accumulator {
   switch (query.type) {
     case "labelNames":
@@ -111,7 +133,7 @@ function seriesAccumulator(names: readonly string[]): Accumulator {
     needs: {},
     add({ index, series }) {
       const wanted = names.length > 0 ? names : index.columns.map((column) => column.name);
-      // Sorted, so that equal sets of different datasets have equal keys.
+      // Sort the names so that a label set produces the same map key in every dataset.
       const sorted = [...new Set(wanted)].sort();
       for (const set of distinctLabelSets(index, series, sorted)) sets.set(JSON.stringify(set), set);
       return 0;
@@ -124,7 +146,8 @@ function timeSeriesAccumulator(query: TimeSeriesQuery, tables: SharedTables): Ac
   const sum = new TimeSeriesSum(query);
   const readsStacks = query.callSite.length > 0;
   return {
-    // Decoding samples requires the number of stack traces, which `nodesIn` provides.
+    // We request `nodesIn` only to learn how many stack traces the dataset has. The samples cannot
+    // be decoded without that count.
     needs: readsStacks ? { rows: true, tree: true, nodesIn: tables.tree() } : { rows: true },
     add({ index, rows, selected, samples, tree }) {
       const stacks = samples && tree ? { samples, tree } : undefined;
@@ -163,7 +186,12 @@ function stackNeeds(selector: SampleSelector): Needs {
   return { rows: true, rollups: wantsWholeRows(selector), tree: selector.callSite.length > 0 };
 }
 
-/** @param numberOf - for each stack trace of the dataset, its number in the table of `sum`. */
+/**
+ * Adds the selected samples or rollups to `sum` and returns the number of samples read.
+ *
+ * @param numberOf - maps each of the dataset's stack traces to its index in the shared table that
+ *   `sum` uses.
+ */
 function addStacks(
   sum: StackSum,
   { rows, selected, samples, rollups, tree }: Selection,

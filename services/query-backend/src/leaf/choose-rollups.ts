@@ -6,22 +6,22 @@ import type { DatasetSource } from "./dataset-source.ts";
 import type { LeafRequest } from "./leaf-request.ts";
 import { usableRollups } from "./usable-rollups.ts";
 
-/** Both ends are inclusive, as in the metadata of datasets. */
+/** A time range that includes both endpoints, like the ranges in dataset metadata. */
 interface TimeRange {
   readonly minTimeMs: number;
   readonly maxTimeMs: number;
 }
 
 /**
- * Selects the datasets whose rollups can be used. A profile that is stored twice must count once,
- * but a sum cannot be corrected for repeats. So rollups are used only if a dataset shares no
- * profile with another dataset of the leaf.
+ * Decides which datasets can be answered from their rollups. A profile that was stored twice must
+ * be counted only once, but a duplicate cannot be removed from a precomputed sum. We therefore use
+ * a dataset's rollups only if none of its profiles also appear in another dataset in the leaf.
  *
- * Copies of a profile have the same tenant, service, series and time, and the same mark, a short
- * hash. Rollups contain the marks of the first and last profiles. For other profiles, marks are
- * computed from the rows.
+ * To detect duplicates, we compare short hashes of the profiles, called marks. All copies of a
+ * profile have the same tenant, service, series, timestamp and mark. Rollups store the marks of a
+ * dataset's earliest and latest profiles; any other marks have to be computed from the rows.
  *
- * @param options.reads - number of concurrent reads.
+ * @param options.reads - the maximum number of concurrent reads.
  */
 export async function chooseRollups(
   sources: readonly DatasetSource[],
@@ -32,7 +32,8 @@ export async function chooseRollups(
   const candidates = new Map<DatasetSource, DatasetRollups>();
   await forEach(sources, reads, signal, async (source) => {
     await turns.pass();
-    // Without rollups, the rows are read instead. If those are damaged too, that read reports it.
+    // If the rollups are unreadable, we fall back to reading the rows. If the rows are damaged too,
+    // the error is reported at that point.
     const rollups = await unlessUnreadable(usableRollups(source, request, signal));
     if (rollups) candidates.set(source, rollups);
   });
@@ -47,7 +48,10 @@ export async function chooseRollups(
   return chosen;
 }
 
-/** Whether a dataset shares no profile with the matching series of `others`. */
+/**
+ * Returns true if we can be sure that no profile in `source` also appears in a matching series in
+ * any of the other datasets.
+ */
 async function sharesNoProfile(
   source: DatasetSource,
   others: readonly DatasetSource[],
@@ -58,7 +62,8 @@ async function sharesNoProfile(
   for (const other of others) {
     const common = overlap(source.meta, other.meta);
     if (other === source || !common) continue;
-    // The shards of a service overlap in time, but share series only if placement has changed.
+    // Datasets from different shards often overlap in time, but they only have series in common if
+    // shard placement has changed. Without a common series, there can be no duplicate profiles.
     if (other.shard !== source.shard && (await unlessUnreadable(sharesNoSeries(source, other, signal))))
       continue;
     const own = marksWithin(candidates.get(source), common);
@@ -76,7 +81,10 @@ async function sharesNoSeries(a: DatasetSource, b: DatasetSource, signal: AbortS
   return !(await b.series(signal)).fingerprints.some((fingerprint) => fingerprints.has(fingerprint));
 }
 
-/** Awaits a read. @returns undefined if the data is damaged or missing. */
+/**
+ * Returns the result of `read`, or undefined if the read fails because the data is damaged or
+ * missing.
+ */
 async function unlessUnreadable<T>(read: Promise<T>): Promise<T | undefined> {
   try {
     return await read;
@@ -87,8 +95,9 @@ async function unlessUnreadable<T>(read: Promise<T>): Promise<T | undefined> {
 }
 
 /**
- * Returns marks that include all profiles in a time range. Rollups mark only the profiles at both
- * ends of a dataset; returns undefined if neither end covers the range.
+ * Returns a stored list of marks (profile hashes) that includes every profile in `range`. Rollups
+ * only store marks for the start and the end of a dataset, so this returns undefined if the range
+ * does not fit within either window.
  */
 function marksWithin(rollups: DatasetRollups | undefined, range: TimeRange): Uint32Array | undefined {
   if (!rollups) return undefined;
@@ -101,8 +110,8 @@ function covers({ startMs, endMs }: MarkedProfiles, { minTimeMs, maxTimeMs }: Ti
 }
 
 /**
- * Returns marks of the rows in a time range. Returns none if no series of the dataset matches,
- * since the query ignores its rows.
+ * Computes the marks (profile hashes) of the dataset's rows in a time range. If the dataset has no
+ * matching series, the query ignores all of its rows, so the result is empty.
  */
 async function rowMarks(
   source: DatasetSource,
@@ -115,7 +124,7 @@ async function rowMarks(
   return profileMarks(await source.rows(signal), { startMs: minTimeMs, endMs: maxTimeMs + 1 });
 }
 
-/** Whether two ascending lists share an element. */
+/** Returns whether two arrays have an element in common. Both must be sorted in ascending order. */
 function intersects(a: Uint32Array, b: Uint32Array): boolean {
   for (let i = 0, j = 0; i < a.length && j < b.length;) {
     if (a[i] === b[j]) return true;
@@ -136,8 +145,9 @@ function groupOf({ meta }: DatasetSource): string {
 }
 
 /**
- * Runs `action` for each item, `reads` at a time. A leaf may have a hundred thousand items, so no
- * promise is created in advance. Stops at the first failure.
+ * Runs `action` on every item, with at most `reads` calls in flight, and stops at the first
+ * failure. There may be a hundred thousand items, so we avoid creating a promise for each item up
+ * front.
  */
 async function forEach<T>(
   items: readonly T[],

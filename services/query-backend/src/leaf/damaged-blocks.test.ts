@@ -37,13 +37,16 @@ function row(service: string, id: number): RowSketch {
   return { labels, timeMs: 1_700_000_000_000 + id, id, samples: [[`main;${service}`, BigInt(id)]] };
 }
 
-/** A backend whose objects may change between queries. */
+/** A test backend that lets tests modify or remove block objects between queries. */
 class Backend {
   readonly clock = new ManualClock();
   readonly blocks: readonly StoredBlock[];
   readonly objects: Map<string, Uint8Array>;
   reads = 0;
-  /** Replaces the bytes of a read; undefined leaves them unchanged. */
+  /**
+   * A hook for corrupting reads. It returns the bytes to deliver in place of the real data, or
+   * undefined to leave the read alone.
+   */
   disturb: (offset: number, length: number) => Uint8Array | undefined = () => undefined;
   readonly #faults = new KnownFaults(this.clock);
 

@@ -24,7 +24,10 @@ import type { SectionCache } from "./section-cache.ts";
 import type { SharedSymbols } from "./shared-symbols.ts";
 import type { SharedTree } from "./shared-tree.ts";
 
-/** One dataset of a block. Its parts are decoded on demand and cached. */
+/**
+ * Provides access to one dataset in a block. Each part of the dataset is decoded on demand and then
+ * cached.
+ */
 export class DatasetSource {
   readonly meta: DatasetMeta;
   /** Position of the dataset's block in the request. */
@@ -36,7 +39,11 @@ export class DatasetSource {
   readonly #cache: SectionCache;
   readonly #faults: KnownFaults;
 
-  /** @param deps.reader - reader for the block, shared by all its datasets. */
+  /**
+   * Creates a source for the dataset at index `positions.dataset` in `block`.
+   *
+   * @param deps.reader - the block's reader, which is shared by all datasets in the block.
+   */
   constructor(
     block: BlockMeta,
     positions: { block: number; dataset: number },
@@ -55,14 +62,14 @@ export class DatasetSource {
     return this.#block.id;
   }
 
-  /** Shard of its block. */
+  /** The shard that the dataset's block belongs to. */
   get shard(): number {
     return this.#block.shard;
   }
 
   /**
-   * Frees the buffered data of this dataset and of those before it in the block. Call this after
-   * their last read.
+   * Frees the read buffers for this dataset and for all earlier datasets in the block. Call this
+   * once you have finished reading all of them.
    */
   release(): void {
     this.#reader.release(this.meta.offset + this.meta.sizeBytes);
@@ -91,7 +98,12 @@ export class DatasetSource {
     );
   }
 
-  /** @param stacktraces - number of stack traces, to validate the samples. */
+  /**
+   * Returns the dataset's samples.
+   *
+   * @param stacktraces - the number of stack traces in the dataset, which is used to validate the
+   *   samples.
+   */
   async samples(stacktraces: number, signal: AbortSignal): Promise<SampleColumns> {
     const counts = { samples: this.meta.sampleCount, stacktraces };
     const stored = await this.#storedRows(signal);
@@ -104,8 +116,8 @@ export class DatasetSource {
   }
 
   /**
-   * Returns sums over all rows of the given profile types, or undefined if one of the types has no
-   * rollup.
+   * Returns the dataset's precomputed sums for the given profile types, or undefined if any of the
+   * types has no rollup.
    */
   async rollups(profileTypes: readonly string[], signal: AbortSignal): Promise<DatasetRollups | undefined> {
     const decode = (sections: Sections): DatasetRollups | undefined =>
@@ -113,14 +125,17 @@ export class DatasetSource {
     return this.#part(`rollup/${profileTypes.join("/")}`, ["rollup"], decode, signal);
   }
 
-  /** The dataset's own call tree. Only needed for call sites; otherwise use {@link nodes}. */
+  /**
+   * Returns the dataset's own call tree. Only queries that filter by call site need it; other
+   * queries should use {@link nodes}.
+   */
   async tree(signal: AbortSignal): Promise<CallTree> {
     return this.#part("tree", ["names", "tree"], treeOf, signal);
   }
 
   /**
-   * For each stack trace, its node in the shared tree. This is cached instead of the dataset's own
-   * tree, which is much larger.
+   * Returns an array that maps each of the dataset's stack traces to its node in the shared tree.
+   * We cache this mapping rather than the dataset's own tree, which is much larger.
    */
   async nodes(shared: SharedTree, signal: AbortSignal): Promise<Uint32Array> {
     const decode = (sections: Sections): Uint32Array => {
@@ -132,8 +147,8 @@ export class DatasetSource {
   }
 
   /**
-   * For each stack trace, its number in the shared symbols. This is cached instead of the dataset's
-   * own symbols.
+   * Returns an array that maps each of the dataset's stack traces to its index in the shared symbol
+   * table. We cache this mapping rather than the dataset's own symbols.
    */
   async stacktraces(shared: SharedSymbols, signal: AbortSignal): Promise<Uint32Array> {
     const decode = (sections: Sections): Uint32Array =>
@@ -160,8 +175,8 @@ export class DatasetSource {
   }
 
   /**
-   * Reads a part. If it seems damaged, reads it once more, without buffered data: the object itself
-   * may be intact.
+   * Reads one part of the dataset. If the data appears to be damaged, retries once and bypasses the
+   * read buffers, because the stored object may still be intact.
    */
   async #readPart<T>(key: string, read: (reader: RangeReader) => Promise<T>): Promise<T> {
     try {
@@ -178,7 +193,12 @@ export class DatasetSource {
   }
 }
 
-/** Cache key of a part. @param part - the section kind, if the part is a single section. */
+/**
+ * Returns the cache key for one part of a dataset.
+ *
+ * @param part - the name of the part. A part that consists of a single section is named after the
+ *   section's kind.
+ */
 export function partKey({ id }: Pick<BlockMeta, "id">, { offset }: DatasetMeta, part: string): string {
   return `${id}/${offset}/${part}`;
 }
@@ -190,8 +210,8 @@ function treeOf(sections: Sections): CallTree {
 }
 
 /**
- * Estimates the memory of a value: all typed arrays and strings in it, plus a little for each
- * object.
+ * Estimates how much memory a value uses by adding up the sizes of its typed arrays and strings,
+ * plus a fixed overhead per object.
  */
 function estimateSizeBytes(value: unknown): number {
   if (ArrayBuffer.isView(value)) return value.byteLength + 64;

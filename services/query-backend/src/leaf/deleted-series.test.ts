@@ -103,7 +103,7 @@ async function runQueries(
   return reports;
 }
 
-/** Applies deletions in the simplest way. */
+/** A naive reference implementation that returns whether any of the deletions covers the row. */
 function isDeleted({ labels, timeMs }: RowSketch, deletions: readonly DataDeletion[]): boolean {
   return deletions.some(
     ({ tenant, matchers, startMs, endMs }) =>
@@ -118,7 +118,10 @@ function isDeleted({ labels, timeMs }: RowSketch, deletions: readonly DataDeleti
   );
 }
 
-/** The only row of a block in which every row is deleted. */
+/**
+ * A placeholder row. To get the expected result for "no data", we build a block from this row and
+ * then delete everything in it.
+ */
 const NOTHING = fc.sample(anyRow, { numRuns: 1, seed: 1 })[0]!;
 
 describe("a leaf with deletions", () => {
@@ -129,7 +132,8 @@ describe("a leaf with deletions", () => {
         fc.asyncProperty(anyRows, fc.array(anyDeletion, { maxLength: 3 }), async (rows, deletions) => {
           const left = rows.filter((row) => !isDeleted(row, deletions));
           const got = await runQueries(blockOf(rows), [query], deletions.map(compileDeletion));
-          // If no row is left, compare with a block in which no series matches.
+          // If every row was deleted, take the expected result from a placeholder block that has no
+          // visible series.
           const want =
             left.length > 0
               ? await runQueries(blockOf(left), [query], [])
@@ -173,7 +177,7 @@ describe("a leaf with deletions", () => {
 const everything: DataDeletion = { number: 1, tenant: "acme", matchers: [], startMs: 0, endMs: 2 ** 50 };
 const podA: DataDeletion = { ...everything, matchers: [{ name: "pod", operator: "=", value: "a" }] };
 
-/** The content of a report, regardless of its order. */
+/** Normalizes a report so that comparisons ignore the order of its entries. */
 function normal(report: LeafReport): unknown {
   switch (report.type) {
     case "labelNames":

@@ -27,9 +27,11 @@ export function deletedSpansOf(
 }
 
 /**
- * Returns the series with at least one row that is not deleted. The others must stay invisible.
+ * Filters `series` down to those that still have at least one row after deletions are applied. A
+ * fully deleted series must not appear in query results.
  *
- * @param loadRows - called only if the time range of the dataset is not enough to decide.
+ * @param loadRows - loads the dataset's rows. It is called only if the dataset's time range is not
+ *   enough to tell whether a series is fully deleted.
  */
 export async function visibleSeries(
   series: Uint32Array,

@@ -1,8 +1,11 @@
 import { checkLabelListSize, labelListEntrySize } from "@hearth/labels";
 
-/** Collects distinct strings over all blocks of a leaf, and which of them occur in each block. */
+/**
+ * Collects the distinct strings from all blocks in a leaf, and tracks which strings occur in which
+ * block.
+ */
 export class DistinctByBlock {
-  /** In the order in which they were added. */
+  /** The distinct strings, in the order in which they were first added. */
   readonly strings: string[] = [];
   readonly #indexes = new Map<string, number>();
   readonly #blocks: readonly Set<number>[];
@@ -30,8 +33,8 @@ export class DistinctByBlock {
   }
 
   /**
-   * For each block, the number of its strings, followed by their indexes in {@link strings},
-   * ascending.
+   * Returns a flat array that says which strings occur in each block. Each block is encoded as a
+   * count, followed by that many indexes into {@link strings} in ascending order.
    */
   byBlock(): number[] {
     return this.#blocks.flatMap((indexes) => [indexes.size, ...[...indexes].sort((a, b) => a - b)]);

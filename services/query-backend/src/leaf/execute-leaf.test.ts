@@ -32,7 +32,8 @@ const anyRow: fc.Arbitrary<RowSketch> = fc.record({
   ),
 });
 /**
- * Blocks of one service, as lists of pushed rows. Rows may repeat within a block and across blocks.
+ * Generates blocks for a single service, each as a list of pushed rows. The same row may appear
+ * more than once, both within a block and across blocks.
  */
 const anyBlocks = fc.array(fc.array(anyRow, { minLength: 1, maxLength: 5 }), { maxLength: 4 });
 
@@ -84,7 +85,10 @@ async function runQueries(
 const timeNanos = (row: RowSketch): bigint =>
   BigInt(row.timeMs) * 1_000_000n + BigInt(row.timeRestNanos ?? 0);
 
-/** The rows that count: those in the range, with each (series, time, id) once. */
+/**
+ * Returns the rows that a query should count: the rows in the time range, deduplicated by series,
+ * timestamp and ID.
+ */
 function countedRows(blocks: readonly (readonly RowSketch[])[], endMs = START + 9): RowSketch[] {
   const identity = (row: RowSketch): string =>
     `${row.labels["pod"]}/${row.timeMs}/${row.timeRestNanos}/${row.id}`;
@@ -387,7 +391,7 @@ describe("executeLeaf", () => {
   });
 });
 
-/** Sorted names or values of each block. */
+/** Decodes a report into one sorted list of label names or label values per block. */
 function stringsByBlock(report: LeafReport): string[][] {
   const { strings, byBlock } =
     report.type === "labelNames"
@@ -403,7 +407,10 @@ function stringsByBlock(report: LeafReport): string[][] {
 
 type LabelValues = Extract<LeafReport, { type: "labelValues" }>;
 
-/** Rows with equal identity get the samples of the first one, as in a repeated push. */
+/**
+ * Makes rows with the same series, timestamp and ID exact copies of each other, as they would be if
+ * a client had retried a push.
+ */
 function sameRowsSameSamples(blocks: readonly (readonly RowSketch[])[]): RowSketch[][] {
   const first = new Map<string, RowSketch>();
   return blocks.map((rows) =>

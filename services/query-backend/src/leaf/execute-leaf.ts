@@ -17,16 +17,18 @@ import { RepeatFilter, selectRows } from "./select-rows.ts";
 import { wantedRuns } from "./wanted-runs.ts";
 
 export interface LeafDeps {
-  /** Opens the object of a block. */
+  /** Returns a reader for the block's object in the bucket. */
   readonly openBlock: (block: LeafRequest["blocks"][number]) => RangeReader;
   readonly cache: SectionCache;
   readonly faults: KnownFaults;
   readonly tables: SharedTables;
-  /** Number of datasets that are read ahead of the one being summed; at least 1. */
+  /**
+   * How many datasets to prefetch while the current dataset is being summed. Must be at least 1.
+   */
   readonly readAhead: number;
   /**
-   * Lets other work of the thread run. A leaf may have thousands of small datasets, and other
-   * leaves and cancellations must not wait for all of them.
+   * Used to yield to other work on this thread. A leaf may contain thousands of small datasets, so
+   * without yielding it would hold up other leaves and cancellation messages.
    */
   readonly turns: Pick<Turns, "pass">;
 }
@@ -35,7 +37,8 @@ export interface LeafAnswer {
   readonly reports: LeafReport[];
   readonly usage: LeafUsage;
   /**
-   * Datasets that could not be read. The leaf fails if the request does not allow their omission.
+   * The datasets that were skipped because they could not be read. If the request does not allow
+   * skipping them, the leaf fails instead.
    */
   readonly omissions: readonly Omission[];
 }
@@ -93,7 +96,7 @@ export async function executeLeaf(
   };
 }
 
-/** Reads in progress. */
+/** Tracks the reads that are in flight, so that the leaf can wait for them to settle. */
 class PendingReads {
   readonly #pending = new Set<Promise<unknown>>();
 
@@ -141,7 +144,8 @@ const NO_ROWS = new Uint32Array(0);
 const NO_ROLLUPS: ReadonlyMap<DatasetSource, DatasetRollups> = new Map();
 
 /**
- * Reads the parts of a dataset that the queries need. If no series matches, nothing else is read.
+ * Reads the parts of a dataset that the queries need. The series index is read first, and if no
+ * series matches, the rest of the dataset is skipped.
  */
 async function read(
   source: DatasetSource,
@@ -167,7 +171,10 @@ async function read(
   return selected.length === 0 ? selection : { ...selection, ...(await readStacks(source, needs, signal)) };
 }
 
-/** Combines the needs of all queries in a leaf. They all use the same shared tables. */
+/**
+ * Combines the needs of all queries in a leaf. Every query uses the same shared tables, so we can
+ * take each table from the first query that asks for it.
+ */
 function combinedNeeds(all: readonly Needs[]): Needs {
   const nodesIn = all.find((needs) => needs.nodesIn)?.nodesIn;
   const stacktracesIn = all.find((needs) => needs.stacktracesIn)?.stacktracesIn;
@@ -202,7 +209,7 @@ async function readStackNumbers(
   return { ...(nodes && { nodes }), ...(stacktraces && { stacktraces }) };
 }
 
-/** Number of rows that rollups replace. */
+/** Returns the total number of rows that the selection's rollups summarize. */
 function rowCountOf({ rollups = [] }: Selection): number {
   return rollups.reduce((sum, { rowCount }) => sum + rowCount, 0);
 }

@@ -4,12 +4,15 @@ import { type Clock, RecentMap } from "@hearth/runtime";
 /** The reason why part of a block cannot be read: it is damaged, or its object is missing. */
 export type Fault = DataLossError | NotFoundError;
 
-/** After this time, an unreadable part is tried again, since its object may have been restored. */
+/**
+ * How long a fault is remembered. After that, we try to read the data again, because the object may
+ * have been restored.
+ */
 const FAULT_TTL_MS = 15_000;
 const MAX_FAULTS = 10_000;
 
 /**
- * Remembers damaged and missing data for a short time, so that queries do not keep trying to read
+ * Briefly remembers which data is damaged or missing, so that queries do not keep trying to read
  * it.
  */
 export class KnownFaults {
@@ -20,7 +23,12 @@ export class KnownFaults {
     this.#clock = clock;
   }
 
-  /** @param key - key of a dataset part, or the id of a block whose object is missing. */
+  /**
+   * Returns the fault recorded for `key`, or undefined if there is none or it has expired.
+   *
+   * @param key - the cache key of a dataset part, or a block ID to check whether the block's whole
+   *   object is missing.
+   */
   get(key: string): Fault | undefined {
     const known = this.#faults.get(key);
     return known && known.untilMs > this.#clock.monotonicMs() ? known.fault : undefined;

@@ -2,23 +2,35 @@ import type { BlockMeta } from "@hearth/block";
 import type { CompiledDeletion } from "@hearth/deletions";
 import type { LabelMatcher } from "@hearth/series-index";
 
-/** The queries of one leaf of a plan. All of them use the same rows. */
+/**
+ * A request to execute one leaf of a query plan. It may contain several queries, which all run over
+ * the same rows.
+ */
 export interface LeafRequest {
-  /** Tenants that own the datasets in the request. A dataset of any other tenant is refused. */
+  /**
+   * The tenants being queried. The request is rejected if it includes a dataset that belongs to any
+   * other tenant.
+   */
   readonly tenants: readonly string[];
   /**
-   * Unix milliseconds; both ends are inclusive. If `endMs` has a fraction, all rows of its
-   * millisecond are included.
+   * The time range to query, in Unix milliseconds, with both ends inclusive. Rows have nanosecond
+   * timestamps; give `endMs` a fractional part to include every row within the final millisecond.
    */
   readonly startMs: number;
   readonly endMs: number;
-  /** Series must satisfy all matchers. */
+  /** The label matchers. A series is selected only if it satisfies all of them. */
   readonly matchers: readonly LabelMatcher[];
   readonly queries: readonly LeafQuery[];
   readonly blocks: readonly BlockMeta[];
-  /** Deletions by position of the block. Rows covered by them are ignored. */
+  /**
+   * The deletions that apply to each block, keyed by the block's index in `blocks`. Queries skip
+   * any row that a deletion covers.
+   */
   readonly deletions: ReadonlyMap<number, readonly CompiledDeletion[]>;
-  /** Which unreadable data may be omitted. Any other unreadable data fails the leaf. */
+  /**
+   * Which kinds of unreadable data the leaf may skip. If any other data cannot be read, the leaf
+   * fails.
+   */
   readonly omit: "nothing" | "damaged" | "damaged-or-missing";
 }
 
@@ -43,13 +55,19 @@ export type LeafQuery =
 
 export interface TimeSeriesQuery {
   readonly type: "timeSeries";
-  /** Bucket `k` ends at `originMs + k · stepMs`, inclusive. */
+  /**
+   * The time that the buckets are aligned to. Bucket `k` ends at `originMs + k · stepMs`,
+   * inclusive.
+   */
   readonly originMs: number;
   readonly stepMs: number;
   readonly groupBy: readonly string[];
   readonly callSite: readonly string[];
   readonly exemplars: boolean;
-  /** Reports only this many series, those with the largest sums. 0 reports all. */
+  /**
+   * The maximum number of series to report, or 0 for no limit. The series with the largest sums are
+   * kept.
+   */
   readonly maxSeries: number;
 }
 
@@ -63,33 +81,45 @@ export interface PprofQuery {
   readonly selector: SampleSelector;
 }
 
-/** Narrows a query to some samples. An empty list selects everything. */
+/**
+ * Filters that restrict a query to a subset of the samples. A filter with an empty list matches
+ * every sample.
+ */
 export interface SampleSelector {
-  /** 8 bytes each. */
+  /** The span IDs to match. Each ID is 8 bytes long. */
   readonly spanIds: readonly Uint8Array[];
-  /** 16 bytes each. */
+  /** The trace IDs to match. Each ID is 16 bytes long. */
   readonly traceIds: readonly Uint8Array[];
-  /** 16 bytes each. */
+  /** The profile IDs to match. Each ID is 16 bytes long. */
   readonly profileIds: readonly Uint8Array[];
-  /** Function names, root first, with which a stack must start. */
+  /**
+   * A stack prefix, given as function names starting from the root. Only stacks that begin with
+   * this prefix match.
+   */
   readonly callSite: readonly string[];
 }
 
 export type LeafReport =
-  /** `byBlock` holds, for each block, the number of its names and then their indexes. */
+  /**
+   * The distinct label names. `byBlock` records which names occur in which block: each block is
+   * encoded as a count, followed by that many indexes into `names`.
+   */
   | { readonly type: "labelNames"; readonly names: readonly string[]; readonly byBlock: readonly number[] }
   | { readonly type: "labelValues"; readonly values: readonly string[]; readonly byBlock: readonly number[] }
   | { readonly type: "series"; readonly labelSets: readonly LabelSet[] }
   | { readonly type: "timeSeries"; readonly series: readonly TimeSeries[] }
   /** A tree encoded by `@hearth/tree`. */
   | { readonly type: "tree"; readonly tree: Uint8Array }
-  /** Profile columns with one row, encoded by `@hearth/profile`; empty if no series matched. */
+  /**
+   * The merged profile, encoded by `@hearth/profile` as columns with a single row. `columns` is
+   * empty if no series matched.
+   */
   | { readonly type: "pprof"; readonly columns: Uint8Array };
 
 export type LabelSet = readonly { readonly name: string; readonly value: string }[];
 
 export interface TimeSeries {
-  /** In the order of `groupBy`. */
+  /** The labels that identify this series, in the same order as the query's `groupBy`. */
   readonly labels: LabelSet;
   /**
    * `buckets`, `sums` and `counts` are parallel arrays, sorted by bucket. Bucket `buckets[i]` has
@@ -104,10 +134,10 @@ export interface TimeSeries {
 export interface Exemplar {
   readonly bucket: number;
   readonly timeMs: number;
-  /** 16 bytes. */
+  /** The 16-byte ID of the profile. */
   readonly profileId: Uint8Array;
   readonly value: number;
-  /** Labels of the series that are not in `groupBy`. */
+  /** The profile's labels, excluding the labels that the query groups by. */
   readonly labels: LabelSet;
 }
 

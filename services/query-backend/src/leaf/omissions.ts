@@ -3,7 +3,10 @@ import type { DatasetSource } from "./dataset-source.ts";
 import type { KnownFaults } from "./known-faults.ts";
 import type { LeafRequest, Omission } from "./leaf-request.ts";
 
-/** Collects datasets that cannot be read, and fails the leaf if they must not be omitted. */
+/**
+ * Collects the datasets that could not be read. If the request does not allow a dataset to be
+ * skipped, the leaf fails instead.
+ */
 export class Omissions {
   readonly #all: Omission[] = [];
   readonly #omit: LeafRequest["omit"];
@@ -14,23 +17,27 @@ export class Omissions {
     this.#faults = faults;
   }
 
-  /** All omissions in the order of the request, regardless of which read failed first. */
+  /**
+   * The omitted datasets, sorted in request order so that the result does not depend on which read
+   * failed first.
+   */
   get all(): Omission[] {
     return this.#all.toSorted((a, b) => a.block - b.block || a.dataset - b.dataset);
   }
 
   /**
-   * Omits a dataset.
+   * Records that a dataset is being left out of the result because it could not be read.
    *
-   * @param error - the error thrown when reading it.
-   * @throws {Error} `error`, unless it says that the data is damaged or missing and the request
-   * allows the omission.
+   * @param error - the error that the read failed with.
+   * @throws {Error} rethrows `error` if it does not indicate damaged or missing data, or if the
+   *   request does not allow such data to be skipped.
    */
   add({ blockPosition, position, blockId }: DatasetSource, error: unknown): void {
     const isMissing = error instanceof NotFoundError;
     if (this.#omit === "nothing" || !(isMissing || error instanceof DataLossError)) throw error;
-    // A compaction may have replaced the object, so the frontend must plan again. That is pointless
-    // if a query with fresh metadata did not find the object a moment ago.
+    // A missing object may simply have been replaced by compaction, so we fail and let the frontend
+    // replan the query with fresh metadata. However, if a replanned query has recently failed to
+    // find the same object, replanning would not help, and we skip the dataset instead.
     if (isMissing && this.#omit !== "damaged-or-missing" && !this.#faults.get(blockId)) throw error;
     if (isMissing && this.#omit === "damaged-or-missing") this.#faults.remember(blockId, error);
     this.#all.push({ block: blockPosition, dataset: position, isMissing, reason: error.message });

@@ -42,11 +42,14 @@ const anyRow = fc.record({
 const anyPush = fc.record({
   row: anyRow,
   segment: fc.nat(SEGMENTS - 1),
-  /** Number of segments after which the row was pushed again; 0 for never. */
+  /** How many segments later the row is pushed a second time, or 0 if it is pushed only once. */
   again: fc.constantFrom(0, 0, 0, 0, 0, 0, 0, 1, 2),
 });
 
-/** Rows as they were pushed. Each is in the segment of its time; some are in a later one too. */
+/**
+ * Generates a history of pushes. Each row goes into the segment that corresponds to its timestamp,
+ * and some rows are duplicated in a later segment.
+ */
 const anyHistory = fc.array(anyPush, { minLength: 10, maxLength: 50 }).map((pushes) =>
   pushes.map(({ row: { lateMs, ...row }, segment, again }, id) => ({
     row: { ...row, id, timeMs: START + segment * 5 + lateMs },
@@ -54,7 +57,10 @@ const anyHistory = fc.array(anyPush, { minLength: 10, maxLength: 50 }).map((push
   })),
 );
 
-/** Which segments are merged into a block, and its level. */
+/**
+ * Generates a block layout. Each entry gives a block's level and the segments that are merged into
+ * that block.
+ */
 const anyLayout = fc.constantFrom(
   [{ level: 3, segments: [0, 1, 2, 3, 4, 5, 6, 7, 8] }],
   [0, 3, 6].map((first) => ({ level: 2, segments: [first, first + 1, first + 2] })),
@@ -82,7 +88,10 @@ const anyRange = fc.oneof(
     .map(([a, b]) => ({ startMs: START + Math.min(a, b), endMs: START + Math.max(a, b) })),
 );
 
-/** Usually generates no deletions. Otherwise, each covers a time range of one pod or service. */
+/**
+ * Generates a list of deletions, which is usually empty. Each deletion covers a time range and
+ * targets one pod, one service or all of a tenant's series.
+ */
 const anyDeletions: fc.Arbitrary<DataDeletion[]> = fc.oneof(
   { weight: 2, arbitrary: fc.constant<DataDeletion[]>([]) },
   fc.array(
@@ -366,9 +375,9 @@ describe("rollups", () => {
 });
 
 /**
- * A block of level 2 with one dataset.
+ * Builds a level 2 block that contains a single dataset with rollups.
  *
- * @param options.firstIdByte - first byte of its profile ids.
+ * @param options.firstIdByte - the first byte of every profile ID in the block.
  */
 function rolledUp(
   rows: readonly RowSketch[],

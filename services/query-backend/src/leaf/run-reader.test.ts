@@ -6,7 +6,7 @@ import { type Run, RunBudget, RunReader, runsOf } from "./run-reader.ts";
 const KIB = 1024;
 const never = new AbortController().signal;
 
-/** Consecutive sections of an object, some of them left out. */
+/** Lays out sections back to back in an object and generates a random subset of them. */
 const anySections = fc
   .array(fc.record({ sizeBytes: fc.integer({ min: 1, max: 300 * KIB }), isWanted: fc.boolean() }), {
     minLength: 1,

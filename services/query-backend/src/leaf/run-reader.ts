@@ -1,20 +1,29 @@
 import type { RangeReader } from "@hearth/block";
 import { SharedLoads } from "./shared-loads.ts";
 
-/** A part of an object that is read in one request, usually several sections. */
+/**
+ * A contiguous byte range of an object that is fetched in a single request. It usually spans
+ * several sections.
+ */
 export interface Run {
   readonly offset: number;
   readonly end: number;
 }
 
-/** Sections with a larger gap between them are read separately. */
+/**
+ * The largest gap allowed between two sections in a run. Sections that are further apart are
+ * fetched in separate requests.
+ */
 const MAX_GAP_BYTES = 64 * 1024;
-/** Size limit of a run with several sections. A single section may exceed it. */
+/**
+ * The maximum size of a run that combines several sections. A run that holds just one section may
+ * be larger.
+ */
 const MAX_RUN_BYTES = 512 * 1024;
-/** Memory limit for the buffered runs of a leaf, over all its blocks. */
+/** The maximum amount of memory that a leaf may use to buffer runs, across all of its blocks. */
 const MAX_LEAF_RUN_BYTES = 16 * 1024 * 1024;
 
-/** Memory budget for the buffered runs of a leaf. */
+/** Tracks how much memory a leaf has left for buffering runs. */
 export class RunBudget {
   #leftBytes: number;
 
@@ -22,7 +31,7 @@ export class RunBudget {
     this.#leftBytes = leftBytes;
   }
 
-  /** @returns false if the budget is too small. */
+  /** Reserves `bytes` from the budget. Returns false and reserves nothing if not enough is left. */
   take(bytes: number): boolean {
     if (bytes > this.#leftBytes) return false;
     this.#leftBytes -= bytes;
@@ -34,7 +43,7 @@ export class RunBudget {
   }
 }
 
-/** Combines sections that are close together into runs, ascending. */
+/** Coalesces nearby sections into runs, and returns the runs sorted by offset. */
 export function runsOf(sections: readonly { readonly offset: number; readonly sizeBytes: number }[]): Run[] {
   const runs: Run[] = [];
   for (const { offset, sizeBytes } of sections.toSorted((a, b) => a.offset - b.offset)) {
@@ -49,10 +58,12 @@ export function runsOf(sections: readonly { readonly offset: number; readonly si
 }
 
 /**
- * Reads the sections of a block. Whether a section is needed depends on the ones before it, so they
- * are requested one after another. But requests to object storage are expensive, and each takes
- * about ten milliseconds, enough to transfer half a megabyte. So the first read of a section
- * fetches the whole run that contains it.
+ * Reads the sections of a block using as few object storage requests as possible.
+ *
+ * Callers ask for sections one at a time, because each section determines whether the next is
+ * needed. Sending a request for every section would be expensive: a round trip takes about ten
+ * milliseconds, which is long enough to transfer half a megabyte. The first read therefore fetches
+ * and buffers a whole run of neighboring sections, and later reads are served from that buffer.
  */
 export class RunReader implements RangeReader {
   readonly #reader: RangeReader;
@@ -63,7 +74,12 @@ export class RunReader implements RangeReader {
   #runs: readonly Run[] | undefined;
   #fetchedBytes = 0;
 
-  /** @param wantedRuns - returns the runs that will probably be read; called on the first read. */
+  /**
+   * Wraps `reader` so that reads of nearby sections are combined into one request.
+   *
+   * @param wantedRuns - returns the byte ranges that are likely to be needed. It is called once, on
+   *   the first read.
+   */
   constructor(reader: RangeReader, wantedRuns: () => readonly Run[], budget: RunBudget) {
     this.#reader = reader;
     this.#wantedRuns = wantedRuns;
@@ -75,7 +91,7 @@ export class RunReader implements RangeReader {
     return this.#fetchedBytes;
   }
 
-  /** Reads the object itself and ignores buffered runs. */
+  /** A reader that bypasses the buffered runs and always fetches from object storage. */
   readonly direct: RangeReader = { read: (offset, length, signal) => this.#fetch(offset, length, signal) };
 
   async read(offset: number, length: number, signal: AbortSignal): Promise<Uint8Array> {
@@ -86,13 +102,14 @@ export class RunReader implements RangeReader {
     const bytes =
       this.#held.get(run) ??
       (await this.#loads.get(run, (loadSignal) => this.#hold(run, loadSignal), signal));
-    // A copy, since decoded data may be cached and a view would keep the whole run in memory.
+    // Return a copy rather than a view. The decoded data may end up in the cache, where a view
+    // would keep the whole run's buffer alive.
     return bytes
       ? new Uint8Array(bytes.subarray(offset - run.offset, offset - run.offset + length))
       : this.#fetch(offset, length, signal);
   }
 
-  /** Frees all runs that end at or before an offset. */
+  /** Frees every buffered run that ends at or before `offset`. */
   release(offset: number): void {
     for (const [run, { length }] of this.#held) {
       if (run.end > offset) continue;
@@ -101,7 +118,10 @@ export class RunReader implements RangeReader {
     }
   }
 
-  /** @returns undefined if the run exceeds the budget. */
+  /**
+   * Fetches a run and keeps it in memory. Returns undefined without fetching if the run does not
+   * fit in the remaining budget.
+   */
   async #hold(run: Run, signal: AbortSignal): Promise<Uint8Array | undefined> {
     const sizeBytes = run.end - run.offset;
     if (!this.#budget.take(sizeBytes)) return undefined;

@@ -6,8 +6,8 @@ import type { SampleSelector } from "./leaf-request.ts";
 import { spanPredicate, stacktracesBelowCallSite, type SamplePredicate } from "./select-samples.ts";
 
 /**
- * Duplicates the constant in `@hearth/exact-integers`, because reading an import for each sample
- * makes summing 10% slower.
+ * A local copy of `WORD` from `@hearth/exact-integers`. Reading the imported binding for every
+ * sample makes summing 10% slower.
  */
 const WORD = 2 ** 52;
 const LARGEST_HIGH = 2 ** 11 - 1;
@@ -16,20 +16,25 @@ const LARGEST_HIGH = 2 ** 11 - 1;
 export interface SampledDataset {
   readonly rows: RowColumns;
   readonly samples: SampleColumns;
-  /** For each stack trace of the dataset, its number in the shared table. */
+  /** Maps each of the dataset's stack traces to its index in the shared table. */
   readonly numberOf: Uint32Array;
-  /** Only for queries with a call site. */
+  /** The dataset's call tree. It is loaded only for queries that filter by call site. */
   readonly tree: CallTree | undefined;
 }
 
-/** Sums samples of one query by node of a `SharedTree` or by stack trace of `SharedSymbols`. */
+/**
+ * Accumulates the sample values for one query. It keeps one sum for each entry in a shared table,
+ * where an entry is either a `SharedTree` node or a `SharedSymbols` stack trace.
+ */
 export class SampleSums {
   low: Float64Array = new Float64Array(0);
   high: Float64Array | undefined;
-  /** 1 for each number to which a value was added. */
+  /** One flag per table entry, set to 1 once a value has been added to that entry. */
   #touched = new Uint8Array(0);
 
-  /** Grows the columns to `count` numbers, the current size of the shared table. */
+  /**
+   * Grows the arrays to hold `count` sums. Pass the current number of entries in the shared table.
+   */
   reserve(count: number): void {
     this.low = grown(this.low, count);
     this.#touched = grown(this.#touched, count);
@@ -37,7 +42,7 @@ export class SampleSums {
   }
 
   /**
-   * Adds the samples of some rows. Call {@link reserve} first.
+   * Adds the matching samples from the `selected` rows. Call {@link reserve} first.
    *
    * @returns the number of samples read.
    */
@@ -56,15 +61,16 @@ export class SampleSums {
   }
 
   /**
-   * Adds the sums of a rollup. Call {@link reserve} first.
+   * Adds a rollup's precomputed sums. Call {@link reserve} first.
    *
-   * @param numberOf - for each stack trace, its number in the shared table.
+   * @param numberOf - maps each of the dataset's stack traces to its index in the shared table.
    * @returns the number of sums read.
-   * @throws {DataLossError} if the rollup names a stack trace that the dataset does not have.
+   * @throws {DataLossError} if the rollup refers to a stack trace that is not in the dataset.
    */
   addRollup({ stacktrace, value: { low, high } }: Rollup, numberOf: Uint32Array): number {
     const count = stacktrace.length;
-    // Stack traces are ascending.
+    // The stack trace indexes are sorted in ascending order, so only the last one needs a bounds
+    // check.
     if (count > 0 && stacktrace[count - 1]! >= numberOf.length)
       throw new DataLossError("block is damaged: stack trace out of range: section=rollup");
     for (let i = 0; i < count; i++) this.add(numberOf[stacktrace[i]!]!, low[i]!, high ? high[i]! : 0);
@@ -72,8 +78,8 @@ export class SampleSums {
   }
 
   /**
-   * Adds `high · 2^52 + low`. Sums are clamped to the largest signed 64-bit integer, as in
-   * `ExactSums`. Call {@link reserve} first.
+   * Adds the value `high · 2^52 + low` to the sum at index `number`. As in `ExactSums`, the sum is
+   * clamped to the largest signed 64-bit integer. Call {@link reserve} first.
    */
   add(number: number, low: number, high: number): void {
     this.#touched[number] = 1;
@@ -91,9 +97,10 @@ export class SampleSums {
   }
 
   /**
-   * Returns the root, the nodes with a value and all nodes between them, ascending.
+   * Returns every node that has a value, along with all of its ancestors, in ascending order. The
+   * root is always included.
    *
-   * @param parents - parent of each node, which has a smaller number.
+   * @param parents - the parent of each node. A parent must have a lower index than its children.
    */
   usedNodes(parents: Uint32Array): Uint32Array {
     const touched = this.#touched;
@@ -109,7 +116,10 @@ export class SampleSums {
   }
 }
 
-/** Samples `[start, end)`, filtered by call site and by span or trace. */
+/**
+ * The range of samples `[start, end)` and the filters to apply to it. `below` filters by call site,
+ * and `counts` filters by span or trace ID.
+ */
 interface SampleRange {
   readonly start: number;
   readonly end: number;

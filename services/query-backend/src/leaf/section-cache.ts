@@ -7,25 +7,35 @@ interface Entry {
 }
 
 /**
- * Caches decoded sections of immutable blocks, limited by memory. Concurrent queries for the same
- * section share one load, which is aborted when all of them have given up.
+ * An LRU cache of decoded block sections, bounded by memory use. Blocks are immutable, so entries
+ * never go stale. Concurrent queries for the same section share a single load, which is aborted
+ * only if all of those queries are canceled.
  */
 export class SectionCache {
   readonly #entries: LRUCache<string, Entry>;
   readonly #loads = new SharedLoads<string, Entry>();
 
-  /** @param budgetBytes - memory for decoded sections; 0 disables the cache. */
+  /**
+   * Creates an empty cache.
+   *
+   * @param budgetBytes - how much memory the decoded sections may use, or 0 to disable caching.
+   */
   constructor(budgetBytes: number) {
     this.#entries = new LRUCache({
-      // The budget is a share of a setting and may have a fraction.
+      // `maxSize` must be an integer, but the budget can be fractional because it comes from
+      // dividing the configured cache size.
       maxSize: Math.max(1, Math.floor(budgetBytes)),
       sizeCalculation: ({ sizeBytes }) => Math.max(1, sizeBytes),
     });
   }
 
   /**
-   * @param load - decodes the section. Its result must not be modified.
-   * @throws what `load` throws (which is not cached), or the signal's reason.
+   * Returns the cached value for `key`, or loads it on a cache miss. The value is shared between
+   * callers and must not be modified.
+   *
+   * @param load - reads and decodes the section.
+   * @throws the error from `load`, or the abort reason if `signal` is aborted. Errors are not
+   *   cached.
    */
   async get<T>(
     key: string,
@@ -42,7 +52,7 @@ export class SectionCache {
     return (await this.#loads.get(key, loadAndKeep, signal)).value as T;
   }
 
-  /** Whether {@link get} would return without loading. */
+  /** Returns whether the cache currently holds a value for `key`. */
   has(key: string): boolean {
     return this.#entries.has(key);
   }

@@ -3,8 +3,9 @@ import type { SeriesIndex } from "@hearth/series-index";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 
 /**
- * Returns the rows of the given series from `startMs` up to and including exactly `endMs`. Rows
- * even a nanosecond later are left out.
+ * Returns the indexes of the rows that belong to the given series and fall between `startMs` and
+ * `endMs`, inclusive. The end is exact: a row that is even one nanosecond after `endMs` is
+ * excluded.
  */
 export function selectRows(
   rows: RowColumns,
@@ -26,7 +27,8 @@ export function selectRows(
 }
 
 /**
- * Returns the selected rows of the given profiles, or all selected rows if `profileIds` is empty.
+ * Filters `selected` down to the rows whose profile ID is in `profileIds`. If `profileIds` is
+ * empty, all rows are kept.
  */
 export function selectProfiles(
   rows: RowColumns,
@@ -40,14 +42,15 @@ export function selectProfiles(
 }
 
 /**
- * Recognizes profiles that were stored twice because their push was repeated. Remembers the
- * (tenant, series fingerprint, time, profile id) of each row over all datasets of a leaf.
+ * Filters out profiles that were stored twice because a push was retried. Rows count as duplicates
+ * if they have the same tenant, series fingerprint, timestamp and profile ID. A single filter is
+ * used for all datasets in a leaf.
  */
 export class RepeatFilter {
   readonly #table = new SlotTable(256);
   readonly #seen: { tenant: string; fingerprint: bigint; rows: RowColumns; row: number }[] = [];
 
-  /** @returns the rows in `selected` that were not seen before. */
+  /** Returns the rows in `selected` that have not been seen before, and marks them as seen. */
   newRows(tenant: string, index: SeriesIndex, rows: RowColumns, selected: Uint32Array): Uint32Array {
     return selected.filter((row) => this.#isNew(tenant, index.fingerprints[rows.series[row]!]!, rows, row));
   }
@@ -78,7 +81,9 @@ function identityHash(fingerprint: bigint, { profileId, timeMs }: RowColumns, ro
   return finish(mix(mix(mix(0, word), timeMs[row]! | 0), Number(fingerprint & 0xffffffffn)));
 }
 
-/** Whether `length` bytes at `aStart` and `bStart` are equal. */
+/**
+ * Returns whether the `length` bytes starting at `a[aStart]` equal those starting at `b[bStart]`.
+ */
 export function sameBytes(
   a: Uint8Array,
   aStart: number,

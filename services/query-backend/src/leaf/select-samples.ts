@@ -2,12 +2,13 @@ import type { CallTree } from "@hearth/block";
 import type { SampleColumns } from "@hearth/profile";
 import { sameBytes } from "./select-rows.ts";
 
-/** Decides whether a sample counts; undefined if all do. */
+/** A function that decides whether to include a sample, or undefined to include all samples. */
 export type SamplePredicate = ((sample: number) => boolean) | undefined;
 
 /**
- * Selects samples by span and trace id. If both are given, a sample must match both. In a dataset
- * without such ids, no sample matches.
+ * Returns a predicate that filters samples by span ID and trace ID. If the selector has both kinds
+ * of ID, a sample must match both. If the dataset does not store the requested kind of ID, no
+ * sample matches.
  */
 export function spanPredicate(
   samples: SampleColumns,
@@ -25,23 +26,27 @@ function idPredicate(
   size: number,
 ): SamplePredicate {
   if (ids.length === 0) return undefined;
-  // Samples without an id are stored with a zero id, which must not match.
+  // An all-zero ID in storage means that the sample has no ID. Drop all-zero IDs from the filter so
+  // that it never matches those samples.
   const wanted = ids.filter((id) => id.some((byte) => byte !== 0));
   if (!column) return () => false;
   return (sample) => wanted.some((id) => sameBytes(id, 0, column, sample * size, size));
 }
 
 /**
- * Marks the nodes whose path starts with the names of `callSite`, including the last node of the
- * call site.
+ * Finds the nodes at or below a call site, that is, the nodes whose path from the root starts with
+ * the function names in `callSite`.
  *
- * @returns 1 for each marked node; undefined without a call site.
+ * @returns a mask with a 1 for each such node, or undefined if `callSite` is empty.
  */
 export function nodesBelowCallSite(tree: CallTree, callSite: readonly string[]): Uint8Array | undefined {
   if (callSite.length === 0) return undefined;
   const wanted = callSite.map((name) => new TextEncoder().encode(name));
   const { parent, name, names } = tree;
-  /** Number of names of the call site that a node's path has matched; -1 if the path differs. */
+  /**
+   * How many leading names in `callSite` each node's path matches, or -1 if the path has diverged
+   * from the call site.
+   */
   const matched = new Int32Array(parent.length);
   const below = new Uint8Array(parent.length);
   for (let node = 1; node < parent.length; node++) {
@@ -61,9 +66,9 @@ export function nodesBelowCallSite(tree: CallTree, callSite: readonly string[]):
 }
 
 /**
- * Marks the stack traces that {@link nodesBelowCallSite} selects.
+ * Like {@link nodesBelowCallSite}, but returns a mask indexed by stack trace instead of by node.
  *
- * @param tree - undefined if the query has no call site.
+ * @param tree - the dataset's call tree, or undefined if the query does not filter by call site.
  */
 export function stacktracesBelowCallSite(
   tree: CallTree | undefined,

@@ -8,15 +8,17 @@ interface Load<T> {
 }
 
 /**
- * Lets concurrent callers that need the same data share one load. The load is aborted when all of
- * them have given up.
+ * Deduplicates concurrent loads, so that callers who ask for the same key share a single load. The
+ * load is aborted only if every caller cancels.
  */
 export class SharedLoads<K, T> {
   readonly #loads = new Map<K, Load<T>>();
 
   /**
-   * @param load - called if no load is running for the key.
-   * @throws what `load` throws, or the signal's reason. The next call starts a new load.
+   * Joins the load that is in flight for `key`, or calls `load` to start one. Neither results nor
+   * errors are cached, so a later call starts a new load.
+   *
+   * @throws the error from `load`, or the abort reason if `signal` is aborted.
    */
   async get(key: K, load: (signal: AbortSignal) => Promise<T>, signal: AbortSignal): Promise<T> {
     const running = this.#loads.get(key) ?? this.#start(key, load);

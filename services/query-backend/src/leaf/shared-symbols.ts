@@ -4,11 +4,15 @@ import { pickSymbols, SymbolsBuilder, type Symbols } from "@hearth/symbols";
 import type { SampleSums } from "./sample-sums.ts";
 
 /**
- * Symbols shared by all datasets that a worker thread reads. The stack traces of a dataset are
- * merged once; after that, queries add samples by number.
+ * A symbol table shared by all datasets that a worker thread reads. Each dataset's stack traces are
+ * merged into the table only once. After that, queries can sum samples by stack trace index without
+ * looking at any symbols.
  */
 export class SharedSymbols {
-  /** Distinguishes the numbers of this table from those of other tables. */
+  /**
+   * Identifies this table in cache keys, because stack trace indexes are valid only for the table
+   * that assigned them.
+   */
   readonly id: number;
   readonly #builder = new SymbolsBuilder();
 
@@ -21,22 +25,25 @@ export class SharedSymbols {
     return this.#builder.stacktraceCount;
   }
 
-  /** Estimated memory. */
+  /** The estimated memory usage of the table. */
   get sizeBytes(): number {
     return this.#builder.strings.sizeBytes + this.#builder.locationCount * 64 + this.count * 16;
   }
 
-  /** @returns for each stack trace of `symbols`, its number in this table. */
+  /**
+   * Merges `symbols` into this table. Returns an array that maps each input stack trace to its
+   * index in this table.
+   */
   merge(symbols: Symbols): Uint32Array {
     const all = Uint32Array.from(symbols.stacktraces.parent, (_, index) => index);
     return this.#builder.merge(symbols, all);
   }
 
   /**
-   * Encodes the stack traces that have a value, with their symbols, as profile columns with one
-   * row.
+   * Encodes `sums` as profile columns with a single row. The output contains only the stack traces
+   * with a nonzero sum and the symbols they use.
    *
-   * @param sums - by stack trace of this table.
+   * @param sums - the sum for each stack trace in this table.
    */
   encode({ low, high }: SampleSums): Uint8Array {
     const used = nonZeroEntries(low, high);
@@ -46,7 +53,7 @@ export class SharedSymbols {
   }
 }
 
-/** @returns ascending indexes. */
+/** Returns the indexes of the nonzero values, in ascending order. */
 function nonZeroEntries(low: Float64Array, high: Float64Array | undefined): Uint32Array {
   const entries = new Uint32Array(low.length);
   let count = 0;
@@ -62,7 +69,7 @@ function picked<C extends Uint32Array | Float64Array>(column: C, entries: Uint32
   return own;
 }
 
-/** Profile columns with a single row that has neither labels nor a time. */
+/** Wraps the samples in profile columns with a single row, which has no labels and no timestamp. */
 function oneRow(
   symbols: Symbols,
   { stacktrace, value }: Pick<SampleColumns, "stacktrace" | "value">,

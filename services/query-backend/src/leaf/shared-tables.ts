@@ -2,8 +2,9 @@ import { SharedSymbols } from "./shared-symbols.ts";
 import { SharedTree } from "./shared-tree.ts";
 
 /**
- * The tables that queries of a thread share. If a table exceeds its size limit, later queries start
- * a new one, while running queries keep theirs.
+ * Holds the call tree and symbol table that are shared by all queries on a thread. When a table
+ * outgrows the size limit, it is replaced with an empty one. Queries that are already running keep
+ * using the old table.
  */
 export class SharedTables {
   readonly #limitBytes: number;
@@ -11,7 +12,7 @@ export class SharedTables {
   #tree: SharedTree = new SharedTree(this.#nextId++);
   #symbols: SharedSymbols = new SharedSymbols(this.#nextId++);
 
-  /** @param limitBytes - size limit of each table. */
+  /** Creates the tables, each of which is replaced once it grows beyond `limitBytes`. */
   constructor(limitBytes: number) {
     this.#limitBytes = limitBytes;
   }

@@ -7,12 +7,15 @@ import type { SampleSums } from "./sample-sums.ts";
 const NO_NODE = 0xffffffff;
 
 /**
- * One call tree that the datasets of a thread share. Most blocks of a service contain the same
- * stacks. Their nodes are looked up by name and parent once, when a dataset is first read; after
- * that, queries add samples by node number.
+ * A call tree shared by all datasets that a worker thread reads. Sharing pays off because most of a
+ * service's blocks contain the same stacks. The first time a dataset is read, its nodes are matched
+ * to this tree by name and parent. After that, queries can sum samples directly by node index.
  */
 export class SharedTree {
-  /** Distinguishes the numbers of this tree from those of other trees. */
+  /**
+   * Identifies this tree in cache keys, because node indexes are valid only for the tree that
+   * assigned them.
+   */
   readonly id: number;
   readonly #names = new StringInterner();
   readonly #nodes = new PairInterner(4096);
@@ -27,12 +30,15 @@ export class SharedTree {
     return this.#nodes.count;
   }
 
-  /** Estimated memory of names and nodes. */
+  /** The estimated memory usage of the tree's names and nodes. */
   get sizeBytes(): number {
     return this.#names.sizeBytes + this.#names.count * 16 + this.#nodes.count * 16;
   }
 
-  /** Returns the number in this tree for each node of `tree`, adding nodes as needed. */
+  /**
+   * Merges `tree` into the shared tree, adding any missing nodes. Returns an array that maps each
+   * input node to its index in the shared tree.
+   */
   merge(tree: CallTree): Uint32Array {
     const { names, parent, name } = tree;
     const ownNames = new Uint32Array(names.offsets.length - 1);
@@ -47,9 +53,9 @@ export class SharedTree {
   }
 
   /**
-   * Encodes the part of the tree that has values.
+   * Encodes a tree that contains only the nodes with a value in `sums` and their ancestors.
    *
-   * @param sums - by node of this tree.
+   * @param sums - the sum for each node in this tree.
    */
   encode(sums: SampleSums): Uint8Array {
     return encodeTree(this.#extract(sums));
@@ -74,7 +80,7 @@ export class SharedTree {
   }
 }
 
-/** A subset of the names in an interner, numbered in the order of their first use. */
+/** Collects a subset of an interner's names and renumbers them in order of first use. */
 class NameSubset {
   readonly #from: StringInterner;
   readonly #numbers: Uint32Array;

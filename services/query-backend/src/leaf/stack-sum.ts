@@ -2,13 +2,15 @@ import type { Rollup } from "@hearth/block";
 import type { SampleSelector } from "./leaf-request.ts";
 import { SampleSums, type SampledDataset } from "./sample-sums.ts";
 
-/** A table shared by datasets, whose numbers stand for nodes of a tree or for stack traces. */
+/**
+ * A table that is shared between datasets. Its entries are either call tree nodes or stack traces.
+ */
 interface SharedTable {
   readonly count: number;
   encode(sums: SampleSums): Uint8Array;
 }
 
-/** Sums the samples that one query selects, by number in a shared table. */
+/** Sums the samples that a query selects, keeping one total for each entry in a shared table. */
 export class StackSum {
   readonly #table: SharedTable;
   readonly #selector: SampleSelector;
@@ -19,14 +21,16 @@ export class StackSum {
     this.#selector = selector;
   }
 
-  /** @returns the number of samples read. */
+  /** Adds the matching samples from the `selected` rows and returns the number of samples read. */
   add(dataset: SampledDataset, selected: Uint32Array): number {
     this.#sums.reserve(this.#table.count);
     return this.#sums.addRows(dataset, selected, this.#selector);
   }
 
   /**
-   * @param numberOf - for each stack trace of the dataset, its number in the shared table.
+   * Adds the precomputed sums from a dataset's rollups.
+   *
+   * @param numberOf - maps each of the dataset's stack traces to its index in the shared table.
    * @returns the number of sums read.
    */
   addRollups(rollups: readonly Rollup[], numberOf: Uint32Array): number {

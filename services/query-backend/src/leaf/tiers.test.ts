@@ -16,7 +16,7 @@ import { contentOf } from "../../test/support/read-reports.ts";
 import type { LeafQuery, SampleSelector } from "./leaf-request.ts";
 
 const DAY_MS = 86_400_000;
-/** Start of a day. */
+/** Midnight UTC at the start of the day that the test data covers. */
 const START = 19_676 * DAY_MS;
 const LEVEL = 3;
 
@@ -28,7 +28,8 @@ const anyRow: fc.Arbitrary<RowSketch> = fc.record({
     pod: fc.constantFrom("a", "b"),
     service_name: fc.constantFrom("shop", "till"),
   }),
-  // Mostly close together, so that there are profiles to sum.
+  // Cluster many timestamps in the first hour, so that some profiles fall into the same interval
+  // and get summed.
   timeMs: fc.oneof(fc.integer({ min: 0, max: 3_600_000 }), fc.nat(DAY_MS - 1)).map((ms) => START + ms),
   id: fc.nat(255),
   samples: fc.uniqueArray(
@@ -50,7 +51,10 @@ interface Day {
   readonly summed: readonly StoredBlock[];
 }
 
-/** Creates two source blocks with a common row, and the blocks that a tier makes from them. */
+/**
+ * Builds two source blocks that have one row in common and compacts them into `tier`. Returns both
+ * the source blocks and the compacted blocks.
+ */
 async function summedDay([first, second]: readonly (readonly RowSketch[])[], tier: Tier): Promise<Day> {
   const parts = [first!, [...second!, first![0]!]];
   const merged = await Promise.all(parts.map((rows, number) => mergedTo(LEVEL, [segment(rows, number)])));

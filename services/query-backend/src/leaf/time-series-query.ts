@@ -9,7 +9,10 @@ import { nodesBelowCallSite } from "./select-samples.ts";
 interface Bucket {
   sum: number;
   count: number;
-  /** One exemplar per profile id and millisecond: the rows of a profile are summed. */
+  /**
+   * The candidate exemplars for this bucket. Rows with the same profile ID and millisecond
+   * timestamp are summed into one candidate.
+   */
   readonly exemplars: ExemplarSum[];
 }
 
@@ -28,11 +31,16 @@ interface Group {
 interface TimeSeriesDataset {
   readonly series: SeriesIndex;
   readonly rows: RowColumns;
-  /** Only for queries with a call site. */
+  /**
+   * The dataset's call tree and samples. They are needed only for queries that filter by call site.
+   */
   readonly stacks: { readonly tree: CallTree; readonly samples: SampleColumns } | undefined;
 }
 
-/** Sums rows by grouping labels and time buckets. */
+/**
+ * Builds time series by grouping rows by the query's `groupBy` labels and summing their values in
+ * each time bucket.
+ */
 export class TimeSeriesSum {
   readonly #query: TimeSeriesQuery;
   readonly #groups = new Map<string, Group>();
@@ -104,7 +112,8 @@ function sumOf({ buckets }: Group): number {
 }
 
 /**
- * Returns a function that computes the value of a row: its total, or the part below the call site.
+ * Returns a function that computes a row's value. The value is normally the row's total, but if the
+ * query has a call site, only the samples at or below the call site are counted.
  */
 function rowValues(
   { rows, stacks }: TimeSeriesDataset,
@@ -148,7 +157,10 @@ function addExemplar(
   );
 }
 
-/** Returns the exemplar with the highest value, the first one if several are equal. */
+/**
+ * Returns a list containing only the exemplar with the highest value, or an empty list if there are
+ * no exemplars. In a tie, the first exemplar wins.
+ */
 function highest(bucket: number, sums: readonly ExemplarSum[]): Exemplar[] {
   const best = sums.reduce<ExemplarSum | undefined>(
     (top, sum) => (top && top.value >= sum.value ? top : sum),

@@ -9,13 +9,17 @@ import type { LeafRequest, SampleSelector } from "./leaf-request.ts";
  * of these rows and needs only their sums uses the rollups and reads neither rows nor samples.
  */
 
-/** Whether a selector accepts all samples of the selected rows. */
+/**
+ * Returns true if the selector has no filters, which means that the query uses every sample in each
+ * selected row.
+ */
 export function wantsWholeRows({ spanIds, traceIds, profileIds, callSite }: SampleSelector): boolean {
   return spanIds.length + traceIds.length + profileIds.length + callSite.length === 0;
 }
 
 /**
- * Returns the rollups that can replace the selected rows, by profile type.
+ * Returns the dataset's rollups for the selected profile types, if the query can use them instead
+ * of reading the rows.
  *
  * @returns undefined if the rows must be read.
  */
@@ -27,7 +31,8 @@ export async function usableRollups(
   if (!mayRollUp(source.meta, request)) return undefined;
   const index = await source.series(signal);
   const series = selectSeries(index, request.matchers);
-  // Rollups are never updated, so they still include deleted rows.
+  // Rollups are never updated and still include deleted rows, so we cannot use them if a deletion
+  // affects any of the selected series.
   const deleted = deletedSpansOf(index, source.meta, request.deletions.get(source.blockPosition) ?? []);
   if (deleted && series.some((one) => deleted.concerns(one))) return undefined;
   const types = wholeTypes(index, series);
@@ -35,27 +40,30 @@ export async function usableRollups(
 }
 
 /**
- * Whether a dataset has rollups and lies completely in the time range, according to its metadata.
+ * Returns whether the dataset has rollups and lies entirely within the time range. This check uses
+ * only the metadata.
  */
 export function mayRollUp(dataset: DatasetMeta, range: Pick<LeafRequest, "startMs" | "endMs">): boolean {
   return dataset.sections.some(({ kind }) => kind === "rollup") && isWithin(dataset, range);
 }
 
 /**
- * The last millisecond of the dataset must be earlier than `endMs`, since its rows may be up to a
- * millisecond later than `maxTimeMs`.
+ * Returns whether all of the dataset's rows fall within the time range. The comparison with `endMs`
+ * is strict because `maxTimeMs` is rounded down, so a row can be up to a millisecond later than
+ * `maxTimeMs`.
  */
 function isWithin(dataset: DatasetMeta, { startMs, endMs }: Pick<LeafRequest, "startMs" | "endMs">): boolean {
   return dataset.minTimeMs >= startMs && dataset.maxTimeMs < endMs;
 }
 
 /**
- * Returns the profile types of `series`, or undefined if one of the types has other series as well.
+ * Returns the profile types of the selected `series`, provided that every series of those types is
+ * selected. Otherwise returns undefined, because a rollup sums all series of its type.
  */
 export function wholeTypes(index: SeriesIndex, series: Uint32Array): string[] | undefined {
   const column = index.columns.find(({ name }) => name === PROFILE_TYPE_LABEL);
   if (!column) return series.length === index.count ? [""] : series.length === 0 ? [] : undefined;
-  /** For each type number, how many series of that type are not in `series`. */
+  /** The number of unselected series for each profile type. */
   const missing = new Int32Array(column.values.length + 1);
   for (let i = 0; i < index.count; i++) missing[column.valueOf[i]!]!++;
   for (const i of series) missing[column.valueOf[i]!]!--;

@@ -29,7 +29,10 @@ const SERIES: LeafQuery = {
   maxSeries: 0,
 };
 
-/** Bytes from the start of the first section to the end of the last one, in the only dataset. */
+/**
+ * Returns the number of bytes from the start of section `first` to the end of section `last` in the
+ * test block's only dataset.
+ */
 function bytesOf(first: SectionKind, last: SectionKind): number {
   const sectionOf = (kind: SectionKind) => shop.datasets[0]!.sections.find((one) => one.kind === kind)!;
   return sectionOf(last).offset + sectionOf(last).sizeBytes - sectionOf(first).offset;
@@ -91,7 +94,8 @@ describe("sections", () => {
   it.each<{ name: string; request: Partial<LeafRequest>; requests: number }>([
     { name: "for a flame graph", request: {}, requests: 1 },
     { name: "for labels", request: { queries: [{ type: "labelNames" }] }, requests: 1 },
-    // The other sections of the first dataset lie between the series of both.
+    // One request is enough here. The read that covers both datasets' series sections also covers
+    // the rest of the first dataset, which is stored between them.
     { name: "for pods in the first dataset", request: { matchers: [labelIs("pod", "a")] }, requests: 1 },
   ])("are fetched together with those of other datasets $name", async ({ request, requests }) => {
     expect((await runQueries([block], request)).requestCount).toBe(requests);

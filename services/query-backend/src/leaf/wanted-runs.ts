@@ -15,10 +15,11 @@ export interface RunRequest extends Pick<LeafRequest, "matchers" | "startMs" | "
 }
 
 /**
- * Returns the runs that will probably be read. If a dataset may have no matching series, its series
- * are in a separate run, and the other sections are fetched only if a series matches.
+ * Predicts which byte ranges (runs) of a block the query will read. If a dataset might turn out to
+ * have no matching series, the series sections get runs of their own. That way, the remaining
+ * sections are fetched only when a series does match.
  *
- * @param isKnown - whether a section is cached.
+ * @param isKnown - returns whether a section is already cached.
  */
 export function wantedRuns(
   { datasets }: Pick<BlockMeta, "datasets">,
@@ -34,7 +35,11 @@ export function wantedRuns(
   return [...runsOf(wanted.filter(isSeries)), ...runsOf(wanted.filter((section) => !isSeries(section)))];
 }
 
-/** Whether every dataset has matching series, because the metastore selected it by these labels. */
+/**
+ * Returns whether every dataset is guaranteed to have a matching series. This is the case when the
+ * matchers only use indexed labels, because the metastore has already filtered the datasets by
+ * those labels.
+ */
 function mustMatch({ matchers }: RunRequest): boolean {
   return matchers.every(({ name }) => INDEXED_LABELS.includes(name));
 }

@@ -24,14 +24,19 @@ import type {
   TimeSeries,
 } from "../leaf/leaf-request.ts";
 
-/** @throws {InvalidArgumentError} if a field is invalid. */
+/**
+ * Validates a protobuf request and converts it to a {@link LeafRequest}.
+ *
+ * @throws {InvalidArgumentError} if a field is invalid.
+ */
 export function leafRequestFromWire(wire: InvokeRequest): LeafRequest {
   if (wire.tenants.length === 0) throw new InvalidArgumentError("no tenant provided");
   if (wire.queries.length === 0) throw new InvalidArgumentError("no query provided");
   return {
     tenants: wire.tenants,
     startMs: Number(wire.startTimeMs),
-    // Adding half a millisecond includes all rows of the last millisecond.
+    // A fractional `endMs` tells the leaf to include every row within the final millisecond, so we
+    // add 0.5 when `wholeEndMs` is set.
     endMs: Number(wire.endTimeMs) + (wire.wholeEndMs ? 0.5 : 0),
     matchers: createMatchers(wire.matchers.map(conditionFromWire), MatchingLimit.workerThread),
     queries: wire.queries.map(queryFromWire),
@@ -50,7 +55,11 @@ const ALLOWED_OMISSIONS: Readonly<Record<AllowedOmissions, LeafRequest["omit"]>>
   [AllowedOmissions.DAMAGED_OR_MISSING]: "damaged-or-missing",
 };
 
-/** @param answer.reports - in the order of the queries. */
+/**
+ * Converts a leaf's result to a protobuf response.
+ *
+ * @param answer.reports - one report per query, in the same order as the queries.
+ */
 export function leafResponseToWire({ reports, usage, omissions }: LeafAnswer): InvokeResponse {
   return create(InvokeResponseSchema, {
     reports: reports.map((report) => create(ReportSchema, reportToWire(report))),

@@ -9,34 +9,44 @@ import { blockMetaFromWire, type BlockMeta } from "@hearth/block";
  * Numbers are never reused.
  */
 
-/** The blocks of a query in the form that is sent to a thread. */
+/** A query's block list in the compact form that is sent to a worker thread. */
 export interface PackedBlocks {
-  /** Numbers of all blocks, in the order of the request. */
+  /** The number that `BlockSender` assigned to each block, in request order. */
   readonly numbers: Uint32Array;
   /**
-   * Metadata of the blocks that the thread does not know yet. They are numbered from
-   * `firstUnknown`.
+   * The metadata of the blocks that have not been sent to this thread before. These blocks are
+   * numbered consecutively, starting at `firstUnknown`.
    */
   readonly unknown: WireBlockMeta[];
   readonly firstUnknown: number;
-  /** Whether the thread must forget all earlier blocks. */
+  /** Whether the worker thread must first discard all block metadata that it received earlier. */
   readonly forget: boolean;
 }
 
-/** Main thread's view of the blocks that one worker thread knows. */
+/**
+ * Runs on the main thread and tracks which block metadata has already been sent to a particular
+ * worker thread.
+ */
 export class BlockSender {
   readonly #limit: number;
   #next = 0;
   #knownDatasets = 0;
-  /** Numbers by block and datasets. */
+  /**
+   * The number assigned to each block that has been sent, keyed by block ID and dataset offsets.
+   */
   #byName = new Map<string, number>();
   /**
-   * The same numbers by message object, for a faster lookup: a metastore in this process returns
-   * the same objects for every query.
+   * A fast path for `#byName`, keyed by object identity. It helps when the metastore runs in the
+   * same process, because the metastore then returns the same objects for every query.
    */
   #byIdentity = new WeakMap<WireBlockMeta, number>();
 
-  /** @param limit - number of datasets after which the thread must forget them all. */
+  /**
+   * Creates a sender for one worker thread.
+   *
+   * @param limit - how many datasets the thread may keep metadata for. Once this is exceeded, the
+   *   thread is told to discard all of its metadata.
+   */
   constructor(limit: number) {
     this.#limit = limit;
   }
@@ -53,7 +63,10 @@ export class BlockSender {
     return { numbers, unknown, firstUnknown, forget };
   }
 
-  /** Forgets which blocks the thread knows. Call this if packed blocks were not delivered. */
+  /**
+   * Clears the record of sent blocks, so that their metadata will be sent again. Call this if the
+   * result of {@link pack} never reached the worker thread.
+   */
   reset(): void {
     this.#knownDatasets = 0;
     this.#byName = new Map();
@@ -74,18 +87,18 @@ export class BlockSender {
   }
 }
 
-/** Worker thread's view of the blocks that the main thread has sent. */
+/** Runs on a worker thread and caches the block metadata received from the main thread. */
 export class BlockReceiver {
   readonly #known = new Map<number, () => BlockMeta>();
 
   /**
-   * Returns the blocks of a query, each with the datasets that the query names. Equal numbers yield
-   * the same objects.
+   * Resolves a query's block numbers to block metadata. Each block lists only the datasets that the
+   * query reads, and a given number always resolves to the same object.
    *
-   * New blocks are remembered, even if their metadata is invalid, because the main thread will not
-   * send them again.
+   * New blocks are cached even if their metadata is invalid, because the main thread will not send
+   * them again.
    *
-   * @throws {DataLossError} if the metadata of one of the blocks is invalid.
+   * @throws {DataLossError} if any of the blocks has invalid metadata.
    */
   unpack({ numbers, unknown, firstUnknown, forget }: PackedBlocks): BlockMeta[] {
     if (forget) this.#known.clear();
@@ -104,14 +117,17 @@ export class BlockReceiver {
 }
 
 /**
- * Returns a string that is equal for messages with the same datasets of the same block. Label sets
- * are ignored, since a leaf does not read them.
+ * Returns a key that identifies a block together with the selected subset of its datasets. The key
+ * ignores label sets, because a leaf does not use them.
  */
 function nameOf({ id, datasets }: WireBlockMeta): string {
   return `${id}/${datasets.map(({ offset }) => offset).join()}`;
 }
 
-/** Runs `compute` and returns a function that returns its result or throws its error. */
+/**
+ * Runs `compute` immediately and captures the outcome. Calling the returned function yields the
+ * result or rethrows the error.
+ */
 function attempt<T>(compute: () => T): () => T {
   try {
     const value = compute();

@@ -5,11 +5,12 @@ import { LeafTurns } from "./leaf-turns.ts";
 const never = new AbortController().signal;
 
 /**
- * Runs one leaf for each letter of `names`, where upper and lower case stand for the same tenant.
+ * Runs one leaf for each letter in `names` and records how their work is interleaved. The letter
+ * identifies the tenant, ignoring case, so "aA" means two leaves from the same tenant.
  *
- * @param options.parts - number of parts per leaf.
- * @param options.partMs - time that each part takes.
- * @returns the letter of each part in the order of execution.
+ * @param options.parts - the number of work steps in each leaf.
+ * @param options.partMs - how long each step takes.
+ * @returns a string with one letter per step, in execution order.
  */
 async function orderOf(names: string, { parts, partMs }: { parts: number; partMs: number }): Promise<string> {
   let nowMs = 0;

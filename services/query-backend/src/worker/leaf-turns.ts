@@ -1,7 +1,7 @@
 import { type Clock, Turns } from "@hearth/runtime";
 import { OwnerTurns } from "@hearth/worker-pool";
 
-/** Time after which a leaf yields to another tenant. */
+/** How long a leaf may run before it yields the thread to a waiting tenant. */
 const TURN_MS = 100;
 
 interface WaitingLeaf {
@@ -11,17 +11,19 @@ interface WaitingLeaf {
 }
 
 /**
- * Divides the time of a thread among tenants, regardless of how many leaves each has. Only one
- * tenant runs leaves at a time, and while others are waiting, it runs only one leaf. A small leaf
- * makes many short reads; if it ran concurrently with those of others, it would wait for them after
- * each read.
+ * Shares a worker thread's time fairly among tenants, no matter how many leaves each tenant has
+ * submitted. Only one tenant runs at a time, and it is limited to a single leaf while other tenants
+ * are waiting.
+ *
+ * Tenants take turns because a small leaf makes many short reads. If all leaves ran concurrently, a
+ * small leaf would have to queue behind the other tenants' work after every read.
  */
 export class LeafTurns {
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #waiting = new OwnerTurns<WaitingLeaf>();
   /** Tenant whose leaves are running. */
   #owner = "";
-  /** Number of running leaves. If it is 0, no leaf waits. */
+  /** The number of running leaves. Whenever this is 0, the wait queue is empty too. */
   #running = 0;
 
   constructor(clock: Pick<Clock, "monotonicMs">) {
@@ -29,10 +31,11 @@ export class LeafTurns {
   }
 
   /**
-   * Runs `leaf` when its turn comes.
+   * Waits for the tenant's turn and then runs `leaf`.
    *
-   * @param leaf - must await `turns.pass` after each small part of its work.
-   * @throws the signal's reason if it aborts before the leaf has started.
+   * @param leaf - the work to run. It must await `turns.pass` frequently so that other tenants get
+   *   a turn.
+   * @throws the abort reason if `signal` is aborted while the leaf is waiting to start.
    */
   async run<T>(
     owner: string,
@@ -92,8 +95,9 @@ export class LeafTurns {
   }
 
   /**
-   * Called when a leaf ends or pauses. If no other leaf is running, the next tenant gets its turn.
-   * If no other tenant waits, all waiting leaves continue.
+   * Called when a leaf finishes or yields. Once no leaves are running, hands the thread to the next
+   * waiting tenant. If no other tenant is waiting, resumes all of the current tenant's leaves
+   * instead.
    */
   #rest(): void {
     if (--this.#running > 0) return;

@@ -1,17 +1,23 @@
 import type { BucketHandle } from "@hearth/object-store";
 import type { PackedBlocks } from "./block-exchange.ts";
 
-/** A leaf as it is sent to a query worker, which answers with an encoded `InvokeResponse`. */
+/**
+ * The message that asks a query worker to execute a leaf. The worker replies with an encoded
+ * `InvokeResponse`.
+ */
 export interface EncodedLeaf {
-  /** An encoded `InvokeRequest` that contains only the blocks that the thread does not know yet. */
+  /**
+   * An encoded `InvokeRequest`. Its block list leaves out any blocks that were already sent to this
+   * thread.
+   */
   readonly request: Uint8Array;
   readonly blocks: Omit<PackedBlocks, "unknown">;
 }
 
-/** Passed to a query worker as `workerData`. */
+/** The settings that a query worker thread receives as `workerData`. */
 export interface QueryWorkerSettings {
   readonly bucket: BucketHandle;
-  /** Memory for sections and shared tables together. */
+  /** The combined memory budget for the section cache and the shared tables. */
   readonly cacheBytes: number;
   readonly readAhead: number;
 }

@@ -1,6 +1,6 @@
 /**
- * Entry file of a query worker thread. Runs leaves, several at a time, with its own
- * section cache. Handles cancellations between reads.
+ * The entry point of a query worker thread. Each thread has its own section cache and can execute
+ * several leaves at once. Cancellations take effect between reads.
  */
 import { workerData } from "node:worker_threads";
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
@@ -36,7 +36,8 @@ const known = new BlockReceiver();
 
 serveCalls(async ({ request, blocks: packed }: EncodedLeaf, signal) => {
   const wire = fromBinary(InvokeRequestSchema, request);
-  // Unpack before the first `await`, because the next leaf may refer to these blocks.
+  // Unpack before the first `await`. The next leaf may arrive during the wait, and it may rely on
+  // these blocks already being cached.
   const blocks = known.unpack({ ...packed, unknown: wire.blocks });
   const leaf = leafRequestFromWire({ ...wire, blocks: [] });
   const answer = await leafTurns.run(

@@ -9,7 +9,7 @@ import { QueryWorkers } from "./query-workers.ts";
 
 const never = new AbortController().signal;
 
-/** A query for a block that is not in the bucket. */
+/** Builds a request that refers to a block whose object is missing from the bucket. */
 function request(endTimeMs: bigint): InvokeRequest {
   const merger = new ProfileMerger();
   const labels = { service_name: "shop" };

@@ -13,18 +13,21 @@ import type { EncodedLeaf, QueryWorkerSettings } from "./messages.ts";
 
 export interface QueryWorkersSettings extends Omit<QueryWorkerSettings, "bucket"> {
   readonly bucket: BucketSource;
-  /** At least 1. */
+  /** The number of worker threads. Must be at least 1. */
   readonly threads: number;
 }
 
-/** Limits the memory for metadata, which takes about one kilobyte per dataset. */
+/**
+ * The maximum number of datasets that a worker thread caches metadata for. Each dataset takes about
+ * one kilobyte.
+ */
 const MAX_KNOWN_DATASETS = 50_000;
 
 /** Runs leaves in worker threads, each of which has its own share of the cache. */
 export class QueryWorkers implements AsyncDisposable {
   readonly #threads: StatefulThreads<InvokeRequest, Uint8Array>;
 
-  /** @param logger - logs the death of a thread. */
+  /** Creates the thread pool. If a worker thread crashes, the error is written to `logger`. */
   constructor(settings: QueryWorkersSettings, logger: Logger) {
     this.#threads = new StatefulThreads({
       entry: new URL("./query-worker.ts", import.meta.url),
@@ -39,16 +42,20 @@ export class QueryWorkers implements AsyncDisposable {
   }
 
   /**
-   * Runs a leaf.
+   * Executes a leaf on a worker thread.
    *
-   * @param affinity - equal numbers go to the same thread, which then has the blocks in its cache.
-   * @throws what the leaf throws, or the signal's reason.
+   * @param affinity - a routing key. Requests with the same key go to the same thread, so that they
+   *   benefit from its cache.
+   * @throws the leaf's error, or the abort reason if `signal` is aborted.
    */
   async invoke(request: InvokeRequest, affinity: number, signal: AbortSignal): Promise<InvokeResponse> {
     return fromBinary(InvokeResponseSchema, await this.#threads.call(request, affinity, signal));
   }
 
-  /** Ends the threads. Leaves that are still running fail as unavailable. */
+  /**
+   * Terminates the worker threads. Any leaves that are still running fail with an `Unavailable`
+   * error.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#threads[Symbol.asyncDispose]();
   }
@@ -71,8 +78,10 @@ function setUpThread({
 }
 
 /**
- * @throws if the request cannot be encoded. The thread then misses the new metadata, so later
- * requests send all metadata again.
+ * Encodes a request for a worker thread, leaving out block metadata that the thread already has.
+ *
+ * @throws if the request cannot be encoded. The new metadata then never reaches the thread, so we
+ *   reset `sender` to make later requests send all metadata again.
  */
 function encodeLeaf(request: InvokeRequest, sender: BlockSender): EncodedLeaf {
   const { unknown, ...blocks } = sender.pack(request.blocks);

@@ -31,7 +31,7 @@ export interface StoredBlock {
   readonly bytes: Uint8Array;
 }
 
-/** Builds a segment with rows of one tenant. */
+/** Builds a segment that stores `rows` under the tenant "acme". */
 export function segment(rows: readonly RowSketch[], number: number): StoredBlock {
   const sink = new MemoryPartSink();
   const writer = new BlockWriter({ tenant: "", shard: 1, level: 0, createdBy: "test" }, sink);
@@ -45,14 +45,19 @@ export function segment(rows: readonly RowSketch[], number: number): StoredBlock
   return { meta, bytes: sink.build() };
 }
 
-/** Merges blocks repeatedly until they reach a level. */
+/** Merges the blocks repeatedly until they reach the given compaction level. */
 export async function mergedTo(level: number, blocks: readonly StoredBlock[]): Promise<StoredBlock[]> {
   let current = blocks;
   while (current.length > 0 && current[0]!.meta.level < level) current = await mergedOnce(current);
   return [...current];
 }
 
-/** @param outputLevel - level of a tier; 0 for the next level. */
+/**
+ * Runs one round of compaction on `blocks` and returns the output blocks.
+ *
+ * @param outputLevel - the level of the tier to produce, or 0 for an ordinary merge to the next
+ *   level.
+ */
 export async function mergedOnce(blocks: readonly StoredBlock[], outputLevel = 0): Promise<StoredBlock[]> {
   const sources = blocks.map(({ meta, bytes }) => ({
     meta,
@@ -66,17 +71,21 @@ export async function mergedOnce(blocks: readonly StoredBlock[], outputLevel = 0
 export interface Answer {
   readonly reports: LeafReport[];
   readonly usage: LeafUsage;
-  /** Kinds of sections that were read, including those in gaps between others. */
+  /**
+   * The kinds of sections that were fetched. This includes sections that were fetched only because
+   * they lie between two needed sections.
+   */
   readonly read: ReadonlySet<SectionKind>;
-  /** Number of reads from the blocks' objects. */
+  /** The number of read requests made to object storage. */
   readonly requestCount: number;
 }
 
 /**
- * Runs queries on blocks.
+ * Executes a leaf against in-memory blocks and records which sections it reads.
  *
- * @param options.hidden - whether to hide the rollups.
- * @param options.cache - by default, nothing is cached.
+ * @param options.hidden - whether to remove the rollups from the metadata, which forces the queries
+ *   to read rows.
+ * @param options.cache - the section cache to use. By default, nothing is cached.
  */
 export async function runQueries(
   blocks: readonly StoredBlock[],
@@ -115,7 +124,10 @@ export async function runQueries(
   return { ...(await executeLeaf(whole, deps, never)), read, requestCount };
 }
 
-/** Damages sections of the given kinds in a way that is only noticed when they are decoded. */
+/**
+ * Returns a copy of the block in which sections of the given kinds are corrupted. The corruption
+ * goes unnoticed unless a query decodes one of those sections.
+ */
 export function damaged({ meta, bytes }: StoredBlock, kinds: readonly SectionKind[]): StoredBlock {
   const harmed = bytes.slice();
   for (const { kind, offset, sizeBytes } of meta.datasets.flatMap(({ sections }) => sections))

@@ -5,7 +5,10 @@ import { sketchRows } from "@hearth/testing";
 import { decodeTree } from "@hearth/tree";
 import type { LeafReport } from "../../src/leaf/leaf-request.ts";
 
-/** Own values in a tree report by path. */
+/**
+ * Decodes a tree report into a map from each node's path, such as `main;work`, to its self value.
+ * Nodes with a self value of zero are left out.
+ */
 export function selfByPath(report: LeafReport): Map<string, bigint> {
   const tree = decodeTree((report as Extract<LeafReport, { type: "tree" }>).tree);
   const paths: string[] = [""];
@@ -18,7 +21,10 @@ export function selfByPath(report: LeafReport): Map<string, bigint> {
   return sums;
 }
 
-/** Sums in a pprof report by stack, and their total; undefined if no series matched. */
+/**
+ * Decodes a pprof report and returns the sum for each stack along with the overall total. Returns
+ * undefined if no series matched.
+ */
 export function sumsByStack(report: LeafReport): { total: bigint; stacks: Map<string, bigint> } | undefined {
   const { columns } = report as Extract<LeafReport, { type: "pprof" }>;
   if (columns.length === 0) return undefined;
@@ -29,7 +35,7 @@ export function sumsByStack(report: LeafReport): { total: bigint; stacks: Map<st
   return { total: exactToBigInt(decoded.rows.total, 0), stacks };
 }
 
-/** The content of a report, regardless of the order of nodes and symbols. */
+/** Normalizes a report so that comparisons ignore the order of its nodes and symbols. */
 export function contentOf(report: LeafReport): unknown {
   switch (report.type) {
     case "tree":

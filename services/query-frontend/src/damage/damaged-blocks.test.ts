@@ -13,7 +13,10 @@ const HOUR_MS = 3_600_000;
 
 const stringTable = ["", "acme", "shop", "zoo", "till"];
 const ofAcme = { tenant: 1, name: 2 };
-/** Block as the metastore knows it. Queries of a tenant see only its own datasets. */
+/**
+ * The block's full metadata, as stored in the metastore. A query receives only its own tenant's
+ * datasets, as in `seen` below.
+ */
 const whole = create(BlockMetaSchema, { id: "A", stringTable, datasets: [ofAcme, { tenant: 3, name: 4 }] });
 const seen: BlockMeta = { ...whole, datasets: whole.datasets.slice(0, 1) };
 

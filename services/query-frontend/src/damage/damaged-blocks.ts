@@ -6,12 +6,14 @@ import type { MetadataClient } from "../clients.ts";
 
 /** A block that a query could not read completely. */
 export interface DamagedBlock {
-  /** Metadata with all datasets, including those of other tenants. */
+  /** The block's full metadata, which lists the datasets of all tenants. */
   readonly meta: BlockMeta;
   /** True if the object does not exist, false if its content is damaged. */
   readonly isMissing: boolean;
   readonly reason: string;
-  /** Unix milliseconds of the first and the latest query that failed to read the block. */
+  /**
+   * When a query first failed to read the block, and when one last failed, in Unix milliseconds.
+   */
   readonly firstMetMs: number;
   readonly lastMetMs: number;
 }
@@ -23,14 +25,20 @@ export interface DamagedBlocksDeps {
 }
 
 /**
- * A block is removed from the list if no query has found it damaged for this long. It was restored,
- * has expired, or is no longer queried.
+ * How long a block stays on the list after a query last found it damaged. After this time, we
+ * assume that the block has been restored, has expired or is no longer being queried.
  */
 const FORGOTTEN_AFTER_MS = 60 * 60_000;
-/** Limits the list. If so many blocks are damaged, the whole bucket is in trouble. */
+/**
+ * The maximum number of blocks on the list. If this many blocks are damaged, something is wrong
+ * with the bucket as a whole.
+ */
 const MAX_BLOCKS = 1_000;
 
-/** Lists the blocks that queries had to omit, for operators. Logs each block once. */
+/**
+ * Tracks the blocks that queries could not read, so that operators can inspect them. Each block is
+ * logged once, when it is added to the list.
+ */
 export class DamagedBlocks {
   readonly #deps: DamagedBlocksDeps;
   readonly #blocks = new Map<string, DamagedBlock>();
@@ -39,17 +47,20 @@ export class DamagedBlocks {
     this.#deps = deps;
   }
 
-  /** @returns blocks found damaged within the last hour, most recently discovered first. */
+  /**
+   * Returns the blocks that queries failed to read within the last hour, starting with the most
+   * recently discovered.
+   */
   list(): readonly DamagedBlock[] {
     this.#forgetOld();
     return [...this.#blocks.values()].toReversed();
   }
 
   /**
-   * Records a damaged block.
+   * Records that a query failed to read a block.
    *
-   * @param found.meta - metadata as known to the query, which may lack datasets. If the block is
-   * not listed yet, its full metadata is fetched.
+   * @param found.meta - the metadata that the query had, which may list only some of the block's
+   *   datasets. The first time a block is recorded, we fetch its full metadata from the metastore.
    */
   async note(found: Pick<DamagedBlock, "meta" | "isMissing" | "reason">, signal: AbortSignal): Promise<void> {
     this.#forgetOld();
@@ -106,7 +117,9 @@ export class DamagedBlocks {
   }
 }
 
-/** Lists the tenants whose data a block holds, and the services of each. */
+/**
+ * Returns the tenants that have data in a block, along with each tenant's services in that block.
+ */
 export function ownersOf({ datasets, stringTable }: BlockMeta): { tenant: string; services: string[] }[] {
   const text = (index: number): string => stringTable[index] ?? "";
   const byTenant = Map.groupBy(datasets, ({ tenant }) => text(tenant));

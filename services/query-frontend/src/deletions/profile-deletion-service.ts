@@ -23,7 +23,7 @@ import type { DeletionClient } from "./deletion-client.ts";
 
 type Wire<T extends typeof DeletionSchema | typeof DeleteProfilesResponseSchema> = MessageInitShape<T>;
 
-/** Selectors are parsed on the main thread. */
+/** The maximum request size. It is kept small because selectors are parsed on the main thread. */
 const MAX_REQUEST_BYTES = 2 ** 20;
 
 const STATE_NAMES: Readonly<Record<DeletionState, string>> = {
@@ -35,8 +35,8 @@ const STATE_NAMES: Readonly<Record<DeletionState, string>> = {
 };
 
 /**
- * API that deletes profiles on request. The server must put the tenants into the context of each
- * call.
+ * Creates the RPC service that lets users delete profiles. The server must add the caller's tenant
+ * IDs to the context of every call.
  */
 export function profileDeletionService(metastore: DeletionClient): ServiceRegistration {
   const registration = implement(ProfileDeletionService, {
@@ -53,7 +53,8 @@ export function profileDeletionService(metastore: DeletionClient): ServiceRegist
       return { deletion: deletionOf(found) };
     },
   });
-  // Ignoring a field such as `dryrun` or `from` would delete more than the caller intended.
+  // Reject unknown fields. If we silently ignored a misnamed field such as `dryrun` or `from`, we
+  // would delete more than the caller intended.
   return { ...registration, refusesUnknownFields: true, readMaxBytes: MAX_REQUEST_BYTES };
 }
 
@@ -94,7 +95,11 @@ async function deleteProfiles(
   };
 }
 
-/** Unix seconds would mean 1970, so a deletion would start at the oldest data or miss all of it. */
+/**
+ * Rejects a timestamp that appears to be in seconds rather than milliseconds. It would be read as a
+ * date in 1970: as a start time, it would extend the deletion back to the oldest data, and as an
+ * end time, it would make the deletion match nothing.
+ */
 function checkMilliseconds(field: string, time: bigint): void {
   if (time < 1_000_000_000n || time >= 10_000_000_000n) return;
   throw new InvalidArgumentError(`${field}=${time} looks like Unix seconds; send milliseconds: ${time}000`);

@@ -2,21 +2,26 @@ import { posix } from "node:path";
 
 import type { Location, Profile } from "@hearth/proto/google/v1";
 
-/** Function calls of a profile as a graph, with one node per function line. */
+/**
+ * A graph of the function calls in a profile. Each node represents one source line in a function.
+ */
 export interface CallGraph {
   readonly nodes: readonly CallNode[];
-  /** Sum of all samples, including those outside the graph. */
+  /**
+   * The sum of all samples in the profile, including samples whose nodes were left out of the
+   * graph.
+   */
   readonly total: number;
 }
 
-/** A line of a function. */
+/** A stack frame, which identifies one source line in a function. */
 export interface Frame {
-  /** 0 if unknown. */
+  /** The instruction address, or 0 if it is unknown. */
   readonly address: bigint;
   readonly name: string;
   readonly file: string;
   readonly line: bigint;
-  /** Path of the binary; set only if the function has no name. */
+  /** The path of the binary. It is filled in only if the function name is unknown. */
   readonly binary: string;
 }
 
@@ -26,7 +31,10 @@ export interface CallNode {
   readonly key: string;
   /** Sum of the samples whose leaf is this node. */
   flat: number;
-  /** Sum of the samples that contain this node. Each sample counts once. */
+  /**
+   * The sum of the samples whose stack contains this node. A sample is counted once, even if the
+   * node appears in its stack several times.
+   */
   cumulative: number;
   readonly callers: Map<CallNode, CallEdge>;
   readonly callees: Map<CallNode, CallEdge>;
@@ -36,16 +44,17 @@ export interface CallEdge {
   readonly caller: CallNode;
   readonly callee: CallNode;
   weight: number;
-  /** True if the edge skips nodes that are not in the graph. */
+  /** True if the edge stands for an indirect call through nodes that were left out of the graph. */
   isResidual: boolean;
   /** True if every call on this edge was inlined. */
   isInlined: boolean;
 }
 
 /**
- * Builds the call graph for the first sample type.
+ * Builds the call graph for the profile's first sample type.
  *
- * @param kept - keys of the nodes to include; all if absent. Edges skip the others.
+ * @param kept - the keys of the nodes to include. By default, all nodes are included. When a node
+ *   is left out, its callers are connected directly to its callees.
  */
 export function buildCallGraph(profile: Profile, kept?: ReadonlySet<string>): CallGraph {
   const builder = new CallGraphBuilder(profile, kept);
@@ -59,8 +68,8 @@ export function buildCallGraph(profile: Profile, kept?: ReadonlySet<string>): Ca
 }
 
 /**
- * A frame of a stack: its node, or undefined if that is not in the graph, and whether the call was
- * inlined.
+ * One frame in a stack, resolved to its graph node. `node` is undefined if the frame was left out
+ * of the graph.
  */
 interface Step {
   readonly node: CallNode | undefined;
@@ -73,7 +82,7 @@ class CallGraphBuilder {
   readonly #mappings: ReadonlyMap<bigint, Profile["mapping"][number]>;
   readonly #kept: ReadonlySet<string> | undefined;
   readonly #nodes = new Map<string, CallNode>();
-  /** Steps by location id, outermost call first. */
+  /** Maps each location ID to the frames at that location, starting with the outermost call. */
   readonly #steps: ReadonlyMap<bigint, readonly Step[]>;
 
   constructor(profile: Profile, kept: ReadonlySet<string> | undefined) {
@@ -88,7 +97,11 @@ class CallGraphBuilder {
     return [...this.#nodes.values()].filter(({ cumulative }) => cumulative !== 0);
   }
 
-  /** @param locationIds - leaf first. */
+  /**
+   * Adds one sample to the graph.
+   *
+   * @param locationIds - the sample's stack, ordered from the leaf to the root.
+   */
   add(locationIds: readonly bigint[], weight: number): void {
     const seen = new Set<CallNode | CallEdge>();
     let caller: CallNode | undefined;
@@ -99,7 +112,8 @@ class CallGraphBuilder {
         continue;
       }
       if (isNew(seen, node)) node.cumulative += weight;
-      // A recursive call adds no edge, and each sample counts once per edge.
+      // Don't add an edge from a node to itself. `seen` ensures that a recursive stack adds its
+      // weight to each edge only once.
       if (caller && caller !== node)
         addCall({ caller, callee: node }, { weight, isResidual, isInlined }, seen);
       caller = node;
@@ -174,8 +188,9 @@ function isNew<T>(seen: Set<T>, item: T): boolean {
 }
 
 /**
- * Parts of a frame's name: address, function and file, as far as known. If neither function nor
- * file is known, the binary takes their place.
+ * Returns the parts of a frame's display name: the address, the function and the file, leaving out
+ * any that are unknown. If both the function and the file are unknown, the name of the binary is
+ * used instead.
  */
 export function frameParts(frame: Frame): string[] {
   const { address, name, file, line, binary } = frame;

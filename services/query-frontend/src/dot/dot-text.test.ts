@@ -7,8 +7,9 @@ import { shortFunctionName } from "./short-name.ts";
 import { percentText, valueText } from "./value-text.ts";
 
 /**
- * Builds a profile from lines such as `leaf<inlined into;caller value`, with frames as `name:line`.
- * The file is named after the first part of the function name.
+ * Builds a profile with one sample per line. A line has the form `leaf<inlined into;caller value`,
+ * where `;` separates locations and `<` separates the inlined frames within a location. Each frame
+ * is written as `name:line`, and its file name is derived from the first part of the function name.
  */
 function profileOf(lines: readonly string[], unit = "nanoseconds"): Profile {
   const strings = ["", "cpu", unit, "/srv/app", "b0b1b2b3"];

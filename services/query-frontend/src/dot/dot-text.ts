@@ -8,10 +8,11 @@ import { shortFunctionName } from "./short-name.ts";
 import { percentText, valueText } from "./value-text.ts";
 
 /**
- * Draws a profile as a Graphviz graph, like `pprof -dot`: a box is larger for a higher own value
- * and redder for a higher cumulative value; arrows that skip nodes are dotted.
+ * Renders a profile as a Graphviz graph in the style of `pprof -dot`. A box gets larger as its self
+ * value grows and redder as its cumulative value grows. Edges that pass through omitted nodes are
+ * dotted.
  *
- * @returns an empty string for a profile without samples.
+ * @returns the DOT source, or an empty string if the profile has no samples.
  */
 export function profileToDot(profile: Profile, maxNodes: number): string {
   if (profile.sample.length === 0) return "";
@@ -99,7 +100,7 @@ class Drawing {
     return `N${this.#numbers.get(node)} [${attributes.join(" ")}]`;
   }
 
-  /** Own value, followed by the cumulative value if it differs. */
+  /** Formats the node's self value, followed by its cumulative value if the two differ. */
   #values({ flat, cumulative }: CallNode): string {
     const { total } = this.#graph;
     const own = flat === 0 ? "0" : `${this.#value(flat)} (${percentText(flat, total)})`;
@@ -131,18 +132,25 @@ class Drawing {
   }
 }
 
-/** Formats the name of a frame with one line per part. */
+/**
+ * Formats a frame's name for use as a box label, putting each component of the name on its own
+ * line.
+ */
 function boxName(frame: Frame): string {
   const name = escaped(shortFunctionName(frame.name))
     .replaceAll("::", "\\n")
-    // These dots are Go's notation for type parameters and do not separate parts.
+    // Go writes type parameters as `[...]`. Replace those dots with an ellipsis character so that
+    // the next step does not turn them into line breaks.
     .replaceAll("[...]", "[…]")
     .replaceAll(".", "\\n");
   const file = frame.file === "" ? "" : posix.basename(frame.file);
   return frameParts({ ...frame, name, file }).join("\\n");
 }
 
-/** Escapes text for a quoted Graphviz string. `\l` ends a left-aligned line. */
+/**
+ * Escapes text for use in a quoted Graphviz string. Newlines become `\l`, which is Graphviz's
+ * left-aligned line break.
+ */
 function escaped(text: string): string {
   return text.replaceAll("\\", "\\\\").replaceAll('"', '\\"').replaceAll("\n", "\\l");
 }
@@ -166,7 +174,10 @@ interface Palette {
 const LINE: Palette = { saturation: 1, brightness: 0.7 };
 const FILL: Palette = { saturation: 0.1, brightness: 0.93 };
 
-/** Color from gray to red for a share between 0 and 1. Small shares differ most. */
+/**
+ * Maps a fraction between 0 and 1 to a color between gray and red. The scale is nonlinear, so that
+ * small fractions are easier to tell apart.
+ */
 function heatColor(share: number, palette: Palette): string {
   const bounded = Math.min(1, Math.max(0, share));
   const saturation = palette.saturation * Math.min(1, bounded / 0.2);

@@ -5,13 +5,13 @@ import { buildCallGraph, type CallEdge, type CallGraph, type CallNode } from "./
 
 /** The part of a call graph that is drawn. */
 export interface DrawnGraph extends CallGraph {
-  /** Number of nodes in the whole graph. */
+  /** The number of nodes that the graph had before it was trimmed. */
   readonly nodeCount: number;
 }
 
 /**
- * Selects the `maxNodes` most interesting nodes, most interesting first, and removes redundant
- * edges.
+ * Builds the call graph, trims it to the `maxNodes` highest-ranked nodes and removes redundant
+ * edges. The nodes are returned in the order defined by {@link byInterest}.
  */
 export function selectGraph(profile: Profile, maxNodes: number): DrawnGraph {
   const whole = buildCallGraph(profile);
@@ -26,9 +26,10 @@ export function selectGraph(profile: Profile, maxNodes: number): DrawnGraph {
 }
 
 /**
- * Sorts nodes by cumulative value times branching, since a node where calls branch says most about
- * the program. A chain of nodes with one caller and one callee each scores low, however heavy it
- * is.
+ * Sorts nodes from most to least interesting. Nodes where calls branch reveal the most about a
+ * program, so the score is based on a node's cumulative value multiplied by how much it branches. A
+ * node that only passes calls from one caller to one callee scores low, however large its
+ * cumulative value is.
  */
 function byInterest(nodes: readonly CallNode[]): CallNode[] {
   const scored = nodes.map((node) => ({ node, score: interest(node) }));
@@ -42,7 +43,10 @@ function interest({ callers, callees, flat, cumulative }: CallNode): number {
   return Math.trunc(spread * cumulative) + flat;
 }
 
-/** Entropy of the edge weights in bits. A node without edges counts as 1. */
+/**
+ * Measures how much a node branches, as the entropy in bits of its edge weights and its `self`
+ * value. Returns 1 if there are no edges.
+ */
 function branching(edges: readonly CallEdge[], self: number): number {
   if (edges.length === 0) return 1;
   const weights = [...edges.map(({ weight }) => weight), self].filter((weight) => weight > 0);
@@ -61,8 +65,9 @@ export function byWeight(edges: Iterable<CallEdge>): CallEdge[] {
 }
 
 /**
- * Removes edges that skip nodes if the graph has another path between the same nodes. For each
- * node, tries its incoming edges from the lightest and stops at the first direct one.
+ * Removes residual edges (edges that pass through omitted nodes) whose endpoints are already
+ * connected by another path. We check each node's incoming edges from lightest to heaviest, and
+ * stop at the first edge that is not residual.
  */
 function removeRedundantEdges(nodes: readonly CallNode[]): void {
   for (const node of nodes.toReversed()) {
@@ -77,7 +82,8 @@ function removeRedundantEdges(nodes: readonly CallNode[]): void {
 
 function hasOtherPath(edge: CallEdge): boolean {
   const seen = new Set([edge.callee]);
-  // The set grows during the iteration.
+  // This is a breadth-first search that uses `seen` as its queue: iterating over a Set also visits
+  // the nodes added during the loop.
   for (const node of seen) {
     for (const other of node.callers.values()) {
       if (other === edge) continue;

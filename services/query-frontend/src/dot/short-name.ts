@@ -1,8 +1,11 @@
 const CPP_ANONYMOUS = /^\(anonymous namespace\)::/u;
-/** Major version in a Go package path, as in `example.com/x/v2/y`. */
+/** Matches the major version in a Go package path, such as the `/v2` in `example.com/x/v2/y`. */
 const GO_VERSION = /^(.*?)\/v(?:[2-9]|[1-9]\d+)([./].*)$/su;
 
-/** Patterns for the readable part of a function name, one per language. The first match wins. */
+/**
+ * Patterns that extract the short form of a function name, one per language. The first pattern that
+ * matches is used.
+ */
 const SHORT_FORMS: readonly RegExp[] = [
   // Go: drop the package path.
   /^(?:[\w\-.]+\/)+([^.]+\..+)/u,
@@ -12,7 +15,7 @@ const SHORT_FORMS: readonly RegExp[] = [
   /^(?:[_a-zA-Z]\w*::)+(_*[A-Z]\w*::~?[_a-zA-Z]\w*(?:<.*>)?)/u,
 ];
 
-/** Shortens a function name to the part that people recognize. */
+/** Shortens a function name for display by removing package paths and namespaces. */
 export function shortFunctionName(name: string): string {
   const plain = name.replace(CPP_ANONYMOUS, "").replace(GO_VERSION, "$1$2");
   for (const form of SHORT_FORMS) {

@@ -1,4 +1,4 @@
-/** A displayed unit, and the units that are converted to it, with their factors. */
+/** A display unit, along with the factors for converting other units to it. */
 interface Scale {
   readonly shown: string;
   readonly factors: ReadonlyMap<string, number>;
@@ -30,8 +30,8 @@ const SECONDS: Scale = {
 };
 
 /**
- * Formats a value with at most two decimals: times in seconds, sizes in bytes, anything else
- * unconverted.
+ * Formats a value with at most two decimal places. Durations are converted to seconds and sizes to
+ * bytes; values in any other unit are not converted.
  */
 export function valueText(value: number, unit: string): string {
   const scale = [BYTES, SECONDS].find(({ factors }) => factors.has(singular(unit)));
@@ -45,7 +45,10 @@ function singular(unit: string): string {
   return lower.length > 2 ? lower.replace(/s$/u, "") : lower;
 }
 
-/** Formats a share with two decimals, or with two significant digits below 1%. */
+/**
+ * Formats `value` as a percentage of `total`, with two decimal places. Percentages below 1% get two
+ * significant digits instead.
+ */
 export function percentText(value: number, total: number): string {
   const percent = total === 0 ? 0 : (Math.abs(value) / Math.abs(total)) * 100;
   if (percent >= 99.95 && percent <= 100.05) return "100%";

@@ -8,7 +8,7 @@ import { LABEL_SECTIONS } from "./planned-blocks.ts";
 const NAMES: LabelQuery = { case: "labelNames", value: {} };
 const PODS: LabelQuery = { case: "labelValues", value: { name: "pod" } };
 
-/** Label names or values by block id. */
+/** Maps each block ID to the label names or label values in that block. */
 type Contents = Readonly<Record<string, readonly string[]>>;
 
 function report(query: LabelQuery, contents: Contents, ids: readonly string[]) {
@@ -22,7 +22,11 @@ function report(query: LabelQuery, contents: Contents, ids: readonly string[]) {
     : ({ case: "labelValues", value: { values: all, byBlock } } as const);
 }
 
-/** Makes the backend return the given contents. @returns the block ids of each read. */
+/**
+ * Makes the fake backend answer label queries from `contentsOf`.
+ *
+ * @returns a list that records which block IDs each backend request asks for.
+ */
 function serve(test: TestFrontend, contentsOf: (query: LabelQuery) => Contents): string[][] {
   const reads: string[][] = [];
   test.backend.answer = ({ blocks = [], queries = [] }) => {

@@ -12,7 +12,10 @@ import type { PlannedBlock } from "./planned-blocks.ts";
  * only new blocks. The cache is bounded; anything evicted is read again.
  */
 
-/** Limits: cached queries, bytes per query, and distinct strings per query. */
+/**
+ * Limits on the size of the cache: how many queries it holds, and how many bytes and distinct
+ * strings it holds for each query.
+ */
 const MAX_QUERIES = 64;
 const MAX_QUERY_BYTES = 256 * 2 ** 10;
 const MAX_STRINGS = 8192;
@@ -22,8 +25,8 @@ export type LabelQuery =
   | { readonly case: "labelValues"; readonly value: { readonly name: string } };
 
 /**
- * Returns the strings of a report that has too many of them to cache; undefined for any other
- * report.
+ * If a label report has too many names or values to cache, returns those strings. Otherwise returns
+ * undefined.
  */
 export function uncacheableLabels({ report }: Report): string[] | undefined {
   if (report.case !== "labelNames" && report.case !== "labelValues") return undefined;
@@ -31,7 +34,7 @@ export function uncacheableLabels({ report }: Report): string[] | undefined {
   return strings.length > MAX_STRINGS ? strings : undefined;
 }
 
-/** Caches labels by query and block. */
+/** Caches the results of label queries separately for each block. */
 export class LabelCache {
   readonly #queries = new RecentMap<string, CachedLabels>(MAX_QUERIES);
 
@@ -46,10 +49,13 @@ export class LabelCache {
   }
 }
 
-/** Labels of one block as indexes into the strings of its cache entry. */
+/**
+ * The label names or values found in one block, stored as indexes into the string table in
+ * `CachedLabels`.
+ */
 type BlockLabels = Uint32Array;
 
-/** Cached labels of one query. */
+/** The cached per-block results for a single label query. */
 export class CachedLabels {
   readonly #strings: string[] = [];
   readonly #numbers = new Map<string, number>();
@@ -59,7 +65,10 @@ export class CachedLabels {
     return this.#strings.length;
   }
 
-  /** Returns the cached labels of known blocks, and the other blocks. */
+  /**
+   * Looks up `blocks` in the cache. Returns the labels for the cache hits as `known`, and the
+   * blocks that still have to be read as `unknown`.
+   */
   lookUp(blocks: readonly PlannedBlock[]): { known: BlockLabels[]; unknown: PlannedBlock[] } {
     const known: BlockLabels[] = [];
     const unknown: PlannedBlock[] = [];
@@ -72,11 +81,12 @@ export class CachedLabels {
   }
 
   /**
-   * Caches a report by block. A report that does not tell blocks apart is not cached.
+   * Caches the labels that a backend reported for each block. If the report has no per-block
+   * breakdown, nothing is cached.
    *
-   * @param incomplete - positions of blocks that could not be read completely; these are not
-   * cached.
-   * @returns all labels of the report.
+   * @param incomplete - the indexes of blocks that could not be read completely. Their labels are
+   *   not cached.
+   * @returns all the labels in the report.
    * @throws {DataLossError} if the report does not match `blocks`.
    */
   add(
@@ -99,7 +109,10 @@ export class CachedLabels {
     return numbers;
   }
 
-  /** Returns the distinct strings of all lists. */
+  /**
+   * Returns every string that occurs in the cached (`known`) or newly read (`fresh`) labels,
+   * without duplicates.
+   */
   union(known: readonly BlockLabels[], fresh: readonly BlockLabels[]): string[] {
     const isIn = new Uint8Array(this.#strings.length);
     for (const lists of [known, fresh]) {
@@ -116,7 +129,10 @@ export class CachedLabels {
 }
 
 const NO_NUMBER = 0xffffffff;
-/** Estimated overhead of a cache entry: key, array object and map slot. */
+/**
+ * The estimated fixed overhead of a cache entry, which covers its key, its array object and its map
+ * slot.
+ */
 const ENTRY_BYTES = 250;
 
 function contentOf(report: Report["report"]): { strings: readonly string[]; byBlock: readonly number[] } {

@@ -6,7 +6,9 @@ import fc from "fast-check";
 
 import { metadataSizeBytes } from "./metadata-size.ts";
 
-/** Small integers, and those next to a change in the encoded length. */
+/**
+ * Generates small integers, as well as boundary values at which the varint encoding changes length.
+ */
 const integer = fc.oneof(
   fc.nat(3),
   fc.constantFrom(127, 128, 16_383, 16_384, 2_097_151, 2_097_152, 2 ** 28 - 1, 2 ** 28, 2 ** 32 - 1),

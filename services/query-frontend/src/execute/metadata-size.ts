@@ -6,13 +6,17 @@ import type { BlockMeta, Dataset, Section } from "@hearth/proto/hearth/block/v1"
  * whose tags all take one byte.
  */
 
-/** Size of a block as an element of a repeated field. */
+/**
+ * Returns the protobuf-encoded size of a block's metadata, including the tag and length prefix that
+ * it needs as an element of a repeated field.
+ */
 export function metadataSizeBytes(meta: BlockMeta): number {
   let sum = integer(meta.formatVersion) + text(meta.id) + integer(meta.tenant) + integer(meta.shard);
   sum += integer(meta.level) + wide(meta.minTimeMs) + wide(meta.maxTimeMs) + integer(meta.createdBy);
   sum += wide(meta.sizeBytes);
   for (const dataset of meta.datasets) sum += nested(datasetBytes(dataset));
-  // Elements of a repeated field are written even if empty.
+  // We can't use `text` here, because protobuf encodes empty strings when they are elements of a
+  // repeated field.
   for (const string of meta.stringTable) sum += nested(Buffer.byteLength(string));
   return nested(sum);
 }
@@ -33,12 +37,18 @@ function sectionBytes({ kind, offset, sizeBytes, rawSizeBytes, crc, codec }: Sec
   return integer(kind) + wide(offset) + wide(sizeBytes) + wide(rawSizeBytes) + fixed + integer(codec);
 }
 
-/** Size of an integer field. The field is omitted if its value is 0. */
+/**
+ * Returns the encoded size of an integer field. A field whose value is 0 is not encoded, so it
+ * takes no space.
+ */
 function integer(value: number): number {
   return value === 0 ? 0 : 1 + varint(value);
 }
 
-/** Size of a 64-bit field. All values in block metadata are below 2^53. */
+/**
+ * Returns the encoded size of a 64-bit integer field. Converting to `Number` is safe because all
+ * values in block metadata are below 2^53.
+ */
 function wide(value: bigint): number {
   return integer(Number(value));
 }
@@ -51,7 +61,10 @@ function nested(sizeBytes: number): number {
   return 1 + varint(sizeBytes) + sizeBytes;
 }
 
-/** Varints hold seven bits per byte. */
+/**
+ * Returns the number of bytes needed to encode `value` as a varint, which stores seven bits per
+ * byte.
+ */
 function varint(value: number): number {
   let length = 1;
   for (let rest = value; rest >= 0x80; rest /= 0x80) length++;

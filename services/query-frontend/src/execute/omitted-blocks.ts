@@ -8,21 +8,21 @@ import { type Matcher, PROFILE_TYPE_LABEL, SERVICE_NAME_LABEL } from "../request
 import type { LabelQuery } from "./label-cache.ts";
 import type { PlannedBlock } from "./planned-blocks.ts";
 
-/** A block with datasets that are missing from an answer. */
+/** A block in which some datasets could not be read and were left out of the query result. */
 export interface OmittedBlock {
-  /** Metadata with only the omitted datasets. */
+  /** The block's metadata, trimmed to list only the omitted datasets. */
   readonly meta: BlockMeta;
   readonly isMissing: boolean;
   readonly reason: string;
-  /** Whether deletions touch the block. */
+  /** Whether any deletion applies to the block. */
   readonly hasDeletions: boolean;
 }
 
 /**
- * Lists the blocks with datasets that the backends could not read. A block appears once, even if
- * several leaves read it.
+ * Collects the datasets that the backends could not read and groups them by block. Each block is
+ * listed once, even if several leaves tried to read it.
  *
- * @throws {DataLossError} if a response names a dataset that was not in its request.
+ * @throws {DataLossError} if a backend reports a dataset that it was not asked to read.
  */
 export function omittedBlocks(
   { leaves }: QueryPlan<PlannedBlock>,
@@ -33,7 +33,8 @@ export function omittedBlocks(
     for (const { block, dataset, isMissing, reason } of omissions) {
       const planned = leaves[leaf]?.blocks[block];
       const own = planned?.meta.datasets[dataset];
-      // Ignoring this would silently drop data from the answer.
+      // The backend skipped a dataset that we cannot identify. Fail the query, because the result
+      // would otherwise be incomplete without any warning.
       if (!own)
         throw new DataLossError("a query backend reported an omitted dataset that was not in its request");
       const { meta, deletions } = planned;
@@ -47,17 +48,18 @@ export function omittedBlocks(
 }
 
 /**
- * The metastore selects datasets by these labels. If a query matches only on these labels, every
- * dataset that the metastore returns has a matching series.
+ * The labels that the metastore filters datasets by. If a query's matchers use only these labels,
+ * every dataset that the metastore returns is guaranteed to have a matching series.
  */
 const SELECTED_BY: ReadonlySet<string> = new Set([SERVICE_NAME_LABEL, PROFILE_TYPE_LABEL]);
 
 /**
- * Returns the service names of omitted datasets from their metadata, if that is what the query asks
- * for.
+ * Recovers the service names of unreadable datasets from the block metadata, so that a query that
+ * lists services can still return a complete result.
  *
- * @returns undefined if metadata is not enough: for other queries, for matchers on other labels,
- * and if deletions touch the blocks.
+ * @returns undefined if the metadata cannot answer the query. That is the case if the query does
+ *   not list services, if it filters on a label outside {@link SELECTED_BY}, or if a deletion
+ *   applies to any of the blocks.
  */
 export function omittedServices(
   query: LabelQuery,
@@ -71,12 +73,15 @@ export function omittedServices(
 }
 
 /**
- * A warning is sent as a header, so it names at most this many blocks, and this many services per
- * block.
+ * The maximum number of blocks listed in a warning, and of services listed per block. Warnings must
+ * stay short because they are sent in a response header.
  */
 const MAX_NAMES = 3;
 
-/** Describes omitted data to the caller. Contains only data of the caller's own tenants. */
+/**
+ * Builds the warning that tells the caller which data is missing from the result. The warning only
+ * mentions data that belongs to the caller's own tenants.
+ */
 export function omissionWarning(blocks: readonly OmittedBlock[]): string {
   const named = blocks.slice(0, MAX_NAMES).map(({ meta, isMissing }) => {
     const services = ownersOf(meta).flatMap(({ services }) => services);

@@ -12,17 +12,17 @@ import type { BlockToRead } from "@hearth/query-plan";
 
 import { metadataSizeBytes } from "./metadata-size.ts";
 
-/** A block as needed for planning, with its metadata. */
+/** A block's metadata, together with the derived information that the query planner needs. */
 export interface PlannedBlock extends BlockToRead {
   readonly meta: BlockMeta;
   /** Encoded size of the metadata. */
   readonly metaSizeBytes: number;
   /**
-   * Identifies the datasets of the block and the deletions that touch it. The data that a query
-   * reads for one key never changes.
+   * A key that identifies the block, its selected datasets and the deletions that apply to it. The
+   * same key always refers to the same data, so it is safe to use for caching.
    */
   readonly datasetsKey: string;
-  /** Deletions that touch the block. Rows covered by them are ignored. */
+  /** The deletions that apply to the block. Queries skip any row that a deletion covers. */
   readonly deletions: readonly DataDeletion[];
 }
 
@@ -40,14 +40,17 @@ export const TREE_SECTIONS: readonly SectionKind[] = [
 export const PPROF_SECTIONS: readonly SectionKind[] = [...TREE_SECTIONS, SectionKind.SYMBOLS];
 
 /**
- * Cache by sections, then by metadata object. It helps if the metastore runs in this process, since
- * that returns the same objects for every query.
+ * Memoizes {@link plannedBlock}, keyed first by section list and then by metadata object. The cache
+ * helps when the metastore runs in the same process, because the metastore then returns the same
+ * objects for every query.
  */
 const planned = new WeakMap<readonly SectionKind[], WeakMap<BlockMeta, PlannedBlock>>();
 
 /**
- * @param sections - sections that the query reads. Must be one of the lists above, since results
- * are cached by identity.
+ * Converts block metadata to the form that the query planner uses.
+ *
+ * @param sections - the sections that the query reads. Pass one of the `*_SECTIONS` constants,
+ *   because results are cached by array identity.
  */
 export function plannedBlock(meta: BlockMeta, sections: readonly SectionKind[]): PlannedBlock {
   let blocks = planned.get(sections);
@@ -57,7 +60,10 @@ export function plannedBlock(meta: BlockMeta, sections: readonly SectionKind[]):
   return block;
 }
 
-/** Converts a metastore response, adding to each block the deletions that touch it. */
+/**
+ * Converts a metastore response to planned blocks and attaches the applicable deletions to each
+ * block.
+ */
 export function plannedBlocks(
   { blocks, deletions, blockDeletions }: QueryMetadataResponse,
   sections: readonly SectionKind[],
@@ -72,7 +78,10 @@ export function plannedBlocks(
   });
 }
 
-/** The deletions that a leaf needs for its blocks. */
+/**
+ * Builds the deletion fields of a backend request for `blocks`. Each deletion is listed once, and
+ * the blocks refer to it by index.
+ */
 export function leafDeletions(
   blocks: readonly PlannedBlock[],
 ): Partial<Pick<InvokeRequest, "deletions" | "blockDeletions">> {
@@ -105,7 +114,8 @@ function planBlock(meta: BlockMeta, sections: readonly SectionKind[]): PlannedBl
 }
 
 /**
- * Time range of the matching datasets. Other datasets of a segment may hold much older profiles.
+ * Returns the time range covered by the datasets that matched the query. We don't use the block's
+ * own range, because other datasets in a segment may contain much older profiles.
  */
 function datasetTimes({ datasets }: BlockMeta): Pick<PlannedBlock, "minTimeMs" | "maxTimeMs"> {
   let minTimeMs = Infinity;
@@ -117,7 +127,7 @@ function datasetTimes({ datasets }: BlockMeta): Pick<PlannedBlock, "minTimeMs" |
   return { minTimeMs, maxTimeMs };
 }
 
-/** Stored size of the given sections of a dataset. */
+/** Returns the total size in object storage of the dataset's sections of the given kinds. */
 export function sectionBytes(dataset: Dataset, sections: readonly SectionKind[]): number {
   let sum = 0;
   for (const { kind, sizeBytes } of dataset.sections) if (sections.includes(kind)) sum += Number(sizeBytes);

@@ -8,8 +8,8 @@ function codeOf(error: unknown): Code | undefined {
 }
 
 /**
- * Whether a backend failed to find an object that the metadata names. A compaction may have
- * replaced it.
+ * Returns whether the error means that a backend could not find a block's object. This can happen
+ * when compaction replaces the block after the query was planned.
  */
 export function isMissingObject(error: unknown): boolean {
   return codeOf(error) === Code.NotFound;
@@ -28,9 +28,10 @@ export async function withServiceName<T>(part: string, work: Promise<T>): Promis
 }
 
 /**
- * Returns the error to report for aborted work. Such work may throw anything, so the abort reason
- * is usually better. But if the deadline passed because a service was unavailable, that is the
- * error to report, since a smaller query would not help.
+ * Chooses which error to report after an operation was aborted. An aborted operation can throw
+ * almost anything, so we normally report the abort reason. The exception is a timeout caused by an
+ * unavailable service. In that case we keep the `Unavailable` error, because the timeout message
+ * would wrongly advise the user to try a smaller query.
  */
 function reasonOf(thrown: unknown, signal: AbortSignal): unknown {
   const reason = abortReason(signal);
@@ -38,11 +39,11 @@ function reasonOf(thrown: unknown, signal: AbortSignal): unknown {
 }
 
 /**
- * Converts an error to the one that the caller receives. Codes of metastore and backends are kept,
- * so that callers know what to retry. The messages for cancellations and timeouts are those that
- * clients recognize.
+ * Converts an internal error to the error that is returned to the caller. Error codes from the
+ * metastore and the backends are preserved, so that the caller can decide whether to retry.
+ * Cancellations and timeouts are given the exact messages that clients recognize.
  *
- * @param signal - signal of the failed work.
+ * @param signal - the abort signal of the operation that failed.
  */
 export function queryError(thrown: unknown, signal: AbortSignal): unknown {
   const error = signal.aborted ? reasonOf(thrown, signal) : thrown;

@@ -52,7 +52,7 @@ describe("QueryExecutor.run", () => {
   });
 
   it("splits overlapping blocks of a shard by time, and skips parts outside the range", async () => {
-    // Two blocks of 50 bytes fill a leaf.
+    // Each block is 50 bytes, so a leaf has room for two blocks.
     const test = testFrontend({}, { leafBytes: 110 });
     const cuts = [-3_000, -2_000, -1_000, 1_000].map((ms) => START_MS + ms);
     const blocks = cuts.map((cutMs, n) =>

@@ -26,12 +26,12 @@ import { RunningQueries } from "./running-queries.ts";
 
 /** Selects the profiles that a query reads. */
 export interface QueryScope {
-  /** At least one, sorted. */
+  /** The tenants to query, in sorted order. There is always at least one. */
   readonly tenants: readonly string[];
   readonly range: TimeRange;
-  /** Profiles must satisfy all matchers. */
+  /** The label matchers. A profile is selected only if it satisfies all of them. */
   readonly matchers: readonly Matcher[];
-  /** Sections that the query reads of each dataset. */
+  /** The sections that the query reads from each dataset. */
   readonly sections: readonly SectionKind[];
 }
 
@@ -40,7 +40,7 @@ export type Query = NonNullable<MessageInitShape<typeof QuerySchema>["query"]>;
 export interface QueryExecutorSettings extends PlanBounds {
   /** Maximum number of reads that one query runs concurrently. */
   readonly maxConcurrentReads: number;
-  /** Time limit of a query. */
+  /** How long a query may run before it is canceled. */
   readonly timeoutMs: number;
   /** Maximum number of queries that one tenant runs concurrently. */
   readonly maxConcurrentQueries: number;
@@ -60,7 +60,10 @@ interface Attempt extends QueryContext {
   readonly allowedOmissions: AllowedOmissions;
 }
 
-/** Finds the blocks of a query, divides them among query backends and collects their reports. */
+/**
+ * Executes a query by finding the blocks to read, dividing them among the query backends and
+ * collecting the backends' reports.
+ */
 export class QueryExecutor {
   readonly #deps: QueryExecutorDeps;
   readonly #settings: QueryExecutorSettings;
@@ -74,12 +77,12 @@ export class QueryExecutor {
   }
 
   /**
-   * Runs a query and returns one report per leaf; the caller merges them.
+   * Runs a query and returns one report per leaf, for the caller to merge.
    *
-   * If an object has vanished since its metadata was read, a compaction has moved its profiles: the
-   * query runs once more with fresh metadata. Damaged data is omitted, and so is an object that is
-   * still missing in the second run. Each omission adds a warning for the caller and is recorded
-   * for the operator.
+   * If a block's object is missing, compaction has probably replaced the block, so we retry the
+   * query once with fresh metadata. If the object is still missing on the retry, its data is left
+   * out of the result. Damaged data is left out without retrying the query. In both cases, we warn
+   * the caller and record the block for the operator.
    */
   async run(scope: QueryScope, query: Query, context: QueryContext): Promise<Report[]> {
     return this.#running.run(scope.tenants, () =>
@@ -88,9 +91,9 @@ export class QueryExecutor {
   }
 
   /**
-   * Returns label names or the values of one label for the matching series, possibly with
-   * duplicates. Reads only blocks that are not cached for the same query. Omits unreadable data
-   * like {@link run}.
+   * Runs a query for label names or label values. The result may contain duplicates. Results are
+   * cached per block, so a repeated query only reads the blocks that are not in the cache.
+   * Unreadable data is handled as in {@link run}.
    */
   async labels(scope: QueryScope, query: LabelQuery, context: QueryContext): Promise<string[]> {
     return this.#running.run(scope.tenants, () =>
@@ -98,21 +101,22 @@ export class QueryExecutor {
     );
   }
 
-  /** Plans the reads of {@link run} without executing them. */
+  /** Returns the plan that {@link run} would execute, without reading any blocks. */
   async plan(scope: QueryScope, context: QueryContext): Promise<QueryPlan<PlannedBlock>> {
     const plan = planQuery(await this.#findBlocks(scope, context), this.#settings);
-    // Blocks may extend beyond the queried range, so a leaf may lie completely outside it.
+    // Blocks can extend beyond the query's time range, so splitting them by time can produce leaves
+    // that are entirely outside the range. Drop those leaves.
     const { startMs, endMs } = scope.range;
     const leaves = plan.leaves.filter(({ fromMs, beforeMs }) => fromMs <= endMs && beforeMs > startMs);
     return { ...plan, leaves };
   }
 
   /**
-   * Returns the distinct label sets of datasets that may hold matching profiles, without reading
-   * blocks.
+   * Asks the metastore for the distinct label sets of the datasets that may hold matching profiles.
+   * No blocks are read.
    *
-   * @returns undefined if a deletion may have removed all matching rows of a dataset. In that case,
-   * the blocks must be read.
+   * @returns undefined if a deletion may have removed all matching rows from a dataset. The
+   *   metadata is then unreliable, and the caller must read the blocks instead.
    */
   async datasetLabels(
     scope: QueryScope,
@@ -196,7 +200,10 @@ export class QueryExecutor {
     return joinLabelLists([cache.union(known, fresh), services ?? [], ...uncached], this.#deps.clock);
   }
 
-  /** Reads all leaves and counts the fetched bytes. The first failure cancels the other reads. */
+  /**
+   * Sends every leaf in the plan to a backend and records how many bytes were fetched. If one leaf
+   * fails, the rest are canceled.
+   */
   async #read(
     scope: QueryScope,
     query: Query,
@@ -266,8 +273,11 @@ export class QueryExecutor {
 }
 
 /**
- * Returns the part of a time range that a leaf reads. A query ends exactly at `endMs`, and excludes
- * rows even a nanosecond later. A leaf that ends at a split includes all rows before `beforeMs`.
+ * Returns the intersection of the query's time range and the leaf's time range.
+ *
+ * A backend normally treats the end time as exact and excludes rows that are even a nanosecond
+ * later. If the leaf ends before the query does, we set `wholeEndMs`, so that the leaf covers every
+ * row before `beforeMs` and leaves no gap before the next leaf.
  */
 function leafRange(
   { startMs, endMs }: TimeRange,

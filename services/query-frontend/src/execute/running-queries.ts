@@ -5,12 +5,16 @@ export class RunningQueries {
   readonly #limit: number;
   readonly #countOf = new Map<string, number>();
 
-  /** @param limit - maximum per tenant. */
+  /** Creates a limiter that allows up to `limit` concurrent queries per tenant. */
   constructor(limit: number) {
     this.#limit = limit;
   }
 
-  /** @throws {ResourceExhaustedError} if one of the tenants has reached the limit. */
+  /**
+   * Runs `query` and counts it against each tenant's limit until it finishes.
+   *
+   * @throws {ResourceExhaustedError} if any of the tenants has already reached the limit.
+   */
   async run<T>(tenants: readonly string[], query: () => Promise<T>): Promise<T> {
     const busy = tenants.find((tenant) => (this.#countOf.get(tenant) ?? 0) >= this.#limit);
     if (busy !== undefined) {

@@ -13,17 +13,23 @@ import type { MessageFormat } from "./message-format.ts";
 const NAMES = 1;
 const LEVELS = 2;
 const LEVEL_VALUES = 1;
-/** The sums have consecutive field numbers, in the order of {@link Sums}. */
+/**
+ * The protobuf field number of the first entry in {@link Sums}. The remaining entries use the field
+ * numbers that follow.
+ */
 const FIRST_SUM = 3;
 
 const TWO_32 = 2 ** 32;
-/** 2^52 / 2^32. */
+/** The factor that converts a value's `high` part from units of 2^52 to units of 2^32. */
 const HIGH_SHIFT = 2 ** 20;
 
-/** Fields with a 64-bit integer, in the order of their field numbers. */
+/**
+ * The message's int64 fields, such as `total` and `maxSelf`, as name-value pairs in field number
+ * order.
+ */
 export type Sums = readonly (readonly [name: string, value: bigint])[];
 
-/** Encodes a message with names, rows and sums. */
+/** Encodes a `FlameGraph` or `FlameGraphDiff` message as JSON or binary protobuf. */
 export function encodeBars(bars: BarRows, sums: Sums, format: MessageFormat): Uint8Array<ArrayBuffer> {
   return format === "json" ? toJson(bars, sums) : toBinary(bars, sums);
 }

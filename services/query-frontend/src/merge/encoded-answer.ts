@@ -1,5 +1,5 @@
 export interface EncodedAnswer {
   readonly bytes: Uint8Array<ArrayBuffer>;
-  /** Whether values were clamped because their sum exceeds a signed 64-bit integer. */
+  /** Whether values were clamped because their sum does not fit in a signed 64-bit integer. */
   readonly isCut: boolean;
 }

@@ -8,7 +8,8 @@ import { drawDiff, drawFlameGraph, encodeMergedTree } from "./flame-graphs.ts";
 import type { EncodedAnswer } from "./encoded-answer.ts";
 
 /**
- * Few distinct names, so that stacks share nodes. Each stack is reported by one of four backends.
+ * Generates stacks and assigns each to one of four backends. Only a few function names are used, so
+ * that the stacks often share nodes.
  */
 const anyReports = fc.array(
   fc.record({
@@ -24,7 +25,10 @@ function lines(reports: Reports): string[] {
   return reports.map(({ stack, value }) => `${stack.join(";")} ${value}`);
 }
 
-/** Encoded trees of the four backends. */
+/**
+ * Groups the stacks by backend and returns the encoded tree that each of the four backends would
+ * report.
+ */
 function spread(reports: Reports): Uint8Array[] {
   return [0, 1, 2, 3].map((backend) =>
     encodedTree(...lines(reports.filter((report) => report.backend === backend))),

@@ -20,7 +20,7 @@ export type EncodedTrees = readonly Uint8Array[];
 /**
  * Merges trees into an encoded `querier.v1.FlameGraph`.
  *
- * @param maxNodes - 0 keeps all nodes.
+ * @param maxNodes - the maximum number of nodes to keep, or 0 for no limit.
  */
 export function drawFlameGraph(trees: EncodedTrees, maxNodes: number, format: MessageFormat): EncodedAnswer {
   const { tree, isCut } = mergeTrees(trees);
@@ -36,16 +36,17 @@ export function drawFlameGraph(trees: EncodedTrees, maxNodes: number, format: Me
   return { bytes, isCut };
 }
 
-/** Merges trees and encodes the sum in the format TREE. */
+/** Merges trees and encodes the result in Pyroscope's `TREE` format. */
 export function encodeMergedTree(trees: EncodedTrees, maxNodes: number): EncodedAnswer {
   const { tree, isCut } = mergeTrees(trees);
   return { bytes: encodePyroscopeTree(truncateTree(tree, maxNodes)), isCut };
 }
 
 /**
- * Merges the trees of both sides into an encoded `querier.v1.FlameGraphDiff`.
+ * Merges the left and right trees separately, and encodes their comparison as a
+ * `querier.v1.FlameGraphDiff`.
  *
- * @param maxNodes - for both sides together; 0 keeps all nodes.
+ * @param maxNodes - the maximum number of nodes in the combined graph, or 0 for no limit.
  */
 export function drawDiff(
   left: EncodedTrees,

@@ -3,7 +3,10 @@ import type { FlameGraph, FlameGraphDiff } from "@hearth/proto/querier/v1";
 import type { ProfileType } from "../request/selectors.ts";
 import type { Timeline } from "./timeline.ts";
 
-/** Response of `/pyroscope/render` and `/pyroscope/render-diff`. Numbers are plain JSON numbers. */
+/**
+ * The response body of `/pyroscope/render` and `/pyroscope/render-diff`. Unlike in protobuf JSON,
+ * 64-bit values are written as plain numbers rather than strings.
+ */
 export interface Flamebearer {
   readonly version: 1;
   readonly flamebearer: {
@@ -17,7 +20,7 @@ export interface Flamebearer {
     readonly spyName: "";
     readonly sampleRate: number;
     readonly units: string;
-    /** Sample type. */
+    /** The name of the sample type, such as `cpu`. */
     readonly name: string;
   };
   readonly timeline: Timeline | null;
@@ -29,7 +32,9 @@ export interface Flamebearer {
 
 export interface Timelines {
   readonly timeline: Timeline;
-  /** Timelines by value of the first grouping label; null without grouping. */
+  /**
+   * One timeline for each value of the first group-by label, or null if the query is not grouped.
+   */
   readonly groups: Readonly<Record<string, Timeline>> | null;
 }
 

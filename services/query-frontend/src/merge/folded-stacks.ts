@@ -2,16 +2,17 @@ import type { StringColumn, Symbols } from "@hearth/symbols";
 import { FOLDED_TEXT } from "@hearth/tree";
 
 /**
- * Adds stack traces that extend existing ones by one location: a function named `other`, which
- * stands for the removed frames.
+ * Returns a copy of `symbols` with one new stack trace for each entry in `cut`. The new stack trace
+ * is the original followed by a placeholder frame named `other`, which represents the frames
+ * removed by truncation.
  *
- * @param cut - stack traces to extend. The new ones have consecutive numbers from
- * `symbols.stacktraces.parent.length`, in the same order.
+ * @param cut - the stack traces to extend. The stack trace created from `cut[i]` gets the index
+ *   `symbols.stacktraces.parent.length + i`.
  */
 export function withFoldedStacks(symbols: Symbols, cut: readonly number[]): Symbols {
   const { strings, mappings, functions, locations, lines, stacktraces } = symbols;
   const text = strings.offsets.length - 1;
-  // A location must have a mapping, but it does not matter which.
+  // Every location needs a mapping, and any mapping will do for the placeholder location.
   const mapping = Math.min(1, mappings.flags.length - 1);
   return {
     mappings,

@@ -5,13 +5,18 @@ import { type ProfileSum, valuedStacktraces } from "./profile-sum.ts";
 
 /** How to prepare a profile for Go's profile-guided optimization. */
 export interface GoPgo {
-  /** Number of leaf-most locations to keep of each stack; 0 keeps all. */
+  /**
+   * How many locations to keep in each stack, counting from the leaf, or 0 to keep the whole stack.
+   */
   readonly keepLocations: number;
   /** Whether to treat a callee as one function regardless of the line that was running. */
   readonly aggregateCallees: boolean;
 }
 
-/** Applies the options to a profile, and sums stacks that become equal. */
+/**
+ * Applies the PGO options to a profile. Stacks that become identical as a result are merged and
+ * their values summed.
+ */
 export function prepareForPgo(sum: ProfileSum, { keepLocations, aggregateCallees }: GoPgo): ProfileSum {
   const kept = keepLocations > 0 ? keepLeafMost(sum, keepLocations) : sum;
   return aggregateCallees ? joinCallees(kept) : kept;
@@ -42,7 +47,8 @@ function keepLeafMost({ symbols, values }: ProfileSum, count: number): ProfileSu
 }
 
 /**
- * Clears the line number of the innermost function in every location that is a leaf of some stack.
+ * Clears the line number of every stack's leaf function, so that samples from different lines in
+ * the same callee can be merged.
  */
 function joinCallees(sum: ProfileSum): ProfileSum {
   const { symbols } = sum;
@@ -60,7 +66,12 @@ function joinCallees(sum: ProfileSum): ProfileSum {
   return { symbols: builder.build(), values: movedValues(sum, own, builder.stacktraceCount) };
 }
 
-/** @param own - new stack trace of each stack trace with a value. */
+/**
+ * Transfers the values in `sum` to their new stack traces, adding together values that end up on
+ * the same stack trace.
+ *
+ * @param own - the new index for each stack trace returned by `valuedStacktraces(sum)`.
+ */
 function movedValues(sum: ProfileSum, own: Uint32Array, count: number): ExactSums {
   const moved = new ExactSums(count);
   for (const [index, stacktrace] of valuedStacktraces(sum).entries()) {

@@ -12,11 +12,16 @@ import type { MessageFormat } from "./message-format.ts";
 export type EncodedLabelSets = readonly Uint8Array[];
 
 export interface LabelSetOptions {
-  /** Drops labels whose names the caller does not accept. */
+  /**
+   * Whether to drop labels that do not have a classic Prometheus name, for clients that do not
+   * accept UTF-8 label names.
+   */
   readonly onlyClassicNames: boolean;
-  /** Drops series that have none of the requested labels. */
+  /** Whether to drop series that have none of the requested labels. */
   readonly onlyLabelled: boolean;
-  /** Adds the labels `__name__` and `__type__`, which are parts of the profile type. */
+  /**
+   * Whether to add the `__name__` and `__type__` labels, which are derived from the profile type.
+   */
   readonly withTypeParts: boolean;
 }
 
@@ -47,8 +52,8 @@ function mergeLabelSets(
     ? sets.map((labels) => labels.filter(({ name }) => isClassicLabelName(name)))
     : sets;
   const united = distinctLabelSets(shown);
-  // A series that has none of the requested labels appears as an empty set. If that is true of
-  // every series, the result is empty instead.
+  // A series that has none of the requested labels normally appears as an empty label set. If no
+  // series has any of the labels, we return an empty list rather than a single empty set.
   const isEmpty = united.every((labels) => labels.length === 0);
   return isEmpty || onlyLabelled ? united.filter((labels) => labels.length > 0) : united;
 }

@@ -1,9 +1,6 @@
 import { compareBytes, compareLabels, type Label } from "@hearth/labels";
 
-/**
- * Returns distinct label sets, each sorted by label name. The sets themselves are sorted by their
- * labels.
- */
+/** Deduplicates and sorts label sets. The labels within each set are sorted by name. */
 export function distinctLabelSets(sets: readonly (readonly Label[])[]): Label[][] {
   const byKey = new Map<string, Label[]>();
   for (const set of sets) {
@@ -15,12 +12,15 @@ export function distinctLabelSets(sets: readonly (readonly Label[])[]): Label[][
   return [...byKey.values()].sort(compareLabels);
 }
 
-/** Copies labels without their protobuf message fields. */
+/**
+ * Copies a message's labels into plain objects, dropping protobuf bookkeeping fields such as
+ * `$typeName`.
+ */
 export function labelsOf({ labels }: { readonly labels: readonly Label[] }): Label[] {
   return labels.map(({ name, value }) => ({ name, value }));
 }
 
-/** Returns a string that is equal only for equal lists of labels. */
+/** Returns a string that uniquely identifies a list of labels, for use as a map key. */
 export function labelKey(labels: readonly Label[]): string {
   return JSON.stringify(labels.map(({ name, value }) => [name, value]));
 }

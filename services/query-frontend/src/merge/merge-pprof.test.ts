@@ -20,7 +20,10 @@ function merged(parts: readonly (readonly string[])[], options: Partial<PprofOpt
   return mergedColumns(columns, options);
 }
 
-/** Merges columns in both output formats, which must agree. */
+/**
+ * Merges the columns into both binary and JSON output, checks that the two decode to the same
+ * profile, and returns that profile.
+ */
 function mergedColumns(columns: readonly Uint8Array[], options: Partial<PprofOptions> = {}): Profile {
   const all = { header, maxNodes: 0, goPgo: undefined, ...options };
   const binary = fromBinary(ProfileSchema, mergePprof(columns, { ...all, format: "binary" }).bytes);

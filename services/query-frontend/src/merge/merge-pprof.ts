@@ -18,13 +18,16 @@ export interface PprofHeader {
 
 export interface PprofOptions {
   readonly header: PprofHeader;
-  /** Number of functions to keep in the call tree; 0 keeps all. Ignored if `goPgo` is set. */
+  /**
+   * The maximum number of call tree nodes to keep, or 0 for no limit. It is ignored if `goPgo` is
+   * set.
+   */
   readonly maxNodes: number;
   readonly goPgo: GoPgo | undefined;
   readonly format: MessageFormat;
 }
 
-/** Profile columns reported by backends, and how to merge them. */
+/** The profile columns reported by the backends, together with the options for merging them. */
 export interface PprofParts {
   readonly columns: readonly Uint8Array[];
   readonly options: Omit<PprofOptions, "format">;
@@ -33,8 +36,8 @@ export interface PprofParts {
 const EMPTY: Readonly<Record<MessageFormat, string>> = { binary: "", json: "{}" };
 
 /**
- * Merges the profile columns of backends into one encoded `google.v1.Profile`. Without any columns,
- * the profile is empty.
+ * Merges the profile columns reported by the backends into one encoded `google.v1.Profile`. Returns
+ * an empty profile if `columns` is empty.
  */
 export function mergePprof(
   columns: readonly Uint8Array[],

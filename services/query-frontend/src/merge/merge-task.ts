@@ -14,8 +14,8 @@ import { encodeStringsAnswer, type StringsOptions } from "./strings-answer.ts";
 import type { TimeSeriesOptions } from "./time-series.ts";
 
 /**
- * Final step of a query whose partial answers may be large: merge, truncate once, encode.
- * `maxNodes` 0 keeps all nodes.
+ * Describes the final step of a query, in which the backends' partial results, which may be large,
+ * are merged, then truncated and encoded. A `maxNodes` of 0 disables truncation.
  */
 export type MergeTask =
   | {
@@ -65,9 +65,11 @@ export type MergeTask =
   | { readonly type: "render-diff"; readonly parts: RenderDiffParts };
 
 /**
- * Runs a task. Input and output are bytes, so that it can run in another thread.
+ * Runs a merge task. The partial results and the output are passed in encoded form, so that the
+ * task can run on a worker thread.
  *
- * @returns the response: an encoded message, its JSON, an encoded tree, or a Graphviz graph.
+ * @returns the encoded response. Depending on the task, this is a protobuf message, JSON, a tree or
+ *   a Graphviz graph.
  */
 export function runMergeTask(task: MergeTask): EncodedAnswer {
   switch (task.type) {
@@ -121,13 +123,16 @@ export function taskParts(task: MergeTask): readonly Uint8Array[] {
   }
 }
 
-/** Sorting one string takes as long as processing this many bytes of a flame graph. */
+/**
+ * The cost of one string in {@link taskCost}. Sorting costs about as much per string as merging
+ * this many bytes of flame graph input.
+ */
 const STRING_BYTES = 32;
 
 /**
- * Estimates the cost of a task, as the number of flame graph bytes that take as long to process.
- * Time series and label sets need more work per byte. Expensive tasks must not run on the main
- * thread.
+ * Estimates the cost of a task, so that expensive tasks can be kept off the main thread. One unit
+ * is the cost of merging one byte of flame graph input. Inputs that need more work per byte, such
+ * as time series and label sets, are weighted more heavily.
  */
 export function taskCost(task: MergeTask): number {
   if (task.type === "strings") return task.strings.length * STRING_BYTES;

@@ -2,7 +2,7 @@ import { transferring, workerTask } from "@hearth/worker-pool";
 
 import { type MergeTask, runMergeTask } from "./merge-task.ts";
 
-/** Task that runs in the worker threads. */
+/** Runs a merge task on a worker thread and transfers the result back without copying it. */
 export const merge = workerTask((task: MergeTask) => {
   const merged = runMergeTask(task);
   return transferring(merged, [merged.bytes.buffer]);

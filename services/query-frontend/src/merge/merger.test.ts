@@ -8,7 +8,8 @@ import { AnswerWarnings } from "../answer-warnings.ts";
 import { queryFrontendMetrics } from "../metrics.ts";
 import { type MergeCall, Merger } from "./merger.ts";
 
-// New buffers for each call, since a merger takes ownership of them.
+// These fixtures are functions because the merger takes ownership of its input, so every call needs
+// fresh buffers.
 const trees = (): Uint8Array[] => [encodedTree("main;a 5", "main;b 1"), encodedTree("main;a 2", "c 3")];
 const columns = (): Uint8Array[] => [encodedColumns("main;a 5")];
 const callOf = (tenant: string): MergeCall => ({

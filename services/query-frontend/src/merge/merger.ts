@@ -17,10 +17,13 @@ import type { TimeSeriesParts } from "./series-answer.ts";
 import type { StringsOptions } from "./strings-answer.ts";
 
 export interface MergerSettings {
-  /** Tasks with a higher cost than this run in a worker thread, see {@link taskCost}. */
+  /**
+   * A task runs on a worker thread if its estimated cost exceeds this threshold. See {@link
+   * taskCost}.
+   */
   readonly workerMergeBytes: number;
   readonly mergeWorkers: number;
-  /** Time limit for merging one answer. */
+  /** How long a merge on a worker thread may take before it is canceled. */
   readonly queryTimeoutMs: number;
 }
 
@@ -29,24 +32,27 @@ export interface MergerDeps {
   readonly metrics: QueryFrontendMetrics;
 }
 
-/** Context of the query that needs the answer. */
+/** The context of the query whose results are being merged. */
 export interface MergeCall extends QueryContext {
-  /** Tenants that own the profiles; at least one. */
+  /** The tenants being queried. There is always at least one. */
   readonly tenants: readonly string[];
 }
 
 export interface GraphOptions {
-  /** 0 keeps all nodes. */
+  /** The maximum number of nodes to keep, or 0 for no limit. */
   readonly maxNodes: number;
   readonly format: MessageFormat;
 }
 
-/** Queue limit. A waiting task holds all partial answers of a query in memory. */
+/**
+ * How many merge tasks may be queued per worker thread. The queue is bounded because each waiting
+ * task keeps all of its query's partial results in memory.
+ */
 const TASKS_WAITING_PER_THREAD = 16;
 
 /**
- * Merges the partial answers of queries. Large ones are merged in worker threads, which take over
- * their buffers.
+ * Merges the backends' partial results into a final response. Large merges run on a worker thread.
+ * The input buffers may be transferred to that thread, so callers must not use them afterwards.
  */
 export class Merger implements AsyncDisposable {
   readonly #deps: MergerDeps;
@@ -57,7 +63,8 @@ export class Merger implements AsyncDisposable {
   constructor(settings: MergerSettings, deps: MergerDeps) {
     this.#settings = settings;
     this.#deps = deps;
-    // Threads start with the first large answer, so that small installations need none.
+    // Threads are started lazily, on the first large merge, so a small installation may never start
+    // any.
     const maxThreads = mergeThreads(settings);
     this.#threads = new Threads({ maxThreads, idleTimeoutMs: 60_000 });
     const entry = new URL("merge-worker.ts", import.meta.url);
@@ -65,7 +72,7 @@ export class Merger implements AsyncDisposable {
     this.#pool = new WorkerPool({ endsAbandonedTasks: true, entry, maxQueued }, this.#threads);
   }
 
-  /** @returns an encoded `querier.v1.FlameGraph`. */
+  /** Merges the trees into an encoded `querier.v1.FlameGraph`. */
   async flameGraph(
     trees: EncodedTrees,
     { maxNodes, format }: GraphOptions,
@@ -78,7 +85,7 @@ export class Merger implements AsyncDisposable {
     return this.#run({ type: "tree", trees, maxNodes }, call);
   }
 
-  /** @returns an encoded `querier.v1.FlameGraphDiff`. */
+  /** Compares the left and right trees and returns an encoded `querier.v1.FlameGraphDiff`. */
   async diff(
     { left, right }: { left: EncodedTrees; right: EncodedTrees },
     { maxNodes, format }: GraphOptions,
@@ -95,7 +102,10 @@ export class Merger implements AsyncDisposable {
     return this.#run({ type: "pprof", columns, options }, call);
   }
 
-  /** @returns a Graphviz graph; empty without samples. */
+  /**
+   * Merges the profiles and renders them as a Graphviz graph. The output is empty if there are no
+   * samples.
+   */
   async dot(
     { columns, options }: PprofParts,
     maxNodes: number,
@@ -104,7 +114,7 @@ export class Merger implements AsyncDisposable {
     return this.#run({ type: "dot", columns, options, maxNodes }, call);
   }
 
-  /** @returns an encoded `querier.v1.SelectSeriesResponse`. */
+  /** Merges the time series into an encoded `querier.v1.SelectSeriesResponse`. */
   async timeSeries(
     { reports, options }: TimeSeriesParts,
     format: MessageFormat,
@@ -113,7 +123,7 @@ export class Merger implements AsyncDisposable {
     return this.#run({ type: "time-series", reports, options, format }, call);
   }
 
-  /** @returns an encoded `querier.v1.SeriesResponse`. */
+  /** Merges the label sets into an encoded `querier.v1.SeriesResponse`. */
   async labelSets(
     reports: EncodedLabelSets,
     { format, ...options }: LabelSetOptions & { readonly format: MessageFormat },
@@ -123,8 +133,8 @@ export class Merger implements AsyncDisposable {
   }
 
   /**
-   * @param strings - may contain duplicates.
-   * @returns an encoded `types.v1.LabelValuesResponse`.
+   * Deduplicates and sorts `strings`, and returns them as an encoded
+   * `types.v1.LabelValuesResponse`.
    */
   async strings(
     strings: readonly string[],
@@ -134,12 +144,12 @@ export class Merger implements AsyncDisposable {
     return this.#run({ type: "strings", strings, options, format }, call);
   }
 
-  /** @returns the JSON of `/pyroscope/render`. */
+  /** Builds the JSON response body for `/pyroscope/render`. */
   async render(parts: RenderParts, call: MergeCall): Promise<Uint8Array<ArrayBuffer>> {
     return this.#run({ type: "render", parts }, call);
   }
 
-  /** @returns the JSON of `/pyroscope/render-diff`. */
+  /** Builds the JSON response body for `/pyroscope/render-diff`. */
   async renderDiff(parts: RenderDiffParts, call: MergeCall): Promise<Uint8Array<ArrayBuffer>> {
     return this.#run({ type: "render-diff", parts }, call);
   }
@@ -162,8 +172,8 @@ export class Merger implements AsyncDisposable {
   }
 
   /**
-   * Runs a task in a worker thread and terminates the thread at the time limit, so that it cannot
-   * block others.
+   * Runs a task on a worker thread. If the task times out, the thread is terminated so that the
+   * task cannot hold up other queries.
    */
   async #runInThread(
     task: MergeTask,
@@ -180,9 +190,9 @@ export class Merger implements AsyncDisposable {
 }
 
 /**
- * Returns the buffers that can be transferred to the thread instead of being copied. If a part
- * fills most of its buffer, nothing else uses that buffer. A smaller part may share its buffer with
- * other data.
+ * Returns the buffers that can be transferred to a worker thread rather than copied. We assume that
+ * an array owns its underlying buffer if it covers more than half of it. A smaller array may share
+ * its buffer with unrelated data, so it has to be copied.
  */
 function ownBuffers(parts: readonly Uint8Array[]): ArrayBuffer[] {
   const own = parts.filter((part) => part.length * 2 > part.buffer.byteLength);

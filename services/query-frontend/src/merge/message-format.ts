@@ -1,2 +1,2 @@
-/** A binary protobuf message, or its JSON in UTF-8. */
+/** How a protobuf message is encoded: in the binary wire format or as UTF-8 JSON. */
 export type MessageFormat = "binary" | "json";

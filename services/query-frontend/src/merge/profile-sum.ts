@@ -2,18 +2,18 @@ import { ExactSums, fitTotal, type ExactColumn } from "@hearth/exact-integers";
 import { decodeProfileColumns, type ProfileColumns } from "@hearth/profile";
 import { SymbolsBuilder, type Symbols } from "@hearth/symbols";
 
-/** Values by stack trace. */
+/** A merged profile, which holds one summed value per stack trace. */
 export interface ProfileSum {
   readonly symbols: Symbols;
-  /** Value of each stack trace; 0 if it has no sample. */
+  /** The summed value of each stack trace. The value is 0 for a stack trace that has no samples. */
   readonly values: ExactColumn;
 }
 
 /**
- * Merges the profile columns of backends, summing values by stack trace.
+ * Merges the profile columns reported by the backends, summing the values for each stack trace.
  *
- * Clamps the total to a signed 64-bit integer, since viewers add up all values. `isCut` tells
- * whether that was necessary.
+ * Profile viewers add up all the values, so we clamp them if their total would overflow a signed
+ * 64-bit integer. `isCut` is true if any value was clamped.
  */
 export function sumProfiles(encoded: readonly Uint8Array[]): ProfileSum & { readonly isCut: boolean } {
   const { symbols, values } = sumColumns(encoded);
@@ -24,7 +24,7 @@ export function sumProfiles(encoded: readonly Uint8Array[]): ProfileSum & { read
 function sumColumns(encoded: readonly Uint8Array[]): ProfileSum {
   const parts = encoded.map(decodeProfileColumns);
   const [first] = parts;
-  // A single report is already merged.
+  // With only one report, there are no symbol tables to merge.
   if (first && parts.length === 1) return sumOfOne(first);
   const builder = new SymbolsBuilder();
   const maps = parts.map(({ symbols, samples }) => builder.merge(symbols, samples.stacktrace));
@@ -35,7 +35,10 @@ function sumColumns(encoded: readonly Uint8Array[]): ProfileSum {
   return { symbols: builder.build(), values };
 }
 
-/** Returns the stack traces that have a value, ascending and without the root. */
+/**
+ * Returns the indexes of the stack traces with a nonzero value, in ascending order. The root is
+ * excluded.
+ */
 export function valuedStacktraces({ values }: ProfileSum): Uint32Array {
   const { low, high } = values;
   const valued = new Uint32Array(low.length);

@@ -24,11 +24,11 @@ export interface RenderDiffParts {
   readonly profileType: ProfileType;
   readonly left: EncodedTrees;
   readonly right: EncodedTrees;
-  /** Number of nodes to keep, for both trees together; 0 keeps all. */
+  /** The maximum number of nodes in the combined graph, or 0 for no limit. */
   readonly maxNodes: number;
 }
 
-/** @returns the response as JSON. */
+/** Merges the partial results into the JSON response body for `/pyroscope/render`. */
 export function encodeRender(parts: RenderParts): EncodedAnswer {
   const drawn = drawFlameGraph(parts.trees, parts.maxNodes, "binary");
   const graph = fromBinary(FlameGraphSchema, drawn.bytes);
@@ -37,7 +37,7 @@ export function encodeRender(parts: RenderParts): EncodedAnswer {
   return { bytes, isCut: drawn.isCut || isCut };
 }
 
-/** @returns the response as JSON. */
+/** Merges the partial results into the JSON response body for `/pyroscope/render-diff`. */
 export function encodeRenderDiff({ profileType, left, right, maxNodes }: RenderDiffParts): EncodedAnswer {
   const drawn = drawDiff(left, right, maxNodes, "binary");
   const graph = fromBinary(FlameGraphDiffSchema, drawn.bytes);
@@ -59,7 +59,10 @@ function timelinesOf(
   };
 }
 
-/** Returns a timeline for each value of the first grouping label; `*` for series without it. */
+/**
+ * Builds one timeline for each value of `firstLabel`. Series that lack the label are grouped under
+ * `*`.
+ */
 function groups(
   series: readonly MergedSeries[],
   firstLabel: string,
@@ -69,7 +72,7 @@ function groups(
     series,
     ({ labels }) => labels.find(({ name }) => name === firstLabel)?.value ?? "*",
   );
-  // Series are sorted, largest first.
+  // The series are already sorted by descending total, so the first groups are the largest.
   const largest = [...byValue].slice(0, MAX_GROUPS);
   return Object.fromEntries(largest.map(([value, group]) => [value, timeline(group, grid)]));
 }

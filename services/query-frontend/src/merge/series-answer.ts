@@ -16,23 +16,25 @@ import {
 /** Time series as reported by backends, encoded as `TimeSeriesReport`. */
 export type EncodedTimeSeries = readonly Uint8Array[];
 
-/** Time series reported by backends, and how to merge them. */
+/** The time series reported by the backends, together with the options for merging them. */
 export interface TimeSeriesParts {
   readonly reports: EncodedTimeSeries;
   readonly options: TimeSeriesOptions;
 }
 
 /**
- * Merges time series, largest first.
+ * Decodes and merges the backends' time series reports.
  *
- * @returns the series. `isCut` is true if a value may include a clamped total.
+ * @returns the series, sorted by descending total. `isCut` is true if any point may include a
+ *   profile whose total was clamped to prevent overflow.
  */
 export function mergeReports(
   reports: EncodedTimeSeries,
   options: TimeSeriesOptions,
 ): { series: MergedSeries[]; isCut: boolean } {
   const parts = reports.flatMap((report) => fromBinary(TimeSeriesReportSchema, report).series);
-  // The total of a profile is clamped to 2^63 - 1, which becomes 2^63 as a double.
+  // A profile total that overflows is clamped to 2^63 - 1, which rounds to 2^63 as a double. Any
+  // sum that large may therefore include a clamped total.
   const isCut = parts.some(({ sum }) => sum.some((value) => value >= 2 ** 63));
   return { series: mergeTimeSeries(parts, options), isCut };
 }
@@ -68,7 +70,8 @@ function wireExemplar({ timeMs, profileId, value, labels }: MergedExemplar) {
   return {
     timestamp: BigInt(timeMs),
     profileId: uuid(profileId),
-    // As a double, the largest signed 64-bit integer rounds up to a value that does not fit.
+    // The largest int64 rounds up to 2^63 as a double, which no longer fits in an int64, so we
+    // clamp when converting back.
     value: value < Number(LARGEST) ? BigInt(Math.round(value)) : LARGEST,
     labels: [...labels],
   };

@@ -6,13 +6,16 @@ import type { EncodedAnswer } from "./encoded-answer.ts";
 import type { MessageFormat } from "./message-format.ts";
 
 export interface StringsOptions {
-  /** Drops label names that the caller does not accept. Only for lists of label names. */
+  /**
+   * Whether to drop strings that are not classic Prometheus label names, for clients that do not
+   * accept UTF-8 names. Set this only when the strings are label names.
+   */
   readonly onlyClassicNames: boolean;
 }
 
 /**
- * Encodes distinct, sorted strings as `types.v1.LabelValuesResponse`, which has the same fields as
- * `LabelNamesResponse`.
+ * Deduplicates and sorts `strings`, and encodes them as a `types.v1.LabelValuesResponse`. The
+ * result is also a valid `LabelNamesResponse`, because the two messages have the same fields.
  */
 export function encodeStringsAnswer(
   strings: readonly string[],

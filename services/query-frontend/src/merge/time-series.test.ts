@@ -16,7 +16,10 @@ function labelled(a: string | undefined) {
   return a === undefined ? [] : [{ name: "a", value: a }];
 }
 
-/** Parses buckets such as `"3:5/2"`: bucket 3, sum 5, two profiles. */
+/**
+ * Builds a series from buckets written as `"bucket:sum/count"`. For example, `"3:5/2"` means that
+ * bucket 3 holds two profiles whose values add up to 5.
+ */
 function series(a: string | undefined, ...buckets: readonly string[]): TimeSeries {
   const parts = buckets.map((text) => text.split(/[:/]/u).map(Number));
   return create(TimeSeriesSchema, {

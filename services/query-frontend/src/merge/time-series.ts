@@ -7,20 +7,23 @@ import { labelKey } from "./label-sets.ts";
 export type Aggregation = "sum" | "average";
 
 export interface TimeSeriesOptions {
-  /** Unix milliseconds at which bucket 0 ends. Bucket `k` ends `k` steps later. */
+  /** The end time of bucket 0, in Unix milliseconds. Bucket `k` ends `k` steps later. */
   readonly originMs: number;
   readonly stepMs: number;
   readonly aggregation: Aggregation;
-  /** Maximum number of series to return; 0 returns all. */
+  /** The maximum number of series to return, or 0 for no limit. */
   readonly limit: number;
-  /** Labels that identify a series. Exemplars do not repeat them. */
+  /**
+   * The names of the labels to group by. These labels appear on each series and are left out of its
+   * exemplars.
+   */
   readonly groupBy: readonly string[];
 }
 
 export interface MergedSeries {
-  /** In the order of `groupBy`. */
+  /** The labels that identify this series, in the same order as the query's `groupBy`. */
   readonly labels: readonly Label[];
-  /** Sorted by time. */
+  /** The points in the series, sorted by time. */
   readonly points: readonly MergedPoint[];
 }
 
@@ -34,15 +37,15 @@ export interface MergedPoint {
 
 export interface MergedExemplar {
   readonly timeMs: number;
-  /** 16 bytes. */
+  /** The 16-byte ID of the profile. */
   readonly profileId: Uint8Array;
   readonly value: number;
   readonly labels: readonly Label[];
 }
 
 /**
- * Merges series with equal labels. Returns the series with the largest sums first; equal sums are
- * ordered by labels.
+ * Merges series that have the same labels. The result is sorted by descending total, with ties
+ * broken by labels.
  */
 export function mergeTimeSeries(series: readonly TimeSeries[], options: TimeSeriesOptions): MergedSeries[] {
   const byLabels = new Map<string, SeriesSums>();
@@ -63,9 +66,12 @@ export function mergeTimeSeries(series: readonly TimeSeries[], options: TimeSeri
 interface PointSums {
   sum: number;
   count: number;
-  /** Annotations by key and value, without duplicates. */
+  /**
+   * The point's annotations. The map key combines each annotation's key and value, which removes
+   * duplicates.
+   */
   readonly annotations: Map<string, { readonly key: string; readonly value: string }>;
-  /** Exemplars by profile and time. */
+  /** The point's candidate exemplars, keyed by timestamp and profile ID. */
   readonly exemplars: Map<string, MergedExemplar>;
 }
 
@@ -112,8 +118,9 @@ class SeriesSums {
 }
 
 /**
- * Adds an exemplar. A profile that occurs in several series of a group keeps the labels they share
- * and the higher value.
+ * Adds an exemplar to a point. The same profile can be reported for several series in a group. In
+ * that case we keep one exemplar, with the higher value and only the labels that both reports have
+ * in common.
  */
 function addExemplar(exemplars: Map<string, MergedExemplar>, added: MergedExemplar): void {
   const key = `${added.timeMs} ${added.profileId.join(" ")}`;

@@ -1,20 +1,26 @@
 import type { MergedSeries } from "./time-series.ts";
 import type { TimeRange } from "../request/time-range.ts";
 
-/** Maximum number of timelines in a response, largest first. Each has up to 1,500 values. */
+/**
+ * The maximum number of per-group timelines in a response. The largest groups are kept. A limit is
+ * needed because each timeline can have around 1,500 values.
+ */
 export const MAX_GROUPS = 1000;
 
-/** Values at equal intervals, in the format of `/pyroscope/render`. */
+/** A series of evenly spaced values, in the format that `/pyroscope/render` returns. */
 export interface Timeline {
-  /** Unix seconds. */
+  /** The time of the first value, in Unix seconds. */
   readonly startTime: number;
   readonly samples: readonly number[];
-  /** Seconds. */
+  /** The interval between consecutive values, in seconds. */
   readonly durationDelta: number;
   readonly watermarks: null;
 }
 
-/** Step sizes in seconds, each with the largest interval that is rounded to it. */
+/**
+ * A table for rounding an exact step to a convenient size. The first row whose `upTo` is at least
+ * the exact step gives the step to use. All values are in seconds.
+ */
 const STEPS: readonly (readonly [upTo: number, stepSeconds: number])[] = [
   [17.5, 15],
   [25, 20],
@@ -34,17 +40,21 @@ const STEPS: readonly (readonly [upTo: number, stepSeconds: number])[] = [
   [604_800, 86_400],
 ];
 
-/** Positions of the values in a timeline. */
+/** Defines the evenly spaced timestamps at which a timeline has values. */
 export interface TimelineGrid {
-  /** Start and end are multiples of the step. */
+  /** The requested time range, with both ends rounded down to a multiple of the step. */
   readonly range: TimeRange;
-  /** Requested end, which may lie up to one step after the end of `range`. */
+  /**
+   * The end time that the client requested, before rounding. It can be up to one step later than
+   * the end of `range`.
+   */
   readonly endMs: number;
   readonly stepMs: number;
 }
 
 /**
- * Returns a grid of about 1,500 values. Start and end are rounded down to multiples of the step.
+ * Chooses a step that divides the time range into about 1,500 points, and rounds the start and end
+ * down to multiples of that step.
  */
 export function timelineGrid({ startMs, endMs }: TimeRange): TimelineGrid {
   const exactSeconds = (endMs - startMs) / 1000 / 1500;
@@ -57,11 +67,13 @@ export function timelineGrid({ startMs, endMs }: TimeRange): TimelineGrid {
 }
 
 /**
- * Sums series on a grid, with zeros where they have no value. Points are exactly one step apart, so
- * each has a different position when its time is rounded down.
+ * Sums the series into a single timeline, filling gaps with zeros. Each point's timestamp is
+ * rounded down to a grid slot. The points in a series are at least one step apart, so no two of
+ * them land in the same slot.
  *
- * If the requested range ends within a step, the newest values are appended after the grid. If the
- * range ends on the grid, the point at its end is dropped, as in Pyroscope.
+ * If the requested range ends partway through a step, we extend the timeline to include the newest
+ * values. If it ends exactly on a step boundary, we drop the point at that boundary, as Pyroscope
+ * does.
  */
 export function timeline(series: readonly MergedSeries[], { range, stepMs, endMs }: TimelineGrid): Timeline {
   const samples = Array.from<number>({ length: (range.endMs - range.startMs) / stepMs }).fill(0);

@@ -8,17 +8,18 @@ import { type ProfileSum, valuedStacktraces } from "./profile-sum.ts";
 /** Samples of the merged profile with their symbols. */
 export interface ProfileSamples {
   readonly symbols: Symbols;
-  /** Stack trace of each sample, without duplicates. */
+  /** The stack trace of each sample. No two samples have the same stack trace. */
   readonly stacktraces: Uint32Array;
   readonly values: ExactColumn;
 }
 
 /**
- * Truncates stack traces to the functions that a call tree of `maxNodes` nodes keeps, and sums
- * samples that become equal. A location is kept if all of its inlined calls are. A single location
- * named `other` replaces the removed inner frames.
+ * Truncates a profile's stack traces to match a call tree that is limited to `maxNodes` nodes. The
+ * frames removed from a stack are replaced by a single location named `other`, and samples whose
+ * stacks become identical are summed. A location with inlined calls counts as kept only if the tree
+ * keeps all of those calls.
  *
- * @param maxNodes - 0 keeps everything.
+ * @param maxNodes - the node limit, or 0 to disable truncation.
  */
 export function truncateStacks(sum: ProfileSum, maxNodes: number): ProfileSamples {
   const valued = valuedStacktraces(sum);
@@ -36,7 +37,12 @@ export function truncateStacks(sum: ProfileSum, maxNodes: number): ProfileSample
   return { ...foldedStacks(sum.symbols, pairs), values };
 }
 
-/** @param pairs - stack traces, each with 1 if inner frames were removed from it, otherwise 0. */
+/**
+ * Appends an `other` frame to every stack trace that was truncated.
+ *
+ * @param pairs - (stack trace, flag) pairs, where the flag is 1 if the stack trace was truncated
+ *   and 0 otherwise.
+ */
 function foldedStacks(symbols: Symbols, pairs: PairInterner): Omit<ProfileSamples, "values"> {
   const cut: number[] = [];
   const stacktraces = pairs.first.slice(0, pairs.count);
@@ -57,9 +63,9 @@ function valuesAt({ values }: ProfileSum, stacktraces: Uint32Array): ExactColumn
 }
 
 /**
- * Returns the part of `stack` that remains after truncation: the kept locations and one more, so
- * that the next called function is still visible, as in Pyroscope. If the outermost call is not
- * kept, nothing remains.
+ * Returns the prefix of `stack` that survives truncation. Like Pyroscope, we include one location
+ * beyond the last kept one, so that the user can still see which function was called next. If even
+ * the outermost location is not kept, the result is the empty stack.
  */
 function truncationPoint({ stacktraces }: Symbols, kept: Uint8Array, stack: number): number {
   let nearest = stack;
@@ -71,7 +77,10 @@ function truncationPoint({ stacktraces }: Symbols, kept: Uint8Array, stack: numb
   return nearest === 0 ? 0 : below;
 }
 
-/** Marks the stack traces whose functions are all among the largest. The root is always marked. */
+/**
+ * Returns a mask with a 1 for each stack trace that lies entirely within the `maxNodes` largest
+ * nodes of the call tree. The root is always kept.
+ */
 function keptStacktraces(sum: ProfileSum, maxNodes: number): Uint8Array {
   const { nodes, nodeOf } = functionTree(sum.symbols);
   const self = new ExactSums(nodes.count);
@@ -90,7 +99,10 @@ function keptStacktraces(sum: ProfileSum, maxNodes: number): Uint8Array {
   return kept;
 }
 
-/** Call tree of function names as (parent, name) pairs, and the node of each stack trace. */
+/**
+ * Builds a call tree from the function names in the stack traces. `nodes` holds the tree as
+ * (parent, name) pairs, and `nodeOf` maps each stack trace to its node.
+ */
 function functionTree({ stacktraces, locations, lines, functions }: Symbols): {
   nodes: PairInterner;
   nodeOf: Uint32Array;
@@ -101,7 +113,8 @@ function functionTree({ stacktraces, locations, lines, functions }: Symbols): {
   for (let stack = 1; stack < nodeOf.length; stack++) {
     const location = stacktraces.location[stack]!;
     let node = nodeOf[stacktraces.parent[stack]!]!;
-    // The last line of a location is the outermost call.
+    // A location lists its inlined calls from innermost to outermost, so we iterate over them in
+    // reverse.
     for (let line = locations.firstLine[location + 1]! - 1; line >= locations.firstLine[location]!; line--) {
       node = nodes.intern(node, functions.name[lines.functionIndex[line]!]!);
     }

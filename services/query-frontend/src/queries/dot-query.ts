@@ -3,22 +3,27 @@ import { InvalidArgumentError } from "@hearth/errors";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { fetchColumns, type PprofQuery } from "./pprof-query.ts";
 
-/** Number of nodes if the request does not specify it. */
+/** The number of graph nodes to draw if the request does not specify a limit. */
 const DEFAULT_NODES = 100;
 
-/** Larger graphs are unreadable, and removing redundant edges takes quadratic time. */
+/**
+ * The most nodes that a client may request. Larger graphs are unreadable, and they are slow to
+ * build because removing redundant edges takes quadratic time.
+ */
 const MAX_NODES = 1000;
 
 /**
- * Minimum number of functions to keep in the profile from which the graph is made. This is usually
- * more than the graph shows, so that the most interesting ones can be selected.
+ * The lowest node limit that we apply to the profile that the graph is built from. The profile
+ * usually keeps more nodes than the graph shows, so that we have enough candidates to pick the most
+ * interesting ones from.
  */
 const MIN_SOURCE_NODES = 512;
 
 /**
- * Returns a Graphviz graph of all matching profiles; empty without samples.
+ * Merges all matching profiles and renders them as a Graphviz graph. Returns an empty string if
+ * there are no samples.
  *
- * @param query - `maxNodes` below 1 means {@link DEFAULT_NODES}.
+ * @param query - the query to run. If its `maxNodes` is less than 1, {@link DEFAULT_NODES} is used.
  */
 export async function fetchDot(
   frontend: QueryFrontend,

@@ -35,9 +35,10 @@ export async function fetchLabelValues(
 }
 
 /**
- * Returns the label sets of matching series, to be merged.
+ * Fetches the label sets of the matching series. Returns the backends' reports for the caller to
+ * merge.
  *
- * @param labelNames - labels to return; empty for all.
+ * @param labelNames - the labels to include, or an empty list to include all labels.
  */
 export async function fetchSeries(
   frontend: QueryFrontend,
@@ -53,8 +54,8 @@ export async function fetchSeries(
 }
 
 /**
- * Returns the label sets of datasets, to be merged. Reads only metadata, unless a deletion touches
- * the datasets.
+ * Fetches the label sets of the matching datasets, for the caller to merge. This normally needs
+ * only the metastore, but it falls back to reading the blocks if a deletion affects the datasets.
  */
 export async function fetchDatasetLabels(
   frontend: QueryFrontend,
@@ -72,8 +73,9 @@ export async function fetchDatasetLabels(
 const SETS_PER_PART = 1000;
 
 /**
- * Encodes label sets in parts and lets other work run in between, since there may be thousands of
- * services, each with its own sets.
+ * Encodes label sets in chunks, yielding to the event loop between chunks. There may be thousands
+ * of services, each with its own label sets, so encoding them all at once could stall the main
+ * thread.
  */
 async function encodedInParts(sets: readonly LabelSet[], clock: Clock): Promise<EncodedLabelSets> {
   const turns = new Turns(clock);

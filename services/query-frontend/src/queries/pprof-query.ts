@@ -17,11 +17,11 @@ export interface PprofQuery {
   readonly matchers: readonly Matcher[];
   readonly selector: MessageInitShape<typeof SampleSelectorSchema>;
   /**
-   * If set, stacks are shortened for profile-guided optimization, and `maxNodes` and call sites are
-   * ignored.
+   * Options for Go's profile-guided optimization. When set, they determine how stacks are
+   * shortened, and both `maxNodes` and the call site filter are ignored.
    */
   readonly goPgo: GoPGO | undefined;
-  /** Number of functions to keep in the call tree; 0 keeps all. */
+  /** The maximum number of call tree nodes to keep, or 0 for no limit. */
   readonly maxNodes: number;
 }
 
@@ -47,8 +47,8 @@ export async function fetchColumns(
   const { range, profileType, matchers, selector, maxNodes, goPgo } = query;
   const reports = await frontend.executor.run(
     { tenants: call.tenants, range, matchers: [...matchers, NOT_STRIPPED], sections: PPROF_SECTIONS },
-    // For profile-guided optimization, stacks keep only the locations next to their leaves, so a
-    // call site, which starts at the root, does not apply.
+    // Ignore the call site filter for profile-guided optimization. A call site matches frames
+    // starting from the root, but PGO keeps only the frames nearest the leaf.
     { case: "pprof", value: { selector: goPgo ? { ...selector, callSite: [] } : selector } },
     call,
   );
@@ -60,7 +60,8 @@ export async function fetchColumns(
 }
 
 /**
- * Copies the options without protobuf message fields, so that they can be sent to another thread.
+ * Copies the options from the protobuf message into a plain object that can be sent to a worker
+ * thread.
  */
 function plainPgo({ keepLocations, aggregateCallees }: GoPGO): GoPgo {
   return { keepLocations, aggregateCallees };
@@ -77,7 +78,10 @@ function pprofHeader(type: ProfileType, range: TimeRange): PprofHeader {
   };
 }
 
-/** Values that Pyroscope returns as the period, regardless of the recorded one. */
+/**
+ * The sampling period to report for each profile name. Like Pyroscope, we return these fixed values
+ * regardless of the period that was actually recorded.
+ */
 const PERIODS: ReadonlyMap<string, bigint> = new Map([
   ["process_cpu", 1_000_000_000n],
   ["memory", 524_288n],

@@ -8,7 +8,10 @@ import { checkPointCount } from "../request/query-step.ts";
 import { type Matcher, NOT_STRIPPED } from "../request/selectors.ts";
 import type { TimeRange } from "../request/time-range.ts";
 
-/** Each label is looked up in every series. */
+/**
+ * The maximum number of `group_by` labels. We limit them because each label has to be looked up in
+ * every series.
+ */
 const MAX_GROUP_LABELS = 1000;
 
 export interface TimeSeriesQuery {
@@ -17,18 +20,25 @@ export interface TimeSeriesQuery {
   readonly stepMs: number;
   readonly groupBy: readonly string[];
   readonly aggregation: Aggregation;
-  /** Function names, root first. Only stacks that start with them count; empty for all stacks. */
+  /**
+   * A stack prefix, given as function names starting from the root. Only stacks that begin with
+   * this prefix are counted. An empty list matches all stacks.
+   */
   readonly callSite: readonly string[];
   readonly exemplars: boolean;
-  /** Maximum number of series to return; 0 returns all. */
+  /** The maximum number of series to return, or 0 for no limit. */
   readonly limit: number;
-  /** Maximum number of series that each backend reports, largest first; 0 reports all. */
+  /**
+   * The maximum number of series that each backend reports, or 0 for no limit. Backends keep the
+   * series with the largest totals.
+   */
   readonly maxReported: number;
 }
 
 /**
- * Fetches time series. Each point has the time `start + k * step` and covers the step before it. So
- * reading starts one step before the range, and the last point may lie after its end.
+ * Fetches time series from the backends. Point `k` has the timestamp `start + k * step` and covers
+ * the step that ends at that time. We therefore start reading one step before the requested range,
+ * and the last point's timestamp may be later than the end of the range.
  */
 export async function fetchTimeSeries(
   frontend: QueryFrontend,
@@ -65,7 +75,10 @@ export async function fetchTimeSeries(
   };
 }
 
-/** A repeated name would repeat its value in every series of the response. */
+/**
+ * Enforces the limit on `group_by` labels and removes duplicate names, which would otherwise appear
+ * twice in every series in the response.
+ */
 function distinctGroupLabels(names: readonly string[]): string[] {
   if (names.length <= MAX_GROUP_LABELS) return [...new Set(names)];
   throw new InvalidArgumentError(

@@ -10,13 +10,13 @@ export interface TreeQuery {
   readonly range: TimeRange;
   readonly matchers: readonly Matcher[];
   readonly selector: MessageInitShape<typeof SampleSelectorSchema>;
-  /** Number of nodes that the answer will keep; 0 keeps all. */
+  /** The maximum number of nodes in the final result, or 0 for no limit. */
   readonly maxNodes: number;
 }
 
 /**
- * Fetches the call trees of all backends, to be merged. Excludes profiles whose stacks were
- * stripped by sampling.
+ * Fetches call trees from the backends, for the caller to merge. Profiles whose stacks were
+ * stripped by sampling are excluded.
  */
 export async function fetchTrees(
   frontend: QueryFrontend,

@@ -9,8 +9,8 @@ import { labelValues } from "../rpc/label-values.ts";
 import { profileTypes } from "../rpc/profile-types.ts";
 
 /**
- * Handles `GET /pyroscope/label-values`: values of a label within the last hour. For `__name__`,
- * returns profile type ids.
+ * Handles `GET /pyroscope/label-values`, which lists the values that a label has had in the last
+ * hour. For the label `__name__`, it lists the profile type IDs instead.
  */
 export async function labelValuesOfLastHour(
   frontend: QueryFrontend,

@@ -1,14 +1,15 @@
 /**
- * Parses a time parameter of `/pyroscope/render`: `now`, `now-1h30min`, a date, or a Unix time.
+ * Parses a time parameter of `/pyroscope/render`. Accepts `now`, a relative time such as
+ * `now-1h30min`, a date or a Unix timestamp. An empty string means now.
  *
- * @param text - empty means now.
- * @returns Unix milliseconds; undefined if the text is not a time.
+ * @returns the time in Unix milliseconds, or undefined if `text` is not a valid time.
  */
 export function parseRenderTime(text: string, nowMs: number): number | undefined {
   const cleaned = text.replaceAll(/[\s_,]/gu, "");
   if (cleaned === "") return nowMs;
   if (/^\d{1,19}$/u.test(cleaned)) return parseDigits(cleaned);
-  // An unescaped plus sign in a query string means a space, so the sign is optional.
+  // The sign is optional because an unescaped `+` in a query string is decoded as a space, which we
+  // stripped above.
   const relative = /^(?:now)?(?<sign>[+-]?)(?<offset>(?:\d{1,9}[a-zA-Z]+)*)$/u.exec(cleaned)?.groups;
   if (!relative || /[+-]$/u.test(cleaned)) return undefined;
   const offset = offsetMs(relative["offset"] ?? "");
@@ -16,8 +17,8 @@ export function parseRenderTime(text: string, nowMs: number): number | undefined
 }
 
 /**
- * Parses a date, or a Unix time in seconds, milliseconds, microseconds or nanoseconds, depending on
- * its length.
+ * Parses a string of digits as either a `YYYYMMDD` date or a Unix timestamp. The number of digits
+ * determines whether a timestamp is in seconds, milliseconds, microseconds or nanoseconds.
  */
 function parseDigits(digits: string): number {
   const date = /^(\d{4})(\d{2})(\d{2})$/u.exec(digits);
@@ -40,7 +41,10 @@ function parseDigits(digits: string): number {
 
 const DAY_MS = 86_400_000;
 
-/** Units by prefix of their name. The first match wins. */
+/**
+ * The supported duration units. A unit name is matched against these prefixes in order, and the
+ * first match wins.
+ */
 const UNITS: readonly (readonly [prefix: string, sizeMs: number])[] = [
   ["s", 1000],
   ["mon", 30 * DAY_MS],
@@ -53,7 +57,10 @@ const UNITS: readonly (readonly [prefix: string, sizeMs: number])[] = [
   ["y", 365 * DAY_MS],
 ];
 
-/** Parses a duration such as `1h30min`. @returns undefined for an unknown unit. */
+/**
+ * Converts a duration such as `1h30min` to milliseconds. Returns undefined if the duration uses an
+ * unknown unit.
+ */
 function offsetMs(text: string): number | undefined {
   let sum = 0;
   for (const [, count = "", unit = ""] of text.matchAll(/(\d+)(\D+)/gu)) {

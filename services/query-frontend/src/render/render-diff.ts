@@ -8,7 +8,10 @@ import { profileSelectionOfQuery } from "../request/selectors.ts";
 import { queriedRange, type RequestedTimes } from "../request/time-range.ts";
 import { requestedMaxNodes, timesOf } from "./render.ts";
 
-/** Handles `GET /pyroscope/render-diff`: a diff of two flame graphs as JSON. */
+/**
+ * Handles `GET /pyroscope/render-diff`, which compares two flame graphs and returns the diff as
+ * JSON.
+ */
 export async function renderDiff(
   frontend: QueryFrontend,
   parameters: URLSearchParams,
@@ -27,7 +30,8 @@ export async function renderDiff(
   const maxNodes = allowedMaxNodes(requestedMaxNodes(parameters), limits);
   const fetchSide = async (matchers: typeof left.matchers, times: RequestedTimes): Promise<Uint8Array[]> => {
     const range = queriedRange(times, limits, nowMs);
-    // Fetch complete trees, since a node that is small on one side may be large on the other.
+    // Fetch the trees untruncated, because a node that is small on one side of the diff may be
+    // large on the other.
     return range ? fetchTrees(frontend, { range, matchers, selector: {}, maxNodes: 0 }, call) : [];
   };
   const [leftTrees, rightTrees] = await Promise.all([

@@ -13,12 +13,12 @@ import { parseRenderTime } from "./relative-time.ts";
 import { MAX_GROUPS, timelineGrid } from "../merge/timeline.ts";
 
 /**
- * Each backend reports ten times as many groups as are shown, so that a group that is small in one
- * report but large in total is rarely missed.
+ * The maximum number of groups that each backend reports. We ask for ten times as many as we
+ * display, because a group can be small on one backend and still be among the largest overall.
  */
 const MAX_REPORTED = 10 * MAX_GROUPS;
 
-/** Handles `GET /pyroscope/render`: a flame graph and a timeline as JSON. */
+/** Handles `GET /pyroscope/render`, which returns a flame graph and a timeline as JSON. */
 export async function render(
   frontend: QueryFrontend,
   parameters: URLSearchParams,
@@ -30,17 +30,19 @@ export async function render(
   const times = timesOf(parameters, { from: "from", until: "until" }, nowMs);
   const maxNodes = allowedMaxNodes(requestedMaxNodes(parameters), limits);
   const range = queriedRange(times, limits, nowMs);
-  // For a range that is too old for the tenant, the response is an empty graph.
+  // `range` is undefined if the request is entirely older than the tenant's lookback limit. In that
+  // case we draw an empty graph over the requested times.
   const drawn = range ?? { startMs: Number(times.start), endMs: Number(times.end) };
   const grid = timelineGrid(drawn);
   checkPointCount(drawn, grid.stepMs, frontend.settings.maxPointsPerSeries);
   const seriesQuery = {
-    // Use the requested range rather than the grid's, because steps are counted from the requested
-    // start.
+    // Query the requested range rather than the rounded `grid.range`, because steps are counted
+    // from the requested start time.
     range: drawn,
     stepMs: grid.stepMs,
     matchers: selection.matchers,
-    // The response has one timeline per value of the first label; further labels are ignored.
+    // The response can only be grouped by one label, so we ignore every `groupBy` parameter after
+    // the first.
     groupBy: parameters.getAll("groupBy").slice(0, 1),
     aggregation: "sum",
     callSite: [],
@@ -58,7 +60,7 @@ export async function render(
   return frontend.merger.render(parts, call);
 }
 
-/** Handles `GET /pyroscope/render?format=dot`: a call graph for Graphviz. */
+/** Handles `GET /pyroscope/render?format=dot`, which returns a call graph in Graphviz format. */
 export async function renderDot(
   frontend: QueryFrontend,
   parameters: URLSearchParams,

@@ -10,13 +10,17 @@ import { render, renderDot } from "./render.ts";
 
 export interface RenderRoutesDeps {
   readonly frontend: QueryFrontend;
-  /** @throws {UnauthenticatedError} if a request has no valid tenant. */
+  /**
+   * Extracts the tenant IDs from the request headers.
+   *
+   * @throws {UnauthenticatedError} if the request has no valid tenant.
+   */
   readonly resolveTenants: TenantResolver;
 }
 
 /**
- * Handles a request. A string is sent as text, bytes as JSON, and any other value is converted to
- * JSON.
+ * A route handler. If it returns a string, the string is sent as plain text. Bytes are treated as
+ * already encoded JSON, and any other value is serialized to JSON.
  */
 type Answer = (
   frontend: QueryFrontend,
@@ -24,7 +28,10 @@ type Answer = (
   call: QueryCall,
 ) => Promise<string | Uint8Array | readonly string[] | null>;
 
-/** Adds the HTTP API for older clients. Errors are thrown; the server converts them to JSON. */
+/**
+ * Registers the HTTP query routes that older clients use. The handlers throw on failure and rely on
+ * the server to turn the error into a JSON response.
+ */
 export function registerRenderRoutes(app: FastifyInstance, deps: RenderRoutesDeps): void {
   const answers: readonly (readonly [path: string, answer: Answer])[] = [
     ["/pyroscope/render", renderInFormat],

@@ -5,11 +5,12 @@ import type { QueryLimits } from "./query-limits.ts";
 const MAX_SETTING = "max_flamegraph_nodes_max (-querier.max-flamegraph-nodes-max)";
 
 /**
- * Returns the number of nodes to keep; 0 keeps all.
+ * Applies the tenant's default and maximum to a requested node limit. Returns the number of nodes
+ * to keep, or 0 to keep all nodes.
  *
- * @param requested - undefined or 0 for the tenant's default; negative for all nodes, if the tenant
- * has no limit.
- * @throws {InvalidArgumentError} if the tenant's limit is exceeded.
+ * @param requested - the limit from the request. Undefined or 0 selects the tenant's default. A
+ *   negative value asks for all nodes, which is allowed only if the tenant has no maximum.
+ * @throws {InvalidArgumentError} if the request exceeds the tenant's maximum.
  */
 export function allowedMaxNodes(
   requested: bigint | undefined,
@@ -31,8 +32,8 @@ export function allowedMaxNodes(
 }
 
 /**
- * Like {@link allowedMaxNodes}, but for pprof profiles, which are neither truncated nor limited by
- * default.
+ * Like {@link allowedMaxNodes}, but for pprof output. The tenant's default and maximum apply only
+ * if `maxFlamegraphNodesOnSelectMergeProfile` is enabled.
  */
 export function allowedProfileMaxNodes(requested: bigint | undefined, limits: QueryLimits): number {
   if (limits.maxFlamegraphNodesOnSelectMergeProfile) return allowedMaxNodes(requested, limits);

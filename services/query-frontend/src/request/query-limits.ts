@@ -1,13 +1,15 @@
 /**
- * Query limits of a tenant, or the strictest limits of several tenants. 0 means no limit, unless
- * stated otherwise.
+ * The limits that apply to a query. If a query spans several tenants, the strictest of their limits
+ * apply. Unless noted otherwise, 0 means no limit.
  */
 export interface QueryLimits {
-  /** Maximum time range of one query. */
+  /** The longest time range that a single query may cover. */
   readonly maxQueryLengthMs: number;
-  /** Maximum age of queried data. */
+  /** How far back in time a query may reach. */
   readonly maxQueryLookbackMs: number;
-  /** Number of nodes in a flame graph if the request has none; 0 keeps all. */
+  /**
+   * The node limit for flame graphs when the request does not specify one, or 0 to keep all nodes.
+   */
   readonly maxFlamegraphNodesDefault: number;
   /** Maximum number of nodes that a query may request. */
   readonly maxFlamegraphNodesMax: number;

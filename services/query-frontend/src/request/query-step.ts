@@ -4,13 +4,14 @@ import { durationText } from "./duration-text.ts";
 import type { TimeRange } from "./time-range.ts";
 
 /**
- * Converts a step to whole milliseconds.
+ * Converts a step in seconds, which may be fractional, to whole milliseconds.
  *
- * @param stepSeconds - may have a fraction.
- * @throws {InvalidArgumentError} if the step is not a number or is less than a millisecond.
+ * @throws {InvalidArgumentError} if the step is not a number, is less than a millisecond or is too
+ *   large.
  */
 export function queriedStepMs(stepSeconds: number): number {
-  // Truncated to nanoseconds, then to milliseconds, as in Pyroscope.
+  // Truncate to whole nanoseconds first and then to milliseconds, so that we round exactly as
+  // Pyroscope does.
   const stepMs = Math.floor(Math.trunc(stepSeconds * 1e9) / 1e6);
   if (stepMs > Number.MAX_SAFE_INTEGER && Number.isFinite(stepSeconds)) {
     throw new InvalidArgumentError(
@@ -24,13 +25,18 @@ export function queriedStepMs(stepSeconds: number): number {
 }
 
 /**
- * Removes an incomplete step from the end of the range. Its point would look like a sudden drop.
+ * Shortens the range to a whole number of steps. A partial final step would contain less data than
+ * the others and show up as a sudden drop in the graph.
  */
 export function wholeSteps({ startMs, endMs }: TimeRange, stepMs: number): TimeRange {
   return { startMs, endMs: endMs - ((endMs - startMs) % stepMs) };
 }
 
-/** @throws {InvalidArgumentError} if the range has more than `maxPoints` steps. */
+/**
+ * Checks that a time series with this range and step has at most `maxPoints` points.
+ *
+ * @throws {InvalidArgumentError} if there would be too many points.
+ */
 export function checkPointCount(range: TimeRange, stepMs: number, maxPoints: number): void {
   const points = Math.floor((range.endMs - range.startMs) / stepMs) + 1;
   if (points <= maxPoints) return;

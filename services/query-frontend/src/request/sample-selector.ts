@@ -4,7 +4,7 @@ import { briefQuote } from "@hearth/labels";
 import type { SampleSelectorSchema } from "@hearth/proto/hearth/query/v1";
 import type { StackTraceSelector } from "@hearth/proto/types/v1";
 
-/** Ids as written by clients. */
+/** The sample filters as they appear in a client's request, with the IDs still in text form. */
 export interface RequestedSamples {
   readonly spanSelector?: readonly string[];
   readonly traceIdSelector?: readonly string[];
@@ -13,9 +13,9 @@ export interface RequestedSamples {
 }
 
 /**
- * Parses the selectors that narrow a tree or pprof query to some samples.
+ * Parses the filters that restrict a tree or pprof query to a subset of the samples.
  *
- * @throws {InvalidArgumentError} if an id is malformed.
+ * @throws {InvalidArgumentError} if an ID is malformed.
  */
 export function sampleSelector(requested: RequestedSamples): MessageInitShape<typeof SampleSelectorSchema> {
   return {
@@ -26,7 +26,7 @@ export function sampleSelector(requested: RequestedSamples): MessageInitShape<ty
   };
 }
 
-/** Returns function names, root first. */
+/** Returns the selector's call site as a list of function names, starting from the root. */
 export function callSite(selector: StackTraceSelector | undefined): string[] {
   return (selector?.callSite ?? []).map(({ name }) => name);
 }
@@ -41,7 +41,10 @@ function traceId(text: string): Uint8Array<ArrayBuffer> {
   return hexBytes(text, "trace id");
 }
 
-/** Parses a UUID, with or without dashes, in braces or as a URN. */
+/**
+ * Parses a profile ID, which is a UUID. The dashes are optional, and the UUID may be wrapped in
+ * braces or prefixed with `urn:uuid:`.
+ */
 function profileId(text: string): Uint8Array<ArrayBuffer> {
   const bare = text.replace(/^urn:uuid:/iu, "").replace(/^\{(.*)\}$/u, "$1");
   const digits = /^[^-]{8}-[^-]{4}-[^-]{4}-[^-]{4}-[^-]{12}$/u.test(bare) ? bare.replaceAll("-", "") : bare;

@@ -14,7 +14,7 @@ import { type LabelMatcherSchema, MatchType } from "@hearth/proto/hearth/metasto
 
 export { parseProfileType, type ProfileType } from "@hearth/labels";
 
-/** A condition on one label in the format of the metastore and the query backends. */
+/** A label matcher in the protobuf form that the metastore and the query backends expect. */
 export type Matcher = MessageInitShape<typeof LabelMatcherSchema>;
 
 export const PROFILE_TYPE_LABEL = "__profile_type__";
@@ -23,20 +23,27 @@ const METRIC_NAME_LABEL = "__name__";
 
 const EXAMPLE_QUERY = 'process_cpu:cpu:nanoseconds:cpu:nanoseconds{service_name="my-service"}';
 
-/** Maximum number of selectors per call. All of them must match, so more cannot be useful. */
+/**
+ * The maximum number of selectors in one request. Selectors are combined with AND, so a legitimate
+ * query has no need for more.
+ */
 const MAX_SELECTORS = 100;
 
-/** Excludes profiles whose stacks were stripped by sampling. */
+/** A matcher that excludes profiles whose stacks were stripped by sampling. */
 export const NOT_STRIPPED: Matcher = { name: "__sampled__", value: "true", type: MatchType.NOT_EQUAL };
 
 /** Selects profiles of one type. */
 export interface ProfileSelection {
   readonly profileType: ProfileType;
-  /** Matchers of the selector, followed by one for the profile type. */
+  /** The matchers from the label selector, followed by a matcher for the profile type. */
   readonly matchers: readonly Matcher[];
 }
 
-/** @throws {InvalidArgumentError} if the profile type or the selector is malformed. */
+/**
+ * Parses a profile type ID and a label selector into a {@link ProfileSelection}.
+ *
+ * @throws {InvalidArgumentError} if either is malformed.
+ */
 export function profileSelection(profileTypeId: string, selector: string): ProfileSelection {
   const profileType = parseProfileType(profileTypeId);
   return selectionOf(profileType, parsed(selector, `parsing label selector ${briefQuote(selector)}`));
@@ -65,10 +72,11 @@ export function profileSelectionOfQuery(query: string, parameter = "query"): Pro
 }
 
 /**
- * Combines the selectors of a label query into one list of matchers, all of which must match.
- * Dashboards send `<profile type id>{}`; this selects a profile type, not a metric name.
+ * Parses the selectors of a label query into a single list of matchers, all of which must match.
+ * Dashboards send selectors of the form `<profile type id>{}`, so we treat such a name as a profile
+ * type rather than a metric name.
  *
- * @param failure - prefix of error messages.
+ * @param failure - the prefix for error messages.
  */
 export function labelMatchers(selectors: readonly string[], failure: string): Matcher[] {
   if (selectors.length > MAX_SELECTORS) {
@@ -82,7 +90,7 @@ export function labelMatchers(selectors: readonly string[], failure: string): Ma
     .map((matcher) => wireMatcher(asProfileType(matcher)));
 }
 
-/** Parses a profile type id. @returns undefined if it is malformed. */
+/** Parses a profile type ID, or returns undefined if the ID is malformed. */
 export function profileTypeOrNone(id: string): ProfileType | undefined {
   try {
     return parseProfileType(id);

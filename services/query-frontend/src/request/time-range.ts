@@ -3,23 +3,28 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { durationText } from "./duration-text.ts";
 import type { QueryLimits } from "./query-limits.ts";
 
-/** Unix milliseconds; both ends are inclusive. */
+/** A time range in Unix milliseconds. Both ends are inclusive. */
 export interface TimeRange {
   readonly startMs: number;
   readonly endMs: number;
 }
 
-/** Time range of a request in Unix milliseconds; 0 if unset. */
+/**
+ * The start and end times from a request, in Unix milliseconds. A value of 0 means that the client
+ * did not set the field.
+ */
 export interface RequestedTimes {
   readonly start: bigint;
   readonly end: bigint;
 }
 
 /**
- * Returns the range to query, limited to the data that the tenant may see.
+ * Validates the requested time range and clips its start to the tenant's lookback limit.
  *
- * @returns undefined if the whole range is too old, in which case the answer is empty.
- * @throws {InvalidArgumentError} if a time is missing, the range is reversed, or it is too long.
+ * @returns the range to query, or undefined if the whole range is older than the lookback limit. In
+ *   that case, the caller should return an empty result.
+ * @throws {InvalidArgumentError} if the start or end is missing, the start is after the end, or the
+ *   range is too long.
  */
 export function queriedRange(
   { start, end }: RequestedTimes,
@@ -56,14 +61,18 @@ function missingTimes({ start, end }: RequestedTimes, nowMs: number): InvalidArg
 }
 
 /**
- * Converts a time to a number and limits it to safe integers: some clients query all of time, and
- * larger values would overflow 64 bits when rounded up or extended by a step.
+ * Converts a timestamp to a number, clamped to the safe integer range. Some clients send extreme
+ * timestamps to query all data. Without clamping, those values would overflow 64 bits when they are
+ * rounded up or extended by a step.
  */
 function millisOf(time: bigint): number {
   return Math.max(-Number.MAX_SAFE_INTEGER, Math.min(Number(time), Number.MAX_SAFE_INTEGER));
 }
 
-/** Time range for requests that have none. */
+/**
+ * Returns the hour leading up to `nowMs`, for use as a default when a request does not specify a
+ * time range.
+ */
 export function lastHour(nowMs: number): RequestedTimes {
   return { start: BigInt(nowMs - 3_600_000), end: BigInt(nowMs) };
 }

@@ -13,8 +13,8 @@ import { labelMatchers, type Matcher } from "../request/selectors.ts";
 import { queriedRange } from "../request/time-range.ts";
 
 /**
- * Returns how much a query would read, without reading it. Counts segments and compacted blocks
- * separately.
+ * Estimates how much data a query would read, using only metadata. Segments and compacted blocks
+ * are reported separately.
  */
 export async function analyzeQuery(
   frontend: QueryFrontend,
@@ -66,7 +66,11 @@ async function planOf(
   }
 }
 
-/** @param leaves - blocks of one kind, by leaf. */
+/**
+ * Adds up the statistics for one kind of block, either segments or compacted blocks.
+ *
+ * @param leaves - the blocks of that kind, grouped by the leaf that would read them.
+ */
 function queryScope(componentType: string, leaves: readonly (readonly PlannedBlock[])[]) {
   const blocks = leaves.flat();
   const datasets = blocks.flatMap(({ meta }) => meta.datasets);

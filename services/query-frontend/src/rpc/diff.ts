@@ -14,7 +14,10 @@ import { parseProfileType } from "../request/selectors.ts";
 import { treeQuery } from "./select-merge-stacktraces.ts";
 import { FLAME_GRAPH_WRAPPER, writtenAnswer } from "./written-answer.ts";
 
-/** Returns a diff of two call trees, truncated together. */
+/**
+ * Runs two tree queries and returns a flame graph that compares them. The node limit applies to the
+ * combined graph.
+ */
 export async function diff(
   frontend: QueryFrontend,
   request: DiffRequest,
@@ -25,7 +28,7 @@ export async function diff(
   const maxNodes = allowedMaxNodes(larger(left.maxNodes, right.maxNodes), frontend.limitsFor(call.tenants));
   parseProfileType(left.profileTypeID);
   parseProfileType(right.profileTypeID);
-  // Check both queries before reading either.
+  // Validate both queries before fetching any data.
   const queries = [treeQuery(frontend, left, call), treeQuery(frontend, right, call)] as const;
   const [leftTrees, rightTrees] = await Promise.all(queries.map((query) => fetchSide(frontend, query, call)));
   const trees = { left: leftTrees ?? [], right: rightTrees ?? [] };
@@ -35,8 +38,9 @@ export async function diff(
 }
 
 /**
- * Fetches complete trees, since a node that is small on one side may be large on the other. Returns
- * none if the range is too old.
+ * Fetches the trees for one side of the diff. They are not truncated, because a node that is small
+ * on one side may be large on the other. Returns an empty list if `query` is undefined, which means
+ * that its range is older than the lookback limit.
  */
 async function fetchSide(
   frontend: QueryFrontend,

@@ -6,8 +6,8 @@ import { queryError } from "../execute/query-errors.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 
 /**
- * Returns whether a tenant has stored profiles, and their time range. Clients show setup
- * instructions if it has none.
+ * Reports whether the tenant has stored any profiles, and what time range they cover. Clients use
+ * this to decide whether to show setup instructions.
  */
 export async function getProfileStats(
   frontend: QueryFrontend,

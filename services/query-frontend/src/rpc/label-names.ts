@@ -7,7 +7,10 @@ import { labelMatchers } from "../request/selectors.ts";
 import { queriedRange } from "../request/time-range.ts";
 import { writtenAnswer } from "./written-answer.ts";
 
-/** Returns label names, including private ones. Excludes names that the caller does not accept. */
+/**
+ * Returns the label names of the matching series, including private labels that start with `__`.
+ * Names that require UTF-8 support are left out unless the client has opted in to them.
+ */
 export async function labelNames(
   frontend: QueryFrontend,
   request: LabelNamesRequest,

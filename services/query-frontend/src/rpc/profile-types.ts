@@ -12,8 +12,9 @@ import { PROFILE_TYPE_LABEL, profileTypeOrNone } from "../request/selectors.ts";
 import { lastHour, queriedRange } from "../request/time-range.ts";
 
 /**
- * Returns the profile types of datasets that overlap the range. It reads only metadata, so it may
- * return a type that has no profile within the range itself. The default range is the last hour.
+ * Lists the profile types in the requested time range, which defaults to the last hour. The list
+ * comes from the metadata of every dataset that overlaps the range, so it can include a type whose
+ * profiles all lie outside the range.
  */
 export async function profileTypes(
   frontend: QueryFrontend,

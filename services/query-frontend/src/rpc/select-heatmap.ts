@@ -14,8 +14,8 @@ import { NOT_STRIPPED, profileSelection } from "../request/selectors.ts";
 import { queriedRange } from "../request/time-range.ts";
 
 /**
- * Validates a heatmap query. Heatmaps are not implemented, so the call fails if any profile
- * matches.
+ * Handles `SelectHeatmap`. Heatmaps are not implemented, so we only validate the request. If no
+ * data matches, the response is empty; otherwise the call fails with `Unimplemented`.
  */
 export async function selectHeatmap(
   frontend: QueryFrontend,
@@ -49,7 +49,11 @@ async function matchesNothing(
   }
 }
 
-/** @throws {InvalidArgumentError} if the step, limit or range is invalid. */
+/**
+ * Validates the request's step, limit and time range.
+ *
+ * @throws {InvalidArgumentError} if any of them is invalid.
+ */
 function checkShape({ step, limit = 0n, start, end }: SelectHeatmapRequest): void {
   if (!Number.isFinite(step) || step < 0.001) {
     throw new InvalidArgumentError(`step must be >= 1ms, got ${step.toFixed(6)}`);
@@ -62,8 +66,10 @@ function checkShape({ step, limit = 0n, start, end }: SelectHeatmapRequest): voi
 }
 
 /**
+ * Validates the request's query type and exemplar type.
+ *
  * @throws {InvalidArgumentError} if the query type is missing or does not support the exemplar
- * type.
+ *   type.
  */
 function checkTypes({ queryType, exemplarType }: SelectHeatmapRequest): void {
   if (queryType !== HeatmapQueryType.INDIVIDUAL && queryType !== HeatmapQueryType.SPAN) {

@@ -11,8 +11,8 @@ import { queriedRange } from "../request/time-range.ts";
 import { writtenAnswer } from "./written-answer.ts";
 
 /**
- * Returns all matching profiles as one pprof profile. The profile itself is the response, so that
- * clients can save the body as a file.
+ * Merges all matching profiles into one pprof profile. The response has no wrapper message, so
+ * clients can save the body directly as a pprof file.
  */
 export async function selectMergeProfile(
   frontend: QueryFrontend,

@@ -11,8 +11,8 @@ import { flameGraphAnswer, treeQuery } from "./select-merge-stacktraces.ts";
 import { treeAnswer } from "./written-answer.ts";
 
 /**
- * Returns the call tree of the given spans. Used by older clients; newer ones pass spans to
- * SelectMergeStacktraces.
+ * Returns the merged call tree for the given spans. Only older clients use this method; newer
+ * clients pass span IDs to `SelectMergeStacktraces` instead.
  */
 export async function selectMergeSpanProfile(
   frontend: QueryFrontend,

@@ -66,7 +66,7 @@ async function stacksAnswer(
     : flameGraphAnswer(frontend, trees, query.maxNodes, call);
 }
 
-/** Merges the trees of backends into a flame graph. */
+/** Merges the trees reported by the backends into a flame graph response. */
 export async function flameGraphAnswer(
   { merger }: QueryFrontend,
   trees: readonly Uint8Array[],
@@ -79,9 +79,9 @@ export async function flameGraphAnswer(
 }
 
 /**
- * Validates a request for a call tree.
+ * Validates a request for a call tree and converts it to a {@link TreeQuery}.
  *
- * @returns undefined if the whole range is too old for the tenant.
+ * @returns undefined if the whole range is older than the tenant's lookback limit.
  * @throws {InvalidArgumentError} if the request is invalid.
  */
 export function treeQuery(

@@ -13,8 +13,8 @@ import { queriedRange } from "../request/time-range.ts";
 import { writtenAnswer } from "./written-answer.ts";
 
 /**
- * Returns sums or averages of profiles over time. Values are not divided by the step; clients do
- * that.
+ * Returns time series in which each point is the sum or the average of the profiles in one step.
+ * The values are not rates: clients divide by the step themselves.
  */
 export async function selectSeries(
   frontend: QueryFrontend,
@@ -45,7 +45,11 @@ export async function selectSeries(
   return writtenAnswer(SelectSeriesResponseSchema, call, merge);
 }
 
-/** @throws {UnimplementedError} for span exemplars. */
+/**
+ * Returns whether the client asked for individual profile exemplars.
+ *
+ * @throws {UnimplementedError} if the client asked for span exemplars.
+ */
 function wantsExemplars(type: ExemplarType): boolean {
   if (type === ExemplarType.SPAN)
     throw new UnimplementedError("span exemplars are not implemented: request individual exemplars, or none");

@@ -10,8 +10,9 @@ import { queriedRange, type TimeRange } from "../request/time-range.ts";
 import { writtenAnswer } from "./written-answer.ts";
 
 /**
- * Returns distinct label sets. Lists of services and their profile types, which every client
- * requests first, come from metadata; everything else is read from the series.
+ * Returns the distinct label sets of the matching series. Every client starts by listing the
+ * services and their profile types, so we answer that particular request from metadata alone. All
+ * other requests have to read the series from the blocks.
  */
 export async function series(
   frontend: QueryFrontend,
@@ -34,7 +35,10 @@ interface SeriesLabels {
   readonly labelNames: readonly string[];
 }
 
-/** The two lists of label names that metadata can answer, sorted. */
+/**
+ * The two combinations of label names that can be served from metadata alone. The names are sorted
+ * and joined so that they can be compared with a request as a single string.
+ */
 const SERVICE_LIST = [PROFILE_TYPE_LABEL, SERVICE_NAME_LABEL].join();
 const SERVICE_LIST_WITH_PARTS = [
   "__name__",
@@ -63,12 +67,13 @@ async function fromSeries(
   call: QueryCall,
 ): Promise<MessageInitShape<typeof SeriesResponseSchema>> {
   const shown = call.acceptsUtf8LabelNames ? labelNames : labelNames.filter(isClassicLabelName);
-  // The caller accepts none of the requested names. An empty list would mean all of them.
+  // All of the requested names were filtered out, so return early. Passing an empty list to
+  // `fetchSeries` would request every label.
   if (labelNames.length > 0 && shown.length === 0) return {};
   const reports = await fetchSeries(frontend, { range, matchers, labelNames: shown }, call);
   const options = {
     onlyClassicNames: !call.acceptsUtf8LabelNames,
-    // Do not show series that have only hidden labels.
+    // If some names were filtered out above, drop any series that is left with no labels.
     onlyLabelled: shown.length < labelNames.length,
     withTypeParts: false,
   };

@@ -7,11 +7,14 @@ import type { MessageFormat } from "../merge/message-format.ts";
 import type { QueryCall } from "../query-frontend.ts";
 
 /**
- * Returns a message in the encoding that the call expects. `fetch` encodes the message, possibly in
- * a worker thread, and the bytes are sent to the client unchanged.
+ * Produces a response in the encoding that the client expects. `fetch` encodes the message,
+ * possibly on a worker thread. Where the transport allows it, those bytes are sent to the client
+ * without being decoded again.
  *
- * @param wrapper - JSON text before and after the message, if the response wraps it.
- * @returns the response message. It may be a placeholder for encoded bytes, see `AnswerForm`.
+ * @param wrapper - the JSON text to put before and after the message, if it is nested inside a
+ *   larger response.
+ * @returns the response message, which may be just a placeholder for the encoded bytes. See
+ *   `AnswerForm`.
  */
 export async function writtenAnswer<Desc extends DescMessage>(
   schema: Desc,
@@ -35,12 +38,15 @@ export async function writtenAnswer<Desc extends DescMessage>(
   }
 }
 
-/** JSON that wraps a flame graph or a diff. */
+/**
+ * The JSON text that goes before and after an encoded flame graph or diff to form the complete
+ * response.
+ */
 export const FLAME_GRAPH_WRAPPER = ['{"flamegraph":', "}"] as const;
 
 /**
- * Returns an encoded tree. JSON is written here, because Connect takes fifty times as long to
- * encode base64.
+ * Builds the response for an encoded tree. For JSON clients we write the body ourselves, because
+ * Connect's base64 encoder is fifty times slower than Node's.
  */
 export async function treeAnswer(
   tree: Uint8Array,

@@ -1,31 +1,42 @@
 /**
- * Decides when the open segment of a shard is flushed. Small segments are expensive: each is an
- * object, an index entry and work for compaction. Waiting is expensive too, since pushes are only
- * answered once their segment is stored. Therefore:
+ * Decides when to flush a shard's open segment. Flushing too early is costly, because every segment
+ * means another object, another index entry and more compaction work. Flushing too late adds
+ * latency, because a push is not acknowledged until its segment is stored. We balance the two as
+ * follows:
  *
- * - An idle shard flushes after a short linger, which collects pushes that arrive together.
- * - A busy shard flushes once per segment duration, or when the segment is full.
- * - While the previous segment of the shard is still being built, the next one keeps growing, since
- *   building is the bottleneck of a busy writer. This wait is limited: one tenant's large profiles
- *   may be slow to build, and other tenants should not have to wait long for them.
+ * - An idle shard flushes after a short delay (the linger), so that pushes that arrive together
+ *   share a segment.
+ * - A busy shard flushes once per segment duration, or sooner if the segment fills up.
+ * - While the shard's previous segment is still being built, the open segment keeps growing,
+ *   because building is the bottleneck in a busy writer. We cap this delay so that one tenant's
+ *   large, slow-to-build profiles cannot hold up other tenants for long.
  */
 
-/** Maximum wait for the previous segment to be built, in segment durations. */
+/**
+ * The longest that a flush waits for the previous segment to finish building, as a multiple of the
+ * segment duration.
+ */
 const MAX_BUILD_WAITS = 4;
 
 export interface FlushSettings {
   readonly segmentDurationMs: number;
-  /** At most `segmentDurationMs`. */
+  /**
+   * How long a previously idle shard waits for more pushes before it flushes. Must not exceed
+   * `segmentDurationMs`.
+   */
   readonly lingerMs: number;
   readonly maxSegmentBytes: number;
 }
 
-/** State that the decision depends on. All times are monotonic. */
+/**
+ * The state of a shard that {@link planFlush} bases its decision on. All times come from the
+ * monotonic clock.
+ */
 export interface ShardState {
-  /** When the open segment got its first push; undefined if there is no open segment. */
+  /** When the open segment received its first push, or undefined if there is no open segment. */
   readonly openedAtMs: number | undefined;
   readonly bufferedBytes: number;
-  /** When the previous segment was closed; undefined if there was none. */
+  /** When the previous segment was closed, or undefined if there was no previous segment. */
   readonly lastClosedAtMs: number | undefined;
   /** Whether a closed segment is still being built. */
   readonly isBuilding: boolean;
@@ -38,11 +49,18 @@ export type FlushReason = "full" | "duration" | "linger" | "shutdown";
 export type FlushPlan =
   /** There is no open segment. */
   | { readonly type: "idle" }
-  /** Decide again at this time, after the next push, or when the previous segment is built. */
+  /**
+   * It is too early to flush. Call `planFlush` again at `atMs`, or sooner if a push arrives or the
+   * previous segment finishes building.
+   */
   | { readonly type: "awaitTime"; readonly atMs: number }
   | { readonly type: "flush"; readonly reason: FlushReason };
 
-/** @param nowMs - monotonic time, like the times in `shard`. */
+/**
+ * Decides whether to flush the shard's open segment now or to wait.
+ *
+ * @param nowMs - the current time, from the same monotonic clock as the times in `shard`.
+ */
 export function planFlush(shard: ShardState, nowMs: number, settings: FlushSettings): FlushPlan {
   if (shard.openedAtMs === undefined) return { type: "idle" };
   if (shard.isDraining) return { type: "flush", reason: "shutdown" };

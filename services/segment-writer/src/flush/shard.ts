@@ -1,25 +1,34 @@
 import { OpenSegment, type ClosedSegment } from "../segment/open-segment.ts";
 import type { ShardState } from "./plan-flush.ts";
 
-/** The open segment of a shard, and the state of previous ones that flush decisions depend on. */
+/**
+ * Holds a shard's open segment, and tracks enough about its earlier segments to decide when to
+ * flush.
+ */
 export class Shard {
   readonly id: number;
   #open: OpenSegment | undefined;
   #lastClosedAtMs: number | undefined;
   #buildingCount = 0;
-  /** Time of the pending alarm, so that the same alarm is not set twice. */
+  /**
+   * When the pending flush timer will fire. We track this to avoid setting two timers for the same
+   * time.
+   */
   alarmAtMs: number | undefined;
 
   constructor(id: number) {
     this.id = id;
   }
 
-  /** Returns the open segment, or opens one. */
+  /** Returns the shard's open segment, creating it if necessary. */
   openSegment(nowMs: number): OpenSegment {
     return (this.#open ??= new OpenSegment(this.id, nowMs));
   }
 
-  /** Closes the open segment, if any. Call {@link buildEnded} once for each closed segment. */
+  /**
+   * Closes and returns the open segment, if there is one. The caller must call {@link buildEnded}
+   * once that segment's build has finished or failed.
+   */
   close(nowMs: number): ClosedSegment | undefined {
     const closed = this.#open?.close();
     if (!closed) return undefined;
@@ -43,7 +52,10 @@ export class Shard {
     };
   }
 
-  /** Whether the shard has no state worth keeping: a new one would make the same decisions. */
+  /**
+   * Returns whether the shard has been idle long enough to be discarded. At that point, a newly
+   * created `Shard` would make exactly the same flush decisions.
+   */
   isRemovable(nowMs: number, segmentDurationMs: number): boolean {
     if (this.#open || this.#buildingCount > 0) return false;
     return this.#lastClosedAtMs === undefined || this.#lastClosedAtMs + segmentDurationMs <= nowMs;

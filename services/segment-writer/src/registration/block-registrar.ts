@@ -1,7 +1,8 @@
 /**
- * Registers blocks with the metastore, several at a time: blocks that arrive while a proposal is in
- * progress are combined in the next one. If many shards flush together, this adds only one entry to
- * the replicated log, and a single segment on an idle system does not wait for others.
+ * Registers blocks with the metastore in batches. Blocks that arrive while a request is in flight
+ * are sent together in the next request. When many shards flush at once, their segments therefore
+ * share one entry in the replicated log. On an idle system, a segment is sent immediately, without
+ * waiting for a batch to fill.
  */
 import { create } from "@bufbuild/protobuf";
 import { isRetryable, UnavailableError } from "@hearth/errors";
@@ -13,15 +14,19 @@ import {
 } from "@hearth/proto/hearth/metastore/v1";
 import { retry, withTimeLimit, type Clock, type Random, type RetryPolicy } from "@hearth/runtime";
 
-/** The RPCs of the metastore that a segment writer needs. */
+/** The subset of the metastore API that the segment writer uses. */
 export interface BlockIndex {
-  /** Rejects with a `DomainError` or the reason of the signal. */
+  /**
+   * Adds blocks to the metastore's index. On failure, rejects with a `DomainError` or with the
+   * signal's abort reason.
+   */
   addBlocks(request: AddBlocksRequest, signal: AbortSignal): Promise<AddBlocksResponse>;
 }
 
 /**
- * The metastore refuses the block permanently. Callers may still push their profiles again: they
- * will then go into another block, probably without the profile that caused the refusal.
+ * Thrown when the metastore permanently rejects a block. Clients can still retry their pushes,
+ * because their profiles will go into a new block, which probably won't contain the profile that
+ * caused the rejection.
  */
 export class BlockRefusedError extends UnavailableError {
   constructor(block: string, reason: string) {
@@ -36,12 +41,18 @@ interface PendingBlock {
   readonly registered: PromiseWithResolvers<void>;
 }
 
-/** Maximum size of a proposal, which becomes one entry of the replicated log. */
+/**
+ * The maximum amount of block metadata to send in one request. Each request becomes a single entry
+ * in the metastore's replicated log.
+ */
 const MAX_PROPOSAL_BYTES = 1 << 20;
-/** Retries are limited by time, not by number. */
+/**
+ * The retry policy for registration. The attempt limit is deliberately high, so that in practice we
+ * keep retrying until the timeout.
+ */
 const RETRIES: RetryPolicy = { attempts: 1000, minBackoffMs: 50, maxBackoffMs: 500, isRetryable };
 
-/** Combines blocks into proposals: see the top of this file. */
+/** Registers blocks with the metastore, batching concurrent registrations into a single request. */
 export class BlockRegistrar {
   readonly #settings: { readonly metadataUpdateTimeoutMs: number };
   readonly #deps: { readonly index: BlockIndex; readonly clock: Clock; readonly random: Random };
@@ -57,11 +68,12 @@ export class BlockRegistrar {
   }
 
   /**
-   * Registers a block. Queries that start after this resolves include it.
+   * Registers a block. Once the returned promise resolves, the block is visible to new queries.
    *
-   * @param sizeBytes - size of the encoded metadata.
-   * @throws {BlockRefusedError} if the metastore refuses the block.
-   * @throws {DomainError} for any other failure. The block may be registered nevertheless.
+   * @param sizeBytes - the encoded size of the block's metadata.
+   * @throws {BlockRefusedError} if the metastore rejects the block.
+   * @throws {DomainError} on any other failure. In that case, the block may or may not have been
+   *   registered.
    */
   async register(block: BlockMeta, sizeBytes: number): Promise<void> {
     const limit = { ms: this.#settings.metadataUpdateTimeoutMs, what: "block registration" };
@@ -76,7 +88,7 @@ export class BlockRegistrar {
   async #proposeAll(): Promise<void> {
     this.#isProposing = true;
     try {
-      // Lets blocks that are registered in the same turn of the event loop share a proposal.
+      // Yield once, so that other blocks registered in the same tick can join the first batch.
       await Promise.resolve();
       while (this.#pending.length > 0) await this.#propose(this.#takeGroup());
     } finally {
@@ -84,7 +96,10 @@ export class BlockRegistrar {
     }
   }
 
-  /** Takes the blocks of the next proposal, oldest first. Those that timed out are dropped. */
+  /**
+   * Removes the next batch of blocks from the queue, oldest first. Blocks whose registration has
+   * already timed out are discarded.
+   */
   #takeGroup(): PendingBlock[] {
     const pending = this.#pending.filter(({ signal }) => !signal.aborted);
     let sizeBytes = 0;
@@ -112,7 +127,10 @@ export class BlockRegistrar {
     }
   }
 
-  /** All retries carry the same request ID, so the metastore adds the blocks only once. */
+  /**
+   * Sends the blocks to the metastore, retrying on transient errors. Every attempt uses the same
+   * request ID, so the metastore adds the blocks only once.
+   */
   #addBlocks(blocks: readonly BlockMeta[]): Promise<AddBlocksResponse> {
     const requestId = new Uint8Array(16);
     // oxlint-disable-next-line unicorn/no-array-fill-with-reference-type -- `fill` of Random, not

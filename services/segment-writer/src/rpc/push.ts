@@ -10,11 +10,15 @@ import type { SegmentWriter } from "../segment-writer.ts";
 import type { Push } from "../segment/open-segment.ts";
 
 /**
- * The tenant becomes part of object metadata, so it is validated here as well as at the public API.
+ * Matches a valid tenant ID. The public API already validates the ID, but we check it again here
+ * because it is written into the segment's metadata.
  */
 const TENANT_PATTERN = /^[A-Za-z0-9!_.*'()-]{1,150}$/;
 
-/** Handles `SegmentWriterService/Push`. Responds when the segment is stored or has failed. */
+/**
+ * Handles `SegmentWriterService/Push`. The call does not return until the segment containing the
+ * push has been stored, or storing it has failed.
+ */
 export async function push(
   writer: SegmentWriter,
   request: PushRequest,
@@ -24,7 +28,11 @@ export async function push(
   return create(PushResponseSchema, { failures: [...failures] });
 }
 
-/** @throws {InvalidArgumentError} if a field is invalid. */
+/**
+ * Validates a protobuf request and converts it to a {@link Push}.
+ *
+ * @throws {InvalidArgumentError} if a field is invalid.
+ */
 function pushFromWire({ tenant, shard, batches }: PushRequest): Push {
   if (!TENANT_PATTERN.test(tenant) || tenant === "." || tenant === "..") {
     throw new InvalidArgumentError(`invalid tenant in push: tenant=${JSON.stringify(shorten(tenant))}`);

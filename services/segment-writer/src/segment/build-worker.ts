@@ -5,7 +5,10 @@ import { transferring, workerTask } from "@hearth/worker-pool";
 
 const arena = new Arena();
 
-/** The memory of the batches was transferred to this thread. */
+/**
+ * Builds a segment and transfers its bytes back to the main thread. The input buffers were
+ * transferred to this thread, so the task owns them.
+ */
 export const build = workerTask((input: SegmentInput) => {
   const built = buildSegment(input, arena);
   return transferring(built, [built.bytes.buffer]);

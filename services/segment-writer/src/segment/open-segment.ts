@@ -1,38 +1,42 @@
 /**
- * A segment that collects pushes of one shard: their batches, grouped by dataset, and the callers
- * that wait for a response. Batches are not decoded until a worker thread builds the segment.
+ * An open segment buffers the pushes for one shard. It groups their batches by dataset and keeps
+ * track of the callers that are waiting for a response. Batches stay encoded until a worker thread
+ * builds the segment.
  */
 import type { SegmentDataset } from "@hearth/block";
 import { Code } from "@hearth/errors";
 
-/** Profiles of one tenant and service. */
+/** A group of profiles that all belong to the same tenant and service. */
 export interface Batch {
   readonly serviceName: string;
   /** Profile columns, encoded by `@hearth/profile`. */
   readonly columns: Uint8Array;
 }
 
-/** Batches of one tenant and shard. */
+/** A request to store one tenant's batches in a given shard. */
 export interface Push {
   readonly tenant: string;
-  /** At least 1. */
+  /** The shard to write to. Shards are numbered from 1. */
   readonly shard: number;
   readonly batches: readonly Batch[];
 }
 
-/** The reason why a batch is not stored. */
+/** Describes why a batch could not be stored. */
 export interface BatchFailure {
-  /** Index in the batches of the push. */
+  /** The index of the failed batch in `Push.batches`. */
   readonly batch: number;
   readonly code: Code;
   readonly message: string;
 }
 
-/** A push that waits until its segment is stored. Its columns are in the segment's datasets. */
+/**
+ * A push that is waiting for its segment to be stored. The profile data itself is kept in the
+ * segment's datasets.
+ */
 export interface WaitingPush {
   readonly tenant: string;
   readonly sizeBytes: number;
-  /** For each batch, the index of its dataset. */
+  /** Maps each batch in the push to the index of the dataset that it was added to. */
   readonly datasets: readonly number[];
   readonly answer: PromiseWithResolvers<readonly BatchFailure[]>;
 }
@@ -44,22 +48,25 @@ export interface ClosedSegment {
   readonly pushes: readonly WaitingPush[];
 }
 
-/** Memory overhead of a batch. Counting it keeps empty batches from bypassing the size limits. */
+/**
+ * The estimated memory overhead of a batch. We add it to each batch's size so that even empty
+ * batches count toward the size limits.
+ */
 const BATCH_OVERHEAD_BYTES = 256;
 
-/** Returns the size of a push, as counted by the limits of segments and of waiting pushes. */
+/** Returns how many bytes a push counts toward the segment size limit and the in-flight limit. */
 export function pushSizeBytes(push: Push): number {
   return push.batches.reduce((sum, { columns }) => sum + columns.length + BATCH_OVERHEAD_BYTES, 0);
 }
 
-/** The segment that receives new pushes of a shard. */
+/** The segment that is currently accepting pushes for a shard. */
 export class OpenSegment {
   readonly shard: number;
-  /** Monotonic time. */
+  /** When the segment was opened, according to the monotonic clock. */
   readonly openedAtMs: number;
   #sizeBytes = 0;
   readonly #datasets: (SegmentDataset & { readonly batches: Uint8Array[] })[] = [];
-  /** Indexes in `#datasets` by tenant and service. */
+  /** The index of each dataset in `#datasets`, keyed first by tenant and then by service. */
   readonly #index = new Map<string, Map<string, number>>();
   readonly #pushes: WaitingPush[] = [];
 
@@ -72,7 +79,7 @@ export class OpenSegment {
     return this.#sizeBytes;
   }
 
-  /** Adds a push. The result resolves when the segment is stored. */
+  /** Adds a push to the segment. The returned promise resolves once the segment has been stored. */
   add(push: Push): Promise<readonly BatchFailure[]> {
     const datasets = push.batches.map((batch) => this.#addBatch(push.tenant, batch));
     const sizeBytes = pushSizeBytes(push);
@@ -82,7 +89,7 @@ export class OpenSegment {
     return answer.promise;
   }
 
-  /** Nothing may be added afterwards. */
+  /** Returns the segment's final contents. Do not add any more pushes after calling this. */
   close(): ClosedSegment {
     return { shard: this.shard, sizeBytes: this.#sizeBytes, datasets: this.#datasets, pushes: this.#pushes };
   }
@@ -101,9 +108,11 @@ export class OpenSegment {
 }
 
 /**
- * Returns the failed batches of a push whose segment is stored.
+ * Determines which of a push's batches failed, once its segment has been stored. A batch fails if
+ * its dataset could not be built.
  *
- * @param failed - error messages of datasets that could not be built, by their index.
+ * @param failed - an error message for each dataset that could not be built, keyed by dataset
+ *   index.
  */
 export function batchFailures(
   push: WaitingPush,

@@ -13,8 +13,8 @@ export class WorkerSegmentBuilder implements SegmentBuilder, AsyncDisposable {
   readonly #pool: WorkerPool<typeof tasks>;
 
   constructor(settings: { readonly maxQueued: number }, threads: Threads) {
-    // Building segments is more urgent than preparing profiles: a hundred callers may be waiting
-    // for a single segment.
+    // Give segment builds priority over the distributor's profile preparation, which may share
+    // these threads. A hundred callers can be waiting on a single segment.
     const entry = new URL("./build-worker.ts", import.meta.url);
     this.#pool = new WorkerPool({ entry, ...settings, isUrgent: true }, threads);
   }
@@ -31,10 +31,11 @@ export class WorkerSegmentBuilder implements SegmentBuilder, AsyncDisposable {
 }
 
 /**
- * Chooses the owner under which the worker pool schedules a segment. This is the tenant with more
- * than half of the segment's bytes, if there is one. Large segments of one tenant then do not delay
- * those of others. The tenant's other tasks have a different owner, so segments do not wait for
- * them.
+ * Returns the owner key that the worker pool uses to schedule a segment build fairly.
+ *
+ * If one tenant accounts for more than half of the segment's bytes, the build is attributed to that
+ * tenant, so that its large segments do not delay other tenants' segments. The key is not simply
+ * the tenant ID, because the build would then queue behind the tenant's other tasks.
  */
 export function ownerOf(datasets: readonly SegmentDataset[]): string {
   const sizes = new Map<string, number>();
@@ -51,18 +52,18 @@ export function ownerOf(datasets: readonly SegmentDataset[]): string {
 /** Datasets whose memory can be transferred to another thread. */
 export interface TransferableDatasets {
   readonly datasets: SegmentDataset[];
-  /** The buffers of all batches, without duplicates. */
+  /** The distinct buffers that back the batches, for use as the transfer list. */
   readonly buffers: ArrayBuffer[];
 }
 
 /**
- * Moves or copies batches to memory that can be transferred to a worker thread. Each batch starts
- * at a multiple of 8, so it can be decoded in place.
+ * Prepares batches for transfer to a worker thread. Every resulting batch is 8-byte aligned, so
+ * that it can be decoded in place.
  *
- * - A batch that fills its buffer comes from this process. It is transferred as it is, and the
- *   caller's view becomes empty.
- * - Batches received over the network share the buffer of their request. They are copied next to
- *   each other.
+ * - A batch created in this process has a buffer to itself. That buffer is transferred without
+ *   copying, which leaves the caller's array empty.
+ * - A batch received over the network shares a buffer with the rest of its request. All such
+ *   batches are copied into one new buffer.
  */
 export function transferableDatasets(datasets: readonly SegmentDataset[]): TransferableDatasets {
   const buffers = new Set<ArrayBuffer>();
@@ -82,8 +83,9 @@ export function transferableDatasets(datasets: readonly SegmentDataset[]): Trans
 }
 
 /**
- * Adds the buffer of a batch to `buffers` if the batch fills it. @returns false if the batch must
- * be copied.
+ * If the batch occupies its entire buffer, adds that buffer to the transfer list, `buffers`.
+ *
+ * @returns false if the batch has to be copied instead.
  */
 function takeBuffer({ buffer, length }: Uint8Array, buffers: Set<ArrayBuffer>): boolean {
   const fills = length > 0 && length === buffer.byteLength && buffer instanceof ArrayBuffer;
@@ -92,7 +94,7 @@ function takeBuffer({ buffer, length }: Uint8Array, buffers: Set<ArrayBuffer>): 
   return true;
 }
 
-/** Copies batches into one buffer, each at a multiple of 8. */
+/** Copies batches into a single buffer, aligning each batch to 8 bytes. */
 class Packer {
   readonly buffer: ArrayBuffer;
   #end = 0;

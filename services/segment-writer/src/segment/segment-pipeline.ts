@@ -1,6 +1,6 @@
 /**
- * Builds, uploads and registers closed segments. When `store` resolves, the object is in object
- * storage, and the segment is registered or has a dead letter.
+ * The pipeline that builds, uploads and registers closed segments. Once `store` resolves, the
+ * segment is in object storage and has been either registered or recorded in a dead letter.
  */
 import { fromBinary } from "@bufbuild/protobuf";
 import type { BuiltSegment } from "@hearth/block";
@@ -16,8 +16,8 @@ import type { ClosedSegment } from "./open-segment.ts";
 import type { SegmentBuilder } from "./segment-builder.ts";
 
 /**
- * Building takes a second or two on a busy machine. After this time, the thread is assumed to hang
- * and is terminated.
+ * The time limit for building a segment. A build takes only a second or two even on a busy machine,
+ * so if this limit is reached, we assume that the thread is stuck and terminate it.
  */
 const BUILD_LIMIT = { ms: 30_000, what: "segment build" };
 
@@ -48,7 +48,12 @@ export class SegmentPipeline {
     this.#deps = deps;
   }
 
-  /** @throws {DomainError} if the segment could not be built at all. */
+  /**
+   * Assigns the segment a block ID and encodes it. Failures in individual datasets are reported in
+   * the result.
+   *
+   * @throws {DomainError} if the whole build fails.
+   */
   async build(segment: ClosedSegment): Promise<UnstoredSegment> {
     const { builder, clock, createdBy, metrics, ulids } = this.#deps;
     const { shard, datasets } = segment;
@@ -62,9 +67,10 @@ export class SegmentPipeline {
   }
 
   /**
-   * Uploads and registers a segment. Does nothing if it has no datasets.
+   * Uploads and registers a segment. Does nothing if the segment has no datasets.
    *
-   * @throws {DomainError} if it could not be stored; it may still become visible later.
+   * @throws {DomainError} if the upload or registration fails. The segment may still become visible
+   *   to queries later.
    */
   async store({ location, bytes, meta }: UnstoredSegment): Promise<void> {
     if (bytes.length === 0) return;

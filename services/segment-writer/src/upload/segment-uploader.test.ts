@@ -7,7 +7,10 @@ import { makeHarness } from "../../test/support/writer-harness.ts";
 const down: Fault = { error: new UnavailableError("down") };
 const slow: Fault = { delayMs: Infinity };
 
-/** Uploads once. The n-th call of `put` gets the n-th fault, and all further calls the last one. */
+/**
+ * Performs a single upload with injected faults. Each call to `put` gets the next entry in
+ * `faults`, and the last entry is repeated once the list runs out.
+ */
 async function upload(faults: readonly Fault[], settings = {}) {
   let putCount = 0;
   const harness = makeHarness({

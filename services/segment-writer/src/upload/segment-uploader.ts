@@ -21,7 +21,10 @@ export interface SegmentUploaderDeps {
   readonly metrics: SegmentWriterMetrics;
 }
 
-/** Explains a failure to the caller. Details of unexpected errors are hidden. */
+/**
+ * Returns a description of an upload error that is safe to show to the client. For unexpected
+ * errors, it only points to the server's log.
+ */
 function reasonOf(error: unknown): string {
   const failure = diskErrorOf(error, "");
   if (failure) return failure.message;
@@ -29,8 +32,8 @@ function reasonOf(error: unknown): string {
 }
 
 /**
- * Uploads objects within a time limit, with retries and, if an upload is slow, a second one in
- * parallel.
+ * Uploads objects with a timeout and retries. A slow segment upload is hedged by starting a second
+ * upload in parallel.
  */
 export class SegmentUploader {
   readonly #settings: SegmentWriterSettings;
@@ -54,7 +57,8 @@ export class SegmentUploader {
   /**
    * Uploads a segment.
    *
-   * @throws {UnavailableError} if it could not be stored; it may still appear later.
+   * @throws {UnavailableError} if the upload fails or times out. The object may still appear in the
+   *   bucket later.
    */
   async upload(key: string, bytes: Uint8Array): Promise<void> {
     const { clock, metrics } = this.#deps;
@@ -69,9 +73,11 @@ export class SegmentUploader {
   }
 
   /**
-   * Writes the metadata of a segment that could not be registered. The metastore finds it later.
+   * Uploads the metadata of a segment that could not be registered, so that the metastore can find
+   * and register the segment later.
    *
-   * @throws {UnavailableError} if it could not be stored; it may still appear later.
+   * @throws {UnavailableError} if the upload fails or times out. The object may still appear in the
+   *   bucket later.
    */
   async putDeadLetter(key: string, meta: Uint8Array): Promise<void> {
     const { metrics } = this.#deps;

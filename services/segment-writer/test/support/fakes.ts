@@ -11,10 +11,10 @@ import type { Clock } from "@hearth/runtime";
 import type { BlockIndex } from "../../src/registration/block-registrar.ts";
 import type { SegmentBuilder } from "../../src/segment/segment-builder.ts";
 
-/** Text of columns that the fake builder cannot decode. */
+/** A magic payload that the fake builder treats as undecodable. */
 export const BAD_COLUMNS = "bad";
 
-/** Creates a batch with a text instead of columns. */
+/** Creates a fake batch whose payload is plain text rather than encoded columns. */
 export function batch(serviceName: string, text: string): { serviceName: string; columns: Uint8Array } {
   return { serviceName, columns: Buffer.from(text) };
 }
@@ -23,7 +23,7 @@ export function batch(serviceName: string, text: string): { serviceName: string;
 export interface SegmentText {
   readonly id: string;
   readonly shard: number;
-  /** `tenant/service/text` of each batch. */
+  /** One string per batch, in the form `tenant/service/text`. */
   readonly batches: readonly string[];
 }
 
@@ -31,11 +31,17 @@ export function readSegment(bytes: Uint8Array): SegmentText {
   return JSON.parse(Buffer.from(bytes).toString()) as SegmentText;
 }
 
-/** Builds segments of text. As with the real builder, a dataset with an invalid batch fails. */
+/**
+ * A fake builder that produces human-readable segments. Like the real builder, it fails a whole
+ * dataset if any batch in that dataset is invalid.
+ */
 export class TextSegmentBuilder implements SegmentBuilder {
   readonly inputs: SegmentInput[] = [];
   readonly #clock: Clock;
-  /** Returns the duration of the next build, or its error. */
+  /**
+   * Called for each build. Returns how many milliseconds the build should take, or an error to fail
+   * it with.
+   */
   readonly #plan: () => number | Error;
 
   constructor(clock: Clock, plan: () => number | Error = () => 0) {
@@ -70,16 +76,16 @@ function buildText({ id, shard, datasets }: SegmentInput): BuiltSegment {
   };
 }
 
-/** Faults of one call to the metastore. */
+/** The faults to inject into a single metastore call. */
 export interface IndexFault {
   readonly delayMs?: number;
   readonly error?: Error;
   readonly replyIsLost?: Error;
-  /** Reason for which the first block of the call is refused. */
+  /** If set, the metastore rejects the first block in the request and gives this reason. */
   readonly refusal?: string;
 }
 
-/** A metastore that records registered blocks. */
+/** A fake metastore that records which blocks have been registered. */
 export class FakeIndex implements BlockIndex {
   readonly calls: AddBlocksRequest[] = [];
   readonly registered = new Set<string>();

@@ -25,7 +25,10 @@ export interface HarnessOptions {
   readonly buildPlan?: () => number | Error;
 }
 
-/** Creates a segment writer with a faulty bucket, a faulty metastore and a manual clock. */
+/**
+ * Creates a segment writer for tests. It uses a manual clock, and both its bucket and its metastore
+ * support fault injection.
+ */
 export function makeHarness(options: HarnessOptions = {}) {
   const settings = { ...defaultsOf(segmentWriterSettings), flushConcurrency: 8, ...options.settings };
   const clock = new ManualClock();

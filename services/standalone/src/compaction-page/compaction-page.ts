@@ -16,20 +16,25 @@ import { escapeHtml } from "../html/escape-html.ts";
 import { bytesText, spanText, timeText } from "../html/fact-text.ts";
 import { renderPage } from "../html/page-frame.ts";
 
-/** Time range that one row of a tier's blocks sums up, by level. */
+/**
+ * Maps each downsampled compaction level to its resolution, which is the interval that profiles are
+ * summed over.
+ */
 const RESOLUTIONS: ReadonlyMap<number, string> = new Map([
   [5, "5m"],
   [6, "1h"],
 ]);
-/** Level of blocks that were merged after their day had ended, without summing any profiles. */
+/** The compaction level at which a past day's blocks are merged together without downsampling. */
 const GATHERED_LEVEL = 4;
-/** Form value that releases all quarantined blocks. */
+/** The value of the `release` form field that releases all quarantined blocks at once. */
 export const RELEASE_ALL = "all";
 
 /**
- * Renders `/compaction`: levels, jobs, quarantined blocks, and the retention of each tenant.
+ * Renders the `/compaction` page, which shows the compaction levels, current jobs, quarantined
+ * blocks and each tenant's retention.
  *
- * @param quarantined - metadata of the quarantined blocks, to show whose data they hold.
+ * @param quarantined - the metadata of the quarantined blocks, used to show which tenants and
+ *   services are affected.
  */
 export function renderCompactionPage(
   report: GetCompactionReportResponse,
@@ -216,7 +221,12 @@ function tierText({ level, afterMs, blockCount, sizeBytes }: TenantTier): string
   return `per ${resolutionOf(level)} ${start}: ${counted(blockCount, "block")}, ${bytesText(Number(sizeBytes))}`;
 }
 
-/** @param count - number of all entries; `rows` may hold only the first ones. */
+/**
+ * Renders `rows` as a table, or shows the message `none` if there are no rows.
+ *
+ * @param count - the total number of entries. If `rows` has fewer, a note says that the list is
+ *   truncated.
+ */
 function list(count: number, none: string, headings: readonly string[], rows: readonly string[][]): string {
   if (rows.length === 0) return `<p class="facts">${none}</p>`;
   const rest =

@@ -20,7 +20,7 @@ const FORM_TYPE = { "content-type": "application/x-www-form-urlencoded" };
 describe("the routes of the compaction page", () => {
   let released: string[][];
   let givenUp: string[][];
-  /** Error that the metastore answers with. */
+  /** If set, the fake metastore fails its admin calls with this error. */
   let failure: Error | undefined;
   let quarantined: { block: { block: string } }[];
   let app: FastifyInstance;

@@ -17,7 +17,11 @@ import { RELEASE_ALL, renderCompactionPage } from "./compaction-page.ts";
 const TIMEOUT_MS = 10_000;
 const BACK = "compaction";
 
-/** Serves the page about compaction and retention. @param metastore - transport to the leader. */
+/**
+ * Returns the routes for the compaction and retention page.
+ *
+ * @param metastore - a transport that sends calls to the metastore leader.
+ */
 export function compactionRoutes(metastore: Transport): Routes {
   return (app) =>
     registerCompactionRoutes(app, {
@@ -31,7 +35,10 @@ export interface CompactionClients {
   readonly index: Client<typeof IndexService>;
 }
 
-/** Links and redirects are relative, since a proxy may add a path prefix. */
+/**
+ * Registers the GET and POST handlers for `/compaction`. All links and redirects are relative,
+ * because a proxy may serve the page under a path prefix.
+ */
 export async function registerCompactionRoutes(
   app: FastifyInstance,
   { admin, index }: CompactionClients,
@@ -68,8 +75,8 @@ export async function registerCompactionRoutes(
 }
 
 /**
- * Runs `answer`. If the metastore refuses the request or fails, responds with the reason, as HTML
- * or JSON.
+ * Runs the handler `answer`. If a metastore call fails or is rejected, sends the error to the
+ * client as HTML or JSON.
  */
 async function orRefuse(
   request: FastifyRequest,

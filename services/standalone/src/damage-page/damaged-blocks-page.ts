@@ -6,19 +6,21 @@ import { escapeHtml } from "../html/escape-html.ts";
 import { bytesText, timeText } from "../html/fact-text.ts";
 import { renderPage } from "../html/page-frame.ts";
 
-/** Facts about a damaged block, as shown on the page and returned as JSON. */
+/** The details of a damaged block, as shown on the page and in the JSON response. */
 export interface DamageReport {
   readonly block: string;
-  /** Key of its object in the bucket. */
+  /** The key of the block's object in the bucket. */
   readonly object: string;
   readonly problem: "missing" | "damaged";
   readonly reason: string;
   readonly sizeBytes: number;
   readonly holds: readonly { readonly tenant: string; readonly services: readonly string[] }[];
-  /** Time range of its profiles, Unix milliseconds. */
+  /** The time range covered by the block's profiles, in Unix milliseconds. */
   readonly fromMs: number;
   readonly untilMs: number;
-  /** Unix milliseconds of the first and the latest query that failed to read the block. */
+  /**
+   * When a query first failed to read the block, and when one last failed, in Unix milliseconds.
+   */
   readonly firstMetMs: number;
   readonly lastMetMs: number;
 }
@@ -40,8 +42,8 @@ export function damageReport({ meta, isMissing, reason, firstMetMs, lastMetMs }:
 }
 
 /**
- * Renders `/damaged-blocks`: blocks that queries could not read, whose data they hold, and how to
- * recover them.
+ * Renders the `/damaged-blocks` page. It lists the blocks that queries could not read, shows which
+ * tenants and services are affected, and explains how to recover.
  */
 export function renderDamagedBlocks(reports: readonly DamageReport[]): string {
   const body = `<section><h2>Blocks that queries could not read</h2>

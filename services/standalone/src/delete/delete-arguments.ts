@@ -5,9 +5,12 @@ export type DeleteTask =
   | {
       readonly type: "delete";
       readonly selector: string;
-      /** Unix milliseconds; 0 means from the beginning. */
+      /**
+       * The start of the range to delete, in Unix milliseconds, or 0 to start from the oldest
+       * profile.
+       */
       readonly startMs: number;
-      /** Unix milliseconds; 0 means up to now. */
+      /** The end of the range to delete, in Unix milliseconds, or 0 for the current time. */
       readonly endMs: number;
       readonly reason: string;
       readonly requestedBy: string;
@@ -44,7 +47,11 @@ the bucket some time later (docs/delete-profiles.md). This cannot be undone.
 Exit codes: 0 success, 1 failure, 2 invalid arguments.
 `;
 
-/** @param user - requester recorded if `--by` is missing. */
+/**
+ * Parses the command-line arguments of `delete-profiles`.
+ *
+ * @param user - the name to record as the requester if `--by` is not given.
+ */
 export function readDeleteArguments(argv: readonly string[], user: string): DeleteArguments {
   let values;
   try {

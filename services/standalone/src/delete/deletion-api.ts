@@ -22,13 +22,14 @@ import { TENANT_HEADER } from "@hearth/tenancy";
 
 export interface ServerAddress {
   readonly url: string;
-  /** Empty for a server without multi-tenancy. */
+  /** The tenant ID, or an empty string if multi-tenancy is disabled. */
   readonly tenant: string;
 }
 
 /**
- * Client of a server's deletion API, over HTTP. Errors have the server's message: an
- * {@link UnavailableError} if a later call may succeed, else a {@link FailedPreconditionError}.
+ * An HTTP client for the server's deletion API. A failed call throws {@link UnavailableError} if a
+ * retry might succeed, and {@link FailedPreconditionError} otherwise. The error includes the
+ * server's message.
  */
 export class DeletionApi {
   readonly #server: ServerAddress;
@@ -93,7 +94,10 @@ function hasTemporaryStatus({ status }: Response): boolean {
   return status >= 500 || status === 408 || status === 429;
 }
 
-/** Returns code and message of a Connect error; undefined if `text` is not one. */
+/**
+ * Formats a Connect error response as `code: message`. Returns undefined if `text` is not a Connect
+ * error.
+ */
 function messageOf(text: string): string | undefined {
   try {
     const { message, code } = JSON.parse(text) as { message?: unknown; code?: unknown };

@@ -23,7 +23,7 @@ const TASK: Extract<DeleteTask, { type: "delete" }> = {
 const deletion = (state: string, fields: Partial<Omit<Deletion, "$typeName" | "$unknown">> = {}): Deletion =>
   create(DeletionSchema, { number: 7n, selector: "{}", end: 1n, reason: "why", state, ...fields });
 
-/** A fake server that answers each poll with the next of `answers`. */
+/** Creates a fake server that responds to each status poll with the next entry in `answers`. */
 function server(...answers: (Deletion | Error | undefined)[]) {
   const lines: string[] = [];
   const requests: unknown[] = [];

@@ -13,14 +13,17 @@ export interface RunDeleteDeps {
 }
 
 const POLL_MS = 2_000;
-/** Failed polls in a row before giving up: 5 minutes, enough for a server to restart. */
+/**
+ * How many consecutive polls may fail before we give up. This works out to 5 minutes, which is long
+ * enough to ride out a server restart.
+ */
 const MAX_FAILED_POLLS = 150;
 
 /**
- * Requests a deletion, or lists earlier ones.
+ * Requests a deletion or lists earlier deletions, depending on `task`.
  *
  * @returns the exit code.
- * @throws {DomainError} if the server refuses or does not answer.
+ * @throws {DomainError} if the server rejects the request or cannot be reached.
  */
 export async function runDelete(task: DeleteTask, deps: RunDeleteDeps, signal: AbortSignal): Promise<0 | 1> {
   const { api, out } = deps;
@@ -69,7 +72,7 @@ async function waitUntilGone(number: bigint, deps: RunDeleteDeps, signal: AbortS
   }
 }
 
-/** Describes how much a deletion affects, or would affect. */
+/** Formats a summary of how much data a deletion affects or, in a dry run, would affect. */
 export function reachLine(
   { wholeBlocks, partialBlocks, profiles, sizeBytes }: Reach,
   isDryRun: boolean,
@@ -92,7 +95,7 @@ export function progressLine({ state, touchedBlocks, quarantinedBlocks, pendingO
   }
 }
 
-/** Describes a deletion in one line, for the list. */
+/** Formats a one-line summary of a deletion, as printed by `--list`. */
 export function deletionLine(deletion: Deletion): string {
   const { number, selector, start, end, requested, requestedBy, reason } = deletion;
   const range = `${timeText(start)}..${timeText(end)}`;

@@ -4,7 +4,10 @@ import { sendPage } from "../html/page-responses.ts";
 import { renderPage } from "../html/page-frame.ts";
 import { OPERATOR_LINKS } from "./operator-links.ts";
 
-/** Serves `/` of the admin server, and `/admin` as in the original. */
+/**
+ * Serves the admin server's home page at `/`, and also at `/admin` for compatibility with
+ * Pyroscope.
+ */
 export function registerAdminHome(app: FastifyInstance): void {
   const page = renderPage({ title: "Operator pages", body: `<p>${OPERATOR_LINKS}.</p>` });
   for (const path of ["/", "/admin"]) app.get(path, (_, reply) => sendPage(reply, page));

@@ -11,7 +11,9 @@ export interface HomeModel {
   /** Server address as the browser sees it, such as `http://localhost:4040`. */
   readonly address: string;
   readonly multitenancyEnabled: boolean;
-  /** Port of the operator pages if only the admin server has them. */
+  /**
+   * The admin server's port if the operator pages are served only there, and otherwise undefined.
+   */
   readonly adminPort: number | undefined;
   readonly nowMs: number;
   /** Tenants named in the request. */
@@ -22,12 +24,15 @@ export interface HomeTenant {
   readonly name: string;
   readonly sizeBytes: number;
   readonly blockCount: number;
-  /** Unix milliseconds; 0 if the tenant has pushed nothing. */
+  /**
+   * The time of the tenant's most recent push in Unix milliseconds, or 0 if the tenant has never
+   * pushed.
+   */
   readonly lastPushMs: number;
-  /** Time range that `services` covers, Unix milliseconds. */
+  /** The time range that the `services` list covers, in Unix milliseconds. */
   readonly fromMs: number;
   readonly untilMs: number;
-  /** In display order. */
+  /** The tenant's services, in the order in which they are displayed. */
   readonly services: readonly HomeService[];
 }
 
@@ -40,8 +45,8 @@ export interface HomeService {
 const MAX_SERVICES = 500;
 
 /**
- * Renders `/`: whether the server is ready, which profiles it has received, and how to send and
- * view them.
+ * Renders the home page, which shows whether the server is ready, what profiles it has received,
+ * and how to send and view profiles.
  */
 export function renderHomePage(model: HomeModel): string {
   const { version, address, ready, reason } = model;

@@ -11,11 +11,16 @@ export interface HomeDeps {
   readonly clock: Clock;
   readonly version: string;
   readonly multitenancyEnabled: boolean;
-  /** Port of the operator pages if only the admin server has them. */
+  /**
+   * The admin server's port if the operator pages are served only there, and otherwise undefined.
+   */
   readonly adminPort: number | undefined;
 }
 
-/** The page lists services that sent profiles within this time before the newest one. */
+/**
+ * How far back the home page looks when listing services, measured from the tenant's newest
+ * profile.
+ */
 const SHOWN_RANGE_MS = 24 * 3600 * 1000;
 
 /** Serves the home page at `/`. */
@@ -39,7 +44,10 @@ export function registerHomeRoutes(app: FastifyInstance, deps: HomeDeps): void {
   });
 }
 
-/** With multi-tenancy, a request that names no tenant sees no data. */
+/**
+ * Returns the tenants whose data the page should show. If multi-tenancy is enabled and the request
+ * has no tenant header, the list is empty.
+ */
 function tenantsOf({ headers }: FastifyRequest, multitenancyEnabled: boolean): readonly string[] {
   if (!multitenancyEnabled) return [DEFAULT_TENANT];
   const header = headers[TENANT_HEADER];
@@ -53,9 +61,9 @@ function addressOf(request: FastifyRequest): string {
 }
 
 /**
- * Returns where to redirect if the home page was requested without a trailing slash, or undefined.
- * The links on the page are relative, so below a path prefix they work only with the slash. The
- * redirect is relative too, since a proxy may have added another prefix.
+ * Returns the URL to redirect to if `url` lacks a trailing slash, or undefined if no redirect is
+ * needed. The home page uses relative links, which break under a path prefix unless the URL ends in
+ * a slash. The redirect is relative too, because a proxy may have added a prefix of its own.
  */
 export function redirectToSlash(url: string): string | undefined {
   const [path = ""] = url.split("?", 1);
@@ -79,7 +87,10 @@ async function describeTenant(metastore: MetastoreClients, tenant: string): Prom
   };
 }
 
-/** Returns services sorted by name, with sorted profile types. */
+/**
+ * Returns the tenant's services in the given time range, sorted by name. Each service's profile
+ * types are sorted too.
+ */
 async function servicesOf(
   metastore: MetastoreClients,
   { tenant, fromMs, untilMs }: { tenant: string; fromMs: number; untilMs: number },

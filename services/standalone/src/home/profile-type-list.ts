@@ -1,14 +1,14 @@
 import { escapeHtml } from "../html/escape-html.ts";
 
-/** Time range of the linked flame graphs, Unix milliseconds. */
+/** The time range to use in flame graph links, in Unix milliseconds. */
 export interface LinkRange {
   readonly fromMs: number;
   readonly untilMs: number;
 }
 
 /**
- * Lists the profile types of a service, one line per profile name, each linked to its flame graph.
- * The tooltip shows the full profile type.
+ * Renders a service's profile types as a list with one line per profile name. Each type links to
+ * its flame graph and shows its full ID in a tooltip.
  */
 export function renderProfileTypes(
   service: string,
@@ -27,7 +27,10 @@ export function renderProfileTypes(
   return `<ul>${items.join("")}</ul>`;
 }
 
-/** Returns the sample type if it is unique among `ids`, otherwise the full profile type. */
+/**
+ * Returns the link text for a profile type. We use just the sample type if it is unique among
+ * `ids`, and the full ID otherwise.
+ */
 function shortName(id: string, ids: readonly string[]): string {
   const text = sampleType(id);
   return text === "" || ids.some((other) => other !== id && sampleType(other) === text) ? id : text;

@@ -1,5 +1,6 @@
 /**
- * Style sheet of all pages: light or dark as the browser prefers, and one column on narrow screens.
+ * The style sheet shared by all pages. It follows the browser's light or dark preference and
+ * switches to a single column on narrow screens.
  */
 export const BASE_STYLE = `
 :root {

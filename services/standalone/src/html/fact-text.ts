@@ -2,7 +2,10 @@ import { formatDuration } from "@hearth/config";
 
 const UNITS = ["B", "kB", "MB", "GB", "TB", "PB"];
 
-/** Formats a size with at most three digits before the point: `0 B`, `999 B`, `1.5 kB`, `23 MB`. */
+/**
+ * Formats a byte count, choosing a unit that keeps the number below 1,000. Examples: `0 B`, `999
+ * B`, `1.5 kB`, `23 MB`.
+ */
 export function bytesText(bytes: number): string {
   let value = bytes;
   let unit = 0;
@@ -23,8 +26,8 @@ const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
 
 /**
- * Formats a duration, rounded to seconds below an hour, to minutes below a day, and to hours
- * beyond. Negative is `0s`.
+ * Formats a duration for display. It is rounded to seconds if it is under an hour, to minutes if it
+ * is under a day, and to hours otherwise. A negative duration is shown as `0s`.
  */
 export function spanText(ms: number): string {
   const step = ms < HOUR_MS ? 1_000 : ms < DAY_MS ? MINUTE_MS : HOUR_MS;

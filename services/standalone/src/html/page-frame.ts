@@ -2,8 +2,8 @@ import { escapeHtml } from "./escape-html.ts";
 import { BASE_STYLE } from "./base-style.ts";
 
 /**
- * Additional styles of the operator pages: forms, and tables that scroll sideways on narrow
- * screens.
+ * Extra styles for the operator pages. They cover forms, and make wide tables scroll horizontally
+ * on narrow screens.
  */
 const OPERATOR_STYLE = `
 .wide { overflow-x: auto; }
@@ -21,8 +21,8 @@ dt { color: var(--quiet); } dd { margin: 0; }
 `;
 
 /**
- * Content security policy: no scripts, no external resources, no framing, and forms only to this
- * server.
+ * The Content Security Policy for the operator pages. It blocks scripts, external resources and
+ * framing, and only allows forms to be submitted to this server.
  */
 export const PAGE_POLICY =
   "default-src 'none'; style-src 'unsafe-inline'; img-src data:; form-action 'self'; frame-ancestors 'none'";

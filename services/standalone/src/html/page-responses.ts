@@ -7,7 +7,10 @@ import { PAGE_POLICY, renderErrorPage } from "./page-frame.ts";
 
 const MAX_FORM_BYTES = 4096;
 
-/** Makes the routes of `scope` accept HTML forms, parsed into {@link URLSearchParams}. */
+/**
+ * Lets the routes in `scope` accept HTML form submissions, which are parsed into {@link
+ * URLSearchParams}.
+ */
 export function acceptForms(scope: FastifyInstance): void {
   scope.addContentTypeParser("application/x-www-form-urlencoded", async ({ raw }: FastifyRequest) => {
     const body = await readBody(raw, MAX_FORM_BYTES, () => new FormTooLargeError());
@@ -24,12 +27,12 @@ class FormTooLargeError extends Error {
   }
 }
 
-/** Returns the submitted form; empty if the request has none. */
+/** Returns the submitted form fields. The result is empty if the request body is not a form. */
 export function formOf({ body }: FastifyRequest): URLSearchParams {
   return body instanceof URLSearchParams ? body : new URLSearchParams();
 }
 
-/** Sends an HTML page that must be neither cached nor framed. */
+/** Sends an HTML page with headers that prevent it from being cached or embedded in a frame. */
 export function sendPage(reply: FastifyReply, page: string): FastifyReply {
   return reply
     .type("text/html; charset=utf-8")
@@ -54,7 +57,7 @@ export interface PageRefusal {
   readonly back: string;
 }
 
-/** Replies with an error, as HTML or JSON, whichever the client accepts. */
+/** Sends an error response, as JSON if the client accepts JSON and as an HTML page otherwise. */
 export function refuse(
   request: FastifyRequest,
   reply: FastifyReply,

@@ -13,16 +13,16 @@ export interface MetastoreTarget {
 export interface MetastoreNodes {
   /** Returns the currently known nodes. */
   readonly targets: () => readonly MetastoreTarget[];
-  /** Transport to the leader. */
+  /** A transport that sends calls to the current leader. */
   readonly group: Transport;
 }
 
-/** A node that takes longer than this is shown as not answering. */
+/** How long to wait for a node's status before showing the node as unresponsive. */
 const TIMEOUT_MS = 2_000;
 
 /**
- * Fetches the state of all nodes in parallel. Never rejects: a node that does not answer has an
- * entry with the reason.
+ * Fetches the status of all nodes in parallel. This never rejects. If a node does not respond, its
+ * entry in the result describes the error instead.
  */
 export function fetchNodes(targets: readonly MetastoreTarget[]): Promise<NodeAnswer[]> {
   return Promise.all(targets.map((target) => fetchNode(target)));

@@ -1,10 +1,10 @@
 /** State that a node reports about itself. */
 export interface NodeView {
-  /** Address that answered, in the form of `-metastore.address`. */
+  /** The address at which the node was reached, in the format used by `-metastore.address`. */
   readonly address: string;
   readonly serverId: string;
   readonly state: string;
-  /** Server id of the leader; empty if the node knows none. */
+  /** The server ID of the leader, or an empty string if the node does not know of a leader. */
   readonly leaderId: string;
   readonly term: number;
   readonly commitIndex: number;
@@ -13,7 +13,7 @@ export interface NodeView {
   readonly version: string;
   readonly revision: string;
   readonly peers: readonly { readonly serverId: string; readonly suffrage: string }[];
-  /** Pairs of name and value. */
+  /** Additional statistics reported by the node, as name-value pairs. */
   readonly stats: readonly (readonly [string, string])[];
 }
 
@@ -27,24 +27,30 @@ export interface ListedNode extends NodeView {
 
 /** State of the whole group, combined from the reports of its nodes. */
 export interface GroupView {
-  /** Nodes that answered, sorted by server id, without duplicates. */
+  /** The nodes that responded, sorted by server ID. Each node appears only once. */
   readonly nodes: readonly ListedNode[];
-  /** Server ids of members that did not answer. */
+  /** The server IDs of the group members that did not respond. */
   readonly missing: readonly string[];
-  /** Addresses that did not answer. */
+  /** The addresses that did not respond, each with the reason for the failure. */
   readonly silent: readonly { readonly address: string; readonly reason: string }[];
   readonly leader: NodeView | undefined;
-  /** Term that all answering nodes agree on; undefined if they differ or none answered. */
+  /**
+   * The current Raft term, or undefined if the nodes reported different terms or no node responded.
+   */
   readonly term: number | undefined;
 }
 
-/** Suffrage of a running node that is not a member of the group: it was removed, or never added. */
+/**
+ * The voting status shown for a node that is running but is not a member of the group, either
+ * because it was removed or because it was never added.
+ */
 export const NO_SUFFRAGE = "none";
 
 export function groupView(answers: readonly NodeAnswer[]): GroupView {
   const byId = new Map<string, NodeView>();
   for (const answer of answers) {
-    // This process's own node may be listed twice: in process, and by its network address.
+    // Skip duplicates. The local node may have responded twice, once in process and once through
+    // its network address.
     if (answer.type === "answered" && !byId.has(answer.node.serverId)) {
       byId.set(answer.node.serverId, answer.node);
     }
@@ -64,8 +70,8 @@ export function groupView(answers: readonly NodeAnswer[]): GroupView {
 }
 
 /**
- * If several nodes report that they lead, the one with the latest term does: the others have not
- * noticed yet.
+ * Returns the current leader. If several nodes claim to be the leader, we pick the node with the
+ * highest term, because the others have not yet noticed that they were replaced.
  */
 function leaderOf(nodes: readonly NodeView[]): NodeView | undefined {
   return latest(nodes.filter(({ state }) => state === "Leader"));

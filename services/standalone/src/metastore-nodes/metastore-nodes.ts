@@ -8,15 +8,18 @@ import type { MetastoreNodes, MetastoreTarget } from "./fetch-nodes.ts";
 import { registerNodesRoutes } from "./nodes-routes.ts";
 
 /**
- * Returns the pages about the metastore's nodes. If this process runs a metastore, start the
- * metastore first.
+ * Returns the routes for the metastore node pages. If this process runs a metastore, the metastore
+ * must be started before this function is called.
  */
 export async function metastoreNodesRoutes(context: ProcessContext): Promise<Routes> {
   const deps = { nodes: await findNodes(context), clock: context.clock };
   return (app) => registerNodesRoutes(app, deps);
 }
 
-/** Finds this process's metastore and its peers, or else the nodes behind `-metastore.address`. */
+/**
+ * Determines which nodes to show. If this process runs a metastore, we use the local node and its
+ * peers. Otherwise we use the nodes that `-metastore.address` resolves to.
+ */
 async function findNodes(context: ProcessContext): Promise<MetastoreNodes> {
   if (context.runs("metastore") && !context.metastoreGroup) {
     const group = context.inProcess();

@@ -1,23 +1,26 @@
-/** Changes that the forms of the page offer. */
+/** The actions that an operator can perform on a node from the metastore nodes page. */
 export const ACTIONS = ["add", "remove", "promote", "demote"] as const;
 
 export interface NodeAction {
   readonly type: (typeof ACTIONS)[number];
   readonly serverId: string;
   /**
-   * Term that the page showed. The change is refused if the term is over. {@link ANY_TERM} skips
-   * this check.
+   * The Raft term that was shown on the page when the operator submitted the form. The action is
+   * rejected if the term has changed since then. Pass {@link ANY_TERM} to skip this check.
    */
   readonly currentTerm: bigint;
 }
 
-/** Skips the check of the term. Used if the nodes reported different terms. */
+/**
+ * A special `currentTerm` value that disables the term check. The page uses it when the nodes
+ * disagree about the current term.
+ */
 export const ANY_TERM: bigint = 2n ** 64n - 1n;
 
 /**
- * Parses a submitted form.
+ * Parses a submitted form into an action.
  *
- * @returns the action, or a text that describes what is wrong with the form.
+ * @returns the action, or an error message if the form is invalid.
  */
 export function parseAction(form: URLSearchParams): NodeAction | string {
   const actions = ACTIONS.flatMap((type) => form.getAll(type).map((serverId) => ({ type, serverId })));

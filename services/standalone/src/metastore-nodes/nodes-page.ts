@@ -72,7 +72,9 @@ function nodeRow(node: ListedNode, view: GroupView): string {
   return `<tr>${cells.join("")}</tr>`;
 }
 
-/** Row of a member that the other nodes list but that did not answer. */
+/**
+ * Renders the table row for a node that the other nodes list as a member, but that did not respond.
+ */
 function missingRow(serverId: string, view: GroupView): string {
   const remove = form(view, button("remove", serverId, "Remove"));
   return `<tr><th scope="row">${escapeHtml(serverId)}</th><td><span class="state bad">no answer</span></td><td colspan="6"></td><td>${folded("Remove …", remove)}</td></tr>`;
@@ -93,7 +95,7 @@ function actions({ serverId, suffrage }: ListedNode, view: GroupView): string {
   return promote + folded("Remove …", form(view, button("remove", serverId, "Remove")));
 }
 
-/** Hides a form until it is opened, so that no node is removed by a single wrong click. */
+/** Wraps a form in a collapsed section, so that a single stray click cannot remove a node. */
 function folded(title: string, form: string): string {
   return `<details><summary>${title}</summary>${form}</details>`;
 }

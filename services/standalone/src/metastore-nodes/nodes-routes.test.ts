@@ -123,7 +123,7 @@ describe("the pages about a group of three metastores", () => {
     return (await app.inject({ url: "/metastore-nodes", headers: JSON_TYPE })).json<GroupView>();
   }
 
-  /** Waits until all nodes agree on the leader, and all are voters. */
+  /** Waits until every node is a voter and all nodes agree on the leader. */
   async function settled(): Promise<GroupView> {
     for (;;) {
       const now = await view();
@@ -137,7 +137,7 @@ describe("the pages about a group of three metastores", () => {
     }
   }
 
-  /** Sends a form over a socket, as browsers do. */
+  /** Submits a form over a real HTTP connection, as a browser would. */
   async function post(form: Record<string, string>, headers: Record<string, string> = {}) {
     const body = new URLSearchParams(form);
     const answer = await fetch(`${url}/metastore-nodes`, {
@@ -180,7 +180,7 @@ async function serve(targets: () => readonly MetastoreTarget[], group: Transport
   return app;
 }
 
-/** Starts a group of metastores in this process. @returns a transport to each. */
+/** Starts a group of metastore nodes in this process, and returns a transport to each node. */
 async function startMetastores(count: number, opened: AsyncDisposableStack): Promise<Transport[]> {
   const folder = await mkdtemp(join(tmpdir(), "metastore-nodes-"));
   opened.defer(() => rm(folder, { recursive: true, force: true }));

@@ -16,7 +16,10 @@ export interface NodesRoutesDeps {
   readonly clock: Clock;
 }
 
-/** A membership change takes up to five seconds, a leadership transfer two. */
+/**
+ * The timeout for a request that changes the group. It must cover a membership change, which takes
+ * up to five seconds, or a leadership transfer, which takes up to two.
+ */
 const CHANGE_TIMEOUT_MS = 10_000;
 const READ_TIMEOUT_MS = 5_000;
 

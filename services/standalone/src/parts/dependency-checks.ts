@@ -4,10 +4,7 @@ import type { ReadinessCheck } from "@hearth/server";
 import type { ProcessContext } from "../process-context.ts";
 import { metastoreCheck, storageCheck } from "../readiness-checks.ts";
 
-/**
- * Returns the readiness checks of dependencies that several parts share: the bucket and the
- * metastore.
- */
+/** Returns the readiness checks for the bucket and the metastore, which several parts depend on. */
 export async function dependencyChecks(context: ProcessContext): Promise<ReadinessCheck[]> {
   return [...(await storageChecks(context)), ...(await metastoreChecks(context))];
 }
@@ -19,7 +16,11 @@ async function storageChecks(context: ProcessContext): Promise<ReadinessCheck[]>
   return [storageCheck(await context.openObjectStore(), access)];
 }
 
-/** Returns no check if this process runs a metastore without peers, which has its own checks. */
+/**
+ * Returns a check that the metastore is reachable, if any part of this process calls it. The check
+ * is omitted when this process runs a single-node metastore, because that metastore provides its
+ * own checks.
+ */
 async function metastoreChecks(context: ProcessContext): Promise<ReadinessCheck[]> {
   const callers = ["segment-writer", "compaction-worker", "query-frontend"] as const;
   const isAlone = context.runs("metastore") && !context.metastoreHasPeers;

@@ -5,8 +5,8 @@ import { metastoreNodesRoutes } from "../metastore-nodes/metastore-nodes.ts";
 import type { ProcessContext } from "../process-context.ts";
 
 /**
- * Returns the operator pages about the metastore: its nodes, compaction and retention. If this
- * process runs a metastore, start the metastore first.
+ * Returns the routes of the operator pages for metastore nodes, compaction and retention. If this
+ * process runs a metastore, it must be started before this function is called.
  */
 export async function metastorePages(context: ProcessContext): Promise<readonly Routes[]> {
   const metastore = await context.transportTo("metastore", context.settings.addresses.metastore);

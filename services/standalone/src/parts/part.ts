@@ -5,13 +5,19 @@ import type { ReadinessCheck, Routes } from "@hearth/server";
 export interface Part {
   readonly publicServices: readonly ServiceRegistration[];
   readonly routes: readonly Routes[];
-  /** Served on the public port, the admin port or both, depending on `-admin-server.mode`. */
+  /**
+   * RPC services for operators. They are served on the public port, the admin port or both,
+   * depending on `-admin-server.mode`.
+   */
   readonly operatorServices: readonly ServiceRegistration[];
   readonly operatorRoutes: readonly Routes[];
   readonly checks: readonly ReadinessCheck[];
 }
 
-/** Describes a part that only other parts call. */
+/**
+ * Returns a `Part` with no public or operator endpoints, for a service that is only used
+ * internally.
+ */
 export function internalPart(checks: readonly ReadinessCheck[] = []): Part {
   return { publicServices: [], routes: [], operatorServices: [], operatorRoutes: [], checks };
 }

@@ -4,7 +4,8 @@ import type { ProcessContext } from "../process-context.ts";
 import { internalPart, type Part } from "./part.ts";
 
 /**
- * Starts the compaction worker. It serves no calls: it polls the metastore for jobs.
+ * Starts the compaction worker. The worker has no RPC endpoints, because it gets its jobs by
+ * polling the metastore.
  *
  * @param onFatal - called when the worker cannot continue.
  */

@@ -22,8 +22,8 @@ const SEGMENT_WRITER = {
 };
 
 /**
- * Starts the distributor. It sends profiles to the segment writer in this process, or if there is
- * none, to those at `-segment-writer.address`.
+ * Starts the distributor. If this process runs a segment writer, the distributor sends profiles to
+ * it. Otherwise, it uses the segment writers at `-segment-writer.address`.
  */
 export async function startDistributor(context: ProcessContext, limits: LimitsSource): Promise<Part> {
   const address = context.settings.addresses.segmentWriter;
@@ -57,7 +57,8 @@ async function followRules(
   const poll = async (rules: PlacementRule[], signal: AbortSignal): Promise<PlacementRule[]> =>
     (await leader.pollRules({ rules, writerCount: writers.members.length }, { signal })).rules;
   const logger = context.logger.child("distributor");
-  // Unlike `context.tasks`, this group stops before the connections close, which wait for calls.
+  // Closing a connection waits for its in-flight calls, so polling must stop first. We use a
+  // separate task group because `context.tasks` is only stopped after the connections have closed.
   const tasks = new TaskGroup((name, error) => logger.error("task failed", { name, error }));
   context.resources.defer(() => tasks.stop());
   const deps = { ...context.shared, router, poll, logger };
@@ -77,8 +78,8 @@ function ownWriter(context: ProcessContext): () => readonly KnownWriter[] {
 }
 
 /**
- * Returns a function that lists the segment writers. The list is the same array until the members
- * of the pool change.
+ * Returns a function that lists the segment writers in the pool. The function keeps returning the
+ * same array instance until the pool's membership changes.
  */
 function remoteWriters(pool: ServicePool): () => readonly KnownWriter[] {
   let members: unknown;

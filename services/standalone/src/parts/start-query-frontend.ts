@@ -59,7 +59,7 @@ export async function startQueryFrontend(
     operatorServices: frontend.operatorServices,
     operatorRoutes: [
       (app) => registerDamagedBlocksRoute(app, () => frontend.damagedBlocks()),
-      // A metastore in the same process serves these pages already.
+      // Skip the metastore pages if this process runs a metastore, which already serves them.
       ...(context.runs("metastore") ? [] : await metastorePages(context)),
     ],
     checks: pool ? [partCheck(pool, { ...QUERY_BACKEND, address: addresses.queryBackend })] : [],

@@ -10,11 +10,15 @@ import { version } from "../version.ts";
 import { internalPart, type Part } from "./part.ts";
 
 /**
- * The functions in this file start the parts that only other parts call, and add their services to
- * `context.services`.
+ * The functions in this file start the internal parts of Hearth, which clients never call directly.
+ * Each function adds its part's RPC services to `context.services`.
  */
 
-/** @param onFatal - called when the metastore can no longer register blocks. */
+/**
+ * Starts the metastore and makes it available to the other parts of this process.
+ *
+ * @param onFatal - called when the metastore can no longer register blocks.
+ */
 export async function startMetastore(
   context: ProcessContext,
   deps: Pick<MetastoreServiceDeps, "placement" | "retentionMsOf" | "takesOverBucket" | "tierAgesMsOf">,

@@ -29,7 +29,8 @@ export interface Terminal {
 }
 
 /**
- * Opens the bucket and the metastore that the settings name, registers all blocks, and closes both.
+ * Runs the `rebuild-index` command. It opens the configured bucket and metastore, registers every
+ * block in the bucket, and closes both again.
  *
  * @returns the exit code.
  * @throws {FailedPreconditionError} if the bucket does not exist or the metastore cannot be used.
@@ -67,7 +68,10 @@ export async function runRebuild(
   return exitCodeOf(summary);
 }
 
-/** Without this check, a mistyped directory would be created and treated as an empty bucket. */
+/**
+ * Throws if the bucket directory does not exist. Without this check, a mistyped directory would be
+ * created and treated as an empty bucket.
+ */
 async function expectBucket(path: string): Promise<void> {
   try {
     await access(path);
@@ -80,15 +84,15 @@ async function expectBucket(path: string): Promise<void> {
 }
 
 /**
- * Time for the previous owner of the bucket to notice that it has been replaced. Until then, it
- * still registers new blocks, and the rebuild would miss those that are stored after the bucket has
- * been listed.
+ * How long to wait for the bucket's previous owner to notice that it has been replaced. The
+ * previous owner keeps accepting new blocks until it notices, so the rebuild could miss blocks if
+ * it listed the bucket any sooner.
  */
 const OWNER_CHANGE_MS = 5_000;
 
 /**
- * Returns a transport to the metastore to rebuild, after making that metastore the owner of the
- * bucket.
+ * Connects to the metastore whose index is being rebuilt, makes it the owner of the bucket, and
+ * returns the transport.
  */
 async function connectToOwner(
   context: ProcessContext,
@@ -103,8 +107,9 @@ async function connectToOwner(
     : context.inProcess();
   const { index } = metastoreClients(transport);
   const takeOver = () => index.takeOverBucket({}, { signal });
-  // A remote group may be electing a leader, so retry. A metastore in this process is the leader,
-  // or fails with the reason.
+  // Retry if the metastore is remote, because it may be in the middle of an election. A local
+  // metastore needs no retries: either it is already the leader, or the call fails with an error
+  // that explains why not.
   const { wasForeign } = isRemote ? await retry(takeOver, OUTAGE_RETRIES, context, signal) : await takeOver();
   for (const { check } of checks) {
     const problem = await check(signal);
@@ -119,7 +124,7 @@ async function connectToOwner(
   return transport;
 }
 
-/** Starts a metastore in this process, on the directories that the settings name. */
+/** Starts a metastore in this process, using the configured data directories. */
 async function startOwnMetastore(
   context: ProcessContext,
   onFatal: (problem: string) => void,
@@ -129,15 +134,15 @@ async function startOwnMetastore(
       "the metastore has peers: start its nodes, and pass their address as -metastore.address",
     );
   }
-  // No retention and no tiers: nothing may expire or be summed up during the rebuild.
+  // Disable retention and tiering, so that no data expires or is downsampled during the rebuild.
   const limits = { retentionMsOf: () => 0, tierAgesMsOf: () => ({}) };
   const { checks } = await startMetastore(context, { takesOverBucket: true, ...limits }, onFatal);
   return checks;
 }
 
 /**
- * Disables the port for peers of a node that has none yet, so that no other node can reach it
- * during the rebuild.
+ * Returns the settings with the Raft bind address cleared. A single-node metastore then does not
+ * listen for peers, so no other node can reach it during the rebuild.
  */
 function withoutPeerPort(settings: HearthSettings): HearthSettings {
   return { ...settings, metastore: { ...settings.metastore, bindAddress: "" } };

@@ -13,8 +13,8 @@ const recoverySettings = defineSettings("Recovery", {
 });
 
 /**
- * Settings of `recover-metastore`: all settings of the server, so that the same flags and file can
- * be used, and one more.
+ * The settings of `recover-metastore`. Besides `-accept-data-loss`, the command accepts every
+ * server setting, so it can be run with the same flags and configuration file as the server.
  */
 export const recoverSchemas = { ...schemas, recovery: recoverySettings };
 

@@ -4,7 +4,7 @@ import type { LogSink } from "@hearth/telemetry";
 import type { RecoverSettings } from "./recover-settings.ts";
 
 /**
- * Recovers the metastore in the directories that the settings name, and prints the outcome.
+ * Recovers the metastore from its configured data directories, and prints the outcome.
  *
  * @returns the exit code.
  * @throws {FailedPreconditionError} if the metastore cannot be recovered.

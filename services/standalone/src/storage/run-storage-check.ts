@@ -25,7 +25,7 @@ export function storageCheckHelpText(): string {
   return `${INTRODUCTION}${shown.map(helpOf).join("")}`;
 }
 
-/** Prints one line per step, and returns the exit code. */
+/** Runs the `storage check` command, printing the result of each step. Returns the exit code. */
 export async function runStorageCheck(
   settings: StorageSettings,
   out: LogSink,

@@ -4,11 +4,11 @@ import type { Logger } from "@hearth/telemetry";
 import { failureText } from "../failure-text.ts";
 
 /**
- * Keeps a process from becoming ready with an unusable bucket, so that a rollout with wrong
- * credentials stops at its first pod. A failed delete is only logged: it wastes space, but is no
- * reason to refuse profiles.
+ * Verifies access to the bucket before the process becomes ready, so that a rollout with wrong
+ * credentials stops at the first pod. A failure to delete objects is only logged, because wasted
+ * space is no reason to reject profiles.
  *
- * @throws the first error of the store.
+ * @throws the first error reported by the object store.
  */
 export async function checkAtStartup(
   store: ObjectStore,
@@ -16,7 +16,8 @@ export async function checkAtStartup(
   deps: { readonly clock: Clock; readonly random: Random; readonly logger: Logger },
   signal: AbortSignal,
 ): Promise<void> {
-  // Reading comes first, because it leaves nothing behind however often it is tried.
+  // Test reading first. Unlike the write test, it cannot leave objects behind, no matter how often
+  // startup is retried.
   await checkReadAccess(store, signal);
   if (use === "read") return;
   const failures: unknown[] = [];

@@ -3,7 +3,7 @@
 /* eslint-disable */
 
 // Lets operators inspect and change the metastore's Raft group. The package, names and field
-// numbers are those that existing tools use. Additions are marked "Hearth only".
+// numbers are compatible with existing tools. Our own additions are marked "Hearth only".
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -28,7 +28,7 @@ export type RaftNode = Message<"raft_node.RaftNode"> & {
   id: string;
 
   /**
-   * `host:port` at which other nodes reach it.
+   * The `host:port` address at which other nodes can reach the leader.
    *
    * @generated from field: string address = 2;
    */
@@ -115,21 +115,23 @@ export const NodeInfoResponseSchema: GenMessage<NodeInfoResponse> = /*@__PURE__*
  */
 export type NodeInfo = Message<"raft_node.NodeInfo"> & {
   /**
-   * `name/incarnation`; the name alone while the node does not know its incarnation yet.
+   * The node's id, in the form `name/incarnation`. Until the node knows its incarnation, this is
+   * just the name.
    *
    * @generated from field: string server_id = 1;
    */
   serverId: string;
 
   /**
-   * `host:port` at which other nodes reach it.
+   * The `host:port` address at which other nodes can reach this node.
    *
    * @generated from field: string advertised_address = 2;
    */
   advertisedAddress: string;
 
   /**
-   * Leader, Candidate, Follower or Shutdown. Hearth only: Corrupt or Failed.
+   * The node's state: Leader, Candidate, Follower or Shutdown. Two further states, Corrupt and
+   * Failed, are Hearth only.
    *
    * @generated from field: string state = 3;
    */
@@ -143,7 +145,8 @@ export type NodeInfo = Message<"raft_node.NodeInfo"> & {
   leaderId: string;
 
   /**
-   * applied_index <= commit_index <= last_index
+   * The node's progress through the log. The three indexes always satisfy `applied_index <=
+   * commit_index <= last_index`.
    *
    * @generated from field: uint64 commit_index = 5;
    */
@@ -194,7 +197,8 @@ export type NodeInfo = Message<"raft_node.NodeInfo"> & {
   buildRevision: string;
 
   /**
-   * Newest version of commands that this node can apply, and the one that it writes.
+   * The supported version is the newest command version that this node can apply. The active
+   * version is the version that it uses when writing commands.
    *
    * @generated from field: uint32 supported_fsm_version = 14;
    */
@@ -214,7 +218,7 @@ export const NodeInfoSchema: GenMessage<NodeInfo> = /*@__PURE__*/
   messageDesc(file_raft_node_raft_node, 5);
 
 /**
- * Human-readable details: `value[i]` belongs to `name[i]`.
+ * Human-readable statistics, stored as parallel lists of names and values.
  *
  * @generated from message raft_node.NodeInfo.Stats
  */
@@ -252,8 +256,8 @@ export type NodeInfo_Peer = Message<"raft_node.NodeInfo.Peer"> & {
   serverAddress: string;
 
   /**
-   * Voter or Nonvoter. Staging is not used, because every learner becomes a voter once it has
-   * caught up.
+   * The peer's voting status, either Voter or Nonvoter. Hearth has no separate Staging status,
+   * because every learner becomes a voter once it has caught up.
    *
    * @generated from field: string suffrage = 3;
    */
@@ -342,7 +346,7 @@ export const AddNodeResponseSchema: GenMessage<AddNodeResponse> = /*@__PURE__*/
  */
 export type DemoteLeaderRequest = Message<"raft_node.DemoteLeaderRequest"> & {
   /**
-   * Must identify the current leader.
+   * The server to demote, which must be the current leader.
    *
    * @generated from field: string server_id = 1;
    */
@@ -427,7 +431,7 @@ export const SnapshotNowRequestSchema: GenMessage<SnapshotNowRequest> = /*@__PUR
  */
 export type SnapshotNowResponse = Message<"raft_node.SnapshotNowResponse"> & {
   /**
-   * Last entry that the newest snapshot covers.
+   * The index of the last log entry that the newest snapshot covers.
    *
    * @generated from field: uint64 snapshot_index = 1;
    */
@@ -453,8 +457,8 @@ export type ReplaceMemberRequest = Message<"raft_node.ReplaceMemberRequest"> & {
   serverId: string;
 
   /**
-   * The server that takes its place. It must already have joined, by itself or through AddNode, and
-   * caught up.
+   * The server that replaces `server_id`. It must already have joined the group (on its own or
+   * through AddNode) and caught up with the leader.
    *
    * @generated from field: string replacement_id = 2;
    */

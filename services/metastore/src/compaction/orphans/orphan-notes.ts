@@ -3,11 +3,14 @@ import { isUlid } from "@hearth/runtime";
 import type { BlockPlace } from "../../block-index/block-place.ts";
 import { isTenant } from "../../block-index/check-block.ts";
 
-/** Unknown objects that a sweep found in the bucket. A sweep may need several commands. */
+/**
+ * The unregistered objects that a sweep found in the bucket. The results of one sweep may be split
+ * across several commands.
+ */
 export interface OrphanNotes {
   /**
-   * Places as read from the keys. Keys do not contain the level, so every block above level 0 has
-   * level 1 here.
+   * The objects that were found, as parsed from their keys. A key does not include the block's
+   * level, so segments are listed as level 0 and all other blocks as level 1.
    */
   readonly objects: readonly BlockPlace[];
   /** Log time at the start of the sweep. */
@@ -15,30 +18,32 @@ export interface OrphanNotes {
   /** Whether this command completes the sweep. */
   readonly isLast: boolean;
   /**
-   * An object is removed if it was first noted at least this long before the sweep started,
-   * measured in log time.
+   * The grace period, measured in log time. An object is removed only if it was first seen at least
+   * this long before the current sweep started.
    */
   readonly graceMs: number;
-  /** Whether to include objects from before the watch began. */
+  /**
+   * Whether objects created before the metastore started watching for orphans may also be removed.
+   */
   readonly includesOld: boolean;
 }
 
 /** Result of a `NoteOrphans` command. */
 export interface OrphansNoted {
-  /** Objects that were noted for the first time. */
+  /** The number of objects seen for the first time. */
   readonly noted: number;
-  /** Objects that are to be removed now. */
+  /** The number of objects that this command scheduled for removal. */
   readonly removed: number;
-  /** Objects from before the watch began. They are kept. */
+  /** The number of objects that were kept because they predate the start of the orphan watch. */
   readonly old: number;
 }
 
 const MAX_SHARD = 0xffff_ffff;
 
 /**
- * Decodes the notes of a command without trusting them.
+ * Decodes and validates a `NoteOrphans` command.
  *
- * @returns the notes, or why they are invalid.
+ * @returns the decoded notes, or an error message if the command is invalid.
  */
 export function orphanNotesFromWire(wire: NoteOrphansCommand): OrphanNotes | string {
   const objects: BlockPlace[] = [];

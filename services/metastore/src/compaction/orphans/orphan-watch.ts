@@ -7,43 +7,53 @@ import type { OrphanNotes, OrphansNoted } from "./orphan-notes.ts";
 export interface Candidate extends BlockPlace {
   /** When a sweep first found the object. */
   readonly firstMs: number;
-  /** When a sweep last found it. */
+  /** When a sweep most recently found the object. */
   readonly lastMs: number;
 }
 
-/** The part of a snapshot that belongs to the watch. */
+/** The {@link OrphanWatch} state that is saved in a snapshot. */
 export interface WatchCapture {
   readonly sinceMs: number | undefined;
-  /** In the order in which they were first noted. */
+  /** The orphan candidates, in the order in which they were first seen. */
   readonly candidates: readonly Candidate[];
 }
 
-/** The part of the index that the watch uses. */
+/** The index operations that {@link OrphanWatch} needs. */
 export interface WatchedIndex {
-  /** Whether a block is registered, was registered, or was given up as an orphan. */
+  /**
+   * Returns whether the block is in the index or has a tombstone. This includes blocks that were
+   * discarded as orphans.
+   */
   isKnown(id: string): boolean;
   /** Schedules the removal of an object. Its block can never be registered afterwards. */
   remove(place: BlockPlace): void;
 }
 
-/** Maximum number of candidates. Later sweeps add the rest. */
+/**
+ * The maximum number of orphan candidates tracked at once. Any further objects are left for later
+ * sweeps.
+ */
 export const MAX_CANDIDATES = 10_000;
 
 /**
- * Longest gap in log time that is considered normal. Workers poll all the time, and the leader logs
- * at least one poll per minute. After a longer gap the index may lack registrations: the metastore
- * was down, its files were restored from an older copy, or the new leader's clock differs.
+ * The longest gap in log time that is considered normal. Workers poll continuously, and the leader
+ * logs at least one poll per minute.
+ *
+ * A longer gap means that the metastore was down, that its files were restored from an older copy,
+ * or that a new leader has a different clock. After such a gap, we have to assume that the index
+ * may be missing registrations.
  */
 export const MAX_STEP_MS = 10 * 60_000;
 
 /**
- * Unknown objects in the bucket, from the sweep that first finds them until they are old enough to
- * be removed. The grace period is long enough that no writer still tries to register the object:
- * its clients got an error or gave up long ago.
+ * Tracks unregistered objects in the bucket, from the time a sweep first finds them until their
+ * grace period ends and they can be removed. By then no writer is still trying to register the
+ * object, because the writer's clients have long since received an error or given up.
  *
- * The index is known to be complete only since the watch began. Earlier registrations may have been
- * lost, so older objects are kept. The time in an id comes from the writer's clock, which can be
- * ahead, so objects from the first grace period of the watch are kept as well.
+ * Objects created before the watch began are kept, because the index may have lost registrations
+ * from that time. Objects created during the watch's first grace period are kept too. This allows
+ * for clock skew, since an object's creation time comes from its ID and the writer's clock may have
+ * been ahead.
  */
 export class OrphanWatch {
   readonly #candidates = new Map<string, Candidate>();
@@ -51,7 +61,10 @@ export class OrphanWatch {
   readonly #hash = new ElementHash();
   #sinceMs: number | undefined;
 
-  /** Log time since which the index is known to be complete; undefined before the first sweep. */
+  /**
+   * The log time at which the watch began, or undefined before the first sweep. The index is known
+   * to contain every registration made since this time.
+   */
   get sinceMs(): number | undefined {
     return this.#sinceMs;
   }
@@ -64,7 +77,7 @@ export class OrphanWatch {
     return this.#candidates.has(id);
   }
 
-  /** In the order in which they were first noted. */
+  /** Returns all candidates in the order in which they were first seen. */
   all(): IterableIterator<Candidate> {
     return this.#candidates.values();
   }
@@ -102,13 +115,13 @@ export class OrphanWatch {
     this.#sinceMs = toMs;
   }
 
-  /** Stops watching. The next sweep starts over. */
+  /** Stops the watch and drops all candidates. The next sweep starts a new watch. */
   end(): void {
     this.#sinceMs = undefined;
     for (const id of this.#candidates.keys()) this.forget(id);
   }
 
-  /** Removes a candidate. Does nothing for other blocks. */
+  /** Removes the candidate with the given ID, if there is one. */
   forget(id: string): void {
     const candidate = this.#candidates.get(id);
     if (!candidate) return;
@@ -137,7 +150,10 @@ export class OrphanWatch {
     this.#digest.add(hashCandidate(this.#hash, candidate));
   }
 
-  /** @returns the number of added candidates. */
+  /**
+   * Starts tracking an object as a candidate. Returns 1 if it was added, or 0 if there are already
+   * too many candidates.
+   */
   #begin(object: BlockPlace, nowMs: number): number {
     if (this.#candidates.size >= MAX_CANDIDATES) return 0;
     this.set({ ...placeOf(object), firstMs: nowMs, lastMs: nowMs });
@@ -145,9 +161,12 @@ export class OrphanWatch {
   }
 
   /**
-   * Whether an object can be removed. Its age is measured at the start of the sweep, not when the
-   * command is applied. This guarantees that the sweep has seen every dead letter that was written
-   * within the grace period. If two objects share an id, they are removed one after the other.
+   * Returns whether a candidate's grace period has ended, so that its object can be removed.
+   *
+   * The period must have ended before the sweep started, not merely before the command is applied.
+   * This guarantees that the sweep saw every dead letter written during the grace period.
+   *
+   * If two objects share an ID, only the object recorded in `found` can be due.
    */
   #isDue(found: Candidate, object: BlockPlace, { graceMs, sweepStartMs }: OrphanNotes): boolean {
     const isSame = found.shard === object.shard && found.tenant === object.tenant;

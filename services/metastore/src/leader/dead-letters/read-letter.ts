@@ -22,15 +22,16 @@ export interface LetterReaderDeps {
 export type LetterOutcome =
   /** The block can be registered. */
   | { readonly type: "read"; readonly block: WireBlockMeta }
-  /** Another node has removed the letter already. */
+  /** Another node has already removed the dead letter. */
   | { readonly type: "gone" }
-  /** Neither the letter nor the object of its block contains valid metadata. */
+  /** Neither the dead letter nor the block's object contains valid metadata. */
   | { readonly type: "refused"; readonly reason: string };
 
 /**
- * Reads the metadata in a dead letter. If it is invalid, reads the copy in the object of the block.
+ * Reads the block metadata from a dead letter. If that metadata is invalid, falls back to the copy
+ * stored in the block's own object.
  *
- * @throws temporary errors of the bucket, and the signal's reason.
+ * @throws if the bucket returns a transient error or `signal` is aborted.
  */
 export async function readLetter(
   deps: LetterReaderDeps,

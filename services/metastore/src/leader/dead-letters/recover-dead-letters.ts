@@ -36,14 +36,14 @@ interface ReadableLetter extends Letter {
 }
 
 /**
- * Registers the blocks of dead letters, then removes the letters. A crash in between only leads to
- * a second registration, which changes nothing.
+ * Registers the block described by each dead letter, and then deletes the letter. A crash between
+ * the two steps is harmless, because registering a block again is a no-op.
  *
- * A letter is also removed when its block was compacted and removed meanwhile, or was given up as
- * an orphan before the letter arrived. Letters that cannot be registered for any other reason are
- * moved aside for an operator, and never deleted.
+ * A letter is also deleted if its block has since been compacted and removed, or if the block was
+ * discarded as an orphan before the letter arrived. If the block is refused for any other reason,
+ * the letter is moved aside for an operator to inspect.
  *
- * @throws errors of the bucket and of the registration. The next call starts over.
+ * @throws if a bucket operation or the registration fails. The next call starts from the beginning.
  */
 export async function recoverDeadLetters(deps: DeadLetterDeps, signal: AbortSignal): Promise<void> {
   let batch: ReadableLetter[] = [];
@@ -63,13 +63,13 @@ export async function recoverDeadLetters(deps: DeadLetterDeps, signal: AbortSign
 }
 
 export interface DeadLetterLoopDeps extends DeadLetterDeps {
-  /** Returns whether this node leads and the metastore still owns the bucket. */
+  /** Returns whether this node is the leader and the metastore still owns the bucket. */
   readonly mayCleanUp: (signal: AbortSignal) => Promise<boolean>;
 }
 
 /**
- * Registers the blocks of dead letters immediately, and then every `intervalMs`, while this node
- * leads.
+ * Runs {@link recoverDeadLetters} immediately and then every `intervalMs`, skipping any round in
+ * which this node is not the leader.
  */
 export async function recoverDeadLettersUntil(
   deps: DeadLetterLoopDeps,
@@ -118,13 +118,13 @@ async function registerLetters(
   }
 }
 
-/** Outcomes as metric labels. */
+/** Maps each registration outcome to its `status` metric label. */
 const STATUS = { registered: "registered", [OBJECT_GONE]: "gone", [GIVEN_UP]: "given_up" } as const;
 
 /**
- * Whether a letter is no longer needed.
+ * Returns whether a dead letter can be deleted after an attempt to register its block.
  *
- * @param refusal - why its block was not registered; undefined when it was.
+ * @param refusal - the reason the block was refused, or undefined if it was registered.
  */
 export function isSettled(
   refusal: string | undefined,
@@ -132,7 +132,10 @@ export function isSettled(
   return refusal === undefined || refusal === OBJECT_GONE || refusal === GIVEN_UP;
 }
 
-/** Copies the letter before removing it, so that a crash in between only repeats the move. */
+/**
+ * Moves a refused dead letter aside for an operator to inspect. The letter is copied before the
+ * original is deleted, so a crash between the two steps just causes the move to be repeated.
+ */
 async function putAside(
   { objectStore, metrics, logger }: DeadLetterDeps,
   { key, letter }: Letter,
@@ -143,7 +146,7 @@ async function putAside(
   try {
     await objectStore.put(refusedKey, await objectStore.get(key, signal), {}, signal);
   } catch (error) {
-    // Another node moved or removed it first.
+    // Another node has already moved or deleted the letter.
     if (error instanceof ObjectNotFoundError) return;
     throw error;
   }

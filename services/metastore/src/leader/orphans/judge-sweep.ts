@@ -1,15 +1,16 @@
 import type { BlockMeta } from "@hearth/block";
 
 /**
- * Up to this many unknown objects never raise suspicion, even if they make up most of the bucket.
+ * The number of unregistered objects that a sweep always accepts as plausible, even if they make up
+ * most of the bucket.
  */
 const MAX_BELIEVED = 100;
 
 /**
- * Whether so many objects are unknown that the index has probably lost them. Then nothing may be
- * removed.
+ * Returns whether a sweep found so many unregistered objects that the index has probably lost track
+ * of valid blocks. In that case, it is not safe to remove any of them.
  *
- * @param sweep.objectCount - all objects of blocks in the bucket.
+ * @param sweep.objectCount - the total number of block objects in the bucket.
  */
 export function hasTooManyUnknown(
   { objectCount, unknownCount }: { readonly objectCount: number; readonly unknownCount: number },
@@ -19,14 +20,15 @@ export function hasTooManyUnknown(
 }
 
 /**
- * Classifies an unknown output of a compaction job:
+ * Decides whether an unregistered compaction output is an orphan. The result is one of:
  *
- * - `unfinished`: all sources are still registered, so the job may yet register this output. Once a
- *   source is gone, it never will.
- * - `orphan`: a source is no longer registered.
- * - `unreadable`: the sources are unknown, so the object is left alone.
+ * - `unfinished`: all of the output's source blocks are still registered, so the job may yet
+ *   register the output.
+ * - `orphan`: at least one source is no longer registered, so the job can never complete.
+ * - `unreadable`: the sources cannot be determined, so the object is left alone.
  *
- * @param isRegistered - must include everything registered before the object was found.
+ * @param isRegistered - looks up a block in the index. It must reflect every registration made
+ *   before the object was found.
  */
 export function judgeOutput(
   origin: BlockMeta["origin"],

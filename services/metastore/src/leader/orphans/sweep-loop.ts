@@ -4,7 +4,7 @@ import type { MetastoreMetrics } from "../../metrics/metrics.ts";
 import { sweepOrphans, type SweepDeps, type SweepOutcome, type SweepSettings } from "./sweep-orphans.ts";
 
 export interface SweepLoopDeps extends SweepDeps {
-  /** Returns whether this node leads and the metastore still owns the bucket. */
+  /** Returns whether this node is the leader and the metastore still owns the bucket. */
   readonly mayCleanUp: (signal: AbortSignal) => Promise<boolean>;
   readonly clock: Clock;
   readonly metrics: MetastoreMetrics;
@@ -12,13 +12,13 @@ export interface SweepLoopDeps extends SweepDeps {
 }
 
 export interface SweepLoopSettings extends SweepSettings {
-  /** Greater than 0. */
+  /** The time between sweeps, which must be greater than 0. */
   readonly orphanSweepIntervalMs: number;
 }
 
 /**
- * Sweeps the bucket at regular intervals while this node leads. The first sweep waits for one
- * interval.
+ * Periodically sweeps the bucket for orphans while this node is the leader. The first sweep runs
+ * after one full interval.
  */
 export async function sweepUntil(
   deps: SweepLoopDeps,
@@ -47,8 +47,9 @@ export async function sweepUntil(
 }
 
 /**
- * Warns when the number of unknown old objects grows. If the metastore's files were restored from
- * an older copy, this is the only sign that queries miss profiles.
+ * Warns that the bucket contains old blocks that are missing from the index. This is called
+ * whenever their number grows. If the metastore's files were restored from an older copy, this
+ * warning is the only sign that queries are missing profiles.
  */
 function warnOfOld(blockCount: number, logger: Logger): void {
   logger.warn(

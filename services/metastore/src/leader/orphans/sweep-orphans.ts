@@ -22,7 +22,7 @@ export interface SweepDeps {
   readonly objectStore: Pick<ObjectStore, "list" | "getRange">;
   readonly proposer: Pick<CommandProposer, "commandVersion" | "propose">;
   readonly reader: Pick<StateReader, "read">;
-  /** Returns the state as applied on this node. */
+  /** Returns this node's local copy of the metastore state. */
   readonly state: () => MetastoreState;
   readonly clock: Clock;
   readonly random: Random;
@@ -38,34 +38,42 @@ export interface SweepSettings {
 export type SweepOutcome =
   | ({
       readonly type: "complete";
-      /** All objects of blocks in the bucket. */
+      /** The total number of block objects in the bucket. */
       readonly objectCount: number;
       readonly unfinished: number;
       readonly unreadable: number;
     } & OrphansNoted)
-  /** Too many objects are unknown, so none was noted. */
+  /**
+   * The sweep found suspiciously many unregistered objects, so it recorded none of them as orphans.
+   */
   | { readonly type: "refused"; readonly objectCount: number; readonly unknownCount: number }
-  /** Some nodes run a version that cannot apply the command. */
+  /**
+   * The sweep was skipped because some nodes run a version that cannot apply the `NoteOrphans`
+   * command.
+   */
   | { readonly type: "too-early" };
 
-/** An object that the index does not know, with the facts from its key. */
+/** An object that is not in the index, along with the fields parsed from its key. */
 interface Unknown extends BlockPlace {
   readonly key: string;
 }
 
-/** Maximum number of objects per command, so that applying it stays fast. */
+/** The maximum number of objects in one command. The limit keeps each command quick to apply. */
 const BATCH = 500;
 const CONCURRENT_READS = 8;
 
 /**
- * Compares the bucket with the index, and notes unknown objects in the log. Call it on the leader.
+ * Compares the bucket with the index and records any unregistered objects in the log. This must be
+ * called on the leader.
  *
- * The order matters: first the bucket is listed, then the dead letters, and the state is read last.
- * That way, the state includes the block of every letter that was removed before it could be
- * listed. It also includes the sources of every listed output that a job may still register. Blocks
- * that are registered later are noticed when the command is applied.
+ * The order of the steps matters: we list the blocks, then list the dead letters, and read the
+ * state last. A dead letter is deleted only after its block is registered, so if a letter
+ * disappears before we list it, we find its block in the state. Likewise, if we list the output of
+ * a job that is still running, the state already contains the job's sources. Blocks registered
+ * after the state was read are filtered out when the command is applied.
  *
- * @throws {UnavailableError} when the bucket or the log fails. Some objects may have been noted.
+ * @throws {UnavailableError} if the bucket or the log fails. Some objects may already have been
+ *   recorded by then.
  */
 export async function sweepOrphans(
   deps: SweepDeps,
@@ -88,7 +96,10 @@ export async function sweepOrphans(
   return { type: "complete", objectCount, unfinished, unreadable, ...noted };
 }
 
-/** @returns up to {@link MAX_CANDIDATES} unknown objects by id, and the number of further ones. */
+/**
+ * Lists the block objects that the index does not know. Up to {@link MAX_CANDIDATES} of them are
+ * returned in `found`, keyed by ID, and the rest are only counted in `beyond`.
+ */
 async function listUnknown(
   deps: SweepDeps,
   signal: AbortSignal,
@@ -109,13 +120,17 @@ async function listUnknown(
   return { found, objectCount, beyond };
 }
 
-/** Drops blocks with a dead letter: they will be registered, or an operator will look at them. */
+/**
+ * Removes from `found` every block that has a dead letter. Such a block is not an orphan, because
+ * it will either be registered later or be inspected by an operator.
+ */
 async function dropLetters(
   { objectStore }: SweepDeps,
   found: Map<string, Unknown>,
   signal: AbortSignal,
 ): Promise<void> {
-  // In this order, a letter that is moved aside meanwhile is in at least one of the listings.
+  // List the pending letters before the refused ones. That way, a letter that is moved aside while
+  // we are listing still appears in at least one of the two listings.
   for (const prefix of [DEAD_LETTERS_PREFIX, REFUSED_LETTERS_PREFIX]) {
     for await (const entry of objectStore.list(prefix, {}, signal)) {
       const parsed = entry.type === "object" ? parseObjectKey(entry.key) : undefined;
@@ -125,8 +140,9 @@ async function dropLetters(
 }
 
 /**
- * Drops outputs that a job may still register. Candidates noted by an earlier sweep are not read
- * again, because they cannot become such outputs.
+ * Picks out the orphans among the unregistered objects, leaving out compaction outputs that a job
+ * may still register. Candidates from an earlier sweep are not read again, because they have
+ * already passed this check and its result cannot change.
  */
 async function judge(
   deps: SweepDeps,
@@ -151,8 +167,8 @@ async function judge(
 }
 
 /**
- * Notes the orphans in one or more commands, the last of which completes the sweep. That command is
- * sent even if there are no orphans.
+ * Records the orphans in the log, using as many commands as needed. The last command marks the end
+ * of the sweep, so we send one command even if there are no orphans.
  */
 async function note(
   { proposer }: SweepDeps,

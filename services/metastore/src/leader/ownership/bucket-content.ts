@@ -12,7 +12,7 @@ import type { MetastoreState } from "../../state/metastore-state.ts";
 import { parseBlockKey, type BlockKeyParts } from "../../bucket/judge-object.ts";
 import type { BucketContent } from "./plan-ownership.ts";
 
-/** Number of indexed blocks to look up. */
+/** The number of blocks to sample from the index and look for in the bucket. */
 const SAMPLES = 16;
 /**
  * Maximum number of blocks to sample from one partition. The sample is spread over several
@@ -21,12 +21,14 @@ const SAMPLES = 16;
 const SAMPLES_OF_PARTITION = 4;
 
 /**
- * Checks whether the bucket holds blocks that the index knows. Looks up some indexed blocks first,
- * since that needs no listing. If none exists, it lists the bucket until it finds a block without a
- * dead letter, because some metastore must have registered that block. Blocks with a dead letter
- * prove nothing: writers may have started before the first metastore.
+ * Determines whether the bucket's contents match this metastore's index.
  *
- * @throws temporary errors of the bucket.
+ * We first look for a sample of the indexed blocks, which avoids listing the bucket. If none of
+ * them exists, we list the bucket to find a block that some metastore has registered, and check
+ * whether our index knows it. Blocks that have a dead letter are skipped, because segment writers
+ * may have stored them before any metastore was running.
+ *
+ * @throws if the bucket returns a transient error.
  */
 export async function bucketContent(
   objectStore: Pick<ObjectStore, "head" | "list">,
@@ -43,7 +45,10 @@ export async function bucketContent(
   return id === undefined ? "empty" : "unknown";
 }
 
-/** Takes blocks from the newest partitions first, as they are least likely to have expired. */
+/**
+ * Picks a sample of blocks from the index. It starts with the newest partitions, whose blocks are
+ * the least likely to have expired.
+ */
 function sampleOf(index: BlockIndex): BlockLocation[] {
   const blocks: BlockLocation[] = [];
   for (const [, partition] of index.partitions().toReversed()) {

@@ -23,7 +23,7 @@ export interface BucketOwnershipDeps {
   readonly objectStore: Pick<ObjectStore, "checkAccess" | "get" | "head" | "list" | "put">;
   readonly proposer: Pick<CommandProposer, "commandVersion" | "proposeClaim">;
   readonly reader: Pick<StateReader, "read">;
-  /** Returns the state as applied on this node. */
+  /** Returns this node's local copy of the metastore state. */
   readonly state: () => MetastoreState;
   readonly isLeader: () => boolean;
   readonly clock: Clock;
@@ -31,39 +31,50 @@ export interface BucketOwnershipDeps {
   readonly metrics: Pick<MetastoreMetrics, "bucketOwned">;
   readonly logger: Logger;
   /**
-   * Whether this process was started to take the bucket over, so that a foreign owner is expected.
+   * Whether this process was started in order to take over the bucket. If so, finding another owner
+   * is expected and is not logged as an error.
    */
   readonly takesOverBucket?: boolean;
 }
 
 type Verdict =
   | { readonly type: "owner" }
-  /** The bucket or the group has not responded yet. */
+  /** The owner is not known yet, because the bucket or the Raft group has not responded. */
   | { readonly type: "unknown"; readonly reason: string }
   /** The bucket belongs to another metastore, or its owner cannot be determined. */
   | { readonly type: "foreign"; readonly reason: string; readonly isLost: boolean };
 
 const LOOK_LIMIT = { ms: 10_000, what: "reading the owner of the bucket" };
-/** Short, because registrations wait for the response, and requests can get lost. */
+/**
+ * The timeout for reading the current ownership claim from the leader. It is kept short so that a
+ * lost request does not hold up block registrations for long.
+ */
 const CLAIM_LIMIT = { ms: 2_000, what: "asking the leader for the owner of the bucket" };
-/** How soon a metastore notices that its bucket was taken over. */
+/**
+ * How often the owner re-reads the owner record. This determines how quickly it notices that
+ * another metastore has taken over the bucket.
+ */
 export const LOOK_AGAIN_MS = 3_000;
 const RETRY_MS = 500;
-/** Longer than {@link LOOK_AGAIN_MS}, because this check may list part of the bucket. */
+/**
+ * How often to re-check ownership while the bucket belongs to another metastore. This is longer
+ * than {@link LOOK_AGAIN_MS} because the check may have to list part of the bucket.
+ */
 const LOOK_AT_FOREIGN_MS = 10_000;
 /**
- * Maximum number of ownership checks per attempt. Every write is followed by a check, since another
- * metastore may have written first.
+ * The maximum number of times the owner record is read during one ownership check. We re-read the
+ * record after every write, because another metastore may have written it first.
  */
 const MAX_LOOKS = 4;
 
 /**
- * Determines whether this metastore owns the bucket, and claims a bucket without an owner. Two
- * metastores on one bucket would each remove the other's blocks as orphans, so a metastore that is
- * not the owner registers, returns and removes nothing.
+ * Determines whether this metastore owns the bucket, and claims the bucket if it has no owner. If
+ * two metastores shared a bucket, each would remove the other's blocks as orphans. To prevent that,
+ * only the owner may register blocks, answer queries or remove objects.
  *
- * The bucket holds one owner record per storage prefix. It is created with a conditional put: of
- * several metastores that start at once, one succeeds, and the others read its ID.
+ * The bucket holds one owner record per storage prefix. The record is created with a conditional
+ * put, so if several metastores start at the same time, only one wins and the rest read the
+ * winner's ID.
  */
 export class BucketOwnership {
   readonly #deps: BucketOwnershipDeps;
@@ -74,7 +85,7 @@ export class BucketOwnership {
     this.#deps = deps;
   }
 
-  /** Returns why this metastore must not use the bucket; undefined when it may. */
+  /** The reason why this metastore must not use the bucket, or undefined if it is the owner. */
   get problem(): string | undefined {
     const verdict = this.#verdict;
     switch (verdict.type) {
@@ -95,29 +106,34 @@ export class BucketOwnership {
   }
 
   /**
-   * Returns why profiles stored in the bucket would be lost; undefined when they would not. If
-   * another metastore owns the bucket, it registers them later. But if the bucket's disk is not
-   * mounted, they are written to another disk, and disappear when the right one is mounted.
+   * The reason why profiles written to the bucket now would be lost, or undefined if writing is
+   * safe.
+   *
+   * Writing is safe even if another metastore owns the bucket, because that metastore will register
+   * the profiles later. It is not safe if the bucket's disk is unmounted: the profiles would land
+   * on a different disk and disappear once the correct disk is mounted.
    */
   get lossProblem(): string | undefined {
     return this.#verdict.type === "foreign" && this.#verdict.isLost ? this.#verdict.reason : undefined;
   }
 
   /**
-   * Guards a call that only the owner of the bucket may serve.
+   * Checks that this metastore owns the bucket, for calls that only the owner may serve.
    *
-   * @returns undefined when the call may proceed at once.
-   * @throws {FailedPreconditionError} when the bucket belongs to another metastore.
-   * @throws {UnavailableError} when the owner is not known yet.
+   * @returns undefined if ownership is already established, or otherwise a promise that the caller
+   *   must await before proceeding.
+   * @throws {FailedPreconditionError} if the bucket belongs to another metastore.
+   * @throws {UnavailableError} if the owner is not known yet.
    */
   expect(signal: AbortSignal): Promise<void> | undefined {
     return this.#verdict.type === "owner" ? undefined : this.#expectSlowly(signal);
   }
 
   /**
-   * Reads the owner record again. Call it before every sweep and clean-up.
+   * Re-reads the owner record to confirm that this metastore still owns the bucket. Call this
+   * before every sweep or cleanup.
    *
-   * @returns whether this metastore owns the bucket; false if the record cannot be read.
+   * @returns false if this metastore is not the owner, or if the record cannot be read.
    */
   async confirm(signal: AbortSignal): Promise<boolean> {
     return (await this.#look(signal)) && this.#verdict.type === "owner";
@@ -126,11 +142,12 @@ export class BucketOwnership {
   /**
    * Makes this metastore the owner of the bucket. The previous owner notices within seconds.
    *
-   * @returns whether the bucket belonged to another metastore, or held blocks of an unknown one.
-   * @throws {UnavailableError} when the takeover may have failed; retry.
+   * @returns true if a takeover was needed, or false if this metastore was already the owner.
+   * @throws {UnavailableError} if the takeover may have failed. The caller should retry.
    */
   async takeOver(signal: AbortSignal): Promise<boolean> {
-    // Fails with the reason if this metastore cannot serve at all.
+    // Start with a no-op read. If this metastore cannot serve requests at all, the read throws an
+    // error that explains why.
     await this.#deps.reader.read(signal, () => undefined);
     if (await this.confirm(signal)) return false;
     if (this.#verdict.type !== "foreign")
@@ -165,7 +182,8 @@ export class BucketOwnership {
   }
 
   /**
-   * Determines the owner. On failure, the last known result remains valid.
+   * Checks who owns the bucket and updates `#verdict`. If the check fails, the last known verdict
+   * stays in effect.
    *
    * @returns whether the owner could be determined.
    */
@@ -191,7 +209,8 @@ export class BucketOwnership {
       const found = await readOwner(objectStore, signal);
       const { ownerClaim } = state();
       if (isSignedWith(found, ownerClaim) && !ownerClaim.takesOver) return { type: "owner" };
-      // This node may not have applied the latest claim of the group yet.
+      // The local state may not include the group's latest claim yet, so fetch the claim again with
+      // a linearizable read.
       const readClaim = (limited: AbortSignal) => reader.read(limited, (current) => current.ownerClaim);
       const claim = await withTimeLimit(CLAIM_LIMIT, this.#deps.clock, readClaim, signal);
       const plan = await planOwnership(claim, found, () => bucketContent(objectStore, state(), signal));
@@ -201,14 +220,17 @@ export class BucketOwnership {
     return { type: "unknown", reason: "other metastores keep writing the owner record" };
   }
 
-  /** @returns undefined when something was changed and must be checked again. */
+  /**
+   * Executes an ownership plan and returns the resulting verdict. Returns undefined if it updated
+   * the claim or the owner record, in which case the caller must check ownership again.
+   */
   async #carryOut(plan: OwnershipPlan, found: FoundOwner, signal: AbortSignal): Promise<Verdict | undefined> {
     if (plan.type === "keep") return { type: "owner" };
     if (plan.type === "refuse") return { type: "foreign", reason: plan.reason, isLost: plan.isLost === true };
     const { isLeader, proposer } = this.#deps;
     if (!isLeader() || proposer.commandVersion < OWNER_VERSION) {
-      // The leader claims the bucket once all nodes support it. Until then, a bucket without an
-      // owner record may be used.
+      // Only the leader can claim the bucket, and only once all nodes support ownership. In the
+      // meantime, we may use a bucket that has no owner record.
       return found.type === "absent" || plan.type === "settle"
         ? { type: "owner" }
         : { type: "unknown", reason: "the leader of the metastore is taking the bucket over" };
@@ -221,8 +243,8 @@ export class BucketOwnership {
   async #sign({ replaces }: { readonly replaces: boolean }, signal: AbortSignal): Promise<void> {
     const { clock, logger, objectStore, state } = this.#deps;
     const { ownerId } = await this.#claim({ takesOver: state().ownerClaim.takesOver }, signal);
-    // Fails if the bucket's folder is missing, for example because its disk is not mounted. Storing
-    // the record would create a new folder.
+    // Check that the bucket's directory exists before writing. It may be missing because its disk
+    // is not mounted, and writing the record would then create a new directory in the wrong place.
     await objectStore.checkAccess(signal);
     const since = new Date(clock.nowMs()).toISOString();
     const bytes = encodeOwner({ ownerId, since, host: hostname() });

@@ -2,12 +2,12 @@ import { METASTORE_OWNER_KEY, ObjectNotFoundError, type ObjectStore } from "@hea
 import { OWNER_ID } from "../../state/owner-claim.ts";
 
 /**
- * The record in the bucket that names its owner. Only the ID matters; the other fields help people
- * find the owner.
+ * The record, stored in the bucket, that identifies the metastore that owns the bucket. Ownership
+ * depends only on `ownerId`. The other fields help operators track down the owner.
  */
 export interface OwnerRecord {
   readonly ownerId: string;
-  /** ISO 8601. */
+  /** The time at which the record was written, in ISO 8601 format. */
   readonly since: string;
   /** Host that wrote the record. */
   readonly host: string;
@@ -15,11 +15,14 @@ export interface OwnerRecord {
 
 export type FoundOwner =
   | { readonly type: "absent" }
-  /** Unreadable, or not written by a metastore. */
+  /** The record exists, but it is corrupt or was not written by a metastore. */
   | { readonly type: "damaged" }
   | { readonly type: "signed"; readonly record: OwnerRecord };
 
-/** Maximum length of a text shown from a record. All texts written by metastores are shorter. */
+/**
+ * String fields read from an owner record are truncated to this length for display. The values that
+ * a metastore writes are always shorter.
+ */
 const MAX_TEXT = 100;
 
 export function encodeOwner(record: OwnerRecord): Uint8Array {
@@ -38,7 +41,11 @@ export function decodeOwner(bytes: Uint8Array): FoundOwner {
   return { type: "signed", record: { ownerId, since: textOf(value, "since"), host: textOf(value, "host") } };
 }
 
-/** @throws temporary errors of the bucket. */
+/**
+ * Reads the owner record from the bucket.
+ *
+ * @throws if the bucket returns a transient error.
+ */
 export async function readOwner(
   objectStore: Pick<ObjectStore, "get">,
   signal: AbortSignal,

@@ -11,26 +11,30 @@ export type BucketContent =
   /** The bucket holds blocks, but the index knows none of them. */
   | "unknown"
   /**
-   * The index has blocks, but none is in the bucket, for example because the disk is not mounted.
+   * None of the blocks in the index were found in the bucket. This can happen if the bucket's disk
+   * is not mounted.
    */
   | "lost";
 
 export type OwnershipPlan =
   /** This metastore owns the bucket. */
   | { readonly type: "keep" }
-  /** The takeover has succeeded; clear the flag in the claim. */
+  /** The takeover has succeeded, so the claim's `takesOver` flag should be cleared. */
   | { readonly type: "settle" }
-  /** Write the ID of this metastore into the bucket. */
+  /** This metastore should write its ID to the bucket's owner record. */
   | { readonly type: "sign"; readonly replaces: boolean }
   | { readonly type: "refuse"; readonly reason: string; readonly isLost?: true };
 
 /**
- * Decides who owns the bucket. If the owner record is missing, or was damaged by a power failure or
- * a full disk, the bucket belongs to the metastore whose index knows its blocks. This way,
- * installations that predate owner records keep their bucket, and a metastore that lost its index
- * does not get it. An empty bucket belongs to the first metastore that claims it.
+ * Decides who owns the bucket.
  *
- * @param content - called only when the bucket has no owner and is not being taken over.
+ * The owner record may be missing, or damaged by a power failure or a full disk. In that case, a
+ * metastore may claim the bucket only if its index knows the blocks stored there. This lets
+ * installations that predate owner records keep their bucket, while locking out a metastore that
+ * has lost its index. An empty bucket goes to the first metastore that claims it.
+ *
+ * @param content - inspects the bucket's blocks. It is called only if the bucket has no owner and
+ *   no takeover is in progress.
  */
 export async function planOwnership(
   claim: OwnerClaim,
@@ -59,7 +63,10 @@ const LOST =
   "the bucket contains none of the indexed blocks: mount its disk, correct -storage.filesystem.dir or -storage.prefix, " +
   "or run rebuild-index to continue with what is there. Until then this server stores nothing and answers no queries.";
 
-/** Kept short: readers only see the first line, and health probes truncate the text. */
+/**
+ * The advice appended to ownership errors. Keep it short, because users see only the first line of
+ * an error and health probes truncate the text.
+ */
 const WAYS_OUT =
   "this server answers no queries and removes nothing. Use a separate directory (-storage.filesystem.dir or -storage.prefix), join the owner's cluster " +
   "(-metastore.raft.bootstrap-peers), or take over the bucket (npm run rebuild-index, or import a backup). " +

@@ -16,22 +16,23 @@ export interface BlockRegistryDeps {
   readonly metrics: MetastoreMetrics;
 }
 
-/** Refusal of a block whose object is not in the bucket. */
+/** The reason given for refusing a block whose object is not in the bucket. */
 export const OBJECT_GONE = "the object does not exist: it was compacted and removed, or never stored";
 
 /**
- * Blocks whose ids are older than this are registered only if their object exists. Tombstones are
- * remembered for much longer, so a block that was compacted and removed cannot come back; see
- * docs/compaction.md.
+ * If a block's ID is older than this, we check that its object exists before registering it. The
+ * check keeps a block that was compacted and removed from being registered again. Younger blocks do
+ * not need it, because tombstones are kept for much longer than this age. See docs/compaction.md.
  */
 const TRUSTED_AGE_MS = 60 * 60 * 1_000;
 const LOOKUPS = 16;
 
 /**
- * Whether a block may be registered only after its object was found in the bucket.
+ * Returns whether a block is old enough that we must check for its object in the bucket before
+ * registering it.
  *
- * @param now.logMs - log time, which determines when tombstones are forgotten. It can be hours
- *   ahead of the clock.
+ * @param now.logMs - the current log time. It matters because tombstones expire by log time, which
+ *   can be hours ahead of the wall clock.
  */
 export function mustBeLookedUp(
   id: string,
@@ -41,16 +42,20 @@ export function mustBeLookedUp(
 }
 
 export interface Registration {
-  /** The same {@link REQUEST_ID_BYTES} bytes for each retry, or empty. */
+  /**
+   * An ID of {@link REQUEST_ID_BYTES} bytes that stays the same across retries of a request. It may
+   * also be empty.
+   */
   readonly requestId: Uint8Array;
   /**
-   * Whether the caller has read the objects of the blocks in the last few minutes. If so, they need
-   * no lookup: if an object was removed since, its tombstone is still remembered.
+   * Whether the caller has read the blocks' objects within the last few minutes. If so, we skip the
+   * check that the objects exist. This is safe because an object removed since then still has a
+   * tombstone.
    */
   readonly objectsWereRead: boolean;
 }
 
-/** Checks blocks and proposes their registration. */
+/** Validates blocks and registers them through the replicated log. */
 export class BlockRegistry {
   readonly #deps: BlockRegistryDeps;
 
@@ -59,9 +64,12 @@ export class BlockRegistry {
   }
 
   /**
-   * @returns the refused blocks with the reasons. All others are durably registered.
-   * @throws {InvalidArgumentError} if the request is too large or its id has the wrong length.
-   * @throws {UnavailableError} when the blocks may not have been registered; retry.
+   * Registers blocks in the index.
+   *
+   * @returns the blocks that were refused, each with a reason. All other blocks have been durably
+   *   registered.
+   * @throws {InvalidArgumentError} if the request is too large or its ID has the wrong length.
+   * @throws {UnavailableError} if the blocks may not have been registered. The caller should retry.
    */
   async register(
     blocks: readonly WireBlockMeta[],

@@ -14,10 +14,16 @@ export interface CommandProposerDeps {
   readonly clock: Clock;
   /** Returns the version to encode commands in. */
   readonly commandVersion: () => number;
-  /** Throws a `NotLeaderError` on a node that does not lead. If absent, the node leads. */
+  /**
+   * Throws a `NotLeaderError` if this node is not the leader. If the callback is omitted, the node
+   * is assumed to be the leader.
+   */
   readonly expectLeader?: () => void;
   readonly metrics: MetastoreMetrics;
-  /** See `BucketOwnership.expect`. If absent, commands are proposed without a check. */
+  /**
+   * Checks that this metastore owns the bucket; see `BucketOwnership.expect`. If the callback is
+   * omitted, commands are proposed without an ownership check.
+   */
   readonly expectOwner?: (signal: AbortSignal) => Promise<void> | undefined;
 }
 
@@ -25,8 +31,8 @@ type EncodeCommand = (envelope: Pick<CommandEnvelope, "version" | "stampNanos">)
 type AppliedCommand = Exclude<CommandResult, { type: "rejected" | "unsupported" }>;
 
 /**
- * Stamps and proposes commands, and waits for their results. A process has only one, because stamps
- * must increase along the log.
+ * Timestamps commands, proposes them to the log and waits for their results. Each process must use
+ * a single proposer, because timestamps have to increase from one log entry to the next.
  */
 export class CommandProposer {
   readonly #deps: CommandProposerDeps;
@@ -54,16 +60,19 @@ export class CommandProposer {
     return false;
   }
 
-  /** Log time on this node, Unix milliseconds. */
+  /** The current log time on this node, in Unix milliseconds. */
   get logMs(): number {
     return this.#deps.stateMachine.state.lastStampMs;
   }
 
   /**
-   * @param encode - creates the command. Called once, synchronously with the proposal.
-   * @throws {FailedPreconditionError} when the bucket belongs to another metastore.
-   * @throws {InvalidArgumentError} when the command is too large, or this version cannot apply it.
-   * @throws {UnavailableError} when the command may not have been applied.
+   * Proposes a command and returns its result once it has been applied.
+   *
+   * @param encode - encodes the command. It is called once, immediately before the command is
+   *   proposed.
+   * @throws {FailedPreconditionError} if the bucket belongs to another metastore.
+   * @throws {InvalidArgumentError} if the command is too large or this version cannot apply it.
+   * @throws {UnavailableError} if the command may not have been applied.
    */
   async propose(encode: EncodeCommand, signal: AbortSignal): Promise<AppliedCommand> {
     const permission = this.#deps.expectOwner?.(signal);
@@ -72,15 +81,15 @@ export class CommandProposer {
   }
 
   /**
-   * Like {@link propose}, but without checking the owner. Only for the command that claims the
-   * bucket.
+   * Like {@link propose}, but skips the bucket ownership check. Use it only for the command that
+   * claims the bucket.
    */
   async proposeClaim(encode: EncodeCommand, signal: AbortSignal): Promise<AppliedCommand> {
     const { log, stateMachine, clock, metrics } = this.#deps;
     using limited = deadline(this.#applyTimeoutMs, clock, signal);
     const startMs = clock.monotonicMs();
-    // Stamp and propose without waiting in between, so that commands enter the log in order of
-    // their stamps.
+    // There must be no `await` between taking the timestamp and proposing the command. Otherwise
+    // commands could enter the log out of timestamp order.
     const stampNanos = this.#leaderClock.stamp(stateMachine.state.lastStampNanos);
     const command = encode({ version: this.commandVersion, stampNanos });
     if (command.length > MAX_COMMAND_BYTES) {

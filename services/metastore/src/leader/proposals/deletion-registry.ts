@@ -18,7 +18,10 @@ export interface DeletionRegistryDeps {
   readonly proposer: CommandProposer;
   readonly reader: StateReader;
   readonly stateMachine: MetastoreStateMachine;
-  /** Receives the audit trail: each request and its completion. */
+  /**
+   * The logger for the audit trail, which records when each deletion is requested and when it
+   * completes.
+   */
   readonly logger: Logger;
 }
 
@@ -31,13 +34,15 @@ export class DeletionRegistry {
   }
 
   /**
-   * Deletes rows: queries that start after this call returns do not see them.
+   * Deletes the rows that match `request`. Once this call returns, new queries no longer see those
+   * rows.
    *
-   * @throws {InvalidArgumentError} when the request is invalid.
-   * @throws {ResourceExhaustedError} when the tenant has too many deletions in force.
-   * @throws {FailedPreconditionError} while a metastore node runs a version without deletions.
-   * @throws {UnavailableError} when the request may not have been applied; retry with the same
-   *   request id.
+   * @throws {InvalidArgumentError} if the request is invalid.
+   * @throws {ResourceExhaustedError} if the tenant has too many deletions in force.
+   * @throws {FailedPreconditionError} if any metastore node runs a version that does not support
+   *   deletions.
+   * @throws {UnavailableError} if the request may not have been applied. The caller should retry
+   *   with the same request ID.
    */
   async request(request: DeletionRequest, signal: AbortSignal): Promise<Deletion> {
     const { proposer, stateMachine, logger } = this.#deps;

@@ -1,26 +1,35 @@
 import type { Clock } from "@hearth/runtime";
 
-/** How far the wall clock may jump ahead between two stamps before it is distrusted. */
+/** The largest forward jump of the wall clock that we accept between two consecutive timestamps. */
 const MAX_AHEAD_NANOS = 5n * 60n * 1_000_000_000n;
 
 export interface StampInput {
   readonly wallNanos: bigint;
   readonly lastStampNanos: bigint;
-  /** Monotonic time since the last stamp; undefined before the first stamp of this process. */
+  /**
+   * The monotonic time elapsed since the previous timestamp, or undefined if this process has not
+   * issued a timestamp yet.
+   */
   readonly sinceLastNanos: bigint | undefined;
 }
 
 /**
- * Speed, relative to real time, at which stamps catch up with a wall clock that jumped ahead. They
- * have to catch up because the clock may be right, for example after the machine slept. A deletion
- * without an end covers only data up to its stamp.
+ * After the wall clock jumps forward, command timestamps advance at this multiple of real time
+ * until they catch up with it.
+ *
+ * We cannot simply ignore the jump, because the new time may be correct, for example after the
+ * machine wakes from sleep. If timestamps stayed behind, an open-ended deletion would miss recent
+ * data, since it covers data only up to its own timestamp.
  */
 const CATCH_UP = 2n;
 
 /**
- * Returns the timestamp of the next command: the wall clock, but always later than the last stamp.
- * If the wall clock jumps ahead by more than {@link MAX_AHEAD_NANOS}, stamps follow it slowly.
- * Otherwise a jump would end all leases and expire data.
+ * Returns the timestamp for the next command. This is normally the wall-clock time, and it is
+ * always later than the previous timestamp.
+ *
+ * If the wall clock jumps forward by more than {@link MAX_AHEAD_NANOS}, timestamps catch up
+ * gradually. Following the jump immediately would expire all leases, and could expire data too
+ * early.
  */
 export function nextStamp(input: StampInput): { stampNanos: bigint; isClamped: boolean } {
   const earliest = input.lastStampNanos + 1n;
@@ -35,7 +44,7 @@ export function nextStamp(input: StampInput): { stampNanos: bigint; isClamped: b
   return { stampNanos: input.wallNanos > earliest ? input.wallNanos : earliest, isClamped: false };
 }
 
-/** Stamps commands on the leader. Stamps strictly increase. */
+/** Issues strictly increasing timestamps for the commands that the leader proposes. */
 export class LeaderClock {
   readonly #clock: Clock;
   readonly #onClamp: () => void;
@@ -47,7 +56,11 @@ export class LeaderClock {
     this.#onClamp = onClamp;
   }
 
-  /** @param appliedStampNanos - latest stamp in the applied state. */
+  /**
+   * Returns the timestamp for the next command.
+   *
+   * @param appliedStampNanos - the timestamp of the most recently applied command.
+   */
   stamp(appliedStampNanos: bigint): bigint {
     const nowMs = this.#clock.monotonicMs();
     const lastStampNanos =

@@ -1,16 +1,20 @@
 import { createMatcher, MatcherBudget, type MatcherCondition } from "@hearth/labels";
 
 /**
- * Limit on the compiled size of all regular expressions in a tenant's deletions, in instructions.
- * Each new service name is matched against them on the main thread. `api-[0-9]+` compiles to 10
- * instructions; prefixes and lists of names to none.
+ * The maximum combined size of the regular expressions in a tenant's deletions, in compiled
+ * instructions. The limit exists because every new service name is matched against these
+ * expressions on the main thread.
+ *
+ * For scale, `api-[0-9]+` compiles to 10 instructions. Simple prefixes and lists of names do not
+ * count toward the limit.
  */
 const MAX_INSTRUCTIONS = 500;
 
 /**
- * Returns why a deletion would make matching too expensive; undefined when it would not.
+ * Returns an error message if adding a deletion would make the tenant's regular expressions too
+ * expensive to match. Otherwise, returns undefined.
  *
- * @param inForce - current deletions of the tenant.
+ * @param inForce - the deletions that are already in force for the tenant.
  */
 export function patternsProblem(
   request: { readonly matchers: readonly MatcherCondition[] },

@@ -4,14 +4,17 @@ import { z } from "zod";
 import type { SteadyCutoffs } from "./steady-cutoffs.ts";
 
 /**
- * The cutoffs of the last run are kept in the bucket, because retention periods usually change with
- * a restart of the leader.
+ * Saves the cutoffs from the last retention run in the bucket, so that the next run can detect a
+ * sudden jump. Keeping them in memory would not be enough, because changing a retention period
+ * usually involves restarting the leader.
  */
 const recordSchema = z.record(z.string(), z.object({ cutoffMs: z.number(), heldMs: z.number() }));
 
 /**
- * @returns undefined when there is no readable record.
- * @throws temporary errors of the bucket.
+ * Reads the saved retention cutoffs from the bucket. Returns undefined if the record is missing or
+ * cannot be parsed.
+ *
+ * @throws if the bucket returns a transient error.
  */
 export async function readCutoffs(
   objectStore: Pick<ObjectStore, "get">,
@@ -27,7 +30,11 @@ export async function readCutoffs(
   }
 }
 
-/** @throws errors of the bucket. */
+/**
+ * Saves the retention cutoffs to the bucket.
+ *
+ * @throws if the write fails.
+ */
 export async function writeCutoffs(
   objectStore: Pick<ObjectStore, "put">,
   cutoffs: SteadyCutoffs,

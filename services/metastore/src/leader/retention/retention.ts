@@ -14,17 +14,20 @@ export interface RetentionDeps {
   readonly objectStore: Pick<ObjectStore, "get" | "put">;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Returns the retention period of a tenant in milliseconds; 0 keeps data forever. */
+  /** Returns a tenant's retention period in milliseconds, or 0 if its data is kept forever. */
   readonly retentionMsOf: (tenant: string) => number;
 }
 
-/** Maximum number of blocks per command, so that applying it stays fast. */
+/**
+ * The maximum number of blocks that one command expires. The limit keeps each command quick to
+ * apply.
+ */
 const BATCH = 500;
 const MAX_LOGGED_TENANTS = 20;
 
 /**
- * Returns, by tenant, the time before which data has expired according to the settings; 0 if
- * nothing expires.
+ * Computes each tenant's retention cutoff from the current settings. Data older than the cutoff has
+ * expired, and a cutoff of 0 means that nothing expires.
  */
 export function wantedCutoffs(
   tenants: readonly string[],
@@ -43,7 +46,10 @@ export function wantedCutoffs(
   );
 }
 
-/** Removes expired blocks from the index. Call it on the leader. */
+/**
+ * Enforces retention by removing expired blocks from the index. Only the leader should use this
+ * class.
+ */
 export class Retention {
   readonly #deps: RetentionDeps;
   readonly #graceMs: number;
@@ -55,9 +61,10 @@ export class Retention {
   }
 
   /**
-   * @returns the number of expired blocks.
-   * @throws {UnavailableError} when some blocks may not have been removed. The next call removes
-   *   them.
+   * Removes all expired blocks from the index and returns how many were removed.
+   *
+   * @throws {UnavailableError} if some blocks may not have been removed. The next call picks up any
+   *   that remain.
    */
   async expireBlocks(signal: AbortSignal): Promise<number> {
     const { proposer } = this.#deps;
@@ -77,12 +84,16 @@ export class Retention {
     }
   }
 
-  /** Returns the cutoffs of the tenants whose data expires. */
+  /**
+   * Advances and saves the retention cutoffs, and returns them keyed by tenant. Tenants whose data
+   * does not expire are left out.
+   */
   async #cutoffs(signal: AbortSignal): Promise<Map<string, number>> {
     const { clock, objectStore, retentionMsOf, stateMachine } = this.#deps;
     const lookMs = clock.monotonicMs();
     const elapsedMs = lookMs - (this.#lastLookMs ?? lookMs);
-    // Log time can be ahead of real time, if the clock of an earlier leader was wrong.
+    // Use the earlier of log time and wall-clock time. Log time can be in the future if a previous
+    // leader's clock was wrong, which would expire data too early.
     const nowMs = Math.min(stateMachine.state.lastStampMs, clock.nowMs());
     const tenants = stateMachine.state.index.tenants();
     const wanted = wantedCutoffs(tenants, { nowMs, graceMs: this.#graceMs, retentionMsOf });
@@ -111,14 +122,14 @@ export class Retention {
 }
 
 export interface RetentionLoopDeps extends RetentionDeps {
-  /** Returns whether this node leads and the metastore still owns the bucket. */
+  /** Returns whether this node is the leader and the metastore still owns the bucket. */
   readonly mayCleanUp: (signal: AbortSignal) => Promise<boolean>;
   readonly onExpired: (blockCount: number) => void;
 }
 
 /**
- * Removes expired blocks every `cleanupIntervalMs` while this node leads. The first run waits for
- * one interval.
+ * Removes expired blocks every `cleanupIntervalMs` while this node is the leader. The first run
+ * starts after one full interval.
  */
 export async function expireBlocksUntil(
   deps: RetentionLoopDeps,

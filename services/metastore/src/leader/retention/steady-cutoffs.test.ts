@@ -5,13 +5,15 @@ import { advanceCutoffs, type SteadyCutoffs } from "./steady-cutoffs.ts";
 const HOUR_MS = 3_600_000;
 
 interface Look {
-  /** The cutoff that the settings ask for; 0 for none. */
+  /** The cutoff computed from the retention settings, or 0 if nothing expires. */
   readonly requestedHours: number;
-  /** Monotonic time since the previous look; 0 after a restart. */
+  /** The monotonic time since the previous retention run, or 0 after a restart. */
   readonly elapsedHours: number;
 }
 
-/** Returns the cutoff after each look, in hours. */
+/**
+ * Simulates a series of retention runs and returns the effective cutoff after each run, in hours.
+ */
 function cutoffsAfter(looks: readonly Look[]): number[] {
   let cutoffs: SteadyCutoffs = new Map();
   return looks.map(({ requestedHours, elapsedHours }) => {

@@ -1,33 +1,45 @@
 /**
- * Expired data cannot be restored. This delay leaves time to notice a mistyped period, missing
+ * How long to wait before accepting a large jump in a retention cutoff. Expired data cannot be
+ * restored, so the delay gives operators time to notice a mistyped retention period, missing
  * overrides or a wrong clock.
  */
 const HELD_MS = 24 * 60 * 60_000;
-/** How far a cutoff may jump at once, for example after the server was down for a short time. */
+/**
+ * The largest jump in a cutoff that is accepted without delay. Small jumps are normal, for example
+ * after the server has been down briefly.
+ */
 const MAX_LEAP_MS = 60 * 60_000;
 
-/** The time before which data of a tenant expires, and the state of a pending jump. */
+/**
+ * A tenant's effective retention cutoff, along with how long any jump to a later cutoff has been
+ * delayed.
+ */
 export interface SteadyCutoff {
-  /** Unix milliseconds; 0 if nothing expires. */
+  /**
+   * Data older than this time (in Unix milliseconds) has expired. A value of 0 means that nothing
+   * expires.
+   */
   readonly cutoffMs: number;
   /**
-   * How long a jump to a much later cutoff has been pending; 0 if none is. Time while the metastore
-   * was not running does not count.
+   * How long a jump to a much later cutoff has been delayed so far, or 0 if no jump is pending.
+   * Metastore downtime does not count toward this duration.
    */
   readonly heldMs: number;
 }
 
-/** By tenant. */
+/** The effective retention cutoffs, keyed by tenant. */
 export type SteadyCutoffs = ReadonlyMap<string, SteadyCutoff>;
 
 /**
- * Advances the retention cutoffs with time. If the wanted cutoff is much later, because a retention
- * period was shortened or the clock jumped, it takes effect only after a day.
+ * Moves each tenant's retention cutoff forward. A cutoff normally advances in step with the elapsed
+ * time. If it would jump much further, because the retention period was shortened or the clock
+ * jumped, the jump is delayed for a day.
  *
- * @param wanted - cutoffs according to the current settings and clock, for each tenant with data; 0
- *   for none.
- * @param before - result of the last run. Tenants that are not in it get the wanted cutoff at once.
- * @param elapsedMs - monotonic time since the last run; 0 if that was before this process started.
+ * @param wanted - the cutoff for each tenant that has data, computed from the current settings and
+ *   clock. A value of 0 means that nothing expires.
+ * @param before - the result of the previous run. A tenant that is missing from it gets its wanted
+ *   cutoff immediately.
+ * @param elapsedMs - the monotonic time since the previous run, or 0 on this process's first run.
  */
 export function advanceCutoffs(
   wanted: ReadonlyMap<string, number>,
@@ -44,7 +56,7 @@ function advance(wantedMs: number, before: SteadyCutoff | undefined, elapsedMs: 
   if (before === undefined) return accepted;
   const steadyMs = before.cutoffMs === 0 ? 0 : before.cutoffMs + elapsedMs;
   if (wantedMs <= steadyMs + MAX_LEAP_MS) return accepted;
-  // At least 1, so that the next run sees that a jump is pending.
+  // A `heldMs` of 0 would tell the next run that no jump is pending, so store at least 1.
   const heldMs = Math.max(1, before.heldMs + (before.heldMs > 0 ? elapsedMs : 0));
   return heldMs >= HELD_MS ? accepted : { cutoffMs: steadyMs, heldMs };
 }

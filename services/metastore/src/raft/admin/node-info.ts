@@ -9,28 +9,36 @@ export interface Build {
   readonly revision: string;
 }
 
-/** A node's description of itself. Indexes and terms as in `RaftStatus`. */
+/**
+ * The information that a node reports about itself. The index and term fields have the same meaning
+ * as in `RaftStatus`.
+ */
 export interface NodeFacts {
   readonly serverId: string;
   readonly address: string;
   readonly state: string;
-  /** Empty if there is no known leader. */
+  /** The ID of the current leader, or an empty string if no leader is known. */
   readonly leaderId: string;
   readonly commitIndex: number;
   readonly appliedIndex: number;
   readonly lastIndex: number;
   readonly term: number;
-  /** Sorted by id. */
+  /** The members of the group, sorted by ID. */
   readonly peers: readonly { readonly id: NodeId; readonly address: string; readonly suffrage: string }[];
   /** Additional human-readable details, as pairs of name and value. */
   readonly stats: readonly (readonly [string, string])[];
   /** The newest command version that this node can apply. */
   readonly supportedFsmVersion: number;
-  /** The command version that it writes, or would write as leader. */
+  /** The command version that this node writes, or would write if it were the leader. */
   readonly activeFsmVersion: number;
 }
 
-/** @param name - identifies the node while its files are not read yet, or cannot be read. */
+/**
+ * Collects the information that this node reports to operators.
+ *
+ * @param name - the node's address. It also stands in for the server ID until the node's files have
+ *   been read successfully.
+ */
 export function nodeFacts(
   log: Pick<AdminLog, "status" | "identity" | "node">,
   {

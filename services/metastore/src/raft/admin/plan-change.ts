@@ -14,13 +14,16 @@ import {
   type Refusal,
 } from "./plan.ts";
 
-/** How the leader changes the members on an operator's request. */
+/** The leader's decision on an operator's request to change the group's membership. */
 export type ChangePlan = { readonly type: "change"; readonly target: MembershipTarget } | Done | Refusal;
 
 /**
- * Adds a server as a learner. The leader makes it a voter once it has caught up. A plain name gets
- * a new incarnation. A full id is used unchanged, for a server that was removed and still has its
- * disk.
+ * Plans the addition of a server as a learner. The leader promotes it to voter once it has caught
+ * up.
+ *
+ * If `serverId` is just a name, the server is given a new incarnation number. A full
+ * `name/incarnation` ID is used as is, which allows a removed server to be added back with its
+ * existing disk.
  */
 export function planAddition(facts: LeaderFacts, serverId: string): ChangePlan {
   const server = parseServer(serverId);
@@ -39,13 +42,16 @@ export function planAddition(facts: LeaderFacts, serverId: string): ChangePlan {
   if (newer !== undefined) {
     return refused("precondition", `a later incarnation has replaced this server: server_id=${newer}`);
   }
-  // A learner of the same name never had a vote, so the new one replaces it. A voter stays until
-  // the new one has caught up.
+  // An existing learner with the same name has never voted, so we can drop it right away. A voter
+  // with the same name stays in the group until the new server has caught up.
   const learners = membership.learners.filter((node) => !sameName.includes(node));
   return { type: "change", target: { voters: membership.voters, learners: [...learners, server.id] } };
 }
 
-/** Removes a server, unless it leads or too few live voters would remain. */
+/**
+ * Plans the removal of a server. The request is refused if the server is the leader or if too few
+ * live voters would remain.
+ */
 export function planRemoval(facts: LeaderFacts, serverId: string): ChangePlan {
   const { membership } = facts;
   const leaving = findServer(membersOf(membership), serverId);
@@ -54,17 +60,18 @@ export function planRemoval(facts: LeaderFacts, serverId: string): ChangePlan {
   if (obstacle) return obstacle;
   const without = (nodes: readonly NodeId[]): NodeId[] => nodes.filter((node) => node !== leaving);
   const target = { voters: without(membership.voters), learners: without(membership.learners) };
-  // Removing a learner never affects a majority.
+  // Learners do not count toward the quorum, so removing one needs no further checks.
   if (target.voters.length === membership.voters.length) return { type: "change", target };
   if (target.voters.length === 0) return refused("precondition", "cannot remove the last voter of the group");
   return majorityRefusal(facts, target.voters) ?? { type: "change", target };
 }
 
 /**
- * Replaces one server with another in a single step, so the number of voters does not change.
+ * Plans the replacement of one server by another in a single step, so that the number of voters
+ * does not change.
  *
- * @param request.replacementId - a member that has caught up, whether an operator added it or it
- * joined by itself.
+ * @param request.replacementId - the new server, which must already be a member and be caught up.
+ *   It may have been added by an operator or have joined on its own.
  */
 export function planReplacement(
   facts: LeaderFacts,
@@ -95,7 +102,10 @@ export function planReplacement(
   return majorityRefusal(facts, target.voters) ?? { type: "change", target };
 }
 
-/** The members after `node` has become a voter, or undefined if it is too far behind. */
+/**
+ * Returns the membership that results from promoting `node` to voter, or undefined if the node is
+ * too far behind to be promoted.
+ */
 function withVoter(facts: LeaderFacts, node: NodeId): MembershipTarget | undefined {
   const { membership } = facts;
   if (membership.voters.includes(node)) return membership;

@@ -2,14 +2,15 @@ import type { ChangePlan } from "./plan-change.ts";
 import type { LeaderFacts } from "./plan.ts";
 
 /**
- * Plans an entry that proves which voters are alive, before the actual change.
+ * Plans a no-op membership entry that checks which voters are alive before the real change is made.
  *
- * A leader takes a second or two to notice that a voter is gone. If a change of voters relied on
- * that voter, the group could lose its majority for good. So the leader first writes an entry that
- * changes nothing. Voters that acknowledge it are alive, and their disks work.
+ * The leader takes a second or two to notice that a voter is down. If the new configuration needed
+ * that voter for a quorum, the group could lose its quorum permanently. The leader therefore writes
+ * a no-op entry first. Any voter that acknowledges the entry is known to be alive and to have a
+ * working disk.
  *
  * @param plan - the intended change.
- * @returns a plan for the entry, or `done` if `plan` does not change the voters.
+ * @returns the plan for the no-op entry, or `done` if `plan` leaves the voters unchanged.
  */
 export function planProof({ membership }: LeaderFacts, plan: ChangePlan): ChangePlan {
   if (plan.type !== "change") return plan;
@@ -19,7 +20,10 @@ export function planProof({ membership }: LeaderFacts, plan: ChangePlan): Change
   return isSame ? { type: "done" } : { type: "change", target: { voters, learners } };
 }
 
-/** Counts a peer as live only if it has acknowledged the entry at `index`. */
+/**
+ * Returns a copy of `facts` in which a peer counts as active only if it has acknowledged the entry
+ * at `index`.
+ */
 export function provenBy(facts: LeaderFacts, index: number): LeaderFacts {
   const peers = facts.peers.map((peer) => ({
     ...peer,

@@ -2,10 +2,10 @@ import { membersOf, type NodeId } from "@hearth/raft";
 
 import { done, findServer, isLive, refused, type Done, type LeaderFacts, type Refusal } from "./plan.ts";
 
-/** Which voter takes over leadership on an operator's request. */
+/** The leader's decision on an operator's request to transfer leadership. */
 export type TransferPlan = { readonly type: "transfer"; readonly to: NodeId } | Done | Refusal;
 
-/** Transfers leadership to the given voter. */
+/** Plans a leadership transfer to the given voter. */
 export function planPromotionToLeader(facts: LeaderFacts, serverId: string): TransferPlan {
   const to = findServer(membersOf(facts.membership), serverId);
   if (typeof to !== "string") return to;
@@ -18,7 +18,10 @@ export function planPromotionToLeader(facts: LeaderFacts, serverId: string): Tra
   return { type: "transfer", to };
 }
 
-/** Transfers leadership to the voter with the longest log. Ties are resolved by id. */
+/**
+ * Plans a leadership transfer to the live voter with the most up-to-date log. Ties are broken by
+ * node ID.
+ */
 export function planDemotion(facts: LeaderFacts, serverId: string): TransferPlan {
   const { self, membership, peers } = facts;
   const server = findServer(membersOf(membership), serverId);

@@ -2,7 +2,7 @@ import { nameOf, isJoint, isMember, isQuorum, type Membership, type NodeId } fro
 
 import type { MembershipFacts } from "../group/plan-membership.ts";
 
-/** The leader's view of the group, on which it bases its decision. */
+/** The leader's view of the group, which it uses to evaluate admin requests. */
 export interface LeaderFacts extends MembershipFacts {
   /** The leader's own id. */
   readonly self: NodeId;
@@ -63,7 +63,7 @@ export function findServer(members: readonly NodeId[], text: string): NodeId | R
   );
 }
 
-/** Refuses if another change is still in progress. */
+/** Returns a refusal if another membership change is still in progress. */
 export function busyRefusal({ membership, isCommitted }: MembershipFacts): Refusal | undefined {
   const isIdle = isCommitted && !isJoint(membership);
   return isIdle ? undefined : refused("busy", "another membership change is in progress");
@@ -74,7 +74,10 @@ export function isLive({ self, peers }: LeaderFacts, node: NodeId): boolean {
   return node === self || peers.some((peer) => peer.node === node && peer.isActive && !peer.hasRegressed);
 }
 
-/** Refuses if the group would lose its majority during or after a change to these voters. */
+/**
+ * Returns a refusal if switching to `voters` would leave the group without a live quorum, either
+ * during the change or after it.
+ */
 export function majorityRefusal(facts: LeaderFacts, voters: readonly NodeId[]): Refusal | undefined {
   const joint: Membership = { voters, outgoing: facts.membership.voters, learners: [] };
   if (isQuorum(joint, (node) => isLive(facts, node))) return undefined;

@@ -20,7 +20,7 @@ import { planAddition, planRemoval, planReplacement, type ChangePlan } from "./p
 import { planProof, provenBy } from "./plan-proof.ts";
 import { planDemotion, planPromotionToLeader, type TransferPlan } from "./plan-transfer.ts";
 
-/** The part of the log that administration needs. */
+/** The subset of the replicated log's interface that admin operations need. */
 export interface AdminLog extends Pick<ReplicatedLog<unknown>, "status" | "readIndex" | "takeSnapshot"> {
   readonly identity: Identity | undefined;
   readonly node: AdminNode | undefined;
@@ -35,17 +35,26 @@ export interface RaftAdminDeps {
   readonly log: AdminLog;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Whether this node listens for peers. Otherwise, an added server could never catch up. */
+  /**
+   * Whether this node listens for connections from peers. If it does not, we refuse to add servers,
+   * because they could never catch up.
+   */
   readonly takesPeers: boolean;
 }
 
-/** `currentTerm` is the term in which the caller saw the group. */
+/**
+ * An admin request that targets one server. `currentTerm` is the Raft term that the caller last
+ * observed.
+ */
 export interface ServerRequest {
   readonly serverId: string;
   readonly currentTerm: bigint;
 }
 
-/** Available while this node leads. */
+/**
+ * The local Raft node and its view of the group. This is available only while the node is the
+ * leader.
+ */
 interface Leadership {
   readonly node: AdminNode;
   readonly facts: LeaderFacts;
@@ -60,30 +69,31 @@ interface StartedChange {
 }
 
 /**
- * A transfer succeeds within the election timeout (1 s) or fails. The rest of the time is for
- * hearing from the new leader.
+ * How long to wait for a leadership transfer. The transfer itself either succeeds or fails within
+ * the election timeout (1 s), and the extra time allows this node to hear from the new leader.
  */
 const TRANSFER_TIMEOUT_MS = 2_000;
 const CHANGE_TIMEOUT_MS = 5_000;
 /**
- * Enough for a new leader to settle, for another change to finish, and for all live voters to
+ * How long to keep retrying a request after a temporary refusal. This is long enough for a new
+ * leader to establish itself, for another membership change to finish, and for all live voters to
  * respond.
  */
 const RETRY_FOR_MS = 1_000;
 const POLL_MS = 10;
 
 /**
- * Executes operators' requests on the leader. The `plan-…` files decide whether a request is
- * allowed; this class starts the change and waits for the result.
+ * Executes admin requests on the leader. The functions in the `plan-…` files decide whether a
+ * request is allowed, and this class starts the change and waits for the result.
  *
- * Methods that change the group throw:
+ * Methods that change the group can throw:
  *
- * - `NotLeaderError` if another node leads.
- * - {@link NotFoundError} if a server is not a member.
- * - {@link FailedPreconditionError} if the node is in another term, something else must be done
- *   first, or too few servers respond.
+ * - `NotLeaderError` if this node is not the leader.
+ * - {@link NotFoundError} if the named server is not a member.
+ * - {@link FailedPreconditionError} if the caller's term does not match the node's, another step is
+ *   required first, or too few servers are responding.
  * - {@link UnavailableError} if this node has failed, another change is in progress, or the request
- *   did not finish in time.
+ *   timed out.
  */
 export class RaftAdmin {
   readonly #deps: RaftAdminDeps;
@@ -118,7 +128,10 @@ export class RaftAdmin {
     return this.#transfer(currentTerm, (facts) => planDemotion(facts, serverId), signal);
   }
 
-  /** Works on any node. @returns the index that the newest snapshot covers. */
+  /**
+   * Takes a snapshot and returns the last log index that it covers. Unlike the other admin
+   * operations, this also works on followers.
+   */
   async snapshot(signal: AbortSignal): Promise<number> {
     const { log, logger } = this.#deps;
     const { role, problem } = log.status();
@@ -152,7 +165,8 @@ export class RaftAdmin {
     this.#deps.logger.info(what, { voters: voters.join(","), learners: learners.join(","), index });
     const isOver = (): boolean => node.isMembershipCommitted && !isJoint(node.membership);
     await this.#until(() => isOver() || node.status().role !== "leader", CHANGE_TIMEOUT_MS, signal);
-    // The next leader may have dropped the change.
+    // If we timed out or lost leadership, the outcome is unknown, because a new leader may discard
+    // the change.
     if (node.status().role !== "leader" || !isOver()) {
       throw new UnavailableError(`the change has started, but its outcome is unknown: index=${index}`);
     }
@@ -193,7 +207,10 @@ export class RaftAdmin {
     throw new UnavailableError(`the leadership transfer did not finish in time: to=${to} leader=${leader}`);
   }
 
-  /** Retries briefly if the refusal may be temporary. */
+  /**
+   * Runs `attempt` and throws if it returns a refusal. Refusals that may be temporary are first
+   * retried for up to {@link RETRY_FOR_MS}.
+   */
   async #attempt<T extends { readonly type: string }>(
     currentTerm: bigint,
     attempt: (lead: Leadership) => T | Refusal,
@@ -211,8 +228,10 @@ export class RaftAdmin {
   }
 
   /**
-   * @throws {NotLeaderError} if another node leads, and {FailedPreconditionError} if the term
-   * differs.
+   * Checks that this node is the leader in `currentTerm`, and returns its view of the group.
+   *
+   * @throws {NotLeaderError} if this node is not the leader.
+   * @throws {FailedPreconditionError} if the term does not match.
    */
   #leadership(currentTerm: bigint): Leadership {
     const { log } = this.#deps;
@@ -228,7 +247,7 @@ export class RaftAdmin {
     return { node, facts };
   }
 
-  /** @returns whether `condition` became true in time. */
+  /** Polls until `condition` is true. Returns false if the timeout expires first. */
   async #until(condition: () => boolean, timeoutMs: number, signal: AbortSignal): Promise<boolean> {
     const { clock } = this.#deps;
     const endMs = clock.monotonicMs() + timeoutMs;
@@ -257,8 +276,9 @@ function refusalError({ kind, reason }: Refusal): Error {
 }
 
 /**
- * All reasons but the last are temporary. A node that no longer leads reports that on the next
- * attempt.
+ * Converts a refusal from the Raft core into an admin refusal. Every reason except `no-voters` is
+ * reported as `busy`, so that the request is retried. If the node has lost leadership, the retry
+ * then fails with a `NotLeaderError`.
  */
 function changeRefusal(refusal: ChangeRefusal): Refusal {
   switch (refusal) {

@@ -17,7 +17,7 @@ import { nodeFacts, type Build, type NodeFacts } from "./node-info.ts";
 import { RaftAdmin, type RaftAdminDeps } from "./raft-admin.ts";
 
 export interface RaftNodeServiceDeps extends RaftAdminDeps {
-  /** `host:port` where other nodes reach this one. */
+  /** The `host:port` address at which other nodes can reach this node. */
   readonly name: string;
   readonly build: Build;
   /** The newest command version that this node can apply. */
@@ -28,7 +28,10 @@ export interface RaftNodeServiceDeps extends RaftAdminDeps {
 
 const MAX_REQUEST_BYTES = 4096;
 
-/** Operators' requests to a single node; see `proto/raft_node/raft_node.proto`. */
+/**
+ * Creates the RPC service that operators use to inspect and manage this node. See
+ * `proto/raft_node/raft_node.proto`.
+ */
 export function raftNodeService(deps: RaftNodeServiceDeps): ServiceRegistration {
   const { log, name, build, newestCommandVersion, commandVersion } = deps;
   const admin = new RaftAdmin(deps);

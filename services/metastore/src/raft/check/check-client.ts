@@ -6,11 +6,11 @@ import { callPeer, envelopeTo } from "../transport/index.ts";
 import type { Identity } from "../replicated-log/identity.ts";
 import type { StateResponse, StateRequest } from "./state-request.ts";
 
-/** In characters; see `proto/hearth/raft/v1/check.proto`. */
+/** The maximum length of a state digest, in characters. See `proto/hearth/raft/v1/check.proto`. */
 export const MAX_DIGEST_LENGTH = 64;
 
 export interface CheckClientDeps {
-  /** Identity of this node, once it is known. */
+  /** Returns this node's identity, or undefined if it is not known yet. */
   readonly identity: () => Identity | undefined;
   readonly tls: ClientTls | undefined;
 }
@@ -24,8 +24,9 @@ export class CheckClient {
   }
 
   /**
-   * Returns undefined if there is no usable response: the node was not reached in time, has
-   * stopped, or runs an older program.
+   * Asks a node for its state version and its digest at a checkpoint. Returns undefined if there is
+   * no usable response, which happens when the request times out, the node has stopped, or the node
+   * runs an older release.
    */
   async requestState(
     node: NodeId,

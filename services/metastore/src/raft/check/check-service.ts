@@ -28,8 +28,8 @@ export interface CheckServiceDeps {
 const MAX_REQUEST_BYTES = 4096;
 
 /**
- * Returns this node's state digest to the leader. Requests are validated like those of the
- * transport.
+ * Creates the RPC service through which the leader requests this node's state digest. Requests are
+ * validated in the same way as Raft transport messages.
  */
 export function checkService({ log, stateVersion, observer }: CheckServiceDeps): ServiceRegistration {
   return implement(

@@ -1,21 +1,21 @@
 /**
- * Command versions that a program knows. It can apply all versions up to the newest, because a log
- * may contain any of them.
+ * The range of command versions that this build can write. It can also apply every older version,
+ * because the log may still contain older commands.
  */
 export interface CommandVersions {
-  /** The oldest version that it can write. */
+  /** The oldest command version that this build can write. */
   readonly oldest: number;
-  /** The newest version that it can write and apply. */
+  /** The newest command version that this build can write and apply. */
   readonly newest: number;
 }
 
 /**
- * The version in which the leader writes commands: the newest that all members can apply. Members
- * that are too old for every version that this program can write are ignored. They stop at
- * the first command that they cannot apply.
+ * Chooses the version in which the leader writes commands, which is the newest version that all
+ * members can apply. The result is never lower than `oldest`. A member that does not support even
+ * that version halts at the first command it cannot apply.
  *
- * @param others - the newest version of each other member, voters and learners, or undefined if
- * unknown.
+ * @param others - the newest version supported by each other member, including learners. An entry
+ *   is undefined if that member's version is unknown.
  */
 export function commandVersion(
   { oldest, newest }: CommandVersions,

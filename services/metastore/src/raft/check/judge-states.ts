@@ -1,21 +1,29 @@
 import { isQuorum, type Membership, type NodeId } from "@hearth/raft";
 
 export type StateVerdict =
-  /** A quorum has the checkpoint, and all digests are equal. */
+  /** A quorum of voters reported a digest for the checkpoint, and all reported digests match. */
   | { readonly type: "equal" }
-  /** A quorum has this digest, and the listed nodes (sorted) have others. */
+  /**
+   * A quorum agrees on `digest`. `nodes` is the sorted list of nodes that reported a different
+   * digest.
+   */
   | { readonly type: "diverged"; readonly digest: string; readonly nodes: readonly NodeId[] }
-  /** Voters differ and no digest has a quorum, so it is unclear which nodes are right. */
+  /**
+   * The voters disagree and no digest is backed by a quorum, so we cannot tell which nodes are
+   * correct.
+   */
   | { readonly type: "undecided" }
-  /** Too few nodes have the checkpoint. */
+  /** Too few nodes reported a digest for the checkpoint to reach a verdict. */
   | { readonly type: "unknown" };
 
 /**
- * Decides which nodes have a wrong state at a checkpoint. This requires a quorum of all voters, not
- * only of those that responded, because otherwise a correct node could be stopped. Learners are
- * checked, but do not count toward the quorum.
+ * Compares the nodes' digests at a checkpoint to find out whether any node's state has diverged.
  *
- * @param digests - digests of the nodes that have the checkpoint, including the leader.
+ * A digest is accepted as correct only if a quorum of all voters agrees on it. A majority of the
+ * nodes that responded is not enough, because we could end up stopping a healthy node. Learners are
+ * checked too, but do not count toward the quorum.
+ *
+ * @param digests - the digest from each node that has the checkpoint, including the leader.
  */
 export function judgeStates(membership: Membership, digests: ReadonlyMap<NodeId, string>): StateVerdict {
   const voterDigests = new Set<string>();

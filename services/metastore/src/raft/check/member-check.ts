@@ -12,18 +12,21 @@ import {
 
 export interface MemberCheckDeps {
   readonly log: CheckedLog;
-  /** Versions of this program. The newest is also the version of its state machine. */
+  /**
+   * The command versions that this build supports. The newest one also serves as the state machine
+   * version.
+   */
   readonly versions: CommandVersions;
   /**
-   * Resolves to undefined if there is no response: the node was not reached, has stopped, or does
-   * not know this request.
+   * Asks another node for its state version and digest. Resolves to undefined if the node is
+   * unreachable, has stopped, or does not support the request.
    */
   readonly requestState: (
     node: NodeId,
     request: StateRequest,
     signal: AbortSignal,
   ) => Promise<StateResponse | undefined>;
-  /** Called once per compared checkpoint. */
+  /** Called with the verdict each time a checkpoint has been compared. */
   readonly onVerdict: (report: VerdictReport) => void;
 }
 
@@ -41,20 +44,26 @@ interface Leadership {
 }
 
 /**
- * Lets the leader check the other members, outside the Raft protocol. As long as some may run an
- * older program, it asks which command versions they can apply. Once per checkpoint, it compares
- * their states with its own.
+ * Runs the leader's checks on the other members, outside of the Raft protocol. While any member may
+ * be running an older release, the leader asks which command versions each member supports. At each
+ * checkpoint, it also compares the members' state digests with its own.
  *
- * Call {@link look} periodically. It compares the checkpoint that was the newest at the previous
- * call, so the other members have had time to reach it.
+ * Call {@link look} periodically. Each call compares the latest checkpoint as of the previous call,
+ * which gives the other members time to reach that checkpoint.
  */
 export class MemberCheck {
   readonly #deps: MemberCheckDeps;
-  /** Index of the newest checkpoint at the previous call, 0 before the first. */
+  /**
+   * The index of the latest checkpoint as of the previous call to {@link look}, or 0 before the
+   * first call.
+   */
   #seenIndex = 0;
   /** Index of the last checkpoint that was compared. */
   #comparedIndex = 0;
-  /** The newest command version that each member can apply. Kept while this node leads. */
+  /**
+   * The newest command version that each member can apply. The map is cleared when this node stops
+   * being the leader.
+   */
   readonly #newestOf = new Map<NodeId, number>();
 
   constructor(deps: MemberCheckDeps) {
@@ -62,10 +71,11 @@ export class MemberCheck {
   }
 
   /**
-   * Asks for command versions during an upgrade. If a checkpoint is due, compares it and stops the
-   * nodes that contradict a quorum, possibly including this one.
+   * Runs one round of checks. During an upgrade, this asks the members which command versions they
+   * support. If there is a new checkpoint, it also compares digests and stops any node that
+   * disagrees with the quorum, even if that is this node.
    *
-   * @throws disk errors if this node has to stop and cannot record that.
+   * @throws a disk error if this node has diverged and cannot record the fact on disk.
    */
   async look(signal: AbortSignal): Promise<void> {
     const { versions } = this.#deps;
@@ -75,7 +85,8 @@ export class MemberCheck {
       this.#newestOf.clear();
       return;
     }
-    // Asks all members, because one that was upgraded may have been downgraded again.
+    // While any member is not known to be on the newest version, we keep asking all members,
+    // because an upgraded member may since have been rolled back.
     const isUpgrading = lead.others.some((node) => (this.#newestOf.get(node) ?? 0) < versions.newest);
     if (!due && !isUpgrading) return;
     if (due) this.#comparedIndex = due.index;
@@ -84,7 +95,10 @@ export class MemberCheck {
     if (due) await this.#compare(due, lead, responses, signal);
   }
 
-  /** The version for new commands, which all members of the latest configuration can apply. */
+  /**
+   * The version to use for new commands. It is chosen so that every member in the latest
+   * configuration can apply them.
+   */
   get commandVersion(): number {
     const { log, versions } = this.#deps;
     const { node, identity } = log;
@@ -96,7 +110,10 @@ export class MemberCheck {
     );
   }
 
-  /** Members that did not respond keep their last known version. Former members are forgotten. */
+  /**
+   * Records the versions that the members reported. A member that did not respond keeps its last
+   * known version, and nodes that have left the group are dropped.
+   */
   #noteVersions({ others }: Leadership, responses: ReadonlyMap<NodeId, StateResponse>): void {
     for (const [node, { stateVersion }] of responses) this.#newestOf.set(node, stateVersion);
     for (const node of this.#newestOf.keys()) if (!others.includes(node)) this.#newestOf.delete(node);
@@ -109,7 +126,10 @@ export class MemberCheck {
     return seen && seen.index > this.#comparedIndex ? seen : undefined;
   }
 
-  /** Returns undefined if this node does not lead or has no peers. */
+  /**
+   * Returns the leader's view of the membership, or undefined if this node is not the leader or has
+   * no peers.
+   */
   #leadership(): Leadership | undefined {
     const { log } = this.#deps;
     const { node, identity } = log;
@@ -120,7 +140,10 @@ export class MemberCheck {
     return others.length === 0 ? undefined : { self, others, membership };
   }
 
-  /** @returns the responses, without the nodes that did not respond. */
+  /**
+   * Sends a state request to all `nodes` in parallel. Nodes that do not respond are left out of the
+   * result.
+   */
   async #requestAll(
     nodes: readonly NodeId[],
     index: number,
@@ -154,7 +177,8 @@ export class MemberCheck {
     onVerdict({ index, verdict, digests });
     if (verdict.type !== "diverged") return;
     const agreed = { stateVersion, index, agreedDigest: verdict.digest };
-    // If a node cannot be reached now, the next checkpoint reveals its divergence again.
+    // Send the agreed digest to each diverged node, which makes it stop. If a node is unreachable
+    // now, we will detect its divergence again at the next checkpoint.
     const stopping = verdict.nodes.map((node) =>
       node === self ? handleStateRequest(log, stateVersion, agreed) : requestState(node, agreed, signal),
     );

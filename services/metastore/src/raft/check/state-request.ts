@@ -1,7 +1,7 @@
 import type { RaftNode } from "../node/raft-node.ts";
 import type { RaftReplicatedLog } from "../node/raft-replicated-log.ts";
 
-/** The part of the log that the checks need. */
+/** The subset of the replicated log's interface that the state checks need. */
 export interface CheckedLog extends Pick<RaftReplicatedLog<unknown>, "identity" | "status" | "stopDiverged"> {
   readonly node: Pick<RaftNode<unknown>, "membership" | "checkpoints"> | undefined;
 }
@@ -12,22 +12,28 @@ export interface StateRequest {
   readonly stateVersion: number;
   /** Index of the checkpoint, or 0 to ask only for the version. */
   readonly index: number;
-  /** The digest that a quorum has at this checkpoint, or undefined if that is not known yet. */
+  /**
+   * The digest that a quorum agreed on for this checkpoint, or undefined if it is not known yet.
+   */
   readonly agreedDigest: string | undefined;
 }
 
 export interface StateResponse {
   /** The newest command version that the node can apply. */
   readonly stateVersion: number;
-  /** Undefined if the node does not have the checkpoint or runs another version. */
+  /**
+   * The node's digest at the requested checkpoint. It is undefined if the node does not have that
+   * checkpoint or runs a different state machine version.
+   */
   readonly digest: string | undefined;
 }
 
 /**
- * Returns this node's digest. If a quorum has a different one, this node stops first, and cannot be
- * restarted on the same files.
+ * Returns this node's digest at the requested checkpoint. If the request shows that a quorum agreed
+ * on a different digest, the node first halts and marks its files so that it cannot be restarted
+ * from them.
  *
- * @throws disk errors. The node has stopped nevertheless.
+ * @throws a disk error if the mark cannot be written. The node is halted either way.
  */
 export async function handleStateRequest(
   log: CheckedLog,

@@ -3,21 +3,21 @@ import { join } from "node:path";
 import { makeFolders } from "@hearth/runtime";
 
 /**
- * The files of one folder, with the operations that determine what survives a crash. Tests replace
- * it to simulate crashes, torn writes and damage.
+ * A file system directory, with explicit control over when changes become durable. Tests substitute
+ * a fake implementation to simulate crashes, torn writes and corruption.
  */
 export interface Directory {
-  /** File names, sorted. */
+  /** Returns the names of the files in the directory, in sorted order. */
   list(): Promise<readonly string[]>;
   /** Opens a file for reading and writing. Returns undefined if it does not exist. */
   open(name: string): Promise<DirectoryFile | undefined>;
   /** Creates an empty file, replacing an existing one. */
   create(name: string): Promise<DirectoryFile>;
-  /** Renames a file, replacing an existing one. */
+  /** Renames a file, overwriting `to` if it already exists. */
   rename(from: string, to: string): Promise<void>;
   /** Removes a file if it exists. */
   remove(name: string): Promise<void>;
-  /** Makes created, renamed and removed names durable. */
+  /** Syncs the directory itself, so that file creations, renames and removals survive a crash. */
   sync(): Promise<void>;
   /** Free and total space of the disk that contains the folder. */
   space(): Promise<DiskSpace>;
@@ -30,7 +30,10 @@ export interface DiskSpace {
 
 export interface DirectoryFile extends AsyncDisposable {
   sizeBytes(): Promise<number>;
-  /** Bytes `[offset, offset + length)`, or fewer at the end of the file. */
+  /**
+   * Reads `length` bytes starting at `offset`. Returns fewer bytes if it reaches the end of the
+   * file.
+   */
   readAt(offset: number, length: number): Promise<Uint8Array>;
   writeAt(offset: number, bytes: Uint8Array): Promise<void>;
   /** Makes all written data durable. */

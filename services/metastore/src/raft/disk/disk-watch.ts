@@ -2,8 +2,8 @@ import { DiskError, diskErrorOf } from "@hearth/errors";
 import type { Directory, DiskSpace } from "./directory.ts";
 
 /**
- * Proposals are refused if the disk has less free space than this. For disks smaller than 10 GiB,
- * the threshold is 5% instead. On a full disk, not even the log could be compacted.
+ * Proposals are refused when free disk space drops below this amount, or below 5% on disks smaller
+ * than 10 GiB. We keep this reserve because even compacting the log needs some free space.
  */
 const MIN_FREE_BYTES = 512 * 1024 * 1024;
 const MIN_FREE_SHARE = 0.05;
@@ -11,8 +11,9 @@ const MIN_FREE_SHARE = 0.05;
 /** A write that takes longer than this will probably never finish. */
 const STUCK_WRITE_MS = 30_000;
 /**
- * Number of consecutive checks that must find a write stuck. A single one could be wrong: while
- * the process was suspended, it could not notice that a write had finished.
+ * The number of consecutive checks that must see a stuck write before we act. A single check could
+ * be a false alarm, because a process that has just been resumed from suspension may not have seen
+ * the write complete yet.
  */
 const STUCK_LOOKS = 3;
 
@@ -21,10 +22,10 @@ export class StuckWrites {
   #looks = 0;
 
   /**
-   * Call this every few seconds.
+   * Checks the current write and returns true if it is stuck, in which case the process must be
+   * restarted. Call this every few seconds.
    *
-   * @param elapsedMs - duration of the current write so far, or 0 if there is none.
-   * @returns whether the process must be restarted.
+   * @param elapsedMs - how long the current write has been running, or 0 if there is none.
    */
   look(elapsedMs: number): boolean {
     this.#looks = elapsedMs > STUCK_WRITE_MS ? this.#looks + 1 : 0;
@@ -32,7 +33,9 @@ export class StuckWrites {
   }
 }
 
-/** Explains why proposals must be refused, or returns undefined. */
+/**
+ * Returns an error message if the disk is too full to accept proposals, and undefined otherwise.
+ */
 export function spaceProblem({ freeBytes, totalBytes }: DiskSpace): string | undefined {
   const neededBytes = Math.min(MIN_FREE_BYTES, Math.floor(totalBytes * MIN_FREE_SHARE));
   if (freeBytes >= neededBytes) return undefined;
@@ -45,8 +48,8 @@ const TRIAL_BYTES = 4096;
 export interface DiskLook {
   readonly path: string;
   /**
-   * A file that has been in the folder since the start. If it is missing, a different folder is
-   * mounted now.
+   * The name of a file that has been in the folder since startup. If the file disappears, we
+   * conclude that something else is now mounted at this path.
    */
   readonly ownFile: string;
   /**
@@ -56,7 +59,10 @@ export interface DiskLook {
   readonly tries: boolean;
 }
 
-/** Explains why the folder cannot be written to, or returns undefined. Removes its test file. */
+/**
+ * Checks that the folder is writable. Returns an error describing the problem, or undefined if
+ * there is none. Any test file that the check creates is removed afterwards.
+ */
 export async function diskProblem(
   directory: Directory,
   { path, ownFile, tries }: DiskLook,

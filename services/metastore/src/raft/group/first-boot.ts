@@ -7,7 +7,10 @@ import { mayTakePart, planFirstBoot } from "./plan-first-boot.ts";
 import type { MembershipClient } from "./membership-client.ts";
 
 const RETRY_MS = 300;
-/** While waiting, log a message once per this many attempts, which is every 10 seconds. */
+/**
+ * The number of attempts between log messages while waiting for peers. This works out to about one
+ * message every 10 seconds.
+ */
 const LOG_EVERY = 33;
 
 export interface FirstBootDeps {
@@ -24,10 +27,11 @@ export interface FirstBootSettings {
 }
 
 /**
- * Determines the identity of a node with an empty disk: an initial member of a new cluster, or a
- * new member of an existing one. Waits until the peers' responses decide this.
+ * Determines the identity of a node that starts with an empty disk. The node either becomes a
+ * founding member of a new cluster or joins an existing cluster. It polls its peers until their
+ * responses show which case applies.
  *
- * @throws the reason of `signal`.
+ * @throws the abort reason if `signal` is aborted.
  */
 export async function decideFirstIdentity(
   { client, clock, logger }: FirstBootDeps,
@@ -51,8 +55,8 @@ export async function decideFirstIdentity(
 }
 
 /**
- * Waits until all peers have created their initial state. A peer that is still deciding whether the
- * cluster is new relies on nobody having voted yet.
+ * Waits until all peers have created their initial state. Elections must not start before then,
+ * because a peer recognizes a new cluster by the fact that no node has voted yet.
  */
 export async function waitForBeginning(
   { client, clock, logger }: FirstBootDeps,
@@ -66,7 +70,10 @@ export async function waitForBeginning(
   }
 }
 
-/** @returns the identity, or the reason why there is none yet. */
+/**
+ * Asks the peers, one at a time, to add this node to the group. Returns the assigned identity, or
+ * the last error message if every attempt failed.
+ */
 async function tryJoin(
   client: MembershipClient,
   others: readonly string[],

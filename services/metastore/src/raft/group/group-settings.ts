@@ -4,17 +4,20 @@ export interface PeerSettings {
   /** Name of this node, which is the address where its peers reach it: `host:port`. */
   readonly serverId: string;
   readonly bootstrapPeers: readonly string[];
-  /** `host:port`. If empty, the node listens on the port in its name, on all addresses. */
+  /**
+   * The `host:port` address to listen on. If it is empty, the node listens on all interfaces, using
+   * the port from `serverId`.
+   */
   readonly bindAddress: string;
 }
 
-/** Whether the node has peers, or may get some later. */
+/** Returns whether the node is configured with peers or can accept peers later. */
 export function hasPeers({ serverId, bootstrapPeers, bindAddress }: PeerSettings): boolean {
   return bindAddress !== "" || bootstrapPeers.some((peer) => peer !== serverId);
 }
 
 /**
- * The address to listen on for peers. An empty host means all addresses.
+ * Returns the address on which to listen for peer connections. An empty host means all interfaces.
  *
  * @throws {FailedPreconditionError} if the settings do not contain a valid port.
  */

@@ -13,7 +13,11 @@ export class MembershipClient {
     this.#tls = tls;
   }
 
-  /** @param name - `host:port` of the peer's Raft port. */
+  /**
+   * Calls the membership service on a peer.
+   *
+   * @param name - the peer's Raft address, as `host:port`.
+   */
   call<T>(name: string, request: (client: Client<typeof RaftMembershipService>) => Promise<T>): Promise<T> {
     return callPeer(RaftMembershipService, { name, tls: this.#tls }, request);
   }

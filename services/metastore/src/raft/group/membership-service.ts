@@ -18,7 +18,7 @@ import { planJoin } from "./plan-membership.ts";
 const MAX_REQUEST_BYTES = 4096;
 const NAME = /^[^\s/]{1,200}$/u;
 
-/** The part of the log that this service needs. */
+/** The subset of the replicated log's interface that the membership service needs. */
 export interface GroupLog {
   readonly identity: Identity | undefined;
   readonly node:
@@ -32,11 +32,14 @@ export interface GroupLog {
 
 export interface MembershipServiceDeps {
   readonly log: GroupLog;
-  /** Whether the disk was empty at the start and this node has no identity yet. */
+  /** Returns true if this node started with an empty disk and does not have an identity yet. */
   readonly isEmpty: () => boolean;
 }
 
-/** Requests outside the Raft protocol: a node's status, and joining the group. */
+/**
+ * Creates the RPC service that lets other nodes query this node's status and ask to join the group.
+ * These requests are not part of the Raft protocol.
+ */
 export function membershipService({ log, isEmpty }: MembershipServiceDeps): ServiceRegistration {
   return implement(
     RaftMembershipService,
@@ -57,7 +60,7 @@ function statusOf(log: GroupLog, isEmpty: boolean) {
   const { role } = log.status();
   if (role === "corrupt") return { state: NodeState.CORRUPT };
   if (isEmpty) return { state: NodeState.EMPTY };
-  // Still reading its files, so their state is unknown.
+  // The node is still reading its files, so it cannot report its state yet.
   if (!identity || !node) throw new UnavailableError("this metastore node is still starting");
   const { term, leader = "" } = node.status();
   return {

@@ -6,8 +6,8 @@ import type { RaftTransport } from "../transport/index.ts";
 import type { SnapshotStore } from "../replicated-log/snapshot-store.ts";
 
 /**
- * Connects a node to the transport, which is only created once the node's identity is known. Drops
- * all messages until then.
+ * Forwards a node's outgoing messages to the transport. The transport cannot be created until the
+ * node's identity is known, so any messages sent before then are dropped.
  */
 export class PeerNetwork implements NodeNetwork {
   readonly #snapshots: SnapshotStore;

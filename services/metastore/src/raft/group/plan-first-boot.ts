@@ -1,34 +1,44 @@
 /**
- * Decides what a node with an empty disk does. The nodes of a new cluster start independently, all
- * with the same initial state, once every peer is known to be new as well. A node whose disk was
- * wiped must not do that: it may have voted and acknowledged entries that it no longer remembers.
+ * Decides whether a node with an empty disk bootstraps a new cluster or joins an existing one.
  *
- * The term tells these cases apart. A candidate stores its new term before anyone votes for it. So
- * if all peers are still in the first term, nobody has ever voted.
+ * In a new cluster, each node creates the same initial state on its own, after confirming that all
+ * of its peers are new too. A node whose disk was wiped must not bootstrap, because it may have
+ * cast votes and acknowledged entries that it no longer remembers.
+ *
+ * We tell the two cases apart by the peers' terms. A candidate persists its new term before anyone
+ * votes for it, so if all peers are still in the first term, no vote has ever been cast.
  */
 
-/** Term of the initial state of every log. Elections only take place in later terms. */
+/** The term in which every log starts. Elections take place only in later terms. */
 export const FIRST_TERM = 1;
 
 export type PeerState =
-  /** Not reached, or the response was invalid. */
+  /** The peer was unreachable or sent an invalid response. */
   | { readonly type: "silent" }
-  /** Its disk is empty, too. */
+  /** The peer also has an empty disk. */
   | { readonly type: "empty" }
-  /** It has created the initial state and waits for the others. It is still in the first term. */
+  /**
+   * The peer has created its initial state and is waiting for the other nodes. It is still in the
+   * first term.
+   */
   | { readonly type: "begun" }
-  /** It belongs to an existing cluster. */
+  /** The peer belongs to an existing cluster. */
   | { readonly type: "member"; readonly clusterId: string };
 
 export type FirstBootPlan =
   | { readonly type: "begin" }
   | { readonly type: "join" }
-  /** Ask again later. `missing` names the peers that did not respond. */
+  /**
+   * The node cannot decide yet and should query its peers again later. `missing` lists the peers
+   * that did not respond.
+   */
   | { readonly type: "wait"; readonly missing: readonly string[] };
 
 /**
- * @param peers - state of each peer from the settings, without this node.
- * @param isNamed - whether the settings list this node among the initial members.
+ * Decides whether this node should bootstrap a new cluster, join an existing one, or keep waiting.
+ *
+ * @param peers - the state of each configured peer, excluding this node.
+ * @param isNamed - whether the settings list this node as one of the initial members.
  */
 export function planFirstBoot(peers: ReadonlyMap<string, PeerState>, isNamed: boolean): FirstBootPlan {
   const states = [...peers];

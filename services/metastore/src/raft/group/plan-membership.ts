@@ -8,8 +8,8 @@ import {
 } from "@hearth/raft";
 
 /**
- * A learner that is more than this number of entries behind does not become a voter, because
- * commits could then have to wait for it.
+ * The maximum number of entries by which a learner may lag and still be promoted to voter.
+ * Promoting a learner that is further behind could stall commits while it catches up.
  */
 export const MAX_PROMOTION_LAG = 1_024;
 
@@ -29,9 +29,9 @@ export function incarnationOf(node: NodeId): number {
 }
 
 /**
- * The next change that the leader makes by itself: a learner that has caught up becomes a voter. If
- * an earlier incarnation of the same node is a voter, it is replaced in the same joint step.
- * Returns undefined if there is nothing to do yet.
+ * Plans the automatic promotion of a learner that has caught up. If an earlier incarnation of the
+ * same node is still a voter, it is removed in the same joint-consensus change. Returns undefined
+ * if no learner can be promoted yet.
  */
 export function planPromotion(facts: MembershipFacts): MembershipTarget | undefined {
   const { membership, isCommitted } = facts;
@@ -52,11 +52,12 @@ export type JoinPlan =
   | { readonly type: "wait"; readonly reason: string };
 
 /**
- * Plans how a new or wiped node joins: as a learner, with an incarnation that was never used. This
- * way, votes and acknowledgements from before the disk was wiped can never count for the new node.
+ * Plans how a new or wiped node joins the group. The node is added as a learner under a fresh
+ * incarnation number, so that votes and acknowledgements from before the wipe are never attributed
+ * to it.
  *
  * @param name - the node's name.
- * @param nodeId - the id that it was assigned earlier, if any.
+ * @param nodeId - the ID that the node was assigned earlier, if any.
  */
 export function planJoin(
   { membership, isCommitted, lastIndex }: MembershipFacts,
@@ -66,10 +67,10 @@ export function planJoin(
   if (nodeId !== undefined && members.includes(nodeId)) return { type: "known", nodeId };
   if (!isCommitted || isJoint(membership))
     return { type: "wait", reason: "a membership change is in progress" };
-  // The incarnation is the index of the entry that adds the node, so no earlier node can have used
-  // it, not even one that left long ago.
+  // Use the index of the log entry that adds the node as its incarnation number. This guarantees
+  // that the ID differs from that of every earlier member, including members that left long ago.
   const fresh = `${name}/${lastIndex + 1}`;
-  // A learner of the same name never had a vote, so the new one replaces it.
+  // An existing learner with the same name has never voted, so we can drop it right away.
   const learners = membership.learners.filter((node) => nameOf(node) !== name);
   return {
     type: "add",

@@ -44,7 +44,7 @@ import { PeerNetwork } from "./peer-network.ts";
 import { planPromotion } from "./plan-membership.ts";
 
 export interface RaftGroupDeps<Result> extends StorageDeps {
-  /** Contains the snapshots. */
+  /** The directory that holds the snapshot files. */
   readonly snapshotsDirectory: Directory;
   readonly stateMachine: StateMachine<Result>;
   /** Command versions that the state machine can apply and that may be proposed. */
@@ -56,17 +56,17 @@ export interface RaftGroupDeps<Result> extends StorageDeps {
   readonly observer: LogObserver;
   readonly transportObserver: TransportObserver;
   /**
-   * Returns the metastore's services, which other nodes can also call on the port for peers. Called
-   * when the port opens.
+   * Returns the metastore's own RPC services, which are also served on the Raft port so that other
+   * nodes can call them. This is called when the port is opened.
    */
   readonly services: () => readonly ServiceRegistration[];
-  /** Called after the states of the nodes were compared. */
+  /** Called with the verdict each time the nodes' states have been compared. */
   readonly onVerdict: (report: VerdictReport) => void;
   readonly onFailure: (name: string, error: unknown) => void;
 }
 
 export interface RaftGroupSettings extends RaftLogSettings {
-  /** Where this node listens for peers, or undefined for a node without any. */
+  /** The address on which this node listens for peers, or undefined if it runs alone. */
   readonly listen: { readonly host: string; readonly port: number } | undefined;
   readonly tls: ClientTls | undefined;
   /** Interval between checks of the members' states. Default: 5 s. */
@@ -77,7 +77,10 @@ const TICK_MS = 100;
 const MEMBERS_INTERVAL_MS = 500;
 const CHECK_INTERVAL_MS = 5_000;
 const READ_MAX_BYTES = 1024 * 1024;
-/** Size limit for requests to the metastore's services, as on the port for other components. */
+/**
+ * The maximum request size for the metastore's own services on the Raft port. It matches the limit
+ * on the port that other components use to call them.
+ */
 const SERVICE_READ_MAX_BYTES = 100 * 1024 * 1024;
 const MAX_CALL_MS = 60_000;
 const CLOSE_TIMEOUT_MS = 1_000;
@@ -85,9 +88,11 @@ const TRANSFER_TIMEOUT_MS = 1_000;
 const POLL_MS = 10;
 
 /**
- * Runs a node of the metastore's Raft group: log and state on disk, the port for peers, the clock
- * ticks, and membership changes that the leader makes by itself. A node without peers needs no port
- * and no ticks. It leads at once.
+ * Runs one node of the metastore's Raft group. This class manages the log and state on disk,
+ * listens for peers, drives the Raft clock, and makes automatic membership changes while the node
+ * is the leader.
+ *
+ * A node without peers becomes the leader immediately, and needs neither a port nor clock ticks.
  */
 export class RaftGroup<Result> implements AsyncDisposable {
   readonly #deps: RaftGroupDeps<Result>;
@@ -123,11 +128,11 @@ export class RaftGroup<Result> implements AsyncDisposable {
   }
 
   /**
-   * Opens the files and takes part in the group. On its first start, a node with peers waits until
-   * they have responded.
+   * Opens the node's files and starts participating in the group. The first time a node starts,
+   * this waits for its peers to respond, if it has any.
    *
-   * @throws {KvLockedError} if another process uses the files, disk errors, and the reason of
-   * `signal`.
+   * @throws {KvLockedError} if another process is using the files.
+   * @throws if a disk operation fails or `signal` is aborted.
    */
   async start(signal: AbortSignal): Promise<void> {
     this.#startSignal = signal;
@@ -142,14 +147,18 @@ export class RaftGroup<Result> implements AsyncDisposable {
   }
 
   /**
-   * The version in which to encode new commands. As far as this node knows, all members can apply
-   * it. It can change, so read it in the same turn as the proposal.
+   * The version in which to encode new commands, chosen so that all members can apply them as far
+   * as this node knows. The value can change, so do not `await` between reading it and proposing
+   * the command.
    */
   get commandVersion(): number {
     return this.#check.commandVersion;
   }
 
-  /** Transfers leadership, if this node has it, and closes. */
+  /**
+   * Shuts down the node. If it is the leader, it first tries to transfer leadership to another
+   * voter.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#transferLeadership();
     await this.#tasks.stop();
@@ -200,7 +209,11 @@ export class RaftGroup<Result> implements AsyncDisposable {
     return checkService({ log: this.log, stateVersion: versions.newest, observer });
   }
 
-  /** Refuses calls until the node's identity is known, because the port opens earlier. */
+  /**
+   * Returns a proxy for the Raft transport service. The real service needs the node's identity,
+   * which is not yet known when the port opens, so the proxy rejects calls until the service
+   * exists.
+   */
   #lateTransportService(): ServiceRegistration {
     type Handler = (request: unknown, context: unknown) => unknown;
     const late =
@@ -264,8 +277,8 @@ export class RaftGroup<Result> implements AsyncDisposable {
   }
 
   /**
-   * Stores a completely received snapshot next to the others. The node then decides whether it
-   * needs it.
+   * Moves a fully received snapshot into the snapshot store and notifies the Raft node, which
+   * decides whether to install it.
    */
   async #takeSnapshot(from: string, term: number, fileName: string): Promise<boolean> {
     const { position, membership, identity } = await this.#deps.snapshots.receive(fileName);
@@ -286,8 +299,8 @@ export class RaftGroup<Result> implements AsyncDisposable {
   }
 
   /**
-   * The leader promotes learners that have caught up. All nodes close connections to former
-   * members.
+   * Periodically closes connections to nodes that have left the group. On the leader, this also
+   * promotes learners that have caught up.
    */
   async #maintainMembersUntil(stop: AbortSignal): Promise<void> {
     for (;;) {
@@ -313,15 +326,16 @@ export class RaftGroup<Result> implements AsyncDisposable {
   }
 
   /**
-   * Transfers leadership to the voter with the longest log before this node stops, and briefly
-   * waits for the result.
+   * Transfers leadership to the most up-to-date voter before this node shuts down, and waits
+   * briefly for the transfer to finish.
    */
   async #transferLeadership(): Promise<void> {
     const { node } = this.log;
     const { clock } = this.#deps;
     if (node?.status().role !== "leader" || node.peers.length === 0) return;
     const endMs = clock.monotonicMs() + TRANSFER_TIMEOUT_MS;
-    // A newly elected leader has not heard from any peer yet.
+    // A newly elected leader may not have heard from any peer yet, so wait for a possible successor
+    // to respond.
     while (successorOf(node) === undefined && clock.monotonicMs() < endMs) await clock.sleep(POLL_MS);
     const next = successorOf(node);
     if (next === undefined || node.transfer(next) !== undefined) return;
@@ -334,7 +348,10 @@ function withLargeMessages(service: ServiceRegistration): ServiceRegistration {
   return { ...service, readMaxBytes: service.readMaxBytes ?? SERVICE_READ_MAX_BYTES };
 }
 
-/** The voter with the longest log among those that responded recently. */
+/**
+ * Picks the next leader: among the voters that have responded recently, the one with the most
+ * up-to-date log.
+ */
 function successorOf(node: Pick<RaftNode<unknown>, "membership" | "peers">): string | undefined {
   const { voters } = node.membership;
   const [next] = node.peers

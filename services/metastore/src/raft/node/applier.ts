@@ -16,37 +16,43 @@ export interface ApplierDeps<Result> {
   readonly defer: (turn: () => void) => void;
   /** Returns entries `[from, to)` if they are in memory. */
   readonly cachedEntries: (from: number, to: number) => readonly LogEntry[] | undefined;
-  /** Loads the same entries from disk. Passes undefined if they are missing or damaged. */
+  /**
+   * Loads entries `[from, to)` from disk and passes them to `done`. Passes undefined instead if
+   * they are missing or corrupt.
+   */
   readonly loadEntries: (
     from: number,
     to: number,
     done: (entries: readonly LogEntry[] | undefined) => void,
   ) => void;
   readonly events: ApplierEvents;
-  /** Distance between checkpoints, in entries. */
+  /** The number of log entries between checkpoints. */
   readonly checkpointEntries: number;
 }
 
 export interface ApplierEvents {
   onApplied(entry: LogEntry, elapsedMs: number): void;
-  /** Acknowledged entries cannot be read back. */
+  /** Called when an acknowledged entry cannot be read back from the log. */
   onCorrupt(reason: string): void;
-  /** An entry requires a newer version of this program. */
+  /** Called when an entry can only be applied by a newer version of Hearth. */
   onUnsupported(reason: string): void;
 }
 
-/** Digest of the state after an entry, to compare it with other nodes. */
+/**
+ * The digest of the state after applying the entry at `index`. Nodes compare checkpoints to detect
+ * divergence.
+ */
 export interface Checkpoint {
   readonly index: number;
   readonly digest: string;
 }
 
-/** After this time, applying entries yields to other work. */
+/** How long the applier may run before it yields to other work. */
 const SLICE_MS = 10;
 const ENTRIES_AT_ONCE = 256;
 /**
- * Number of checkpoints to keep. The leader asks for a checkpoint up to 10 seconds after it was
- * reached, and even a busy log does not produce this many in that time.
+ * The number of recent checkpoints to keep. The leader may ask for a checkpoint up to 10 seconds
+ * after it was taken, and even a busy log produces fewer than this many in 10 seconds.
  */
 export const KEPT_CHECKPOINTS = 16;
 
@@ -56,25 +62,25 @@ interface Waiter<Result> {
 }
 
 /**
- * Applies committed entries to the state machine in short time slices. Resolves proposals with
- * their result, and reads once the state is recent enough.
+ * Applies committed entries to the state machine in short time slices. As it goes, it delivers each
+ * proposal's result and unblocks any reads that were waiting for the state to catch up.
  */
 export class Applier<Result> {
   readonly #deps: ApplierDeps<Result>;
   #applied: LogPosition;
-  /** The last index that may be applied: committed and on disk. */
+  /** The highest index that may be applied. All entries up to it are both committed and on disk. */
   #target: number;
   #isTurnDue = false;
   #isLoading = false;
   #isPaused = false;
   #hasStopped = false;
   /**
-   * Changes when a snapshot replaces the state, so entries that were requested earlier can be
-   * ignored.
+   * Incremented whenever a snapshot is about to replace the state, so that we can ignore the
+   * results of disk reads that started earlier.
    */
   #generation = 0;
   readonly #waiters = new Map<number, Waiter<Result>>();
-  /** Oldest first. */
+  /** The most recent checkpoints, oldest first. */
   #checkpoints: readonly Checkpoint[] = [];
   #reads: { readonly index: number; readonly done: () => void }[] = [];
 
@@ -88,7 +94,7 @@ export class Applier<Result> {
     return this.#applied;
   }
 
-  /** The latest checkpoints of the current state, oldest first. */
+  /** The most recent checkpoints, oldest first. */
   get checkpoints(): readonly Checkpoint[] {
     return this.#checkpoints;
   }
@@ -111,23 +117,23 @@ export class Applier<Result> {
     else this.#reads.push({ index, done });
   }
 
-  /** Resolves waiting proposals with an unknown outcome. */
+  /** Completes all pending proposals by reporting that their outcome is unknown. */
   failWaiters(reason: string): void {
     const waiters = [...this.#waiters.values()];
     this.#waiters.clear();
     for (const { done } of waiters) done({ type: "unknown", reason });
   }
 
-  /** Stops applying because a snapshot will replace the state. */
+  /** Pauses applying entries while a snapshot is being installed. */
   pause(): void {
     this.#isPaused = true;
     this.#generation++;
   }
 
-  /** Continues after a snapshot has replaced the state. */
+  /** Resumes applying entries after a snapshot has replaced the state. */
   resumeAt(position: LogPosition): void {
     this.#applied = position;
-    // The old checkpoints belong to the replaced state.
+    // Discard the old checkpoints, because they describe the state that the snapshot replaced.
     this.#checkpoints = [];
     this.#target = Math.max(this.#target, position.index);
     this.#isPaused = false;
@@ -181,7 +187,9 @@ export class Applier<Result> {
     });
   }
 
-  /** @returns false if applying must stop. */
+  /**
+   * Applies the entries in order. Returns false if the applier was paused or stopped along the way.
+   */
   #applyAll(entries: readonly LogEntry[]): boolean {
     for (const entry of entries) {
       if (!this.#applyOne(entry)) return false;
@@ -190,7 +198,8 @@ export class Applier<Result> {
   }
 
   #applyOne(entry: LogEntry): boolean {
-    // Verifies entries from disk. For entries from memory, the check costs next to nothing.
+    // Check that the entry is intact and follows the last applied entry. This matters for entries
+    // read from disk, and it is cheap enough to do for cached entries too.
     if (!follows(entry, this.#applied)) {
       this.#stopCorrupt(entry.index);
       return false;

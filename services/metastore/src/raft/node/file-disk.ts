@@ -24,7 +24,9 @@ export interface FileDiskSettings {
   readonly snapshotBytesPerSecond: number;
 }
 
-/** A node's disk: LevelDB for the log, plain files for everything else. */
+/**
+ * The production {@link NodeDisk}. It stores the log in LevelDB and everything else in plain files.
+ */
 export class FileDisk implements NodeDisk, AsyncDisposable {
   readonly #parts: FileDiskParts;
   readonly #settings: FileDiskSettings;
@@ -62,7 +64,8 @@ export class FileDisk implements NodeDisk, AsyncDisposable {
   writeSnapshot({ position, membership }: SnapshotFacts, done: Done): void {
     const { identity, snapshots, stateMachine } = this.#parts;
     const { snapshotCompression: compression, snapshotBytesPerSecond, retainedSnapshots } = this.#settings;
-    // Captured synchronously, so the state matches `position`.
+    // Capture the state synchronously, before any more entries are applied, so that it matches
+    // `position`.
     const frames = stateMachine.capture();
     const header = { identity, position, membership, compression };
     this.#run(async () => {
@@ -82,8 +85,8 @@ export class FileDisk implements NodeDisk, AsyncDisposable {
   }
 
   /**
-   * Aborts snapshots, waits for all other operations, including new ones that they cause, and
-   * closes the files.
+   * Aborts any snapshot that is being written, waits for pending operations to finish, and closes
+   * the files. If a pending operation starts another one, this waits for that operation too.
    */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop.abort(new Error("the metastore is shutting down"));

@@ -4,9 +4,9 @@ import type { HardState } from "../replicated-log/hard-state.ts";
 import type { LogChange } from "../replicated-log/log-store.ts";
 
 /**
- * Interfaces between a node and its surroundings. All calls return immediately, and `done` is
- * called later, never during the call. This lets the same code run on real disks, with promises
- * behind these interfaces, and in a simulation without promises.
+ * The interfaces through which a Raft node accesses its disk and the network. Every method returns
+ * immediately and calls `done` later, never synchronously. Using callbacks lets the same node code
+ * run both on real, promise-based I/O and in a simulator that does not use promises.
  */
 export type Done = (error?: unknown) => void;
 
@@ -17,14 +17,15 @@ export interface NodeDisk {
    */
   writeLog(change: LogChange, done: Done): void;
   /**
-   * Stores term, vote and witness. `done` is called once they are on disk. Only one call at a time.
+   * Persists the term, the vote and the witness (the last acknowledged log position). `done` is
+   * called once they are on disk. Calls must not overlap.
    */
   writeHardState(state: HardFacts, done: Done): void;
   /** Removes all entries up to `start`. */
   compactLog(start: LogPosition, done: Done): void;
   /**
-   * Loads entries `[from, to)`, stopping early if they are large. Passes undefined if one is
-   * missing or damaged.
+   * Loads entries `[from, to)` and passes them to `done`. If the entries are large, only a prefix
+   * of the range may be loaded. Passes undefined if an entry is missing or corrupt.
    */
   loadEntries(from: number, to: number, done: (entries: readonly LogEntry[] | undefined) => void): void;
   /**
@@ -36,21 +37,21 @@ export interface NodeDisk {
   restoreSnapshot(index: number, done: Done): void;
 }
 
-/** Term, vote and witness, without the identity; see `HardState`. */
+/** The term, vote and witness from a {@link HardState}, without the node's identity. */
 export type HardFacts = Omit<HardState, "identity">;
 
 export interface SnapshotFacts {
-  /** The snapshot contains the state after this entry. */
+  /** The position of the last log entry included in the snapshot. */
   readonly position: LogPosition;
   readonly membership: Membership;
 }
 
 export interface NodeNetwork {
-  /** Sends the message, or drops it. */
+  /** Sends a message on a best-effort basis. The message may be dropped. */
   send(message: Message): void;
   /**
-   * Sends the newest snapshot. `done` receives the index that the peer's snapshot now covers, or
-   * undefined if it failed.
+   * Sends the latest snapshot to a peer. `done` receives the last log index covered by the
+   * snapshot, or undefined if the transfer failed.
    */
   sendSnapshot(to: NodeId, term: number, done: (index: number | undefined) => void): void;
 }

@@ -34,25 +34,25 @@ export interface RaftNodeDeps<Result> {
   readonly defer: (turn: () => void) => void;
   readonly events: RaftNodeEvents;
   /**
-   * Number and total size of entries that stay in the log after a snapshot. No size limit by
-   * default.
+   * Limits on how many entries, and how many bytes, are kept in the log after a snapshot. By
+   * default there is no byte limit.
    */
   readonly trailingEntries: number;
   readonly trailingBytes?: number | undefined;
   /**
-   * Distance between checkpoints, which must be the same on all nodes. Default: {@link
-   * CHECKPOINT_ENTRIES}.
+   * The number of log entries between checkpoints, which must be the same on all nodes. Defaults to
+   * {@link CHECKPOINT_ENTRIES}.
    */
   readonly checkpointEntries?: number | undefined;
 }
 
-/** Default distance between checkpoints. */
+/** The default number of log entries between checkpoints. */
 export const CHECKPOINT_ENTRIES = 10_000;
 
 export interface RaftNodeEvents {
   /** Called when the role, the term, the leader or the members have changed. */
   onStatus(status: RaftStatus): void;
-  /** Called once, when this node stops taking part. */
+  /** Called once, when this node halts and stops participating in the group. */
   onHalt(halt: { type: "corrupt" | "fatal"; reason: string }, cause: unknown): void;
   onAlarm(alarm: Alarm): void;
   onWrite(batch: { entryCount: number; sizeBytes: number; elapsedMs: number }): void;
@@ -75,13 +75,17 @@ type ProposalAnswer<Result> =
   | ProposalResult<Result>
   | { readonly type: "refused"; readonly reason: "not-leader" | "transferring" | "too-much-uncommitted" };
 
-/** A read fails if the state is further behind than this number of entries. */
+/**
+ * A read fails instead of waiting if the applied index is more than this many entries behind the
+ * read index.
+ */
 const MAX_READ_DISTANCE = 10_240;
 
 /**
- * One node of a Raft group, connected to its disk and network. It executes the core's Readies in
- * the order that Raft's guarantees depend on (docs/raft.md, section 2). Calls return immediately;
- * results arrive through callbacks.
+ * One node of a Raft group, which connects the Raft core to a disk and a network. It carries out
+ * the work in each `Ready` from the core, in the order that Raft's guarantees require (see
+ * docs/raft.md, section 2). All methods return immediately and deliver asynchronous results through
+ * callbacks.
  */
 export class RaftNode<Result> {
   readonly #deps: RaftNodeDeps<Result>;
@@ -92,9 +96,15 @@ export class RaftNode<Result> {
   #membership: Membership;
   #isDraining = false;
   #hasStopped = false;
-  /** Messages that wait until their Ready is on disk, oldest first. */
+  /**
+   * Outgoing messages that are held back until the `Ready` that produced them has been persisted,
+   * oldest first.
+   */
   #held: { readonly seq: number; readonly messages: readonly Message[] }[] = [];
-  /** Readies that replace the state with a snapshot and are not on disk yet. */
+  /**
+   * The snapshot installations in progress. Each entry stays here until its `Ready` has been
+   * persisted.
+   */
   #installing: { readonly seq: number; readonly position: LogPosition }[] = [];
   #lastReadId = 0;
   readonly #reads = new Map<number, (result: ReadResult) => void>();
@@ -156,7 +166,8 @@ export class RaftNode<Result> {
   }
 
   /**
-   * Called when a snapshot from `from`, the leader of `term`, is completely on disk and verified.
+   * Called once a snapshot has been fully received, written to disk and verified. `from` is the
+   * leader that sent it, and `term` is that leader's term.
    */
   snapshotReceived(from: NodeId, term: number, snapshot: SnapshotFacts): void {
     const { nodeId } = this.#deps.raft;
@@ -172,8 +183,9 @@ export class RaftNode<Result> {
   }
 
   /**
-   * Calls `done` as soon as the state contains everything that any node acknowledged before this
-   * call. Reading the state in the same turn is then linearizable.
+   * Prepares a linearizable read. Calls `done` once the local state includes every write that any
+   * node acknowledged before this call. The caller should then read the state in the same event
+   * loop turn.
    */
   read(done: (result: ReadResult) => void): void {
     this.#input(() => {
@@ -199,8 +211,8 @@ export class RaftNode<Result> {
   /** Writes a snapshot of the current state, then removes the log entries that it covers. */
   takeSnapshot(done: (error?: unknown) => void): void {
     const position = this.#applier.applied;
-    // While a snapshot is being installed, the state may already be the new one, while `position`
-    // is still the old one.
+    // Do not take a snapshot while another is being installed. The state machine may already hold
+    // the new state while `position` still refers to the old state.
     const isInstalling = this.#installing.length > 0;
     if (this.#isSnapshotting || isInstalling || this.#hasStopped || position.index === this.#snapshotIndex) {
       done();
@@ -223,7 +235,7 @@ export class RaftNode<Result> {
     return this.#core.membership;
   }
 
-  /** The configuration that applies after entry `index`. */
+  /** Returns the membership that is in effect after the entry at `index`. */
   membershipAt(index: number): Membership {
     return this.#core.membershipAt(index);
   }
@@ -245,12 +257,12 @@ export class RaftNode<Result> {
     return this.#applier.checkpoints;
   }
 
-  /** Halts as corrupt because the state is wrong. */
+  /** Halts the node and marks it as corrupt. Call this when its state is known to be wrong. */
   haltCorrupt(reason: string): void {
     this.#input(() => this.#core.storageCorrupt(reason));
   }
 
-  /** Returns undefined for an index outside the log. */
+  /** Returns the position of the entry at `index`, or undefined if the index is outside the log. */
   position(index: number): LogPosition | undefined {
     return this.#core.position(index);
   }
@@ -269,20 +281,26 @@ export class RaftNode<Result> {
     return this.#snapshotIndex;
   }
 
-  /** Duration of the oldest unfinished write so far, or 0 if there is none. */
+  /** How long the oldest pending write has been running, or 0 if there is none. */
   get writeElapsedMs(): number {
     const startMs = this.#pipeline.oldestStartMs;
     return startMs === undefined ? 0 : this.#deps.nowMs() - startMs;
   }
 
-  /** Stops acknowledging, sending and applying. Writes in progress may still finish. */
+  /**
+   * Stops the node from acknowledging entries, sending messages and applying commands. Disk writes
+   * that are already in progress may still finish.
+   */
   stop(reason: string): void {
     this.#hasStopped = true;
     this.#applier.stop();
     this.#failWaiting(reason);
   }
 
-  /** Passes an input to the core, then does what the core requests. */
+  /**
+   * Runs `change` to feed an input to the Raft core, and then processes any work that the core
+   * produces in response.
+   */
   #input<T>(change: () => T): T {
     const result = change();
     this.#drain();
@@ -327,8 +345,8 @@ export class RaftNode<Result> {
   }
 
   /**
-   * Loads entries that are no longer in memory. Delaying them is safe, because a leader never
-   * rewrites its log.
+   * Sends an append message whose entries are no longer in memory and must first be loaded from
+   * disk. The entries cannot change in the meantime, because a leader never rewrites its own log.
    */
   #sendRange(message: Append): void {
     const { prev, rangeEnd = prev.index + 1, to } = message;
@@ -406,7 +424,10 @@ export class RaftNode<Result> {
     }
   }
 
-  /** Removes the log entries that the snapshot covers, except for the trailing ones. */
+  /**
+   * Compacts the log after a snapshot has been written, keeping the configured number of trailing
+   * entries.
+   */
   #snapshotWritten(position: LogPosition, done: (error?: unknown) => void): void {
     const { trailingEntries: entryCount, trailingBytes: sizeBytes = Infinity } = this.#deps;
     const start = this.#core.tailStart(position.index, { entryCount, sizeBytes });

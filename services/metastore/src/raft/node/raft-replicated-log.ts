@@ -20,7 +20,10 @@ import { notLeader } from "./not-leader.ts";
 import { RaftNode } from "./raft-node.ts";
 
 export interface RaftLogSettings extends ClusterSettings, FileDiskSettings {
-  /** See `RaftNodeDeps`. */
+  /**
+   * The number of entries to keep in the log after a snapshot. See `RaftNodeDeps` for details on
+   * this field and the next two.
+   */
   readonly trailingEntries: number;
   readonly trailingBytes?: number | undefined;
   readonly checkpointEntries?: number | undefined;
@@ -34,7 +37,10 @@ export interface RaftLogDeps<Result> extends StorageDeps {
   readonly observer: LogObserver;
 }
 
-/** Receives events. Decides what to count or log, and what ends the process. */
+/**
+ * Receives events from the replicated log. The implementation decides which events to log or count
+ * in metrics, and which should terminate the process.
+ */
 export interface LogObserver {
   /** Called once, when the role becomes `corrupt` or `failed`. */
   onProblem(role: "corrupt" | "failed", problem: string, cause: unknown): void;
@@ -43,11 +49,11 @@ export interface LogObserver {
   onSnapshot(snapshot: { sizeBytes: number; elapsedMs: number }): void;
   /** Called when the role, the term, the leader or the members have changed. */
   onStatus?(status: RaftStatus): void;
-  /** Reports a condition that operators should look at. The node continues. */
+  /** Called for a problem that needs an operator's attention but does not stop the node. */
   onAlarm?(alarm: Alarm): void;
 }
 
-/** The network of a node without peers. */
+/** A no-op network for a node that has no peers. */
 export const noNetwork: NodeNetwork = {
   send() {},
   sendSnapshot(_to, _term, done) {
@@ -63,9 +69,10 @@ const ROLES: Readonly<Record<RaftStatus["role"], LogRole>> = {
 };
 
 /**
- * Offers the log of a Raft group through promises: opens the files, runs the node on them, and
- * translates its outcomes into results and errors. A single node needs no network and is elected
- * immediately; everything else is the same.
+ * A promise-based interface to a Raft group's log. It opens the node's files, runs a {@link
+ * RaftNode} on top of them, and converts the node's callbacks into results and errors. A
+ * single-node group works the same way, except that it needs no network and elects itself
+ * immediately.
  */
 export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDisposable {
   readonly #deps: RaftLogDeps<Result>;
@@ -75,12 +82,15 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
   #identity: Identity | undefined;
   #role: LogRole = "starting";
   #problem: string | undefined;
-  /** Writes fail although the files are intact: the state is complete, but accepts no changes. */
+  /**
+   * Whether the node halted because of a disk error rather than corruption. In that case its state
+   * is still valid, but it cannot accept any changes.
+   */
   #isCutOffFromDisk = false;
-  /** Why proposals are temporarily refused. */
+  /** The reason why proposals are temporarily being refused, if they are. */
   #hold: string | undefined;
   #bytesSinceSnapshot = 0;
-  /** Called when the node's status changes, or a problem ends this log. */
+  /** Called when the node's status changes or when the log fails permanently. */
   #onChange: (() => void) | undefined;
 
   constructor(deps: RaftLogDeps<Result>, settings: RaftLogSettings) {
@@ -89,10 +99,12 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
   }
 
   /**
-   * Reads the files and starts the node. When this resolves, a single node leads and has applied
-   * its whole log. If files are damaged, this does not throw, but the role becomes `corrupt`.
+   * Reads the node's files and starts the node. In a single-node group, the node is the leader and
+   * has applied its whole log by the time this resolves. If the files are damaged, the role is set
+   * to `corrupt` and no error is thrown.
    *
-   * @throws {KvLockedError} if another process uses the files, and disk errors.
+   * @throws {KvLockedError} if another process is using the files.
+   * @throws if a disk operation fails.
    */
   async start(): Promise<void> {
     const storage = await openStorage(this.#deps, this.#settings, this.#deps.stateMachine);
@@ -103,7 +115,7 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
     try {
       await this.#run(storage);
     } catch (error) {
-      // Otherwise, the files would still be locked at the next attempt.
+      // Close the files so that they are not still locked on the next attempt to start.
       await storage.hardStateFile[Symbol.asyncDispose]();
       await storage.log[Symbol.asyncDispose]();
       throw error;
@@ -136,7 +148,8 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
   }
 
   async readIndex(signal: AbortSignal): Promise<number> {
-    // Everything acknowledged has been applied, and without peers nothing newer can exist.
+    // A single node can keep serving reads after its disk fails. It has applied every write that it
+    // acknowledged, and there are no peers that could have accepted newer writes.
     if (this.#isCutOffFromDisk && this.#isAlone) return this.status().appliedIndex;
     const node = this.#runningNode();
     const index = new Promise<number>((resolve, reject) => {
@@ -151,12 +164,12 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
     return untilAborted(index, signal);
   }
 
-  /** The node. Undefined until {@link start} has opened the files. */
+  /** The underlying Raft node, or undefined until {@link start} has opened the files. */
   get node(): RaftNode<Result> | undefined {
     return this.#node;
   }
 
-  /** Identity stored in the files. Undefined until they are open. */
+  /** The identity stored in the node's files, or undefined until the files have been opened. */
   get identity(): Identity | undefined {
     return this.#identity;
   }
@@ -186,8 +199,8 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
   }
 
   /**
-   * Refuses proposals for the given reason, until called with undefined. Reads and snapshots
-   * continue.
+   * Temporarily refuses proposals, using `reason` as the error message. Pass undefined to accept
+   * proposals again. Reads and snapshots are not affected.
    */
   hold(reason: string | undefined): void {
     this.#hold = reason;
@@ -199,12 +212,12 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
   }
 
   /**
-   * Stops this node as `corrupt` because its state differs from that of the group. Resolves once a
-   * mark is on disk that prevents a restart on the same files, because their snapshots may contain
-   * the wrong state.
+   * Halts this node as `corrupt` because its state has diverged from the rest of the group. The
+   * node's snapshots may contain the bad state, so this also writes a marker file that prevents a
+   * restart from the same files. The promise resolves once the marker is on disk.
    *
-   * @param detail - what differs, and what to do about it.
-   * @throws disk errors. The node has stopped nevertheless.
+   * @param detail - a message for operators that describes the difference and how to recover.
+   * @throws a disk error if the marker cannot be written. The node is halted either way.
    */
   async stopDiverged(detail: string): Promise<void> {
     if (this.#problem !== undefined) return;
@@ -213,19 +226,21 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
   }
 
   /**
-   * Whether only the disk prevents writes. The node can continue after the disk has recovered and
-   * the files were reopened.
+   * Whether the node halted because of a disk error rather than corruption. If so, it can resume
+   * once the disk has recovered and the files have been reopened.
    */
   get isCutOffFromDisk(): boolean {
     return this.#isCutOffFromDisk;
   }
 
-  /** Duration of the current write so far, or 0 if there is none. */
+  /** How long the current write has been running, or 0 if there is none. */
   get writeElapsedMs(): number {
     return this.#node?.writeElapsedMs ?? 0;
   }
 
-  /** Number of entries, and size of the commands, that were applied since the last snapshot. */
+  /**
+   * The number of entries applied since the last snapshot, and the total size of their commands.
+   */
   get sinceSnapshot(): { entryCount: number; sizeBytes: number } {
     const { appliedIndex, snapshotIndex } = this.status();
     return { entryCount: appliedIndex - snapshotIndex, sizeBytes: this.#bytesSinceSnapshot };
@@ -246,7 +261,7 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
 
   #snapshotStartMs = 0;
 
-  /** Finishes running operations and closes the files. */
+  /** Waits for pending operations to finish, then closes the files. */
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#problem === undefined) this.#role = "stopped";
     await this.#disk?.[Symbol.asyncDispose]();
@@ -256,13 +271,15 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
 
   async #run(storage: OpenStorage): Promise<void> {
     const { hardStateFile, snapshot, start, end } = storage;
-    // Move the witness to the end of the log: from now on, this node may acknowledge entries beyond
-    // the old witness.
+    // The witness must cover every entry that this node acknowledges. Once the node is running, it
+    // may acknowledge any entry that is already in its log, so move the witness to the end of the
+    // log first.
     const hardState = { ...storage.hardState, witness: end };
     const { clock, random, stateMachine, observer, network } = this.#deps;
     const entries: LogEntry[] = [];
     for await (const { entry } of storage.log.entries(start.index + 1)) if (entry) entries.push(entry);
-    // The sequence number of this write also serves as boot id, because it is never reused.
+    // The sequence number of this write is never reused, so we also use it as the node's boot ID
+    // below.
     await hardStateFile.write(hardState);
     const disk = new FileDisk(
       {
@@ -334,8 +351,8 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
   }
 
   /**
-   * Starts an election, then waits until the new leader's first entry, and so everything before it,
-   * has been applied.
+   * Elects this node as the leader of a single-node group. It then waits until the first entry of
+   * the new term has been applied, which implies that all earlier entries have been applied too.
    */
   async #leadAlone(): Promise<void> {
     const node = this.#node;
@@ -371,7 +388,7 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
     return notLeader(this.#node?.status().leader);
   }
 
-  /** Ends this log permanently: from now on, nothing is acknowledged anymore. */
+  /** Puts the log into a permanent error state, after which it acknowledges no more writes. */
   #end(role: "corrupt" | "failed", problem: string, cause: unknown): void {
     if (this.#problem !== undefined) return;
     const failure = diskErrorOf(cause, "the metastore's folder");

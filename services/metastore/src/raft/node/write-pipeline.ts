@@ -11,11 +11,11 @@ export interface DiskFacts extends HardFacts {
 }
 
 export interface PipelineEvents {
-  /** All writes up to `seq` are on disk. */
+  /** Called when all writes up to and including `seq` are on disk. */
   onPersisted(seq: number): void;
-  /** A write failed, so nothing may be acknowledged anymore. */
+  /** Called when a write fails. After that, the node must not acknowledge anything. */
   onFailed(what: string, error: unknown): void;
-  /** A batch was written. Used for metrics. */
+  /** Called after each batch is written, so that metrics can be recorded. */
   onWritten(entries: readonly LogEntry[], startMs: number): void;
 }
 
@@ -29,18 +29,21 @@ interface Batch {
 }
 
 /**
- * Writes a node's changes to disk in the order that recovery relies on:
+ * Writes a node's changes to disk in the order that crash recovery relies on. The *witness* is the
+ * position of the last acknowledged entry, which is stored in the hard state. Each batch goes
+ * through these steps:
  *
- * 1. If the batch removes entries covered by the witness, lower the witness.
- * 2. Write the log: truncation and new entries in one atomic batch.
- * 3. Write the witness together with term and vote.
- * 4. Only then, report the batch as persisted.
+ * 1. If the batch truncates entries at or before the witness, move the witness back.
+ * 2. Apply the truncation and append the new entries in one atomic log write.
+ * 3. Write the new witness, together with the term and vote.
+ * 4. Report the batch as persisted.
  *
- * Writes that arrive while a batch is in progress are collected in the next one (group commit,
- * without a timer). The witness of a batch is written while the log already processes the next
- * batch. When a snapshot replaces the log, the witness is first moved to the snapshot's position.
- * The snapshot is already on disk and verified, so a restart can begin from it regardless of what
- * is left of the log.
+ * Writes that arrive while a batch is in progress are collected into the next batch (group commit
+ * without a timer). Step 3 of one batch can overlap with step 2 of the next.
+ *
+ * When a snapshot replaces the log, step 1 moves the witness to the snapshot's position. The
+ * snapshot is already on disk and verified, so after a crash the node can restart from it no matter
+ * what is left of the log.
  */
 export class WritePipeline {
   readonly #disk: Pick<NodeDisk, "writeLog" | "writeHardState" | "restoreSnapshot">;
@@ -51,14 +54,17 @@ export class WritePipeline {
   #witness: HardFacts["witness"];
   #firstIndex: number;
   #lastIndex: number;
-  /** Collects incoming writes. */
+  /** The next batch, which is still collecting incoming writes. */
   #pending: Batch | undefined;
-  /** Being written to the log. */
+  /** The batch that is currently being written to the log. */
   #current: Batch | undefined;
-  /** Written to the log. Its witness is being written. */
+  /** The batch whose log write has finished and whose hard state is now being written. */
   #witnessed: Batch | undefined;
   #isHardBusy = false;
-  /** Whether `#current` is in the log and waits for the hard state. */
+  /**
+   * Whether `#current` has been written to the log and is waiting for its turn to write the hard
+   * state.
+   */
   #isLogDone = false;
   #hasFailed = false;
 
@@ -84,7 +90,10 @@ export class WritePipeline {
     return this.#oldest === undefined;
   }
 
-  /** Start of the oldest unfinished write, as returned by `nowMs`. Undefined if there is none. */
+  /**
+   * The time (from `nowMs`) at which the oldest pending write started, or undefined if there is
+   * none.
+   */
   get oldestStartMs(): number | undefined {
     return this.#oldest?.startMs;
   }
@@ -94,7 +103,8 @@ export class WritePipeline {
   }
 
   /**
-   * Adds the write of Ready `seq`. A Ready without a write is also reported as persisted, in order.
+   * Queues the write from the `Ready` with sequence number `seq`. A `Ready` that has nothing to
+   * write is still reported as persisted, once all earlier writes have finished.
    */
   add(seq: number, write: ReadyWrite | undefined): void {
     if (this.#hasFailed) return;
@@ -131,7 +141,10 @@ export class WritePipeline {
     }
   }
 
-  /** Lowers the witness if necessary, then writes the log. */
+  /**
+   * Starts writing a batch. If the batch truncates acknowledged entries or installs a snapshot, the
+   * witness is updated before the log is changed.
+   */
   #begin(batch: Batch): void {
     const { snapshot, truncateAfter } = batch;
     const witness = snapshot?.position ?? truncateAfter;
@@ -140,7 +153,8 @@ export class WritePipeline {
       return;
     }
     if (this.#isHardBusy) {
-      // The previous batch's witness is still being written, and must not overwrite this one.
+      // The previous batch is still writing its witness. Wait for that write to finish so that it
+      // cannot overwrite ours.
       this.#whenHardIsFree = () => this.#begin(batch);
       return;
     }
@@ -186,7 +200,10 @@ export class WritePipeline {
     });
   }
 
-  /** Writes witness, term and vote. Meanwhile, the log can process the next batch. */
+  /**
+   * Completes a batch by writing the hard state (witness, term and vote). The next batch can start
+   * its log write in the meantime.
+   */
   #finish(batch: Batch): void {
     this.#current = undefined;
     const last = batch.entries.at(-1);
@@ -235,8 +252,8 @@ export class WritePipeline {
 }
 
 /**
- * Adds a later write to the batch. Entries that it truncates are simply dropped if they are still
- * in the batch.
+ * Merges a later write into a pending batch. If the write truncates entries that are still in the
+ * batch, they are dropped without ever reaching the disk.
  */
 function merge(batch: Batch, write: ReadyWrite): void {
   batch.hard = write.hard ?? batch.hard;

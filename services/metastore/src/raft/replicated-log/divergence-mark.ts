@@ -1,18 +1,18 @@
 import type { Directory } from "../disk/directory.ts";
 
 /**
- * This file, next to the hard state, marks that the node's state differed from that of its group.
- * The node's snapshots may contain the wrong state, so it does not start until its folders are
- * emptied.
+ * The marker file that is written next to the hard state when a node's state diverges from the rest
+ * of its group. The node's snapshots may contain the bad state, so the node refuses to start until
+ * its folders have been emptied.
  */
 const FILE = "state-diverged";
 const TEMPORARY_FILE = `${FILE}.tmp`;
 const MAX_BYTES = 4096;
 
 /**
- * Creates the mark, which is durable when this resolves.
+ * Writes the divergence marker file. The file is durable by the time the promise resolves.
  *
- * @param detail - explanation for operators, returned by {@link readDivergence}.
+ * @param detail - an explanation for operators, which {@link readDivergence} returns.
  */
 export async function markDiverged(directory: Directory, detail: string): Promise<void> {
   {
@@ -24,7 +24,10 @@ export async function markDiverged(directory: Directory, detail: string): Promis
   await directory.sync();
 }
 
-/** Returns undefined if there is no mark. A damaged mark counts as well. */
+/**
+ * Returns the contents of the divergence marker file, or undefined if the file does not exist. The
+ * node counts as diverged whenever the file exists, even if its contents are corrupt.
+ */
 export async function readDivergence(directory: Directory): Promise<string | undefined> {
   const file = await directory.open(FILE);
   if (!file) return undefined;

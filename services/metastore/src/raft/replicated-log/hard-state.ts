@@ -6,17 +6,18 @@ import type { LogPosition } from "@hearth/raft";
 import type { Stored } from "./log-store.ts";
 
 /**
- * The data that a node must never lose: its term, its vote and the *witness*, the last log entry
- * that it acknowledged. LevelDB can silently lose entries if its files are damaged. The witness
- * reveals that.
+ * The data that a node must never lose: its term, its vote, and the position of the last log entry
+ * it acknowledged, which we call the *witness*. LevelDB can silently lose entries if its files are
+ * damaged, and comparing the log with the witness detects such a loss.
  *
- * The file has four pages: two pairs of identical copies. An update overwrites the older pair, so a
- * torn write only destroys the data being written, and a damaged page still has an intact copy.
+ * The file consists of two pairs of pages, and the two pages in a pair are identical. Each update
+ * overwrites the older pair, so a torn write leaves the previous state intact. If a single page is
+ * damaged, the other page in its pair can still be read.
  */
 export interface HardState {
   readonly identity: Identity;
   readonly term: number;
-  /** Node id, or undefined if this node has not voted in `term`. */
+  /** The ID of the node that this node voted for in `term`, or undefined if it has not voted. */
   readonly vote: string | undefined;
   /** Position of the last acknowledged entry. Its term is not stored. */
   readonly witness: Omit<LogPosition, "term">;
@@ -24,8 +25,9 @@ export interface HardState {
 
 export const HARD_STATE_FILE = "hard-state";
 /**
- * Name of the new hard state while recovery from a lost majority replaces the folders. No node
- * starts while this file exists. See `lost-majority/swap.ts`.
+ * The temporary file name for the new hard state during recovery from a lost majority. The file
+ * exists while the recovery is replacing the node's folders, and the node refuses to start as long
+ * as it is there. See `lost-majority/swap.ts`.
  */
 export const RECOVERING_HARD_STATE_FILE = "hard-state.recovering";
 export const PAGE_BYTES = 4096;
@@ -57,7 +59,7 @@ export class HardStateFile implements AsyncDisposable {
     return { type: "valid", value };
   }
 
-  /** Creates the file. After a crash, it is either complete or missing. */
+  /** Creates the file atomically, so that a crash leaves either a complete file or no file. */
   static async create(
     directory: Directory,
     state: HardState,
@@ -75,12 +77,18 @@ export class HardStateFile implements AsyncDisposable {
     return created;
   }
 
-  /** Increases with each write, across all processes that have used the file. */
+  /**
+   * The sequence number of the latest write. It is stored in the file, so it keeps increasing
+   * across restarts.
+   */
   get sequence(): number {
     return this.#sequence;
   }
 
-  /** Replaces the state, which is durable when this resolves. Only one call at a time. */
+  /**
+   * Writes a new hard state, which is durable by the time the promise resolves. Calls must not
+   * overlap.
+   */
   async write(state: HardState): Promise<void> {
     this.#sequence++;
     const page = encodePage(state, this.#sequence);
@@ -101,7 +109,10 @@ interface Page {
   readonly sequence: number;
 }
 
-/** Page layout: checksum of the rest, magic, sequence number, state, zeros. */
+/**
+ * Encodes one page of the hard state file. A page starts with a checksum of its remaining bytes,
+ * followed by the magic number, the sequence number, the state and zero padding.
+ */
 export function encodePage(state: HardState, sequence: number): Uint8Array {
   const out = new ByteWriter(PAGE_BYTES);
   out.uint32(MAGIC);

@@ -5,23 +5,23 @@ import type { ByteReader, ByteWriter } from "../../encoding/bytes.ts";
 import { nameOf, type LogPosition, type Membership } from "@hearth/raft";
 
 /**
- * Identifies the node that the files belong to. Each file contains it, so files of different nodes
- * or clusters are never mixed.
+ * Identifies the node and cluster that a set of files belongs to. The identity is stored in each
+ * file, so that files from different nodes or clusters cannot be mixed up.
  */
 export interface Identity {
-  /** 16 bytes as hex. */
+  /** The cluster's 16-byte ID, hex-encoded. */
   readonly clusterId: string;
-  /** Increases when the cluster is restarted from a single survivor. */
+  /** A counter that increases each time the cluster is recovered from a single surviving node. */
   readonly recoveryEpoch: number;
-  /** `name/incarnation`. */
+  /** The node's ID, in the form `name/incarnation`. */
   readonly nodeId: string;
 }
 
 const CLUSTER_ID_BYTES = 16;
 
 /**
- * The identity of an initial member of a cluster. The same name and peers result in the same
- * cluster id.
+ * Returns the identity for a founding member of a cluster. The cluster ID is a hash of the cluster
+ * name and the peer list, so all founding members compute the same ID.
  */
 export function firstIdentity(cluster: {
   name: string;
@@ -44,14 +44,17 @@ export function isSameIdentity(a: Identity, b: Identity): boolean {
   return a.clusterId === b.clusterId && a.recoveryEpoch === b.recoveryEpoch && a.nodeId === b.nodeId;
 }
 
-/** The start of every log in the cluster. Stands for the empty state, which needs no file. */
+/**
+ * Returns the position at which every log in the cluster starts. It corresponds to the empty state,
+ * so it does not need a snapshot file.
+ */
 export function bootstrapPosition(identity: Identity): LogPosition {
   return { index: 1, term: 1, chain: crc32(identity.clusterId) };
 }
 
 /**
- * The first voters. All nodes derive the same list from the settings, so they can start in any
- * order.
+ * Returns the initial membership of a new cluster. Every node derives the same voter list from its
+ * settings, so the nodes can start in any order.
  */
 export function bootstrapMembership(peers: readonly string[]): Membership {
   return { voters: peers.map((name) => `${name}/0`).toSorted(), outgoing: [], learners: [] };
@@ -63,7 +66,11 @@ export function encodeIdentity(identity: Identity, out: ByteWriter): void {
   out.string(identity.nodeId);
 }
 
-/** @throws {DataLossError} if the bytes are not a valid identity. */
+/**
+ * Decodes an identity that was written by {@link encodeIdentity}.
+ *
+ * @throws {DataLossError} if the bytes are not a valid identity.
+ */
 export function decodeIdentity(bytes: ByteReader): Identity {
   const clusterId = bytes.string();
   if (clusterId.length !== 2 * CLUSTER_ID_BYTES) throw new DataLossError("the cluster id is damaged");

@@ -8,12 +8,14 @@ import {
 } from "@hearth/raft";
 
 /**
- * Log entries. Each has a chain value, the CRC-32 of its content and the previous chain value. It
- * represents the whole log up to that entry, so it reveals damage, gaps and foreign entries.
+ * Encodes and verifies log entries. Each entry carries a chain value, which is a CRC-32 over its
+ * own content and the previous entry's chain value. The chain value therefore acts as a checksum of
+ * the whole log up to that entry, and lets us detect corruption, gaps and entries from a different
+ * log.
  */
 
 const VERSION = 1;
-/** Version, type, term, index and chain value. */
+/** The size of an entry's header, which holds the version, type, term, index and chain value. */
 const HEAD_BYTES = 1 + 1 + 8 + 8 + 4;
 
 /** Creates the entry that follows `before`. */
@@ -46,7 +48,10 @@ export function encodeEntry(entry: LogEntry): Uint8Array {
   return bytes;
 }
 
-/** Returns undefined if the format is invalid. Use {@link follows} to verify the content. */
+/**
+ * Decodes a log entry, or returns undefined if it is malformed. This does not verify the checksum;
+ * use {@link follows} for that.
+ */
 export function decodeEntry(bytes: Uint8Array): LogEntry | undefined {
   if (bytes.length < HEAD_BYTES) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -58,7 +63,10 @@ export function decodeEntry(bytes: Uint8Array): LogEntry | undefined {
   return { index, term, type, chain: view.getUint32(18), payload: bytes.subarray(HEAD_BYTES) };
 }
 
-/** CRC-32 of the previous chain value, term, index, type and payload. */
+/**
+ * Computes an entry's chain value: a CRC-32 over the previous chain value and this entry's term,
+ * index, type and payload.
+ */
 export function chainValue(before: number, entry: UnchainedEntry): number {
   head.setUint32(0, before);
   setUint64(4, entry.term);

@@ -6,20 +6,20 @@ import { decodeEntry, encodeEntry } from "./log-entry.ts";
 import type { LogEntry, LogPosition } from "@hearth/raft";
 
 /**
- * The log on disk.
+ * Stores the Raft log in LevelDB under the following keys:
  *
- *     m            identity
+ *     m            the node's identity
  *     f            the position before the first entry
- *     l + index    an entry; the index has 8 bytes, big-endian
+ *     l + index    a log entry (the index is 8 bytes, big-endian)
  *
- * Every change is a single synced batch. Values contain checksums, because LevelDB does not verify
- * what it reads.
+ * Every change is written as a single synced batch. Values carry their own checksums, because
+ * LevelDB does not verify the data that it reads.
  */
 
 const IDENTITY_KEY = Uint8Array.of(0x6d);
 const START_KEY = Uint8Array.of(0x66);
 const ENTRY_PREFIX = 0x6c;
-/** Number of deletions per batch. */
+/** The maximum number of keys to delete in one LevelDB batch. */
 const DELETE_BATCH = 1_000;
 const READ_BATCH = 256;
 /** Approximate size limit for entries that are read together. */
@@ -32,7 +32,7 @@ export type Stored<T> =
   | { readonly type: "valid"; readonly value: T };
 
 export interface LogChange {
-  /** Set to replace the whole log with an empty one that starts after this position. */
+  /** If set, the whole log is replaced with an empty log that starts after this position. */
   readonly start: LogPosition | undefined;
   /** Entries `[from, to]` to remove before adding new ones. */
   readonly remove: { readonly from: number; readonly to: number } | undefined;
@@ -55,7 +55,10 @@ export class LogStore implements AsyncDisposable {
     return unseal(await this.#kv.get(START_KEY), decodePosition);
   }
 
-  /** All stored entries from `index` on. Damaged entries are undefined. Does not check for gaps. */
+  /**
+   * Yields all stored entries, starting at `index`. If an entry cannot be decoded, `entry` is
+   * undefined. This does not check for gaps in the log.
+   */
   async *entries(index: number): AsyncGenerator<{ index: number; entry: LogEntry | undefined }> {
     await using scan = this.#kv.scan({ from: entryKey(index), to: Uint8Array.of(ENTRY_PREFIX + 1) });
     for (;;) {
@@ -70,8 +73,8 @@ export class LogStore implements AsyncDisposable {
   }
 
   /**
-   * Entries `[from, to)`, at least one, but not much more than 4 MiB. Returns undefined if an entry
-   * is missing or damaged.
+   * Reads entries `[from, to)`, stopping early once about 4 MiB have been read. The result always
+   * contains at least one entry. Returns undefined if an entry is missing or corrupt.
    */
   async range(from: number, to: number): Promise<LogEntry[] | undefined> {
     const found: LogEntry[] = [];
@@ -99,7 +102,10 @@ export class LogStore implements AsyncDisposable {
     await this.#kv.commit(writes);
   }
 
-  /** Assigns the log to `identity` and lets it start after `start`. */
+  /**
+   * Writes the log's metadata: the identity of the node that owns it, and the position before its
+   * first entry.
+   */
   async writeHead(identity: Identity, start: LogPosition): Promise<void> {
     await this.#kv.commit([
       { type: "put", key: IDENTITY_KEY, value: seal((out) => encodeIdentity(identity, out)) },
@@ -108,8 +114,9 @@ export class LogStore implements AsyncDisposable {
   }
 
   /**
-   * Removes the entries up to `start`. The start is moved first, so a crash can leave entries
-   * before it. {@link removeBefore} deletes them at the next start.
+   * Removes all entries up to and including `start`. The new start position is written first, so a
+   * crash can leave stale entries behind. {@link removeBefore} cleans them up the next time the
+   * node boots.
    */
   async compactTo(start: LogPosition): Promise<void> {
     await this.#kv.commit([
@@ -149,7 +156,7 @@ function entryKey(index: number): Uint8Array {
   return key;
 }
 
-/** The index in a key, or -1 if the key has the wrong length. */
+/** Extracts the log index from an entry key. Returns -1 if the key has the wrong length. */
 function indexOf(key: Uint8Array): number {
   if (key.length !== 9) return -1;
   return Number(new DataView(key.buffer, key.byteOffset, key.byteLength).getBigUint64(1));

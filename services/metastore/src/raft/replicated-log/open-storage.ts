@@ -18,20 +18,20 @@ import type { SnapshotStore } from "./snapshot-store.ts";
 import type { StateMachine } from "./replicated-log.ts";
 
 /**
- * Reads the files at startup, decides what to do with {@link planRecovery}, and repairs them
- * accordingly.
+ * Opens a node's storage at startup. This module reads the files, asks {@link planRecovery} how to
+ * proceed, and makes any repairs that the plan calls for.
  */
 
 export interface StorageDeps {
-  /** Contains the hard state. */
+  /** The directory that holds the hard state file. */
   readonly directory: Directory;
-  /** File name of the hard state. Default: that of a running node. */
+  /** The name of the hard state file. Defaults to {@link HARD_STATE_FILE}. */
   readonly hardStateName?: string;
   readonly openKv: () => Promise<KvStore>;
   readonly snapshots: SnapshotStore;
   /**
-   * Determines the identity of a node with an empty disk. Default: an initial member of a new
-   * cluster.
+   * Determines the identity of a node that starts with an empty disk. If this is omitted, the node
+   * becomes a founding member of a new cluster.
    */
   readonly firstIdentity?: () => Promise<Identity>;
 }
@@ -44,8 +44,8 @@ export interface ClusterSettings {
 }
 
 /**
- * Storage that is ready for use. The state machine contains `snapshot`, and the log reaches from
- * `start` to `end`.
+ * Storage that is ready for use. The state machine has been restored to the `snapshot` position,
+ * and the log holds the entries after `start`, up to and including `end`.
  */
 export interface OpenStorage {
   readonly type: "open";
@@ -53,7 +53,7 @@ export interface OpenStorage {
   readonly hardStateFile: HardStateFile;
   readonly hardState: HardState;
   readonly snapshot: LogPosition;
-  /** The configuration at `snapshot`. */
+  /** The group's membership as of `snapshot`. */
   readonly membership: Membership;
   readonly start: LogPosition;
   readonly end: LogPosition;
@@ -70,10 +70,12 @@ export type StorageOutcome =
     };
 
 /**
- * Opens a node's files, and loads the snapshot that its log continues from into the state machine.
+ * Opens a node's files and restores the state machine from the snapshot that matches the log.
  *
- * @throws {FailedPreconditionError} if the settings name other initial peers than before.
- * @throws {KvLockedError} if another process has the log open, and disk errors.
+ * @throws {FailedPreconditionError} if the configured initial peers differ from those that formed
+ *   the group.
+ * @throws {KvLockedError} if another process has the log open.
+ * @throws if a disk operation fails.
  */
 export async function openStorage(
   deps: StorageDeps,
@@ -91,43 +93,47 @@ export async function openStorage(
       deps,
     );
   } catch (error) {
-    // Otherwise, the files would still be locked at the next attempt.
+    // Close the files so that they are not still locked on the next attempt to start.
     await closeExamined(examined);
     throw error;
   }
 }
 
-/** Opened files, and the plan for them. The caller must close them. */
+/**
+ * A node's open files, together with the recovery plan for them. The caller is responsible for
+ * closing the files.
+ */
 export interface ExaminedStorage {
   readonly type: "examined";
   readonly plan: RecoveryPlan;
   readonly log: LogStore;
   readonly hardState: Stored<HardState>;
-  /** Only set if the hard state is valid. */
+  /** The open hard state file, or undefined if the hard state is missing or damaged. */
   readonly hardStateFile: HardStateFile | undefined;
   /**
    * The identity in the hard state. If there is no valid hard state, this is the identity that the
    * node would have as an initial member.
    */
   readonly identity: Identity;
-  /** The snapshot that the state machine now contains. */
+  /** The position of the snapshot that was loaded into the state machine. */
   readonly snapshot: LogPosition;
-  /** The configuration at `snapshot`. */
+  /** The group's membership as of `snapshot`. */
   readonly membership: Membership;
   /** Whether `membership` comes from the settings, because no snapshot was loaded. */
   readonly isMembershipOfSettings: boolean;
   readonly findings: LogFindings;
-  /** Content of the divergence mark, if there is one. */
+  /** The contents of the divergence marker file, if it exists. */
   readonly divergence: string | undefined;
 }
 
 export type ExaminationOutcome = ExaminedStorage | { readonly type: "unreadable"; readonly cause: unknown };
 
 /**
- * The first half of {@link openStorage}: opens and reads the files and plans what to do, without
- * changing anything. LevelDB may still reorganize its own files on opening.
+ * Performs the read-only first half of {@link openStorage}, which opens and reads the files and
+ * plans the recovery. Note that LevelDB may still reorganize its own files when it is opened.
  *
- * @throws {KvLockedError} if another process has the log open, and disk errors.
+ * @throws {KvLockedError} if another process has the log open.
+ * @throws if a disk operation fails.
  */
 export async function examineStorage(
   deps: StorageDeps,
@@ -143,8 +149,9 @@ export async function examineStorage(
   }
   await using opened = new AsyncDisposableStack();
   const log = opened.use(new LogStore(kv));
-  // Must be checked after opening the log: a running recovery keeps the log open until this file
-  // exists.
+  // Look for this file only after opening the log, to avoid racing with a running recovery. A
+  // recovery holds the log's lock until it has created the file, so we either fail to open the log
+  // or see the file.
   const hasUnfinishedRecovery = (await deps.directory.list()).includes(RECOVERING_HARD_STATE_FILE);
   const found = await HardStateFile.open(deps.directory, deps.hardStateName ?? HARD_STATE_FILE);
   const identity = found.type === "valid" ? found.value.state.identity : firstIdentity(identityOf(cluster));
@@ -204,9 +211,12 @@ async function planFrom(
 }
 
 /**
- * Until a snapshot or a log entry names the voters, only the settings do. A founder that is
- * restarted with other peers could then form a majority of its own. The cluster id reveals this,
- * because it is a hash of the founders' names.
+ * Returns the membership to start with, after checking that the configured initial peers have not
+ * changed.
+ *
+ * Until a snapshot or a log entry records the voters, they are taken from the settings. A founding
+ * node that was restarted with a different peer list could therefore form a separate majority. We
+ * detect this through the cluster ID, which is a hash of the founding nodes' names.
  */
 async function checkedMembership(examined: ExaminedStorage, cluster: ClusterSettings): Promise<Membership> {
   const { plan, identity, log, membership } = examined;
@@ -224,8 +234,9 @@ async function checkedMembership(examined: ExaminedStorage, cluster: ClusterSett
 }
 
 /**
- * Finds the founders of a group among the peers in the settings, which may also list nodes that
- * were added later. The log's first change of members is valid only after the true founders.
+ * Works out which of the configured peers founded the group, by looking for a subset that hashes to
+ * the cluster ID. The settings may also list nodes that were added later. We need the exact
+ * founders because the first membership change in the log is valid only relative to them.
  */
 function foundingMembership({ clusterId }: Identity, cluster: ClusterSettings): Membership | undefined {
   const { initialPeers, nodeName } = cluster;
@@ -250,7 +261,8 @@ async function carryOut(
   if (plan.type === "first-boot") {
     const identity = (await deps.firstIdentity?.()) ?? examined.identity;
     const snapshot = bootstrapPosition(identity);
-    // The hard state must be written first: other files without it are treated as damaged.
+    // Write the hard state first. If a crash left the other files without a hard state, the next
+    // startup would treat the storage as damaged.
     const hardState: HardState = { identity, term: 0, vote: undefined, witness: snapshot };
     const hardStateFile = await HardStateFile.create(deps.directory, hardState);
     await log.writeHead(identity, snapshot);
@@ -306,15 +318,20 @@ async function readLog(
 }
 
 interface Candidate {
-  /** Header of the snapshot in the state machine, or undefined for the empty initial state. */
+  /**
+   * The header of the snapshot that was loaded into the state machine, or undefined if the empty
+   * initial state was loaded.
+   */
   readonly header: SnapshotHeader | undefined;
   readonly hasFiles: boolean;
 }
 
 /**
- * Loads the intact snapshots one by one, newest first, and finally the empty state. The newest may
- * be the wrong one: if it came from a leader and was not installed yet, the log still continues
- * from an older one.
+ * Yields each possible starting point for recovery after loading it into the state machine. Intact
+ * snapshots come first, from newest to oldest, followed by the empty state.
+ *
+ * The newest snapshot is not always usable. If it was received from a leader but never installed,
+ * the log still continues from an older snapshot.
  */
 async function* candidates(
   snapshots: SnapshotStore,
@@ -344,8 +361,8 @@ async function loadWhole(
     restore.finish();
     return header;
   } catch (error) {
-    // A read error says nothing about the snapshot. Skipping the snapshot would make the log look
-    // damaged.
+    // Rethrow I/O errors, because they do not mean that the snapshot is corrupt. Skipping a good
+    // snapshot would make the log appear damaged.
     const failure = diskErrorOf(error, "the metastore's snapshots");
     if (failure) throw failure;
     return undefined;

@@ -13,7 +13,10 @@ import type { Stored } from "./log-store.ts";
 export interface RecoveryFindings {
   /** The node's current name. */
   readonly nodeName: string;
-  /** Whether recovery from a lost majority was interrupted while it replaced the folders. */
+  /**
+   * Whether a recovery from a lost majority was interrupted partway through replacing the node's
+   * folders.
+   */
   readonly hasUnfinishedRecovery: boolean;
   readonly hardState: Stored<HardState>;
   /** Whether this node's state was found to differ from that of the group. */
@@ -22,7 +25,7 @@ export interface RecoveryFindings {
   readonly snapshotIdentities: readonly Identity[];
   /** Whether any snapshot files exist, intact or not. */
   readonly hasSnapshotFiles: boolean;
-  /** The newest intact snapshot, or the empty initial state. */
+  /** The position of the intact snapshot to start from, or of the empty initial state. */
   readonly snapshot: LogPosition;
   readonly log: LogFindings;
 }
@@ -35,14 +38,18 @@ export interface LogFindings {
   readonly chain: ChainFindings;
 }
 
-/** Which part of the log is intact, relative to a snapshot. */
+/** Describes how much of the log is intact before and after a snapshot. */
 export interface ChainFindings {
-  /** All entries from the snapshot up to here are intact and consecutive. */
+  /** The last position in the run of intact, consecutive entries that follows the snapshot. */
   readonly end: LogPosition;
-  /** Chain value at the witness, or undefined if the witness is outside `(snapshot, end]`. */
+  /**
+   * The chain value of the log entry at the witness index, or undefined if that index is outside
+   * `(snapshot, end]`.
+   */
   readonly chainAtWitness: number | undefined;
   /**
-   * Whether the entries from the start of the log to the snapshot are intact and end exactly there.
+   * Whether the entries at the start of the log form an intact chain that leads exactly to the
+   * snapshot's position.
    */
   readonly leadsToSnapshot: boolean;
 }
@@ -62,13 +69,16 @@ export type RecoveryPlan =
   | { readonly type: "refuse"; readonly reason: RefusalReason }
   | {
       readonly type: "start";
-      /** Last entry to keep. Everything after it is incomplete and gets removed. */
+      /** The last entry to keep. Any entries after it are incomplete and will be removed. */
       readonly end: LogPosition;
-      /** If set, the log must be changed to start after this snapshot. */
+      /** If set, the start of the log must be moved to this snapshot position. */
       readonly moveStart: LogPosition | undefined;
     };
 
-/** The recovery table: the first rule that applies decides. */
+/**
+ * Decides whether a node can start from the files it found, and how to repair them. The rules are
+ * checked in order, and the first match wins; see the recovery table in docs/metastore.md.
+ */
 export function planRecovery(findings: RecoveryFindings): RecoveryPlan {
   const { hardState, log, snapshot } = findings;
   if (findings.hasUnfinishedRecovery) return refuse("RECOVERY_UNFINISHED");
@@ -95,8 +105,8 @@ export function planRecovery(findings: RecoveryFindings): RecoveryPlan {
 }
 
 /**
- * Verifies the chain of log entries in two parts: from the start of the log to the snapshot, and
- * from the snapshot on. Add the entries in order.
+ * Verifies the log's checksum chain. The entries up to the snapshot and the entries after it are
+ * checked separately. Entries must be passed to {@link add} in log order.
  */
 export class ChainFollower {
   readonly #from: ChainOrigin;
@@ -113,7 +123,10 @@ export class ChainFollower {
     this.#lastFollowed = from.snapshot;
   }
 
-  /** @returns whether further entries can still matter. */
+  /**
+   * Checks the next entry. Returns false once the chain after the snapshot is broken, since there
+   * is no point in reading any further.
+   */
   add(index: number, entry: LogEntry | undefined): boolean {
     this.#hasEntries = true;
     if (index <= this.#from.snapshot.index) {
@@ -147,7 +160,8 @@ export interface ChainOrigin {
 
 function hasOneIdentity(identity: Identity, findings: RecoveryFindings, logIsEmpty: boolean): boolean {
   if (nodeName(identity) !== findings.nodeName) return false;
-  // Snapshots are copied between nodes, so only the cluster must match.
+  // Snapshots are copied between nodes, so we compare only the cluster ID and recovery epoch, not
+  // the node ID.
   const isForeign = (other: Identity): boolean =>
     other.clusterId !== identity.clusterId || other.recoveryEpoch !== identity.recoveryEpoch;
   if (findings.snapshotIdentities.some(isForeign)) return false;

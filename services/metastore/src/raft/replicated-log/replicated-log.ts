@@ -15,8 +15,9 @@ export interface ReplicatedLog<Result> {
    */
   propose(command: Uint8Array, signal: AbortSignal): Promise<Result>;
   /**
-   * Waits until the state machine contains everything that was acknowledged before the call, on any
-   * node. Reading its state in the same turn is then linearizable.
+   * Waits until the local state machine has applied every command that any node acknowledged before
+   * this call. A read of the state is then linearizable, provided it happens in the same event loop
+   * turn.
    *
    * @returns the last applied index.
    * @throws {UnavailableError} if this node cannot confirm that its state is current.
@@ -33,13 +34,13 @@ export type LogRole =
   | "candidate"
   | "leader"
   /**
-   * The files are damaged, or the state differs from that of the other nodes. Reads and writes are
-   * refused until an operator steps in.
+   * This node's files are damaged, or its state has diverged from the other nodes. It refuses reads
+   * and writes until an operator steps in.
    */
   | "corrupt"
   /**
-   * A write failed, or an entry requires a newer program version. Writes are refused, and the
-   * process should end.
+   * A write failed, or a log entry requires a newer version of Hearth. The node refuses further
+   * writes, and the process should exit.
    */
   | "failed"
   | "stopped";
@@ -52,32 +53,52 @@ export interface LogStatus {
   /** Index of the first entry in the log. */
   readonly firstIndex: number;
   readonly lastIndex: number;
-  /** `appliedIndex <= commitIndex <= lastIndex`. */
+  /**
+   * The index of the last committed entry. It always satisfies `appliedIndex <= commitIndex <=
+   * lastIndex`.
+   */
   readonly commitIndex: number;
   readonly appliedIndex: number;
-  /** Last entry that the latest snapshot covers. */
+  /** The index of the last entry included in the latest snapshot. */
   readonly snapshotIndex: number;
 }
 
-/** Applies the commands of the log. */
+/** The state machine to which committed commands are applied. */
 export interface StateMachine<Result> {
-  /** Must be deterministic, and must handle every input. */
+  /**
+   * Applies a command to the state. The implementation must be deterministic and must handle any
+   * input.
+   */
   apply(command: Uint8Array): Outcome<Result>;
   /**
-   * Digest of the current state. Must depend only on the state, so it is equal on all nodes, and
-   * must be cheap to compute.
+   * Returns a digest of the current state. The digest must be cheap to compute. It must also depend
+   * on nothing but the state, so that nodes with the same state report the same digest.
    */
   digest(): string;
-  /** The current state as frames. They may be read later, while the state keeps changing. */
+  /**
+   * Captures the current state as a sequence of snapshot frames. The caller may iterate over the
+   * frames later, because they are unaffected by subsequent changes to the state.
+   */
   capture(): Iterable<Uint8Array>;
-  /** Returns an object that replaces the whole state once it has received all frames. */
+  /**
+   * Begins restoring from a snapshot. The caller feeds the snapshot's frames to the returned
+   * object, which replaces the whole state once it has received them all.
+   */
   restore(): StateRestore;
 }
 
 export interface StateRestore {
-  /** @throws {DataLossError} */
+  /**
+   * Adds the next frame of the snapshot.
+   *
+   * @throws {DataLossError} if the frame is invalid.
+   */
   add(frame: Uint8Array): void;
-  /** @throws {DataLossError} if frames are missing. */
+  /**
+   * Completes the restore by replacing the current state with the restored state.
+   *
+   * @throws {DataLossError} if frames are missing.
+   */
   finish(): void;
 }
 

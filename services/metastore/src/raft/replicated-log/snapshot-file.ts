@@ -8,16 +8,16 @@ import { decodeIdentity, encodeIdentity, type Identity } from "./identity.ts";
 import type { LogPosition, Membership } from "@hearth/raft";
 
 /**
- * A snapshot file:
+ * Reads and writes snapshot files. A file consists of the magic bytes, one chunk for the header,
+ * one chunk for each frame of the state, and a footer:
  *
- *     magic, then the header as a chunk, then each frame of the state as a chunk, then the footer
  *     chunk:  stored length (4 bytes), CRC-32 of the stored bytes (4 bytes), stored bytes
- *     footer: 0xffffffff, number of frames, bytes before the footer, SHA-256 of them
+ *     footer: 0xffffffff, number of frames, number of preceding bytes, SHA-256 of those bytes
  */
 
 export interface SnapshotHeader {
   readonly identity: Identity;
-  /** The snapshot contains the state after this entry. */
+  /** The position of the last log entry included in the snapshot. */
   readonly position: LogPosition;
   readonly membership: Membership;
   readonly compression: SnapshotCompression;
@@ -28,10 +28,14 @@ export type SnapshotCompression = "none" | "zstd";
 const MAGIC = new TextEncoder().encode("HRTHSNP1");
 const FOOTER_MARK = 0xffff_ffff;
 const COMPRESSIONS: readonly SnapshotCompression[] = ["none", "zstd"];
-/** Larger than any valid chunk, so a greater length indicates damage. */
+/**
+ * An upper bound on the size of a valid chunk. If a chunk claims to be longer, the file is damaged.
+ */
 const MAX_CHUNK_BYTES = 64 * 1024 * 1024;
 const CHUNK_HEAD_BYTES = 8;
-/** Footer: marker, two 8-byte counts, hash. */
+/**
+ * The size of the footer, which consists of a 4-byte marker, two 8-byte counts and a SHA-256 hash.
+ */
 const FOOTER_BYTES = 4 + 8 + 8 + 32;
 
 const compress = promisify(zstdCompress);
@@ -40,7 +44,8 @@ const decompress = promisify(zstdDecompress);
 /**
  * Writes a snapshot into an empty file. The caller must sync the file.
  *
- * @param pause - called with the stored size after each chunk. Writing continues when it resolves.
+ * @param pause - lets the caller throttle the write. It is called and awaited after each frame,
+ *   with the number of bytes written for that frame.
  * @returns the size of the file in bytes.
  */
 export async function writeSnapshot(
@@ -72,8 +77,8 @@ export async function writeSnapshot(
 /**
  * Reads a snapshot and verifies all of its bytes.
  *
- * @param onFrame - receives each original frame. If the file turns out to be damaged, it may
- * already have received some.
+ * @param onFrame - called with each frame after decompression. Some frames may be delivered before
+ *   damage later in the file is detected.
  * @throws {DataLossError} if the file is damaged.
  */
 export async function readSnapshot(
@@ -113,7 +118,10 @@ async function openSnapshot(source: SequentialReader): Promise<SnapshotHeader> {
   return decodeHeader(chunk);
 }
 
-/** @returns the stored bytes, or undefined if the footer starts here. */
+/**
+ * Reads the next chunk, verifies its checksum and returns its stored bytes. Returns undefined on
+ * reaching the footer.
+ */
 async function readChunk(source: SequentialReader): Promise<Uint8Array | undefined> {
   const length = uint32(await source.read(4));
   if (length === FOOTER_MARK) return undefined;
@@ -169,7 +177,8 @@ function decodeHeader(bytes: Uint8Array): SnapshotHeader {
   const compression = COMPRESSIONS[reader.integer()];
   if (!compression) throw new DataLossError("the snapshot has an unknown compression");
   const voters = readNodes(reader);
-  // Older snapshots of single nodes end here.
+  // In older single-node snapshots, the header ends after the voters. In that case, the remaining
+  // two lists are treated as empty.
   const isWhole = reader.offset < bytes.length;
   const outgoing = isWhole ? readNodes(reader) : [];
   const learners = isWhole ? readNodes(reader) : [];

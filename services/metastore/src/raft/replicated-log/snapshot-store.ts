@@ -10,17 +10,23 @@ const TEMPORARY_SUFFIX = ".tmp";
 /** Each file ends with a SHA-256 digest. */
 const DIGEST_BYTES = 32;
 
-/** An open snapshot file. Its content is not verified. */
+/** An open snapshot file whose contents have not been verified. */
 export interface SnapshotSource extends AsyncDisposable {
   readonly header: SnapshotHeader;
   readonly sizeBytes: number;
   /** The SHA-256 from the footer, computed over everything before the footer. */
   readonly digest: Uint8Array;
-  /** Bytes `[offset, offset + length)`, or fewer at the end of the file. */
+  /**
+   * Reads the bytes in `[offset, offset + length)`. Returns fewer bytes if the range extends past
+   * the end of the file.
+   */
   readAt(offset: number, length: number): Promise<Uint8Array>;
 }
 
-/** A folder of snapshots. Each is one file, named after the last entry that it covers. */
+/**
+ * Manages a directory of snapshots. Each snapshot is a single file, named after the index of the
+ * last log entry it includes.
+ */
 export class SnapshotStore {
   readonly #directory: Directory;
   readonly #clock: Clock;
@@ -30,7 +36,10 @@ export class SnapshotStore {
     this.#clock = deps.clock;
   }
 
-  /** Indexes of all snapshot files, intact or not, newest first. */
+  /**
+   * Returns the log indexes of all snapshot files, newest first. It does not check whether the
+   * files are intact.
+   */
   async indexes(): Promise<number[]> {
     const indexes: number[] = [];
     for (const name of await this.#directory.list()) {
@@ -66,7 +75,8 @@ export class SnapshotStore {
   ): Promise<number> {
     const name = fileName(header.position.index);
     const temporary = name + TEMPORARY_SUFFIX;
-    // The file to remove on failure. Never an already existing snapshot.
+    // Track the current name of the new file, so that on failure we remove only that file and never
+    // a pre-existing snapshot.
     let written = temporary;
     try {
       const sizeBytes = await this.#writeFile(temporary, header, frames, bytesPerSecond, signal);
@@ -82,8 +92,9 @@ export class SnapshotStore {
   }
 
   /**
-   * Opens a snapshot to send it to another node. Returns undefined if it does not exist. It stays
-   * readable even if it is pruned meanwhile.
+   * Opens a snapshot so that it can be sent to another node, or returns undefined if the snapshot
+   * does not exist. The open file remains readable even if the snapshot is pruned during the
+   * transfer.
    */
   async openForSending(index: number): Promise<SnapshotSource | undefined> {
     const file = await this.#directory.open(fileName(index));
@@ -91,12 +102,13 @@ export class SnapshotStore {
   }
 
   /**
-   * Verifies a snapshot file that was received from another node into this folder, then renames it
-   * so that it becomes the snapshot of its index. If this fails, the file and all other snapshots
-   * remain unchanged.
+   * Adds a snapshot that was received from another node to the store. The file, which must already
+   * be in this directory, is verified and then given its final name. If verification fails, no
+   * files are changed.
    *
-   * @param name - current name of the file.
-   * @returns its header. The caller must check that it belongs to this cluster.
+   * @param name - the current name of the file.
+   * @returns the snapshot's header. The caller must check that the snapshot belongs to this
+   *   cluster.
    * @throws {DataLossError} if the file is damaged or missing, or does not match `position`.
    */
   async receive(name: string, position?: LogPosition): Promise<SnapshotHeader> {
@@ -110,7 +122,10 @@ export class SnapshotStore {
     return header;
   }
 
-  /** Removes all but the `count` newest snapshots, and the remains of unfinished writes. */
+  /**
+   * Removes all but the newest `count` snapshots. Also removes any temporary files left behind by
+   * unfinished writes.
+   */
   async prune(count: number): Promise<void> {
     const old = (await this.indexes()).slice(count).map(fileName);
     const unfinished = (await this.#directory.list()).filter((name) => name.endsWith(TEMPORARY_SUFFIX));
@@ -140,8 +155,8 @@ export class SnapshotStore {
     const sizeBytes = await writeSnapshot(file, header, frames, async (chunkBytes) => {
       written += chunkBytes;
       const aheadMs = (written / bytesPerSecond) * 1000 - (this.#clock.monotonicMs() - startMs);
-      // Sleeps after each chunk, even for 0 ms, because encoding must not block the event loop for
-      // long.
+      // Sleep after every chunk, even if the rate limit requires no delay, so that encoding the
+      // snapshot never blocks the event loop for long.
       await this.#clock.sleep(Math.max(0, aheadMs), signal);
     });
     await file.sync();

@@ -6,12 +6,15 @@ const TIMEOUT_MS = 2_000;
 const MAX_RESPONSE_BYTES = 64 * 1024;
 
 export interface PeerAddress {
-  /** `host:port` of the peer's Raft port. */
+  /** The peer's Raft address, as `host:port`. */
   readonly name: string;
   readonly tls: ClientTls | undefined;
 }
 
-/** Makes a request to another node over a new connection. For rare requests. */
+/**
+ * Makes a request to another node. Every call opens a new connection, so use this only for
+ * infrequent requests.
+ */
 export async function callPeer<S extends DescService, T>(
   service: S,
   { name, tls }: PeerAddress,

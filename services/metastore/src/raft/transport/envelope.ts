@@ -4,7 +4,10 @@ import { nameOf, type NodeId } from "@hearth/raft";
 import type { Identity } from "../replicated-log/identity.ts";
 import { InvalidFrameError, required, safeInteger } from "./invalid-frame-error.ts";
 
-/** The request is meant for another cluster, epoch or node, so it must be ignored. */
+/**
+ * Thrown when a request is addressed to a different cluster, recovery epoch or node. Such a request
+ * must be ignored.
+ */
 export class ForeignEnvelopeError extends DomainError {
   readonly code = Code.PermissionDenied;
 }
@@ -18,7 +21,7 @@ export function isNodeId(value: string): boolean {
   return NODE_ID.test(value);
 }
 
-/** The envelope for requests from this node to `receiver`. */
+/** Builds the envelope that addresses a request from this node to `receiver`. */
 export function envelopeTo(receiver: NodeId, { clusterId, recoveryEpoch, nodeId }: Identity): EnvelopeInit {
   return { clusterId, recoveryEpoch: BigInt(recoveryEpoch), sender: nodeId, receiver };
 }

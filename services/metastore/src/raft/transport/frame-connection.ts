@@ -7,14 +7,14 @@ export interface FrameConnectionOptions {
   /** Opens a new connection. */
   readonly connect: () => ClosableTransport;
   readonly envelope: EnvelopeInit;
-  /** Time limit per frame. */
+  /** How long to wait for the peer to acknowledge each frame. */
   readonly timeoutMs: number;
   readonly clock: Clock;
 }
 
 /**
- * Maintains a stream to a peer. It is opened for the first frame, and reopened for the next frame
- * after it has ended.
+ * Maintains a stream to a peer. The stream is opened lazily when the first frame is sent. If the
+ * stream ends, sending the next frame opens a new one.
  */
 export class FrameConnection implements AsyncDisposable {
   readonly #options: FrameConnectionOptions;
@@ -25,9 +25,10 @@ export class FrameConnection implements AsyncDisposable {
   }
 
   /**
-   * Resolves when the peer has accepted the frame. Only one call at a time.
+   * Sends a frame and resolves once the peer has accepted it. This method must not be called
+   * concurrently.
    *
-   * @throws {DomainError} if the peer did not accept it, or the outcome is unknown.
+   * @throws {DomainError} if the peer rejected the frame or the outcome is unknown.
    */
   async deliver(frame: Uint8Array, signal: AbortSignal): Promise<void> {
     using limit = deadline(this.#options.timeoutMs, this.#options.clock, signal);

@@ -1,6 +1,9 @@
 import type { ChainFunction, Message, NodeId } from "@hearth/raft";
 
-/** The messages that frames can carry: all except snapshots, which are sent separately. */
+/**
+ * A Raft message that can be sent in a frame. This covers every message type except snapshots,
+ * which are transferred separately.
+ */
 export type FrameMessage = Exclude<Message, { type: "install-snapshot" }>;
 export type AppendMessage = Extract<Message, { type: "append" }>;
 export type AppendResponseMessage = Extract<Message, { type: "append-response" }>;

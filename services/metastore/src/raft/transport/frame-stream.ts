@@ -7,19 +7,21 @@ import { abortReason, fromConnectError, type ClosableTransport } from "@hearth/r
 import type { EnvelopeInit } from "./envelope.ts";
 
 /**
- * A long-lived call to a peer. Frames are sent one at a time, and the peer acknowledges each. Once
- * either side ends the call or anything fails, a new stream is needed.
+ * A long-lived streaming RPC to a peer. Frames are sent one at a time, and the peer acknowledges
+ * each frame. The stream cannot be reused after an error or after either side has ended it.
  */
 export class FrameStream implements AsyncDisposable {
   readonly #transport: ClosableTransport;
   readonly #requests = new PassThrough({ objectMode: true });
-  /** Sent with the first frame. */
+  /** The envelope to attach to the first frame. It is cleared once that frame has been sent. */
   #envelope: EnvelopeInit | undefined;
-  /** Settles when the current frame has been answered. */
+  /**
+   * Resolves when the peer acknowledges the frame in flight, and rejects if the stream ends first.
+   */
   #unanswered: PromiseWithResolvers<void> | undefined;
   #isOver = false;
 
-  /** @param transport - owned by the stream, and closed with it. */
+  /** Opens the stream. The stream takes ownership of `transport` and closes it when disposed. */
   constructor(transport: ClosableTransport, envelope: EnvelopeInit) {
     this.#transport = transport;
     this.#envelope = envelope;
@@ -31,10 +33,11 @@ export class FrameStream implements AsyncDisposable {
   }
 
   /**
-   * Resolves when the peer has accepted the frame. Only one call at a time.
+   * Sends a frame and resolves once the peer has accepted it. This method must not be called
+   * concurrently.
    *
-   * @throws {DomainError} the peer's error, a connection error, or the reason of `signal`. The
-   * stream must then be disposed.
+   * @throws {DomainError} if the peer returns an error, the connection fails, or `signal` aborts.
+   *   The caller must then dispose of the stream.
    */
   async deliver(frame: Uint8Array, signal: AbortSignal): Promise<void> {
     if (signal.aborted) throw abortReason(signal);

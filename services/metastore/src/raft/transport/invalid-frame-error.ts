@@ -1,8 +1,8 @@
 import { InvalidArgumentError } from "@hearth/errors";
 
 /**
- * A request from another node is invalid, because its sender is faulty or has an incompatible
- * version. It is rejected as a whole.
+ * Thrown when another node sends an invalid request, which means that the sender is faulty or runs
+ * an incompatible version. The entire request is rejected.
  */
 export class InvalidFrameError extends InvalidArgumentError {
   /** Path of the invalid field, such as `messages[3].append.prev.term`. */
@@ -14,7 +14,11 @@ export class InvalidFrameError extends InvalidArgumentError {
   }
 }
 
-/** @throws {InvalidFrameError} unless `0 <= value < 2^53`. */
+/**
+ * Converts a 64-bit field of a request to a number.
+ *
+ * @throws {InvalidFrameError} unless `0 <= value < 2^53`.
+ */
 export function safeInteger(field: string, value: bigint): number {
   if (value < 0n || value > BigInt(Number.MAX_SAFE_INTEGER)) {
     throw new InvalidFrameError(field, `${value} is out of range`);
@@ -22,7 +26,11 @@ export function safeInteger(field: string, value: bigint): number {
   return Number(value);
 }
 
-/** @throws {InvalidFrameError} if the value is missing. */
+/**
+ * Returns the value of a required field.
+ *
+ * @throws {InvalidFrameError} if the value is missing.
+ */
 export function required<T>(field: string, value: T | undefined): T {
   if (value === undefined) throw new InvalidFrameError(field, "missing");
   return value;

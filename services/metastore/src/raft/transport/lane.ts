@@ -13,7 +13,7 @@ export interface LaneDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly observer: TransportObserver;
-  /** Delivers one frame. Fails soon after `signal` aborts. */
+  /** Delivers one frame to the peer. It must reject promptly if `signal` aborts. */
   readonly deliver: (frame: Uint8Array, signal: AbortSignal) => Promise<void>;
   readonly onUnreachable: (node: NodeId) => void;
 }
@@ -25,9 +25,10 @@ export interface LaneSettings {
 }
 
 /**
- * Sends messages of one kind to one peer, in order. Only one frame is in transit at a time.
- * Messages that arrive meanwhile form the next one, so frames grow with the load. If a call fails,
- * its messages are lost, and Raft resends what matters.
+ * Sends one class of messages to one peer, in order. Only one frame is in flight at a time.
+ * Messages queued in the meantime are batched into the next frame, so frames grow with the load. If
+ * a frame cannot be delivered, its messages are dropped, and we rely on Raft to resend any that are
+ * still needed.
  */
 export class Lane implements AsyncDisposable {
   readonly #deps: LaneDeps;
@@ -44,7 +45,10 @@ export class Lane implements AsyncDisposable {
     this.#queue = new MessageQueue(settings.queue);
   }
 
-  /** Queues or drops the message. `onUnreachable` is called later, not from within this call. */
+  /**
+   * Queues a message, or drops it if the queue is full or the lane is closed. This method never
+   * calls `onUnreachable` synchronously.
+   */
   send(message: FrameMessage): void {
     if (this.#closing.signal.aborted) return this.#drop("closed", 1);
     const parts = message.type === "append" ? splitAppend(message) : [message];
@@ -57,7 +61,10 @@ export class Lane implements AsyncDisposable {
     this.#running ??= this.#run();
   }
 
-  /** Aborts the call in progress. Closing twice is harmless. */
+  /**
+   * Aborts the delivery in progress and drops all queued messages. It is safe to call this more
+   * than once.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closing.abort();
     await this.#running;
@@ -66,7 +73,7 @@ export class Lane implements AsyncDisposable {
   }
 
   async #run(): Promise<void> {
-    // Combines messages that are sent in the same turn.
+    // Yield first, so that messages queued in the same tick are batched into one frame.
     await Promise.resolve();
     while (this.#queue.length > 0 && !this.#closing.signal.aborted) {
       await this.#sendFrame(this.#queue.takeFrame());
@@ -107,12 +114,13 @@ export class Lane implements AsyncDisposable {
     if (isClosing) return;
     this.#noteUnreachable();
     const { minBackoffMs, maxBackoffMs } = this.#settings;
-    // The exponent is limited to avoid an overflow. `maxBackoffMs` applies long before.
+    // Cap the exponent to avoid an overflow. This does not affect the delay, which reaches
+    // `maxBackoffMs` long before the exponent reaches the cap.
     const ceilingMs = Math.min(maxBackoffMs, minBackoffMs * 2 ** Math.min(30, this.#failures++));
     await this.#sleep(this.#deps.random.next() * ceilingMs);
   }
 
-  /** Returns early when the lane is closed. */
+  /** Sleeps for `ms` milliseconds, or until the lane is closed. */
   async #sleep(ms: number): Promise<void> {
     try {
       await this.#deps.clock.sleep(ms, this.#closing.signal);

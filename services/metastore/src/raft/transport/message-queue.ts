@@ -17,8 +17,9 @@ export class MessageQueue {
   }
 
   /**
-   * @returns false if the queue is full and the message was not added. An empty queue accepts a
-   * message of any size.
+   * Adds a message to the queue. An empty queue always accepts the message, however large it is.
+   *
+   * @returns false if the message was not added because the queue is full.
    */
   push(message: FrameMessage): boolean {
     const sizeBytes = messageSizeBytes(message);
@@ -31,7 +32,8 @@ export class MessageQueue {
   }
 
   /**
-   * Removes and returns the messages for the next frame: at least one, unless the queue is empty.
+   * Removes and returns as many messages as fit into one frame. Unless the queue is empty, at least
+   * one message is returned.
    */
   takeFrame(): FrameMessage[] {
     let sizeBytes = 0;
@@ -46,7 +48,7 @@ export class MessageQueue {
     return this.#waiting.splice(0, count).map(({ message }) => message);
   }
 
-  /** @returns the number of removed messages. */
+  /** Empties the queue and returns the number of messages removed. */
   clear(): number {
     const count = this.length;
     this.#waiting = [];

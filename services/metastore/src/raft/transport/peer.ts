@@ -7,11 +7,14 @@ import type { QueueLimits, RaftTransportSettings } from "./transport-settings.ts
 
 export interface PeerDeps extends Omit<LaneDeps, "deliver"> {
   readonly origin: string;
-  /** Creates a connection object. It connects when it is first used. */
+  /** Creates the connection for a lane. The connection is established lazily, on first use. */
   readonly connect: (lane: LaneName) => FrameConnection;
 }
 
-/** The connections to another node: two lanes, and possibly a snapshot transfer. */
+/**
+ * Manages the outgoing traffic to another node. Each peer has one lane for control messages, one
+ * lane for log replication, and at most one snapshot transfer in progress.
+ */
 export class Peer implements AsyncDisposable {
   readonly node: NodeId;
   readonly origin: string;
@@ -45,7 +48,8 @@ export class Peer implements AsyncDisposable {
   }
 
   /**
-   * Runs `work` as the only snapshot transfer to this peer. It must end soon after its signal
+   * Runs the snapshot transfer `work`, and marks this peer as receiving a snapshot until it
+   * finishes. Only one transfer may run at a time. `work` must return promptly once its signal
    * aborts.
    */
   whileReceivingSnapshot(work: (closing: AbortSignal) => Promise<boolean>): Promise<boolean> {
@@ -55,7 +59,10 @@ export class Peer implements AsyncDisposable {
     return this.#snapshot;
   }
 
-  /** Closing twice is harmless. */
+  /**
+   * Aborts any snapshot transfer and closes both lanes and their connections. It is safe to call
+   * this more than once.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closing.abort();
     await Promise.all([this.#control, this.#append].map((lane) => lane[Symbol.asyncDispose]()));

@@ -17,7 +17,8 @@ export interface RaftTransportDeps {
   readonly random: Random;
   readonly observer: TransportObserver;
   /**
-   * Called when messages to a node were lost, but never from within {@link RaftTransport.send}.
+   * Called when messages to a node have been lost. It is never called synchronously from {@link
+   * RaftTransport.send}.
    */
   readonly onUnreachable: (node: NodeId) => void;
   /**
@@ -29,7 +30,10 @@ export interface RaftTransportDeps {
   readonly tls?: ClientTls;
 }
 
-/** Responses are small. */
+/**
+ * The maximum size of a response from a peer. A low limit is enough, because responses are only
+ * acknowledgments.
+ */
 const MAX_RESPONSE_BYTES = 64 * 1024;
 
 /**
@@ -41,7 +45,7 @@ export class RaftTransport implements AsyncDisposable {
   readonly #deps: RaftTransportDeps;
   readonly #settings: RaftTransportSettings;
   readonly #peers = new Map<NodeId, Peer>();
-  /** Peers that are being closed. */
+  /** One pending promise for each peer whose connections are still being closed. */
   readonly #leaving = new Set<Promise<void>>();
   readonly #snapshotSlots: Semaphore;
   readonly #snapshotRate: RateLimit;
@@ -55,8 +59,9 @@ export class RaftTransport implements AsyncDisposable {
   }
 
   /**
-   * Queues or drops a message. Never waits or throws. `onUnreachable` is called later, not from
-   * within this call. Requests to send a snapshot are dropped: use {@link sendSnapshot} instead.
+   * Queues a message for delivery, or drops it if it cannot be queued. This method never blocks,
+   * throws, or calls `onUnreachable` synchronously. It drops `install-snapshot` messages, so use
+   * {@link sendSnapshot} for those.
    */
   send(message: Message): void {
     if (message.type === "install-snapshot") return this.#drop(message.to, "not-sendable");
@@ -67,12 +72,13 @@ export class RaftTransport implements AsyncDisposable {
   }
 
   /**
-   * Sends a snapshot in chunks, and resumes an earlier attempt if possible. At most `maxSnapshots`
-   * transfers run at a time; others wait. A second transfer to the same node is refused.
+   * Sends a snapshot in chunks, resuming an earlier attempt if possible. At most `maxSnapshots`
+   * transfers run at a time, and further transfers wait their turn. A transfer is refused if the
+   * node is already being sent a snapshot.
    *
-   * @param snapshot - must stay open until the transfer has ended.
-   * @returns true if the node has received and verified the snapshot. False in all other cases: the
-   * node was not reached, the snapshot was damaged or superseded, or this node is shutting down.
+   * @param snapshot - the file to send, which must stay open until the transfer has ended.
+   * @returns true if the node has received and verified the snapshot. Returns false if the node was
+   *   unreachable, the snapshot was damaged or superseded, or this node is shutting down.
    */
   async sendSnapshot(to: NodeId, snapshot: OutgoingSnapshot): Promise<boolean> {
     const peer = this.#peerOf(to);
@@ -118,7 +124,10 @@ export class RaftTransport implements AsyncDisposable {
     );
   }
 
-  /** @returns the peer, or the reason why messages to it must be dropped. */
+  /**
+   * Returns the peer for `node`, creating it if necessary. If the peer cannot be created, returns
+   * the reason for dropping messages to that node.
+   */
   #peerOf(node: NodeId): Peer | DropReason {
     const known = this.#peers.get(node);
     if (known) return known;

@@ -11,14 +11,17 @@ export class SnapshotConnection implements AsyncDisposable {
   readonly #envelope: EnvelopeInit;
   readonly #timeoutMs: number;
 
-  /** @param options - `transport` is closed together with this connection. */
+  /** Takes ownership of `options.transport` and closes it when this connection is disposed. */
   constructor(options: { transport: ClosableTransport; envelope: EnvelopeInit; timeoutMs: number }) {
     this.#transport = options.transport;
     this.#envelope = options.envelope;
     this.#timeoutMs = options.timeoutMs;
   }
 
-  /** @returns how much of the snapshot the peer has now. */
+  /**
+   * Sends one chunk. Returns the state of the transfer and the number of bytes the peer has
+   * received so far.
+   */
   async installSnapshot(
     chunk: { term: number; id: SnapshotId; offset: number; bytes: Uint8Array },
     signal: AbortSignal,

@@ -6,21 +6,21 @@ import { decodePosition } from "./wire-bodies.ts";
 
 /** Identifies the content of a snapshot file. Files with equal ids are identical. */
 export interface SnapshotId {
-  /** The snapshot contains the state after this entry. */
+  /** The position of the last log entry included in the snapshot. */
   readonly position: LogPosition;
-  /** Size of the file, at least 1. */
+  /** The size of the file, which is at least 1 byte. */
   readonly sizeBytes: number;
-  /** The SHA-256 digest in the footer, 32 bytes. */
+  /** The 32-byte SHA-256 digest from the file's footer. */
   readonly digest: Uint8Array;
 }
 
 /** A received chunk of a snapshot. */
 export interface SnapshotChunk {
   readonly from: NodeId;
-  /** Term of the leader that sent it. */
+  /** The term of the leader that sent this chunk. */
   readonly term: number;
   readonly id: SnapshotId;
-  /** Position of the bytes in the file. */
+  /** The byte offset of this chunk within the snapshot file. */
   readonly offset: number;
   readonly bytes: Uint8Array;
 }
@@ -46,7 +46,11 @@ export function encodeSnapshotId({ position, sizeBytes, digest }: SnapshotId) {
   };
 }
 
-/** @throws {InvalidFrameError} naming the invalid field. */
+/**
+ * Decodes and validates the snapshot chunk in a request.
+ *
+ * @throws {InvalidFrameError} if a field is invalid. The error names the field.
+ */
 export function decodeSnapshotChunk(from: NodeId, request: InstallSnapshotRequest): SnapshotChunk {
   const term = safeInteger("term", request.term);
   const id = decodeSnapshotId(required("snapshot", request.snapshot));

@@ -5,26 +5,31 @@ import { isSameSnapshot, type SnapshotChunk, type SnapshotId } from "./snapshot-
 
 /**
  * Receives a snapshot in chunks and writes them to a file. Only one snapshot is received at a time,
- * because there can be only one legitimate leader. An incomplete file is kept until the transfer
- * resumes or a newer snapshot replaces it. It is only used once it is complete and verified.
+ * because there can be only one legitimate leader. If a transfer is interrupted, the partial file
+ * is kept until the transfer resumes or a newer snapshot replaces it. A snapshot is not used until
+ * it is complete and has been verified.
  */
 
-/** Response to the sender. `offset` is the number of bytes received so far. */
+/** The receiver's response to a snapshot chunk. `offset` is the number of bytes received so far. */
 export interface SnapshotResponse {
   readonly state: "receiving" | "verifying" | "installed" | "refused";
   readonly offset: number;
 }
 
 export interface SnapshotReceiverDeps {
-  /** The folder of the snapshots, so a complete file only needs to be renamed. */
+  /**
+   * The snapshot directory. Incoming snapshots are written directly into it, so that a completed
+   * file only needs to be renamed.
+   */
   readonly directory: Directory;
   /**
-   * Called when a snapshot is completely on disk. Must verify it and rename the file; see
-   * `SnapshotStore.receive`.
+   * Called once a snapshot has been fully written to disk. The callback must verify the file and
+   * rename it (see `SnapshotStore.receive`).
    *
-   * @param fileName - name in the directory. If the file still has this name afterwards, it is
-   * removed.
-   * @returns true if this node now has the snapshot or no longer needs it, false if it is damaged.
+   * @param fileName - the name of the file in `directory`. If the callback does not rename the
+   *   file, the receiver removes it.
+   * @returns true if this node now has the snapshot or no longer needs it, and false if the
+   *   snapshot is damaged.
    */
   readonly onSnapshot: (from: NodeId, term: number, fileName: string) => Promise<boolean>;
 }
@@ -48,15 +53,24 @@ interface Finished {
 const PREFIX = "incoming-";
 /** Space to keep free for the log and other data on the same disk. */
 const RESERVED_BYTES = 512 * 1024 * 1024;
-/** Limit for waiting calls, each of which may hold a chunk. Only a stuck disk can cause more. */
+/**
+ * The maximum number of pending `receive` calls, each of which may hold a chunk in memory. The
+ * limit is only reached if the disk has stalled.
+ */
 const MAX_WAITING = 4;
 
 export class SnapshotReceiver implements AsyncDisposable {
   readonly #deps: SnapshotReceiverDeps;
   #unfinished: Unfinished | undefined;
-  /** The last completed transfer. Kept because its sender may have missed the response. */
+  /**
+   * The outcome of the last completed transfer. We keep it so that we can answer again if the
+   * sender missed our response.
+   */
   #finished: Finished | undefined;
-  /** Settles after all previous calls. Chunks are processed one at a time. */
+  /**
+   * Resolves once all queued operations have finished. New operations are chained onto this
+   * promise, so that chunks are processed one at a time.
+   */
   #last: Promise<unknown> = Promise.resolve();
   #waiting = 0;
   #verifying: Promise<void> | undefined;
@@ -67,7 +81,8 @@ export class SnapshotReceiver implements AsyncDisposable {
   }
 
   /**
-   * Removes incomplete files of earlier processes. Must be called before the first chunk arrives.
+   * Removes partial files left behind by previous runs. This must be called before the first chunk
+   * arrives.
    */
   async start(): Promise<void> {
     for (const name of await this.#deps.directory.list()) {
@@ -76,13 +91,14 @@ export class SnapshotReceiver implements AsyncDisposable {
   }
 
   /**
-   * Stores a chunk and returns where the next one must start.
+   * Stores a chunk and returns the offset at which the next chunk must start.
    *
-   * @throws {ResourceExhaustedError} if the disk has too little space, or too many chunks are
-   * waiting.
+   * @throws {ResourceExhaustedError} if there is not enough disk space, or too many chunks are
+   *   waiting.
    * @throws {UnavailableError} if another snapshot is being verified, or this node is shutting
-   * down.
-   * @throws disk errors. The received part is then discarded, and the transfer starts over.
+   *   down.
+   * @throws if a disk operation fails. The partial file is then discarded, and the transfer starts
+   *   over.
    */
   async receive(chunk: SnapshotChunk): Promise<SnapshotResponse> {
     if (this.#waiting >= MAX_WAITING)
@@ -91,7 +107,10 @@ export class SnapshotReceiver implements AsyncDisposable {
     return this.#afterOthers(() => this.#take(chunk)).finally(() => this.#waiting--);
   }
 
-  /** Waits for running operations. Closing twice is harmless. */
+  /**
+   * Waits for running operations to finish, then discards any partial file. It is safe to call this
+   * more than once.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
     await this.#last;
@@ -111,7 +130,8 @@ export class SnapshotReceiver implements AsyncDisposable {
     if (finished && isSameSnapshot(finished.id, chunk.id)) {
       const offset = chunk.id.sizeBytes;
       if (finished.isInstalled) return { state: "installed", offset };
-      // A damaged snapshot may be sent again from the beginning.
+      // This snapshot failed verification. If the sender is polling for the result at the end of
+      // the file, report the failure. Otherwise, let it send the snapshot again from the beginning.
       if (chunk.offset === offset) return { state: "refused", offset };
     }
     const current = this.#unfinished;
@@ -165,7 +185,10 @@ export class SnapshotReceiver implements AsyncDisposable {
     }
   }
 
-  /** Any failure means that the snapshot cannot be used. */
+  /**
+   * Passes the completed file to `onSnapshot` for verification and records the outcome. If the
+   * callback throws, the snapshot is treated as unusable.
+   */
   async #verify({ id, from, term, fileName }: Unfinished): Promise<void> {
     const isInstalled = await this.#deps.onSnapshot(from, term, fileName).catch(() => false);
     await this.#afterOthers(() => {
@@ -182,14 +205,15 @@ export class SnapshotReceiver implements AsyncDisposable {
       await unfinished.file[Symbol.asyncDispose]();
       await this.#deps.directory.remove(unfinished.fileName);
     } catch {
-      // Remaining files are removed at the next start.
+      // The error can be ignored, because leftover files are removed on the next startup.
     }
   }
 }
 
 /**
- * Whether the snapshot of `chunk` replaces `current`: it comes from a later leader, or from the
- * same one and is at least as recent.
+ * Returns whether the snapshot that `chunk` belongs to supersedes the transfer in progress. A
+ * snapshot sent in a later term always does. Within the same term, its index must be at least as
+ * high as the current snapshot's.
  */
 function isNewer(chunk: SnapshotChunk, current: Unfinished): boolean {
   if (chunk.term !== current.term) return chunk.term > current.term;

@@ -7,7 +7,7 @@ import type { RaftTransportSettings } from "./transport-settings.ts";
 
 /** A local snapshot file, and the term of the leader that sends it. */
 export interface OutgoingSnapshot extends SnapshotId {
-  /** Current term of this node, which leads. */
+  /** The current term of this node, which is the leader. */
   readonly term: number;
   /** Reads bytes `[offset, offset + length)` of the file. */
   readonly readAt: (offset: number, length: number) => Promise<Uint8Array>;
@@ -37,7 +37,8 @@ export async function sendSnapshotChunks(
 ): Promise<boolean> {
   const { clock, settings } = deps;
   const progress = new SendingProgress(settings, () => clock.monotonicMs());
-  // The first call sends no data. It asks whether there is a partial file from an earlier attempt.
+  // The first call is a probe that carries no data. The response tells us where to resume if the
+  // receiver has a partial file from an earlier attempt.
   let length = 0;
   for (let isProbe = true; ; isProbe = false) {
     const bytes = await snapshot.readAt(progress.offset, length);
@@ -52,7 +53,7 @@ export async function sendSnapshotChunks(
   }
 }
 
-/** Whether a failed call may succeed later. */
+/** Classifies a failed call. Only temporary failures are worth retrying. */
 type Failure = "temporary" | "permanent";
 
 async function callOnce(
@@ -72,18 +73,21 @@ async function callOnce(
   }
 }
 
-/** If the receiver loses data more often than this, its disk is broken or it keeps crashing. */
+/**
+ * How many times the receiver may lose its partial file before we give up on the transfer. Repeated
+ * losses mean that its disk is broken or that it keeps crashing.
+ */
 const MAX_RESTARTS = 3;
 
-/** Tracks the receiver's position, and whether the transfer still advances. */
+/** Tracks how much of the snapshot the receiver has, and detects when the transfer has stalled. */
 class SendingProgress {
-  /** Start of the next chunk. */
+  /** The file offset of the next chunk to send. */
   offset = 0;
   readonly #settings: RaftTransportSettings;
   readonly #nowMs: () => number;
   #giveUpAtMs: number;
   #isVerifying = false;
-  /** How often the receiver has lost data. */
+  /** The number of times the receiver has lost data and asked for an earlier offset. */
   #restarts = 0;
   /** Number of consecutive calls without progress. */
   #failures = 0;

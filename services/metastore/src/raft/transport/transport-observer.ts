@@ -6,11 +6,11 @@ import type { NodeId } from "@hearth/raft";
  * immediately.
  */
 export interface TransportObserver {
-  /** A frame was delivered, in either direction. */
+  /** Called when a frame has been sent or received successfully. */
   onFrame(frame: FrameReport): void;
-  /** Outgoing messages were dropped. */
+  /** Called when outgoing messages are dropped. */
   onDropped(drop: DropReport): void;
-  /** A request from another node was rejected. */
+  /** Called when this node rejects a request from another node. */
   onRefused(refusal: RefusalReport): void;
 }
 
@@ -18,10 +18,10 @@ export type LaneName = "control" | "append";
 
 export interface FrameReport {
   readonly direction: "sent" | "received";
-  /** The other node. */
+  /** The peer that the frame was sent to or received from. */
   readonly node: NodeId;
   readonly messageCount: number;
-  /** Encoded size. */
+  /** The encoded size of the frame. */
   readonly sizeBytes: number;
 }
 
@@ -33,11 +33,13 @@ export interface DropReport {
 }
 
 /**
- * - `queue-full`: the peer is slower than this node.
- * - `call-failed`: the peer was not reached, or did not respond in time.
- * - `refused`: the peer rejected the request; see its {@link RefusalReport}.
- * - `no-address`: the node's address is unknown.
- * - `too-many-peers`: there are too many connections.
+ * The reason why outgoing messages were dropped.
+ *
+ * - `queue-full`: the peer cannot keep up with this node.
+ * - `call-failed`: the peer was unreachable or did not respond in time.
+ * - `refused`: the peer rejected the request. The peer's {@link RefusalReport} says why.
+ * - `no-address`: the peer's address is unknown.
+ * - `too-many-peers`: this node is already connected to the maximum number of peers.
  * - `not-sendable`: the message cannot be sent in a frame, or contains a number that is out of
  *   range.
  * - `closed`: the peer left the group, or this node is shutting down.
@@ -52,7 +54,10 @@ export type DropReason =
   | "closed";
 
 export interface RefusalReport {
-  /** `foreign`: meant for another cluster, epoch or node. `invalid`: malformed. */
+  /**
+   * Why the request was rejected. A `foreign` request was addressed to another cluster, epoch or
+   * node, and an `invalid` request was malformed.
+   */
   readonly reason: "foreign" | "invalid";
   readonly error: DomainError;
 }

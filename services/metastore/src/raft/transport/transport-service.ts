@@ -26,21 +26,26 @@ export interface RaftTransportServiceDeps {
   readonly identity: Identity;
   readonly chainOf: ChainFunction;
   /**
-   * Receives validated messages in the order in which they were sent. Must return quickly, because
-   * the sender waits. Payloads are views into the frame, which never changes.
+   * Called with each validated message, in the order the messages were sent. It must return
+   * quickly, because the sender is waiting for an acknowledgment. Entry payloads are views into the
+   * frame's buffer, which is never modified.
    */
   readonly onMessage: (message: FrameMessage) => void;
-  /** If undefined, snapshots are refused. */
+  /** The receiver for incoming snapshots. If it is undefined, this node refuses snapshots. */
   readonly snapshots: SnapshotReceiver | undefined;
   readonly observer: TransportObserver;
-  /** Ends the streams of peers, because a server cannot close while a stream is open. */
+  /**
+   * Aborting this signal ends all incoming streams. This is needed on shutdown, because the server
+   * cannot close while a stream is open.
+   */
   readonly closing: AbortSignal;
 }
 
 /**
- * The service that peers call. A frame is accepted or refused as a whole, before the core sees any
- * of it: with `permission_denied` if it is not meant for this node, and with `invalid_argument` if
- * it is malformed.
+ * Creates the RPC service that receives Raft messages and snapshots from peers. Each frame is
+ * validated in full before any of its messages reach the Raft core. A frame is rejected with
+ * `permission_denied` if it is not addressed to this node, and with `invalid_argument` if it is
+ * malformed.
  */
 export function raftTransportService(deps: RaftTransportServiceDeps): ServiceRegistration {
   const { observer } = deps;
@@ -74,7 +79,12 @@ async function* takeFrames(
   }
 }
 
-/** @param sender - undefined for the first frame of a stream. */
+/**
+ * Validates a frame, passes its messages to `onMessage`, and returns the node that sent it.
+ *
+ * @param sender - the stream's sender, if already known. For the first frame of a stream it is
+ *   undefined, and the sender is read from the envelope.
+ */
 function takeFrame(
   { envelope, frame }: DeliverRequest,
   sender: NodeId | undefined,
@@ -97,7 +107,10 @@ const STATES: Readonly<Record<SnapshotResponse["state"], SnapshotState>> = {
   refused: SnapshotState.REFUSED,
 };
 
-/** Runs `check`, and reports a rejection to the observer. */
+/**
+ * Runs `check` and returns its result. If `check` rejects the request as misaddressed or malformed,
+ * the error is reported to the observer before it is rethrown.
+ */
 export function countRefusals<T>(observer: TransportObserver, check: () => T): T {
   try {
     return check();

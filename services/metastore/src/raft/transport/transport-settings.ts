@@ -4,11 +4,14 @@ export interface RaftTransportSettings {
   readonly transportTimeoutMs: {
     readonly control: number;
     readonly append: number;
-    /** Applies to each chunk. */
+    /** The timeout for each chunk of a snapshot, rather than for the whole transfer. */
     readonly snapshot: number;
   };
   readonly connectTimeoutMs: number;
-  /** Send queue limits per peer. A single message may exceed them. */
+  /**
+   * The limits on each peer's send queues. An empty queue always accepts a message, even if that
+   * message exceeds the size limit.
+   */
   readonly controlQueue: QueueLimits;
   readonly appendQueue: QueueLimits;
   /**
@@ -17,17 +20,23 @@ export interface RaftTransportSettings {
    */
   readonly minBackoffMs: number;
   readonly maxBackoffMs: number;
-  /** Limit for simultaneously connected peers. No group is this large. */
+  /**
+   * The maximum number of peers that can be connected at once. The limit is set higher than the
+   * size of any real Raft group.
+   */
   readonly maxPeers: number;
-  /** Rate limit for all snapshot transfers together. */
+  /** The rate limit shared by all outgoing snapshot transfers. */
   readonly snapshotBytesPerSecond: number;
-  /** Number of simultaneous snapshot transfers. */
+  /** The maximum number of concurrent snapshot transfers. */
   readonly maxSnapshots: number;
-  /** A snapshot transfer without progress is abandoned after this time. */
+  /** How long a snapshot transfer may go without progress before it is abandoned. */
   readonly snapshotStallMs: number;
   /** Time limit for the receiver to verify a snapshot. */
   readonly snapshotVerifyMs: number;
-  /** How often to ask whether verification has finished. */
+  /**
+   * The interval at which the sender asks the receiver whether it has finished verifying a
+   * snapshot.
+   */
   readonly snapshotPollMs: number;
 }
 

@@ -8,10 +8,10 @@ import { decodeEntries } from "./wire-entries.ts";
 type Head = Pick<Message, "from" | "to" | "term">;
 
 /**
- * Decodes and validates one message of a frame.
+ * Decodes and validates a single message from a frame.
  *
- * @param field - name of the message in errors.
- * @throws {InvalidFrameError}
+ * @param field - the field path to use in error messages.
+ * @throws {InvalidFrameError} if the message is invalid.
  */
 export function decodeBody(field: string, message: RaftMessage, context: FrameContext): FrameMessage {
   const head: Head = { from: context.from, to: context.to, term: safeInteger(`${field}.term`, message.term) };

@@ -20,7 +20,11 @@ import { InvalidFrameError } from "./invalid-frame-error.ts";
 /** Upper bound for the size of an entry without its payload. */
 const ENTRY_HEAD_BYTES = 20;
 
-/** @throws {InvariantError} if the entries do not follow `prev`, or a payload is too large. */
+/**
+ * Encodes consecutive log entries, starting with the entry directly after `prev`.
+ *
+ * @throws {InvariantError} if the indexes are not consecutive, or a payload is too large.
+ */
 export function encodeEntries(prev: LogPosition, entries: readonly LogEntry[]): Uint8Array {
   if (entries.length === 0) return new Uint8Array(0);
   const payloadBytes = entries.reduce((sum, { payload }) => sum + payload.length, 0);
@@ -41,21 +45,21 @@ export function encodeEntries(prev: LogPosition, entries: readonly LogEntry[]): 
 /** Context for validating entries. */
 export interface EntryContext {
   readonly prev: LogPosition;
-  /** Term of the message. No entry may have a later one. */
+  /** The term of the Append message. None of its entries may have a higher term. */
   readonly term: number;
   readonly chainOf: ChainFunction;
 }
 
 /**
- * Decodes entries and validates them: types, sizes, terms and chain values. Payloads are views into
- * `bytes`.
+ * Decodes log entries and validates their types, sizes, terms and chained checksums. The returned
+ * payloads are views into `bytes`.
  *
- * @param field - name of the entries in errors.
- * @throws {InvalidFrameError}
+ * @param field - the field path to use in error messages.
+ * @throws {InvalidFrameError} if an entry is invalid.
  */
 export function decodeEntries(field: string, bytes: Uint8Array, context: EntryContext): LogEntry[] {
-  // Data from a socket is a Buffer, whose `slice` does not copy. Users of payloads expect a plain
-  // Uint8Array.
+  // Data from a socket arrives as a Buffer, whose `slice` method does not copy. Wrap it in a plain
+  // Uint8Array, because that is what the code that consumes payloads expects.
   const reader = new ByteReader(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength));
   const entries: LogEntry[] = [];
   let before = context.prev;

@@ -11,7 +11,8 @@ import { decodeBody } from "./wire-bodies.ts";
 import { encodeEntries } from "./wire-entries.ts";
 
 /**
- * Encodes and decodes the core's messages. Everything is validated here before it reaches the core.
+ * Encodes and decodes Raft messages. All incoming messages are validated here before they reach the
+ * Raft core.
  */
 
 type Body = MessageInitShape<typeof RaftMessageSchema>["body"];
@@ -21,20 +22,23 @@ const APPEND_TAG = bytesTag(RaftMessageSchema.field.append.number);
 const ENTRIES_TAG = bytesTag(AppendSchema.field.entries.number);
 
 /**
- * @param messages - all with the same sender and receiver, which are in the envelope. Entries must
- * have been loaded.
- * @throws if a number is out of range, which is a bug in the sender.
+ * Encodes a batch of messages as one frame.
+ *
+ * @param messages - the messages to encode. They must share the same sender and receiver, because
+ *   only the envelope carries that information. The entries of Append messages must already be
+ *   loaded.
+ * @throws if a number is out of range, which indicates a bug in the sender.
  */
 export function encodeFrame(messages: readonly FrameMessage[]): Uint8Array {
   return Buffer.concat(messages.flatMap((message) => encodeMessage(message)));
 }
 
 /**
- * Decodes and validates a frame, and accepts all of its messages or none. Payloads of entries are
- * views into `bytes`.
+ * Decodes and validates a frame. If any message is invalid, the whole frame is rejected. Entry
+ * payloads are views into `bytes`.
  *
- * @throws {InvalidFrameError} naming the invalid field. There are no other errors, whatever the
- * bytes are.
+ * @throws {InvalidFrameError} with the name of the invalid field. No other kind of error is thrown,
+ *   regardless of the input.
  */
 export function decodeFrame(bytes: Uint8Array, context: FrameContext): FrameMessage[] {
   if (bytes.length > MAX_REQUEST_BYTES) throw new InvalidFrameError("frame", "too large");
@@ -60,8 +64,8 @@ function readFrame(bytes: Uint8Array): Frame {
 }
 
 /**
- * Counts messages before decoding them, because an empty message of two bytes becomes a much larger
- * object.
+ * Counts the messages in a frame without decoding them. We check the count before decoding, because
+ * an empty message takes only two bytes on the wire but much more memory once it is decoded.
  */
 function countMessages(bytes: Uint8Array): number {
   const reader = new WireReader(bytes, { subject: "frame" });
@@ -81,8 +85,9 @@ function isOneEntry(messages: readonly FrameMessage[]): boolean {
 }
 
 /**
- * Encodes the message as a frame. Concatenated frames form a single valid frame. Returned in parts,
- * so entries are copied only once.
+ * Encodes a frame that holds a single message. Several such frames can be concatenated into one
+ * valid frame. The bytes are returned as a list of parts, so that the encoded entries are copied
+ * only once, when the caller joins the parts.
  */
 function encodeMessage(message: FrameMessage): Uint8Array[] {
   const term = BigInt(message.term);

@@ -3,7 +3,7 @@ import type { Logger } from "@hearth/telemetry";
 import type { MetastoreMetrics } from "../../metrics/metrics.ts";
 import type { BackupObserver } from "./snapshot-backup.ts";
 
-/** Counts and logs the copying of snapshots. */
+/** Returns an observer that records metrics and logs for snapshot backups. */
 export function backupObserver(deps: {
   readonly metrics: MetastoreMetrics;
   readonly logger: Logger;

@@ -3,21 +3,24 @@ import { FailedPreconditionError } from "@hearth/errors";
 export interface FolderEntry {
   /** File name without a path. */
   readonly name: string;
-  /** False for links, folders and devices. */
+  /** Whether the entry is a regular file, as opposed to a link, directory or device. */
   readonly isPlainFile: boolean;
 }
 
-/** File names used by nodes, and names of copies in the bucket. */
+/**
+ * The recognized snapshot file names. The first pattern matches a node's local snapshots, and the
+ * second matches backups from the bucket.
+ */
 const NAME_PATTERNS = [
   /^snapshot-(?<index>[0-9]{16})\.bin$/u,
   /^(?<index>[1-9][0-9]{0,15})-[1-9][0-9]{0,15}\.bin$/u,
 ];
 
 /**
- * Returns the name of the snapshot with the highest index. Other files are ignored.
+ * Returns the name of the snapshot with the highest index, ignoring files that are not snapshots.
  *
- * @throws {FailedPreconditionError} when there is no snapshot, two have the highest index, or it is
- *   not a plain file.
+ * @throws {FailedPreconditionError} if there is no snapshot, if two snapshots share the highest
+ *   index, or if the chosen snapshot is not a regular file.
  */
 export function chooseSnapshotFile(entries: readonly FolderEntry[]): string {
   const found = entries.flatMap((entry) => {

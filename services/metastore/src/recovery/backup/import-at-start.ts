@@ -5,16 +5,20 @@ import { importSnapshot, type ImportDeps } from "./import-snapshot.ts";
 import { bucketSource, folderSource, type ImportSource } from "./import-source.ts";
 
 export interface ImportSettings {
-  /** At most one of the two is set; the other is empty. */
+  /**
+   * The directory to import a snapshot from, or an empty string if unset. It cannot be combined
+   * with `snapshotsImportKey`.
+   */
   readonly snapshotsImportDir: string;
   readonly snapshotsImportKey: string;
 }
 
 /**
- * Imports the snapshot named in the settings, if any. Call it before opening the metastore's files.
+ * Imports the snapshot named in the settings, if any. Call this before opening the metastore's
+ * files.
  *
- * @throws {FailedPreconditionError} when the import is not possible. The metastore must not start
- *   then.
+ * @throws {FailedPreconditionError} if the snapshot cannot be imported, in which case the metastore
+ *   must not start.
  */
 export async function importAtStart(
   deps: ImportDeps & { readonly objectStore: Pick<ObjectStore, "get">; readonly logger: Logger },

@@ -10,28 +10,31 @@ import type { ImportSource } from "./import-source.ts";
 import { planImport, type ImportPlan } from "./plan-import.ts";
 
 export interface ImportDeps extends Pick<StorageDeps, "directory" | "openKv" | "snapshots"> {
-  /** Decodes the state to validate it. Must not be the state machine that answers queries. */
+  /**
+   * A scratch state machine into which the snapshot is decoded for validation. It must not be the
+   * instance that serves queries.
+   */
   readonly stateMachine: StateMachine<unknown>;
 }
 
 export type ImportOutcome =
   | { readonly type: "imported"; readonly position: LogPosition; readonly sizeBytes: number }
-  /** This metastore was already started from this snapshot. */
+  /** Nothing was done, because this metastore has already imported the same snapshot. */
   | { readonly type: "imported-before" };
 
 const DIGEST_BYTES = 32;
 
 /**
- * Makes a snapshot the initial state of an empty metastore. Call it before opening the metastore's
- * files.
+ * Imports a snapshot as the initial state of an empty metastore. Call this before opening the
+ * metastore's files.
  *
- * The whole snapshot is checked and decoded before anything is written. If the import is
- * interrupted, the metastore is either still empty, or refuses to start until the import is
- * repeated; it never starts without the data.
+ * The whole snapshot is verified and decoded before anything is written. An interrupted import
+ * leaves the metastore either empty or unable to start until the import is run again, so the
+ * metastore never starts from a partial import.
  *
- * @throws {FailedPreconditionError} when the metastore is not empty, or there is no valid snapshot.
- * @throws {KvLockedError} when another process uses the files.
- * @throws errors of the disk and of the bucket.
+ * @throws {FailedPreconditionError} if the metastore is not empty, or there is no valid snapshot.
+ * @throws {KvLockedError} if another process is using the files.
+ * @throws if a disk or bucket operation fails.
  */
 export async function importSnapshot(
   deps: ImportDeps,
@@ -75,7 +78,10 @@ async function importFrom(
   }
 }
 
-/** Writes the hard state last, because it declares the snapshot durable. */
+/**
+ * Writes the imported snapshot and then the hard state. The hard state must come last, because it
+ * records that the snapshot is safely on disk.
+ */
 async function carryOut(
   { identity, membership, hardState }: Extract<ImportPlan, { type: "import" }>,
   { directory, snapshots, stateMachine }: ImportDeps,
@@ -89,7 +95,11 @@ async function carryOut(
   return { type: "imported", position, sizeBytes };
 }
 
-/** @throws {DataLossError} when the file or the state in it is damaged. */
+/**
+ * Loads a snapshot file into `stateMachine`, and returns the file's header and digest.
+ *
+ * @throws {DataLossError} if the file or the state it contains is damaged.
+ */
 async function restoreFrom(
   file: DirectoryFile,
   stateMachine: StateMachine<unknown>,

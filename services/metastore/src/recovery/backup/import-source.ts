@@ -7,16 +7,24 @@ import type { DirectoryFile } from "../../raft/disk/directory.ts";
 import { chooseSnapshotFile } from "./choose-snapshot-file.ts";
 import { fileOfBytes, readOnlyFile } from "./read-only-file.ts";
 
-/** Where a snapshot is imported from. Its content has not been checked yet. */
+/**
+ * A location from which a snapshot can be imported. The source does not verify the snapshot's
+ * contents.
+ */
 export interface ImportSource {
-  /** Shown in messages. */
+  /** The name that identifies this source in log and error messages. */
   readonly name: string;
-  /** @throws {DomainError} when there is no snapshot. */
+  /**
+   * Opens the snapshot for reading.
+   *
+   * @throws {DomainError} if the source has no snapshot.
+   */
   open(signal: AbortSignal): Promise<DirectoryFile>;
 }
 
 /**
- * The newest snapshot in a folder, as chosen by {@link chooseSnapshotFile}. Links are not followed.
+ * Returns a source that reads the newest snapshot in a directory, as chosen by {@link
+ * chooseSnapshotFile}. Symbolic links are not followed.
  */
 export function folderSource(path: string): ImportSource {
   return {
@@ -33,7 +41,7 @@ export function folderSource(path: string): ImportSource {
   };
 }
 
-/** A copy of a snapshot in the bucket. */
+/** Returns a source that reads the snapshot backup stored under `key` in the bucket. */
 export function bucketSource(objectStore: Pick<ObjectStore, "get">, key: string): ImportSource {
   return {
     name: key,
@@ -45,7 +53,10 @@ export function bucketSource(objectStore: Pick<ObjectStore, "get">, key: string)
   };
 }
 
-/** Checks again that it is a plain file, since it may have been replaced by a link. */
+/**
+ * Opens a regular file for reading. We check the file type again here, because the file may have
+ * been replaced with a link since the directory was listed.
+ */
 async function openPlainFile(path: string, name: string): Promise<DirectoryFile> {
   const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
   const handle = await open(path, flags).catch((error: unknown) => {

@@ -6,11 +6,12 @@ import type { Stored } from "../../raft/replicated-log/log-store.ts";
 import type { ClusterSettings } from "../../raft/replicated-log/open-storage.ts";
 
 /**
- * Decides whether a snapshot of another metastore may become the initial state of this one. The new
- * metastore keeps the data and the log position, but not the members and the identity. It is a new
- * cluster, whose id is derived from the settings and the snapshot. So nodes that start from the
- * same snapshot form one cluster. They never join nodes of the original cluster, or nodes that
- * started from another snapshot or from none.
+ * Decides whether a snapshot from another metastore may become the initial state of this metastore.
+ *
+ * An import keeps the snapshot's data and log position, but not its membership or identity. The
+ * result is a new cluster, whose id is derived from the settings and the snapshot. Nodes that
+ * import the same snapshot therefore form one cluster. They can never join the original cluster, or
+ * nodes that imported a different snapshot or started empty.
  */
 export interface ImportFindings {
   readonly cluster: ClusterSettings;
@@ -27,8 +28,8 @@ export interface ImportFindings {
 
 export type ImportPlan =
   /**
-   * Write the snapshot with this identity and membership, then the hard state, which makes it
-   * effective.
+   * The import can go ahead. The caller must write the snapshot with this identity and membership,
+   * and then write the hard state to commit the import.
    */
   | {
       readonly type: "import";
@@ -36,7 +37,7 @@ export type ImportPlan =
       readonly membership: Membership;
       readonly hardState: HardState;
     }
-  /** This metastore already started from this snapshot. */
+  /** There is nothing to do, because this metastore has already imported the same snapshot. */
   | { readonly type: "imported" }
   | { readonly type: "refuse"; readonly reason: string };
 
@@ -54,7 +55,8 @@ export function planImport(findings: ImportFindings): ImportPlan {
       break;
   }
   if (!findings.logIsEmpty) return refuse("the metastore is not empty: it has a log");
-  // An interrupted import may have left a snapshot of the same index.
+  // An interrupted import may have left behind a snapshot with the index we are importing, so only
+  // snapshots with a different index count as existing data.
   const { index, term, chain } = snapshot.position;
   if (findings.snapshotIndexes.some((other) => other !== index)) {
     return refuse("the metastore is not empty: it has snapshots");
@@ -68,8 +70,8 @@ export function planImport(findings: ImportFindings): ImportPlan {
 }
 
 /**
- * Returns the identity of a node that starts from a snapshot. The same settings and the same file
- * yield the same cluster.
+ * Returns the identity of a node that starts from an imported snapshot. Nodes with the same cluster
+ * settings and the same snapshot file get the same cluster id.
  */
 export function importedIdentity(cluster: ClusterSettings, digest: string): Identity {
   const { clusterName: name, initialPeers: peers, nodeName } = cluster;

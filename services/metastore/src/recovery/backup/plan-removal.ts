@@ -6,12 +6,13 @@ export interface StoredCopy {
 }
 
 /**
- * Chooses the snapshot copies to remove, so that the newest `retain` remain. They are ordered by
- * the time they were stored, not by log index: a cluster that was recreated under the same name
- * starts at index 1 again.
+ * Chooses which snapshot backups to remove so that only the newest `retain` remain. Backups are
+ * ordered by upload time rather than by log index, because the index restarts at 1 when a cluster
+ * is recreated under the same name.
  *
- * @param copies - content of the cluster's folder. Other objects are ignored.
- * @param justStored - key of a copy that is always kept.
+ * @param copies - the objects in the cluster's backup folder. Objects that are not backups are
+ *   ignored.
+ * @param justStored - the key of the backup that was just stored, which is always kept.
  */
 export function copiesToRemove(
   copies: readonly StoredCopy[],

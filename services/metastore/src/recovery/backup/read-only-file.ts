@@ -1,13 +1,19 @@
 import type { DirectoryFile } from "../../raft/disk/directory.ts";
 
-/** The reading part of a file. */
+/** The read-only subset of the file interface. */
 export interface ReadableFile extends AsyncDisposable {
   sizeBytes(): Promise<number>;
-  /** Reads `[offset, offset + length)`, or less at the end of the file. */
+  /**
+   * Reads the bytes in `[offset, offset + length)`. Returns fewer bytes if the range extends past
+   * the end of the file.
+   */
   readAt(offset: number, length: number): Promise<Uint8Array>;
 }
 
-/** Adapts a readable source to the file interface. Writing fails. */
+/**
+ * Adapts a readable source to the full file interface. Any attempt to write or sync the returned
+ * file fails.
+ */
 export function readOnlyFile(file: ReadableFile): DirectoryFile {
   const refuse = (): Promise<never> => Promise.reject(new Error("the file is read-only"));
   return {
@@ -19,7 +25,7 @@ export function readOnlyFile(file: ReadableFile): DirectoryFile {
   };
 }
 
-/** Presents bytes in memory as a file. */
+/** Wraps an in-memory buffer as a read-only file. */
 export function fileOfBytes(bytes: Uint8Array): DirectoryFile {
   return readOnlyFile({
     sizeBytes: async () => bytes.length,

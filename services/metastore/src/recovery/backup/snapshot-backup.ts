@@ -19,19 +19,19 @@ export interface SnapshotBackupDeps {
   readonly observer: BackupObserver;
 }
 
-/** Receives the outcomes of copying, and decides what to count and log. */
+/** Receives the outcome of each backup attempt, for metrics and logging. */
 export interface BackupObserver {
   onStored(copy: { key: string; sizeBytes: number; elapsedMs: number }): void;
-  /** The newest snapshot was already in the bucket. */
+  /** Called when no upload was needed because the newest snapshot is already in the bucket. */
   onPresent(): void;
-  /** Nothing was copied. The next call tries again. */
+  /** Called when a backup attempt fails. The next call to `backUp` will try again. */
   onFailure(error: unknown): void;
-  /** The new copy was stored, but old ones could not be removed. */
+  /** Called when the backup succeeded but old backups could not be removed. */
   onRemovalFailure(error: unknown): void;
 }
 
 export interface SnapshotBackupSettings {
-  /** Number of copies to keep, at least 1. */
+  /** The number of backups to keep. Must be at least 1. */
   readonly retain: number;
   readonly timeoutMs: number;
 }
@@ -42,7 +42,10 @@ export type BackupOutcome =
   | { readonly type: "none" }
   | { readonly type: "failed"; readonly error: unknown };
 
-/** Size limit, since a snapshot is uploaded from memory. Normal ones are far smaller. */
+/**
+ * The size of the largest snapshot we will back up. A limit is needed because the whole file is
+ * held in memory during the upload. Typical snapshots are far smaller.
+ */
 const MAX_BYTES = 1 << 30;
 const DIGEST_BYTES = 32;
 
@@ -54,9 +57,9 @@ interface Snapshot {
 }
 
 /**
- * Copies the newest snapshot to the bucket, where it survives the loss of the nodes' disks. The
- * snapshot is read back and verified first. Failures are reported to the observer and in the
- * outcome, but never thrown, because the metastore works without copies.
+ * Backs up the newest snapshot to the bucket, so that the state survives the loss of the nodes'
+ * disks. The snapshot is verified before it is uploaded. The metastore can run without backups, so
+ * errors are never thrown. They are reported to the observer and returned in the outcome instead.
  */
 export class SnapshotBackup {
   readonly #deps: SnapshotBackupDeps;
@@ -71,10 +74,12 @@ export class SnapshotBackup {
   }
 
   /**
-   * Copies the newest snapshot if necessary, and removes the oldest copies. Only the leader should
-   * call it. A call made while another is running gets the same outcome.
+   * Uploads the newest snapshot unless it is already in the bucket, then removes the oldest
+   * backups. Only the leader should call this method. Concurrent calls share a single attempt and
+   * its outcome.
    *
-   * @param signal - cancels the copy. The outcome is then `failed`, and the observer is not called.
+   * @param signal - cancels the backup. A canceled backup has the outcome `failed`, but is not
+   *   reported to the observer.
    */
   backUp(signal: AbortSignal): Promise<BackupOutcome> {
     this.#running ??= this.#tryBackUp(signal).finally(() => {
@@ -113,7 +118,10 @@ export class SnapshotBackup {
     return { type, key };
   }
 
-  /** Returns undefined when the snapshot has been deleted meanwhile. */
+  /**
+   * Reads a snapshot into memory and verifies it. Returns undefined if the snapshot has been
+   * deleted since it was listed.
+   */
   async #read(index: number): Promise<Snapshot | undefined> {
     const source = await this.#deps.snapshots.openForSending(index);
     if (!source) return undefined;
@@ -128,8 +136,9 @@ export class SnapshotBackup {
   }
 
   /**
-   * Stores a copy unless it is already there. An object with the same key but other content is
-   * replaced: it comes from an earlier cluster of the same name, whose log reached the same index.
+   * Uploads a snapshot unless the bucket already has an identical copy. If the key exists with
+   * different contents, we overwrite it. Such an object was left by an earlier cluster that had the
+   * same name and reached the same log index.
    */
   async #store({ key, bytes }: Snapshot, signal: AbortSignal): Promise<"stored" | "present"> {
     const { objectStore } = this.#deps;

@@ -17,7 +17,7 @@ import { asideName, BUILT_HARD_STATE_FILE, BUILT_SNAPSHOTS_FOLDER, type Folders 
 
 export interface BuildDeps {
   readonly folders: Folders<Directory>;
-  /** Opens a folder next to the snapshots, and creates it if necessary. */
+  /** Opens the named directory alongside the snapshot directory, creating it if necessary. */
   readonly openSnapshots: (name: string) => Promise<Directory>;
   readonly newStateMachine: () => StateMachine<unknown>;
   readonly clock: Clock;
@@ -30,14 +30,14 @@ export interface BuildSettings {
 }
 
 /**
- * Writes the state of a recovered node next to the old one. It consists of a snapshot and a hard
- * state, which is all that a start needs. When this returns, the new files are durable, and have
- * been checked as on a normal start. Leftovers of earlier attempts are replaced; the old state is
- * not touched.
+ * Writes a node's recovered state alongside its old state, which is left untouched. The new state
+ * consists of a snapshot and a hard state, because a node needs nothing else to start. Any files
+ * left by earlier attempts are replaced. By the time this function returns, the new files are
+ * durable and have passed the normal startup checks.
  *
- * @param stateMachine - must hold the state at the end of the log.
- * @throws {DataLossError} when the files do not read back correctly.
- * @throws errors of the disk, and the reason of `signal`.
+ * @param stateMachine - a state machine to which the entire log has been applied.
+ * @throws {DataLossError} if the files do not read back correctly.
+ * @throws if a disk operation fails or `signal` aborts.
  */
 export async function buildState(
   recovery: Recovery,
@@ -68,7 +68,8 @@ async function write(
   const header = { identity, position: survivor.end, membership, compression };
   await snapshots.write(header, stateMachine.capture(), Infinity, signal);
   await folders.snapshots.sync();
-  // Copy the old hard state, because the last step of the swap overwrites it.
+  // Keep a copy of the old hard state, because the original is overwritten when the recovered state
+  // is swapped in.
   await copyFile(folders.raft, HARD_STATE_FILE, asideName(HARD_STATE_FILE, identity.recoveryEpoch));
   const file = await HardStateFile.create(folders.raft, hardState, BUILT_HARD_STATE_FILE);
   await file[Symbol.asyncDispose]();
@@ -80,7 +81,8 @@ async function check(
   { folders, snapshots, newStateMachine }: WithSnapshots,
   { cluster }: BuildSettings,
 ): Promise<void> {
-  // The new log is empty. The first start creates it.
+  // The recovered node's log is not created until its first startup, so run the check against an
+  // empty in-memory log.
   const openKv = async (): Promise<KvStore> => new MemoryKvStore();
   const files = { directory: folders.raft, hardStateName: BUILT_HARD_STATE_FILE, openKv, snapshots };
   const restored = newStateMachine();
@@ -105,7 +107,7 @@ async function copyFile(directory: Directory, from: string, to: string): Promise
   await copy.sync();
 }
 
-/** Returns equal digests for equal states. */
+/** Hashes the entire state, so that two state machines can be compared for equality. */
 function digestOf(stateMachine: StateMachine<unknown>): string {
   const hash = createHash("sha256");
   for (const frame of stateMachine.capture()) hash.update(`${frame.length}:`).update(frame);

@@ -9,10 +9,13 @@ const REPORT_INTERVAL_MS = 1_000;
 
 export interface FollowDeps {
   readonly log: Pick<LogStore, "entries">;
-  /** Must hold the state at `from`. */
+  /**
+   * The state machine to apply the entries to. It must already hold the state as of log position
+   * `from`.
+   */
   readonly stateMachine: StateMachine<unknown>;
   readonly clock: Pick<Clock, "monotonicMs">;
-  /** Called at most once a second. */
+  /** Called at most once a second to report progress. */
   readonly onApplied: (progress: { readonly appliedCount: number; readonly totalCount: number }) => void;
 }
 
@@ -20,9 +23,9 @@ export interface FollowDeps {
  * Applies all log entries after `from` up to and including `end`, whether or not they were
  * committed.
  *
- * @returns the membership set by the last membership entry; undefined when there is none.
- * @throws {FailedPreconditionError} when an entry requires a newer version.
- * @throws {DataLossError} when an entry has changed since the log was examined.
+ * @returns the membership from the last membership entry, or undefined if there was no such entry.
+ * @throws {FailedPreconditionError} if an entry requires a newer version of Hearth.
+ * @throws {DataLossError} if an entry has changed since the log was examined.
  */
 export async function followLog(
   { log, stateMachine, clock, onApplied }: FollowDeps,

@@ -5,12 +5,13 @@ import type { ClusterSettings } from "../../raft/replicated-log/open-storage.ts"
 import type { RecoveryPlan } from "../../raft/replicated-log/recovery.ts";
 
 /**
- * When the majority of a group is lost for good, the group can continue from one surviving node.
- * All entries in its log are treated as committed. Nobody can tell whether the last ones were
- * acknowledged, and keeping too many is the safe choice.
+ * Plans how a Raft group that has permanently lost its majority can continue from one surviving
+ * node. Every entry in the survivor's log is treated as committed. There is no way to tell whether
+ * the last few entries were acknowledged, and it is safer to keep them than to drop them.
  *
- * The survivor becomes the only voter of the same cluster, in the next recovery epoch. Nodes of the
- * old epoch may contradict the survivor's log, so they are ignored from then on.
+ * The survivor keeps its cluster id, moves to the next recovery epoch, and becomes the only voter.
+ * Nodes from the old epoch are ignored from then on, because their logs may conflict with the
+ * survivor's.
  */
 export interface SurvivorFindings {
   readonly cluster: ClusterSettings;
@@ -19,24 +20,27 @@ export interface SurvivorFindings {
   readonly snapshotIndex: number;
   /** Position of the last log entry. */
   readonly end: LogPosition;
-  /** Membership at `end`. */
+  /** The group's membership as of the last log entry. */
   readonly membership: Membership;
   /**
-   * Whether `membership` comes from the settings, because neither a snapshot nor the log contains
-   * one.
+   * True if `membership` was taken from the settings because neither the snapshot nor the log
+   * records a membership.
    */
   readonly isMembershipOfSettings: boolean;
   /**
-   * Files from earlier recoveries whose names this recovery would need for the files that it sets
-   * aside.
+   * Files left by an earlier recovery that would be overwritten when this recovery moves the old
+   * state aside.
    */
   readonly inTheWay: readonly string[];
 }
 
-/** Facts from which an operator decides whether to recover this node. */
+/**
+ * The information that an operator needs in order to decide whether to recover the group from this
+ * node.
+ */
 export interface Survivor {
   readonly identity: Identity;
-  /** Latest term that the node has heard of, from its hard state. */
+  /** The latest term the node has seen, according to its hard state. */
   readonly term: number;
   readonly snapshotIndex: number;
   readonly end: LogPosition;
@@ -48,14 +52,17 @@ export interface Survivor {
 export interface Recovery {
   readonly type: "recover";
   readonly survivor: Survivor;
-  /** Contains the identity of the new epoch. */
+  /** The node's new hard state, in which the recovery epoch has been incremented. */
   readonly hardState: HardState;
   readonly membership: Membership;
 }
 
 export type SurvivorPlan = Recovery | { readonly type: "refuse"; readonly reason: string };
 
-/** Explains why files that a normal start rejects cannot be recovered either. */
+/**
+ * Builds the error message for a node that cannot be recovered because its files are missing or
+ * fail the normal startup checks.
+ */
 export function refusedText(plan: Exclude<RecoveryPlan, { type: "start" }>, identity: Identity): string {
   if (plan.type === "first-boot") return "there are no metastore files";
   const { nodeId, clusterId, recoveryEpoch } = identity;
@@ -74,7 +81,8 @@ export function planSurvivor(findings: SurvivorFindings): SurvivorPlan {
     survivor: { identity, term, snapshotIndex, end, membership, toWipe },
     hardState: {
       identity: { ...identity, recoveryEpoch: identity.recoveryEpoch + 1 },
-      // A crash can leave entries whose term has not reached the hard state.
+      // After a crash, the log may contain entries from a term that was not yet saved in the hard
+      // state, so use the higher of the two terms.
       term: Math.max(term, end.term),
       vote: term >= end.term ? hardState.vote : undefined,
       witness: { index: end.index, chain: end.chain },

@@ -16,13 +16,14 @@ export interface RecoverMetastoreDeps {
 }
 
 /**
- * Recovers a group that has lost its majority for good, from the node whose folders are in the
- * settings; see `recoverNode`. The server must be stopped.
+ * Recovers a Raft group that has permanently lost its majority (see `recoverNode`). The settings
+ * give the directories of the surviving node, whose server must be stopped first.
  *
- * @param acceptDataLoss - if false, nothing is changed, and the outcome describes the possible
- *   recovery.
- * @throws {FailedPreconditionError} when there is no node, or it cannot be recovered.
- * @throws {KvLockedError} when a server uses the files.
+ * @param acceptDataLoss - if false, performs a dry run that only reports what the recovery would
+ *   do.
+ * @throws {FailedPreconditionError} if the directories hold no metastore files, or the node cannot
+ *   be recovered.
+ * @throws {KvLockedError} if a server is using the files.
  */
 export async function recoverMetastore(
   { clock, onStep }: RecoverMetastoreDeps,
@@ -48,15 +49,16 @@ export async function recoverMetastore(
 }
 
 /**
- * Checks that the folders belong to a node, so that a mistyped path is not created as a new one.
+ * Checks that the directories contain a node's files. Without this check, opening a mistyped path
+ * would create a new, empty directory.
  */
 async function expectNode(raftDir: string, snapshotsDir: string): Promise<void> {
   const names = await namesIn(raftDir);
   if (![HARD_STATE_FILE, RECOVERING_HARD_STATE_FILE, LOG_FOLDER].some((name) => names.includes(name))) {
     throw new FailedPreconditionError(`there are no metastore files: raft_dir=${raftDir}`);
   }
-  // Every node that has ever started has a snapshots folder. After an interrupted recovery, only
-  // the new one may exist.
+  // Every node that has ever started has a snapshot directory. An interrupted recovery may have
+  // moved it aside already, so we also accept the replacement directory that the recovery built.
   const besides = await namesIn(snapshotsDir);
   if (![SNAPSHOTS_FOLDER, BUILT_SNAPSHOTS_FOLDER].some((name) => besides.includes(name))) {
     throw new FailedPreconditionError(`there is no snapshots folder: snapshots_dir=${snapshotsDir}`);

@@ -27,34 +27,40 @@ export interface RecoverNodeDeps extends Omit<BuildDeps, "onStep"> {
 
 /** Progress of a recovery. */
 export type RecoveryStep =
-  /** Applying log entries after the snapshot; reported at most once a second. */
+  /**
+   * The log entries that follow the snapshot are being applied. This step is reported at most once
+   * a second.
+   */
   | { readonly type: "applying"; readonly appliedCount: number; readonly totalCount: number }
   | { readonly type: "writing" | "checking" | "swapping" };
 
 export interface RecoverNodeSettings extends BuildSettings {
-  /** If false, nothing is changed. */
+  /**
+   * Confirms that the recovery should go ahead. If false, the recovery is a dry run and changes
+   * nothing.
+   */
   readonly acceptDataLoss: boolean;
 }
 
 export type RecoveryOutcome =
-  /** Nothing was changed. Describes what the recovery would do. */
+  /** The result of a dry run, which describes what the recovery would do. */
   | { readonly type: "planned"; readonly survivor: Survivor }
   /**
-   * An earlier recovery was interrupted after the point of no return. Nothing was changed by this
-   * call.
+   * A dry run found that an earlier recovery was interrupted after the point of no return and still
+   * has to be finished.
    */
   | { readonly type: "unfinished"; readonly recovered: HardState }
   | { readonly type: "recovered"; readonly recovered: HardState; readonly survivor: Survivor | undefined };
 
 /**
- * Makes this node the only voter of its cluster, continuing from the end of its log; see
- * `plan-survivor.ts`. The files are checked as on a normal start. If recovery is interrupted, the
- * node either keeps its old state or refuses to start until recovery is run again.
+ * Makes this node the only voter in its cluster, continuing from the end of its log (see
+ * `plan-survivor.ts`). The node's files must pass the normal startup checks. If recovery is
+ * interrupted, the node either keeps its old state or refuses to start until recovery is run again.
  *
  * @throws {FailedPreconditionError} if recovery is impossible, in which case nothing is changed.
- * @throws {KvLockedError} when a server uses the files.
- * @throws {DataLossError} when written files do not read back correctly.
- * @throws errors of the disk, and the reason of `signal`.
+ * @throws {KvLockedError} if a server is using the files.
+ * @throws {DataLossError} if the new files do not read back correctly.
+ * @throws if a disk operation fails or `signal` aborts.
  */
 export async function recoverNode(
   deps: RecoverNodeDeps,
@@ -92,8 +98,9 @@ async function readUnfinished(directory: Directory): Promise<HardState | undefin
 }
 
 /**
- * Examines the survivor and, if data loss is accepted, builds its new state and makes it effective.
- * The log stays open meanwhile, which keeps a server from starting.
+ * Examines the surviving node's files and plans the recovery. If `acceptDataLoss` is set, also
+ * builds the new state and begins swapping it in. We keep the log open throughout, because its lock
+ * prevents a server from starting.
  */
 async function prepare(
   deps: RecoverNodeDeps,
@@ -166,8 +173,8 @@ async function finish(
 }
 
 /**
- * Checks that the new snapshot exists. It is missing if an interrupted recovery is repeated with
- * another snapshots folder.
+ * Checks that the recovered snapshot is in place. It will be missing if the operator resumed an
+ * interrupted recovery with a different snapshot directory.
  */
 async function expectSnapshot(
   snapshots: SnapshotStore,

@@ -6,7 +6,7 @@ import type { Survivor } from "./plan-survivor.ts";
 import type { RecoveryOutcome, RecoveryStep } from "./recover-node.ts";
 import { asideName } from "./swap.ts";
 
-/** Texts for the operator. Each line ends with a newline. */
+/** Formats the messages shown to the operator during a recovery. Each line ends with a newline. */
 
 export function stepText(step: RecoveryStep): string {
   switch (step.type) {
@@ -40,7 +40,10 @@ export function outcomeText(outcome: RecoveryOutcome): string {
   }
 }
 
-/** Returns 0 when the node can be started now, 2 when nothing was done. */
+/**
+ * Returns the exit code of the recovery command: 0 if the node is ready to start, or 2 if nothing
+ * was changed.
+ */
 export function recoveryExitCode(outcome: RecoveryOutcome): 0 | 2 {
   return outcome.type === "recovered" ? 0 : 2;
 }

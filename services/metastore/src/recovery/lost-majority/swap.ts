@@ -3,26 +3,33 @@ import { LOG_FOLDER, SNAPSHOTS_FOLDER } from "../../node-files.ts";
 import { HARD_STATE_FILE, RECOVERING_HARD_STATE_FILE } from "../../raft/replicated-log/hard-state.ts";
 
 /**
- * Replaces the old state of a node by the recovered one. Snapshots and log can be on different
- * disks, so this takes several renames. The hard state makes them one atomic step:
+ * Replaces a node's old state with its recovered state. This takes several renames, because the
+ * snapshots and the log can be on different disks. To make the swap atomic, the name of the new
+ * hard state file determines which state is valid:
  *
- *     no hard-state.recovering       the old state is valid; anything built next to it is ignored
- *     hard-state.recovering exists   the new state is valid; the node refuses to start until all renames are done
- *     renamed to hard-state          the new state is in place
+ * 1. Until `hard-state.recovering` exists, the old state is valid and any newly built files are
+ *    ignored.
+ * 2. Once the new state has been written and verified, its hard state is renamed to
+ *    `hard-state.recovering`. The new state is now valid, but the node refuses to start until the
+ *    remaining renames are done.
+ * 3. Once the old log and snapshots have been moved aside, the file is renamed to `hard-state`,
+ *    which completes the swap.
  *
- * The second phase begins when the new state has been written and checked, the third when the old
- * log and snapshots have been set aside. There is always a hard state, so an intermediate state
- * never looks like the empty folder of a new node.
+ * A hard state file exists at every point, so a half-finished swap is never mistaken for the empty
+ * directory of a new node.
  */
 
-/** The new hard state before it becomes valid. */
+/** The temporary name of the new hard state file, used until the swap begins. */
 export const BUILT_HARD_STATE_FILE = "hard-state.built";
-/** The new snapshot before it is in place; a sibling of the old snapshots folder. */
+/**
+ * The staging directory that holds the new snapshot until it is swapped in. It sits next to the old
+ * snapshot directory.
+ */
 export const BUILT_SNAPSHOTS_FOLDER = "snapshots.recovering";
 
-/** The folders from the settings; they can be the same. */
+/** The two directories configured for a node's files. Both may refer to the same path. */
 export interface Folders<T> {
-  /** Folder of the hard state and the log. */
+  /** The directory that contains the hard state and the log. */
   readonly raft: T;
   /** Parent of the snapshots folder. */
   readonly snapshots: T;
@@ -38,7 +45,7 @@ export interface Rename {
 }
 
 /**
- * Returns the new name of an old file or folder.
+ * Returns the name under which an old file or directory is kept after a recovery.
  *
  * @param epoch - the new recovery epoch.
  */
@@ -47,8 +54,9 @@ export function asideName(name: string, epoch: number): string {
 }
 
 /**
- * Returns existing names that the swap would overwrite. They come from the recovery of another node
- * that used these folders, since a node never reaches the same epoch twice.
+ * Returns the names of existing files that the swap would overwrite. A node never enters the same
+ * epoch twice, so such files must be left over from recovering a different node in the same
+ * directories.
  */
 export function namesInTheWay({ raft, snapshots }: FolderNames, epoch: number): string[] {
   const log = asideName(LOG_FOLDER, epoch);
@@ -57,18 +65,20 @@ export function namesInTheWay({ raft, snapshots }: FolderNames, epoch: number): 
 }
 
 /**
- * Returns the renames of log and snapshots that are still to be done. The final rename of the hard
- * state is not included.
+ * Returns the renames that are still needed to swap the log and the snapshots. The final rename of
+ * the hard state is not included.
  */
 export function planSwap({ raft, snapshots }: FolderNames, epoch: number): Rename[] {
   const renames: Rename[] = [];
   const oldLog = asideName(LOG_FOLDER, epoch);
-  // A rejected start may have created an empty log, which can stay.
+  // Move the old log aside unless that has already been done. If it has, any log we find here is an
+  // empty log created by a failed startup, and it can stay.
   if (raft.includes(LOG_FOLDER) && !raft.includes(oldLog)) {
     renames.push({ folder: "raft", from: LOG_FOLDER, to: oldLog });
   }
-  // Until the new snapshots are in place, the snapshots folder holds the old ones, or is an empty
-  // one created by a rejected start.
+  // If the staging directory still exists, the new snapshot has yet to be moved into place. First
+  // move the old snapshots aside, unless that has already been done. If it has, any snapshot
+  // directory we find here was created by a failed startup and is empty, so we can replace it.
   if (snapshots.includes(BUILT_SNAPSHOTS_FOLDER)) {
     const oldSnapshots = asideName(SNAPSHOTS_FOLDER, epoch);
     if (snapshots.includes(SNAPSHOTS_FOLDER) && !snapshots.includes(oldSnapshots)) {
@@ -84,8 +94,9 @@ export async function listFolders({ raft, snapshots }: Folders<Directory>): Prom
 }
 
 /**
- * Makes the new state valid. All of it must be durable. The log must stay open until this returns,
- * so that no server can start.
+ * Begins the swap by marking the new state as valid. All of the new files must already be durable.
+ * The caller must keep the log open until this returns, so that the log's lock prevents a server
+ * from starting.
  */
 export async function beginSwap({ raft }: Folders<Directory>): Promise<void> {
   await raft.rename(BUILT_HARD_STATE_FILE, RECOVERING_HARD_STATE_FILE);
@@ -93,10 +104,11 @@ export async function beginSwap({ raft }: Folders<Directory>): Promise<void> {
 }
 
 /**
- * Completes a swap, wherever it was interrupted.
+ * Completes a swap. If an earlier attempt was interrupted, this picks up where that attempt left
+ * off.
  *
- * @param expectNew - must throw if the new snapshots are not in place, which prevents the final
- *   step.
+ * @param expectNew - called just before the final rename. It must throw if the new snapshot is not
+ *   in place.
  */
 export async function finishSwap(
   folders: Folders<Directory>,

@@ -1,7 +1,7 @@
 export interface BatchLimits {
-  /** Items per batch, at least 1. */
+  /** The maximum number of items in a batch. Must be at least 1. */
   readonly maxCount: number;
-  /** Bytes per batch. A single larger item gets its own batch. */
+  /** The maximum total size of a batch. An item that exceeds this limit gets a batch to itself. */
   readonly maxBytes: number;
 }
 
@@ -15,7 +15,10 @@ export class Batcher<T> {
     this.#limits = limits;
   }
 
-  /** @returns a complete batch, if this item completed it or did not fit into it. */
+  /**
+   * Adds an item, and returns the current batch if it is now full. If the item does not fit, the
+   * current batch is returned without it, and the item starts the next batch.
+   */
   add(item: T, sizeBytes: number): readonly T[] | undefined {
     const { maxCount, maxBytes } = this.#limits;
     const overflows = this.#items.length > 0 && this.#sizeBytes + sizeBytes > maxBytes;
@@ -26,7 +29,10 @@ export class Batcher<T> {
     return this.#items.length >= maxCount ? this.take() : undefined;
   }
 
-  /** Returns the incomplete batch; undefined when it is empty. */
+  /**
+   * Removes and returns the current batch, even if it is not full. Returns undefined if the batch
+   * is empty.
+   */
   take(): readonly T[] | undefined {
     if (this.#items.length === 0) return undefined;
     const items = this.#items;

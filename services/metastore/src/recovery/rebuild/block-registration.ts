@@ -16,19 +16,21 @@ export interface BlockRegistrationDeps {
   readonly clock: Clock;
   readonly random: Random;
   /**
-   * Called for each block with the metastore's response: undefined, or the reason of the refusal.
+   * Called for each block once the metastore has responded. `refusal` is the reason why the block
+   * was rejected, or undefined if it was accepted.
    */
   readonly onAnswer: (block: ReadBlock, refusal: string | undefined) => void;
 }
 
 /**
- * Registers blocks in batches, and sends one batch while the next is being filled. The objects of
- * the blocks must have been read just before.
+ * Registers blocks with the metastore in batches, sending one batch while the next is being filled.
+ * The requests tell the metastore that the blocks' objects have just been read, so callers must
+ * read each object immediately before adding its block.
  */
 export class BlockRegistration {
   readonly #deps: BlockRegistrationDeps;
   readonly #batcher: Batcher<ReadBlock>;
-  /** The batch that is currently being sent. */
+  /** Settles when the request for the batch in flight has finished. */
   #sending: Promise<void> = Promise.resolve();
 
   constructor(limits: BatchLimits, deps: BlockRegistrationDeps) {
@@ -36,12 +38,16 @@ export class BlockRegistration {
     this.#batcher = new Batcher(limits);
   }
 
-  /** @throws {DomainError} when an earlier batch failed. */
+  /**
+   * Adds a block to the current batch, and starts sending the batch if it is full.
+   *
+   * @throws {DomainError} if an earlier batch failed.
+   */
   async add(block: ReadBlock, signal: AbortSignal): Promise<void> {
     await this.#sendBehind(this.#batcher.add(block, block.metaSizeBytes), signal);
   }
 
-  /** Sends everything and waits for the responses. */
+  /** Sends any remaining blocks and waits until the metastore has responded to every batch. */
   async flush(signal: AbortSignal): Promise<void> {
     await this.#sendBehind(this.#batcher.take(), signal);
     await this.#sending;
@@ -57,7 +63,8 @@ export class BlockRegistration {
     if (!batch) return;
     await this.#sending;
     this.#sending = this.#send(batch, signal);
-    // The failure is handled by the next call that awaits this promise.
+    // Prevent an unhandled rejection. The error is not lost, because the next call that awaits this
+    // promise will throw it.
     this.#sending.catch(() => {});
   }
 

@@ -6,41 +6,57 @@ import type { ListedObject } from "../../bucket/list-blocks.ts";
 import { planSupersession } from "./plan-supersession.ts";
 
 /**
- * An object with a block key. There is one entry per object in the bucket, so entries must stay
- * small.
+ * Describes a bucket object whose key identifies it as a block. The inventory holds an entry in
+ * memory for every such object, so keep this type small.
  */
 export interface InventoryEntry extends ListedObject {
   readonly id: string;
   readonly shard: number;
   readonly isSegment: boolean;
   /**
-   * `gone`: removed after it was listed. Objects are only removed when their data is in other
-   * blocks, so this one still supersedes its sources. `left-out`: cannot be registered, and
-   * supersedes nothing.
+   * What the rebuild has done with the block so far.
+   *
+   * - `open`: the block has not been registered yet.
+   * - `registered`: the metastore has accepted the block.
+   * - `gone`: the object was removed after it was listed. The block still supersedes its sources,
+   *   because an object is only removed once other blocks hold its data.
+   * - `left-out`: the block cannot be registered, so it does not supersede its sources.
    */
   state: "open" | "registered" | "gone" | "left-out";
 }
 
-/** Divides the open entries; see {@link planSupersession}. */
+/**
+ * Says which of the entries still in the `open` state should be registered, and how many should be
+ * skipped. See {@link planSupersession}.
+ */
 export interface InventoryPlan {
   toRegister: InventoryEntry[];
-  /** Number of superseded entries, which are not registered. */
+  /** The number of blocks that are skipped because they were compacted into other blocks. */
   superseded: number;
-  /** Number of orphaned entries, which are not registered. */
+  /** The number of compaction outputs that are skipped because other blocks hold the same rows. */
   orphaned: number;
-  /** Also contains entries that are already registered. */
+  /**
+   * The blocks whose rows may end up in the index more than once. Unlike the other fields, this
+   * also covers blocks that are already registered.
+   */
   doubtful: InventoryEntry[];
 }
 
-/** All objects found in the bucket, and what has become of them. */
+/** Tracks every block found in the bucket, along with its state in the rebuild. */
 export class BucketInventory {
   readonly #entries: InventoryEntry[] = [];
-  /** By object key. */
+  /** The metadata of compacted blocks, indexed by object key. */
   readonly #merged = new Map<string, MergedBlock>();
-  /** Deduplicates tenants and lists of sources, which all outputs of a job share. */
+  /**
+   * An intern table for tenant IDs and source lists. These strings repeat often: for example, all
+   * outputs of a compaction job have the same source list.
+   */
   readonly #texts = new Map<string, string>();
 
-  /** @returns the new entry; undefined when the key is not a block key. */
+  /**
+   * Adds an object to the inventory and returns its entry. Returns undefined if the object's key is
+   * not a block key.
+   */
   add(object: ListedObject): InventoryEntry | undefined {
     const place = parseBlockKey(object.key);
     if (!place) return undefined;
@@ -61,7 +77,10 @@ export class BucketInventory {
     return this.#entries.filter((entry) => entry.state === state);
   }
 
-  /** Records the metadata of a block above level 0. Blocks without it supersede nothing. */
+  /**
+   * Records the metadata of a compacted block (level 1 or higher). A block can only supersede its
+   * sources once its metadata has been recorded here.
+   */
   noteMerged({ key, id }: InventoryEntry, { shard, level, tenant, minTimeMs, origin }: BlockMeta): void {
     const packed = origin && packOrigin(origin);
     this.#merged.set(key, {
@@ -75,17 +94,17 @@ export class BucketInventory {
   }
 
   /**
-   * Plans the remaining work. The result changes when entries have been left out since the last
-   * call.
+   * Works out which blocks still need to be registered. Marking an entry as `left-out` can change
+   * the result, because that block no longer supersedes its sources.
    *
-   * @throws the signal's reason.
+   * @throws the signal's reason if it aborts.
    */
   async plan(clock: Pick<Clock, "sleep">, signal: AbortSignal): Promise<InventoryPlan> {
     const plan: InventoryPlan = { toRegister: [], superseded: 0, orphaned: 0, doubtful: [] };
     const there = this.#entries.filter(({ state }) => state !== "left-out");
     for (const entries of Map.groupBy(there, ({ shard }) => shard).values()) {
       this.#planShard(entries, plan);
-      // Planning a large bucket takes minutes, so let other work run in between.
+      // Planning a large bucket takes minutes, so yield to the event loop between shards.
       await clock.sleep(0, signal);
     }
     return plan;
@@ -98,8 +117,8 @@ export class BucketInventory {
     });
     for (const entry of entries) {
       const isRedundant = superseded.has(entry.id) || orphaned.has(entry.id);
-      // If an earlier plan registered a block that this one leaves out, the index has its rows
-      // twice.
+      // A block that was registered under an earlier plan may now turn out to be redundant. Its
+      // rows are then in the index twice, so we report it as doubtful too.
       if (doubtful.has(entry.id) || (isRedundant && entry.state === "registered")) plan.doubtful.push(entry);
       if (entry.state !== "open") continue;
       if (superseded.has(entry.id)) plan.superseded++;

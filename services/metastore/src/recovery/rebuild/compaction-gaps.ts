@@ -1,45 +1,58 @@
 import { ulidTimeMs } from "@hearth/runtime";
 import { unpackSources, type MergedBlock } from "./output-group.ts";
 
-/** First and last time, both inclusive, Unix milliseconds. */
+/** An inclusive time range, in Unix milliseconds. */
 type TimeRange = readonly [number, number];
 
 /**
- * Tracks the blocks of one shard that existing blocks name as sources, but that are no longer in
- * the bucket. Their sources are unknown. If an existing block was one of them, its rows would be in
- * the index twice. Timestamps narrow down the blocks for which this is possible:
+ * Tracks the gaps in a shard's compaction history. A gap is a block that another block lists as a
+ * source, but that is no longer in the bucket. We cannot tell which blocks the missing block was
+ * built from. If one of them still exists and we register it, its rows end up in the index twice.
+ * Timestamps let us narrow down which existing blocks are at risk:
  *
- * - **Missing block of a higher level.** Its id has the time of its newest data, and the block that
- *   it was merged into starts no later than its oldest data. So it can contain an object only if
- *   the time of the object, or of one of its sources, lies in between.
- * - **Missing block of the same level.** It can share a source with an existing block only if both
- *   come from attempts at the same job, or at a part of it. Then one of the two has a source with
- *   the time of the other.
+ * - **The missing block has a higher level.** Its data ends at the timestamp in its id, and starts
+ *   no earlier than the block it was merged into. An existing block is at risk only if its own
+ *   timestamp, or a source's timestamp, falls within that range.
+ * - **The missing block has the same level.** The two blocks can share a source only if they came
+ *   from different attempts at all or part of the same job. In that case, one block has a source
+ *   whose timestamp matches the other block's.
  */
 export class CompactionGaps {
-  /** By level and tenant of the missing blocks: time ranges in which their rows can lie. */
+  /**
+   * The time ranges that the missing blocks' rows may fall in, indexed by level and then by tenant.
+   */
   readonly #ranges = new Map<number, Map<string, TimeRange[]>>();
-  /** The ranges of all levels and tenants combined. */
+  /** The union of all time ranges in `#ranges`, across levels and tenants. */
   #allRanges: TimeRange[] = [];
-  /** By level and tenant of the missing blocks: the times in their ids. */
+  /** The timestamps in the missing blocks' ids, indexed by level and then by tenant. */
   readonly #times = new Map<number, Map<string, Set<number>>>();
 
-  /** @param missing - missing sources of `block`, all of level `level`. */
+  /**
+   * Records that some of a block's sources are no longer in the bucket.
+   *
+   * @param missing - the ids of the missing sources.
+   * @param level - the compaction level of those sources.
+   */
   add(block: MergedBlock, missing: readonly string[], level: number): void {
-    // Segments have no sources, so a missing one hides nothing.
+    // Missing segments can be ignored. A segment is not built from other blocks, so it cannot
+    // contain their rows.
     if (level < 1 || missing.length === 0) return;
     const times = missing.map(ulidTimeMs);
     entryOf(this.#ranges, level, block.tenant, () => []).push([
       block.minTimeMs,
       times.reduce((max, timeMs) => Math.max(max, timeMs), 0),
     ]);
-    // The source of a rewritten block was alone in its job.
+    // A rewrite job has only a single source, so we skip recording timestamps for the same-level
+    // check.
     if ((block.origin?.rewrite ?? 0) > 0) return;
     const known = entryOf(this.#times, level, block.tenant, () => new Set());
     for (const timeMs of times) known.add(timeMs);
   }
 
-  /** Call this after the last {@link add} and before any query. */
+  /**
+   * Sorts and merges the recorded ranges so that they can be searched. Call this after the last
+   * {@link add} and before any lookup.
+   */
   seal(): void {
     const all: TimeRange[] = [];
     for (const byTenant of this.#ranges.values()) {

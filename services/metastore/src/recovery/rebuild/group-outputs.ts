@@ -2,11 +2,13 @@ import { unpackSources, type MergedBlock, type OutputGroup } from "./output-grou
 import { settleSourceLevels, sourceLevelsOf, type UnsettledGroup } from "./source-levels.ts";
 
 /**
- * Groups the merged blocks of a shard by job, and the groups by level of their sources. Blocks with
- * a contradictory origin are omitted: an existing source has an impossible level. Trusting them
- * could make two blocks supersede each other.
+ * Groups a shard's merged blocks by the compaction job that produced them. Returns the groups
+ * indexed by the level of their sources.
  *
- * @param levelOf - returns the level of an existing object; undefined for others.
+ * A block is skipped if it lists a source at a level that it could not have been built from.
+ * Trusting such metadata could make two blocks supersede each other.
+ *
+ * @param levelOf - returns the level of a block, or undefined if the block is not in the bucket.
  */
 export function groupOutputs(
   blocks: Iterable<MergedBlock>,
@@ -26,8 +28,9 @@ export function groupOutputs(
 }
 
 /**
- * Returns the group of outputs with the same sources, or nothing if a source has an impossible
- * level. The source level can still be unknown.
+ * Builds a group from outputs that share the same sources. Returns an empty array if any source is
+ * at a level that the outputs could not have been built from. The group's `sourceLevel` is left
+ * undefined if it cannot be determined yet.
  */
 function groupOf(
   outputs: readonly MergedBlock[],

@@ -1,11 +1,12 @@
 /**
- * A backup lists blocks that were compacted or deleted after it was made. Once a rebuild has
- * registered their successors, queries would count their rows twice, or warn about their missing
- * objects forever.
+ * Removes outdated blocks from an index that was restored from a backup. Such an index still lists
+ * blocks that were compacted or deleted after the backup was taken. If they stayed in the index
+ * after a rebuild has registered their replacements, queries would either count their rows twice or
+ * warn about missing objects forever.
  *
- * Giving a block up also deletes its object. So a block counts as replaced only by blocks that the
- * index confirms, and as missing only if the metastore itself cannot find it: the rebuild may have
- * been pointed at the wrong bucket.
+ * Dropping a block from the index also deletes its object, and the rebuild may have been pointed at
+ * the wrong bucket, so we are careful. We treat a block as replaced only if the index confirms that
+ * it has the replacements, and as missing only if the metastore itself cannot find the object.
  */
 import type { Client } from "@connectrpc/connect";
 import type { CompactionAdminService, IndexService } from "@hearth/proto/hearth/metastore/v1";
@@ -26,8 +27,10 @@ interface Deps {
 const BLOCKS_PER_CALL = 100;
 
 /**
- * @param inventory - the bucket, after the rebuild has registered its blocks.
- * @returns the number of blocks that have left the index.
+ * Removes blocks from the restored index if they have been replaced or their objects are missing.
+ *
+ * @param inventory - the bucket's inventory, after the rebuild has finished registering blocks.
+ * @returns the number of blocks removed from the index.
  */
 export async function removeOutdated(
   deps: Deps,
@@ -44,13 +47,16 @@ export async function removeOutdated(
 }
 
 async function findReplaced(deps: Deps, inventory: BucketInventory, signal: AbortSignal): Promise<string[]> {
-  // The metastore acknowledges the registration of a block that it has given up, but ignores it.
+  // Confirm that each compacted block we registered is really in the index. If the metastore has
+  // previously given up on a block, it acknowledges the registration but silently ignores it.
   for (const entries of batchesOf(inventory.inState("registered").filter(({ isSegment }) => !isSegment))) {
     const lookUp = () => deps.restored.getBlocks({ ids: entries.map(({ id }) => id) }, { signal });
     const { blocks } = await retry(lookUp, OUTAGE_RETRIES, deps, signal);
     for (const entry of entries) if (!blocks.some(({ id }) => id === entry.id)) entry.state = "left-out";
   }
-  // A block that is still open at the end has all its rows in confirmed blocks.
+  // Exclude every block that the plan still wants to register, and replan until there are none. Any
+  // block that remains `open` is then safe to remove, because all of its rows are in blocks that
+  // the index has confirmed.
   for (;;) {
     const { toRegister } = await inventory.plan(deps.clock, signal);
     if (toRegister.length === 0) return inventory.inState("open").map(({ id }) => id);

@@ -1,43 +1,48 @@
 import type { BlockOrigin } from "@hearth/block";
 
-/** Characters per block id. */
+/** The length of a block id in characters. */
 const ID_LENGTH = 26;
 
-/** Metadata of a block above level 0 that the rebuild needs. */
+/** The metadata that the rebuild needs for a compacted block (level 1 or higher). */
 export interface MergedBlock {
   readonly id: string;
   readonly shard: number;
-  /** At least 1. */
+  /** The block's compaction level, which is at least 1. */
   readonly level: number;
   readonly tenant: string;
-  /** Time of its earliest profile. */
+  /** The timestamp of the earliest profile in the block. */
   readonly minTimeMs: number;
-  /** Undefined for blocks that do not name their sources. */
+  /**
+   * Describes how the block was produced. It is undefined if the block does not record its sources.
+   */
   readonly origin: PackedOrigin | undefined;
 }
 
 /**
- * Origin of a block in a compact form, since the rebuild holds those of the whole bucket in memory.
- * A single string takes half the memory of twenty ids.
+ * A compact representation of a block's origin. Size matters because the rebuild keeps the origin
+ * of every block in the bucket in memory. Joining twenty source ids into a single string halves the
+ * memory they use.
  */
 export interface PackedOrigin {
-  /** Sorted ids without separators. */
+  /** The ids of the source blocks, sorted and concatenated without separators. */
   readonly sources: string;
   readonly outputCount: number;
   /**
-   * 0 for a merge. For a block that was rewritten without deleted rows: the number of the last
-   * deletion applied. It is higher than that of the source, which has the same level.
+   * If the block was rewritten to drop deleted rows, this is the sequence number of the last
+   * deletion applied to it. A rewritten block has the same level as its source, but a higher
+   * deletion number. The value is 0 for a block produced by a merge.
    */
   readonly rewrite: number;
 }
 
-/** The existing outputs of one compaction job. */
+/** The outputs of one compaction job that are present in the bucket. */
 export interface OutputGroup {
   /** Level of the outputs. */
   readonly level: number;
   /**
-   * Level of the sources. For merges it is one below the outputs, for rewrites the same. Tiers can
-   * have sources of any level from the highest merged level up.
+   * The level of the source blocks. A merge reads blocks one level below its outputs, and a rewrite
+   * reads a block at the same level. A tier job can read blocks at the highest merge level or
+   * above.
    */
   readonly sourceLevel: number;
   /** Sources that exist in the bucket. */
@@ -45,8 +50,9 @@ export interface OutputGroup {
   /** Sources that no longer exist. */
   readonly missing: readonly string[];
   /**
-   * At least one. A tenant has several only if the job was repeated by another version of the code,
-   * which wrote different bytes for the same rows.
+   * The job's output blocks. The list is never empty, and normally has one block per tenant. A
+   * tenant has more only if a different version of Hearth reran the job and encoded the same rows
+   * differently.
    */
   readonly outputs: readonly MergedBlock[];
   /** See {@link PackedOrigin.rewrite}. */
@@ -56,7 +62,10 @@ export interface OutputGroup {
   readonly smallestId: string;
 }
 
-/** @param origin.sources - need not be sorted. */
+/**
+ * Converts a block's origin to its compact representation. `origin.sources` does not have to be
+ * sorted.
+ */
 export function packOrigin(origin: BlockOrigin): PackedOrigin {
   return {
     rewrite: origin.isRewrite ? (origin.deletionsApplied ?? 0) : 0,

@@ -1,49 +1,55 @@
 /**
  * Decides which blocks belong in an index that is rebuilt from the bucket.
  *
- * A compaction job stores its outputs, registers them in place of their sources in one step, and
- * has the objects of the sources removed later. So besides the registered blocks, the bucket
- * contains sources that have not been removed yet, and outputs that were never registered. Each
- * output names its sources and the number of outputs of its job, one per tenant. Outputs with the
- * same sources form a group.
+ * A compaction job first stores its outputs, and then atomically registers them in place of its
+ * sources. The source objects are removed later. Besides the registered blocks, the bucket can
+ * therefore contain sources that have not been removed yet and outputs that were never registered.
+ * A job writes one output per tenant, and each output records the job's sources and its number of
+ * outputs. We call the outputs that share the same sources a _group_.
  *
- * A group is _accepted_ if its outputs belong in the index: they are registered, unless an accepted
- * group of a higher level was made from them. Levels are processed from the highest to the lowest,
- * each shard by itself.
+ * A group is _accepted_ if its data belongs in the index. Its outputs are then registered, unless
+ * they were compacted into an accepted group at a higher level. A block is skipped if it is
+ * _superseded_ (compacted into an accepted group) or _orphaned_ (an output that is not needed). A
+ * block is _doubtful_ if its rows may end up in the index twice.
  *
- * 1. A group with an output for each tenant is complete. It is accepted, and its sources are
- *   _superseded_.
- * 2. Of two complete groups with a common source, only one was ever registered: a job was
- *   dissolved, and its sources were merged in a different combination. Groups that must be accepted
- *   (see 4) come first, then the one with the smallest output id. A later group is _orphaned_ if
- *   each of its sources exists or belongs to an earlier group.
- * 3. An incomplete group is orphaned if each of its sources exists or belongs to a complete group:
- *   a worker stopped between storing its outputs and registering them. The sources hold everything
- *   that the outputs hold.
- * 4. Every other group is accepted, because some of its data exists nowhere else: other outputs of
- *   the job were compacted further or removed, which only happens to registered blocks. A group is
- *   also accepted if an accepted group of a higher level was made from one of its outputs, since
- *   jobs only take registered blocks.
- * 5. An incomplete group that is accepted by rule 4 does not supersede its sources. Those that
- *   exist are registered too, for the tenants whose outputs are missing, and are _doubtful_. If an
- *   accepted group shares a source with an earlier one, its outputs are doubtful.
- * 6. An accepted group can have several outputs for one tenant, all with the same rows. The one
- *   that was compacted further is kept, otherwise the first; the others are orphaned. If a second
- *   one was compacted further too, it is doubtful.
+ * Each shard is planned separately, from the highest level to the lowest, using these rules:
+ *
+ * 1. A group is complete if it has an output for every tenant. A complete group is accepted, and
+ *    its sources are superseded.
+ * 2. If two complete groups share a source, only one of them was ever registered. This happens when
+ *    a job is dissolved and its sources are merged in a different combination. We consider the
+ *    groups that rule 4 forces us to accept first, and the rest in order of their smallest output
+ *    id. A later group is orphaned if each of its sources either still exists or belongs to an
+ *    earlier group.
+ * 3. An incomplete group is orphaned if each of its sources either still exists or belongs to a
+ *    complete group. This happens when a worker stops before registering its outputs. Nothing is
+ *    lost, because the sources hold all of the data.
+ * 4. Every other group is accepted, because some of its data exists nowhere else. Its missing
+ *    outputs must have been compacted further or removed, which only happens to registered blocks.
+ *    A group is also accepted if one of its outputs was compacted into an accepted group, because
+ *    jobs only read registered blocks.
+ * 5. An incomplete group that is accepted under rule 4 does not supersede its sources. We also
+ *    register the remaining sources, to cover the tenants whose outputs are missing, and mark those
+ *    sources as doubtful. If an accepted group shares a source with a previously accepted group,
+ *    its outputs are doubtful.
+ * 6. An accepted group can have several outputs with the same rows for one tenant. We keep the
+ *    output that was compacted further, or the first output if none was, and orphan the duplicates.
+ *    A duplicate that was also compacted further is marked as doubtful instead.
  * 7. A registered block is doubtful if its rows may also be in a missing block that was compacted
- *   further: {@link CompactionGaps}. So are the sources of a job whose outputs are all gone, if
- *   they were never removed.
- * 8. The sources of a tier block can have any level from the highest merged level up: {@link
- *   OutputGroup.sourceLevel}.
- * 9. A block that was rewritten without deleted rows forms its own group, whose source has the same
- *   level. It is processed after the groups of the level above, and before the blocks it was made
- *   from. So the last of a chain of rewrites is registered.
+ *    further (see {@link CompactionGaps}). This includes the leftover sources of a job whose
+ *    outputs are all gone.
+ * 8. The sources of a tier block can be at the highest merge level or above (see {@link
+ *    OutputGroup.sourceLevel}).
+ * 9. A block that was rewritten to drop deleted rows forms a group by itself, and has the same
+ *    level as its source. It is processed after the groups one level up, but before the blocks it
+ *    was made from. As a result, only the last block in a chain of rewrites is registered.
  *
- * Invariant: every block that is not registered has all its rows in registered blocks. A superseded
- * block leads to outputs of an accepted group at a higher level. Rules 2 and 3 never orphan those,
- * so the chain ends in a registered block. An orphaned block leads to sources at a lower level,
- * each of which is registered, orphaned or superseded. Blocks of the lowest level have no sources,
- * and so are never orphaned.
+ * These rules guarantee that every row of a skipped block is in some registered block. The rows of
+ * a superseded block are in an accepted group at a higher level. Rules 2 and 3 never orphan such a
+ * group, so following the rows upward always ends at a registered block. The rows of an orphaned
+ * block are in its sources at a lower level, each of which is in turn registered, orphaned or
+ * superseded. Following the rows downward must also end, because blocks at the lowest level have no
+ * sources and are never orphaned.
  */
 import { CompactionGaps } from "./compaction-gaps.ts";
 import { groupOutputs } from "./group-outputs.ts";
@@ -52,13 +58,19 @@ import { type MergedBlock, type OutputGroup } from "./output-group.ts";
 export interface BucketBlocks {
   /** Blocks of level 0. */
   readonly segments: readonly { readonly id: string; readonly shard: number }[];
-  /** Blocks of level 1 and above, each id once. Omit unreadable blocks: they supersede nothing. */
+  /**
+   * The blocks at level 1 and above, with no duplicate ids. Callers must omit unreadable blocks,
+   * because an unreadable block must not supersede its sources.
+   */
   readonly merged: readonly MergedBlock[];
 }
 
-/** Register every block that is neither superseded nor orphaned. */
+/**
+ * Lists the blocks that a rebuild should skip or warn about. The caller should register every block
+ * that is neither superseded nor orphaned.
+ */
 export interface SupersessionPlan {
-  /** Merged into blocks that will be registered. */
+  /** The blocks to skip because they were merged into other blocks that will be registered. */
   readonly superseded: ReadonlySet<string>;
   /** Outputs that must not be registered, since other blocks hold the same rows. */
   readonly orphaned: ReadonlySet<string>;
@@ -70,8 +82,8 @@ export interface SupersessionPlan {
 }
 
 /**
- * Decides which blocks to register; the head of this file explains how. The order of the input does
- * not matter. Shards are independent and can be planned one at a time.
+ * Decides which blocks to register, following the rules at the top of this file. The order of the
+ * input does not matter. Shards are independent, so they can be planned one at a time.
  */
 export function planSupersession({ segments, merged }: BucketBlocks): SupersessionPlan {
   const plan = {
@@ -88,7 +100,7 @@ export function planSupersession({ segments, merged }: BucketBlocks): Supersessi
   return plan;
 }
 
-/** Sources of one level that belong to accepted groups. */
+/** Tracks which source blocks at one level have already been claimed by an accepted group. */
 interface Claims {
   readonly byAny: Set<string>;
   readonly byComplete: Set<string>;
@@ -133,7 +145,8 @@ class ShardPlanner {
   }
 
   /**
-   * Plans the groups whose sources have one level: merges first, then rewrites, the latest first.
+   * Plans a set of groups whose sources are all at the same level. Merges are handled first,
+   * followed by rewrites from newest to oldest.
    */
   #planSources(groups: readonly OutputGroup[]): void {
     const claims: Claims = { byAny: new Set(), byComplete: new Set() };
@@ -162,7 +175,10 @@ class ShardPlanner {
     }
   }
 
-  /** Whether other blocks appear to hold all data of the group, and no block was made from it. */
+  /**
+   * Returns whether a group can be skipped. This is the case if none of its outputs was compacted
+   * further and all of its data appears to exist in other blocks.
+   */
   #isRedundant(group: OutputGroup, claims: Claims): boolean {
     return !this.#isCompacted(group) && group.missing.every((id) => claims.byComplete.has(id));
   }

@@ -1,33 +1,39 @@
 import type { RefusalKind } from "../../bucket/judge-object.ts";
 
 /**
- * Progress of a rebuild. `registered + superseded + orphaned + refused + gone <= listed`, and equal
- * when it is complete.
+ * Counters that track the progress of a rebuild. The sum `registered + superseded + orphaned +
+ * refused + gone` never exceeds `listed`, and equals `listed` once the rebuild is complete.
  */
 export interface RebuildCounts {
-  /** Objects found in the bucket. */
+  /** The number of objects found in the bucket so far. */
   readonly listed: number;
   /** Whether the listing is complete, so that `listed` is final. */
   readonly isListed: boolean;
-  /** Blocks whose metadata was read. */
+  /** The number of blocks whose metadata has been read. */
   readonly read: number;
   /**
    * Number of registered blocks, including those that were already registered before the rebuild.
    */
   readonly registered: number;
   /**
-   * Blocks left out because they were merged into others. This and the next two are known once the
-   * merged blocks have been read.
+   * The number of blocks skipped because they were merged into other blocks. Like `orphaned` and
+   * `doubtful`, this count is not known until the merged blocks have been read.
    */
   readonly superseded: number;
-  /** Merged blocks left out because others hold the same rows: their job never finished. */
+  /**
+   * The number of merged blocks skipped because their compaction job never finished and other
+   * blocks hold the same rows.
+   */
   readonly orphaned: number;
   /**
-   * Blocks whose rows may be in the index more than once. They are also counted as registered,
-   * superseded or orphaned.
+   * The number of blocks whose rows may be in the index more than once. Each of these blocks is
+   * also counted as registered, superseded or orphaned.
    */
   readonly doubtful: number;
-  /** Objects removed between listing and reading. */
+  /**
+   * The number of objects that were listed but disappeared from the bucket before they could be
+   * read.
+   */
   readonly gone: number;
   readonly refused: ReadonlyMap<RefusalKind, number>;
 }
@@ -36,11 +42,14 @@ export interface RebuildSummary {
   readonly counts: RebuildCounts;
   readonly elapsedMs: number;
   /**
-   * `stopped`: the signal aborted the rebuild. Registered blocks stay registered; another run
-   * starts over.
+   * Whether the rebuild ran to completion or was stopped by its abort signal. After a stop, the
+   * blocks registered so far stay in the index, but the next run starts from the beginning.
    */
   readonly outcome: "complete" | "stopped";
-  /** After a restore: the number of the backup's blocks that were removed from the index. */
+  /**
+   * The number of outdated blocks removed from the index. This is only set if the index was
+   * restored from a backup.
+   */
   readonly outdatedCount?: number;
 }
 
@@ -60,14 +69,15 @@ export function refusedCount(counts: RebuildCounts): number {
   return [...counts.refused.values()].reduce((sum, count) => sum + count, 0);
 }
 
-/** Returns the average rate of registration; 0 at the start. */
+/** Returns the average number of blocks registered per second, or 0 if no time has elapsed yet. */
 export function registeredPerSecond({ registered }: RebuildCounts, elapsedMs: number): number {
   return elapsedMs > 0 ? (registered * 1000) / elapsedMs : 0;
 }
 
 /**
- * Estimates the remaining time at the current rate; undefined during the listing and before the
- * first registration. Superseded and orphaned blocks take no time.
+ * Estimates the remaining time from the rate so far. Superseded and orphaned blocks are not
+ * counted, because they need no further work. Returns undefined until the listing is complete and
+ * at least one block has been registered.
  */
 export function remainingMs(counts: RebuildCounts, elapsedMs: number): number | undefined {
   const done = counts.registered + counts.gone + refusedCount(counts);
@@ -76,7 +86,7 @@ export function remainingMs(counts: RebuildCounts, elapsedMs: number): number | 
   return ((toDo - done) * elapsedMs) / done;
 }
 
-/** Returns one line without a newline. */
+/** Formats the rebuild's progress as a single line, with no trailing newline. */
 export function progressLine(counts: RebuildCounts, elapsedMs: number): string {
   const left = remainingMs(counts, elapsedMs);
   const facts = [
@@ -123,7 +133,10 @@ export function summaryText({ counts, elapsedMs, outcome, outdatedCount }: Rebui
   ].join("\n");
 }
 
-/** Returns 0 when everything that belongs in the index is registered, otherwise 1. */
+/**
+ * Returns the exit code for a rebuild: 0 if every block that belongs in the index was registered,
+ * and 1 otherwise.
+ */
 export function exitCodeOf({ counts, outcome }: RebuildSummary): 0 | 1 {
   return outcome === "complete" && refusedCount(counts) === 0 ? 0 : 1;
 }

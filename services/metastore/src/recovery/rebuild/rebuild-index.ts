@@ -10,9 +10,15 @@ import { readBlock, type ReadBlock, type ReadOutcome } from "../../bucket/read-b
 
 export interface RebuildDeps {
   readonly objectStore: Pick<ObjectStore, "list" | "getRange">;
-  /** Registers blocks. Rejects with a `DomainError` or the signal's reason. */
+  /**
+   * The metastore client used to register blocks. Failed calls reject with a `DomainError` or with
+   * the signal's abort reason.
+   */
   readonly index: BlockRegistrationDeps["index"];
-  /** Set if the index was restored from a backup, whose outdated blocks have to be removed. */
+  /**
+   * The client used to remove outdated blocks after the rebuild. Provide it only if the index was
+   * restored from a backup.
+   */
   readonly restored?: RestoredIndex;
   readonly clock: Clock;
   readonly random: Random;
@@ -22,7 +28,9 @@ export interface RebuildDeps {
 export interface RebuildObserver {
   /** Called for each object that should be registered, but cannot be. */
   onRefusal(refusal: Refusal): void;
-  /** Called at the end for each object whose rows may be in the index more than once. */
+  /**
+   * Called at the end of the rebuild for each object whose rows may be in the index more than once.
+   */
   onDoubt(key: string): void;
   /** Called at regular intervals. */
   onProgress(counts: RebuildCounts, elapsedMs: number): void;
@@ -40,7 +48,7 @@ export interface RebuildSettings {
 export const defaultRebuildSettings: RebuildSettings = {
   readConcurrency: 16,
   maxBatchBlocks: 512,
-  // The size of one entry in the replicated log.
+  // Each batch becomes one entry in the replicated log, so this also limits the size of that entry.
   maxBatchBytes: 1 << 20,
   progressIntervalMs: 1_000,
 };
@@ -49,15 +57,17 @@ export const defaultRebuildSettings: RebuildSettings = {
 const LISTED_AHEAD = 100_000;
 
 /**
- * Registers the blocks of a bucket with a metastore, based on the metadata in each object. Blocks
- * that were merged into others, and outputs that were never registered, are left out; see {@link
- * planSupersession}. Registering a block twice is harmless, so the rebuild can be stopped and
- * repeated at any time. Damaged and misplaced objects are reported to the observer and left out.
+ * Rebuilds a metastore's index by registering the blocks in the bucket, using the metadata stored
+ * in each object. It skips blocks that were merged into other blocks, and compaction outputs that
+ * were never registered (see {@link planSupersession}). Damaged or misplaced objects are also
+ * skipped, and are reported to the observer. Registration is idempotent, so the rebuild can be
+ * stopped and rerun at any time.
  *
- * The whole bucket is listed, and all blocks above level 0 are read, before the first registration.
+ * Nothing is registered until the whole bucket has been listed and the metadata of every block
+ * above level 0 has been read.
  *
- * @param signal - stops the rebuild. This is not an error.
- * @throws {DomainError} when the bucket or the metastore fails for several minutes.
+ * @param signal - stops the rebuild. The function then returns a summary instead of throwing.
+ * @throws {DomainError} if the bucket or the metastore keeps failing for several minutes.
  */
 export async function rebuildIndex(
   deps: RebuildDeps,
@@ -75,7 +85,7 @@ export async function rebuildIndex(
   }
 }
 
-/** Result of reading an object with a block key. */
+/** An inventory entry, together with the result of reading its block metadata. */
 interface Reading {
   readonly entry: InventoryEntry;
   readonly outcome: ReadOutcome;
@@ -86,7 +96,7 @@ class Rebuild {
   readonly #settings: RebuildSettings;
   readonly #registration: BlockRegistration;
   readonly #inventory = new BucketInventory();
-  /** Entries that are being registered, by key. */
+  /** The entries whose registration the metastore has not answered yet, indexed by object key. */
   readonly #sent = new Map<string, InventoryEntry>();
   readonly #startMs: number;
   #counts = NOTHING_YET;
@@ -135,7 +145,10 @@ class Rebuild {
     return this.#deps.clock.monotonicMs() - this.#startMs;
   }
 
-  /** Lists the bucket, and reads the origin of each block above level 0. */
+  /**
+   * Lists the bucket and reads the metadata of every block above level 0, to learn which sources it
+   * was compacted from.
+   */
   async #readMerged(signal: AbortSignal): Promise<void> {
     const merged = bufferAhead(this.#listMerged(signal), LISTED_AHEAD);
     for await (const { entry, outcome } of this.#readAll(merged, signal)) {
@@ -159,8 +172,9 @@ class Rebuild {
   }
 
   /**
-   * Registers blocks until nothing is left. An object that turns out to be unreadable no longer
-   * supersedes its sources, so they are planned again.
+   * Alternates between planning and registering until there are no blocks left to register. More
+   * than one round is needed if a block turns out to be unreadable, because its sources must then
+   * be registered in its place.
    */
   async #registerPlanned(signal: AbortSignal): Promise<void> {
     for (;;) {
@@ -181,7 +195,10 @@ class Rebuild {
     }
   }
 
-  /** Reads entries, and leaves out those that cannot be read. */
+  /**
+   * Reads each entry's block metadata and yields the outcome. Entries that cannot be read are
+   * marked as `gone` or `left-out`.
+   */
   async *#readAll(
     entries: Iterable<InventoryEntry> | AsyncIterable<InventoryEntry>,
     signal: AbortSignal,

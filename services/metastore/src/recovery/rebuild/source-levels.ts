@@ -20,11 +20,13 @@ export function sourceLevelsOf({
 }
 
 /**
- * Determines the levels of missing sources. A tier block does not reveal whether its sources were
- * merged blocks or blocks of a finer tier, but another group with one of the same sources may.
- * Groups with a common source must get the same source level, so that they are compared with each
- * other. If no group reveals it, the level below the outputs is assumed. This can make more blocks
- * doubtful than necessary.
+ * Fills in the source level of groups whose sources are all missing from the bucket.
+ *
+ * A tier block does not record whether it was built from merged blocks or from a finer tier, so we
+ * take the level from another group that shares one of its sources. Such groups must have the same
+ * source level, because the planner only compares groups within a level. If no other group tells us
+ * the level, we assume the level just below the outputs. A wrong guess can cause blocks to be
+ * reported as doubtful unnecessarily.
  */
 export function settleSourceLevels(groups: readonly UnsettledGroup[]): OutputGroup[] {
   const known = new Map<string, number>();

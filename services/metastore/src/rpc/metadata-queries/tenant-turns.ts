@@ -3,10 +3,10 @@
  * between. Each tenant has its own queue, and the queues take turns.
  */
 export class TenantTurns {
-  /** Queues of waiting calls; the first one is served next. */
+  /** Each tenant's queue of waiting calls. The first tenant in the map is served next. */
   readonly #queues = new Map<string, (() => void)[]>();
 
-  /** Resolves when the next call of the tenant may start. */
+  /** Joins the tenant's queue, and resolves when it is the caller's turn to run. */
   wait(tenant: string): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     if (this.#queues.size === 0) this.#plan();
@@ -20,7 +20,7 @@ export class TenantTurns {
     setImmediate(() => {
       for (const [tenant, queue] of this.#queues) {
         const begin = queue.shift();
-        // Move the tenant behind all others.
+        // Move the tenant to the back of the line by reinserting its queue into the map.
         this.#queues.delete(tenant);
         if (queue.length > 0) this.#queues.set(tenant, queue);
         if (this.#queues.size > 0) this.#plan();

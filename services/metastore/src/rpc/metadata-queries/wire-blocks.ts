@@ -5,20 +5,27 @@ import type { MatchingBlock } from "../../state/metadata-query.ts";
 import type { Partition } from "../../block-index/partition.ts";
 
 /**
- * Caches the messages of recently queried blocks. The metadata of a block never changes, and
- * queries repeat with slightly shifted ranges. The messages are shared, so they must not be
- * modified. Callers in the same process may compare them by identity.
+ * Caches the protobuf metadata messages of recently queried blocks. Caching works well because a
+ * block's metadata never changes, and the same queries are repeated with slightly shifted time
+ * ranges. The messages are shared between callers, so they must not be modified. Callers in the
+ * same process may compare them by identity.
  */
 export class WireBlocks {
   readonly #kept: RecentMap<string, WireBlockMeta>;
   /**
-   * Numbers of the partitions in cache keys. A restored or rebuilt partition gets a new number,
-   * since its rows have new numbers.
+   * Assigns each partition object a unique number for use in cache keys. Restoring or rebuilding a
+   * partition renumbers its rows, so the new partition object gets a new number and does not match
+   * the old cache entries.
    */
   readonly #partitions = new WeakMap<Partition, number>();
   #partitionCount = 0;
 
-  /** @param keptDatasets - capacity of the cache, in datasets. */
+  /**
+   * Creates an empty cache.
+   *
+   * @param keptDatasets - the capacity of the cache, as the total number of datasets in the cached
+   *   blocks.
+   */
   constructor(keptDatasets: number) {
     this.#kept = new RecentMap(keptDatasets);
   }

@@ -26,7 +26,10 @@ const MINUTE_MS = 60_000;
 const GRACE_MS = 60 * MINUTE_MS;
 const random = seededRandom(5);
 
-/** A state with a manual clock, whose orphan watch started at `START_MS`. */
+/**
+ * A test harness that drives a metastore state with a manual clock. Orphan tracking starts at
+ * `START_MS`.
+ */
 class Bench {
   state = new MetastoreState();
   nowMs = START_MS;
@@ -35,7 +38,7 @@ class Bench {
     this.sweep([]);
   }
 
-  /** Advances the time in small steps, as it does while workers poll. */
+  /** Advances the log time in small steps, as regular polls from workers would in production. */
   wait(ms: number): void {
     const endMs = this.nowMs + ms;
     while (this.nowMs < endMs) {
@@ -44,7 +47,7 @@ class Bench {
     }
   }
 
-  /** Applies the findings of a sweep in one command. */
+  /** Simulates a sweep of the bucket that finds `objects` and reports them in a single command. */
   sweep(
     objects: readonly BlockMeta[],
     fields: { isLast?: boolean; includesOld?: boolean; beganMs?: number } = {},
@@ -76,7 +79,10 @@ class Bench {
     return result;
   }
 
-  /** Restores the state from a snapshot, as a starting node does. */
+  /**
+   * Simulates a restart by restoring the state from a snapshot, and checks that its digest is
+   * unchanged.
+   */
   restart(): void {
     const decoder = new StateDecoder();
     for (const frame of encodeState(this.state.capture())) decoder.add(frame);
@@ -96,7 +102,10 @@ class Bench {
   }
 }
 
-/** Creates a bench at a time when new ids are certainly later than the start of the watch. */
+/**
+ * Creates a harness and advances its clock by the grace period, so that any new block is clearly
+ * newer than the start of orphan tracking.
+ */
 function oldBench(): Bench {
   const bench = new Bench();
   bench.wait(GRACE_MS);

@@ -38,9 +38,10 @@ beforeEach(() => {
 });
 
 /**
- * Runs the recovery once.
+ * Runs one round of dead letter recovery.
  *
- * @returns the registered ids, the remaining letters, the counted outcomes, and the log levels.
+ * @returns the ids of the registered blocks, the dead letters left in the bucket, the statuses
+ *   recorded in metrics, and the levels of the logged messages.
  */
 async function recover(refusals: readonly BlockRefusal[] = [], bucket: ObjectStore = objectStore) {
   const registered: string[] = [];

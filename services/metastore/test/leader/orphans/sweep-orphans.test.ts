@@ -26,7 +26,7 @@ const MINUTE_MS = 60_000;
 const GRACE_MS = 60 * MINUTE_MS;
 const settings = { orphanGraceMs: GRACE_MS, orphanMaxShare: 0.1, orphanIncludesOld: false };
 
-/** A leader with a log in memory, and a bucket. */
+/** Simulates a leader with an in-memory log and an in-memory bucket. */
 class Fixture {
   readonly stateMachine = new MetastoreStateMachine();
   readonly registry = new MetricRegistry();
@@ -43,7 +43,10 @@ class Fixture {
   readonly bucket = new MemoryObjectStore({ clock: this.#clock });
   objectStore: Pick<ObjectStore, "list" | "getRange"> = this.bucket;
 
-  /** Creates a fixture whose watch started long enough ago that new ids can become orphans. */
+  /**
+   * Creates a fixture in which orphan tracking has been running for a full grace period, so that
+   * newly created blocks can be treated as orphans.
+   */
   static async old(): Promise<Fixture> {
     const fixture = new Fixture();
     await fixture.sweep();
@@ -75,7 +78,7 @@ class Fixture {
     return sweepOrphans(this.deps, { ...settings, ...changes }, signal);
   }
 
-  /** Advances the time in small steps, as it does while workers poll. */
+  /** Advances the log time in small steps, as regular polls from workers would in production. */
   wait(ms: number): void {
     for (const endMs = this.nowMs + ms; this.nowMs < endMs;) {
       this.nowMs = Math.min(endMs, this.nowMs + 5 * MINUTE_MS);
@@ -87,7 +90,7 @@ class Fixture {
     this.apply(encodeAddBlocks(metas.map(blockMetaToWire), this.envelope));
   }
 
-  /** Lets all registered blocks expire. */
+  /** Expires all registered blocks. */
   expireAll(): void {
     const cutoffs = new Map([["acme", START_MS * 2]]);
     this.apply(encodeExpireBlocks({ cutoffs, maxBlocks: 10_000 }, this.envelope));
@@ -105,7 +108,10 @@ class Fixture {
     await this.bucket.put(deadLetterKey(meta), new Uint8Array(1), {}, signal);
   }
 
-  /** Moves the letter of a block aside, as if it could not be registered. */
+  /**
+   * Stores a block's dead letter under the prefix for refused letters, as if its registration had
+   * been refused.
+   */
   async putLetterAside({ meta }: BlockObject): Promise<void> {
     const key = deadLetterKey(meta).replace("dlq/", REFUSED_LETTERS_PREFIX);
     await this.bucket.put(key, new Uint8Array(1), {}, signal);
@@ -119,7 +125,7 @@ class Fixture {
     return Array.from({ length: count }, () => this.segment());
   }
 
-  /** Creates the output of a job with these sources. */
+  /** Creates the block that a compaction job would produce from the given sources. */
   output(...sources: readonly BlockObject[]): BlockObject {
     const origin = { sources: sources.map(({ meta }) => meta.id), outputCount: 1 };
     const fields = { level: 1, tenant: "acme", datasets: [dataset()] };
@@ -179,7 +185,8 @@ describe("a sweep", () => {
     expect(await fixture.sweep()).toEqual(want);
     expect(fixture.candidates).toEqual([orphan.meta.id]);
     expect(blockObjectKey([...fixture.stateMachine.state.compaction.orphans.all()][0]!)).toBe(orphan.key);
-    // Once the sources are gone, no job can register the output any more.
+    // Once its sources have expired, no job can register the output any more, so it no longer
+    // counts as unfinished.
     fixture.expireAll();
     expect(await fixture.sweep()).toEqual({ ...want, unfinished: 0 });
   });

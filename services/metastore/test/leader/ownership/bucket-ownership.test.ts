@@ -202,7 +202,8 @@ describe("a metastore whose bucket belongs to another one", () => {
       reports: [{ claim }],
     });
     expect(order).toMatchObject({ compactions: [], deletions: [], revoked: [claim], refusals: [{ claim }] });
-    // Every loop checks the owner before doing anything.
+    // Every background loop checks who owns the bucket before it does anything. Waiting for many of
+    // these checks therefore gives the loops plenty of chances to run.
     await until(async () => looks > 50);
     expect(deleted).toEqual([]);
     expect(await keysOf(bucket)).toEqual(before);

@@ -118,8 +118,8 @@ describe("the owner of a bucket", () => {
       "-storage.filesystem.dir",
       "-metastore.raft.bootstrap-peers",
       "npm run rebuild-index",
-      // The message must not say that nothing is stored, because pushed profiles wait in the bucket
-      // for its owner.
+      // The message must not claim that nothing is being stored. Pushed profiles are still written
+      // to the bucket, where they wait for the owner to register them.
       "answers no queries and removes nothing",
     ]) {
       expect(plan).toMatchObject({ reason: expect.stringContaining(part) });

@@ -10,7 +10,7 @@ const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 const { signal } = new AbortController();
 
-/** A leader that can restart on the same bucket. */
+/** Simulates a leader that enforces retention. Its bucket is preserved across restarts. */
 class Leader {
   nowMs = START_MS;
   retentionMs = 30 * DAY_MS;
@@ -32,7 +32,7 @@ class Leader {
     this.#retention = this.#newRetention();
   }
 
-  /** @returns the age in days at which data expires. */
+  /** Runs one retention pass, and returns the age in days at which data currently expires. */
   async look(): Promise<number> {
     await this.#retention.expireBlocks(signal);
     const record = Buffer.from(await this.bucket.get(METASTORE_RETENTION_KEY, signal)).toString();

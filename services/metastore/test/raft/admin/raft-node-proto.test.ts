@@ -2,7 +2,10 @@ import { ScalarType } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 import { file_raft_node_raft_node as file } from "@hearth/proto/raft_node";
 
-/** The fields of a message as `number name type`. Includes nested messages. */
+/**
+ * Returns the fields of the named message, each formatted as `number name type`. The name may also
+ * refer to a nested message.
+ */
 function fieldsOf(name: string): string[] {
   const messages = file.messages.flatMap((message) => [message, ...message.nestedMessages]);
   const message = messages.find(({ typeName }) => typeName === `raft_node.${name}`);

@@ -131,7 +131,8 @@ describe("a group of three", () => {
     expect(await peersNow()).toHaveLength(2);
     await leader.admin.addNode({ serverId, currentTerm });
     expect(await peersNow()).toHaveLength(3);
-    // `settled` requires three voters.
+    // `settled` waits until there are three voters, so this also checks that the server has been
+    // promoted again.
     expect(await group.settled()).toMatchObject({ leader });
   });
 

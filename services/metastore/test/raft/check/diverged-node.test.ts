@@ -14,7 +14,7 @@ describe("three nodes, one with a wrong state", () => {
 
   const roleOf = ({ group }: SmallNode): string => group.log.status().role;
 
-  /** Proposes commands until the node has stopped. */
+  /** Keeps proposing commands until the node's divergence is detected and it stops. */
   async function untilEnded(node: SmallNode): Promise<void> {
     while (roleOf(node) !== "corrupt") await groups.addTo(1);
   }

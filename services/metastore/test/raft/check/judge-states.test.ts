@@ -5,9 +5,9 @@ import { judgeStates, type StateVerdict } from "../../../src/raft/check/judge-st
 
 interface Case {
   readonly name: string;
-  /** Default: three voters. */
+  /** The group's membership, which defaults to three voters. */
   readonly membership?: Partial<Membership>;
-  /** Digest of each node. */
+  /** The state digest reported by each node. */
   readonly digests: Readonly<Record<string, string>>;
   readonly want: StateVerdict;
 }

@@ -17,7 +17,10 @@ describe("three nodes that are upgraded one by one", () => {
   const oldNode = (): SmallNode => groups.nodes.find(isOld)!;
   const proposeCommon = (): Promise<number> => groups.propose(({ group }) => [group.commandVersion, 1]);
 
-  /** Returns an upgraded leader, transferring leadership if necessary. */
+  /**
+   * Makes sure that the leader is an upgraded node, transferring leadership if necessary, and
+   * returns that node.
+   */
   async function upgradedLeader(): Promise<SmallNode> {
     const target = groups.nodes.find((node) => !isOld(node))?.group.log.identity?.nodeId ?? "";
     for (;;) {
@@ -32,7 +35,8 @@ describe("three nodes that are upgraded one by one", () => {
     "write what the old node can apply",
     async () => {
       const { reports } = await upgradedLeader();
-      // Comparing states involves a request to every member.
+      // Keep proposing until the leader has compared states at least once. The comparison contacts
+      // every member, so by then the leader knows which versions they run.
       while (reports.length === 0) expect(await proposeCommon()).toBe(1);
       expect(await proposeCommon()).toBe(1);
       const { sum } = (await groups.leader()).machine;

@@ -28,7 +28,10 @@ import {
 const POLL_MS = 10;
 const TIMEOUT_MS = 90_000;
 
-/** Registers blocks one by one, at any member that accepts them, until it is stopped. */
+/**
+ * Registers blocks one at a time in the background until it is stopped. Each block is sent to
+ * whichever member accepts it.
+ */
 class Registering {
   readonly acknowledged: string[] = [];
   readonly #random = seededRandom(1);
@@ -71,7 +74,11 @@ class Registering {
   }
 }
 
-/** A follower does not know its peers' versions, and must not conclude that they are too old. */
+/**
+ * Checks that a follower refers version-dependent calls to the leader. A follower does not know
+ * which versions its peers run, so it must not reject these calls on the assumption that the peers
+ * are too old.
+ */
 async function expectReferralToLeader({ metastore }: GroupMember): Promise<void> {
   const transport = inProcessTransport(metastore.services, []);
   for (const call of [
@@ -110,7 +117,8 @@ describe("a metastore that grows from one node to three, and back", () => {
       await until(async () => registering.acknowledged.length > 20);
 
       for (const [at, name] of others.entries()) {
-        // One new node names only the founder. The other names all three, as the Helm chart does.
+        // Cover both ways of configuring bootstrap peers. The first new node lists only the
+        // original node, while the second lists all three nodes, as the Helm chart does.
         const joining = {
           name,
           names: [first],

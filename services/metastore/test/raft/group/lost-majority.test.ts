@@ -82,8 +82,8 @@ async function infoOf({ admin }: GroupMember) {
 }
 
 /**
- * The last entry that the leader knows to be on the follower's disk. Later ones would be lost with
- * the process.
+ * Returns the index of the last entry that the leader knows to be on the follower's disk. Any later
+ * entries could be lost when the follower's process stops.
  */
 async function storedIndex(leader: GroupMember, follower: GroupMember): Promise<bigint> {
   const { stats } = await infoOf(leader);
@@ -92,13 +92,14 @@ async function storedIndex(leader: GroupMember, follower: GroupMember): Promise<
 }
 
 async function isLeading(member: GroupMember): Promise<boolean> {
-  // `leaderId` would be too early: it is set before the node accepts proposals.
+  // Check `state` rather than `leaderId`, because `leaderId` is set before the node is ready to
+  // accept proposals.
   return (await infoOf(member)).state === "Leader";
 }
 
 /**
- * Number of requests that this node refused because they were meant for an earlier epoch of its
- * cluster.
+ * Returns how many requests this node has refused because they were addressed to an earlier epoch
+ * of its cluster.
  */
 async function foreignRequests({ registry }: GroupMember): Promise<number> {
   const { body } = await registry.expose();
@@ -128,8 +129,9 @@ describe("a group of three that permanently lost two nodes", () => {
     async () => {
       const members = await Promise.all(trio.names.map((name) => trio.start(name)));
       await until(async () => (await Promise.all(members.map(isLeading))).includes(true));
-      // These blocks have no objects, so the owner of the bucket could not be determined from them
-      // later.
+      // Wait until the group has claimed the bucket before registering anything. The test's blocks
+      // have no objects in the bucket, so the metastore could not use them later to work out that
+      // the bucket is its own.
       await until(() => hasOwner(trio.bucket));
       const leader = members[(await Promise.all(members.map(isLeading))).indexOf(true)]!;
       const [survivor, wiped] = members.filter((member) => member !== leader);
@@ -146,7 +148,8 @@ describe("a group of three that permanently lost two nodes", () => {
       blocks.push(...(await register(alone, 5)));
       expect((await blocksOf(alone, blocks)).toSorted()).toEqual(blocks.toSorted());
 
-      // A node that was thought to be lost returns unchanged.
+      // Bring back one of the supposedly lost nodes with its old files. The survivor must ignore
+      // it.
       const { currentTerm } = await infoOf(alone);
       const old = await trio.start(leader.name);
       await until(async () => (await foreignRequests(alone)) > 3);
@@ -154,7 +157,8 @@ describe("a group of three that permanently lost two nodes", () => {
       expect((await infoOf(old)).leaderId).toBe("");
       blocks.push(...(await register(alone, 5)));
 
-      // A wiped node finds both, and joins the active group.
+      // A wiped node can now reach both the survivor and the stale node. It must join the
+      // survivor's group.
       await trio.wipe(wiped!.name);
       const joined = await trio.start(wiped!.name);
       await until(async () => (await votersOf(alone)).includes(joined.name));

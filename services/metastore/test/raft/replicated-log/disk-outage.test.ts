@@ -5,7 +5,10 @@ import { diskProblem } from "../../../src/raft/disk/disk-watch.ts";
 import { FaultyDirectory } from "../../support/faulty-directory.ts";
 import { SimulatedNode } from "../../support/simulated-node.ts";
 
-/** System errors that say nothing about the content of the files. */
+/**
+ * System error codes that indicate a problem with accessing the disk, and do not imply that the
+ * files are damaged.
+ */
 const ERRNOS = ["EACCES", "EROFS", "ENOSPC", "EDQUOT", "EMFILE", "ENOTDIR", "EIO", "ENAMETOOLONG"] as const;
 
 async function nodeWithSnapshot(): Promise<SimulatedNode> {

@@ -60,8 +60,9 @@ async function propose(node: Node, count: number): Promise<void> {
 }
 
 /**
- * Runs the node three times, so there are LevelDB tables, a LevelDB log, and entries before and
- * after two snapshots.
+ * Starts and stops the node three times to produce a realistic set of files. Afterwards there are
+ * LevelDB tables, a LevelDB log and two snapshots, with Raft entries both before and after the
+ * snapshots.
  */
 beforeAll(async () => {
   workspace = await mkdtemp(join(tmpdir(), "metastore-disk-"));
@@ -80,7 +81,7 @@ async function filesOf(folder: string): Promise<string[]> {
   return files.map((entry) => join(entry.parentPath, entry.name).slice(folder.length + 1)).toSorted();
 }
 
-/** Starts a node on a damaged copy of the files. @returns the outcome as a single word. */
+/** Starts a node on a damaged copy of the files, and returns a short description of the outcome. */
 async function startDamaged(damage: (folder: string) => Promise<void>): Promise<string> {
   const folder = join(workspace, "damaged");
   await rm(folder, { recursive: true, force: true });

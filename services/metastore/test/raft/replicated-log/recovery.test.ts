@@ -14,7 +14,7 @@ const identity = firstIdentity({ name: "test", peers: ["node"], nodeName: "node"
 const foreign: Identity = { ...identity, clusterId: "f".repeat(32) };
 const bootstrap = bootstrapPosition(identity);
 
-/** Entries 2 to 10 as originally written. */
+/** The undamaged log entries, with indexes 2 through 10. */
 const entries: LogEntry[] = [];
 for (let before: LogPosition = bootstrap; before.index < 10; before = entries.at(-1) ?? before) {
   entries.push(entryAfter(before, { term: 1, type: "command", payload: Uint8Array.of(before.index) }));
@@ -25,7 +25,7 @@ function at(index: number): LogPosition {
   return { index, term, chain };
 }
 
-/** The content of the disk. By default, everything is intact. */
+/** Describes what a node finds on its disk at startup. By default, everything is intact. */
 interface Disk {
   readonly hardState?: "absent" | "damaged";
   readonly witness?: number;
@@ -35,7 +35,10 @@ interface Disk {
   readonly hasSnapshotFiles?: boolean;
   readonly log?: "empty";
   readonly logIdentity?: Stored<Identity>;
-  /** The position before the first entry. */
+  /**
+   * The index that the log records as preceding its first entry, or "damaged" if that record is
+   * unreadable.
+   */
   readonly start?: number | "damaged";
   /** Indexes of the existing entries. */
   readonly present?: readonly number[];

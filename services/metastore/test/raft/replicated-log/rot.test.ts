@@ -8,7 +8,10 @@ const everyKey = { from: Uint8Array.of(0), to: Uint8Array.of(255) };
 const pick = <T>(items: readonly T[], random: Random): T | undefined =>
   items[Math.floor(random.next() * items.length)];
 
-/** Runs a node for a while. @returns the acknowledged commands. */
+/**
+ * Starts the node and proposes a random number of commands, taking occasional snapshots. Returns
+ * the commands that were acknowledged.
+ */
 async function grow(node: SimulatedNode, random: Random): Promise<string[]> {
   await node.log.start();
   const acknowledged: string[] = [];
@@ -20,7 +23,10 @@ async function grow(node: SimulatedNode, random: Random): Promise<string[]> {
   return acknowledged;
 }
 
-/** Flips a bit in one value or file, or deletes it. @returns which part was damaged. */
+/**
+ * Picks a random log record or file and either flips one of its bits or deletes it. Returns which
+ * part of the storage was damaged.
+ */
 function rot(node: SimulatedNode, random: Random): "log" | "hard state" | "snapshot" {
   const where = random.next();
   if (where < 0.6) {
@@ -48,7 +54,10 @@ function flipped(value: Uint8Array, random: Random): Uint8Array {
   return value;
 }
 
-/** The outcome of a start after damage: `harmless` or `refused`. Any other result is an error. */
+/**
+ * Classifies how a node behaved when it was started with damaged storage. The only acceptable
+ * results are `harmless` and `refused`.
+ */
 async function verdict(node: SimulatedNode, acknowledged: readonly string[]): Promise<string> {
   const { role, problem } = node.log.status();
   if (role === "leader") {

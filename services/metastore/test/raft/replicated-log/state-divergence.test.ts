@@ -14,7 +14,8 @@ describe("checkpoints of a node", () => {
   it("are created at regular distances, and the latest ones are kept", async () => {
     const node = await startedNode();
     const last = CHECKPOINT_ENTRIES * (KEPT_CHECKPOINTS + 2);
-    // Entry 2 is the no-op of the first term.
+    // Name each command after its log index. The first command has index 3, because index 2 is the
+    // no-op entry that starts the first term.
     const commands = Array.from({ length: last }, (_, n) => String(n + 3));
     for (const command of commands) await node.propose(command);
     const kept = Array.from(

@@ -15,7 +15,7 @@ interface Call {
   readonly fail: (error?: Error) => void;
 }
 
-/** A lane whose calls are answered by the test. */
+/** Creates a lane whose deliveries stay pending until the test completes or fails them. */
 function laneWith(options: Partial<LaneDeps> & { settings?: Partial<LaneSettings> } = {}) {
   const calls = new Recorded<Call>();
   const observer = new RecordingObserver();

@@ -11,10 +11,10 @@ const start = { index: 1, term: 1, chain: 9 };
 const names: readonly NodeId[] = ["a:1/0", "b:1/0", "c:1/0"];
 const membership: Membership = { voters: names, outgoing: [], learners: [] };
 
-/** A core with a disk that never fails and takes no time. */
+/** A group member that runs a Raft core as if disk writes were instantaneous and never failed. */
 class Member {
   readonly core: RaftCore;
-  /** The commit index after each advance. */
+  /** Records the commit index each time it advances. */
   readonly commits = new Recorded<number>();
   readonly received = new Recorded<Message["type"]>();
   transport: RaftTransport | undefined;
@@ -90,14 +90,15 @@ describe("three nodes connected by real sockets", () => {
 });
 
 /**
- * Resolves when `member` knows that `index` is committed. The leader's heartbeats carry the commit
- * index.
+ * Resolves once `member` knows that `index` is committed. Followers learn the commit index from
+ * heartbeats, so we tick the leader while we wait.
  */
 async function commitOf(member: Member, index: number, leader: Member): Promise<void> {
   while (member.core.status().commit < index) {
     const { length } = leader.received.all;
     if (leader.core.status().commit >= index) leader.do((core) => core.tick());
-    // Without responses, the leader would step down.
+    // Wait for a response before ticking again. The leader would step down if it kept ticking
+    // without hearing from its followers.
     await leader.received.first(length + 1);
   }
 }

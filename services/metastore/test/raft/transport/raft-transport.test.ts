@@ -98,7 +98,7 @@ describe("messages between two nodes", () => {
   });
 
   it("are dropped if a node does not respond in time", async () => {
-    // Accepts connections, but never responds.
+    // Start a server that accepts connections but never responds.
     const mute = createTcpServer(() => undefined).listen(0, "127.0.0.1");
     await new Promise((resolve) => mute.once("listening", resolve));
     const origin = `http://127.0.0.1:${(mute.address() as AddressInfo).port}`;

@@ -33,7 +33,10 @@ async function give(
   return receiver.receive({ from: leader, term: snapshot.term, id: snapshot, offset: start, bytes });
 }
 
-/** Repeats an empty chunk until the snapshot has been verified. */
+/**
+ * Polls the receiver with empty chunks until it has finished verifying the snapshot, and returns
+ * the final state.
+ */
 async function outcome(receiver: SnapshotReceiver, snapshot: OutgoingSnapshot): Promise<string> {
   for (;;) {
     const { state } = await give(receiver, snapshot, [snapshot.sizeBytes, snapshot.sizeBytes]);

@@ -17,7 +17,10 @@ import { hashOf, snapshotOf, storeOn } from "./support/snapshot-files.ts";
 const fast = { ...defaultRaftTransportSettings, snapshotBytesPerSecond: Infinity };
 const MIB = 1024 * 1024;
 
-/** Sends a snapshot to a receiver that gives these answers. The last one is repeated. */
+/**
+ * Sends a snapshot to a fake receiver that replies with `answers` in order. Once the list runs out,
+ * the receiver keeps repeating the last answer.
+ */
 async function sendTo(answers: readonly (SnapshotResponse | Error)[], clock = new HastyClock()) {
   const snapshot = await snapshotOf();
   const calls: [number, number][] = [];
@@ -134,7 +137,7 @@ describe("RateLimit", () => {
   });
 });
 
-/** A node that accepts snapshots. */
+/** Starts a node that accepts snapshots and stores them in memory. */
 async function receivingNode(
   nodeId: string,
   wrap?: (service: ServiceRegistration) => ServiceRegistration,

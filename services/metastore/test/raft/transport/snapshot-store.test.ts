@@ -5,7 +5,10 @@ import { hash, headerOf, newDisk, snapshotOf, storeOn } from "./support/snapshot
 const NAME = "incoming-0000000000000040.tmp";
 const { signal } = new AbortController();
 
-/** Writes a snapshot file from another node to `directory`, after modifying it with `change`. */
+/**
+ * Writes a snapshot file to `directory` as if it had been received from another node. `change` can
+ * alter the bytes before they are written.
+ */
 async function writeReceived(directory: Directory, change = (bytes: Uint8Array): Uint8Array => bytes) {
   const snapshot = await snapshotOf({ sizeBytes: 1_000 });
   const bytes = change(await snapshot.readAt(0, snapshot.sizeBytes));

@@ -25,7 +25,10 @@ type MessageInit = MessageInitShape<typeof RaftMessageSchema>;
 
 const decode = (bytes: Uint8Array): FrameMessage[] => decodeFrame(bytes, { from, to, chainOf });
 
-/** Encodes messages without validating them, like a different implementation might. */
+/**
+ * Encodes messages into a frame without validating them, as a different implementation of the
+ * protocol might.
+ */
 function frameOf(...messages: MessageInit[]): Uint8Array {
   return toBinary(FrameSchema, create(FrameSchema, { messages: messages as never }));
 }
@@ -234,7 +237,10 @@ describe("decoding random bytes", () => {
   });
 });
 
-/** Replaces payloads by their checksums, because comparing megabytes takes long. */
+/**
+ * Replaces a message's entry payloads with their checksums, because comparing megabytes of data in
+ * an assertion is slow.
+ */
 function summaryOf(message: FrameMessage): unknown {
   if (message.type !== "append") return message;
   return {
@@ -251,7 +257,10 @@ function takenOf(whole: Uint8Array, seed: number): FrameMessage[] {
   }
 }
 
-/** Modifies, truncates, repeats or removes some bytes. */
+/**
+ * Returns a randomly corrupted copy of the input, in which bytes have been changed, cut off,
+ * duplicated or removed.
+ */
 function mutated(whole: Uint8Array, random: Random): Uint8Array {
   let bytes = Uint8Array.from(whole);
   const at = (): number => Math.floor(random.next() * bytes.length);

@@ -20,7 +20,7 @@ const cluster = { clusterName: "metastore", nodeName: "solo", initialPeers: ["so
 const COMMANDS = ["first", "second", "third"];
 const original = snapshotHeader({ index: 40, term: 6, compression: "none" });
 
-/** The disks of a node. */
+/** Holds a node's simulated disks, with helpers to import a snapshot and open the storage. */
 class Node {
   readonly kv = new FaultyKvDisk(seededRandom(1));
   readonly directory = new FaultyDirectory(seededRandom(2));

@@ -41,8 +41,8 @@ async function snapshotsIn(path: string): Promise<SnapshotStore> {
 }
 
 /**
- * Creates a snapshot of a metastore that knows the blocks, in its folder and in the bucket, like
- * the leader of three nodes.
+ * Creates a snapshot of a metastore in which the test blocks are registered. The snapshot is saved
+ * to a local directory and backed up to the bucket, as the leader of a three-node group would do.
  */
 async function backUp(registry: MetricRegistry): Promise<string> {
   const machine = new MetastoreStateMachine();

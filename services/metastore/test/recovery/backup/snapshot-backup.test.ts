@@ -46,7 +46,10 @@ function faulty(plan: (operation: ObjectOperation) => Fault): FaultyObjectStore 
   return new FaultyObjectStore(bucket, { clock, plan });
 }
 
-/** Time passes between snapshots, so that the bucket can tell which one is newer. */
+/**
+ * Writes a snapshot at `index`. The clock is advanced first, so that each backup gets a later
+ * modification time in the bucket than the previous backup.
+ */
 async function takeSnapshot(
   index: number,
   options: { term?: number; commands?: string[] } = {},

@@ -16,7 +16,7 @@ import {
 const from = bootstrapPosition(survivorIdentity);
 const { signal } = new AbortController();
 
-/** Each entry takes 400 ms. */
+/** Runs `followLog` over the given entries, with a fake clock that advances by 400 ms per entry. */
 async function follow(entries: readonly (LogEntry | undefined)[], stop = signal) {
   let nowMs = 0;
   const stateMachine = new ListMachine();

@@ -38,7 +38,8 @@ beforeEach(async () => {
 afterEach(() => files[Symbol.asyncDispose]());
 
 /**
- * Returns the content of all files except those of LevelDB, which change whenever it opens them.
+ * Returns the contents of the node's files, keyed by path. LevelDB's files are excluded, because
+ * they change every time the database is opened.
  */
 async function contentOf({ root }: SurvivorFiles): Promise<Record<string, string>> {
   const entries = await readdir(root, { recursive: true, withFileTypes: true });
@@ -101,7 +102,7 @@ describe("a recovered survivor", () => {
       expect(first.log.node?.membership).toEqual({ voters: ["a:1/0"], outgoing: [], learners: [] });
       expect(first.machine.applied).toEqual(allCommands);
       await first.log.propose(new TextEncoder().encode("after"), signal);
-      // The first entry of the new term, then the command.
+      // The log has grown by two entries: the no-op that starts the new term, and our command.
       expect(first.log.status().lastIndex).toBe(LAST_INDEX + 2);
       await first.log[Symbol.asyncDispose]();
       const second = await startLog(own);
@@ -248,7 +249,8 @@ describe("a recovery is refused without any change", () => {
 
   it("if the written state does not read back correctly", async () => {
     let machineCount = 0;
-    // The second state machine, which reads the new state back, loses an entry.
+    // Recovery uses a second state machine to verify the state it has written. Make that machine
+    // lose an entry, so that the verification fails.
     const change = (deps: RecoverNodeDeps): RecoverNodeDeps => ({
       ...deps,
       newStateMachine: () => (machineCount++ === 0 ? new ListMachine() : new ForgetfulMachine()),
@@ -268,9 +270,9 @@ class ForgetfulMachine extends ListMachine {
 }
 
 /**
- * Recovers until the process is killed.
+ * Runs a recovery until it either completes or is interrupted by the simulated process kill.
  *
- * @returns whether it was killed.
+ * @returns true if the recovery was interrupted.
  */
 async function recoverUntil(own: SurvivorFiles, kill: Kill): Promise<boolean> {
   const change = (deps: RecoverNodeDeps): RecoverNodeDeps => ({
@@ -284,7 +286,10 @@ async function recoverUntil(own: SurvivorFiles, kill: Kill): Promise<boolean> {
   return kill.hasStruck;
 }
 
-/** Stops when the new state is valid, but nothing has been renamed yet. */
+/**
+ * Returns dependencies that simulate a process kill just before the old log is renamed. At that
+ * point the new state has been marked as valid, but the old files are all still in place.
+ */
 function killedAtLogRename(deps: RecoverNodeDeps): RecoverNodeDeps {
   const { raft } = deps.folders;
   const rename = (from: string, to: string): Promise<void> =>
@@ -312,7 +317,8 @@ describe("a recovery that is killed before any change on disk", () => {
         await using own = await SurvivorFiles.write({ isSplit });
         hasStruck = await recoverUntil(own, new Kill(changes));
         outcomes.push(await startAfter(own));
-        // A refused start may have created files.
+        // Rerun the interrupted recovery. It must succeed even if the failed startup above created
+        // new files.
         if (hasStruck && outcomes.at(-1) !== "new") await own.recover(true);
         expect({ changes, after: await startAfter(own) }).toEqual({ changes, after: "new" });
       }
@@ -352,7 +358,7 @@ describe("a recovery that is killed before any change on disk", () => {
       recovered: { identity: newIdentity },
     });
     expect(await contentOf(files)).toEqual(before);
-    // An import does not treat it as empty either.
+    // A snapshot import must not mistake the half-recovered node for an empty node.
     const parts = await openNodeFiles(files.folders, systemClock);
     const source = folderSource(join(files.folders.snapshotsDir, "snapshots"));
     await expect(

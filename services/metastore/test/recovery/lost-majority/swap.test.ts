@@ -63,8 +63,8 @@ describe("the remaining renames", () => {
 const isThere = async (): Promise<void> => {};
 
 /**
- * Two disks that lose unsynced changes. Folders are moved as a whole, so their content does not
- * matter here.
+ * Two simulated disks that lose unsynced changes in a crash. The swap only renames directories and
+ * never looks inside them, so each directory is represented by a plain file.
  */
 class Disks {
   readonly raft: FaultyDirectory;
@@ -97,7 +97,7 @@ class Disks {
     this.snapshots.crash();
   }
 
-  /** Returns what a start would find. */
+  /** Returns which state a node would find if it started now. */
   state(): "old" | "unfinished" | "new" {
     if (this.raft.names().includes("hard-state.recovering")) return "unfinished";
     return this.text(this.raft, "hard-state") === "old" ? "old" : "new";
@@ -108,7 +108,10 @@ class Disks {
     return content && new TextDecoder().decode(content);
   }
 
-  /** Returns all names and whose files they are. */
+  /**
+   * Returns a map from each file name on either disk to the file's contents, which are "old" or
+   * "new".
+   */
   all(): Record<string, string | undefined> {
     const disks = [this.raft, this.snapshots];
     const found = disks.flatMap((disk) => disk.names().map((name) => [name, this.text(disk, name)] as const));
@@ -151,7 +154,8 @@ describe("a swap", () => {
         disks.crash();
         const state = disks.state();
         counts[state]++;
-        // There is always a hard state. Without one, a start could mistake this for a new node.
+        // A hard state file must exist no matter when the crash happened. Otherwise the node could
+        // mistake itself for a new node at startup.
         expect(disks.raft.names()).toContain("hard-state");
         if (state === "unfinished") await disks.finish();
         expect({ seed, moment, ...disks.all() }).toEqual({

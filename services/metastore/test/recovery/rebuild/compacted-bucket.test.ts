@@ -28,7 +28,7 @@ const settings = {
   levels: defaultCompactionSettings.levels.map((level) => ({ ...level, maxBlocks: SOURCES })),
 };
 
-/** A bucket with a metastore and a worker that compact its blocks. */
+/** A bucket whose blocks are compacted by a simulated metastore and worker. */
 class CompactedBucket {
   readonly clock = new HastyClock();
   readonly store = new MemoryObjectStore({ clock: this.clock });
@@ -51,7 +51,10 @@ class CompactedBucket {
     }
   }
 
-  /** Executes all compaction jobs, and removes no objects. */
+  /**
+   * Runs compaction jobs until there are none left. The objects of the source blocks stay in the
+   * bucket.
+   */
   async compact(): Promise<void> {
     for (let reports: JobReport[] = []; ;) {
       const jobs = this.#poll(reports);
@@ -60,7 +63,10 @@ class CompactedBucket {
     }
   }
 
-  /** Stores outputs like a worker that stops before it has stored all of them. */
+  /**
+   * Stores only the first `count` outputs of a job, to simulate a worker that crashes partway
+   * through.
+   */
   async storeOutputs(sources: readonly BlockMeta[], count: number): Promise<BlockObject[]> {
     const outputs = mergedBlocks(sources, this.#random).slice(0, count);
     return Promise.all(outputs.map((meta) => this.#put(blockObject(meta.id, meta))));
@@ -70,7 +76,7 @@ class CompactedBucket {
     return Array.from(this.written.state.index.places(), ({ id }) => this.#objects.get(id)!.meta);
   }
 
-  /** Objects of replaced blocks, oldest first. */
+  /** The objects of the blocks that compaction has replaced, oldest first. */
   get replaced(): BlockObject[] {
     const there = [...this.#objects.values()];
     return there.filter(({ meta }) => this.written.state.compaction.tombstones.has(meta.id));
@@ -150,7 +156,8 @@ describe("an index rebuilt from a bucket with compacted blocks", () => {
   let bucket: CompactedBucket;
   beforeEach(async () => {
     bucket = new CompactedBucket();
-    // Creates per shard: a level 2 block for each tenant, some level 1 blocks, and three segments.
+    // This number of segments is chosen so that compaction leaves each shard with one level 2 block
+    // per tenant, some level 1 blocks, and three segments.
     await bucket.storeSegments(2 * (SOURCES * (SOURCES + 1) + 3));
     await bucket.compact();
   });

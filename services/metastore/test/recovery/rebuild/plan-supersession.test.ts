@@ -7,7 +7,7 @@ import { BucketHistory, bucketOf } from "../../support/bucket-history.ts";
 import { START_MS, ulidAt } from "../../support/blocks.ts";
 
 const random = seededRandom(11);
-/** Ids in the order of their names. */
+/** Maps single-letter names to block ids. The ids sort in the same order as the letters. */
 const ids = Object.fromEntries(
   Array.from("abcdefghijklmnop", (name, at) => [name, ulidAt(START_MS + at * 1_000, random)]),
 );
@@ -18,12 +18,13 @@ interface Output {
   readonly of?: number;
   readonly level?: number;
   readonly tenant?: string;
-  /** Set for a rewritten block: the number of the last deletion applied. */
+  /** If set, the block is a rewrite, and this is the number of the last deletion applied to it. */
   readonly rewrite?: number;
 }
 
 /**
- * Plans a bucket in short notation: segments are letters, outputs are letters with their origin.
+ * Runs `planSupersession` on a bucket in which every block is named by a single letter. `segments`
+ * lists the segments, and `outputs` describes each compacted block and its sources.
  */
 function plan(segments: string, outputs: Record<string, Output>): Record<keyof SupersessionPlan, string> {
   const merged = Object.entries(outputs).map(
@@ -256,11 +257,17 @@ describe("planSupersession", () => {
 });
 
 const dice = fc.array(fc.nat({ max: 1_000 }), { minLength: 40, maxLength: 400, size: "max" });
-/** Histories are not shrunk: that takes longer than analyzing a large one. */
+/**
+ * The options for the property tests. Shrinking is disabled, because it takes longer to shrink a
+ * failing history than to debug it at full size.
+ */
 const RUNS = { numRuns: 200, endOnFailure: true };
 type Objects = BucketHistory["objects"];
 
-/** Counts how often each row in the bucket occurs in the blocks to be registered. */
+/**
+ * For each row in the bucket, counts how many copies the index would hold if the plan were carried
+ * out.
+ */
 function timesHeld(objects: Objects, { superseded, orphaned }: SupersessionPlan): Map<string, number> {
   const held = new Map<string, number>();
   for (const { id, rows } of objects.values()) {

@@ -31,7 +31,7 @@ beforeEach(() => {
 interface Run {
   readonly summary: RebuildSummary;
   readonly refusals: Refusal[];
-  /** Object keys. */
+  /** The keys of the objects whose rows may have been registered twice. */
   readonly doubtful: string[];
 }
 
@@ -102,7 +102,8 @@ describe("a rebuilt index", () => {
     const objects = population(30, seededRandom(3));
     await putObjects(bucket, objects);
     const want = dumpIndex(registeredByWriters(objects).index);
-    // Two listings, and two reads per block above level 0.
+    // A full run makes two list requests, one read for each of the 30 blocks, and one extra read
+    // for each block above level 0.
     const operations = 2 + 30 + objects.filter(({ meta }) => meta.level > 0).length;
     for (let stopAt = 0; stopAt <= operations; stopAt += 3) {
       const index = new RegisteringState();

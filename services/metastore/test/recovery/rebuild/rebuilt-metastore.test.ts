@@ -71,8 +71,8 @@ function population(): BlockObject[] {
 }
 
 /**
- * Returns everything that clients can see of a metastore, except the times of the last
- * registrations.
+ * Collects the metastore's query responses so that two metastores can be compared. Each tenant's
+ * last ingest time is left out of the comparison.
  */
 async function answersOf(transport: Transport, ids: readonly string[]) {
   const query = { tenants: TENANTS, startTimeMs: 0n, endTimeMs: BigInt(START_MS * 2) };
@@ -125,7 +125,7 @@ describe("a metastore whose index was rebuilt from the bucket", () => {
 });
 
 describe("a rebuild of an index that is older than the last compaction", () => {
-  // These are segments of one shard, in several partitions of the index.
+  // Use segments that belong to a single shard but span several partitions of the index.
   const segments = population().filter(({ meta }) => meta.shard === 1);
   const [sources, untouched] = [segments.slice(0, -2), segments.slice(-2)];
   const outputs = mergedBlocks(
@@ -148,7 +148,10 @@ describe("a rebuild of an index that is older than the last compaction", () => {
     return restored;
   }
 
-  /** Returns the ids that are registered afterwards. */
+  /**
+   * Runs a rebuild against the restored index, and returns the ids of the blocks that are
+   * registered afterwards.
+   */
   async function rebuild(
     restored: Awaited<ReturnType<typeof outdatedIndex>>,
     objectStore = bucket,

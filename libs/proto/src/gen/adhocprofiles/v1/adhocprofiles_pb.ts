@@ -26,7 +26,7 @@ export type AdHocProfilesUploadRequest = Message<"adhocprofiles.v1.AdHocProfiles
   name: string;
 
   /**
-   * The file in base64.
+   * The contents of the file, encoded as base64.
    *
    * @generated from field: string profile = 2;
    */
@@ -60,7 +60,7 @@ export type AdHocProfilesGetResponse = Message<"adhocprofiles.v1.AdHocProfilesGe
   name: string;
 
   /**
-   * Unix milliseconds.
+   * The time of the upload, in Unix milliseconds.
    *
    * @generated from field: int64 uploaded_at = 3;
    */
@@ -81,7 +81,7 @@ export type AdHocProfilesGetResponse = Message<"adhocprofiles.v1.AdHocProfilesGe
   profileTypes: string[];
 
   /**
-   * JSON in the format that `/pyroscope/render` returns.
+   * The flame graph, in the JSON format that `/pyroscope/render` returns.
    *
    * @generated from field: string flamebearer_profile = 6;
    */
@@ -105,7 +105,7 @@ export type AdHocProfilesGetRequest = Message<"adhocprofiles.v1.AdHocProfilesGet
   id: string;
 
   /**
-   * Which of the file's profile types to show; the first when unset.
+   * The profile type to show. Defaults to the first profile type in the file.
    *
    * @generated from field: optional string profile_type = 2;
    */
@@ -169,7 +169,7 @@ export type AdHocProfilesProfileMetadata = Message<"adhocprofiles.v1.AdHocProfil
   name: string;
 
   /**
-   * Unix milliseconds.
+   * The time of the upload, in Unix milliseconds.
    *
    * @generated from field: int64 uploaded_at = 3;
    */
@@ -225,7 +225,7 @@ export type AdHocProfilesDiffResponse = Message<"adhocprofiles.v1.AdHocProfilesD
   profileTypes: string[];
 
   /**
-   * JSON in the format that `/pyroscope/render-diff` returns.
+   * The diff flame graph, in the JSON format that `/pyroscope/render-diff` returns.
    *
    * @generated from field: string flamebearer_profile = 2;
    */

@@ -32,7 +32,7 @@ export const GetFeatureFlagsRequestSchema: GenMessage<GetFeatureFlagsRequest> = 
  */
 export type GetFeatureFlagsResponse = Message<"capabilities.v1.GetFeatureFlagsResponse"> & {
   /**
-   * Sorted by name.
+   * The server's feature flags, sorted by name.
    *
    * @generated from field: repeated capabilities.v1.FeatureFlag feature_flags = 1;
    */

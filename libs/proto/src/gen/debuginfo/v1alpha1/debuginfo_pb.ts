@@ -2,10 +2,11 @@
 // @generated from file debuginfo/v1alpha1/debuginfo.proto (package debuginfo.v1alpha1, syntax proto3)
 /* eslint-disable */
 
-// Uploads executables with debug information, which is used to resolve native addresses to function
-// names. The file itself is the raw body of `POST
-// /debuginfo.v1alpha1.DebuginfoService/Upload/{gnu_build_id}`, between ShouldInitiateUpload and
-// UploadFinished.
+// An API for uploading executables with debug information, which is used to resolve native
+// addresses to function names. A client first calls ShouldInitiateUpload, then sends the file, and
+// finally calls UploadFinished. The file is sent as the raw body of this request:
+//
+//   POST /debuginfo.v1alpha1.DebuginfoService/Upload/{gnu_build_id}
 
 import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -41,7 +42,7 @@ export const ShouldInitiateUploadRequestSchema: GenMessage<ShouldInitiateUploadR
  */
 export type FileMetadata = Message<"debuginfo.v1alpha1.FileMetadata"> & {
   /**
-   * Identifies the file with 2 to 40 hexadecimal digits.
+   * The GNU build ID that identifies the file, as 2 to 40 hexadecimal digits.
    *
    * @generated from field: string gnu_build_id = 1;
    */
@@ -92,7 +93,7 @@ export const FileMetadata_Type = {
   EXECUTABLE_FULL: 1,
 
   /**
-   * Only the debug information.
+   * An executable that has been reduced to its debug information.
    *
    * @generated from enum value: TYPE_EXECUTABLE_NO_TEXT = 2;
    */
@@ -120,7 +121,7 @@ export type ShouldInitiateUploadResponse = Message<"debuginfo.v1alpha1.ShouldIni
   shouldInitiateUpload: boolean;
 
   /**
-   * A human-readable explanation.
+   * A human-readable explanation of why the file is or is not needed.
    *
    * @generated from field: string reason = 2;
    */
@@ -219,7 +220,7 @@ export type ObjectMetadata = Message<"debuginfo.v1alpha1.ObjectMetadata"> & {
   finishedAt?: Timestamp | undefined;
 
   /**
-   * 0 until the upload is finished.
+   * The size of the file, or 0 if the upload has not finished yet.
    *
    * @generated from field: int64 size_bytes = 5;
    */
@@ -294,7 +295,7 @@ export const DeleteDebuginfoResponseSchema: GenMessage<DeleteDebuginfoResponse> 
  */
 export const DebuginfoService: GenService<{
   /**
-   * Asks whether the server needs the file. If it does, it expects the upload to follow.
+   * Asks whether the server needs the file. If so, the client is expected to upload the file next.
    *
    * @generated from rpc debuginfo.v1alpha1.DebuginfoService.ShouldInitiateUpload
    */
@@ -304,7 +305,8 @@ export const DebuginfoService: GenService<{
     output: typeof ShouldInitiateUploadResponseSchema;
   },
   /**
-   * Completes an upload. Fails with `not_found` or `failed_precondition` if none is in progress.
+   * Marks an upload as complete. Fails with `not_found` or `failed_precondition` if no upload is in
+   * progress for the file.
    *
    * @generated from rpc debuginfo.v1alpha1.DebuginfoService.UploadFinished
    */

@@ -40,7 +40,8 @@ export const PushRequestSchema: GenMessage<PushRequest> = /*@__PURE__*/
  */
 export type RawProfileSeries = Message<"push.v1.RawProfileSeries"> & {
   /**
-   * `__name__` is required; `service_name` is `unknown_service` when absent.
+   * The labels of the series. `__name__` is required, and `service_name` defaults to
+   * `unknown_service`.
    *
    * @generated from field: repeated types.v1.LabelPair labels = 1;
    */
@@ -52,7 +53,7 @@ export type RawProfileSeries = Message<"push.v1.RawProfileSeries"> & {
   samples: RawSample[];
 
   /**
-   * Ignored on input.
+   * The server ignores any annotations that a client sends.
    *
    * @generated from field: repeated types.v1.ProfileAnnotation annotations = 3;
    */
@@ -71,15 +72,15 @@ export const RawProfileSeriesSchema: GenMessage<RawProfileSeries> = /*@__PURE__*
  */
 export type RawSample = Message<"push.v1.RawSample"> & {
   /**
-   * A pprof profile, gzipped or not; at most 4 MiB uncompressed by default.
+   * A pprof profile, optionally gzipped. By default, its uncompressed size is limited to 4 MiB.
    *
    * @generated from field: bytes raw_profile = 1;
    */
   rawProfile: Uint8Array;
 
   /**
-   * Optional UUID of this upload. A retry must use the same ID, because identical profiles with
-   * different IDs are all stored.
+   * An optional UUID for this upload. A retry must reuse the same ID, because profiles with
+   * different IDs are not deduplicated even if their content is identical.
    *
    * @generated from field: string ID = 2;
    */
@@ -113,8 +114,8 @@ export const PushResponseSchema: GenMessage<PushResponse> = /*@__PURE__*/
  */
 export const PusherService: GenService<{
   /**
-   * Stores as many series as possible. If any series fails, the call fails, but the others are
-   * still stored.
+   * Stores as many of the series as possible. If any series fails, the call returns an error, but
+   * the remaining series are still stored.
    *
    * @generated from rpc push.v1.PusherService.Push
    */

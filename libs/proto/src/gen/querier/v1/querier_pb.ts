@@ -72,7 +72,7 @@ export type SeriesRequest = Message<"querier.v1.SeriesRequest"> & {
   matchers: string[];
 
   /**
-   * The labels to return. An empty list returns all of them.
+   * The names of the labels to return. An empty list returns all labels.
    *
    * @generated from field: repeated string label_names = 2;
    */
@@ -118,14 +118,14 @@ export const SeriesResponseSchema: GenMessage<SeriesResponse> = /*@__PURE__*/
  */
 export type SelectMergeStacktracesRequest = Message<"querier.v1.SelectMergeStacktracesRequest"> & {
   /**
-   * Required; see `types.v1.ProfileType.ID`.
+   * The profile type to query (required). See `types.v1.ProfileType.ID` for the format.
    *
    * @generated from field: string profile_typeID = 1;
    */
   profileTypeID: string;
 
   /**
-   * `{}` selects every series.
+   * Selects the series to query by their labels. Use `{}` to select every series.
    *
    * @generated from field: string label_selector = 2;
    */
@@ -142,7 +142,8 @@ export type SelectMergeStacktracesRequest = Message<"querier.v1.SelectMergeStack
   end: bigint;
 
   /**
-   * Nodes to keep; smaller ones are summed as `other`. Unset or 0 means the tenant's default.
+   * The maximum number of nodes in the result. The largest nodes are kept, and the rest are summed
+   * under the name `other`. If this is unset or 0, the tenant's default applies.
    *
    * @generated from field: optional int64 max_nodes = 5;
    */
@@ -159,7 +160,7 @@ export type SelectMergeStacktracesRequest = Message<"querier.v1.SelectMergeStack
   stackTraceSelector?: StackTraceSelector | undefined;
 
   /**
-   * UUIDs; all profiles when empty.
+   * The UUIDs of the profiles to include. An empty list includes all profiles.
    *
    * @generated from field: repeated string profile_id_selector = 8;
    */
@@ -173,14 +174,15 @@ export type SelectMergeStacktracesRequest = Message<"querier.v1.SelectMergeStack
   async?: AsyncQueryRequest | undefined;
 
   /**
-   * 32 hexadecimal digits each; cannot be combined with `span_selector`.
+   * The trace ids to filter by, each as 32 hexadecimal digits. This field cannot be combined with
+   * `span_selector`.
    *
    * @generated from field: repeated string trace_id_selector = 10;
    */
   traceIdSelector: string[];
 
   /**
-   * 16 hexadecimal digits each.
+   * The span ids to filter by, each as 16 hexadecimal digits.
    *
    * @generated from field: repeated string span_selector = 11;
    */
@@ -199,7 +201,8 @@ export const SelectMergeStacktracesRequestSchema: GenMessage<SelectMergeStacktra
  */
 export type AsyncQueryRequest = Message<"querier.v1.AsyncQueryRequest"> & {
   /**
-   * Empty when submitting a query. When polling, this is the id that the submission returned.
+   * The id of the query to poll, as returned when the query was submitted. Leave it empty to submit
+   * a new query.
    *
    * @generated from field: string request_id = 1;
    */
@@ -264,21 +267,22 @@ export const SelectMergeStacktracesResponseSchema: GenMessage<SelectMergeStacktr
  */
 export type FlameGraph = Message<"querier.v1.FlameGraph"> & {
   /**
-   * Entry 0 is `total`.
+   * The names that the bars refer to by index. The first name is always `total`.
    *
    * @generated from field: repeated string names = 1;
    */
   names: string[];
 
   /**
-   * Level 0 is one bar, the sum of everything.
+   * The rows of the flame graph. Level 0 has a single bar, which represents the overall total.
    *
    * @generated from field: repeated querier.v1.Level levels = 2;
    */
   levels: Level[];
 
   /**
-   * `total` and `max_self`, the largest self value, are in the unit of the profile type.
+   * The overall total, and the largest self value of any bar. Both are in the unit of the profile
+   * type.
    *
    * @generated from field: int64 total = 3;
    */
@@ -304,9 +308,10 @@ export const FlameGraphSchema: GenMessage<FlameGraph> = /*@__PURE__*/
  */
 export type Level = Message<"querier.v1.Level"> & {
   /**
-   * Each bar has four values: its distance from the end of the previous bar, its total, its self
-   * value and an index into `names`. In a diff, it has seven: distance, total and self value for
-   * the left side, the same for the right side, and the index.
+   * The bars, flattened into a single list. Each bar takes four values: its distance from the end
+   * of the previous bar, its total, its self value and an index into `names`. In a diff, each bar
+   * takes seven values: the distance, total and self value for the left side, the same three for
+   * the right side, and the name index.
    *
    * @generated from field: repeated int64 values = 1;
    */
@@ -335,7 +340,7 @@ export type AsyncQueryResponse = Message<"querier.v1.AsyncQueryResponse"> & {
   status: AsyncQueryStatus;
 
   /**
-   * Set when the status is FAILURE.
+   * The reason why the query failed. It is set when the status is FAILURE.
    *
    * @generated from field: string error_message = 3;
    */
@@ -381,7 +386,7 @@ export type SelectMergeSpanProfileRequest = Message<"querier.v1.SelectMergeSpanP
   labelSelector: string;
 
   /**
-   * 16 hexadecimal digits each; all samples when empty.
+   * The span ids to filter by, each as 16 hexadecimal digits. An empty list selects all samples.
    *
    * @generated from field: repeated string span_selector = 3;
    */
@@ -398,7 +403,7 @@ export type SelectMergeSpanProfileRequest = Message<"querier.v1.SelectMergeSpanP
   end: bigint;
 
   /**
-   * As in SelectMergeStacktracesRequest.
+   * The maximum number of nodes in the result. See `SelectMergeStacktracesRequest.max_nodes`.
    *
    * @generated from field: optional int64 max_nodes = 6;
    */
@@ -464,7 +469,7 @@ export type SelectMergeProfileRequest = Message<"querier.v1.SelectMergeProfileRe
   end: bigint;
 
   /**
-   * 0 or unset keeps all nodes.
+   * The maximum number of nodes in the result. If this is unset or 0, all nodes are kept.
    *
    * @generated from field: optional int64 max_nodes = 5;
    */
@@ -476,14 +481,14 @@ export type SelectMergeProfileRequest = Message<"querier.v1.SelectMergeProfileRe
   stackTraceSelector?: StackTraceSelector | undefined;
 
   /**
-   * UUIDs; all profiles when empty.
+   * The UUIDs of the profiles to include. An empty list includes all profiles.
    *
    * @generated from field: repeated string profile_id_selector = 7;
    */
   profileIdSelector: string[];
 
   /**
-   * 32 hexadecimal digits each.
+   * The trace ids to filter by, each as 32 hexadecimal digits.
    *
    * @generated from field: repeated string trace_id_selector = 8;
    */
@@ -522,8 +527,8 @@ export type SelectSeriesRequest = Message<"querier.v1.SelectSeriesRequest"> & {
   end: bigint;
 
   /**
-   * The result has one series for each combination of values of these labels, or a single series if
-   * the list is empty.
+   * The labels to group by. The result has one series for each combination of label values, or a
+   * single series if this list is empty.
    *
    * @generated from field: repeated string group_by = 5;
    */
@@ -548,7 +553,8 @@ export type SelectSeriesRequest = Message<"querier.v1.SelectSeriesRequest"> & {
   stackTraceSelector?: StackTraceSelector | undefined;
 
   /**
-   * Keeps the series with the largest sums; 0 or unset keeps all.
+   * The maximum number of series to return. The series with the largest sums are kept. If this is
+   * unset or 0, there is no limit.
    *
    * @generated from field: optional int64 limit = 9;
    */
@@ -572,7 +578,7 @@ export const SelectSeriesRequestSchema: GenMessage<SelectSeriesRequest> = /*@__P
  */
 export type SelectSeriesResponse = Message<"querier.v1.SelectSeriesResponse"> & {
   /**
-   * Sorted by the sum of their values, largest first.
+   * The time series, sorted by the sum of their values, largest first.
    *
    * @generated from field: repeated types.v1.Series series = 1;
    */
@@ -611,7 +617,7 @@ export type SelectHeatmapRequest = Message<"querier.v1.SelectHeatmapRequest"> & 
   end: bigint;
 
   /**
-   * Width of a slot in seconds, at least 0.001.
+   * The width of each time slot (one column of the heatmap) in seconds, at least 0.001.
    *
    * @generated from field: double step = 5;
    */
@@ -628,14 +634,15 @@ export type SelectHeatmapRequest = Message<"querier.v1.SelectHeatmapRequest"> & 
   queryType: HeatmapQueryType;
 
   /**
-   * Must be NONE or match `query_type`.
+   * The kind of exemplars to return. It must either be NONE or match `query_type`.
    *
    * @generated from field: types.v1.ExemplarType exemplar_type = 8;
    */
   exemplarType: ExemplarType;
 
   /**
-   * Keeps the series with the most points; 0 or unset keeps all.
+   * The maximum number of series to return. The series with the most points are kept. If this is
+   * unset or 0, there is no limit.
    *
    * @generated from field: optional int64 limit = 9;
    */
@@ -671,7 +678,7 @@ export const SelectHeatmapResponseSchema: GenMessage<SelectHeatmapResponse> = /*
  */
 export type DiffRequest = Message<"querier.v1.DiffRequest"> & {
   /**
-   * The baseline. The format of both sides is ignored.
+   * The two selections to compare, with `left` as the baseline. Their `format` fields are ignored.
    *
    * @generated from field: querier.v1.SelectMergeStacktracesRequest left = 1;
    */
@@ -722,7 +729,7 @@ export type FlameGraphDiff = Message<"querier.v1.FlameGraphDiff"> & {
   levels: Level[];
 
   /**
-   * Sum of the totals of both sides.
+   * The combined total of the left and right sides.
    *
    * @generated from field: int64 total = 3;
    */
@@ -770,7 +777,7 @@ export type AnalyzeQueryRequest = Message<"querier.v1.AnalyzeQueryRequest"> & {
   end: bigint;
 
   /**
-   * `<profile type id>{<matchers>}`.
+   * The query to analyze, in the form `<profile type id>{<matchers>}`.
    *
    * @generated from field: string query = 4;
    */
@@ -880,7 +887,7 @@ export type QueryImpact = Message<"querier.v1.QueryImpact"> & {
   totalQueriedSeries: bigint;
 
   /**
-   * Whether repeated profiles may have to be dropped.
+   * Whether the query may have to filter out duplicate profiles.
    *
    * @generated from field: bool deduplication_needed = 4;
    */
@@ -899,7 +906,7 @@ export const QueryImpactSchema: GenMessage<QueryImpact> = /*@__PURE__*/
  */
 export const ProfileFormat = {
   /**
-   * The same as FLAMEGRAPH.
+   * An unspecified format is treated as FLAMEGRAPH.
    *
    * @generated from enum value: PROFILE_FORMAT_UNSPECIFIED = 0;
    */
@@ -919,7 +926,7 @@ export const ProfileFormat = {
   TREE: 2,
 
   /**
-   * Graphviz text.
+   * A graph in the Graphviz DOT language.
    *
    * @generated from enum value: PROFILE_FORMAT_DOT = 3;
    */
@@ -1046,7 +1053,7 @@ export const HeatmapQueryTypeSchema: GenEnum<HeatmapQueryType> = /*@__PURE__*/
   enumDesc(file_querier_v1_querier, 3);
 
 /**
- * All methods are read-only.
+ * Answers queries about stored profiles. All methods are read-only.
  *
  * @generated from service querier.v1.QuerierService
  */
@@ -1072,8 +1079,8 @@ export const QuerierService: GenService<{
     output: typeof LabelValuesResponseSchema;
   },
   /**
-   * Returns label names. Names that are not plain ASCII identifiers are left out unless the
-   * request's `Accept` carries `allow-utf8-labelnames=true`.
+   * Returns label names. Names that are not plain ASCII identifiers are included only if the
+   * request's `Accept` header contains `allow-utf8-labelnames=true`.
    *
    * @generated from rpc querier.v1.QuerierService.LabelNames
    */
@@ -1103,7 +1110,8 @@ export const QuerierService: GenService<{
     output: typeof SelectMergeStacktracesResponseSchema;
   },
   /**
-   * Superseded by `span_selector` of SelectMergeStacktraces.
+   * Sums the stack traces recorded during the given spans. New clients should call
+   * SelectMergeStacktraces with `span_selector` instead.
    *
    * @generated from rpc querier.v1.QuerierService.SelectMergeSpanProfile
    */
@@ -1113,8 +1121,8 @@ export const QuerierService: GenService<{
     output: typeof SelectMergeSpanProfileResponseSchema;
   },
   /**
-   * Superseded by the pprof format of SelectMergeStacktraces. The answer is the pprof profile
-   * itself.
+   * Merges all matching profiles into a single pprof profile. New clients should call
+   * SelectMergeStacktraces with the pprof format instead.
    *
    * @generated from rpc querier.v1.QuerierService.SelectMergeProfile
    */
@@ -1154,7 +1162,8 @@ export const QuerierService: GenService<{
     output: typeof DiffResponseSchema;
   },
   /**
-   * Reports whether a single tenant has data, and the time range that it covers.
+   * Reports whether the tenant has any data, and which time range the data covers. The request must
+   * be for a single tenant.
    *
    * @generated from rpc querier.v1.QuerierService.GetProfileStats
    */

@@ -2,7 +2,8 @@
 // @generated from file settings/v1/settings.proto (package settings.v1, syntax proto3)
 /* eslint-disable */
 
-// Settings a tenant stores on the server, and recording rules that turn profiles into metrics.
+// The APIs for storing per-tenant settings on the server, and for managing the recording rules that
+// turn profiles into metrics.
 
 import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -56,14 +57,15 @@ export type Setting = Message<"settings.v1.Setting"> & {
   name: string;
 
   /**
-   * Any text, usually JSON.
+   * The value of the setting. It can be any text, but is usually JSON.
    *
    * @generated from field: string value = 2;
    */
   value: string;
 
   /**
-   * Unix milliseconds; 0 means now.
+   * The modification time, in Unix milliseconds. If a request passes 0, the server uses the current
+   * time.
    *
    * @generated from field: int64 modifiedAt = 3;
    */
@@ -176,14 +178,14 @@ export const ListRecordingRulesResponseSchema: GenMessage<ListRecordingRulesResp
  */
 export type RecordingRule = Message<"settings.v1.RecordingRule"> & {
   /**
-   * Letters only.
+   * The rule's id, which may contain only letters.
    *
    * @generated from field: string id = 1;
    */
   id: string;
 
   /**
-   * A Prometheus name that begins with `profiles_recorded_`.
+   * The name of the Prometheus metric to record. It must begin with `profiles_recorded_`.
    *
    * @generated from field: string metric_name = 2;
    */
@@ -195,14 +197,15 @@ export type RecordingRule = Message<"settings.v1.RecordingRule"> & {
   profileType: string;
 
   /**
-   * Selectors. Exactly one of them must match `__profile_type__` with `=`.
+   * The label selectors that choose the profiles. Exactly one selector must have an equality
+   * matcher (`=`) for `__profile_type__`.
    *
    * @generated from field: repeated string matchers = 4;
    */
   matchers: string[];
 
   /**
-   * Labels the metric keeps.
+   * The profile labels that are carried over to the metric.
    *
    * @generated from field: repeated string group_by = 5;
    */
@@ -216,7 +219,7 @@ export type RecordingRule = Message<"settings.v1.RecordingRule"> & {
   externalLabels: LabelPair[];
 
   /**
-   * Increases by one with each change.
+   * The rule's version number, which increases by one with each change.
    *
    * @generated from field: int64 generation = 7;
    */
@@ -230,7 +233,8 @@ export type RecordingRule = Message<"settings.v1.RecordingRule"> & {
   stacktraceFilter?: StacktraceFilter | undefined;
 
   /**
-   * The rule comes from the server's configuration and cannot be changed here.
+   * True if the rule comes from the server's configuration, in which case it cannot be changed
+   * through this API.
    *
    * @generated from field: bool provisioned = 9;
    */
@@ -322,7 +326,7 @@ export const GetRecordingRuleResponseSchema: GenMessage<GetRecordingRuleResponse
  */
 export type UpsertRecordingRuleRequest = Message<"settings.v1.UpsertRecordingRuleRequest"> & {
   /**
-   * Empty for a new rule, whose id the server assigns.
+   * The id of the rule to replace. Leave it empty to create a new rule with a server-assigned id.
    *
    * @generated from field: string id = 1;
    */
@@ -349,7 +353,7 @@ export type UpsertRecordingRuleRequest = Message<"settings.v1.UpsertRecordingRul
   externalLabels: LabelPair[];
 
   /**
-   * The generation the change is based on.
+   * The generation of the rule that the client last read, used to detect conflicting changes.
    *
    * @generated from field: int64 generation = 6;
    */
@@ -455,7 +459,8 @@ export const SettingsService: GenService<{
     output: typeof GetSettingsResponseSchema;
   },
   /**
-   * Creates or replaces a setting. Fails with `already_exists` if the stored one is newer.
+   * Creates or replaces a setting. Fails with `already_exists` if the stored setting has a later
+   * modification time.
    *
    * @generated from rpc settings.v1.SettingsService.Set
    */
@@ -500,8 +505,8 @@ export const RecordingRulesService: GenService<{
     output: typeof GetRecordingRuleResponseSchema;
   },
   /**
-   * Creates a rule, or replaces the one with this id and generation. Fails with `already_exists` if
-   * the generation is no longer current.
+   * Creates a rule, or replaces the existing rule that has the given id and generation. Fails with
+   * `already_exists` if the given generation is out of date.
    *
    * @generated from rpc settings.v1.RecordingRulesService.UpsertRecordingRule
    */

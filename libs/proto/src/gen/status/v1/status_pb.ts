@@ -2,9 +2,10 @@
 // @generated from file status/v1/status.proto (package status.v1, syntax proto3)
 /* eslint-disable */
 
-// Reports the build and configuration of the process. It is served only as REST: GET
-// `/api/v1/status/buildinfo`, `/api/v1/status/config`, `/api/v1/status/config/diff` and
-// `/api/v1/status/config/default`, the last three as YAML text.
+// Reports the build information and configuration of the process. This API is available only as
+// REST, through GET requests to `/api/v1/status/buildinfo`, `/api/v1/status/config`,
+// `/api/v1/status/config/diff` and `/api/v1/status/config/default`. The three config endpoints
+// return YAML.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -36,7 +37,7 @@ export const GetBuildInfoRequestSchema: GenMessage<GetBuildInfoRequest> = /*@__P
  */
 export type GetBuildInfoResponse = Message<"status.v1.GetBuildInfoResponse"> & {
   /**
-   * Always `success`.
+   * The status of the request, which is always `success`.
    *
    * @generated from field: string status = 1;
    */
@@ -85,7 +86,7 @@ export type GetBuildInfoData = Message<"status.v1.GetBuildInfoData"> & {
   buildDate: string;
 
   /**
-   * Version of the runtime. The field keeps the name that clients expect.
+   * The version of the runtime. Hearth is not written in Go, but clients expect this field name.
    *
    * @generated from field: string go_version = 6;
    */

@@ -2,9 +2,9 @@
 // @generated from file types/v1/types.proto (package types.v1, syntax proto3)
 /* eslint-disable */
 
-// Messages that several client-facing services share. Times are Unix milliseconds, ranges include
-// both ends, selectors are PromQL-like text such as `{service_name="api",region=~"eu-.*"}`, unless
-// a field says otherwise.
+// Messages shared by several client-facing services. Unless a field says otherwise, times are Unix
+// milliseconds and ranges include both ends. Selectors use a PromQL-like syntax, such as
+// `{service_name="api",region=~"eu-.*"}`.
 
 import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -17,7 +17,7 @@ export const file_types_v1_types: GenFile = /*@__PURE__*/
   fileDesc("ChR0eXBlcy92MS90eXBlcy5wcm90bxIIdHlwZXMudjEiKAoJTGFiZWxQYWlyEgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAkiLQoGTGFiZWxzEiMKBmxhYmVscxgBIAMoCzITLnR5cGVzLnYxLkxhYmVsUGFpciJ7CgtQcm9maWxlVHlwZRIKCgJJRBgBIAEoCRIMCgRuYW1lGAIgASgJEhMKC3NhbXBsZV90eXBlGAQgASgJEhMKC3NhbXBsZV91bml0GAUgASgJEhMKC3BlcmlvZF90eXBlGAYgASgJEhMKC3BlcmlvZF91bml0GAcgASgJIi8KEVByb2ZpbGVBbm5vdGF0aW9uEgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCSJOCgZTZXJpZXMSIwoGbGFiZWxzGAEgAygLMhMudHlwZXMudjEuTGFiZWxQYWlyEh8KBnBvaW50cxgCIAMoCzIPLnR5cGVzLnYxLlBvaW50IoIBCgVQb2ludBINCgV2YWx1ZRgBIAEoARIRCgl0aW1lc3RhbXAYAiABKAMSMAoLYW5ub3RhdGlvbnMYAyADKAsyGy50eXBlcy52MS5Qcm9maWxlQW5ub3RhdGlvbhIlCglleGVtcGxhcnMYBCADKAsyEi50eXBlcy52MS5FeGVtcGxhciKIAQoIRXhlbXBsYXISEQoJdGltZXN0YW1wGAEgASgDEhIKCnByb2ZpbGVfaWQYAiABKAkSDwoHc3Bhbl9pZBgDIAEoCRINCgV2YWx1ZRgEIAEoAxIjCgZsYWJlbHMYBSADKAsyEy50eXBlcy52MS5MYWJlbFBhaXISEAoIdHJhY2VfaWQYBiABKAkiGAoWR2V0UHJvZmlsZVN0YXRzUmVxdWVzdCJqChdHZXRQcm9maWxlU3RhdHNSZXNwb25zZRIVCg1kYXRhX2luZ2VzdGVkGAEgASgIEhsKE29sZGVzdF9wcm9maWxlX3RpbWUYAiABKAMSGwoTbmV3ZXN0X3Byb2ZpbGVfdGltZRgDIAEoAyI6CgVHb1BHTxIWCg5rZWVwX2xvY2F0aW9ucxgBIAEoDRIZChFhZ2dyZWdhdGVfY2FsbGVlcxgCIAEoCCJaCg1IZWF0bWFwU2VyaWVzEiMKBmxhYmVscxgBIAMoCzITLnR5cGVzLnYxLkxhYmVsUGFpchIkCgVzbG90cxgCIAMoCzIVLnR5cGVzLnYxLkhlYXRtYXBTbG90ImYKC0hlYXRtYXBTbG90EhEKCXRpbWVzdGFtcBgBIAEoAxINCgV5X21pbhgCIAMoARIOCgZjb3VudHMYAyADKAUSJQoJZXhlbXBsYXJzGAQgAygLMhIudHlwZXMudjEuRXhlbXBsYXIiQQoRTGFiZWxOYW1lc1JlcXVlc3QSEAoIbWF0Y2hlcnMYASADKAkSDQoFc3RhcnQYAiABKAMSCwoDZW5kGAMgASgDIiMKEkxhYmVsTmFtZXNSZXNwb25zZRINCgVuYW1lcxgBIAMoCSJQChJMYWJlbFZhbHVlc1JlcXVlc3QSDAoEbmFtZRgBIAEoCRIQCghtYXRjaGVycxgCIAMoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMiJAoTTGFiZWxWYWx1ZXNSZXNwb25zZRINCgVuYW1lcxgBIAMoCSIYCghMb2NhdGlvbhIMCgRuYW1lGAEgASgJIlwKElN0YWNrVHJhY2VTZWxlY3RvchIlCgljYWxsX3NpdGUYASADKAsyEi50eXBlcy52MS5Mb2NhdGlvbhIfCgZnb19wZ28YAiABKAsyDy50eXBlcy52MS5Hb1BHTyp7CgxFeGVtcGxhclR5cGUSHQoZRVhFTVBMQVJfVFlQRV9VTlNQRUNJRklFRBAAEhYKEkVYRU1QTEFSX1RZUEVfTk9ORRABEhwKGEVYRU1QTEFSX1RZUEVfSU5ESVZJRFVBTBACEhYKEkVYRU1QTEFSX1RZUEVfU1BBThADKmsKGVRpbWVTZXJpZXNBZ2dyZWdhdGlvblR5cGUSJAogVElNRV9TRVJJRVNfQUdHUkVHQVRJT05fVFlQRV9TVU0QABIoCiRUSU1FX1NFUklFU19BR0dSRUdBVElPTl9UWVBFX0FWRVJBR0UQAWIGcHJvdG8z");
 
 /**
- * One label of a series. A name occurs once in a series.
+ * One label of a series. Label names are unique within a series.
  *
  * @generated from message types.v1.LabelPair
  */
@@ -66,8 +66,9 @@ export const LabelsSchema: GenMessage<Labels> = /*@__PURE__*/
  */
 export type ProfileType = Message<"types.v1.ProfileType"> & {
   /**
-   * `<name>:<sample type>:<sample unit>:<period type>:<period unit>`; the last two parts are empty
-   * when profiles have no period.
+   * The id of the profile type, in the form
+   * `<name>:<sample type>:<sample unit>:<period type>:<period unit>`. The last two parts are empty
+   * if the profiles have no period.
    *
    * @generated from field: string ID = 1;
    */
@@ -107,7 +108,8 @@ export const ProfileTypeSchema: GenMessage<ProfileType> = /*@__PURE__*/
   messageDesc(file_types_v1_types, 2);
 
 /**
- * A note the server attached to profiles, for example that some were dropped by a limit.
+ * A note that the server attached to profiles, for example to record that a limit caused some
+ * profiles to be dropped.
  *
  * @generated from message types.v1.ProfileAnnotation
  */
@@ -118,7 +120,7 @@ export type ProfileAnnotation = Message<"types.v1.ProfileAnnotation"> & {
   key: string;
 
   /**
-   * JSON.
+   * The content of the annotation, as JSON.
    *
    * @generated from field: string value = 2;
    */
@@ -133,20 +135,21 @@ export const ProfileAnnotationSchema: GenMessage<ProfileAnnotation> = /*@__PURE_
   messageDesc(file_types_v1_types, 3);
 
 /**
- * A time series of one label set.
+ * The time series for one label set.
  *
  * @generated from message types.v1.Series
  */
 export type Series = Message<"types.v1.Series"> & {
   /**
-   * The labels of `group_by`, in that order; empty without grouping.
+   * The labels that identify the series, in the same order as the request's `group_by`. The list is
+   * empty if no grouping was requested.
    *
    * @generated from field: repeated types.v1.LabelPair labels = 1;
    */
   labels: LabelPair[];
 
   /**
-   * Sorted by time. Buckets without data are omitted.
+   * The points of the series, sorted by time. Time buckets without data are omitted.
    *
    * @generated from field: repeated types.v1.Point points = 2;
    */
@@ -165,14 +168,14 @@ export const SeriesSchema: GenMessage<Series> = /*@__PURE__*/
  */
 export type Point = Message<"types.v1.Point"> & {
   /**
-   * In the unit of the profile type, not divided by time.
+   * The value of the time bucket, in the unit of the profile type. It is not converted to a rate.
    *
    * @generated from field: double value = 1;
    */
   value: number;
 
   /**
-   * Unix milliseconds of the right edge of the bucket.
+   * The end of the time bucket, in Unix milliseconds.
    *
    * @generated from field: int64 timestamp = 2;
    */
@@ -197,48 +200,49 @@ export const PointSchema: GenMessage<Point> = /*@__PURE__*/
   messageDesc(file_types_v1_types, 5);
 
 /**
- * One stored profile (or span) that stands for a point or a cell.
+ * A stored profile or span that serves as an example of the data behind a time series point or a
+ * heatmap cell.
  *
  * @generated from message types.v1.Exemplar
  */
 export type Exemplar = Message<"types.v1.Exemplar"> & {
   /**
-   * Unix milliseconds of the profile.
+   * The timestamp of the profile, in Unix milliseconds.
    *
    * @generated from field: int64 timestamp = 1;
    */
   timestamp: bigint;
 
   /**
-   * UUID of the profile; empty for an exemplar of a span.
+   * The UUID of the profile, or an empty string if the exemplar is a span.
    *
    * @generated from field: string profile_id = 2;
    */
   profileId: string;
 
   /**
-   * 16 hexadecimal digits, or empty.
+   * The span id as 16 hexadecimal digits, or an empty string if there is none.
    *
    * @generated from field: string span_id = 3;
    */
   spanId: string;
 
   /**
-   * In the unit of the profile type.
+   * The value of the profile or span, in the unit of the profile type.
    *
    * @generated from field: int64 value = 4;
    */
   value: bigint;
 
   /**
-   * Labels of the series that are not part of the grouping.
+   * The labels of the exemplar's series, excluding the labels in the request's `group_by`.
    *
    * @generated from field: repeated types.v1.LabelPair labels = 5;
    */
   labels: LabelPair[];
 
   /**
-   * 32 hexadecimal digits, or empty.
+   * The trace id as 32 hexadecimal digits, or an empty string if there is none.
    *
    * @generated from field: string trace_id = 6;
    */
@@ -270,21 +274,21 @@ export const GetProfileStatsRequestSchema: GenMessage<GetProfileStatsRequest> = 
  */
 export type GetProfileStatsResponse = Message<"types.v1.GetProfileStatsResponse"> & {
   /**
-   * Whether the tenant has any profile.
+   * Whether the tenant has any profiles.
    *
    * @generated from field: bool data_ingested = 1;
    */
   dataIngested: boolean;
 
   /**
-   * Unix milliseconds; 0 without data.
+   * The time of the oldest profile in Unix milliseconds, or 0 if the tenant has no data.
    *
    * @generated from field: int64 oldest_profile_time = 2;
    */
   oldestProfileTime: bigint;
 
   /**
-   * Unix milliseconds; 0 without data.
+   * The time of the newest profile in Unix milliseconds, or 0 if the tenant has no data.
    *
    * @generated from field: int64 newest_profile_time = 3;
    */
@@ -305,14 +309,16 @@ export const GetProfileStatsResponseSchema: GenMessage<GetProfileStatsResponse> 
  */
 export type GoPGO = Message<"types.v1.GoPGO"> & {
   /**
-   * How many locations to keep, counted from the leaf; 0 keeps all.
+   * The number of locations to keep in each stack trace, counted from the leaf. A value of 0 keeps
+   * all locations.
    *
    * @generated from field: uint32 keep_locations = 1;
    */
   keepLocations: number;
 
   /**
-   * Sums samples that differ only in the line of the leaf's first function.
+   * If true, the line number of the first function in the leaf location is ignored, so samples that
+   * differ only in that line number are summed.
    *
    * @generated from field: bool aggregate_callees = 2;
    */
@@ -336,7 +342,7 @@ export type HeatmapSeries = Message<"types.v1.HeatmapSeries"> & {
   labels: LabelPair[];
 
   /**
-   * Sorted by time. Slots without data are omitted.
+   * The columns of the heatmap, sorted by time. Slots without data are omitted.
    *
    * @generated from field: repeated types.v1.HeatmapSlot slots = 2;
    */
@@ -357,28 +363,28 @@ export const HeatmapSeriesSchema: GenMessage<HeatmapSeries> = /*@__PURE__*/
  */
 export type HeatmapSlot = Message<"types.v1.HeatmapSlot"> & {
   /**
-   * Unix milliseconds of the right edge.
+   * The end of the slot's time range, in Unix milliseconds.
    *
    * @generated from field: int64 timestamp = 1;
    */
   timestamp: bigint;
 
   /**
-   * Lower bound of each of the 20 value buckets, the same in all slots.
+   * The lower bounds of the 20 value buckets. All slots use the same bounds.
    *
    * @generated from field: repeated double y_min = 2;
    */
   yMin: number[];
 
   /**
-   * Points in each value bucket.
+   * The number of points in each value bucket.
    *
    * @generated from field: repeated int32 counts = 3;
    */
   counts: number[];
 
   /**
-   * At most one in each cell, sorted by bucket.
+   * The exemplars of this slot, sorted by value bucket. Each bucket has at most one exemplar.
    *
    * @generated from field: repeated types.v1.Exemplar exemplars = 4;
    */
@@ -426,7 +432,7 @@ export const LabelNamesRequestSchema: GenMessage<LabelNamesRequest> = /*@__PURE_
  */
 export type LabelNamesResponse = Message<"types.v1.LabelNamesResponse"> & {
   /**
-   * Sorted, distinct.
+   * The label names, sorted and without duplicates.
    *
    * @generated from field: repeated string names = 1;
    */
@@ -445,7 +451,7 @@ export const LabelNamesResponseSchema: GenMessage<LabelNamesResponse> = /*@__PUR
  */
 export type LabelValuesRequest = Message<"types.v1.LabelValuesRequest"> & {
   /**
-   * Required.
+   * The name of the label whose values are requested. This field is required.
    *
    * @generated from field: string name = 1;
    */
@@ -481,7 +487,7 @@ export const LabelValuesRequestSchema: GenMessage<LabelValuesRequest> = /*@__PUR
  */
 export type LabelValuesResponse = Message<"types.v1.LabelValuesResponse"> & {
   /**
-   * The values, sorted and distinct; empty for an unknown label.
+   * The label values, sorted and without duplicates. The list is empty if the label is unknown.
    *
    * @generated from field: repeated string names = 1;
    */
@@ -515,21 +521,22 @@ export const LocationSchema: GenMessage<Location> = /*@__PURE__*/
   messageDesc(file_types_v1_types, 16);
 
 /**
- * Narrows an answer to some stack traces.
+ * Restricts a query result to a subset of the stack traces.
  *
  * @generated from message types.v1.StackTraceSelector
  */
 export type StackTraceSelector = Message<"types.v1.StackTraceSelector"> & {
   /**
-   * Function names, root first. Selects the stack traces that equal or start with this sequence. An
-   * empty list selects all.
+   * A sequence of function names, root first. Only stack traces that equal or start with this
+   * sequence are selected. An empty list selects all stack traces.
    *
    * @generated from field: repeated types.v1.Location call_site = 1;
    */
   callSite: Location[];
 
   /**
-   * Applies only to pprof output. If it is set, `call_site` is ignored.
+   * Options for Go's profile-guided optimization, which apply only to pprof output. If this field
+   * is set, `call_site` is ignored.
    *
    * @generated from field: types.v1.GoPGO go_pgo = 2;
    */
@@ -548,7 +555,7 @@ export const StackTraceSelectorSchema: GenMessage<StackTraceSelector> = /*@__PUR
  */
 export const ExemplarType = {
   /**
-   * The same as NONE.
+   * An unspecified type is treated as NONE.
    *
    * @generated from enum value: EXEMPLAR_TYPE_UNSPECIFIED = 0;
    */
@@ -560,14 +567,14 @@ export const ExemplarType = {
   NONE: 1,
 
   /**
-   * Single profiles.
+   * Each exemplar is an individual profile.
    *
    * @generated from enum value: EXEMPLAR_TYPE_INDIVIDUAL = 2;
    */
   INDIVIDUAL: 2,
 
   /**
-   * Spans of traces.
+   * Each exemplar is a trace span.
    *
    * @generated from enum value: EXEMPLAR_TYPE_SPAN = 3;
    */

@@ -2,9 +2,9 @@
 // @generated from file vcs/v1/vcs.proto (package vcs.v1, syntax proto3)
 /* eslint-disable */
 
-// Fetches source code from GitHub on behalf of the user, to show it next to a flame graph. The
-// session is kept in the cookie `pyroscope_git_session`. If the server has no GitHub credentials,
-// every call fails with `unimplemented`.
+// The API for fetching source code from GitHub on behalf of the user, so that it can be shown next
+// to a flame graph. The session is kept in the `pyroscope_git_session` cookie. Hearth does not
+// support this service, so every call fails with `unimplemented`.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -73,28 +73,28 @@ export const GithubLoginRequestSchema: GenMessage<GithubLoginRequest> = /*@__PUR
  */
 export type GithubLoginResponse = Message<"vcs.v1.GithubLoginResponse"> & {
   /**
-   * The whole `Set-Cookie` value of the session, for older clients.
+   * The complete `Set-Cookie` header value for the session. It is provided for older clients.
    *
    * @generated from field: string cookie = 1;
    */
   cookie: string;
 
   /**
-   * The session, to be sent back in the cookie.
+   * The session token, which the client must send back in the session cookie.
    *
    * @generated from field: string token = 2;
    */
   token: string;
 
   /**
-   * Unix milliseconds.
+   * The time at which the token expires, in Unix milliseconds.
    *
    * @generated from field: int64 token_expires_at = 3;
    */
   tokenExpiresAt: bigint;
 
   /**
-   * Unix milliseconds.
+   * The time at which the refresh token expires, in Unix milliseconds.
    *
    * @generated from field: int64 refresh_token_expires_at = 4;
    */
@@ -136,14 +136,14 @@ export type GithubRefreshResponse = Message<"vcs.v1.GithubRefreshResponse"> & {
   token: string;
 
   /**
-   * Unix milliseconds.
+   * The time at which the token expires, in Unix milliseconds.
    *
    * @generated from field: int64 token_expires_at = 3;
    */
   tokenExpiresAt: bigint;
 
   /**
-   * Unix milliseconds.
+   * The time at which the refresh token expires, in Unix milliseconds.
    *
    * @generated from field: int64 refresh_token_expires_at = 4;
    */
@@ -162,35 +162,35 @@ export const GithubRefreshResponseSchema: GenMessage<GithubRefreshResponse> = /*
  */
 export type GetFileRequest = Message<"vcs.v1.GetFileRequest"> & {
   /**
-   * As in the label `service_repository`.
+   * The URL of the repository, as given by the `service_repository` label.
    *
    * @generated from field: string repositoryURL = 1;
    */
   repositoryURL: string;
 
   /**
-   * Branch, tag or commit; the default branch when empty.
+   * The branch, tag or commit to read from. If this is empty, the default branch is used.
    *
    * @generated from field: string ref = 2;
    */
   ref: string;
 
   /**
-   * The file name in the profile.
+   * The file name as it appears in the profile.
    *
    * @generated from field: string localPath = 3;
    */
   localPath: string;
 
   /**
-   * Where in the repository the service lives.
+   * The path of the service's root directory within the repository.
    *
    * @generated from field: string rootPath = 4;
    */
   rootPath: string;
 
   /**
-   * Helps to find files of standard libraries.
+   * The name of the function being viewed, which helps to locate standard library files.
    *
    * @generated from field: string functionName = 5;
    */
@@ -209,7 +209,7 @@ export const GetFileRequestSchema: GenMessage<GetFileRequest> = /*@__PURE__*/
  */
 export type GetFileResponse = Message<"vcs.v1.GetFileResponse"> & {
   /**
-   * The file in base64.
+   * The contents of the file, base64-encoded.
    *
    * @generated from field: string content = 1;
    */
@@ -402,7 +402,7 @@ export const VCSService: GenService<{
     output: typeof GithubAppResponseSchema;
   },
   /**
-   * Exchanges the code GitHub gave the user for a session.
+   * Creates a session from the authorization code that GitHub issued to the user.
    *
    * @generated from rpc vcs.v1.VCSService.GithubLogin
    */

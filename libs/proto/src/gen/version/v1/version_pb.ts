@@ -32,7 +32,7 @@ export const VersionRequestSchema: GenMessage<VersionRequest> = /*@__PURE__*/
  */
 export type VersionResponse = Message<"version.v1.VersionResponse"> & {
   /**
-   * Currently 1.
+   * The version of the query API, currently 1.
    *
    * @generated from field: uint64 QuerierAPI = 1;
    */
@@ -51,7 +51,8 @@ export const VersionResponseSchema: GenMessage<VersionResponse> = /*@__PURE__*/
  */
 export const Version: GenService<{
   /**
-   * Returns the lowest version among the members that answer queries. No tenant is required.
+   * Returns the lowest API version among the cluster members that serve queries. The request does
+   * not need a tenant ID.
    *
    * @generated from rpc version.v1.Version.Version
    */

@@ -3,8 +3,8 @@ import type { Membership, NodeId, PeerStatus } from "@hearth/raft";
 import type { LeaderFacts } from "../../../../src/raft/admin/plan.ts";
 
 /**
- * The view of `a/0`, which leads a group with `b/0` and `c/0`. By default, all nodes are live and
- * up to date.
+ * Builds the facts known to `a/0` as the leader of a group that also contains `b/0` and `c/0`. By
+ * default, all nodes are responsive and up to date.
  */
 export function leaderFacts(
   changes: Partial<Membership> & {
@@ -14,7 +14,8 @@ export function leaderFacts(
     /** Nodes that lost acknowledged entries. */
     readonly regressed?: readonly NodeId[];
     /**
-     * How far other nodes have replicated the log. Default: 5,000, which is also the commit index.
+     * The last log index that each peer has replicated. It defaults to 5,000, which is also the
+     * commit index.
      */
     readonly match?: Readonly<Record<NodeId, number>>;
   } = {},

@@ -5,13 +5,13 @@ import { handleStateRequest, type CheckedLog } from "../../../../src/raft/check/
 import type { Checkpoint } from "../../../../src/raft/node/applier.ts";
 import type { LogRole, LogStatus } from "../../../../src/raft/replicated-log/replicated-log.ts";
 
-/** The part of a node that is involved in comparing states. */
+/** A fake node that implements only what is needed to compare states. */
 export class CheckedNode {
   checkpoints: Checkpoint[] = [];
   role: LogRole = "follower";
   stateVersion = 1;
   isSilent = false;
-  /** Why the node stopped. */
+  /** The reason why the node stopped, or undefined if it is still running. */
   problem: string | undefined;
   readonly log: CheckedLog;
 
@@ -42,7 +42,10 @@ export class CheckedNode {
   }
 }
 
-/** `a/0` leads a group with `b/0` and `c/0`. Requests between them are plain function calls. */
+/**
+ * A fake Raft group with `a/0` as the leader and `b/0` and `c/0` as followers. Requests between the
+ * nodes are plain function calls.
+ */
 export class CheckedGroup {
   membership: Membership = { voters: ["a/0", "b/0", "c/0"], outgoing: [], learners: [] };
   readonly nodes = new Map(
@@ -50,11 +53,13 @@ export class CheckedGroup {
   );
   readonly leader = this.node("a/0");
   readonly reports: VerdictReport[] = [];
-  /** All requests, as node and index. */
+  /**
+   * A record of every state request that the leader has sent, each formatted as `<node> <index>`.
+   */
   asked: string[] = [];
   readonly check: MemberCheck;
 
-  /** @param newest - newest command version of all programs. */
+  /** Creates a group in which every node supports command versions up to `newest`. */
   constructor(newest = 1) {
     for (const node of this.nodes.values()) node.stateVersion = newest;
     this.leader.role = "leader";
@@ -76,7 +81,12 @@ export class CheckedGroup {
     return node;
   }
 
-  /** Lets all nodes reach a checkpoint. @param digests - digests that differ from "same". */
+  /**
+   * Adds a checkpoint at `index` to every node.
+   *
+   * @param digests - overrides the digest of individual nodes. All other nodes report the digest
+   *   "same".
+   */
   reach(index: number, digests: Readonly<Record<NodeId, string>> = {}): void {
     for (const [id, node] of this.nodes) node.checkpoints.push({ index, digest: digests[id] ?? "same" });
   }
@@ -85,7 +95,7 @@ export class CheckedGroup {
     await this.check.look(new AbortController().signal);
   }
 
-  /** Reaches a checkpoint and compares it. */
+  /** Adds a checkpoint to every node, then has the leader compare their digests. */
   async compare(index: number, digests?: Readonly<Record<NodeId, string>>): Promise<void> {
     this.reach(index, digests);
     await this.look();

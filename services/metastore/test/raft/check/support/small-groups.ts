@@ -24,16 +24,19 @@ const CHECK_MS = 20;
 export const CHECKPOINT_ENTRIES = 10;
 
 /**
- * Adds numbers. A command consists of a version and a number, one byte each. Its result is the
- * version.
+ * A state machine that keeps a running sum. Each command is two bytes: a command version and the
+ * number to add. Applying a command returns its version.
  */
 export class AddingMachine implements StateMachine<number> {
   sum = 0;
-  /** Whether it adds 1 too much to each number. */
+  /**
+   * If true, the machine adds an extra 1 for every command, so that its state diverges from the
+   * other nodes.
+   */
   isWrong = false;
   readonly #version: number;
 
-  /** @param version - newest command version that it can apply. */
+  /** Creates a machine that can apply commands up to the given version. */
   constructor(version = 1) {
     this.#version = version;
   }
@@ -65,13 +68,13 @@ export interface SmallNode {
   readonly name: string;
   readonly machine: AddingMachine;
   readonly group: RaftGroup<number>;
-  /** Verdicts of the node while it was the leader. */
+  /** The results of the state comparisons that this node ran while it was the leader. */
   readonly reports: VerdictReport[];
 }
 
 /**
- * Groups with a simple state machine on real disks and sockets. They compare their states many
- * times per second.
+ * Runs Raft nodes with a simple state machine, using real disks and sockets. The nodes compare
+ * their states many times per second.
  */
 export class SmallGroups implements AsyncDisposable {
   readonly #folder: string;
@@ -96,7 +99,9 @@ export class SmallGroups implements AsyncDisposable {
   }
 
   /**
-   * Starts a node on its existing files. @param version - the program version that the node runs.
+   * Starts a node, reusing its files if it has run before.
+   *
+   * @param version - the newest command version that the node supports.
    */
   async start(name: string, version = 1): Promise<SmallNode> {
     const folder = join(this.#folder, name.replace(":", "-"));
@@ -169,9 +174,9 @@ export class SmallGroups implements AsyncDisposable {
   }
 
   /**
-   * Proposes `[version, value]` to the leader until it has been applied.
+   * Proposes a `[version, value]` command to the leader, retrying until it has been applied.
    *
-   * @returns the applied version.
+   * @returns the version of the command that was applied.
    */
   async propose(command: (leader: SmallNode) => readonly [version: number, value: number]): Promise<number> {
     for (;;) {

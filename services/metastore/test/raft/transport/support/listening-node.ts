@@ -51,7 +51,10 @@ export async function listen(
   };
 }
 
-/** Runs `before` ahead of each frame and snapshot chunk, to delay it or make it fail. */
+/**
+ * Wraps a service so that `before` runs ahead of each incoming frame or snapshot chunk. Tests use
+ * this to inject delays and failures.
+ */
 export function wrapped(service: ServiceRegistration, before: () => Promise<void>): ServiceRegistration {
   type Method = (request: unknown, context: unknown) => unknown;
   const { deliver, installSnapshot } = service.implementation as unknown as Record<string, Method>;

@@ -10,7 +10,7 @@ export class ManualClock implements Clock {
   #nowMs = 0;
   #sleepers: Sleeper[] = [];
   #watchers: (() => void)[] = [];
-  /** The requested durations of all sleeps. */
+  /** The duration passed to each `sleep` call so far. */
   readonly slept: number[] = [];
 
   nowMs(): number {
@@ -39,12 +39,15 @@ export class ManualClock implements Clock {
     });
   }
 
-  /** Resolves when there is at least one sleeper. */
+  /** Resolves once at least one `sleep` call is pending. */
   async whenSleeping(): Promise<void> {
     while (this.#sleepers.length === 0) await new Promise<void>((resolve) => this.#watchers.push(resolve));
   }
 
-  /** Moves time forward. Sleepers continue after this call has returned. */
+  /**
+   * Moves the clock forward and resolves any sleeps that are now due. The sleeping tasks resume
+   * asynchronously, after this call returns.
+   */
   advance(ms: number): void {
     this.#nowMs += ms;
     const due = this.#sleepers.filter(({ wakeMs }) => wakeMs <= this.#nowMs);
@@ -53,13 +56,13 @@ export class ManualClock implements Clock {
   }
 }
 
-/** A clock on which nobody waits: each sleep ends immediately, and advances the time. */
+/** A clock whose `sleep` advances the time by the requested amount instead of waiting. */
 export class HastyClock extends ManualClock {
   override async sleep(ms: number, signal?: AbortSignal): Promise<void> {
     signal?.throwIfAborted();
     this.slept.push(ms);
     this.advance(ms);
-    // Lets other pending work run, including sockets.
+    // Yield to the event loop so that other pending work, including socket I/O, can run.
     await new Promise((resolve) => setImmediate(resolve));
   }
 }

@@ -1,6 +1,9 @@
 import type { Directory, DirectoryFile } from "../../../../src/raft/disk/directory.ts";
 
-/** Files in memory, without simulated failures. Faster than a `FaultyDirectory` for large files. */
+/**
+ * An in-memory directory that does not simulate failures. It is faster than `FaultyDirectory` for
+ * large files.
+ */
 export class MemoryDirectory implements Directory {
   readonly #files = new Map<string, MemoryFile>();
 

@@ -10,14 +10,19 @@ export class Recorded<T> {
     for (const watch of this.#watchers.splice(0)) watch();
   }
 
-  /** Waits until there are `count` values, and returns them. */
+  /**
+   * Waits until at least `count` values have been recorded, and returns the first `count` of them.
+   */
   async first(count: number): Promise<readonly T[]> {
     while (this.all.length < count) await new Promise<void>((resolve) => this.#watchers.push(resolve));
     return this.all.slice(0, count);
   }
 }
 
-/** Records events as text: `sent 3`, `dropped 1 queue-full`, `refused invalid`. */
+/**
+ * An observer that records each event as a string, such as `sent 3`, `dropped 1 queue-full` or
+ * `refused invalid`.
+ */
 export class RecordingObserver implements TransportObserver {
   readonly events = new Recorded<string>();
   readonly onFrame: TransportObserver["onFrame"] = ({ direction, messageCount }) =>

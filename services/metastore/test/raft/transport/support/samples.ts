@@ -9,7 +9,10 @@ import {
 import type { AppendMessage, FrameMessage } from "../../../../src/raft/transport/frame-message.ts";
 import type { Identity } from "../../../../src/raft/replicated-log/identity.ts";
 
-/** These tests work with any chain function that depends on every part of an entry. */
+/**
+ * A simple stand-in for the log's chained checksum. The transport tests only require that the
+ * result depends on every field of the entry.
+ */
 export const chainOf: ChainFunction = (before, { index, term, type, payload }) =>
   crc32(payload, crc32(`${before} ${index} ${term} ${ENTRY_TYPES.indexOf(type)}`));
 
@@ -21,7 +24,9 @@ export function identityOf(nodeId: string): Identity {
 
 export const start: LogPosition = { index: 10, term: 2, chain: 0xdead_beef };
 
-/** Creates entries that follow `before`. */
+/**
+ * Creates consecutive log entries with valid chained checksums, starting directly after `before`.
+ */
 export function chained(
   before: LogPosition,
   contents: readonly { term?: number; type?: EntryType; payload: Uint8Array }[],
@@ -35,7 +40,7 @@ export function chained(
   return entries;
 }
 
-/** Creates commands of `sizeBytes` each, with different content. */
+/** Creates `count` commands of `sizeBytes` bytes each, with varying contents. */
 export function commands(count: number, sizeBytes: number): { payload: Uint8Array }[] {
   return Array.from({ length: count }, (_, at) => ({ payload: new Uint8Array(sizeBytes).fill(at) }));
 }
@@ -52,7 +57,10 @@ export function heartbeat(readId: number): FrameMessage {
   return { type: "heartbeat", ...head, commit: 12, readId };
 }
 
-/** At least one message of each type. Some numbers are at the limits of their range. */
+/**
+ * Sample messages that cover every message type a frame can carry. Some of the numeric fields use
+ * boundary values.
+ */
 export const samples: readonly FrameMessage[] = [
   { type: "pre-vote", ...head, lastIndex: 1, lastTerm: 2 },
   { type: "pre-vote-response", ...head, isGranted: true },

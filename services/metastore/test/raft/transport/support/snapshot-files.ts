@@ -26,7 +26,7 @@ export function headerOf(index: number, chain = 77): SnapshotHeader {
   };
 }
 
-/** A snapshot with a state of `sizeBytes`, ready to be sent. */
+/** Creates a snapshot that holds `sizeBytes` bytes of state, and opens it for sending. */
 export async function snapshotOf(
   options: { index?: number; chain?: number; sizeBytes?: number; term?: number } = {},
 ): Promise<OutgoingSnapshot> {
@@ -39,7 +39,7 @@ export async function snapshotOf(
   return { term, position: header.position, ...source };
 }
 
-/** The hash of a snapshot file. */
+/** Returns the SHA-256 of an entire snapshot file, in hex. */
 export async function hashOf(snapshot: Pick<OutgoingSnapshot, "readAt" | "sizeBytes">): Promise<string> {
   return hash(await snapshot.readAt(0, snapshot.sizeBytes));
 }

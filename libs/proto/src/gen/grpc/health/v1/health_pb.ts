@@ -20,7 +20,7 @@ export const file_grpc_health_v1_health: GenFile = /*@__PURE__*/
  */
 export type HealthCheckRequest = Message<"grpc.health.v1.HealthCheckRequest"> & {
   /**
-   * Full name of a service; empty means the server as a whole.
+   * The full name of the service to check, or an empty string to check the server as a whole.
    *
    * @generated from field: string service = 1;
    */
@@ -71,7 +71,7 @@ export const HealthCheckResponse_ServingStatus = {
   NOT_SERVING: 2,
 
   /**
-   * Only Watch returns this status.
+   * The server does not know the requested service. Only Watch returns this status.
    *
    * @generated from enum value: SERVICE_UNKNOWN = 3;
    */

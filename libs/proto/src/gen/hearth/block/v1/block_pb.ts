@@ -2,8 +2,8 @@
 // @generated from file hearth/block/v1/block.proto (package hearth.block.v1, syntax proto3)
 /* eslint-disable */
 
-// Metadata of a block. The index in the metastore and the end of the object contain the same
-// record.
+// Defines the metadata of a block. The same record is stored in two places: in the metastore's
+// index, and at the end of the block's object.
 
 import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -16,9 +16,9 @@ export const file_hearth_block_v1_block: GenFile = /*@__PURE__*/
   fileDesc("ChtoZWFydGgvYmxvY2svdjEvYmxvY2sucHJvdG8SD2hlYXJ0aC5ibG9jay52MSKaAgoJQmxvY2tNZXRhEhYKDmZvcm1hdF92ZXJzaW9uGAEgASgNEgoKAmlkGAIgASgJEg4KBnRlbmFudBgDIAEoDRINCgVzaGFyZBgEIAEoDRINCgVsZXZlbBgFIAEoDRITCgttaW5fdGltZV9tcxgGIAEoAxITCgttYXhfdGltZV9tcxgHIAEoAxISCgpjcmVhdGVkX2J5GAggASgNEhIKCnNpemVfYnl0ZXMYCSABKAQSKgoIZGF0YXNldHMYCiADKAsyGC5oZWFydGguYmxvY2sudjEuRGF0YXNldBIUCgxzdHJpbmdfdGFibGUYCyADKAkSJwoGb3JpZ2luGAwgASgLMhcuaGVhcnRoLmJsb2NrLnYxLk9yaWdpbiJeCgZPcmlnaW4SDwoHc291cmNlcxgBIAMoCRIUCgxvdXRwdXRfY291bnQYAiABKA0SGQoRZGVsZXRpb25zX2FwcGxpZWQYAyABKAQSEgoKaXNfcmV3cml0ZRgEIAEoCCKpAgoHRGF0YXNldBIOCgZ0ZW5hbnQYASABKA0SDAoEbmFtZRgCIAEoDRITCgttaW5fdGltZV9tcxgDIAEoAxITCgttYXhfdGltZV9tcxgEIAEoAxIOCgZvZmZzZXQYBSABKAQSEgoKc2l6ZV9ieXRlcxgGIAEoBBIqCghzZWN0aW9ucxgHIAMoCzIYLmhlYXJ0aC5ibG9jay52MS5TZWN0aW9uEg4KBmxhYmVscxgIIAMoDRIUCgxzZXJpZXNfY291bnQYCSABKA0SFQoNcHJvZmlsZV9jb3VudBgKIAEoDRIUCgxzYW1wbGVfY291bnQYCyABKAQSMwoRb3B0aW9uYWxfc2VjdGlvbnMYDCADKAsyGC5oZWFydGguYmxvY2sudjEuU2VjdGlvbiKsAQoHU2VjdGlvbhIqCgRraW5kGAEgASgOMhwuaGVhcnRoLmJsb2NrLnYxLlNlY3Rpb25LaW5kEg4KBm9mZnNldBgCIAEoBBISCgpzaXplX2J5dGVzGAMgASgEEhYKDnJhd19zaXplX2J5dGVzGAQgASgEEgsKA2NyYxgFIAEoBxIsCgVjb2RlYxgGIAEoDjIdLmhlYXJ0aC5ibG9jay52MS5TZWN0aW9uQ29kZWMq2wEKC1NlY3Rpb25LaW5kEhwKGFNFQ1RJT05fS0lORF9VTlNQRUNJRklFRBAAEhcKE1NFQ1RJT05fS0lORF9TRVJJRVMQARIZChVTRUNUSU9OX0tJTkRfUFJPRklMRVMQAhIWChJTRUNUSU9OX0tJTkRfTkFNRVMQAxIVChFTRUNUSU9OX0tJTkRfVFJFRRAEEhgKFFNFQ1RJT05fS0lORF9TQU1QTEVTEAUSGAoUU0VDVElPTl9LSU5EX1NZTUJPTFMQBhIXChNTRUNUSU9OX0tJTkRfUk9MTFVQEAcqXQoMU2VjdGlvbkNvZGVjEh0KGVNFQ1RJT05fQ09ERUNfVU5TUEVDSUZJRUQQABIWChJTRUNUSU9OX0NPREVDX05PTkUQARIWChJTRUNUSU9OX0NPREVDX1pTVEQQAmIGcHJvdG8z");
 
 /**
- * An object in the bucket with profiles of one shard. A block of level 0 (a segment) may contain
- * profiles of several tenants, all other blocks of exactly one. `docs/block-format.md` describes
- * the bytes.
+ * Describes a block, which is an object in the bucket that holds profiles from one shard. A level 0
+ * block (a segment) may hold profiles from several tenants, while every other block belongs to
+ * exactly one tenant. See `docs/block-format.md` for the binary layout.
  *
  * @generated from message hearth.block.v1.BlockMeta
  */
@@ -31,28 +31,30 @@ export type BlockMeta = Message<"hearth.block.v1.BlockMeta"> & {
   formatVersion: number;
 
   /**
-   * ULID. Its time is the block's creation time.
+   * The block's ID, which is a ULID. The ULID's timestamp is the time at which the block was
+   * created.
    *
    * @generated from field: string id = 2;
    */
   id: string;
 
   /**
-   * Index into `string_table`; 0 for a segment, which belongs to no single tenant.
+   * The tenant that owns the block, as an index into `string_table`. It is 0 for a segment, because
+   * segments are shared between tenants.
    *
    * @generated from field: uint32 tenant = 3;
    */
   tenant: number;
 
   /**
-   * At least 1.
+   * The shard that the block belongs to. Shards are numbered from 1.
    *
    * @generated from field: uint32 shard = 4;
    */
   shard: number;
 
   /**
-   * 0 for a segment; higher after each compaction.
+   * The compaction level. Segments have level 0, and the level rises as blocks are compacted.
    *
    * @generated from field: uint32 level = 5;
    */
@@ -71,7 +73,7 @@ export type BlockMeta = Message<"hearth.block.v1.BlockMeta"> & {
   maxTimeMs: bigint;
 
   /**
-   * Host that wrote the block; index into `string_table`.
+   * The host that wrote the block, as an index into `string_table`.
    *
    * @generated from field: uint32 created_by = 8;
    */
@@ -90,15 +92,15 @@ export type BlockMeta = Message<"hearth.block.v1.BlockMeta"> & {
   datasets: Dataset[];
 
   /**
-   * Distinct strings; entry 0 is empty.
+   * The distinct strings that other fields refer to by index. Entry 0 is the empty string.
    *
    * @generated from field: repeated string string_table = 11;
    */
   stringTable: string[];
 
   /**
-   * Describes the merge that produced the block; absent for segments. The index keeps only
-   * `deletions_applied`.
+   * Describes the merge that produced the block. It is not set for segments. The metastore's index
+   * keeps only its `deletions_applied` field.
    *
    * @generated from field: hearth.block.v1.Origin origin = 12;
    */
@@ -119,29 +121,31 @@ export const BlockMetaSchema: GenMessage<BlockMeta> = /*@__PURE__*/
  */
 export type Origin = Message<"hearth.block.v1.Origin"> & {
   /**
-   * Ids of the source blocks, sorted.
+   * The IDs of the blocks that were merged, in sorted order.
    *
    * @generated from field: repeated string sources = 1;
    */
   sources: string[];
 
   /**
-   * Number of blocks that the merge produced: one for each tenant that has rows left.
+   * The number of blocks that the merge produced. A merge writes one block for each tenant that has
+   * any rows remaining.
    *
    * @generated from field: uint32 output_count = 2;
    */
   outputCount: number;
 
   /**
-   * Number of the last deletion that was applied. The block contains no rows that this or an
-   * earlier deletion covers. 0 if none was applied.
+   * The sequence number of the latest deletion that the merge applied, or 0 if it applied none. All
+   * rows matched by that deletion or by an earlier deletion have been removed from the block.
    *
    * @generated from field: uint64 deletions_applied = 3;
    */
   deletionsApplied: bigint;
 
   /**
-   * The block is a copy of its only source, without deleted rows, and at the same level.
+   * Whether the block was made by rewriting a single source block to drop its deleted rows. A
+   * rewritten block keeps the level of its source.
    *
    * @generated from field: bool is_rewrite = 4;
    */
@@ -162,14 +166,14 @@ export const OriginSchema: GenMessage<Origin> = /*@__PURE__*/
  */
 export type Dataset = Message<"hearth.block.v1.Dataset"> & {
   /**
-   * Index into the block's `string_table`.
+   * The tenant ID, as an index into the block's `string_table`.
    *
    * @generated from field: uint32 tenant = 1;
    */
   tenant: number;
 
   /**
-   * Service name; index into the block's `string_table`.
+   * The service name, as an index into the block's `string_table`.
    *
    * @generated from field: uint32 name = 2;
    */
@@ -188,7 +192,7 @@ export type Dataset = Message<"hearth.block.v1.Dataset"> & {
   maxTimeMs: bigint;
 
   /**
-   * Offset in the object and size including padding, in bytes.
+   * The dataset's byte offset within the object, and its size including padding.
    *
    * @generated from field: uint64 offset = 5;
    */
@@ -207,9 +211,9 @@ export type Dataset = Message<"hearth.block.v1.Dataset"> & {
   sections: Section[];
 
   /**
-   * Distinct label sets. Each is encoded as its number of labels, followed by the name and value of
-   * each label as indexes into `string_table`. There is one set per profile type: `service_name`,
-   * `__profile_type__` and its parts.
+   * The dataset's distinct label sets, one per profile type. Each set contains `service_name`,
+   * `__profile_type__`, and labels for the components of the profile type. A set is encoded as its
+   * label count, followed by each label's name and value as indexes into `string_table`.
    *
    * @generated from field: repeated uint32 labels = 8;
    */
@@ -221,7 +225,7 @@ export type Dataset = Message<"hearth.block.v1.Dataset"> & {
   seriesCount: number;
 
   /**
-   * Number of rows: one per profile and sample type.
+   * The number of rows in the dataset. A profile has one row for each of its sample types.
    *
    * @generated from field: uint32 profile_count = 10;
    */
@@ -233,8 +237,8 @@ export type Dataset = Message<"hearth.block.v1.Dataset"> & {
   sampleCount: bigint;
 
   /**
-   * Sections that a reader can do without, because their content can be derived from the others.
-   * Readers ignore unknown kinds.
+   * Sections that a reader may skip, because their content can be derived from the required
+   * sections. Readers ignore any optional section whose kind they do not know.
    *
    * @generated from field: repeated hearth.block.v1.Section optional_sections = 12;
    */
@@ -260,7 +264,7 @@ export type Section = Message<"hearth.block.v1.Section"> & {
   kind: SectionKind;
 
   /**
-   * Offset in the object, in bytes; a multiple of 8.
+   * The section's byte offset within the object. It is always a multiple of 8.
    *
    * @generated from field: uint64 offset = 2;
    */
@@ -340,7 +344,7 @@ export const SectionKind = {
   SYMBOLS: 6,
 
   /**
-   * Occurs only in `optional_sections`.
+   * Precomputed sums over ranges of time. This kind appears only in `optional_sections`.
    *
    * @generated from enum value: SECTION_KIND_ROLLUP = 7;
    */
@@ -368,7 +372,8 @@ export const SectionCodec = {
   UNSPECIFIED: 0,
 
   /**
-   * Stored as is. (Parquet files compress their own pages.)
+   * The section is stored without further compression. This suits Parquet files, which compress
+   * their own pages.
    *
    * @generated from enum value: SECTION_CODEC_NONE = 1;
    */

@@ -19,16 +19,17 @@ export const file_hearth_deletion_v1_deletion: GenFile = /*@__PURE__*/
  */
 export type DeleteProfilesRequest = Message<"hearth.deletion.v1.DeleteProfilesRequest"> & {
   /**
-   * Selects the series, as in `{service_name="shop", pod=~"web-.*"}`. `{}` selects all of the
-   * tenant's series.
+   * A label selector for the series to delete, such as `{service_name="shop", pod=~"web-.*"}`. Use
+   * `{}` to select all of the tenant's series.
    *
    * @generated from field: string selector = 1;
    */
   selector: string;
 
   /**
-   * Time range in Unix milliseconds, including the start and excluding the end. A start of 0 means
-   * the beginning, and an end of 0 means now. The range never extends into the future.
+   * The time range to delete, in Unix milliseconds. The start is inclusive and the end is
+   * exclusive. A start of 0 means no lower bound, and an end of 0 means now. The range never
+   * extends into the future.
    *
    * @generated from field: int64 start = 2;
    */
@@ -40,7 +41,7 @@ export type DeleteProfilesRequest = Message<"hearth.deletion.v1.DeleteProfilesRe
   end: bigint;
 
   /**
-   * The reason is recorded for audits and must not be empty.
+   * The reason for the deletion. It is required, and is recorded for auditing.
    *
    * @generated from field: string reason = 4;
    */
@@ -61,7 +62,8 @@ export type DeleteProfilesRequest = Message<"hearth.deletion.v1.DeleteProfilesRe
   dryRun: boolean;
 
   /**
-   * An optional id of 16 bytes. Retries of a request must use the same id.
+   * An optional 16-byte ID that identifies this request. A retry must use the same ID as the
+   * original request.
    *
    * @generated from field: bytes request_id = 7;
    */
@@ -107,7 +109,7 @@ export const DeleteTenantRequestSchema: GenMessage<DeleteTenantRequest> = /*@__P
  */
 export type DeleteProfilesResponse = Message<"hearth.deletion.v1.DeleteProfilesResponse"> & {
   /**
-   * Absent in a dry run.
+   * The deletion that was recorded. It is not set for a dry run.
    *
    * @generated from field: hearth.deletion.v1.Deletion deletion = 1;
    */
@@ -245,7 +247,8 @@ export type Deletion = Message<"hearth.deletion.v1.Deletion"> & {
   selector: string;
 
   /**
-   * All times in this message are Unix milliseconds. The end is exclusive.
+   * The time range being deleted, with an exclusive end. All times in this message are in Unix
+   * milliseconds.
    *
    * @generated from field: int64 start = 3;
    */
@@ -272,15 +275,15 @@ export type Deletion = Message<"hearth.deletion.v1.Deletion"> & {
   requested: bigint;
 
   /**
-   * `rewriting`, `removing`, `gone` or `ended`.
+   * How far the deletion has progressed: `rewriting`, `removing`, `gone` or `ended`.
    *
    * @generated from field: string state = 8;
    */
   state: string;
 
   /**
-   * Number of blocks that may still contain deleted rows, and how many of them cannot be rewritten
-   * because they are quarantined.
+   * `touched_blocks` is the number of blocks that may still contain deleted rows. Of those,
+   * `quarantined_blocks` are in quarantine and therefore cannot be rewritten.
    *
    * @generated from field: uint64 touched_blocks = 9;
    */
@@ -299,9 +302,10 @@ export type Deletion = Message<"hearth.deletion.v1.Deletion"> & {
   pendingObjects: bigint;
 
   /**
-   * The times at which the last matching profile left the index (`cleared`) and the bucket
-   * (`gone`), and at which the deletion stopped applying to late data (`ended`). Each is 0 until
-   * then.
+   * The times at which the deletion reached each milestone, or 0 if it has not reached it yet:
+   * - `cleared`: the last matching profile was removed from the index.
+   * - `gone`: the last matching profile was removed from the bucket.
+   * - `ended`: the deletion stopped applying to late-arriving data.
    *
    * @generated from field: int64 cleared = 12;
    */
@@ -330,8 +334,8 @@ export const DeletionSchema: GenMessage<Deletion> = /*@__PURE__*/
  */
 export const ProfileDeletionService: GenService<{
   /**
-   * Deletes matching profiles. Queries that start after the response no longer see them. They are
-   * removed from storage later.
+   * Deletes the matching profiles. They are hidden from any query that starts after this call
+   * returns, and are removed from storage later.
    *
    * @generated from rpc hearth.deletion.v1.ProfileDeletionService.DeleteProfiles
    */

@@ -19,8 +19,8 @@ export const file_hearth_metastore_v1_command: GenFile = /*@__PURE__*/
   fileDesc("CiFoZWFydGgvbWV0YXN0b3JlL3YxL2NvbW1hbmQucHJvdG8SE2hlYXJ0aC5tZXRhc3RvcmUudjEi0wQKB0NvbW1hbmQSDwoHdmVyc2lvbhgBIAEoDRITCgtzdGFtcF9uYW5vcxgCIAEoAxISCgpyZXF1ZXN0X2lkGAMgASgMEjsKCmFkZF9ibG9ja3MYBCABKAsyJS5oZWFydGgubWV0YXN0b3JlLnYxLkFkZEJsb2Nrc0NvbW1hbmRIABI5Cglwb2xsX2pvYnMYBSABKAsyJC5oZWFydGgubWV0YXN0b3JlLnYxLlBvbGxKb2JzQ29tbWFuZEgAEkEKDWV4cGlyZV9ibG9ja3MYBiABKAsyKC5oZWFydGgubWV0YXN0b3JlLnYxLkV4cGlyZUJsb2Nrc0NvbW1hbmRIABI/Cgxub3RlX29ycGhhbnMYByABKAsyJy5oZWFydGgubWV0YXN0b3JlLnYxLk5vdGVPcnBoYW5zQ29tbWFuZEgAEkMKDnJlbGVhc2VfYmxvY2tzGAogASgLMikuaGVhcnRoLm1ldGFzdG9yZS52MS5SZWxlYXNlQmxvY2tzQ29tbWFuZEgAEkcKEHJlcXVlc3RfZGVsZXRpb24YCCABKAsyKy5oZWFydGgubWV0YXN0b3JlLnYxLlJlcXVlc3REZWxldGlvbkNvbW1hbmRIABI7CgpwbGFuX3RpZXJzGAkgASgLMiUuaGVhcnRoLm1ldGFzdG9yZS52MS5QbGFuVGllcnNDb21tYW5kSAASPwoMY2xhaW1fYnVja2V0GAsgASgLMicuaGVhcnRoLm1ldGFzdG9yZS52MS5DbGFpbUJ1Y2tldENvbW1hbmRIAEIGCgRib2R5Ij4KEEFkZEJsb2Nrc0NvbW1hbmQSKgoGYmxvY2tzGAEgAygLMhouaGVhcnRoLmJsb2NrLnYxLkJsb2NrTWV0YSKDAQoPUG9sbEpvYnNDb21tYW5kEjUKB3JlcXVlc3QYASABKAsyJC5oZWFydGgubWV0YXN0b3JlLnYxLlBvbGxKb2JzUmVxdWVzdBI5CghzZXR0aW5ncxgCIAEoCzInLmhlYXJ0aC5tZXRhc3RvcmUudjEuQ29tcGFjdGlvblNldHRpbmdzIu8BChJDb21wYWN0aW9uU2V0dGluZ3MSNAoGbGV2ZWxzGAEgAygLMiQuaGVhcnRoLm1ldGFzdG9yZS52MS5Db21wYWN0aW9uTGV2ZWwSEAoIbGVhc2VfbXMYAiABKAMSFAoMbWF4X2ZhaWx1cmVzGAMgASgNEhoKEnRvbWJzdG9uZV9kZWxheV9tcxgEIAEoAxIWCg5kZWxldGlvbl9iYXRjaBgFIAEoDRIYChByZXdyaXRlX2RlbGF5X21zGAYgASgDEhgKEGRlbGV0aW9uX2tlZXBfbXMYByABKAMSEwoLbG9uZV9hZ2VfbXMYCCABKAMiTAoPQ29tcGFjdGlvbkxldmVsEhIKCm1heF9ibG9ja3MYASABKA0SEQoJbWF4X2J5dGVzGAIgASgEEhIKCm1heF9hZ2VfbXMYAyABKAMiXQoTRXhwaXJlQmxvY2tzQ29tbWFuZBIyCgdjdXRvZmZzGAEgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5UZW5hbnRDdXRvZmYSEgoKbWF4X2Jsb2NrcxgCIAEoDSKuAQoQUGxhblRpZXJzQ29tbWFuZBIwCgdjdXRvZmZzGAEgAygLMh8uaGVhcnRoLm1ldGFzdG9yZS52MS5UaWVyQ3V0b2ZmEhAKCG1heF9qb2JzGAIgASgNEhIKCm1heF9ibG9ja3MYAyABKA0SEQoJbWF4X2J5dGVzGAQgASgEEi8KBmdhdGhlchgFIAEoCzIfLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2F0aGVyRGF5cyJ5CgpHYXRoZXJEYXlzEhAKCHNpbmNlX21zGAEgASgDEhEKCWJlZm9yZV9tcxgCIAEoAxIZChFtYXhfZGF0YXNldF9ieXRlcxgDIAEoBBIXCg9tYXhfYmxvY2tfYnl0ZXMYBCABKAQSEgoKbWluX2Jsb2NrcxgFIAEoDSI+CgpUaWVyQ3V0b2ZmEg4KBnRlbmFudBgBIAEoCRINCgVsZXZlbBgCIAEoDRIRCgliZWZvcmVfbXMYAyABKAMiNwoUUmVsZWFzZUJsb2Nrc0NvbW1hbmQSDgoGYmxvY2tzGAEgAygJEg8KB2dpdmVfdXAYAiABKAgiMQoMVGVuYW50Q3V0b2ZmEg4KBnRlbmFudBgBIAEoCRIRCgliZWZvcmVfbXMYAiABKAMimgEKEk5vdGVPcnBoYW5zQ29tbWFuZBIzCgdvYmplY3RzGAEgAygLMiIuaGVhcnRoLm1ldGFzdG9yZS52MS5Vbmtub3duT2JqZWN0EhYKDnN3ZWVwX2JlZ2FuX21zGAIgASgDEg8KB2lzX2xhc3QYAyABKAgSEAoIZ3JhY2VfbXMYBCABKAMSFAoMaW5jbHVkZXNfb2xkGAUgASgIIjoKEkNsYWltQnVja2V0Q29tbWFuZBIQCghvd25lcl9pZBgBIAEoCRISCgp0YWtlc19vdmVyGAIgASgIIlEKDVVua25vd25PYmplY3QSDQoFYmxvY2sYASABKAkSDgoGdGVuYW50GAIgASgJEg0KBXNoYXJkGAMgASgNEhIKCnNpemVfYnl0ZXMYBCABKAQi2QEKFlJlcXVlc3REZWxldGlvbkNvbW1hbmQSDgoGdGVuYW50GAEgASgJEjMKCG1hdGNoZXJzGAIgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbE1hdGNoZXISFQoNc3RhcnRfdGltZV9tcxgDIAEoAxITCgtlbmRfdGltZV9tcxgEIAEoAxIUCgxyZXF1ZXN0ZWRfYnkYBSABKAkSDgoGcmVhc29uGAYgASgJEhIKCnJlcXVlc3RfaWQYByABKAwSFAoMbWF4X2luX2ZvcmNlGAggASgNYgZwcm90bzM", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
 
 /**
- * One log entry. Applying it has a defined result for any input, and that result is the same on
- * every node.
+ * An entry in the replicated log. Applying a command always has a well-defined result, even if the
+ * command is invalid, and every node arrives at the same result.
  *
  * @generated from message hearth.metastore.v1.Command
  */
@@ -33,15 +33,16 @@ export type Command = Message<"hearth.metastore.v1.Command"> & {
   version: number;
 
   /**
-   * The leader's clock when it proposed the command, Unix nanoseconds. Strictly increases along the
-   * log.
+   * The time on the leader's clock when it proposed the command, in Unix nanoseconds. Each command
+   * in the log has a strictly later timestamp than the previous command.
    *
    * @generated from field: int64 stamp_nanos = 2;
    */
   stampNanos: bigint;
 
   /**
-   * 16 bytes. If a registration with this id was applied before, its result is repeated.
+   * A 16-byte ID used to recognize retries. If a block registration with this ID has already been
+   * applied, the earlier result is returned again.
    *
    * @generated from field: bytes request_id = 3;
    */
@@ -58,7 +59,7 @@ export type Command = Message<"hearth.metastore.v1.Command"> & {
     case: "addBlocks";
   } | {
     /**
-     * Since version 2.
+     * The next two commands were added in state machine version 2.
      *
      * @generated from field: hearth.metastore.v1.PollJobsCommand poll_jobs = 5;
      */
@@ -72,7 +73,7 @@ export type Command = Message<"hearth.metastore.v1.Command"> & {
     case: "expireBlocks";
   } | {
     /**
-     * Since version 3.
+     * The next three commands were added in state machine version 3.
      *
      * @generated from field: hearth.metastore.v1.NoteOrphansCommand note_orphans = 7;
      */
@@ -92,7 +93,7 @@ export type Command = Message<"hearth.metastore.v1.Command"> & {
     case: "requestDeletion";
   } | {
     /**
-     * Since version 4.
+     * This command was added in state machine version 4.
      *
      * @generated from field: hearth.metastore.v1.PlanTiersCommand plan_tiers = 9;
      */
@@ -100,7 +101,7 @@ export type Command = Message<"hearth.metastore.v1.Command"> & {
     case: "planTiers";
   } | {
     /**
-     * Since version 5.
+     * This command was added in state machine version 5.
      *
      * @generated from field: hearth.metastore.v1.ClaimBucketCommand claim_bucket = 11;
      */
@@ -134,7 +135,8 @@ export const AddBlocksCommandSchema: GenMessage<AddBlocksCommand> = /*@__PURE__*
   messageDesc(file_hearth_metastore_v1_command, 1);
 
 /**
- * A worker's poll: applies its reports and assigns jobs to it.
+ * Handles a poll from a compaction worker by applying the worker's job reports and assigning it new
+ * jobs.
  *
  * @generated from message hearth.metastore.v1.PollJobsCommand
  */
@@ -145,7 +147,8 @@ export type PollJobsCommand = Message<"hearth.metastore.v1.PollJobsCommand"> & {
   request?: PollJobsRequest | undefined;
 
   /**
-   * The leader's settings are part of the command, so that every node makes the same plan.
+   * The leader's compaction settings. They are included in the command so that every node plans the
+   * same jobs.
    *
    * @generated from field: hearth.metastore.v1.CompactionSettings settings = 2;
    */
@@ -164,7 +167,8 @@ export const PollJobsCommandSchema: GenMessage<PollJobsCommand> = /*@__PURE__*/
  */
 export type CompactionSettings = Message<"hearth.metastore.v1.CompactionSettings"> & {
   /**
-   * Indexed by the level of the source blocks, starting at 0.
+   * The settings for each compaction level. Entry `i` applies to jobs whose source blocks have
+   * level `i`.
    *
    * @generated from field: repeated hearth.metastore.v1.CompactionLevel levels = 1;
    */
@@ -191,22 +195,24 @@ export type CompactionSettings = Message<"hearth.metastore.v1.CompactionSettings
   deletionBatch: number;
 
   /**
-   * Blocks that a deletion affects are rewritten after this delay, unless they are merged first.
+   * How long to wait before rewriting a block to drop its deleted rows. No rewrite is needed if the
+   * block is merged in the meantime.
    *
    * @generated from field: int64 rewrite_delay_ms = 6;
    */
   rewriteDelayMs: bigint;
 
   /**
-   * How long a deletion stays in force after its data is gone, so that it also covers late data.
+   * How long a deletion stays in force after its data has been removed, so that it also applies to
+   * data that arrives late.
    *
    * @generated from field: int64 deletion_keep_ms = 7;
    */
   deletionKeepMs: bigint;
 
   /**
-   * Since version 4. A block that has nothing to merge with is compacted by itself at this age. 0
-   * disables this.
+   * The age at which a block is compacted on its own if there are no other blocks to merge it with.
+   * If 0, such a block keeps waiting. This field was added in state machine version 4.
    *
    * @generated from field: int64 lone_age_ms = 8;
    */
@@ -254,7 +260,8 @@ export const CompactionLevelSchema: GenMessage<CompactionLevel> = /*@__PURE__*/
  */
 export type ExpireBlocksCommand = Message<"hearth.metastore.v1.ExpireBlocksCommand"> & {
   /**
-   * One per tenant whose data expires. A segment expires with the data of its last tenant.
+   * The retention cutoff for each tenant whose data expires. A segment is shared between tenants,
+   * so it is removed only when the data of all its tenants has expired.
    *
    * @generated from field: repeated hearth.metastore.v1.TenantCutoff cutoffs = 1;
    */
@@ -276,7 +283,8 @@ export const ExpireBlocksCommandSchema: GenMessage<ExpireBlocksCommand> = /*@__P
   messageDesc(file_hearth_metastore_v1_command, 5);
 
 /**
- * Creates jobs that merge the blocks of past days into tiers.
+ * Creates jobs that merge blocks from past days into tiers, which are the compaction levels for
+ * older data.
  *
  * @generated from message hearth.metastore.v1.PlanTiersCommand
  */
@@ -287,14 +295,15 @@ export type PlanTiersCommand = Message<"hearth.metastore.v1.PlanTiersCommand"> &
   cutoffs: TierCutoff[];
 
   /**
-   * No job is created while this many tier jobs exist.
+   * The maximum number of tier jobs that may exist at once.
    *
    * @generated from field: uint32 max_jobs = 2;
    */
   maxJobs: number;
 
   /**
-   * Limits per job, set by the leader so that every node makes the same plan.
+   * The maximum number of source blocks per job, and their maximum total size. The leader includes
+   * these limits in the command so that every node plans the same jobs.
    *
    * @generated from field: uint32 max_blocks = 3;
    */
@@ -306,7 +315,8 @@ export type PlanTiersCommand = Message<"hearth.metastore.v1.PlanTiersCommand"> &
   maxBytes: bigint;
 
   /**
-   * Absent when nothing is to be gathered.
+   * Selects small blocks to combine without summing their rows. If it is not set, no such jobs are
+   * planned.
    *
    * @generated from field: hearth.metastore.v1.GatherDays gather = 5;
    */
@@ -321,13 +331,14 @@ export const PlanTiersCommandSchema: GenMessage<PlanTiersCommand> = /*@__PURE__*
   messageDesc(file_hearth_metastore_v1_command, 6);
 
 /**
- * Selects small blocks of past days to merge into fewer blocks. Their rows stay unchanged.
+ * Selects small blocks from past days to be merged into fewer blocks, without changing their rows.
  *
  * @generated from message hearth.metastore.v1.GatherDays
  */
 export type GatherDays = Message<"hearth.metastore.v1.GatherDays"> & {
   /**
-   * Days (UTC) that ended after `since_ms`, and at `before_ms` or earlier. Unix milliseconds.
+   * A UTC day is selected if it ended after `since_ms` and no later than `before_ms`. Both times
+   * are in Unix milliseconds.
    *
    * @generated from field: int64 since_ms = 1;
    */
@@ -339,22 +350,23 @@ export type GatherDays = Message<"hearth.metastore.v1.GatherDays"> & {
   beforeMs: bigint;
 
   /**
-   * Limit on the stored size of one service across a job's sources. A query reads the whole dataset
-   * even if it covers only part of the day.
+   * The maximum stored size of any one service's data, summed over a job's source blocks. We limit
+   * this size because a query has to read the whole merged dataset, even when it needs only part of
+   * the day.
    *
    * @generated from field: uint64 max_dataset_bytes = 3;
    */
   maxDatasetBytes: bigint;
 
   /**
-   * Larger blocks are left as they are.
+   * Blocks larger than this are not merged.
    *
    * @generated from field: uint64 max_block_bytes = 4;
    */
   maxBlockBytes: bigint;
 
   /**
-   * Minimum number of sources per job.
+   * The minimum number of source blocks per job.
    *
    * @generated from field: uint32 min_blocks = 5;
    */
@@ -369,7 +381,7 @@ export const GatherDaysSchema: GenMessage<GatherDays> = /*@__PURE__*/
   messageDesc(file_hearth_metastore_v1_command, 7);
 
 /**
- * Days of one tenant that are due for one tier.
+ * Specifies which days of a tenant's data are old enough to be moved into a given tier.
  *
  * @generated from message hearth.metastore.v1.TierCutoff
  */
@@ -380,14 +392,14 @@ export type TierCutoff = Message<"hearth.metastore.v1.TierCutoff"> & {
   tenant: string;
 
   /**
-   * Level of the tier.
+   * The compaction level of the target tier.
    *
    * @generated from field: uint32 level = 2;
    */
   level: number;
 
   /**
-   * Days (UTC) that ended at this time or earlier are due. Unix milliseconds.
+   * The cutoff, in Unix milliseconds. A UTC day is old enough if it ended at or before this time.
    *
    * @generated from field: int64 before_ms = 3;
    */
@@ -408,15 +420,15 @@ export const TierCutoffSchema: GenMessage<TierCutoff> = /*@__PURE__*/
  */
 export type ReleaseBlocksCommand = Message<"hearth.metastore.v1.ReleaseBlocksCommand"> & {
   /**
-   * Empty for all quarantined blocks.
+   * The IDs of the blocks to release. An empty list releases all quarantined blocks.
    *
    * @generated from field: repeated string blocks = 1;
    */
   blocks: string[];
 
   /**
-   * Removes the named blocks from the index instead, quarantined or not. Their objects are removed
-   * too.
+   * If true, the listed blocks are discarded instead of released, whether or not they are
+   * quarantined. They are removed from the index, and their objects are removed from the bucket.
    *
    * @generated from field: bool give_up = 2;
    */
@@ -440,7 +452,7 @@ export type TenantCutoff = Message<"hearth.metastore.v1.TenantCutoff"> & {
   tenant: string;
 
   /**
-   * Data before this time has expired. Unix milliseconds.
+   * The retention cutoff, in Unix milliseconds. Data from before this time has expired.
    *
    * @generated from field: int64 before_ms = 2;
    */
@@ -455,8 +467,9 @@ export const TenantCutoffSchema: GenMessage<TenantCutoff> = /*@__PURE__*/
   messageDesc(file_hearth_metastore_v1_command, 10);
 
 /**
- * Objects that a sweep found in the bucket, but neither in the index nor among the dead letters.
- * Those that were noted long enough ago are removed.
+ * Records the orphans found by a sweep of the bucket. An orphan is an object that is neither in the
+ * index nor waiting to be registered as a dead letter. Orphans are removed once they have been on
+ * record for the grace period.
  *
  * @generated from message hearth.metastore.v1.NoteOrphansCommand
  */
@@ -467,22 +480,23 @@ export type NoteOrphansCommand = Message<"hearth.metastore.v1.NoteOrphansCommand
   objects: UnknownObject[];
 
   /**
-   * Log time at the start of the sweep, Unix milliseconds.
+   * The log time at which the sweep started, in Unix milliseconds.
    *
    * @generated from field: int64 sweep_began_ms = 2;
    */
   sweepBeganMs: bigint;
 
   /**
-   * Whether this is the last command of the sweep. If so, noted objects that the sweep did not
-   * report again are forgotten.
+   * Whether this is the sweep's final command. If so, the metastore forgets any previously recorded
+   * orphans that this sweep did not find again.
    *
    * @generated from field: bool is_last = 3;
    */
   isLast: boolean;
 
   /**
-   * Grace period set by the leader, so that every node makes the same decision.
+   * How long an orphan must have been on record before it is removed. The leader includes this
+   * value in the command so that every node makes the same decision.
    *
    * @generated from field: int64 grace_ms = 4;
    */
@@ -505,13 +519,14 @@ export const NoteOrphansCommandSchema: GenMessage<NoteOrphansCommand> = /*@__PUR
   messageDesc(file_hearth_metastore_v1_command, 11);
 
 /**
- * Sets the ID under which the metastore owns its bucket. Once set, the ID never changes.
+ * Sets the ID that identifies this metastore as the owner of its bucket. Once set, the ID never
+ * changes.
  *
  * @generated from message hearth.metastore.v1.ClaimBucketCommand
  */
 export type ClaimBucketCommand = Message<"hearth.metastore.v1.ClaimBucketCommand"> & {
   /**
-   * 32 hexadecimal digits.
+   * The owner ID, as 32 hexadecimal digits.
    *
    * @generated from field: string owner_id = 1;
    */
@@ -533,7 +548,8 @@ export const ClaimBucketCommandSchema: GenMessage<ClaimBucketCommand> = /*@__PUR
   messageDesc(file_hearth_metastore_v1_command, 12);
 
 /**
- * A block that is missing from the index, as described by its object key.
+ * A block that exists in the bucket but not in the index. Its identity is parsed from its object
+ * key.
  *
  * @generated from message hearth.metastore.v1.UnknownObject
  */
@@ -544,7 +560,7 @@ export type UnknownObject = Message<"hearth.metastore.v1.UnknownObject"> & {
   block: string;
 
   /**
-   * Empty for a segment.
+   * The tenant that owns the block, or an empty string if the block is a segment.
    *
    * @generated from field: string tenant = 2;
    */
@@ -569,7 +585,7 @@ export const UnknownObjectSchema: GenMessage<UnknownObject> = /*@__PURE__*/
   messageDesc(file_hearth_metastore_v1_command, 13);
 
 /**
- * Deletes rows of a tenant.
+ * Deletes a tenant's rows that match the given labels and time range.
  *
  * @generated from message hearth.metastore.v1.RequestDeletionCommand
  */
@@ -585,8 +601,8 @@ export type RequestDeletionCommand = Message<"hearth.metastore.v1.RequestDeletio
   matchers: LabelMatcher[];
 
   /**
-   * Half-open range in Unix milliseconds. Profiles with a timestamp after the request are never
-   * deleted.
+   * The time range to delete, in Unix milliseconds, with an exclusive end. Profiles with a
+   * timestamp later than the time of the request are never deleted.
    *
    * @generated from field: int64 start_time_ms = 3;
    */
@@ -608,14 +624,15 @@ export type RequestDeletionCommand = Message<"hearth.metastore.v1.RequestDeletio
   reason: string;
 
   /**
-   * An optional id of 16 bytes. Retries of a request must use the same id.
+   * An optional 16-byte ID that identifies this request. A retry must use the same ID as the
+   * original request.
    *
    * @generated from field: bytes request_id = 7;
    */
   requestId: Uint8Array;
 
   /**
-   * Maximum number of deletions in force per tenant.
+   * The maximum number of deletions that a tenant may have in force at the same time.
    *
    * @generated from field: uint32 max_in_force = 8;
    */

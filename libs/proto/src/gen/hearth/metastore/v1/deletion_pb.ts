@@ -31,7 +31,8 @@ export type RequestDeletionRequest = Message<"hearth.metastore.v1.RequestDeletio
   matchers: LabelMatcher[];
 
   /**
-   * Half-open range in Unix milliseconds. An end of 0 means now.
+   * The time range to delete, in Unix milliseconds. The end is exclusive, and an end of 0 means
+   * now.
    *
    * @generated from field: int64 start_time_ms = 3;
    */
@@ -43,7 +44,7 @@ export type RequestDeletionRequest = Message<"hearth.metastore.v1.RequestDeletio
   endTimeMs: bigint;
 
   /**
-   * The requester and the reason are recorded for audits.
+   * Who requested the deletion, and why. Both are recorded for auditing.
    *
    * @generated from field: string requested_by = 5;
    */
@@ -55,14 +56,15 @@ export type RequestDeletionRequest = Message<"hearth.metastore.v1.RequestDeletio
   reason: string;
 
   /**
-   * An optional id of 16 bytes. Retries of a request must use the same id.
+   * An optional 16-byte ID that identifies this request. A retry must use the same ID as the
+   * original request.
    *
    * @generated from field: bytes request_id = 7;
    */
   requestId: Uint8Array;
 
   /**
-   * Only estimates what would be deleted.
+   * If true, nothing is deleted, and the response only estimates what would be affected.
    *
    * @generated from field: bool dry_run = 8;
    */
@@ -81,7 +83,7 @@ export const RequestDeletionRequestSchema: GenMessage<RequestDeletionRequest> = 
  */
 export type RequestDeletionResponse = Message<"hearth.metastore.v1.RequestDeletionResponse"> & {
   /**
-   * Absent for a dry run.
+   * The deletion that was recorded. It is not set for a dry run.
    *
    * @generated from field: hearth.metastore.v1.DeletionStatus deletion = 1;
    */
@@ -107,21 +109,22 @@ export const RequestDeletionResponseSchema: GenMessage<RequestDeletionResponse> 
  */
 export type DeletionReach = Message<"hearth.metastore.v1.DeletionReach"> & {
   /**
-   * Blocks that contain only matching rows.
+   * The number of blocks that can be removed entirely because all of their rows match.
    *
    * @generated from field: uint64 whole_blocks = 1;
    */
   wholeBlocks: bigint;
 
   /**
-   * Blocks that have to be rewritten.
+   * The number of blocks that are only partly affected and therefore have to be rewritten.
    *
    * @generated from field: uint64 partial_blocks = 2;
    */
   partialBlocks: bigint;
 
   /**
-   * Upper bound on the number of deleted rows. It counts all rows of the affected datasets.
+   * An upper bound on the number of deleted rows. It counts every row in the affected datasets,
+   * whether or not the row matches.
    *
    * @generated from field: uint64 profiles = 3;
    */
@@ -150,7 +153,7 @@ export type ListDeletionsRequest = Message<"hearth.metastore.v1.ListDeletionsReq
   tenant: string;
 
   /**
-   * Number of a single deletion, or 0 for all.
+   * The sequence number of the deletion to return, or 0 to list all of the tenant's deletions.
    *
    * @generated from field: uint64 number = 2;
    */
@@ -201,7 +204,8 @@ export type DeletionStatus = Message<"hearth.metastore.v1.DeletionStatus"> & {
   reason: string;
 
   /**
-   * All times are in the metastore's log time, as Unix milliseconds.
+   * When the deletion was requested. All times in this message come from the timestamps in the
+   * metastore's log, and are in Unix milliseconds.
    *
    * @generated from field: int64 requested_ms = 4;
    */
@@ -213,42 +217,44 @@ export type DeletionStatus = Message<"hearth.metastore.v1.DeletionStatus"> & {
   state: DeletionState;
 
   /**
-   * Blocks that may still contain deleted rows.
+   * The number of blocks that may still contain deleted rows.
    *
    * @generated from field: uint64 touched_blocks = 6;
    */
   touchedBlocks: bigint;
 
   /**
-   * Number of touched blocks that cannot be rewritten because they are quarantined.
+   * How many of the `touched_blocks` cannot be rewritten because they are quarantined.
    *
    * @generated from field: uint64 quarantined_blocks = 7;
    */
   quarantinedBlocks: bigint;
 
   /**
-   * Objects that are still to be removed.
+   * The number of objects that have yet to be removed from the bucket.
    *
    * @generated from field: uint64 pending_objects = 8;
    */
   pendingObjects: bigint;
 
   /**
-   * When the last block with deleted rows left the index; 0 until then.
+   * When the last block containing deleted rows was removed from the index, or 0 if that has not
+   * happened yet.
    *
    * @generated from field: int64 cleared_ms = 9;
    */
   clearedMs: bigint;
 
   /**
-   * When the last object with deleted rows was removed; 0 until then.
+   * When the last object containing deleted rows was removed from the bucket, or 0 if that has not
+   * happened yet.
    *
    * @generated from field: int64 gone_ms = 10;
    */
   goneMs: bigint;
 
   /**
-   * When the deletion stopped being in force; 0 until then.
+   * When the deletion ended, or 0 if it is still in force.
    *
    * @generated from field: int64 ended_ms = 11;
    */
@@ -279,21 +285,23 @@ export const DeletionState = {
   REWRITING: 1,
 
   /**
-   * Only objects that are kept for running queries still contain deleted rows.
+   * The deleted rows now exist only in old objects, which are kept for a while because running
+   * queries may still need them.
    *
    * @generated from enum value: DELETION_STATE_REMOVING = 2;
    */
   REMOVING: 2,
 
   /**
-   * No object contains deleted rows. Late data is still deleted.
+   * The deleted rows are gone from the bucket. The deletion still applies to matching data that
+   * arrives late.
    *
    * @generated from enum value: DELETION_STATE_GONE = 3;
    */
   GONE: 3,
 
   /**
-   * No longer in force; kept for audits.
+   * The deletion is no longer in force. Its record is kept for auditing.
    *
    * @generated from enum value: DELETION_STATE_ENDED = 4;
    */
@@ -316,7 +324,8 @@ export const DeletionStateSchema: GenEnum<DeletionState> = /*@__PURE__*/
  */
 export const DataDeletionService: GenService<{
   /**
-   * Deletes rows of a tenant. Queries that start after the response do not see them.
+   * Deletes a tenant's matching rows. They are hidden from any query that starts after this call
+   * returns.
    *
    * @generated from rpc hearth.metastore.v1.DataDeletionService.RequestDeletion
    */
@@ -326,7 +335,8 @@ export const DataDeletionService: GenService<{
     output: typeof RequestDeletionResponseSchema;
   },
   /**
-   * Lists the deletions of a tenant, newest first, including ended ones that are still remembered.
+   * Lists a tenant's deletions, newest first. Deletions that have ended are included for as long as
+   * the metastore keeps their records.
    *
    * @generated from rpc hearth.metastore.v1.DataDeletionService.ListDeletions
    */

@@ -2,7 +2,8 @@
 // @generated from file hearth/metastore/v1/metastore.proto (package hearth.metastore.v1, syntax proto3)
 /* eslint-disable */
 
-// Services of the metastore for segment writers, query frontends and compaction workers.
+// The services that the metastore provides to segment writers, query frontends and compaction
+// workers.
 
 import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -30,27 +31,28 @@ export const GetCompactionReportRequestSchema: GenMessage<GetCompactionReportReq
   messageDesc(file_hearth_metastore_v1_metastore, 0);
 
 /**
- * Times are Unix milliseconds.
+ * The current state of compaction. All times are in Unix milliseconds.
  *
  * @generated from message hearth.metastore.v1.GetCompactionReportResponse
  */
 export type GetCompactionReportResponse = Message<"hearth.metastore.v1.GetCompactionReportResponse"> & {
   /**
-   * Time of the metastore's log, which all planning is based on.
+   * The timestamp of the last applied command. The metastore uses it as the current time for all
+   * planning.
    *
    * @generated from field: int64 log_time_ms = 1;
    */
   logTimeMs: bigint;
 
   /**
-   * Levels that have blocks, in ascending order.
+   * One report for each compaction level that has any blocks, from the lowest level to the highest.
    *
    * @generated from field: repeated hearth.metastore.v1.LevelReport levels = 2;
    */
   levels: LevelReport[];
 
   /**
-   * The first hundred jobs by number.
+   * The current jobs, ordered by job number. Only the first 100 are listed.
    *
    * @generated from field: repeated hearth.metastore.v1.JobStatus jobs = 3;
    */
@@ -62,7 +64,7 @@ export type GetCompactionReportResponse = Message<"hearth.metastore.v1.GetCompac
   jobCount: number;
 
   /**
-   * The first hundred quarantined blocks by id.
+   * The quarantined blocks, ordered by ID. Only the first 100 are listed.
    *
    * @generated from field: repeated hearth.metastore.v1.QuarantinedBlock quarantined = 5;
    */
@@ -79,7 +81,7 @@ export type GetCompactionReportResponse = Message<"hearth.metastore.v1.GetCompac
   tombstones?: TombstoneReport | undefined;
 
   /**
-   * The first thousand tenants by name.
+   * The tenants, ordered by name. Only the first 1,000 are listed.
    *
    * @generated from field: repeated hearth.metastore.v1.TenantReport tenants = 8;
    */
@@ -108,7 +110,8 @@ export type LevelReport = Message<"hearth.metastore.v1.LevelReport"> & {
   level: number;
 
   /**
-   * All blocks of the level. The waiting blocks below are included.
+   * The number and total size of the blocks at this level, including blocks that are waiting to be
+   * compacted.
    *
    * @generated from field: uint32 block_count = 2;
    */
@@ -135,14 +138,15 @@ export type LevelReport = Message<"hearth.metastore.v1.LevelReport"> & {
   queueCount: number;
 
   /**
-   * Jobs that could start now.
+   * The number of jobs that are ready to start.
    *
    * @generated from field: uint32 ready_job_count = 7;
    */
   readyJobCount: number;
 
   /**
-   * Creation time of the oldest waiting block that has others to merge with; 0 if there is none.
+   * The creation time of the oldest block that is waiting to be compacted, or 0 if there is none.
+   * Blocks that have nothing to merge with are ignored.
    *
    * @generated from field: int64 oldest_waiting_ms = 8;
    */
@@ -173,7 +177,7 @@ export type JobStatus = Message<"hearth.metastore.v1.JobStatus"> & {
   isDeletion: boolean;
 
   /**
-   * Empty for segments.
+   * The tenant whose blocks the job processes, or an empty string if the blocks are segments.
    *
    * @generated from field: string tenant = 3;
    */
@@ -200,7 +204,7 @@ export type JobStatus = Message<"hearth.metastore.v1.JobStatus"> & {
   sizeBytes: bigint;
 
   /**
-   * Empty while the job is unassigned.
+   * The worker that holds the job, or an empty string if the job is unassigned.
    *
    * @generated from field: string worker = 8;
    */
@@ -217,7 +221,7 @@ export type JobStatus = Message<"hearth.metastore.v1.JobStatus"> & {
   failures: number;
 
   /**
-   * Level of the tier that the job produces; 0 for other jobs.
+   * The level of the tier that the job produces, or 0 if the job does not produce a tier.
    *
    * @generated from field: uint32 output_level = 11;
    */
@@ -263,7 +267,8 @@ export const QuarantinedBlockSchema: GenMessage<QuarantinedBlock> = /*@__PURE__*
  */
 export type TombstoneReport = Message<"hearth.metastore.v1.TombstoneReport"> & {
   /**
-   * Objects to be removed: count, total size, and when the first one left the index.
+   * The number and total size of the objects that are waiting to be removed from the bucket.
+   * `oldest_since_ms` is the earliest time at which any of them left the index.
    *
    * @generated from field: uint32 stored_count = 1;
    */
@@ -324,15 +329,15 @@ export type TenantReport = Message<"hearth.metastore.v1.TenantReport"> & {
   newestProfileTimeMs: bigint;
 
   /**
-   * 0 keeps data forever.
+   * How long the tenant's data is kept. A value of 0 means forever.
    *
    * @generated from field: int64 retention_ms = 6;
    */
   retentionMs: bigint;
 
   /**
-   * When the first data expires, and when all current data will have expired; 0 if it is kept
-   * forever.
+   * The times at which the tenant's current data will start to expire and will have fully expired.
+   * Both are 0 if the data is kept forever.
    *
    * @generated from field: int64 expiry_begins_ms = 7;
    */
@@ -344,7 +349,7 @@ export type TenantReport = Message<"hearth.metastore.v1.TenantReport"> & {
   expiryEndsMs: bigint;
 
   /**
-   * Tiers that the tenant uses or has data in, by level.
+   * The tiers that are enabled for the tenant or still hold some of its data, ordered by level.
    *
    * @generated from field: repeated hearth.metastore.v1.TenantTier tiers = 9;
    */
@@ -359,7 +364,8 @@ export const TenantReportSchema: GenMessage<TenantReport> = /*@__PURE__*/
   messageDesc(file_hearth_metastore_v1_metastore, 6);
 
 /**
- * Data of a tenant that is summed over time.
+ * Describes one of a tenant's downsampling tiers, in which profiles are summed over fixed time
+ * intervals.
  *
  * @generated from message hearth.metastore.v1.TenantTier
  */
@@ -370,14 +376,15 @@ export type TenantTier = Message<"hearth.metastore.v1.TenantTier"> & {
   level: number;
 
   /**
-   * Age at which days are summed; 0 if the tenant has turned this tier off.
+   * The age at which a day's data is summed into this tier, or 0 if the tier is disabled for the
+   * tenant.
    *
    * @generated from field: int64 after_ms = 2;
    */
   afterMs: bigint;
 
   /**
-   * Data in this tier.
+   * The number and total size of the tenant's blocks in this tier.
    *
    * @generated from field: uint32 block_count = 3;
    */
@@ -401,15 +408,15 @@ export const TenantTierSchema: GenMessage<TenantTier> = /*@__PURE__*/
  */
 export type ReleaseBlocksRequest = Message<"hearth.metastore.v1.ReleaseBlocksRequest"> & {
   /**
-   * Block ids; empty for all quarantined blocks.
+   * The IDs of the blocks to release. An empty list releases all quarantined blocks.
    *
    * @generated from field: repeated string blocks = 1;
    */
   blocks: string[];
 
   /**
-   * Removes the named blocks from the index instead, including any data that is still readable.
-   * `blocks` must not be empty.
+   * If true, the listed blocks are removed from the index instead of being released, and any data
+   * in them that is still readable is lost. In this case, `blocks` must not be empty.
    *
    * @generated from field: bool give_up = 2;
    */
@@ -445,7 +452,7 @@ export const ReleaseBlocksResponseSchema: GenMessage<ReleaseBlocksResponse> = /*
  */
 export type FindMissingBlocksRequest = Message<"hearth.metastore.v1.FindMissingBlocksRequest"> & {
   /**
-   * `last_block` of the previous page; empty for the first one.
+   * The `last_block` from the previous response, or an empty string to request the first page.
    *
    * @generated from field: string after_block = 1;
    */
@@ -469,7 +476,8 @@ export type FindMissingBlocksResponse = Message<"hearth.metastore.v1.FindMissing
   blocks: string[];
 
   /**
-   * The highest id that was checked; empty if there were no more blocks.
+   * The highest block ID that was checked, or an empty string if there were no more blocks to
+   * check.
    *
    * @generated from field: string last_block = 2;
    */
@@ -484,8 +492,8 @@ export const FindMissingBlocksResponseSchema: GenMessage<FindMissingBlocksRespon
   messageDesc(file_hearth_metastore_v1_metastore, 11);
 
 /**
- * The assignment of a job to a worker. Tokens increase with each assignment; older ones are
- * refused.
+ * Identifies one assignment of a job to a worker. The token increases every time the job is
+ * assigned, and the metastore refuses claims with an outdated token.
  *
  * @generated from message hearth.metastore.v1.JobClaim
  */
@@ -520,8 +528,9 @@ export type PollJobsRequest = Message<"hearth.metastore.v1.PollJobsRequest"> & {
   worker: string;
 
   /**
-   * Free capacity: number of jobs, and total size of their sources. A larger job is only given to a
-   * worker without other jobs.
+   * The worker's free capacity: how many more jobs it can take, and how large their source blocks
+   * may be in total. A job that exceeds `byte_capacity` is assigned only if the worker has no other
+   * jobs.
    *
    * @generated from field: uint32 job_capacity = 2;
    */
@@ -533,7 +542,7 @@ export type PollJobsRequest = Message<"hearth.metastore.v1.PollJobsRequest"> & {
   byteCapacity: bigint;
 
   /**
-   * Jobs that the worker is still working on. Renews their leases.
+   * The jobs that the worker is still running. Listing a job here renews its lease.
    *
    * @generated from field: repeated hearth.metastore.v1.JobClaim held = 4;
    */
@@ -545,14 +554,16 @@ export type PollJobsRequest = Message<"hearth.metastore.v1.PollJobsRequest"> & {
   reports: JobReport[];
 
   /**
-   * Whether the worker can drop deleted rows. Other workers get no job whose sources contain any.
+   * Whether the worker supports dropping deleted rows. If not, it is never assigned a job whose
+   * source blocks contain deleted rows.
    *
    * @generated from field: bool applies_deletions = 6;
    */
   appliesDeletions: boolean;
 
   /**
-   * Whether the worker can sum rows over time. Other workers get no job with an `output_level`.
+   * Whether the worker supports summing rows over time. If not, it is never assigned a job that has
+   * an `output_level`.
    *
    * @generated from field: bool sums_rows = 7;
    */
@@ -619,29 +630,31 @@ export const JobReportSchema: GenMessage<JobReport> = /*@__PURE__*/
  */
 export type JobCompacted = Message<"hearth.metastore.v1.JobCompacted"> & {
   /**
-   * Stored blocks, verified against the sources.
+   * The blocks that the job produced. The worker has stored them and verified them against the
+   * source blocks.
    *
    * @generated from field: repeated hearth.block.v1.BlockMeta outputs = 1;
    */
   outputs: BlockMeta[];
 
   /**
-   * Rows that the sources contained more than once.
+   * The number of duplicate rows that were dropped.
    *
    * @generated from field: uint64 repeated_rows = 2;
    */
   repeatedRows: bigint;
 
   /**
-   * Deleted rows, per tenant.
+   * The number of rows that were dropped because of deletions, for each tenant.
    *
    * @generated from field: repeated hearth.metastore.v1.TenantRows deleted_rows = 3;
    */
   deletedRows: TenantRows[];
 
   /**
-   * Rows that were summed into another row. Rows of the sources = rows of the outputs + repeated +
-   * deleted + summed rows.
+   * The number of rows that were summed into another row. The counts must add up as follows:
+   *
+   *   source rows = output rows + repeated rows + deleted rows + summed rows
    *
    * @generated from field: uint64 summed_rows = 4;
    */
@@ -700,7 +713,7 @@ export const JobFailedSchema: GenMessage<JobFailed> = /*@__PURE__*/
   messageDesc(file_hearth_metastore_v1_metastore, 17);
 
 /**
- * A source that makes a job fail.
+ * Describes a source block that caused a job to fail.
  *
  * @generated from message hearth.metastore.v1.SourceFault
  */
@@ -729,7 +742,7 @@ export const SourceFaultSchema: GenMessage<SourceFault> = /*@__PURE__*/
   messageDesc(file_hearth_metastore_v1_metastore, 18);
 
 /**
- * All objects of the job have been removed.
+ * Reports that an object removal job has removed all of its objects.
  *
  * @generated from message hearth.metastore.v1.JobDeleted
  */
@@ -778,14 +791,16 @@ export type PollJobsResponse = Message<"hearth.metastore.v1.PollJobsResponse"> &
   revoked: JobClaim[];
 
   /**
-   * Reports that had no effect, with the reasons. All others have been applied.
+   * The job reports that the metastore refused, each with a reason. Any report that is not listed
+   * here has been applied.
    *
    * @generated from field: repeated hearth.metastore.v1.ReportRefusal refusals = 4;
    */
   refusals: ReportRefusal[];
 
   /**
-   * A lease ends when no poll has renewed it for this long.
+   * The duration of a job's lease. The lease expires if the worker does not renew it by polling
+   * within this time.
    *
    * @generated from field: int64 lease_ms = 5;
    */
@@ -822,7 +837,8 @@ export const ReportRefusalSchema: GenMessage<ReportRefusal> = /*@__PURE__*/
   messageDesc(file_hearth_metastore_v1_metastore, 22);
 
 /**
- * Blocks to be merged: into blocks of the next level, one per tenant, or into one block of a tier.
+ * A job that merges blocks. A regular job produces one block per tenant at the next level, while a
+ * tier job produces a single block at `output_level`.
  *
  * @generated from message hearth.metastore.v1.CompactionJob
  */
@@ -838,42 +854,43 @@ export type CompactionJob = Message<"hearth.metastore.v1.CompactionJob"> & {
   shard: number;
 
   /**
-   * Level of the sources.
+   * The compaction level of the source blocks.
    *
    * @generated from field: uint32 level = 3;
    */
   level: number;
 
   /**
-   * Sorted by id.
+   * The blocks to merge, sorted by ID.
    *
    * @generated from field: repeated hearth.block.v1.BlockMeta sources = 4;
    */
   sources: BlockMeta[];
 
   /**
-   * Rows covered by these deletions are dropped.
+   * The deletions to apply. The worker drops all rows that they match.
    *
    * @generated from field: repeated hearth.metastore.v1.DataDeletion deletions = 5;
    */
   deletions: DataDeletion[];
 
   /**
-   * Value for `Origin.deletions_applied` of the outputs.
+   * The value that the worker must store in `Origin.deletions_applied` of each output block.
    *
    * @generated from field: uint64 deletions_applied = 6;
    */
   deletionsApplied: bigint;
 
   /**
-   * Whether the only source is rewritten as a block of the same level.
+   * Whether the job rewrites a single source block and keeps its level, instead of merging blocks.
    *
    * @generated from field: bool is_rewrite = 7;
    */
   isRewrite: boolean;
 
   /**
-   * Level of the tier to produce (see `docs/compaction.md`); 0 for the next level.
+   * The level of the tier to produce (see `docs/compaction.md`), or 0 for a regular merge into the
+   * next level.
    *
    * @generated from field: uint32 output_level = 8;
    */
@@ -888,13 +905,14 @@ export const CompactionJobSchema: GenMessage<CompactionJob> = /*@__PURE__*/
   messageDesc(file_hearth_metastore_v1_metastore, 23);
 
 /**
- * Rows to delete: those of matching series within the time range.
+ * Describes a deletion, which covers all rows that belong to a matching series and fall within the
+ * time range.
  *
  * @generated from message hearth.metastore.v1.DataDeletion
  */
 export type DataDeletion = Message<"hearth.metastore.v1.DataDeletion"> & {
   /**
-   * Increases with each request.
+   * The deletion's sequence number. Each new deletion gets a higher number.
    *
    * @generated from field: uint64 number = 1;
    */
@@ -906,14 +924,15 @@ export type DataDeletion = Message<"hearth.metastore.v1.DataDeletion"> & {
   tenant: string;
 
   /**
-   * All matchers must hold for the labels of a series. Empty for all series.
+   * Selects the series whose labels satisfy every matcher. An empty list selects all series.
    *
    * @generated from field: repeated hearth.metastore.v1.LabelMatcher matchers = 3;
    */
   matchers: LabelMatcher[];
 
   /**
-   * Half-open range in Unix milliseconds.
+   * The time range to delete, in Unix milliseconds. The start is inclusive and the end is
+   * exclusive.
    *
    * @generated from field: int64 start_time_ms = 4;
    */
@@ -933,8 +952,8 @@ export const DataDeletionSchema: GenMessage<DataDeletion> = /*@__PURE__*/
   messageDesc(file_hearth_metastore_v1_metastore, 24);
 
 /**
- * The deletions that affect one block. The numbers are indexes into `blocks` and `deletions` of the
- * enclosing message.
+ * Lists the deletions that affect one block. The fields are indexes into the `blocks` and
+ * `deletions` lists of the enclosing message.
  *
  * @generated from message hearth.metastore.v1.BlockDeletions
  */
@@ -958,8 +977,8 @@ export const BlockDeletionsSchema: GenMessage<BlockDeletions> = /*@__PURE__*/
   messageDesc(file_hearth_metastore_v1_metastore, 25);
 
 /**
- * An object removal job. Despite its name, it is unrelated to `DataDeletion`. Missing objects count
- * as removed.
+ * A job that removes objects from the bucket. Despite its name, it is unrelated to `DataDeletion`.
+ * An object that is already missing counts as successfully removed.
  *
  * @generated from message hearth.metastore.v1.DeletionJob
  */
@@ -992,7 +1011,7 @@ export type ObjectRef = Message<"hearth.metastore.v1.ObjectRef"> & {
   block: string;
 
   /**
-   * Empty for a segment.
+   * The tenant that owns the block, or an empty string if the block is a segment.
    *
    * @generated from field: string tenant = 2;
    */
@@ -1026,15 +1045,17 @@ export type AddBlocksRequest = Message<"hearth.metastore.v1.AddBlocksRequest"> &
   blocks: BlockMeta[];
 
   /**
-   * 16 bytes, the same for each retry of a request.
+   * A 16-byte ID that identifies this request. A retry must use the same ID as the original
+   * request.
    *
    * @generated from field: bytes request_id = 2;
    */
   requestId: Uint8Array;
 
   /**
-   * Whether the caller has read the objects of all blocks in the last few minutes. If so, the
-   * metastore does not check that the objects of old blocks still exist.
+   * Whether the caller has read every block's object within the last few minutes. Before
+   * registering an old block, the metastore normally checks that its object still exists. Setting
+   * this field skips that check.
    *
    * @generated from field: bool objects_were_read = 3;
    */
@@ -1053,7 +1074,8 @@ export const AddBlocksRequestSchema: GenMessage<AddBlocksRequest> = /*@__PURE__*
  */
 export type AddBlocksResponse = Message<"hearth.metastore.v1.AddBlocksResponse"> & {
   /**
-   * Refused blocks with the reasons. All others are registered.
+   * The blocks that the metastore refused, each with a reason. Any block that is not listed here is
+   * registered.
    *
    * @generated from field: repeated hearth.metastore.v1.BlockRefusal refusals = 1;
    */
@@ -1107,7 +1129,8 @@ export const TakeOverBucketRequestSchema: GenMessage<TakeOverBucketRequest> = /*
  */
 export type TakeOverBucketResponse = Message<"hearth.metastore.v1.TakeOverBucketResponse"> & {
   /**
-   * Whether another metastore owned the bucket. If it is still running, it notices within seconds.
+   * Whether the bucket previously belonged to another metastore. If that metastore is still
+   * running, it notices the takeover within seconds.
    *
    * @generated from field: bool was_foreign = 1;
    */
@@ -1143,7 +1166,7 @@ export const GetBlocksRequestSchema: GenMessage<GetBlocksRequest> = /*@__PURE__*
  */
 export type GetBlocksResponse = Message<"hearth.metastore.v1.GetBlocksResponse"> & {
   /**
-   * The blocks that are registered.
+   * The metadata of the requested blocks. Blocks that are not registered are omitted.
    *
    * @generated from field: repeated hearth.block.v1.BlockMeta blocks = 1;
    */
@@ -1194,7 +1217,7 @@ export type QueryMetadataRequest = Message<"hearth.metastore.v1.QueryMetadataReq
   tenants: string[];
 
   /**
-   * Unix milliseconds, both inclusive.
+   * The time range to query, in Unix milliseconds. Both ends are inclusive.
    *
    * @generated from field: int64 start_time_ms = 2;
    */
@@ -1206,8 +1229,8 @@ export type QueryMetadataRequest = Message<"hearth.metastore.v1.QueryMetadataReq
   endTimeMs: bigint;
 
   /**
-   * All matchers must hold. Matchers on labels that the index does not store are ignored; the
-   * reader of the blocks evaluates them.
+   * Selects the datasets that satisfy every matcher. The metastore ignores matchers on labels that
+   * its index does not store, so those must be evaluated when the blocks are read.
    *
    * @generated from field: repeated hearth.metastore.v1.LabelMatcher matchers = 4;
    */
@@ -1226,29 +1249,31 @@ export const QueryMetadataRequestSchema: GenMessage<QueryMetadataRequest> = /*@_
  */
 export type QueryMetadataResponse = Message<"hearth.metastore.v1.QueryMetadataResponse"> & {
   /**
-   * Sorted by shard, then id. Completely deleted datasets are omitted.
+   * The matching blocks, sorted by shard and then by ID. Datasets whose rows have all been deleted
+   * are omitted.
    *
    * @generated from field: repeated hearth.block.v1.BlockMeta blocks = 1;
    */
   blocks: BlockMeta[];
 
   /**
-   * Deletions that cover some rows of these blocks. Readers must skip these rows.
+   * The deletions that apply to rows in the returned blocks. Readers must skip the deleted rows.
    *
    * @generated from field: repeated hearth.metastore.v1.DataDeletion deletions = 2;
    */
   deletions: DataDeletion[];
 
   /**
-   * One entry per affected block, in the order of the blocks.
+   * Specifies which deletions apply to which blocks. There is one entry per affected block, in the
+   * same order as `blocks`.
    *
    * @generated from field: repeated hearth.metastore.v1.BlockDeletions block_deletions = 3;
    */
   blockDeletions: BlockDeletions[];
 
   /**
-   * Registrations are suspended, so new blocks are missing from this response. Clients should be
-   * warned.
+   * Whether block registration is currently suspended. If so, recently written blocks are missing
+   * from this response, and the caller should warn its client.
    *
    * @generated from field: bool new_blocks_wait = 4;
    */
@@ -1272,7 +1297,7 @@ export type QueryMetadataLabelsRequest = Message<"hearth.metastore.v1.QueryMetad
   tenants: string[];
 
   /**
-   * Unix milliseconds, both inclusive.
+   * The time range to query, in Unix milliseconds. Both ends are inclusive.
    *
    * @generated from field: int64 start_time_ms = 2;
    */
@@ -1289,7 +1314,7 @@ export type QueryMetadataLabelsRequest = Message<"hearth.metastore.v1.QueryMetad
   matchers: LabelMatcher[];
 
   /**
-   * Labels to return; empty for all.
+   * The names of the labels to return. An empty list returns all labels.
    *
    * @generated from field: repeated string label_names = 5;
    */
@@ -1308,15 +1333,15 @@ export const QueryMetadataLabelsRequestSchema: GenMessage<QueryMetadataLabelsReq
  */
 export type QueryMetadataLabelsResponse = Message<"hearth.metastore.v1.QueryMetadataLabelsResponse"> & {
   /**
-   * Distinct, sorted.
+   * The distinct label sets of the matching datasets, in sorted order.
    *
    * @generated from field: repeated hearth.metastore.v1.LabelSet label_sets = 1;
    */
   labelSets: LabelSet[];
 
   /**
-   * Whether some label sets occur only in partly deleted datasets. The caller must read the series
-   * to find out whether any rows are left.
+   * Whether any of the label sets occurs only in datasets that are partly deleted. If so, the
+   * caller must read the series to find out whether that label set still has any rows.
    *
    * @generated from field: bool may_be_deleted = 2;
    */
@@ -1335,7 +1360,7 @@ export const QueryMetadataLabelsResponseSchema: GenMessage<QueryMetadataLabelsRe
  */
 export type LabelSet = Message<"hearth.metastore.v1.LabelSet"> & {
   /**
-   * Sorted by name.
+   * The labels in the set, sorted by name.
    *
    * @generated from field: repeated hearth.metastore.v1.LabelPair labels = 1;
    */
@@ -1389,7 +1414,7 @@ export const GetTenantsRequestSchema: GenMessage<GetTenantsRequest> = /*@__PURE_
  */
 export type GetTenantsResponse = Message<"hearth.metastore.v1.GetTenantsResponse"> & {
   /**
-   * Sorted.
+   * The tenant IDs, in sorted order.
    *
    * @generated from field: repeated string tenants = 1;
    */
@@ -1430,7 +1455,7 @@ export type DeleteTenantRequest = Message<"hearth.metastore.v1.DeleteTenantReque
   tenant: string;
 
   /**
-   * As in `RequestDeletionRequest`.
+   * Who requested the deletion, and why. Both are recorded for auditing.
    *
    * @generated from field: string requested_by = 2;
    */
@@ -1454,7 +1479,7 @@ export const DeleteTenantRequestSchema: GenMessage<DeleteTenantRequest> = /*@__P
  */
 export type DeleteTenantResponse = Message<"hearth.metastore.v1.DeleteTenantResponse"> & {
   /**
-   * Number of the deletion.
+   * The sequence number assigned to the deletion.
    *
    * @generated from field: uint64 number = 1;
    */
@@ -1478,7 +1503,8 @@ export type GetTenantResponse = Message<"hearth.metastore.v1.GetTenantResponse">
   dataIngested: boolean;
 
   /**
-   * Unix milliseconds; 0 when nothing is stored.
+   * The times of the tenant's oldest and newest profiles, in Unix milliseconds. Both are 0 if the
+   * tenant has no stored data.
    *
    * @generated from field: int64 oldest_profile_time_ms = 2;
    */
@@ -1495,14 +1521,14 @@ export type GetTenantResponse = Message<"hearth.metastore.v1.GetTenantResponse">
   sizeBytes: bigint;
 
   /**
-   * Blocks of the tenant, and segments that contain some of its data.
+   * The number of blocks that hold the tenant's data, including segments shared with other tenants.
    *
    * @generated from field: uint64 block_count = 5;
    */
   blockCount: bigint;
 
   /**
-   * Unix milliseconds of the last registration.
+   * The time at which data for this tenant was last registered, in Unix milliseconds.
    *
    * @generated from field: int64 last_ingest_time_ms = 6;
    */
@@ -1592,8 +1618,8 @@ export const MatchTypeSchema: GenEnum<MatchType> = /*@__PURE__*/
  */
 export const IndexService: GenService<{
   /**
-   * Registers blocks. Has no effect on blocks that are registered already, or have been compacted
-   * since.
+   * Registers blocks in the index. Registering a block a second time has no effect, even if the
+   * block has been compacted in the meantime.
    *
    * @generated from rpc hearth.metastore.v1.IndexService.AddBlocks
    */
@@ -1613,7 +1639,7 @@ export const IndexService: GenService<{
     output: typeof GetBlocksResponseSchema;
   },
   /**
-   * Makes this metastore the owner of its bucket, whoever owned it before.
+   * Makes this metastore the owner of its bucket, replacing any previous owner.
    *
    * @generated from rpc hearth.metastore.v1.IndexService.TakeOverBucket
    */
@@ -1630,8 +1656,8 @@ export const IndexService: GenService<{
  */
 export const MetadataQueryService: GenService<{
   /**
-   * Returns the blocks that may contain matching profiles, reduced to matching datasets. Includes
-   * every block whose registration was acknowledged before the call.
+   * Returns the blocks that may contain matching profiles, listing only the matching datasets of
+   * each block. The result reflects every registration that was acknowledged before the call.
    *
    * @generated from rpc hearth.metastore.v1.MetadataQueryService.QueryMetadata
    */
@@ -1666,7 +1692,7 @@ export const TenantService: GenService<{
     output: typeof GetTenantsResponseSchema;
   },
   /**
-   * Returns the totals of a tenant's stored data.
+   * Returns summary statistics about a tenant's stored data.
    *
    * @generated from rpc hearth.metastore.v1.TenantService.GetTenant
    */
@@ -1676,7 +1702,8 @@ export const TenantService: GenService<{
     output: typeof GetTenantResponseSchema;
   },
   /**
-   * Deletes all data that a tenant has stored so far, like `DataDeletionService.RequestDeletion`.
+   * Deletes all data that a tenant has stored so far. The deletion works in the same way as one
+   * requested through `DataDeletionService.RequestDeletion`.
    *
    * @generated from rpc hearth.metastore.v1.TenantService.DeleteTenant
    */
@@ -1693,8 +1720,8 @@ export const TenantService: GenService<{
  */
 export const CompactionService: GenService<{
   /**
-   * Reports a worker's running and finished jobs, and assigns new ones. Called every few seconds,
-   * and whenever a job is finished.
+   * Lets a worker report its running and finished jobs and receive new jobs. Workers call this
+   * every few seconds, and whenever they finish a job.
    *
    * @generated from rpc hearth.metastore.v1.CompactionService.PollJobs
    */
@@ -1713,7 +1740,8 @@ export const CompactionService: GenService<{
  */
 export const CompactionAdminService: GenService<{
   /**
-   * Reports on waiting blocks, jobs, quarantined blocks and retention.
+   * Returns a report on the blocks awaiting compaction, the current jobs, quarantined blocks and
+   * retention.
    *
    * @generated from rpc hearth.metastore.v1.CompactionAdminService.GetCompactionReport
    */
@@ -1723,7 +1751,7 @@ export const CompactionAdminService: GenService<{
     output: typeof GetCompactionReportResponseSchema;
   },
   /**
-   * Releases blocks from quarantine after their objects were repaired.
+   * Releases blocks from quarantine. Call this after repairing their objects.
    *
    * @generated from rpc hearth.metastore.v1.CompactionAdminService.ReleaseBlocks
    */
@@ -1733,7 +1761,8 @@ export const CompactionAdminService: GenService<{
     output: typeof ReleaseBlocksResponseSchema;
   },
   /**
-   * Checks a page of the index for blocks whose objects are not in the metastore's bucket.
+   * Finds blocks that are in the index but whose objects are missing from the bucket. Each call
+   * checks one page of the index.
    *
    * @generated from rpc hearth.metastore.v1.CompactionAdminService.FindMissingBlocks
    */

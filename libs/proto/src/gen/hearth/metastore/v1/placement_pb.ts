@@ -17,14 +17,15 @@ export const file_hearth_metastore_v1_placement: GenFile = /*@__PURE__*/
  */
 export type PollRulesRequest = Message<"hearth.metastore.v1.PollRulesRequest"> & {
   /**
-   * The rules that the caller follows. A new leader continues from them.
+   * The rules that the caller is currently using. A newly elected leader takes them as its starting
+   * point.
    *
    * @generated from field: repeated hearth.metastore.v1.PlacementRule rules = 1;
    */
   rules: PlacementRule[];
 
   /**
-   * Number of segment writers that the caller knows.
+   * The number of segment writers that the caller knows about.
    *
    * @generated from field: uint32 writer_count = 2;
    */
@@ -75,7 +76,8 @@ export type PlacementRule = Message<"hearth.metastore.v1.PlacementRule"> & {
   shardCount: number;
 
   /**
-   * Whether a few series carry the load, so that the profiles of each series should be spread too.
+   * Whether a few series account for most of the load. If so, even the profiles of a single series
+   * should be spread across the shards.
    *
    * @generated from field: bool is_skewed = 4;
    */
@@ -94,7 +96,8 @@ export const PlacementRuleSchema: GenMessage<PlacementRule> = /*@__PURE__*/
  */
 export const PlacementService: GenService<{
   /**
-   * Returns the datasets that need more than one shard. Only the leader answers.
+   * Returns the placement rules for the datasets that need more than one shard. Only the leader
+   * serves this call.
    *
    * @generated from rpc hearth.metastore.v1.PlacementService.PollRules
    */

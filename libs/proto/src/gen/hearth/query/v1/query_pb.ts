@@ -2,7 +2,7 @@
 // @generated from file hearth/query/v1/query.proto (package hearth.query.v1, syntax proto3)
 /* eslint-disable */
 
-// The API between query frontend and query backend.
+// The API that query frontends use to call query backends.
 
 import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -28,7 +28,7 @@ export type InvokeRequest = Message<"hearth.query.v1.InvokeRequest"> & {
   tenants: string[];
 
   /**
-   * Unix milliseconds; both ends are inclusive.
+   * The time range to query, in Unix milliseconds. Both ends are inclusive.
    *
    * @generated from field: int64 start_time_ms = 2;
    */
@@ -50,14 +50,15 @@ export type InvokeRequest = Message<"hearth.query.v1.InvokeRequest"> & {
   queries: Query[];
 
   /**
-   * Metadata of the blocks, with only the datasets to read.
+   * The metadata of the blocks to query. Each block lists only the datasets that should be read.
    *
    * @generated from field: repeated hearth.block.v1.BlockMeta blocks = 6;
    */
   blocks: BlockMeta[];
 
   /**
-   * Deletions whose rows are ignored, and the blocks that each of them touches.
+   * The deletions to apply, and the blocks that each deletion affects. The backend skips any row
+   * that a deletion matches.
    *
    * @generated from field: repeated hearth.metastore.v1.DataDeletion deletions = 7;
    */
@@ -69,16 +70,17 @@ export type InvokeRequest = Message<"hearth.query.v1.InvokeRequest"> & {
   blockDeletions: BlockDeletions[];
 
   /**
-   * Includes all rows of the last millisecond. Set if the time range was split there and another
-   * leaf starts after it.
+   * If true, the range covers the whole millisecond `end_time_ms` rather than stopping at its
+   * start. The caller sets this when it has split the time range, and another leaf begins at the
+   * next millisecond.
    *
    * @generated from field: bool whole_end_ms = 9;
    */
   wholeEndMs: boolean;
 
   /**
-   * The kinds of unreadable data that may be omitted from the reports. Any other unreadable data
-   * fails the call. Callers that do not know this field allow no omissions.
+   * The kinds of unreadable data that the backend may omit from the reports. Any other unreadable
+   * data fails the call. Older callers leave this field unset, which allows no omissions.
    *
    * @generated from field: hearth.query.v1.AllowedOmissions allowed_omissions = 10;
    */
@@ -180,7 +182,7 @@ export const LabelValuesQuerySchema: GenMessage<LabelValuesQuery> = /*@__PURE__*
  */
 export type SeriesQuery = Message<"hearth.query.v1.SeriesQuery"> & {
   /**
-   * Labels to return; all if empty.
+   * The names of the labels to return. An empty list returns all labels.
    *
    * @generated from field: repeated string label_names = 1;
    */
@@ -199,8 +201,8 @@ export const SeriesQuerySchema: GenMessage<SeriesQuery> = /*@__PURE__*/
  */
 export type TimeSeriesQuery = Message<"hearth.query.v1.TimeSeriesQuery"> & {
   /**
-   * Milliseconds, at least 1. Bucket `k` ends at `origin_ms + k * step_ms`, inclusive, and starts
-   * after the end of the previous bucket. Bucket 0 includes everything before its end.
+   * The width of a time bucket in milliseconds, at least 1. Bucket `k` starts just after the
+   * previous bucket and ends at `origin_ms + k * step_ms`, inclusive. Bucket 0 has no lower bound.
    *
    * @generated from field: int64 step_ms = 1;
    */
@@ -212,7 +214,8 @@ export type TimeSeriesQuery = Message<"hearth.query.v1.TimeSeriesQuery"> & {
   groupBy: string[];
 
   /**
-   * Function names, root first. Only stacks that start with them are summed; all if empty.
+   * A sequence of function names, root first. Only stack traces that start with this sequence are
+   * summed. An empty list selects all stack traces.
    *
    * @generated from field: repeated string call_site = 3;
    */
@@ -224,14 +227,15 @@ export type TimeSeriesQuery = Message<"hearth.query.v1.TimeSeriesQuery"> & {
   exemplars: boolean;
 
   /**
-   * Unix milliseconds.
+   * The time at which bucket 0 ends, in Unix milliseconds.
    *
    * @generated from field: int64 origin_ms = 5;
    */
   originMs: bigint;
 
   /**
-   * Reports only this many series, choosing those with the largest sums. 0 means all.
+   * The maximum number of series to report, or 0 for no limit. The series with the largest sums are
+   * kept.
    *
    * @generated from field: uint32 max_series = 6;
    */
@@ -246,34 +250,35 @@ export const TimeSeriesQuerySchema: GenMessage<TimeSeriesQuery> = /*@__PURE__*/
   messageDesc(file_hearth_query_v1_query, 5);
 
 /**
- * Narrows a tree or pprof query to some samples.
+ * Restricts a tree or pprof query to a subset of the samples.
  *
  * @generated from message hearth.query.v1.SampleSelector
  */
 export type SampleSelector = Message<"hearth.query.v1.SampleSelector"> & {
   /**
-   * Span ids, 8 bytes each, in the order of their hex digits.
+   * The span ids to select. Each id is 8 bytes, in the same byte order as its hexadecimal form.
    *
    * @generated from field: repeated bytes span_ids = 1;
    */
   spanIds: Uint8Array[];
 
   /**
-   * Trace ids, 16 bytes each.
+   * The trace ids to select, 16 bytes each.
    *
    * @generated from field: repeated bytes trace_ids = 2;
    */
   traceIds: Uint8Array[];
 
   /**
-   * Profile ids, 16 bytes each.
+   * The profile ids to select, 16 bytes each.
    *
    * @generated from field: repeated bytes profile_ids = 3;
    */
   profileIds: Uint8Array[];
 
   /**
-   * Function names, root first, with which a stack must start; all stacks if empty.
+   * A sequence of function names, root first. Only stack traces that start with this sequence are
+   * selected. An empty list selects all stack traces.
    *
    * @generated from field: repeated string call_site = 4;
    */
@@ -292,8 +297,8 @@ export const SampleSelectorSchema: GenMessage<SampleSelector> = /*@__PURE__*/
  */
 export type TreeQuery = Message<"hearth.query.v1.TreeQuery"> & {
   /**
-   * Number of nodes that the merged answer will keep, as a hint: the backend may fold nodes that
-   * cannot be among them. 0 means all.
+   * The maximum number of nodes in the final, merged tree, or 0 for no limit. This is a hint that
+   * lets the backend collapse nodes that are too small to appear in the final tree.
    *
    * @generated from field: int64 max_nodes = 1;
    */
@@ -322,8 +327,8 @@ export type PprofQuery = Message<"hearth.query.v1.PprofQuery"> & {
   selector?: SampleSelector | undefined;
 
   /**
-   * If set, keeps this many leaf-most locations of each stack for profile-guided optimization. 0
-   * keeps all.
+   * If set, the result is prepared for profile-guided optimization: each stack trace is truncated
+   * to this many locations, counted from the leaf. A value of 0 keeps all locations.
    *
    * @generated from field: optional int64 keep_locations = 2;
    */
@@ -361,7 +366,7 @@ export type InvokeResponse = Message<"hearth.query.v1.InvokeResponse"> & {
   usage?: Usage | undefined;
 
   /**
-   * Datasets that are missing from the reports.
+   * The datasets that were left out of the reports because they could not be read.
    *
    * @generated from field: repeated hearth.query.v1.Omission omissions = 3;
    */
@@ -382,7 +387,7 @@ export const InvokeResponseSchema: GenMessage<InvokeResponse> = /*@__PURE__*/
  */
 export type Omission = Message<"hearth.query.v1.Omission"> & {
   /**
-   * Position of the block in the request, and of the dataset in the block.
+   * The index of the block in the request, and the index of the dataset within that block.
    *
    * @generated from field: uint32 block = 1;
    */
@@ -414,8 +419,8 @@ export const OmissionSchema: GenMessage<Omission> = /*@__PURE__*/
   messageDesc(file_hearth_query_v1_query, 10);
 
 /**
- * There may be many series, so they are nested as encoded messages that only the merging thread
- * decodes.
+ * The backend's answer to one query. Series and time series reports can be large, so they are
+ * embedded as bytes and are not decoded until they reach the thread that merges them.
  *
  * @generated from message hearth.query.v1.Report
  */
@@ -474,22 +479,22 @@ export const ReportSchema: GenMessage<Report> = /*@__PURE__*/
   messageDesc(file_hearth_query_v1_query, 11);
 
 /**
- * Labels of a block never change, so the caller can cache them by block and later query only new
- * blocks.
+ * The label names that were found, broken down by block. A block's labels never change, so the
+ * caller can cache the names per block and query only new blocks the next time.
  *
  * @generated from message hearth.query.v1.LabelNamesReport
  */
 export type LabelNamesReport = Message<"hearth.query.v1.LabelNamesReport"> & {
   /**
-   * Distinct names.
+   * The distinct label names across all blocks.
    *
    * @generated from field: repeated string names = 1;
    */
   names: string[];
 
   /**
-   * For each block, in the order of the request: the number of names in its matching series,
-   * followed by their indexes in `names`.
+   * Records which names were found in the matching series of each block. For every block, in
+   * request order, the list holds a count followed by that many indexes into `names`.
    *
    * @generated from field: repeated uint32 by_block = 2;
    */
@@ -508,14 +513,15 @@ export const LabelNamesReportSchema: GenMessage<LabelNamesReport> = /*@__PURE__*
  */
 export type LabelValuesReport = Message<"hearth.query.v1.LabelValuesReport"> & {
   /**
-   * Distinct values.
+   * The distinct label values across all blocks.
    *
    * @generated from field: repeated string values = 1;
    */
   values: string[];
 
   /**
-   * Same format as in `LabelNamesReport`.
+   * Records which values were found in each block, in the same format as
+   * `LabelNamesReport.by_block`.
    *
    * @generated from field: repeated uint32 by_block = 2;
    */
@@ -568,14 +574,15 @@ export const TimeSeriesReportSchema: GenMessage<TimeSeriesReport> = /*@__PURE__*
  */
 export type TimeSeries = Message<"hearth.query.v1.TimeSeries"> & {
   /**
-   * In the order of `group_by`.
+   * The labels that identify the series, in the same order as the query's `group_by`.
    *
    * @generated from field: repeated hearth.metastore.v1.LabelPair labels = 1;
    */
   labels: LabelPair[];
 
   /**
-   * Parallel columns, sorted by time: bucket index, sum, and number of profiles.
+   * The points of the series, stored as three parallel columns and sorted by time. Each point has a
+   * bucket index, a sum and a profile count.
    *
    * @generated from field: repeated int64 bucket = 2;
    */
@@ -697,8 +704,8 @@ export const TreeReportSchema: GenMessage<TreeReport> = /*@__PURE__*/
  */
 export type PprofReport = Message<"hearth.query.v1.PprofReport"> & {
   /**
-   * Profile columns with one series and one row, encoded by `@hearth/profile`; empty if no series
-   * matched.
+   * The merged profile, encoded by `@hearth/profile` as columns with a single series and a single
+   * row. The field is empty if no series matched.
    *
    * @generated from field: bytes columns = 1;
    */
@@ -749,15 +756,15 @@ export const AllowedOmissions = {
   NONE: 0,
 
   /**
-   * Damaged datasets.
+   * The backend may omit damaged datasets.
    *
    * @generated from enum value: ALLOWED_OMISSIONS_DAMAGED = 1;
    */
   DAMAGED: 1,
 
   /**
-   * Damaged datasets, and blocks whose object is missing. Used if even fresh metadata names a
-   * missing object.
+   * The backend may omit damaged datasets as well as blocks whose object is missing. The caller
+   * falls back to this if an object is still missing after it has refreshed the metadata.
    *
    * @generated from enum value: ALLOWED_OMISSIONS_DAMAGED_OR_MISSING = 2;
    */
@@ -780,8 +787,8 @@ export const AllowedOmissionsSchema: GenEnum<AllowedOmissions> = /*@__PURE__*/
  */
 export const QueryBackendService: GenService<{
   /**
-   * Runs all queries over the datasets of one leaf of a plan. Each profile counts once, even if it
-   * is stored twice.
+   * Executes one leaf of a query plan by running every query in the request over the given
+   * datasets. Each profile is counted once, even if it was stored twice.
    *
    * @generated from rpc hearth.query.v1.QueryBackendService.Invoke
    */

@@ -31,15 +31,16 @@ export type CompareStateRequest = Message<"hearth.raft.v1.CompareStateRequest"> 
   stateVersion: number;
 
   /**
-   * Index of a checkpoint, or 0 to request only the version.
+   * The log index of the checkpoint to compare, or 0 to request only the node's version.
    *
    * @generated from field: uint64 index = 3;
    */
   index: bigint;
 
   /**
-   * The digest that a quorum has at `index`, at most 64 characters. Empty if not known yet. A node
-   * of the same version with a different digest stops as corrupt.
+   * The state digest that a quorum agrees on at `index` (at most 64 characters), or an empty string
+   * if it is not known yet. If the receiver runs the same version but has a different digest, it
+   * considers itself corrupt and stops.
    *
    * @generated from field: string agreed_digest = 4;
    */
@@ -58,16 +59,16 @@ export const CompareStateRequestSchema: GenMessage<CompareStateRequest> = /*@__P
  */
 export type CompareStateResponse = Message<"hearth.raft.v1.CompareStateResponse"> & {
   /**
-   * The newest command version that the node can apply, in addition to all older ones. Digests of
-   * different versions cannot be compared.
+   * The newest command version that the node can apply. It also supports all older versions.
+   * Digests are only comparable between nodes that have the same version.
    *
    * @generated from field: uint32 state_version = 1;
    */
   stateVersion: number;
 
   /**
-   * Digest of the state after the entry at `index`, at most 64 characters. Empty if the node does
-   * not have this checkpoint or runs another version.
+   * The digest of the node's state after applying the entry at `index` (at most 64 characters). It
+   * is empty if the node does not have that checkpoint or runs a different version than the sender.
    *
    * @generated from field: string digest = 2;
    */
@@ -82,14 +83,16 @@ export const CompareStateResponseSchema: GenMessage<CompareStateResponse> = /*@_
   messageDesc(file_hearth_raft_v1_check, 1);
 
 /**
- * Checks between the nodes of a group, outside the Raft protocol: whether their states are equal,
- * and which command versions all of them can apply.
+ * Lets the nodes of a group verify that their states are identical, and find out which command
+ * versions they all support. These checks are not part of the Raft protocol.
  *
  * @generated from service hearth.raft.v1.RaftCheckService
  */
 export const RaftCheckService: GenService<{
   /**
-   * Sent by the leader to all members. A node that has stopped taking part answers `unavailable`.
+   * Returns the node's state machine version and its state digest at a checkpoint. The leader calls
+   * this on every member. A node that is no longer participating in the group responds with
+   * `unavailable`.
    *
    * @generated from rpc hearth.raft.v1.RaftCheckService.CompareState
    */

@@ -35,28 +35,28 @@ export type GetStatusResponse = Message<"hearth.raft.v1.GetStatusResponse"> & {
   state: NodeState;
 
   /**
-   * 32 hexadecimal digits. Empty in state EMPTY.
+   * The cluster id as 32 hexadecimal digits, or an empty string if the state is EMPTY.
    *
    * @generated from field: string cluster_id = 2;
    */
   clusterId: string;
 
   /**
-   * `name/incarnation`. Empty in state EMPTY.
+   * The node's id in the form `name/incarnation`, or an empty string if the state is EMPTY.
    *
    * @generated from field: string node_id = 3;
    */
   nodeId: string;
 
   /**
-   * The term that is on disk.
+   * The term that the node has persisted to disk.
    *
    * @generated from field: uint64 term = 4;
    */
   term: bigint;
 
   /**
-   * Node id. Empty if unknown.
+   * The leader's node id, or an empty string if no leader is known.
    *
    * @generated from field: string leader_id = 5;
    */
@@ -82,7 +82,8 @@ export type JoinRequest = Message<"hearth.raft.v1.JoinRequest"> & {
   name: string;
 
   /**
-   * The id that this node was assigned earlier, if any. Makes repeated requests idempotent.
+   * The id that this node was assigned earlier, if any. Sending it back makes a repeated request
+   * idempotent.
    *
    * @generated from field: string node_id = 2;
    */
@@ -150,14 +151,14 @@ export const NodeState = {
   BEGUN: 2,
 
   /**
-   * The node is a member, or was one before it stopped.
+   * The node is a member of the group, or was a member when it stopped.
    *
    * @generated from enum value: NODE_STATE_MEMBER = 3;
    */
   MEMBER: 3,
 
   /**
-   * The node's disk lost something that it had acknowledged.
+   * Data that the node had already acknowledged is missing from its disk.
    *
    * @generated from enum value: NODE_STATE_CORRUPT = 4;
    */
@@ -176,14 +177,15 @@ export const NodeStateSchema: GenEnum<NodeState> = /*@__PURE__*/
   enumDesc(file_hearth_raft_v1_membership, 0);
 
 /**
- * Lets nodes find each other before they can take part in a Raft group. Offered on the same port as
- * the transport.
+ * Lets nodes discover each other before they are members of a Raft group. This service listens on
+ * the same port as the Raft transport.
  *
  * @generated from service hearth.raft.v1.RaftMembershipService
  */
 export const RaftMembershipService: GenService<{
   /**
-   * Returns the node's state and its cluster. Works even if the node's disk is empty.
+   * Returns the node's state and the cluster it belongs to. A node can answer even if its disk is
+   * empty.
    *
    * @generated from rpc hearth.raft.v1.RaftMembershipService.GetStatus
    */
@@ -193,8 +195,8 @@ export const RaftMembershipService: GenService<{
     output: typeof GetStatusResponseSchema;
   },
   /**
-   * Adds a node with an empty disk to the group. Only the leader can do this. Other nodes answer
-   * `unavailable` and name the leader.
+   * Adds a node with an empty disk to the group. Only the leader can do this. Other nodes respond
+   * with an `unavailable` error that identifies the leader.
    *
    * @generated from rpc hearth.raft.v1.RaftMembershipService.Join
    */

@@ -2,9 +2,9 @@
 // @generated from file hearth/raft/v1/raft.proto (package hearth.raft.v1, syntax proto3)
 /* eslint-disable */
 
-// Messages between the nodes of a Raft group, which replicates the metastore's log. Integers are `0
-// <= n < 2^53`. If a value is outside the documented range, the receiver refuses the whole request
-// with `invalid_argument`.
+// The messages exchanged by the nodes of the Raft group that replicates the metastore's log. All
+// integers must satisfy `0 <= n < 2^53`. If any value is outside its documented range, the receiver
+// rejects the whole request with `invalid_argument`.
 
 import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -24,29 +24,29 @@ export const file_hearth_raft_v1_raft: GenFile = /*@__PURE__*/
  */
 export type Envelope = Message<"hearth.raft.v1.Envelope"> & {
   /**
-   * 16 bytes as 32 hexadecimal digits.
+   * The 16-byte cluster id, written as 32 hexadecimal digits.
    *
    * @generated from field: string cluster_id = 1;
    */
   clusterId: string;
 
   /**
-   * Number of times the cluster has been restarted from a single survivor.
+   * The number of times the cluster has been recovered from a single surviving node.
    *
    * @generated from field: uint64 recovery_epoch = 2;
    */
   recoveryEpoch: bigint;
 
   /**
-   * Node id, `name/incarnation`: a name of at most 200 characters without spaces and slashes, and a
-   * decimal number.
+   * The sender's node id, in the form `name/incarnation`. The name has at most 200 characters and
+   * contains no spaces or slashes. The incarnation is a decimal number.
    *
    * @generated from field: string sender = 3;
    */
   sender: string;
 
   /**
-   * Node id.
+   * The receiver's node id, in the same form as `sender`.
    *
    * @generated from field: string receiver = 4;
    */
@@ -65,15 +65,16 @@ export const EnvelopeSchema: GenMessage<Envelope> = /*@__PURE__*/
  */
 export type DeliverRequest = Message<"hearth.raft.v1.DeliverRequest"> & {
   /**
-   * Only in the first request of a stream. It applies to all of them.
+   * The envelope is sent only with the first request, and applies to the whole stream.
    *
    * @generated from field: hearth.raft.v1.Envelope envelope = 1;
    */
   envelope?: Envelope | undefined;
 
   /**
-   * An encoded Frame of at most 1 MiB plus 4 KiB, or more if it contains only a single entry. Sent
-   * as bytes, so the receiver can count the messages before creating objects.
+   * An encoded Frame. Its size is limited to 1 MiB plus 4 KiB, unless it carries just one log
+   * entry. The frame is sent as bytes so that the receiver can count the messages before it
+   * allocates objects for them.
    *
    * @generated from field: bytes frame = 2;
    */
@@ -105,7 +106,7 @@ export const DeliverResponseSchema: GenMessage<DeliverResponse> = /*@__PURE__*/
  */
 export type Frame = Message<"hearth.raft.v1.Frame"> & {
   /**
-   * 1 to 1,024 messages.
+   * A frame holds between 1 and 1,024 messages.
    *
    * @generated from field: repeated hearth.raft.v1.RaftMessage messages = 1;
    */
@@ -120,7 +121,7 @@ export const FrameSchema: GenMessage<Frame> = /*@__PURE__*/
   messageDesc(file_hearth_raft_v1_raft, 3);
 
 /**
- * Sender and receiver are in the envelope.
+ * A single Raft protocol message. Its sender and receiver are given by the stream's Envelope.
  *
  * @generated from message hearth.raft.v1.RaftMessage
  */
@@ -222,7 +223,7 @@ export const RaftMessageSchema: GenMessage<RaftMessage> = /*@__PURE__*/
  */
 export type PreVote = Message<"hearth.raft.v1.PreVote"> & {
   /**
-   * The candidate's last entry.
+   * The index and term of the last entry in the candidate's log.
    *
    * @generated from field: uint64 last_index = 1;
    */
@@ -263,7 +264,7 @@ export const PreVoteResponseSchema: GenMessage<PreVoteResponse> = /*@__PURE__*/
  */
 export type Vote = Message<"hearth.raft.v1.Vote"> & {
   /**
-   * The candidate's last entry.
+   * The index and term of the last entry in the candidate's log.
    *
    * @generated from field: uint64 last_index = 1;
    */
@@ -275,7 +276,7 @@ export type Vote = Message<"hearth.raft.v1.Vote"> & {
   lastTerm: bigint;
 
   /**
-   * The leader asked for this election.
+   * True if the leader triggered this election in order to transfer its leadership.
    *
    * @generated from field: bool is_transfer = 3;
    */
@@ -342,7 +343,8 @@ export const PositionSchema: GenMessage<Position> = /*@__PURE__*/
  */
 export type Append = Message<"hearth.raft.v1.Append"> & {
   /**
-   * The position that the entries follow. Its term must not exceed that of the message.
+   * The log position immediately before the first entry in `entries`. Its term must not exceed the
+   * message's term.
    *
    * @generated from field: hearth.raft.v1.Position prev = 1;
    */
@@ -356,8 +358,9 @@ export type Append = Message<"hearth.raft.v1.Append"> & {
   commit: bigint;
 
   /**
-   * The entries from `prev.index + 1` on, concatenated: at most 1 MiB, counting 32 bytes per entry
-   * in addition to its payload, or a single larger entry. Format of each entry:
+   * The concatenated log entries, starting at index `prev.index + 1`. Their total size is limited
+   * to 1 MiB, where each entry counts as its payload plus 32 bytes. An entry that exceeds the limit
+   * is sent on its own. Each entry has this format:
    *
    *     type            1 byte: 0 no-op, 1 command, 2 membership
    *     term            varint; at least the previous entry's term, at most the message's
@@ -365,7 +368,7 @@ export type Append = Message<"hearth.raft.v1.Append"> & {
    *     payload length  varint, in bytes, at most 9 MiB
    *     payload
    *
-   * The receiver verifies the chain values.
+   * The receiver verifies the `chain` checksum of every entry.
    *
    * @generated from field: bytes entries = 3;
    */
@@ -384,14 +387,15 @@ export const AppendSchema: GenMessage<Append> = /*@__PURE__*/
  */
 export type AppendResponse = Message<"hearth.raft.v1.AppendResponse"> & {
   /**
-   * Set if the follower does not have `prev`.
+   * Set if the follower rejected the Append because its log does not contain the `prev` position.
    *
    * @generated from field: hearth.raft.v1.AppendRejection rejection = 1;
    */
   rejection?: AppendRejection | undefined;
 
   /**
-   * Up to this index, the follower's log is durable and matches the leader's. 0 in a rejection.
+   * The index up to which the follower's log is durable and matches the leader's log, or 0 if the
+   * Append was rejected.
    *
    * @generated from field: uint64 match_index = 2;
    */
@@ -403,7 +407,7 @@ export type AppendResponse = Message<"hearth.raft.v1.AppendResponse"> & {
   lastIndex: bigint;
 
   /**
-   * Identifies the responding process. Increases with each start.
+   * Identifies the responding process. The value increases every time the node starts.
    *
    * @generated from field: uint64 boot_id = 4;
    */
@@ -429,7 +433,8 @@ export type AppendRejection = Message<"hearth.raft.v1.AppendRejection"> & {
   index: bigint;
 
   /**
-   * The last index at which the logs may agree. At most `index`.
+   * The last index at which the follower's log might still match the leader's. It is never greater
+   * than `index`.
    *
    * @generated from field: uint64 hint_index = 2;
    */
@@ -458,7 +463,8 @@ export type Heartbeat = Message<"hearth.raft.v1.Heartbeat"> & {
   commit: bigint;
 
   /**
-   * The latest read round of this term. A response confirms all rounds up to it.
+   * The id of the leader's latest round of reads in this term. By responding, the follower confirms
+   * the sender's leadership for this round and all earlier rounds.
    *
    * @generated from field: uint64 read_id = 2;
    */
@@ -517,7 +523,7 @@ export const StaleTermSchema: GenMessage<StaleTerm> = /*@__PURE__*/
  */
 export type ReadIndex = Message<"hearth.raft.v1.ReadIndex"> & {
   /**
-   * Assigned by the requesting process. Never reused together with the same `boot_id`.
+   * An id that the requesting process assigns to the read. It is unique for a given `boot_id`.
    *
    * @generated from field: uint64 read_id = 1;
    */
@@ -579,27 +585,27 @@ export const TimeoutNowSchema: GenMessage<TimeoutNow> = /*@__PURE__*/
   messageDesc(file_hearth_raft_v1_raft, 18);
 
 /**
- * Files with equal ids are identical.
+ * Identifies a snapshot file. Two files with the same id have identical contents.
  *
  * @generated from message hearth.raft.v1.SnapshotId
  */
 export type SnapshotId = Message<"hearth.raft.v1.SnapshotId"> & {
   /**
-   * The snapshot contains the state after this entry.
+   * The position of the last log entry that the snapshot includes.
    *
    * @generated from field: hearth.raft.v1.Position position = 1;
    */
   position?: Position | undefined;
 
   /**
-   * Size of the file, at least 1.
+   * The size of the snapshot file, which must be at least 1 byte.
    *
    * @generated from field: uint64 size_bytes = 2;
    */
   sizeBytes: bigint;
 
   /**
-   * The SHA-256 digest in the footer, 32 bytes.
+   * The 32-byte SHA-256 digest from the file's footer.
    *
    * @generated from field: bytes digest = 3;
    */
@@ -623,8 +629,8 @@ export type InstallSnapshotRequest = Message<"hearth.raft.v1.InstallSnapshotRequ
   envelope?: Envelope | undefined;
 
   /**
-   * Term of the sending leader. A newer leader's snapshot replaces an unfinished one of an older
-   * leader.
+   * The term of the leader that is sending the snapshot. A transfer from a newer leader replaces
+   * any unfinished transfer from an older leader.
    *
    * @generated from field: uint64 term = 2;
    */
@@ -643,7 +649,7 @@ export type InstallSnapshotRequest = Message<"hearth.raft.v1.InstallSnapshotRequ
   offset: bigint;
 
   /**
-   * At most 1 MiB, within the file.
+   * Up to 1 MiB of the snapshot file. The chunk must not extend past the end of the file.
    *
    * @generated from field: bytes chunk = 5;
    */
@@ -691,28 +697,29 @@ export const SnapshotState = {
   UNSPECIFIED: 0,
 
   /**
-   * Continue at `offset`.
+   * The receiver needs more data. The sender should continue from `offset`.
    *
    * @generated from enum value: SNAPSHOT_STATE_RECEIVING = 1;
    */
   RECEIVING: 1,
 
   /**
-   * Complete and being verified. Ask again.
+   * The receiver has the whole file and is verifying it. The sender should ask again later.
    *
    * @generated from enum value: SNAPSHOT_STATE_VERIFYING = 2;
    */
   VERIFYING: 2,
 
   /**
-   * Complete and verified.
+   * The receiver has the whole file and has verified it.
    *
    * @generated from enum value: SNAPSHOT_STATE_INSTALLED = 3;
    */
   INSTALLED: 3,
 
   /**
-   * Damaged or superseded by a newer snapshot. Stop sending.
+   * The snapshot is damaged or has been superseded by a newer snapshot. The sender should abandon
+   * the transfer.
    *
    * @generated from enum value: SNAPSHOT_STATE_REFUSED = 4;
    */
@@ -735,10 +742,12 @@ export const SnapshotStateSchema: GenEnum<SnapshotState> = /*@__PURE__*/
  */
 export const RaftTransportService: GenService<{
   /**
-   * Delivers messages in order. A request is answered as soon as its messages have been accepted,
-   * before they take effect. Any replies are sent as messages in the opposite direction. The stream
-   * lasts until either side ends it. Messages that were not acknowledged by then may or may not
-   * have been accepted. Raft tolerates duplicates.
+   * Delivers Raft messages in order, over a stream that stays open until either side closes it.
+   *
+   * The receiver acknowledges each request as soon as it has accepted the messages, before it
+   * processes them. Raft-level replies travel as separate messages in the opposite direction. When
+   * the stream ends, unacknowledged messages may or may not have arrived. Resending them is safe,
+   * because Raft tolerates duplicates.
    *
    * @generated from rpc hearth.raft.v1.RaftTransportService.Deliver
    */
@@ -749,8 +758,8 @@ export const RaftTransportService: GenService<{
   },
   /**
    * Sends a chunk of a snapshot file. The response contains the number of bytes received so far,
-   * which allows the sender to resume after a lost response or a restart. An empty chunk only
-   * requests this number.
+   * which allows the sender to resume after a lost response or a restart. To ask for that number
+   * without transferring data, send an empty chunk.
    *
    * @generated from rpc hearth.raft.v1.RaftTransportService.InstallSnapshot
    */

@@ -2,7 +2,7 @@
 // @generated from file hearth/segmentwriter/v1/push.proto (package hearth.segmentwriter.v1, syntax proto3)
 /* eslint-disable */
 
-// Sent from distributors to segment writers.
+// The API that distributors use to send profiles to segment writers.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -24,7 +24,7 @@ export type PushRequest = Message<"hearth.segmentwriter.v1.PushRequest"> & {
   tenant: string;
 
   /**
-   * At least 1.
+   * The shard to write to. Shard numbers start at 1.
    *
    * @generated from field: uint32 shard = 2;
    */
@@ -76,7 +76,7 @@ export const ProfileBatchSchema: GenMessage<ProfileBatch> = /*@__PURE__*/
  */
 export type PushResponse = Message<"hearth.segmentwriter.v1.PushResponse"> & {
   /**
-   * Batches that are not stored. All others are.
+   * The batches that could not be stored. Any batch not listed here was stored.
    *
    * @generated from field: repeated hearth.segmentwriter.v1.BatchFailure failures = 1;
    */
@@ -95,14 +95,14 @@ export const PushResponseSchema: GenMessage<PushResponse> = /*@__PURE__*/
  */
 export type BatchFailure = Message<"hearth.segmentwriter.v1.BatchFailure"> & {
   /**
-   * Index in `batches`.
+   * The index of the failed batch in `PushRequest.batches`.
    *
    * @generated from field: uint32 batch = 1;
    */
   batch: number;
 
   /**
-   * Number of the Connect code.
+   * The numeric Connect error code.
    *
    * @generated from field: uint32 code = 2;
    */
@@ -126,9 +126,10 @@ export const BatchFailureSchema: GenMessage<BatchFailure> = /*@__PURE__*/
  */
 export const SegmentWriterService: GenService<{
   /**
-   * Stores batches of one tenant and shard. Responds once the segment is in object storage and is
-   * registered with the metastore or has a dead letter. If a batch cannot be decoded, all batches
-   * of its service in the segment fail.
+   * Stores batches of profiles for one tenant and shard. The call returns once the segment is in
+   * object storage and its metadata has been either registered with the metastore or saved as a
+   * dead letter for later registration. If one batch cannot be decoded, all other batches for the
+   * same service in that segment fail too.
    *
    * @generated from rpc hearth.segmentwriter.v1.SegmentWriterService.Push
    */

@@ -22,15 +22,15 @@ const bug = (name: string, file: string, find: string, replace: string): Planted
 export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
     "tombstone delay by the node's clock",
-    `${COMPACTION}/compaction.ts`,
-    "this.tombstones.take(settings.removalBatch, nowMs - settings.tombstoneDelayMs)",
-    "this.tombstones.take(settings.removalBatch, Date.now() - settings.tombstoneDelayMs)",
+    `${COMPACTION}/job-scheduler.ts`,
+    "this.#state.tombstones.take(settings.removalBatch, nowMs - settings.tombstoneDelayMs)",
+    "this.#state.tombstones.take(settings.removalBatch, Date.now() - settings.tombstoneDelayMs)",
   ),
   bug(
     "tombstone without a delay",
-    `${COMPACTION}/compaction.ts`,
-    "this.tombstones.take(settings.removalBatch, nowMs - settings.tombstoneDelayMs)",
-    "this.tombstones.take(settings.removalBatch, nowMs)",
+    `${COMPACTION}/job-scheduler.ts`,
+    "this.#state.tombstones.take(settings.removalBatch, nowMs - settings.tombstoneDelayMs)",
+    "this.#state.tombstones.take(settings.removalBatch, nowMs)",
   ),
   bug(
     "outdated tokens accepted",
@@ -384,7 +384,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     "sums assigned to a worker that cannot sum",
-    `${COMPACTION}/compaction.ts`,
+    `${COMPACTION}/job-scheduler.ts`,
     "if (sumsRows) holdWaiting(isTierJob);",
     "holdWaiting(isTierJob);",
   ),

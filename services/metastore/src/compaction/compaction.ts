@@ -7,12 +7,11 @@ import { assertNever } from "@hearth/errors";
 import type { Deletions } from "../deletions/deletions.ts";
 import { BlockNotes, type BlockNote } from "./block-notes.ts";
 import { outputsRefusal } from "./check-outputs.ts";
-import type { CompactionSettings } from "./compaction-settings.ts";
 import { expiredBlocks, type Expiry } from "./expiry.ts";
 import { JobCounts } from "./job-counts.ts";
+import { JobScheduler } from "./job-scheduler.ts";
 import {
   JobTable,
-  isTierJob,
   levelOf,
   type CompactionJob,
   type Job,
@@ -23,10 +22,8 @@ import type { JobReport, Poll, PollResult, SourceFault } from "./poll.ts";
 import type { OrphanNotes, OrphansNoted } from "./orphans/orphan-notes.ts";
 import { OrphanWatch, type WatchCapture } from "./orphans/orphan-watch.ts";
 import { Tombstones, type Tombstone } from "../block-index/tombstones.ts";
-import { coveredBlocks, dueRewrites, hasDueRewrite, type RewriteView } from "./rewrites.ts";
-import { dueTierJobs, type DueTierJob, type TiersPlanned } from "./due-tier-jobs.ts";
-import type { TierPlan } from "./tier-plan.ts";
-import { WaitingBlocks, type ReadyJob } from "./waiting-blocks.ts";
+import { coveredBlocks } from "./rewrites.ts";
+import { WaitingBlocks } from "./waiting-blocks.ts";
 
 /**
  * How long a tombstone is kept after its object is removed. If the timestamp in the block's ID is
@@ -73,14 +70,15 @@ export class Compaction {
   readonly tombstones = new Tombstones();
   readonly orphans = new OrphanWatch();
   readonly counts = new JobCounts();
-  /** The most recently issued job number or lease token. Both are drawn from this one counter. */
-  #lastNumber = 0;
+  readonly scheduler: JobScheduler;
   readonly #hash = new ElementHash();
 
   /** Creates an empty compaction state. `deletions` must have been created for the same `index`. */
   constructor(index: BlockIndex, deletions: Deletions) {
     this.#index = index;
     this.#deletions = deletions;
+    const { waiting, jobs, notes, tombstones, counts } = this;
+    this.scheduler = new JobScheduler({ index, deletions, waiting, jobs, notes, tombstones, counts });
   }
 
   /**
@@ -115,43 +113,8 @@ export class Compaction {
     this.#removeBlocks(coveredBlocks(this.#deletions.touched), nowMs);
     const keepMs = poll.settings.deletionKeepMs;
     const deletionsDone = this.#deletions.advance(this.tombstones, { nowMs, keepMs });
-    this.#assignJobs(poll, nowMs);
+    this.scheduler.assignJobs(poll, nowMs);
     return { assigned: this.#unnamed(poll), revoked, refusals, deletionsDone };
-  }
-
-  /** Whether a poll from an idle worker would change anything other than the log time. */
-  hasWork(
-    { worker, sumsRows }: Pick<Poll, "worker" | "sumsRows">,
-    settings: CompactionSettings,
-    nowMs: number,
-  ): boolean {
-    for (const job of this.jobs.all()) {
-      if (job.worker === worker || (job.worker !== "" && job.leaseEndsMs < nowMs)) return true;
-      if (job.worker === "" && (sumsRows || !isTierJob(job))) return true;
-    }
-    return (
-      this.tombstones.hasDue(nowMs - settings.tombstoneDelayMs) ||
-      this.#deletions.isMoving ||
-      this.#deletions.touched.coveredCount > 0 ||
-      hasDueRewrite(this.#rewriteView(settings, nowMs)) ||
-      this.readyJobs(settings, nowMs).length > 0
-    );
-  }
-
-  /** Returns the jobs that could start at `nowMs`, at most one per queue. */
-  readyJobs({ levels, loneAgeMs }: CompactionSettings, nowMs: number): ReadyJob[] {
-    return this.waiting.readyJobs({ levels, loneAgeMs, nowMs, isSolo: (id) => this.notes.isSolo(id) });
-  }
-
-  /**
-   * Creates the jobs that gather or sum blocks from past days into tiers. The jobs stay unassigned
-   * until a worker that supports tiers polls for work.
-   */
-  planTiers(plan: TierPlan): TiersPlanned {
-    const { notes, jobs } = this;
-    const { due, isComplete } = dueTierJobs({ index: this.#index, jobs, notes }, plan);
-    for (const ready of due) jobs.set(this.#beginCompaction(ready));
-    return { jobCount: due.length, isComplete };
   }
 
   /**
@@ -211,14 +174,14 @@ export class Compaction {
     this.orphans.addToDigest(sum);
     if (this.#isUntouched) return;
     const hash = this.#hash;
-    hash.begin(ELEMENT.compaction).integer(this.#lastNumber);
+    hash.begin(ELEMENT.compaction).integer(this.scheduler.lastNumber);
     hash.words(this.jobs.digest).words(this.notes.digest).words(this.tombstones.digest);
     sum.add(hash.end());
   }
 
   capture(): CompactionCapture {
     return {
-      lastNumber: this.#lastNumber,
+      lastNumber: this.scheduler.lastNumber,
       jobs: [...this.jobs.all()],
       notes: this.notes.all(),
       tombstones: [...this.tombstones.all()],
@@ -227,7 +190,7 @@ export class Compaction {
   }
 
   restoreLastNumber(lastNumber: number): void {
-    this.#lastNumber = lastNumber;
+    this.scheduler.lastNumber = lastNumber;
   }
 
   /**
@@ -253,7 +216,7 @@ export class Compaction {
    * compaction state is left out of the digest.
    */
   get #isUntouched(): boolean {
-    return this.#lastNumber === 0 && this.tombstones.count === 0;
+    return this.scheduler.lastNumber === 0 && this.tombstones.count === 0;
   }
 
   /**
@@ -434,81 +397,6 @@ export class Compaction {
   }
 
   /**
-   * Assigns jobs to a worker until its capacity is used up. The order of priority is: existing
-   * unassigned jobs, new merges, rewrites, object removals, and finally tier jobs.
-   */
-  #assignJobs(poll: Poll, nowMs: number): void {
-    const { worker, settings, appliesDeletions, sumsRows } = poll;
-    const room = { jobs: poll.jobCapacity, bytes: poll.byteCapacity, isEmpty: poll.held.length === 0 };
-    const hold = (job: Job): void => {
-      const token = ++this.#lastNumber;
-      this.counts.note("assigned", levelOf(job));
-      this.counts.note(job.token === 0 ? "added" : "reassigned", levelOf(job));
-      const held = { ...job, token, worker, leaseEndsMs: nowMs + settings.leaseMs };
-      const deletionsUpTo = appliesDeletions ? this.#deletions.table.lastNumber : 0;
-      this.jobs.set(held.type === "compaction" ? { ...held, deletionsUpTo } : held);
-    };
-    const canDo = (blocks: readonly string[]): boolean =>
-      appliesDeletions || !blocks.some((id) => this.#deletions.touched.has(id));
-    const holdWaiting = (isWanted: (job: Job) => boolean): void => {
-      for (const job of this.jobs.all()) {
-        if (job.worker !== "" || !isWanted(job) || !canDo(job.blocks)) continue;
-        if (tryReserve(room, job.type === "compaction" ? job.sizeBytes : 0)) hold(job);
-      }
-    };
-    holdWaiting((job) => !isTierJob(job));
-    // `readyJobs` returns at most one job per queue, but a long queue can fill several. Keep
-    // calling it until no more jobs can be assigned.
-    for (let isNew = true; isNew && room.jobs > 0;) {
-      isNew = false;
-      for (const ready of this.readyJobs(settings, nowMs)) {
-        if (!canDo(ready.blocks.map(({ id }) => id)) || !tryReserve(room, ready.sizeBytes)) continue;
-        hold(this.#beginCompaction(ready));
-        isNew = true;
-      }
-    }
-    const rewrites = appliesDeletions && room.jobs > 0 ? dueRewrites(this.#rewriteView(settings, nowMs)) : [];
-    for (const block of rewrites) if (tryReserve(room, block.sizeBytes)) hold(this.#beginRewrite(block));
-    if (room.jobs > 0) {
-      const removal = this.#beginRemoval(settings, nowMs);
-      if (removal && tryReserve(room, 0)) hold(removal);
-    }
-    // Tiers are not urgent, so they come last.
-    if (sumsRows) holdWaiting(isTierJob);
-  }
-
-  #beginCompaction(ready: ReadyJob | DueTierJob): CompactionJob {
-    const { blocks, tenant, shard, level, sizeBytes } = ready;
-    for (const block of blocks) this.waiting.remove(block);
-    const number = ++this.#lastNumber;
-    const ids = blocks.map(({ id }) => id);
-    const job = { type: "compaction" as const, number, tenant, shard, level, sizeBytes, blocks: ids };
-    const outputLevel = "outputLevel" in ready ? ready.outputLevel : 0;
-    return { ...job, isRewrite: false, outputLevel, deletionsUpTo: 0, ...UNASSIGNED };
-  }
-
-  /**
-   * Creates a job that rewrites a single block without its deleted rows. If the block is a segment,
-   * the job is treated as a normal merge and produces level 1 blocks.
-   */
-  #beginRewrite(block: BlockPlace): CompactionJob {
-    const { tenant, shard, level, sizeBytes } = block;
-    const job = this.#beginCompaction({ blocks: [block], tenant, shard, level, sizeBytes });
-    return { ...job, isRewrite: level > 0 };
-  }
-
-  #rewriteView({ rewriteDelayMs }: CompactionSettings, nowMs: number): RewriteView {
-    const { jobs, notes } = this;
-    return { touched: this.#deletions.touched, jobs, notes, nowMs, rewriteDelayMs };
-  }
-
-  #beginRemoval(settings: CompactionSettings, nowMs: number): RemovalJob | undefined {
-    const blocks = this.tombstones.take(settings.removalBatch, nowMs - settings.tombstoneDelayMs);
-    if (blocks.length === 0) return undefined;
-    return { type: "removal", number: ++this.#lastNumber, blocks, ...UNASSIGNED };
-  }
-
-  /**
    * Returns the claims for jobs that are assigned to the worker but were not listed in its poll.
    */
   #unnamed({ worker, held }: Poll): JobClaim[] {
@@ -548,18 +436,4 @@ export class Compaction {
     const block = this.#index.get(id);
     if (block) this.waiting.remove(placeOf(block));
   }
-}
-
-const UNASSIGNED = { token: 0, worker: "", leaseEndsMs: 0, failures: 0 };
-
-/**
- * Reserves part of a worker's capacity for a job, or returns false if the job does not fit. As an
- * exception, a worker that has no other jobs may take a job that exceeds its byte capacity.
- */
-function tryReserve(room: { jobs: number; bytes: number; isEmpty: boolean }, sizeBytes: number): boolean {
-  if (room.jobs === 0 || (sizeBytes > room.bytes && !room.isEmpty)) return false;
-  room.jobs--;
-  room.bytes -= Math.min(room.bytes, sizeBytes);
-  room.isEmpty = false;
-  return true;
 }

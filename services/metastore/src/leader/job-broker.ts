@@ -103,7 +103,7 @@ export class JobBroker {
     const nowMs = clock.nowMs();
     if (nowMs - lastStampMs >= MAX_SILENCE_MS) return false;
     const settings = settingsInVersion(this.#settings, proposer.commandVersion);
-    return !compaction.hasWork({ worker, sumsRows }, settings, nowMs);
+    return !compaction.scheduler.hasWork({ worker, sumsRows }, settings, nowMs);
   }
 }
 

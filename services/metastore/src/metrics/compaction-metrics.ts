@@ -69,7 +69,7 @@ export class CompactionMetrics {
       }
     }
     for (const [level, ms] of oldestMs) oldestWaiting.set({ level }, Math.max(0, (nowMs - ms) / 1_000));
-    for (const { level } of compaction.readyJobs(this.#settings, nowMs)) {
+    for (const { level } of compaction.scheduler.readyJobs(this.#settings, nowMs)) {
       waitingBatches.inc({ level: String(level) }, 1);
     }
   }

@@ -150,7 +150,7 @@ function levelReports(state: MetastoreState, plan: CompactionSettings): LevelRep
     const oldestMs = Math.min(report.oldestWaitingMs ?? Infinity, sinceMs);
     report.oldestWaitingMs = oldestMs === Infinity ? undefined : oldestMs;
   }
-  for (const { level } of compaction.readyJobs(plan, nowMs)) of(level).readyJobCount++;
+  for (const { level } of compaction.scheduler.readyJobs(plan, nowMs)) of(level).readyJobCount++;
   return [...levels.values()].sort((a, b) => a.level - b.level);
 }
 

@@ -1,0 +1,171 @@
+import type { BlockIndex } from "../block-index/block-index.ts";
+import type { BlockPlace } from "../block-index/block-place.ts";
+import type { Tombstones } from "../block-index/tombstones.ts";
+import type { Deletions } from "../deletions/deletions.ts";
+import type { BlockNotes } from "./block-notes.ts";
+import type { CompactionSettings } from "./compaction-settings.ts";
+import { dueTierJobs, type DueTierJob, type TiersPlanned } from "./due-tier-jobs.ts";
+import type { JobCounts } from "./job-counts.ts";
+import {
+  isTierJob,
+  levelOf,
+  type CompactionJob,
+  type Job,
+  type JobTable,
+  type RemovalJob,
+} from "./job-table.ts";
+import type { Poll } from "./poll.ts";
+import { dueRewrites, hasDueRewrite, type RewriteView } from "./rewrites.ts";
+import type { TierPlan } from "./tier-plan.ts";
+import type { ReadyJob, WaitingBlocks } from "./waiting-blocks.ts";
+
+/** The parts of the replicated state that the scheduler works on. */
+interface SchedulerState {
+  readonly index: BlockIndex;
+  readonly deletions: Deletions;
+  readonly waiting: WaitingBlocks;
+  readonly jobs: JobTable;
+  readonly notes: BlockNotes;
+  readonly tombstones: Tombstones;
+  readonly counts: JobCounts;
+}
+
+/** Decides which jobs to create next, and assigns them to the workers that poll for work. */
+export class JobScheduler {
+  readonly #state: SchedulerState;
+  /** The most recently issued job number or lease token. Both are drawn from this one counter. */
+  lastNumber = 0;
+
+  constructor(state: SchedulerState) {
+    this.#state = state;
+  }
+
+  /** Whether a poll from an idle worker would change anything other than the log time. */
+  hasWork(
+    { worker, sumsRows }: Pick<Poll, "worker" | "sumsRows">,
+    settings: CompactionSettings,
+    nowMs: number,
+  ): boolean {
+    for (const job of this.#state.jobs.all()) {
+      if (job.worker === worker || (job.worker !== "" && job.leaseEndsMs < nowMs)) return true;
+      if (job.worker === "" && (sumsRows || !isTierJob(job))) return true;
+    }
+    return (
+      this.#state.tombstones.hasDue(nowMs - settings.tombstoneDelayMs) ||
+      this.#state.deletions.isMoving ||
+      this.#state.deletions.touched.coveredCount > 0 ||
+      hasDueRewrite(this.#rewriteView(settings, nowMs)) ||
+      this.readyJobs(settings, nowMs).length > 0
+    );
+  }
+
+  /** Returns the jobs that could start at `nowMs`, at most one per queue. */
+  readyJobs({ levels, loneAgeMs }: CompactionSettings, nowMs: number): ReadyJob[] {
+    return this.#state.waiting.readyJobs({
+      levels,
+      loneAgeMs,
+      nowMs,
+      isSolo: (id) => this.#state.notes.isSolo(id),
+    });
+  }
+
+  /**
+   * Creates the jobs that gather or sum blocks from past days into tiers. The jobs stay unassigned
+   * until a worker that supports tiers polls for work.
+   */
+  planTiers(plan: TierPlan): TiersPlanned {
+    const { notes, jobs } = this.#state;
+    const { due, isComplete } = dueTierJobs({ index: this.#state.index, jobs, notes }, plan);
+    for (const ready of due) jobs.set(this.#beginCompaction(ready));
+    return { jobCount: due.length, isComplete };
+  }
+
+  /**
+   * Assigns jobs to a worker until its capacity is used up. The order of priority is: existing
+   * unassigned jobs, new merges, rewrites, object removals, and finally tier jobs.
+   */
+  assignJobs(poll: Poll, nowMs: number): void {
+    const { worker, settings, appliesDeletions, sumsRows } = poll;
+    const room = { jobs: poll.jobCapacity, bytes: poll.byteCapacity, isEmpty: poll.held.length === 0 };
+    const hold = (job: Job): void => {
+      const token = ++this.lastNumber;
+      this.#state.counts.note("assigned", levelOf(job));
+      this.#state.counts.note(job.token === 0 ? "added" : "reassigned", levelOf(job));
+      const held = { ...job, token, worker, leaseEndsMs: nowMs + settings.leaseMs };
+      const deletionsUpTo = appliesDeletions ? this.#state.deletions.table.lastNumber : 0;
+      this.#state.jobs.set(held.type === "compaction" ? { ...held, deletionsUpTo } : held);
+    };
+    const canDo = (blocks: readonly string[]): boolean =>
+      appliesDeletions || !blocks.some((id) => this.#state.deletions.touched.has(id));
+    const holdWaiting = (isWanted: (job: Job) => boolean): void => {
+      for (const job of this.#state.jobs.all()) {
+        if (job.worker !== "" || !isWanted(job) || !canDo(job.blocks)) continue;
+        if (tryReserve(room, job.type === "compaction" ? job.sizeBytes : 0)) hold(job);
+      }
+    };
+    holdWaiting((job) => !isTierJob(job));
+    // `readyJobs` returns at most one job per queue, but a long queue can fill several. Keep
+    // calling it until no more jobs can be assigned.
+    for (let isNew = true; isNew && room.jobs > 0;) {
+      isNew = false;
+      for (const ready of this.readyJobs(settings, nowMs)) {
+        if (!canDo(ready.blocks.map(({ id }) => id)) || !tryReserve(room, ready.sizeBytes)) continue;
+        hold(this.#beginCompaction(ready));
+        isNew = true;
+      }
+    }
+    const rewrites = appliesDeletions && room.jobs > 0 ? dueRewrites(this.#rewriteView(settings, nowMs)) : [];
+    for (const block of rewrites) if (tryReserve(room, block.sizeBytes)) hold(this.#beginRewrite(block));
+    if (room.jobs > 0) {
+      const removal = this.#beginRemoval(settings, nowMs);
+      if (removal && tryReserve(room, 0)) hold(removal);
+    }
+    // Tiers are not urgent, so they come last.
+    if (sumsRows) holdWaiting(isTierJob);
+  }
+
+  #beginCompaction(ready: ReadyJob | DueTierJob): CompactionJob {
+    const { blocks, tenant, shard, level, sizeBytes } = ready;
+    for (const block of blocks) this.#state.waiting.remove(block);
+    const number = ++this.lastNumber;
+    const ids = blocks.map(({ id }) => id);
+    const job = { type: "compaction" as const, number, tenant, shard, level, sizeBytes, blocks: ids };
+    const outputLevel = "outputLevel" in ready ? ready.outputLevel : 0;
+    return { ...job, isRewrite: false, outputLevel, deletionsUpTo: 0, ...UNASSIGNED };
+  }
+
+  /**
+   * Creates a job that rewrites a single block without its deleted rows. If the block is a segment,
+   * the job is treated as a normal merge and produces level 1 blocks.
+   */
+  #beginRewrite(block: BlockPlace): CompactionJob {
+    const { tenant, shard, level, sizeBytes } = block;
+    const job = this.#beginCompaction({ blocks: [block], tenant, shard, level, sizeBytes });
+    return { ...job, isRewrite: level > 0 };
+  }
+
+  #rewriteView({ rewriteDelayMs }: CompactionSettings, nowMs: number): RewriteView {
+    const { jobs, notes } = this.#state;
+    return { touched: this.#state.deletions.touched, jobs, notes, nowMs, rewriteDelayMs };
+  }
+
+  #beginRemoval(settings: CompactionSettings, nowMs: number): RemovalJob | undefined {
+    const blocks = this.#state.tombstones.take(settings.removalBatch, nowMs - settings.tombstoneDelayMs);
+    if (blocks.length === 0) return undefined;
+    return { type: "removal", number: ++this.lastNumber, blocks, ...UNASSIGNED };
+  }
+}
+
+const UNASSIGNED = { token: 0, worker: "", leaseEndsMs: 0, failures: 0 };
+
+/**
+ * Reserves part of a worker's capacity for a job, or returns false if the job does not fit. As an
+ * exception, a worker that has no other jobs may take a job that exceeds its byte capacity.
+ */
+function tryReserve(room: { jobs: number; bytes: number; isEmpty: boolean }, sizeBytes: number): boolean {
+  if (room.jobs === 0 || (sizeBytes > room.bytes && !room.isEmpty)) return false;
+  room.jobs--;
+  room.bytes -= Math.min(room.bytes, sizeBytes);
+  room.isEmpty = false;
+  return true;
+}

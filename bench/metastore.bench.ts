@@ -93,7 +93,10 @@ export async function register(): Promise<void> {
   });
 }
 
-/** A clock whose sleeps never end, and therefore do not keep the process alive. */
+/**
+ * A clock whose `sleep` never resolves. It sets no timers, so the metastore's background loops
+ * cannot keep the process alive after the benchmark ends.
+ */
 const sleepless: Clock = { ...systemClock, sleep: () => new Promise(() => {}) };
 
 interface Running {
@@ -102,8 +105,9 @@ interface Running {
 }
 
 /**
- * An object store that claims that every object exists. The benchmark needs this because the
- * metastore checks for the object before it registers an old block.
+ * An object store that pretends every object exists. The benchmark registers backdated blocks
+ * without uploading them, and the metastore only accepts such a block if it finds the object in the
+ * bucket.
  */
 class EveryObjectStore extends MemoryObjectStore {
   override async head(): Promise<{ sizeBytes: number; modifiedUnixMs: number }> {

@@ -13,8 +13,8 @@ export interface ProgramOptions {
   readonly stacks: number;
   readonly pods: number;
   /**
-   * The time between consecutive profiles of the program, whose pods take turns producing them.
-   * Defaults to 15 seconds.
+   * The time between consecutive profiles, across all of the program's pods. Defaults to 15
+   * seconds.
    */
   readonly intervalMs?: number;
 }

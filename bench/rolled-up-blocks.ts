@@ -86,8 +86,8 @@ export async function readsOf(
 }
 
 /**
- * Builds consecutive level 2 blocks with rollups. Their time ranges overlap slightly, because the
- * last profile in each block is newer than the first profile in the next block.
+ * Builds consecutive level 2 blocks with rollups. The blocks overlap slightly in time: the last
+ * profile in each block is newer than the first profile in the next block.
  */
 export function rolledUpBlocks({ blocks, profiles }: { blocks: number; profiles: number }): StoredBlock[] {
   const program = new Program({ service: "service-0", seed: 1, stacks: STACKS, pods: PODS });
@@ -107,8 +107,8 @@ export function rolledUpBlocks({ blocks, profiles }: { blocks: number; profiles:
 }
 
 /**
- * Returns the blocks with the rollup sections removed from their metadata, which is how they look
- * to a reader that does not support rollups.
+ * Returns the blocks with the rollup sections removed from their metadata. This simulates a reader
+ * that does not support rollups.
  */
 export function withoutRollups(blocks: readonly StoredBlock[]): StoredBlock[] {
   return blocks.map(({ meta, bytes }) => ({ meta: hideRollups(meta), bytes }));

@@ -26,7 +26,7 @@ const TIME_SERIES: LeafQuery = {
   maxSeries: 0,
 };
 
-/** Measures queries for the whole time range of compacted blocks, with and without rollups. */
+/** Measures queries that cover compacted blocks in full, both with and without rollups. */
 export async function register(): Promise<void> {
   const blocks = rolledUpBlocks({ blocks: BLOCKS, profiles: PROFILES });
   const without = withoutRollups(blocks);

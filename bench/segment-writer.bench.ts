@@ -41,7 +41,8 @@ export function register(): void {
       bench("prepare for the worker thread", () => transferableDatasets(datasets));
       bench("build in this thread", () => buildSegment({ ...segment, datasets }, arena));
       bench("push all concurrently", async () => {
-        // Copy each batch, because the writer transfers it to a worker thread.
+        // Push a copy of each batch, because the writer transfers the buffer to a worker thread and
+        // the next iteration needs the batch again.
         await Promise.all(batches.map((columns) => client.push(request(columns.slice()))));
       });
     },
@@ -83,7 +84,10 @@ function startWriter(): Client<typeof SegmentWriterRpc> {
   return createClient(SegmentWriterRpc, inProcessTransport(service.services, []));
 }
 
-/** A profile with stack traces of 12 frames, most of which are shared between profiles. */
+/**
+ * Builds an encoded profile whose stack traces are 12 frames deep. All frames except the leaf are
+ * the same in every profile.
+ */
 function profile(index: number): Uint8Array {
   const samples = Array.from({ length: SAMPLES }, (_, sample) => stackOf(index, sample));
   const row: RowSketch = {

@@ -7,7 +7,7 @@ import { Program } from "./program-segments.ts";
 const HOURS = 6;
 /** The length of time that one level 3 block covers. */
 const BLOCK_SECONDS = 1_000;
-/** Time between two profiles of the same pod. */
+/** The time between consecutive profiles from the same pod. */
 const PROFILE_SECONDS = 10;
 const PODS = 3;
 const STACKS = 3_000;

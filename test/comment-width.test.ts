@@ -9,7 +9,7 @@ const SOURCE = /\.(?:ts|mjs|proto)$/u;
 const EXCLUDED = /node_modules|^libs\/proto\/src\/gen/u;
 const MAX_COLUMNS = 100;
 
-// This needs a test because the formatter only wraps code, not comments.
+// The formatter does not wrap comments, so this test enforces their width.
 it(`comments are at most ${MAX_COLUMNS} columns wide`, () => {
   const offences = FOLDERS.flatMap((folder) =>
     readdirSync(join(ROOT, folder), { recursive: true, encoding: "utf8" })

@@ -147,7 +147,7 @@ function functionNames(sizeBytes: number): string[] {
 }
 
 function pprofOf(sizeBytes: number): Uint8Array {
-  /** Size of a sample without its function name. */
+  /** The approximate encoded size of a sample, excluding its function name. */
   const overheadBytes = 50;
   return buildPprof({
     sampleTypes: [["cpu", "nanoseconds"]],

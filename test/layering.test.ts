@@ -138,7 +138,10 @@ function lib(name: string, sketch: Sketch): Package {
   return { ...service(name, sketch, `libs/${name}`), kind: "lib" };
 }
 
-/** Creates a service in which each file imports one other file. Paths are relative to `src/`. */
+/**
+ * Creates a fake service package. `imports` maps the path of each file, relative to `src/`, to the
+ * one module that the file imports.
+ */
 function files(name: string, imports: Readonly<Record<string, string>>): Package {
   const paths = Object.entries(imports).map(([path, imported]) => ({
     path: `services/${name}/src/${path}`,

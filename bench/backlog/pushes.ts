@@ -2,7 +2,9 @@ import { systemClock } from "@hearth/runtime";
 import { goCpuProfile } from "@hearth/testing";
 
 const SERVICES = 16;
-/** Number of different programs. Each has its own symbols. */
+/**
+ * The number of distinct programs that the benchmark simulates. Each program has its own symbols.
+ */
 const PROGRAMS = 64;
 const SAMPLES = 120;
 
@@ -18,7 +20,11 @@ function bodyOf(number: number): Uint8Array {
 /** Uncompressed size of one pushed profile. */
 export const profileBytes = bodyOf(0).length;
 
-/** Pushes a profile and waits for the response. @throws if the server does not acknowledge it. */
+/**
+ * Pushes a profile and waits for the response.
+ *
+ * @throws if the server does not acknowledge the push.
+ */
 export async function push(url: string, number: number): Promise<void> {
   const from = Math.floor(systemClock.nowMs() / 1_000);
   const labels = `service-${number % SERVICES}{pod=pod-${number % (3 * SERVICES)}}`;

@@ -1,15 +1,16 @@
 /**
  * Measures how fast a backlog of segments is compacted, and how this affects pushes:
  *
- * npm run bench:backlog -- [--segments 10000] [--rate 20] [--seconds 60]
- * [--flag=-compaction-worker.niceness=0]...
+ *   npm run bench:backlog -- [--segments 10000] [--rate 20] [--seconds 60]
+ *     [--flag=-compaction-worker.niceness=0]...
  *
- * The benchmark first fills a server that does not compact, and measures a steady rate of pushes to
- * it. Then it restarts the server with compaction, and measures the same pushes until no segment of
- * the backlog waits any more, and once more while the compaction worker is idle. Measurements
- * include the first seconds of each process. `--flag` applies only to the servers that compact.
- * Compare the ratios between the lines rather than the absolute times. A second table shows the
- * durations of the stages that an acknowledgment waits for.
+ * The benchmark first builds up a backlog with compaction disabled. It then measures push latency
+ * at a steady rate in three phases: with compaction still disabled, while the backlog is being
+ * compacted, and once the compaction worker is idle. The server is restarted for each phase, so the
+ * results include its warm-up. `--flag` applies only to the last two phases.
+ *
+ * Compare the phases with each other rather than relying on the absolute times. A second table
+ * shows how long each stage of a push takes.
  */
 import { readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
@@ -51,7 +52,7 @@ const MAX_WAITING_BLOCKS = 100;
 const POLL_INTERVAL_MS = 250;
 
 /**
- * The rows of the table of stage durations, which is printed after all measurements have finished.
+ * The rows of the stage duration table. The table is printed after all measurements have finished.
  */
 const stageLines: string[] = [];
 const folder = temporaryFolder("backlog");

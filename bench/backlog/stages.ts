@@ -11,7 +11,7 @@ const STAGES = [
   ["log: write and sync", "metastore_raft_log_store_write_duration_seconds"],
 ] as const;
 
-/** Event loop lag since the start of the server. */
+/** The names of the metrics that report event loop lag since the server started. */
 const LOOP_P99 = "nodejs_eventloop_lag_p99_seconds";
 const LOOP_MAX = "nodejs_eventloop_lag_max_seconds";
 

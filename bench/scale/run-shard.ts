@@ -13,7 +13,7 @@ export const HOUR_MS = 3_600_000;
 
 export interface ShardLoad {
   readonly streams: readonly Stream[];
-  /** Time between two segments. */
+  /** The time between consecutive segments. */
   readonly stepMs: number;
 }
 
@@ -51,9 +51,11 @@ export function segmentDurationMs(streams: readonly Stream[], settings: FlushSet
 }
 
 /**
- * Simulates one shard by feeding its segments to a metastore, while a compaction worker finishes
- * every job before its next poll. The simulation covers 2.5 hours. That is long enough to reach a
- * steady state, because tombstones are dropped after 2.25 hours.
+ * Simulates one shard by registering its segments with a metastore and running the resulting
+ * compaction jobs. Every job finishes before the worker's next poll.
+ *
+ * The simulation covers 2.5 hours. Tombstones are dropped after 2.25 hours, so this is long enough
+ * for their number to level off.
  *
  * @returns the statistics for the last hour, and the final state of the metastore.
  */

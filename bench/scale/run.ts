@@ -112,8 +112,8 @@ function showCompaction(shards: readonly ShardLoad[]): number[] {
 }
 
 /**
- * Builds an index with one hour of blocks from all shards and half-full compaction queues. Then
- * prints how fast the index grows and how long operations on it take.
+ * Builds an index that holds one hour of blocks from all shards, and half fills the compaction
+ * queues. Then prints how fast the index grows and how long index operations take.
  */
 function showIndex(shards: readonly ShardLoad[], spansMs: readonly number[]): void {
   const beforeBytes = usedBytes();

@@ -52,7 +52,7 @@ export async function writeSchemas(folder: string): Promise<string> {
   write("definitions", { definitions });
   for (const [name, schema] of Object.entries(definitions)) {
     for (const { group, version, kind } of schema["x-kubernetes-group-version-kind"] ?? []) {
-      // For the core group, kubeconform uses the version as the group's name.
+      // The core API group has an empty name, so kubeconform uses the version in its place.
       write(`${group || version}-${version}-${kind}`, { $ref: `definitions.json#/definitions/${name}` });
     }
   }

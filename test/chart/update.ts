@@ -1,5 +1,5 @@
-// This script regenerates the golden files and the plain Kubernetes manifests. Run it with `npm run
-// chart`.
+// `npm run chart` runs this script to regenerate the golden files and the plain Kubernetes
+// manifests.
 import { writeFileSync } from "node:fs";
 
 import { renderGolden, valueSets } from "./render.ts";

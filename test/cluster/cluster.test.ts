@@ -26,8 +26,8 @@ describe("separate processes with mutual TLS", () => {
     const flags = [
       ...s3.flags,
       ...mutualTlsFlags,
-      // A unit size of one byte makes every dataset look busy, which forces placement to change
-      // during the tests.
+      // Adaptive placement gives a dataset more shards as its traffic grows. A unit size of one
+      // byte makes every dataset look busy, so the placement changes during the tests.
       "-adaptive-placement.unit-size-bytes=1",
       "-adaptive-placement.placement-rules-update-interval=1s",
       // Use generous timeouts, so that a busy machine does not cause retries or dead letters. The

@@ -39,7 +39,9 @@ export const mutualTlsFlags = ["-server.grpc-tls", "-metastore.raft.tls"].flatMa
 export class Cluster implements AsyncDisposable {
   readonly #options: ClusterOptions;
   readonly #members = new Map<string, ServerProcess[]>(PARTS.map((part) => [part, []]));
-  /** Every process that was ever started, with its name. */
+  /**
+   * Maps every process that this cluster has started, including stopped ones, to its display name.
+   */
   readonly #history = new Map<ServerProcess, string>();
   readonly #usedPorts = new Set<number>();
   readonly #raftPeers: string[] = [];
@@ -64,7 +66,7 @@ export class Cluster implements AsyncDisposable {
     return this.#members.get(part)!;
   }
 
-  /** The end of each process's output, for failure messages. */
+  /** The most recent output of each process, for inclusion in test failure messages. */
   get logs(): string {
     return Array.from(this.#history, ([{ logs }, name]) => `--- ${name}\n${logs.slice(-3_000)}`).join("\n");
   }

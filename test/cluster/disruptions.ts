@@ -55,7 +55,7 @@ export const disruptions: readonly Disruption[] = [
   })),
 ];
 
-/** Metrics that show whether a process has work to do. */
+/** For each part, the metric that `busiest` uses to compare how busy its processes are. */
 const WORK: Partial<Record<Part, string>> = {
   metastore: 'pyroscope_metastore_raft_state{state="Leader"}',
   "segment-writer": "pyroscope_segment_writer_flushes_total",
@@ -87,8 +87,9 @@ async function scale(cluster: Cluster, part: Part, count: number): Promise<void>
 }
 
 /**
- * Returns the index of the part's busiest process, considering only indexes `from` and higher.
- * Waits until at least one of these processes has done some work.
+ * Returns the index of the part's busiest process, ignoring processes with an index below `from`.
+ * Waits until at least one candidate has done some work. If the part has no metric in `WORK`,
+ * simply returns `from`.
  */
 async function busiest(cluster: Cluster, part: Part, from = 0): Promise<number> {
   const metric = WORK[part];

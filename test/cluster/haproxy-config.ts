@@ -6,7 +6,10 @@ export interface HaproxyOptions {
    * HTTP/2.
    */
   readonly bind: string;
-  /** `host:port` of each process, or of the Kubernetes service in front of them. */
+  /**
+   * The `host:port` addresses to forward requests to. Each address belongs to either a single
+   * process or a Kubernetes service.
+   */
   readonly servers: Readonly<Record<PublicService, readonly string[]>>;
   /**
    * Whether the proxy runs readiness checks against each server. Leave this off when `servers`

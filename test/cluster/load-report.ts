@@ -1,6 +1,9 @@
 import { figuresOf } from "../raft/pauses.ts";
 
-/** The outcome of one push, or of one round of three queries, including any retries. */
+/**
+ * The outcome of a request, including any retries. A request is either one push or one round of
+ * three queries.
+ */
 export interface RequestRecord {
   readonly kind: "push" | "query";
   /** The name of the disruption that was in progress when the request finished. */
@@ -23,8 +26,8 @@ export interface LoadReport {
 
 export interface InterruptionLimits {
   /**
-   * The limit on the p99 latency of pushes. It is checked across all pushes, and again across only
-   * the pushes that were retried.
+   * The maximum p99 latency of pushes. The limit is checked twice: once for all pushes, and once
+   * for just the retried pushes.
    */
   readonly p99Ms: number;
   /** The longest that any single push or query may take. */

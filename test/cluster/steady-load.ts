@@ -12,7 +12,7 @@ export interface LoadOptions {
   readonly url: string;
   /** A separate URL for queries, for use with a cluster that has no proxy. Defaults to `url`. */
   readonly queryUrl?: string;
-  /** Number of agents, each of which pushes one profile after another. Default: 6. */
+  /** The number of agents that push profiles concurrently. Defaults to 6. */
   readonly agentCount?: number;
   /** How long an agent pauses after each push. Defaults to 100 ms. */
   readonly pauseMs?: number;

@@ -1,6 +1,6 @@
 import type { Answer } from "./golden-case.ts";
 
-/** A response in which Hearth deliberately differs from the one recorded from Pyroscope. */
+/** A deliberate difference between Hearth's response and the response recorded from Pyroscope. */
 export interface Difference {
   readonly reason: string;
   readonly better: Answer;

@@ -24,8 +24,8 @@ export function diffRows(names: readonly string[], levels: readonly (readonly nu
 }
 
 /**
- * A flame graph node and its horizontal position. The node's children all lie within `[start,
- * end)`.
+ * A flame graph node that spans the horizontal range `[start, end)`. Its children all lie within
+ * that range.
  */
 interface PlacedNode {
   readonly start: number;

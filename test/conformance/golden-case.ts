@@ -7,13 +7,13 @@ import { join } from "node:path";
  */
 export interface GoldenCase {
   readonly name: string;
-  /** One-line description. */
+  /** A one-line description of the case. */
   readonly about: string;
   /**
    * The requests in the order in which they were recorded. Pushes come first, followed by queries.
    */
   readonly steps: readonly Step[];
-  /** Recorded responses by step id. */
+  /** Pyroscope's recorded responses, keyed by step ID. */
   readonly answers: ReadonlyMap<string, Answer>;
 }
 
@@ -21,8 +21,8 @@ export interface GoldenCase {
 export interface Step {
   readonly id: string;
   /**
-   * The key in `meanings` that selects how the response is compared. If omitted, it is inferred
-   * from the RPC method.
+   * Selects how the response is normalized before comparison (see `meanings` in `meaning.ts`). By
+   * default, this is inferred from the RPC method.
    */
   readonly as?: string;
   /**

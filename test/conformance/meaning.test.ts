@@ -3,8 +3,8 @@ import { describe, expect, it } from "@jest/globals";
 import { meaningOf } from "./meaning.ts";
 
 /**
- * A flame graph with the shape root → (a → leaf, b). Each node is encoded as `[offset, total, self,
- * name]`. `reordered` below is the same graph with `b` placed before `a`.
+ * A flame graph in which `root` calls `a` and `b`, and `a` calls `leaf`. Each node is encoded as
+ * `[offset, total, self, name]`. Below, `reordered` is the same graph with `b` placed before `a`.
  */
 const graph = {
   names: ["root", "a", "b", "leaf"],

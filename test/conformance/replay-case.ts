@@ -30,8 +30,8 @@ export async function replayCase(
 }
 
 /**
- * Drops the body of the actual response if the expected response is an error without a code, so
- * that only the HTTP status is compared.
+ * Prepares the actual response for comparison. If the expected response is an error without a
+ * Connect code, only the HTTP status can be compared, so the body is dropped.
  */
 function withComparableCode(wanted: Answer, { body, ...answer }: Answer): Answer {
   const isBare = wanted.status >= 400 && (wanted.body as { code?: unknown } | null)?.code === undefined;

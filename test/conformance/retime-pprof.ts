@@ -5,8 +5,8 @@ import { ProtoWriter } from "@hearth/testing";
 const TIME_NANOS = 9;
 
 /**
- * Sets the time of a profile and leaves all other bytes unchanged. A compressed profile stays
- * compressed.
+ * Returns a copy of a pprof profile with its timestamp replaced and all other fields unchanged. If
+ * the input is compressed, so is the result.
  */
 export function retimePprof(bytes: Uint8Array, timeNanos: bigint): Uint8Array {
   if (bytes[0] === 0x1f && bytes[1] === 0x8b) return gzipSync(retimePprof(gunzipSync(bytes), timeNanos));

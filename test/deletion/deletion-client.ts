@@ -18,7 +18,7 @@ export class Tenant {
     this.name = name;
   }
 
-  /** Pushes a profile with one sample, whose function is named after the pod. */
+  /** Pushes a profile with a single sample. The sample's leaf function is named after the pod. */
   async push(service: string, pod: string, timeMs: number): Promise<void> {
     const profile = buildPprof({
       sampleTypes: [["cpu", "nanoseconds"]],

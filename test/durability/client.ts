@@ -28,8 +28,8 @@ export class RequestFailedError extends Error {
 
 export interface RequestOptions {
   /**
-   * The base timestamp that `ProfileKey.second` counts from. It defaults to a fixed date, so the
-   * default only works if the server has no limit on the age of profiles.
+   * The base timestamp that `ProfileKey.second` counts from. The default is a fixed date in the
+   * past, so set this option if the server limits the age of profiles.
    */
   readonly originMs?: number;
   readonly signal?: AbortSignal;
@@ -77,7 +77,10 @@ export async function pushUntil(
   }
 }
 
-/** Pushes profiles of one service. Resolves when they are acknowledged. */
+/**
+ * Pushes the given profiles and waits for the server to acknowledge them. The profiles must all
+ * belong to the same service.
+ */
 export async function push(
   url: string,
   keys: readonly ProfileKey[],

@@ -16,8 +16,8 @@ const SERVICES = ["api", "billing", "cart", "delivery", "email", "fraud", "gatew
  */
 const MAX_ACKNOWLEDGEMENTS = 120;
 /**
- * The upper bound for the random delay before the server is killed. It varies where the kill falls
- * relative to segment flushes.
+ * The maximum random delay before the server is killed. The delay makes each crash happen at a
+ * different point in the flush cycle.
  */
 const MAX_JITTER_MS = 60;
 const MAX_STARTUP_MS = 1_200;

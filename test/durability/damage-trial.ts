@@ -45,9 +45,8 @@ export async function tryDamage(
 async function outcomeOf(options: ServerOptions, ledger: Ledger): Promise<Outcome> {
   const server = await ServerProcess.launch(options);
   try {
-    // A server that cannot use its data may exit, or it may log an error and keep running without
-    // ever becoming ready, so we also stop waiting when an error is logged. In either case, all
-    // queries must fail.
+    // A server that cannot use its data may log an error and keep running without ever becoming
+    // ready. We therefore also stop waiting as soon as an error is logged.
     await server.waitUntilReady({ orLogs: /level=error/u });
     const { offenses, refusals } = await verify(server.url, ledger);
     if (offenses.length > 0) return { type: "offense", offenses: offenses.slice(0, 5) };

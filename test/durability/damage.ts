@@ -22,7 +22,7 @@ const MAX_DAMAGED_BYTES = 64;
 /** Matches LevelDB's diagnostic log files, which contain no data. */
 const LEVELDB_LOG = /\/LOG(?:\.old)?$/u;
 
-/** Returns all data files below a folder, sorted. */
+/** Recursively lists the non-empty data files in a folder, sorted by path. */
 export function dataFilesIn(folder: string): string[] {
   return readdirSync(folder, { recursive: true, encoding: "utf8" })
     .filter((path) => statSync(join(folder, path)).isFile() && statSync(join(folder, path)).size > 0)
@@ -39,7 +39,7 @@ export function oneOfEachKind(files: readonly string[], random: Random): string[
   return [...kinds.values()].map((members) => members[Math.floor(random.next() * members.length)]!);
 }
 
-/** Copies a folder and damages one file of the copy. */
+/** Copies a folder, and then damages one file in the copy. */
 export function copyDamaged(
   from: string,
   to: string,

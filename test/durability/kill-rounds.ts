@@ -36,16 +36,17 @@ const MAX_STARTUP_MS = 1_200;
  */
 const PROGRESS_WITHIN_MS = 120_000;
 /**
- * How often, in rounds, the test plants an orphaned object in the bucket. Crashes do not reliably
+ * The number of rounds between planting orphaned objects in the bucket. Crashes do not reliably
  * produce orphans, so we create our own to verify that they get cleaned up.
  */
 const ORPHAN_EVERY = 5;
 const CHECK_EVERY = 3;
 
 /**
- * Runs one round of the test, in which one or more parts are killed at random moments while clients
- * are pushing. In some rounds, the clients keep pushing until the parts have restarted. Afterwards,
- * they retry all unacknowledged pushes. Every third round also verifies every profile sent so far.
+ * Runs one round of the test, killing one or more parts at random moments while clients are
+ * pushing. In some rounds, the clients also keep pushing during the restart. Once the parts are
+ * back, all unacknowledged pushes are retried. Every third round also verifies all profiles sent so
+ * far.
  */
 export async function killRound(
   parts: Parts,

@@ -1,18 +1,17 @@
 /**
  * Records which profiles were sent and acknowledged, and compares them with query results.
  *
- * Within a service, every profile is timestamped with a different second, and its value is derived
- * from the service name and that second. Each point in a time series therefore corresponds to
- * exactly one profile, and the point's value reveals whether the profile was stored once, twice or
- * not at all.
+ * A service's profiles are timestamped one second apart, so each point in its time series
+ * corresponds to exactly one profile. We know the value of every profile (see `valueOf`), so the
+ * point reveals whether that profile was stored once, twice or not at all.
  */
 
 /** Identifies a test profile by its service name and timestamp. */
 export interface ProfileKey {
   readonly service: string;
   /**
-   * The profile's timestamp, in seconds since the run's base time. The first profile has the value
-   * 1.
+   * The profile's timestamp, in seconds since the run's base time. Each service's first profile is
+   * at second 1.
    */
   readonly second: number;
 }

@@ -16,8 +16,7 @@ export const PARTS = [
 export type Part = (typeof PARTS)[number];
 
 /**
- * The dependencies of each part. Each inner entry maps an address flag to the part that the flag
- * must point to.
+ * For each part, the other parts that it calls, keyed by the flag that configures their address.
  */
 const CALLS: Partial<Record<Part, Partial<Record<string, Part>>>> = {
   "segment-writer": { "metastore.address": "metastore" },
@@ -92,7 +91,7 @@ export class Parts implements AsyncDisposable {
     await this.#process(part).kill("SIGKILL");
   }
 
-  /** The last log output of each part, for failure messages. */
+  /** The most recent log output of each part, for inclusion in test failure messages. */
   get logs(): string {
     return [...this.#running].map(([part, { logs }]) => `${part}:\n${logs.slice(-2_000)}`).join("\n");
   }

@@ -3,14 +3,15 @@
  *
  *   npm run test:durability -- [--rounds 50] [--damages 60] [--kind one|parts|both] [--seed N]
  *
- * - `one` crashes a single server repeatedly, then starts it on copies of its folder with one
- *   damaged file each.
- * - `parts` kills segment writer, metastore and compaction worker, alone and together, while the
- *   other parts continue.
- * - `both` divides the rounds between the two.
+ * With `--kind one`, the test crashes a single server repeatedly. It then starts the server on
+ * several copies of its data directory, each with one damaged file.
  *
- * At the end, the bucket must contain exactly the blocks in the index. The exit code is 1 if
- * anything was lost, duplicated, left behind or wrong.
+ * With `--kind parts`, the test kills random combinations of the segment writer, the metastore and
+ * the compaction worker, while the other parts keep running. `--kind both` splits the rounds
+ * between the two modes.
+ *
+ * At the end, the bucket must contain exactly the blocks in the index. The exit code is 1 if any
+ * data was lost, duplicated, altered or left behind.
  */
 import { join } from "node:path";
 import { parseArgs } from "node:util";

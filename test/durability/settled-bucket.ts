@@ -31,8 +31,8 @@ const CALL_TIMEOUT_MS = 15_000;
 const MAX_RESPONSE_BYTES = 64 << 20;
 
 /**
- * Patterns for the metastore metrics that count pending work. The bucket has not settled until they
- * are all 0.
+ * Patterns for the metastore metrics that count pending work. Background work is finished only when
+ * all of these metrics are 0.
  */
 const PENDING_WORK = [
   String.raw`metastore_compaction_scheduler_queue_jobs(?:\{.*\})?`,

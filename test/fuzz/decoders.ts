@@ -106,8 +106,8 @@ async function sectionDecoders(block: Uint8Array): Promise<Decoder[]> {
   const stored = decodeRows(sections.get("profiles")!);
   const decoders: Record<SectionKind, Decoder["decode"]> = {
     series: decodeSeriesSection,
-    // The samples decoder relies on the rows in this section, so we also run it with the mutated
-    // rows.
+    // Mutated rows that decode successfully could still break the samples decoder, so we pass them
+    // on to that decoder too.
     profiles: (bytes) => decodeSamples(sections.get("samples")!, decodeRows(bytes), { samples, stacktraces }),
     names: decodeNames,
     tree: (bytes) => decodeCallTree(bytes, names),

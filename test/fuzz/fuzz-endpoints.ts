@@ -16,8 +16,7 @@ export interface FuzzRun {
   readonly caller: Caller;
   readonly seeds: ReadonlyMap<string, readonly Seed[]>;
   /**
-   * The random seed. Together with a request's index, it determines how `mutant` generates that
-   * request.
+   * The random seed. Each mutated request is fully determined by this seed and the request's index.
    */
   readonly seed: number;
   /**
@@ -30,7 +29,7 @@ export interface FuzzRun {
 export interface FuzzReport {
   /** A description of each failure, including the seed and index needed to reproduce it. */
   readonly failures: readonly string[];
-  /** Number of responses by status. */
+  /** The number of responses for each HTTP status. */
   readonly statuses: ReadonlyMap<number, number>;
   readonly peakMemoryBytes: number;
   readonly slowestMs: number;

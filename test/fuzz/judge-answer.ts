@@ -8,8 +8,8 @@ export interface FuzzAnswer {
 }
 
 /**
- * Whether a request comes from an external client or from another part of Hearth. A `data_loss`
- * error is only acceptable in response to another part.
+ * Whether a request comes from an external client or from another part of Hearth. The server may
+ * return a `data_loss` error to another part, but never to a client.
  */
 export type Caller = "client" | "part";
 
@@ -56,8 +56,8 @@ const CHECKED_BYTES = 50_000;
 const INTERNALS = /\n\s+at |\/src\/[\w/-]+\.ts|node:internal/u;
 
 /**
- * Describes what is wrong with the response to a mutated request, or returns `undefined` if it is
- * correct.
+ * Checks the response to a mutated request. Returns a description of the problem, or undefined if
+ * the response is acceptable.
  */
 export function judgeAnswer(request: Seed, answer: FuzzAnswer, caller: Caller): string | undefined {
   const { status, body } = answer;

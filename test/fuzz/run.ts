@@ -104,13 +104,13 @@ interface Round {
   readonly flags: readonly string[];
   readonly first: number;
   readonly size: number;
-  /** An empty directory for the server. */
+  /** An empty directory in which the server stores its data. */
   readonly dir: string;
 }
 
 /**
- * Sends the requests `[first, first + size)` to a new server, and returns the number of responses
- * by status.
+ * Starts a fresh server and sends it `size` requests, beginning at index `first`. Returns the
+ * number of responses for each HTTP status.
  */
 async function fuzzRound(part: ServedPart, round: Round): Promise<ReadonlyMap<number, number>> {
   const { seeds, flags, first, size, dir } = round;

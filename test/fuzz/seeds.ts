@@ -40,7 +40,7 @@ export interface Seed {
   readonly body: Uint8Array;
 }
 
-/** Values for string fields that require a certain format. */
+/** Valid values for the string fields that require a specific format, keyed by field name. */
 const TEXTS: Readonly<Record<string, string>> = {
   id: "01J2VJQPYDC160REPAD2VN88XN",
   ids: "01J2VJQPYDC160REPAD2VN88XN",
@@ -195,8 +195,8 @@ function filledValue(field: DescField, nesting: number): unknown {
 }
 
 /**
- * Returns a seed in all its encodings. A valid JSON RPC request also gets binary protobuf and
- * gRPC-Web variants. Any other seed is returned on its own.
+ * Returns a seed together with its alternative encodings. An RPC request with a valid JSON body is
+ * also encoded as binary protobuf and as gRPC-Web. Other seeds have no alternatives.
  */
 function encodings(seed: Seed): Seed[] {
   const binary = binaryOf(seed);

@@ -7,7 +7,10 @@ import { findProgram, runProgram } from "../support/commands.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
-/** The oldest commit from which a cluster can be upgraded. It has the tag `first-chart`. */
+/**
+ * The commit that the upgrade test starts from, tagged `first-chart`. It is the oldest version that
+ * a cluster can be upgraded from.
+ */
 const EARLIER_COMMIT = "baade64bca1c1b5b4d83f59ef2cc244d31ba3af2";
 
 export interface Images {

@@ -24,7 +24,9 @@ interface PodObject {
 export class Namespace {
   readonly name = `hearth-test-${systemClock.nowMs().toString(36)}`;
 
-  /** Creates the namespace with `restricted`, the strictest Pod Security Standard, enforced. */
+  /**
+   * Creates the namespace and makes it enforce the strictest Pod Security Standard, `restricted`.
+   */
   async create(): Promise<void> {
     const labels = { "pod-security.kubernetes.io/enforce": "restricted" };
     await this.add({ apiVersion: "v1", kind: "Namespace", metadata: { name: this.name, labels } });
@@ -55,7 +57,10 @@ export class Namespace {
     return this.kubectl("get", "--raw", `/api/v1/namespaces/${this.name}/pods/${pod}:4040/proxy${path}`);
   }
 
-  /** Evicts a pod as `kubectl drain` does. Returns false if a disruption budget forbids it. */
+  /**
+   * Evicts a pod in the same way as `kubectl drain`. Returns false if a PodDisruptionBudget
+   * prevents the eviction.
+   */
   async evict(pod: string): Promise<boolean> {
     const path = `/api/v1/namespaces/${this.name}/pods/${pod}/eviction`;
     const eviction = JSON.stringify({ apiVersion: "policy/v1", kind: "Eviction", metadata: { name: pod } });

@@ -45,7 +45,7 @@ export class Release {
     Object.assign(this.#values, changes);
   }
 
-  /** Waits until all pods are up to date and ready, and the old ones are gone. */
+  /** Waits until all new pods are ready and all outdated pods are gone. */
   async settle(): Promise<void> {
     await eventually(async () => {
       const pods = await this.namespace.pods();

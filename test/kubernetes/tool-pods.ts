@@ -5,7 +5,7 @@ import { haproxyConfig } from "../cluster/haproxy-config.ts";
 import type { PublicService } from "../cluster/routes.ts";
 import type { Namespace } from "./namespace.ts";
 
-/** The S3 server keeps each object of the bucket as a file below this directory. */
+/** The directory in which the S3 server stores the bucket, with one file per object. */
 export const BUCKET_DIR = "/tmp/buckets/profiles";
 export const PROXY_PORT = 8080;
 const S3_PORT = 7070;

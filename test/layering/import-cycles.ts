@@ -69,8 +69,8 @@ function importGraph(files: readonly SourceFile[], unitOf: (path: string) => str
 }
 
 /**
- * Returns the shortest import path that begins and ends with `start`, or undefined if `start` is
- * not part of a cycle.
+ * Returns the shortest chain of imports that leads from `start` back to itself, or undefined if
+ * `start` is not part of a cycle.
  */
 function shortestCycle(graph: ImportGraph, start: string): readonly string[] | undefined {
   const seen = new Set<string>();

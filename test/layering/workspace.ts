@@ -69,7 +69,7 @@ function packageFolders(root: string): { folder: string; kind: Package["kind"] }
   return [...under("libs", "lib"), ...under("services", "service")];
 }
 
-/** Reads all sources and tests, except generated code. */
+/** Reads all of a package's source and test files, skipping generated code. */
 function sourceFiles(root: string, folder: string): SourceFile[] {
   return ["src", "test"]
     .map((part) => `${folder}/${part}`)

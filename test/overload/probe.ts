@@ -24,7 +24,7 @@ export interface ProbeReport {
   /** CPU time that the main thread spent in one turn of the event loop. */
   readonly computedMs: number;
   readonly residentBytes: number;
-  /** CPU time of {@link referenceWork} on this machine. */
+  /** The CPU time that {@link referenceWork} takes on this machine. */
   readonly referenceMs: number;
 }
 

@@ -27,8 +27,8 @@ const MAX_BLOCK = 2;
 const MAX_MEMORY_GROWTH = 5;
 
 /**
- * Raises the timeouts for storing a push, which a busy machine could otherwise exceed. Pushes that
- * fail with a timeout could mask the problems that these tests look for.
+ * Flags that raise the push and upload timeouts, because the defaults can be too short on a busy
+ * machine. Timed-out pushes could mask the problems that these tests look for.
  */
 const longTimeouts = ["-distributor.push.timeout=55s", "-segment-writer.upload-timeout=50s"];
 

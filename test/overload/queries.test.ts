@@ -11,13 +11,13 @@ import { WatchedServer } from "./watch.ts";
 const TIMEOUT_MS = 180_000;
 const TYPE = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 const SERVICE = '{service_name="many"}';
-/** Number of distinct values of the label `k`. */
+/** The number of distinct values that the label `k` has in the test profile. */
 const VALUES = 16_000;
 
 /**
  * How long the main thread may be blocked, as a multiple of the probe's reference workload (about
- * 50 ms). The limit leaves room for code that has not warmed up yet. The bugs that these tests
- * guard against measured between 10 and 500 on this scale.
+ * 50 ms). The limit leaves room for code that has not been JIT-compiled yet. For comparison, past
+ * bugs blocked the thread for 10 to 500 times the reference workload.
  */
 const MAX_BLOCK = 2;
 const MAX_MEMORY_GROWTH = 3;

@@ -30,7 +30,7 @@ export interface Measured<T> {
  */
 export type Neighbor = (url: string) => Promise<void>;
 
-/** The probe reports at least this often. */
+/** How long to wait to be sure that the probe has written a new report. */
 const REPORT_INTERVAL_MS = 60;
 const NEIGHBOR_PAUSE_MS = 20;
 const MAX_RUNS = 3;

@@ -17,8 +17,8 @@ export interface BlockObject {
   /** The IDs of the segments that this block's rows originally came from. */
   readonly segments: ReadonlySet<string>;
   /**
-   * If true, every merge that includes this block fails with an error that does not identify the
-   * cause.
+   * If true, every merge that includes this block fails with a generic error that does not say
+   * which block is at fault.
    */
   readonly isPoisoned: boolean;
   /** Whether the object is corrupt and cannot be read. */
@@ -40,8 +40,8 @@ const ROW_BYTES = 1_000;
  * Creates the metadata for a dataset that holds one tenant's rows.
  *
  * @param rows - the rows in the dataset. Must not be empty.
- * @param maker - identifies the code that wrote the dataset. It is included in the checksum, to
- *   simulate different versions writing different bytes for the same rows.
+ * @param maker - identifies the version of the code that wrote the dataset. It is included in the
+ *   checksum, because different versions may encode the same rows differently.
  */
 export function datasetOf(tenant: string, rows: readonly number[], maker = ""): DatasetMeta {
   const sizeBytes = rows.length * ROW_BYTES;
@@ -62,7 +62,7 @@ export function datasetOf(tenant: string, rows: readonly number[], maker = ""): 
   };
 }
 
-/** Creates the metadata of a block with these datasets. */
+/** Creates the metadata for a block that contains the given datasets. */
 export function metaOf(
   place: Pick<BlockMeta, "id" | "tenant" | "shard" | "level">,
   datasets: readonly DatasetMeta[],

@@ -7,9 +7,8 @@ import { timeOfRow } from "./rows.ts";
 import { bucketsOf, type SummedRows } from "./summed-rows.ts";
 
 /**
- * Checks that a new tier block was summed correctly (invariant P11). Each of its rows must
- * represent exactly the source rows from the same series and interval, excluding any rows that were
- * already deleted.
+ * Checks that a new tier block was summed correctly (invariant P11). Each output row must be the
+ * exact sum of the source rows in its series and time interval, excluding deleted rows.
  */
 export function checkSums(
   { meta, rows }: BlockObject,
@@ -37,10 +36,10 @@ export function checkSums(
 }
 
 /**
- * Returns the source rows that went into a summed row. Throws if the sum omits a row that was not
- * deleted, or includes a row that it should not.
+ * Returns the source rows that went into a summed row. Throws if the sum includes an unexpected
+ * row, or omits a row that was not deleted.
  *
- * @param parts - the originally pushed rows that the summed row represents.
+ * @param parts - the pushed rows that the summed row represents.
  */
 function keptOf(
   rows: readonly number[],

@@ -13,14 +13,15 @@ export interface DeleterDeps {
   readonly deletions: DeletionBook;
   /** Returns whether a worker is currently merging blocks. */
   readonly isMerging: () => boolean;
-  /** Returns a tenant for which a worker is currently running a tier job, if there is one. */
+  /** Returns a tenant that has a tier job in progress, or undefined if no tier job is running. */
   readonly tenantOfSums: () => string | undefined;
 }
 
 const HOUR_MS = 3_600_000;
 const TRIES = 4;
 /**
- * How long the deleter waits for a merge to start when it wants a deletion to race with that merge.
+ * The longest that the deleter waits for a merge to start. It delays some deletions in this way so
+ * that they race with a merge.
  */
 const MAX_WAIT_S = 120;
 /**

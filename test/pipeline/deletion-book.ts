@@ -32,16 +32,15 @@ export class DeletionBook {
   }
 
   /**
-   * Returns whether a row is allowed to be missing, which is the case if any active or expired
-   * deletion covers it.
+   * Returns whether any deletion, active or expired, covers the row. If so, the row is allowed to
+   * be missing.
    */
   mayBeGone(tenant: string, row: number, upTo = Infinity): boolean {
     return this.#ofTenant(tenant).some((deletion) => deletion.number <= upTo && isCovered(row, deletion));
   }
 
   /**
-   * Returns whether a row is required to be missing, which is the case if an active deletion covers
-   * it.
+   * Returns whether an active deletion covers the row. If so, the row must be absent.
    *
    * @param upTo - the highest deletion number to consider.
    */

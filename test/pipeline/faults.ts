@@ -11,7 +11,7 @@ export interface FaultDeps {
   readonly log: ReplicatedLog;
   readonly bucket: Bucket;
   readonly ledger: Ledger;
-  /** Called when a node starts. */
+  /** Called when a crashed metastore node restarts. */
   readonly onStart: (node: MetaNode) => void;
 }
 

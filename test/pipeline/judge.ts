@@ -22,7 +22,10 @@ import type { World } from "./world.ts";
  * so it is too slow to run after each command.
  */
 const LOOK_EVERY = 20;
-/** A command that changes blocks counts as this many commands toward {@link LOOK_EVERY}. */
+/**
+ * How much a command that changes blocks counts toward {@link LOOK_EVERY}. Other commands count as
+ * 1.
+ */
 const CHANGE = 6;
 
 /**
@@ -37,8 +40,8 @@ export class Judge implements LogObserver, BucketObserver {
   #log!: ReplicatedLog;
   #sinceLook = 0;
   /**
-   * The compaction notes (a block's quarantine or solo status) that have already been checked, as
-   * `<block id> <note type>`.
+   * The compaction notes that have already been checked, as `<block ID> <note type>`. A note marks
+   * a block as either quarantined or solo (to be compacted alone).
    */
   readonly #judged = new Set<string>();
 
@@ -136,9 +139,9 @@ export class Judge implements LogObserver, BucketObserver {
   }
 
   /**
-   * Checks that a completed deletion has left none of its rows in the bucket (invariant P10).
-   * Objects that were never registered are exempt, as are objects that were removed and then
-   * uploaded again by a delayed writer.
+   * Checks that no deleted rows remain in the bucket once a deletion has completed (invariant P10).
+   * The check skips objects that were never registered, and objects that a delayed writer uploaded
+   * again after their removal.
    */
   #judgeFinished(deletion: Deletion): void {
     const { number, tenant } = deletion;
@@ -154,8 +157,9 @@ export class Judge implements LogObserver, BucketObserver {
   }
 
   /**
-   * Returns a callback to run after an orphan sweep command has been applied. The callback checks
-   * that every object newly declared an orphan is safe to remove (invariant P9).
+   * Returns a callback to run after an orphan sweep command has been applied. If the command
+   * declared any objects to be orphans, the callback checks that they are safe to remove (invariant
+   * P9).
    */
   #sweeping(state: MetastoreState, ids: readonly string[]): (result: CommandResult) => void {
     const { seen, swarm } = this.#world;
@@ -210,8 +214,8 @@ export class Judge implements LogObserver, BucketObserver {
     const { gone, live } = this.#ledger;
     const removed = removedIds.filter((id) => live.has(id) && !index.has(id));
     const added: BlockObject[] = [];
-    // Collects the outputs that were registered and then immediately removed from the index, which
-    // happens when all their rows have been deleted.
+    // A job's output block is registered and then immediately removed from the index if all its
+    // rows have been deleted. We collect such blocks here, so that the ledger records both steps.
     const passing: string[] = [];
     for (const id of new Set(addedIds)) {
       const isPassing = !live.has(id) && !gone.has(id) && compaction.tombstones.get(id)?.isOrphan === false;
@@ -263,8 +267,9 @@ export class Judge implements LogObserver, BucketObserver {
   }
 
   /**
-   * Checks that when a worker reports on a job it does not hold, the metastore rejects the report
-   * without changing anything (invariant P4).
+   * Checks that the metastore refuses reports and lease renewals from a worker that does not hold
+   * the job (invariant P4). A repeated report is allowed if its output blocks were already
+   * registered.
    */
   #judgeClaims(before: ReadonlyMap<number, Job>, request: PollJobsRequest, result: PollResult): void {
     const { worker, held, reports } = request;

@@ -40,15 +40,15 @@ interface BlockLife {
  * rows have been deleted.
  */
 export class Ledger {
-  /** Registered blocks by id. */
+  /** The currently registered blocks, keyed by ID. */
   readonly live = new Map<string, BlockLife>();
   /** The blocks that have been removed from the index, keyed by ID. */
   readonly gone = new Map<string, BlockLife>();
   /** The IDs of the segments that have been acknowledged to clients as stored. */
   readonly acknowledged = new Set<string>();
-  /** Maps the ID of each object that was declared an orphan to the log time of that decision. */
+  /** The log time at which each object was declared an orphan, keyed by block ID. */
   readonly #givenUp = new Map<string, number>();
-  /** Log time at which the object of each block was stored. */
+  /** The log time at which each object was written to the bucket, keyed by block ID. */
   readonly #putMs = new Map<string, number>();
   /** The IDs of all segments that have ever been registered. */
   readonly registered = new Set<string>();
@@ -203,7 +203,10 @@ export class Ledger {
     }
   }
 
-  /** Yields the registered rows of a tenant that no deletion covers. */
+  /**
+   * Yields the rows in a tenant's registered segments, skipping any row that is covered by a
+   * deletion.
+   */
   *keptRows(tenant: string): Generator<number> {
     for (const id of this.registeredWith(tenant)) {
       for (const row of this.#segments.get(id)!.rows.get(tenant)!) {
@@ -213,9 +216,9 @@ export class Ledger {
   }
 
   /**
-   * Returns whether a pushed row is allowed to be missing. This is the case if a deletion covers
-   * either the row itself or a summed row that includes it. We have to check both because a summed
-   * row takes the timestamp of its latest input, and so can fall into a different time range.
+   * Returns whether a pushed row is allowed to be missing because of a deletion. We check the row
+   * itself and every summed row that includes it. A summed row takes the timestamp of its latest
+   * input, so it can fall within a deletion's time range even if the original row does not.
    */
   mayBeGone(tenant: string, row: number): boolean {
     const sums = this.#sumsWith.get(`${tenant}/${row}`) ?? [];
@@ -257,8 +260,9 @@ export class Ledger {
   }
 
   /**
-   * Checks that a block contains every row from its source segments exactly once. The only
-   * exceptions are rows covered by a deletion that the block's metadata lists as applied.
+   * Checks that a block contains every row from its source segments exactly once, apart from
+   * deleted rows. Only the deletions that were applied when the block was written are taken into
+   * account.
    */
   #checkRows({ meta, rows, segments }: BlockObject): void {
     const applied = meta.origin?.deletionsApplied ?? 0;

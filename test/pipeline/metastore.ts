@@ -158,8 +158,8 @@ export class Metastore {
   }
 
   /**
-   * Periodically registers the segments in dead letters while `node` is the leader. This simulates
-   * the production `recoverDeadLetters`.
+   * Periodically scans the bucket for dead letters and registers their segments, but only while
+   * `node` is the leader. This simulates the production `recoverDeadLetters`.
    */
   *recoverUntilCrash(node: MetaNode): Steps<void> {
     for (;;) {

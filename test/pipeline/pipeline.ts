@@ -185,9 +185,9 @@ export class Pipeline implements Clients {
   }
 
   /**
-   * Returns whether an unregistered object is allowed to stay in the bucket. This is the case if
-   * the object might predate the index, if a job could still register it, or if it was uploaded
-   * again while the metastore still has its tombstone.
+   * Returns whether an unregistered object is allowed to stay in the bucket. There are three valid
+   * reasons: the object might predate the index, a job could still register it, or it was uploaded
+   * again after removal and still has a tombstone.
    */
   #mayStay({ meta }: BlockObject): boolean {
     const { orphans, tombstones } = this.log.nodes[0]!.state.compaction;
@@ -208,7 +208,7 @@ function isMergingIn({ compaction }: MetastoreState): boolean {
   return Array.from(compaction.jobs.all()).some(({ type, worker }) => type === "compaction" && worker !== "");
 }
 
-/** Returns a tenant for which a worker is currently running a tier job, if there is one. */
+/** Returns a tenant that has a tier job in progress, or undefined if no tier job is running. */
 function summedIn(nodes: readonly MetaNode[]): string | undefined {
   for (const { state } of nodes) {
     for (const job of state.compaction.jobs.all()) {

@@ -22,8 +22,8 @@ export interface ReaderDeps {
 /** Maximum duration of a query, in log time. */
 const QUERY_MS = 10 * 60_000;
 /**
- * The maximum number of blocks that a simulated query reads. Checking a random sample of its blocks
- * is sufficient.
+ * The maximum number of blocks that a simulated query reads. If a query finds more blocks than
+ * this, it reads a random sample.
  */
 const MAX_READS = 8;
 
@@ -124,8 +124,8 @@ export class Reader {
   }
 
   /**
-   * Reads a block and checks that its object is still there. Objects must be kept for as long as a
-   * query that found them could still be running (invariant P5).
+   * Reads a block and checks that its object is still in the bucket. An object must not be removed
+   * while a running query could still need it (invariant P5).
    */
   *#read(block: BlockMeta, startMs: number): Steps<void> {
     const { bucket, ledger, log, world } = this.#deps;

@@ -28,13 +28,16 @@ export interface Entry {
   readonly command: Uint8Array;
   readonly about: About;
   readonly stampMs: number;
-  /** Digest of the state after this entry, if a node has computed it. */
+  /**
+   * A digest of the metastore state after applying this entry, or undefined if no node has computed
+   * it.
+   */
   digest: string | undefined;
 }
 
 /**
- * Observes log entries as they are applied. `applying` is called just before the first node applies
- * an entry, and the callback that it returns is then called with the result.
+ * Observes log entries as they are applied. `applying` is called once per entry, before any node
+ * has applied it. The returned callback receives the result of applying the entry.
  */
 export interface LogObserver {
   applying(state: MetastoreState, entry: Entry): (result: CommandResult) => void;
@@ -55,7 +58,7 @@ export class ReplicatedLog {
   readonly #world: World;
   readonly #observer: LogObserver;
   #committed = 0;
-  /** Highest number of entries that any node has applied. */
+  /** The number of entries applied by the node that is furthest ahead. */
   #firstApplied = 0;
   /** The current log time, which is the latest timestamp of any entry applied so far. */
   logMs = 0;
@@ -168,8 +171,8 @@ export class ReplicatedLog {
   }
 
   #commit(position: number): void {
-    // The log may have changed since this commit was scheduled. If the entry was dropped, there is
-    // nothing to do, because any entry that replaces it schedules its own commit.
+    // A leader change may have dropped the entry since this commit was scheduled. In that case
+    // there is nothing to do, because any replacement entry schedules its own commit.
     if (position > this.entries.length || position <= this.#committed || !this.leader) return;
     this.#committed = position;
     for (const node of this.nodes) this.pump(node);
@@ -197,7 +200,7 @@ export class ReplicatedLog {
   }
 
   /**
-   * Periodically checks that nodes that have applied the same entries have identical state
+   * Periodically checks that all nodes reach the same state after applying the same entries
    * (invariant P1).
    */
   #compare({ name, state, applied }: MetaNode, entry: Entry): void {

@@ -18,14 +18,14 @@ export interface SeedOutcome {
 export interface SeedOptions {
   /** The parameters for the run. By default, they are generated randomly from the seed. */
   readonly swarm?: Swarm;
-  /** Whether to keep the last lines of the trace. */
+  /** Whether to record a trace of the run. Only the most recent lines are kept. */
   readonly isTraced?: boolean;
 }
 
 const HOUR_MS = 3_600_000;
 /**
- * How long the pipeline has to finish all its work after the faults stop. This is enough even for a
- * single worker that runs one job at a time and polls every five minutes.
+ * The time allowed for the pipeline to finish its work after the faults stop. This is enough even
+ * for a single worker that runs one job at a time and polls every five minutes.
  */
 const SETTLED_WITHIN_MS = 24 * HOUR_MS;
 /**

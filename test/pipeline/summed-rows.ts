@@ -11,7 +11,7 @@ export class SummedRows {
 
   /**
    * Returns the pushed rows that went into a summed row, in ascending order. A row that was pushed
-   * twice may appear twice. For a row that is not a sum, returns just that row.
+   * twice may appear twice. If `row` is not a summed row, the result is `[row]`.
    */
   partsOf(row: number): readonly number[] {
     return this.#parts.get(row) ?? [row];
@@ -33,7 +33,10 @@ export class SummedRows {
     return row;
   }
 
-  /** Downsamples rows to one summed row for each series and interval of `resolutionMs`. */
+  /**
+   * Downsamples rows by grouping them into intervals of `resolutionMs`. Returns one summed row per
+   * series and interval.
+   */
   sumByTime(rows: readonly number[], resolutionMs: number): number[] {
     return [...bucketsOf(rows, resolutionMs).values()]
       .map((bucket) => this.sum(bucket))

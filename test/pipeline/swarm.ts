@@ -26,11 +26,11 @@ export interface Swarm {
   readonly lateRate: number;
   /** The probability that a push contains rows that are days old. */
   readonly oldRate: number;
-  /** The probability that a push duplicates a recent push, even one that succeeded. */
+  /** The probability that a client resends a recent push, even if the original succeeded. */
   readonly repeatRate: number;
   /**
-   * The fraction of segments that are poisoned, meaning that any merge that includes them fails
-   * with an unexplained error.
+   * The fraction of segments that are poisoned. Merging a poisoned segment always fails, with an
+   * error that does not say which segment is at fault.
    */
   readonly poisonRate: number;
   /** The fraction of workers that run an older version, which does not support tier jobs. */
@@ -140,8 +140,8 @@ export function drawSwarm(seed: number): Swarm {
 }
 
 /**
- * Enables tiers for a run. Tiers only apply to past days, so the run is scheduled close to midnight
- * and clients also push data from earlier days.
+ * Enables tiers for a run. Tiers only apply to past days, so we start the run a few hours before
+ * midnight and have clients push data from earlier days as well.
  */
 function withTiers(swarm: Swarm, dice: Dice): Swarm {
   const age = (...hours: readonly number[]): number => Math.round(dice.pick(hours) * HOUR);

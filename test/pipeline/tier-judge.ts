@@ -21,9 +21,9 @@ const REGISTERED: ReadonlyMap<string, Sight> = new Map([
 ]);
 
 /**
- * Checks that tier jobs only include blocks that are due, and only go to workers that support them.
- * It also checks that single blocks are not compacted too early. Failures are reported as invariant
- * P11.
+ * Checks the scheduling of tier jobs. A tier job may only include blocks that are old enough for
+ * the tier, and may only be assigned to a worker that supports tiers. This class also checks that
+ * no block is compacted alone before reaching `loneAgeMs`. Failures are reported as invariant P11.
  */
 export class TierJudge {
   readonly #world: World;
@@ -77,9 +77,8 @@ export class TierJudge {
   }
 
   /**
-   * Checks the jobs that a poll assigned to a worker. The worker may only receive tier jobs if it
-   * supports them. A merge job may only consist of a single block if that block has waited long
-   * enough.
+   * Checks the jobs that a poll assigned to a worker. Tier jobs require a worker that supports
+   * tiers, and a single-block merge job requires the block to be at least `loneAgeMs` old.
    */
   judgePoll(
     before: ReadonlyMap<number, Job>,
@@ -104,9 +103,10 @@ export class TierJudge {
   ): void {
     const [id, second] = blocks;
     if (id === undefined || second !== undefined || isRewrite || outputLevel > 0) return;
-    // Skip the age check when there may be another reason for a single-block job. A block marked as
-    // solo after failed jobs is compacted alone, which can also isolate the block queued before it.
-    // A block may also be rewritten on its own to apply a deletion.
+    // Skip the age check in the two cases where a younger block may be compacted alone. First, a
+    // block that was marked solo after failed jobs gets its own job, which can leave the block
+    // ahead of it in the queue alone too. Second, a block may be compacted alone to apply a
+    // deletion.
     if (compaction.notes.all().some(([, { type }]) => type === "solo") || deletions.touched.has(id)) return;
     const { loneAgeMs } = this.#world.swarm.compaction;
     const ageMs = lastStampMs - ulidTimeMs(id);

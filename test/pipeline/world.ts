@@ -4,7 +4,7 @@ import { Seen } from "./seen.ts";
 import { SummedRows } from "./summed-rows.ts";
 import type { Swarm } from "./swarm.ts";
 
-/** Midnight on the day on which every simulation starts (2026-01-01T00:00:00Z). */
+/** The start of the first simulated day (2026-01-01T00:00:00Z). */
 const START_MS = 1_767_225_600_000;
 const KEPT_LINES = 4_000;
 
@@ -59,7 +59,7 @@ export class World {
     return START_MS + this.swarm.startMs + this.queue.nowMs;
   }
 
-  /** Adds a line to the trace, if it is enabled. */
+  /** Adds a line to the trace. Does nothing if tracing is disabled. */
   trace(line: () => string): void {
     if (!this.lines) return;
     this.lines.push(`${(this.queue.nowMs / 1_000).toFixed(1)}s ${line()}`);

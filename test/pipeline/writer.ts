@@ -55,7 +55,7 @@ export class Writer {
    */
   readonly #pushes: Rows[] = [];
   readonly #failed: Rows[] = [];
-  /** Number of segments in progress. */
+  /** The number of segments that are currently being uploaded or registered. */
   openCount = 0;
 
   constructor(name: string, deps: WriterDeps) {

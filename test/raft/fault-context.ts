@@ -6,7 +6,7 @@ import type { RaftCluster } from "./raft-cluster.ts";
 /** The dependencies passed to each fault injector. */
 export interface FaultContext {
   readonly cluster: RaftCluster;
-  /** Clients that run during the fault. */
+  /** The clients that keep reading and writing while the fault is active. */
   readonly load: Load;
   readonly random: Random;
 }

@@ -7,14 +7,17 @@ import { replaceMember } from "./replace-member.ts";
 
 export type Fault = (context: FaultContext) => Promise<void>;
 
-/** How many writes must succeed during a fault that leaves a majority of the nodes working. */
+/**
+ * How many writes must succeed during a fault to show that the remaining nodes can still make
+ * progress.
+ */
 const PROGRESS = 10;
 const MIN_FREEZE_MS = 1_000;
 const MAX_FREEZE_MS = 4_000;
 const SLOW_MS = 3_000;
 /**
- * The range of fsync delays used to simulate a slow disk. A leader stays in office at the minimum
- * delay, but steps down at the maximum.
+ * The range of fsync delays used to simulate a slow disk. The leader tolerates the minimum delay,
+ * while the maximum is long enough to make it step down.
  */
 const MIN_SYNC_MS = 300;
 const MAX_SYNC_MS = 4_000;

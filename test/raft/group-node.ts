@@ -39,7 +39,7 @@ export class GroupNode implements AsyncDisposable {
    * port and forwards traffic to `bindPort`.
    */
   readonly peerPort: number;
-  /** Port where the node itself listens for peers. */
+  /** The port on which the node actually listens for peer connections, behind the proxy. */
   readonly bindPort: number;
   readonly #transport: ClosableTransport;
   readonly admin: Client<typeof RaftNodeService>;

@@ -1,9 +1,9 @@
 /**
- * Checks that a history of client operations is linearizable, meaning that a single metastore that
- * never fails could have given the same responses.
+ * Checks that a history of client operations is linearizable. In other words, the group must be
+ * indistinguishable from a single metastore that never fails.
  *
  * The check is simple because a tenant's set of blocks only grows. We can therefore order the reads
- * by the blocks they returned, and verify that this order is consistent with real time. All
+ * by how many blocks they returned, and verify that this order is consistent with real time. All
  * timestamps come from the same clock.
  */
 
@@ -101,8 +101,9 @@ function checkPresence(
 }
 
 /**
- * Reports reads that contradict each other. For any two reads, one result must be a superset of the
- * other. If the reads did not overlap in time, the later result must be the superset.
+ * Reports reads that contradict each other. Blocks are never removed, so for any two reads, one
+ * result must include the other. If the reads did not overlap in time, the later read must return
+ * every block that the earlier read did.
  */
 function checkOrder(reads: readonly Read[]): string[] {
   const bySize = reads

@@ -25,15 +25,15 @@ const OPERATION_TIMEOUT_MS = 15_000;
  * the node may be down or isolated and never respond.
  */
 const SINGLE_NODE_READ_TIMEOUT_MS = 2_000;
-/** Maximum pause between two operations of a client. */
+/** The longest that a client pauses between two writes. */
 const MAX_WRITE_PAUSE_MS = 50;
 const MAX_READ_PAUSE_MS = 250;
 const PROGRESS_WITHIN_MS = 60_000;
 const REQUEST_ID_BYTES = 16;
 
 /**
- * Generates block IDs with the current time. If an ID were old, the metastore would check the
- * bucket for the block's object, which these tests never write.
+ * Generates block IDs from the current time. Old IDs would not work, because the metastore only
+ * registers an old block if its object exists, and these tests never write the objects.
  */
 const ulids = new UlidFactory({ clock: systemClock, random: systemRandom });
 
@@ -171,8 +171,8 @@ export class Load implements AsyncDisposable {
   }
 
   /**
-   * Performs a read against one specific node. The read is allowed to fail, but if it succeeds, its
-   * result is checked like that of any other read.
+   * Reads from one specific node. Failures are ignored, but a successful read is added to the
+   * history and checked for linearizability.
    */
   async #tryRead({ metadataQuery }: MetastoreClients): Promise<void> {
     const startMs = systemClock.monotonicMs();

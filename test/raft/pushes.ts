@@ -12,7 +12,7 @@ import type { RaftCluster } from "./raft-cluster.ts";
 /** The parts needed to push and query profiles, apart from the metastore. */
 const OTHER_PARTS = "distributor,segment-writer,query-frontend,query-backend";
 const SERVICES = 4;
-/** Pause between two pushes of a service. */
+/** How long each client pauses between pushes. */
 const PAUSE_MS = 25;
 /** How many pushes must be acknowledged in each phase: before, during and after the fault. */
 const STEADY = 20;
@@ -143,7 +143,7 @@ class PushClients {
     }
   }
 
-  /** Retries the same profile after an error, as real clients do. */
+  /** Pushes a profile, retrying after errors as a real client would. */
   async #pushUntilAcknowledged(key: ProfileKey): Promise<void> {
     let firstErrorMs: number | undefined;
     for (;;) {

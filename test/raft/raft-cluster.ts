@@ -87,7 +87,7 @@ export class RaftCluster implements AsyncDisposable {
     return this.#members;
   }
 
-  /** The unused slot. */
+  /** The spare slot, which is not used by any current member of the group. */
   get freeSlot(): number {
     return this.#nodes.findIndex((_, slot) => !this.#members.includes(slot));
   }
@@ -109,7 +109,7 @@ export class RaftCluster implements AsyncDisposable {
     return leader!;
   }
 
-  /** All members except the leader. */
+  /** Returns the slots of all members except the leader. */
   async followers(): Promise<number[]> {
     const leader = await this.leader();
     return this.#members.filter((slot) => slot !== leader);
@@ -119,7 +119,7 @@ export class RaftCluster implements AsyncDisposable {
     await this.node(slot).end("SIGKILL");
   }
 
-  /** Stops a node gracefully, so it transfers leadership and closes its files. */
+  /** Stops a node gracefully, which gives it time to transfer leadership and close its files. */
   async terminate(slot: number): Promise<void> {
     await this.node(slot).end("SIGTERM");
   }
@@ -148,7 +148,7 @@ export class RaftCluster implements AsyncDisposable {
     this.node(slot).signal("SIGCONT");
   }
 
-  /** Deletes the folder of a stopped node. */
+  /** Deletes a node's data directory. The node must be stopped first. */
   wipe(slot: number): void {
     rmSync(this.node(slot).dir, { recursive: true, force: true });
   }
@@ -192,9 +192,9 @@ export class RaftCluster implements AsyncDisposable {
    * Waits until every member is running, is a voter, follows the same leader and has nearly caught
    * up with the commit index.
    *
-   * It also waits for the group to claim ownership of the bucket. That has to happen before the
-   * tests register any blocks. Their objects are never written, so the metastore would later refuse
-   * to claim a bucket that does not match its index.
+   * It also waits for the group to claim ownership of the bucket. These tests register blocks
+   * without writing their objects, and the metastore refuses to claim a bucket that does not match
+   * its index. The claim therefore has to come before the first registration.
    *
    * @throws {NodeEndedError} if a node has exited unexpectedly.
    */

@@ -8,7 +8,7 @@ export type Sender =
   /** Not enough data has arrived to identify the sender. */
   | { readonly type: "unknown yet" }
   /**
-   * `name` is the sender's `host:port` without the incarnation, or undefined if the request does
+   * Enough data has arrived. `name` is the sender's `host:port`, or undefined if the request does
    * not identify its sender.
    */
   | { readonly type: "known"; readonly name: string | undefined };

@@ -31,8 +31,8 @@ export interface RoundReport {
 }
 
 /**
- * Injects one fault under load, waits for recovery, and checks everything that clients saw. Each
- * round uses a separate tenant.
+ * Injects one fault under load, waits for the group to recover, and checks that the responses to
+ * clients were linearizable. Each round uses a separate tenant.
  */
 export async function faultRound(
   cluster: RaftCluster,

@@ -5,8 +5,8 @@
  *                        [--hangs 5] [--slow-disks 10] [--pushes 5] [--seed N]
  *
  * The script injects one fault after another into a three-process group under load, and prints a
- * summary at the end. The exit code is 1 if any response violates linearizability, meaning that a
- * single metastore that never fails could not have given it.
+ * summary at the end. The exit code is 1 if the responses were not linearizable or if any other
+ * check failed.
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

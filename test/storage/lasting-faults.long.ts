@@ -35,8 +35,9 @@ it.concurrent.each(FAULTS)(
 
     fail("writer put");
     await expect(hearth.push()).rejects.toThrow(/503.*segment upload/u);
-    // If only the response was lost, the failed upload has left an orphaned segment in the bucket.
-    // Only an orphan sweep would remove it, so we allow for it in the final segment count.
+    // With the `lost-response` fault, the upload reached the bucket even though the push failed.
+    // The resulting orphan stays there until an orphan sweep, so the final segment count has to
+    // include it.
     const orphans = segments();
 
     fail("backend get", "worker get");

@@ -10,8 +10,7 @@ import { temporaryFolder } from "../support/temporary-folder.ts";
 import { waitUntil } from "../support/wait-until.ts";
 
 /**
- * The operations that Hearth performs on profile data in the bucket, each named as `<service>
- * <operation>`.
+ * The `<service> <operation>` pairs that describe how Hearth accesses profile data in the bucket.
  */
 export const USES = [
   "writer put",
@@ -28,8 +27,8 @@ const WORKER_KEY = "compaction-worker";
 const QUICK_COMPACTION = "metastore: { cleanupdelay: 1s, levels: [{ maxblocks: 2, maxage: 1s }] }";
 
 /**
- * Classifies an S3 request by the service that sent it and the operation. Returns undefined for
- * requests that do not involve profile data, such as health checks and the metastore's own records.
+ * Returns the service and operation that an S3 request belongs to. Returns undefined if the request
+ * does not involve profile data, as with health checks and the metastore's own records.
  */
 export function useOf({ operation, key, headers }: S3Call): Use | undefined {
   if (!/^(?:segments|blocks|dlq)\//u.test(key)) return undefined;
@@ -101,7 +100,10 @@ export class S3Installation implements AsyncDisposable {
     this.#total += valueOf(key);
   }
 
-  /** Checks that queries count every acknowledged profile once, and report no damage. */
+  /**
+   * Checks that queries count every acknowledged profile exactly once and return no warnings about
+   * missing data.
+   */
   async expectAllProfiles(): Promise<void> {
     const { flameGraphTotal, profileTotal, warning } = await queryStored(
       this.server.url,

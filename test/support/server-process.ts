@@ -147,8 +147,8 @@ export class ServerProcess implements AsyncDisposable {
   /**
    * Waits until the server reports that it is ready.
    *
-   * @param until - set `orLogs` to also stop waiting once the server is listening and its output
-   *   matches the pattern, even if it is not ready.
+   * @param until - if `orLogs` is set, the wait also ends when the server is listening and its
+   *   output matches that pattern.
    * @throws {ServerDidNotStartError} if the process exits during the wait.
    */
   async waitUntilReady(until: { readonly orLogs?: RegExp } = {}): Promise<void> {

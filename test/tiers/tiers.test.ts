@@ -87,8 +87,8 @@ describe("days that are due for a tier", () => {
   }
 
   /**
-   * Returns the tier levels that a tenant's blocks are in, or undefined if any block has not
-   * reached a tier yet.
+   * Returns the levels of the tiers that hold a tenant's blocks, or undefined if some of the blocks
+   * have not reached a tier yet.
    */
   const tiersOf = async (tenant: string): Promise<number[] | undefined> => {
     const response = await fetch(`${server.url}/compaction`, { headers: { accept: "application/json" } });

@@ -93,7 +93,7 @@ export class Arena implements Memory {
     return new Float64Array(chunk.buffer, this.#take(chunk, length * 8), length);
   }
 
-  /** Releases all arrays. They must not be used any more. */
+  /** Releases all arrays allocated from this arena. They must not be used after this call. */
   reset(): void {
     let keptBytes = 0;
     this.#chunks = this.#chunks.filter(({ buffer }) => (keptBytes += buffer.byteLength) <= this.#keptBytes);

@@ -3,9 +3,9 @@ import type { StringColumn, Symbols } from "@hearth/symbols";
 import { orderByAddress } from "./order-by-address.ts";
 
 /**
- * Renumbers the symbols of a dataset to prepare them for storage. In the new string table, function
- * names come first, with the same indexes as in the `names` section, followed by all other strings.
- * Locations are sorted by address so that the deltas between them are small. Stack traces are not
+ * Renumbers the symbols of a dataset to prepare them for storage. The new string table starts with
+ * the function names, at the same indexes as in the `names` section. All other strings follow.
+ * Locations are sorted by address to keep the address deltas small. Stack traces are not
  * renumbered.
  */
 export function arrangeSymbols(symbols: Symbols, known: KnownNames, memory: Memory): Symbols {
@@ -14,7 +14,7 @@ export function arrangeSymbols(symbols: Symbols, known: KnownNames, memory: Memo
 
 export interface KnownNames {
   readonly names: StringColumn;
-  /** Index into `names` for each function. */
+  /** Maps each function to the index of its name in `names`. */
   readonly nameOf: Uint32Array;
 }
 

@@ -34,7 +34,7 @@ export interface BlockMeta {
 
 /** Describes the merge that produced a block of level 1 or above. */
 export interface BlockOrigin {
-  /** Ids of the source blocks, sorted. */
+  /** The IDs of the source blocks, in sorted order. */
   readonly sources: readonly string[];
   /**
    * The number of blocks that the merge produced. A merge produces one block per tenant, except for
@@ -98,8 +98,8 @@ export interface Section {
 }
 
 /**
- * The series labels that are copied into a block's metadata. They make it possible to plan queries
- * and list profile types without reading the block itself.
+ * The series labels that are copied into a block's metadata, so that we can plan queries and list
+ * profile types without reading the block itself.
  */
 export const INDEXED_LABELS: readonly string[] = [
   "__name__",

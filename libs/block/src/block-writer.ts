@@ -36,7 +36,7 @@ const PADDING = new Uint8Array(ALIGNMENT);
 export interface BlockIdentity extends Pick<BlockMeta, "tenant" | "shard" | "level" | "createdBy"> {}
 
 export interface BlockWriterOptions {
-  /** Whether datasets get a rollup section. */
+  /** Whether to write a rollup section for each dataset. */
   readonly rollups?: boolean;
 }
 
@@ -122,8 +122,9 @@ export class BlockWriter {
   }
 
   /**
-   * Builds the block's metadata. The metadata records the total size of the block, which in turn
-   * depends on the size of the encoded metadata, so we re-encode it until the size stops changing.
+   * Builds the block's metadata. The metadata records the total size of the block, but that size
+   * includes the encoded metadata itself. We therefore re-encode the metadata until the size stops
+   * changing.
    */
   #meta(id: string, origin: BlockOrigin | undefined): BlockMeta {
     const draft: BlockMeta = {
@@ -183,7 +184,10 @@ function* encodeSections(
   yield { kind: "symbols", raw: encodeSymbols(symbols, nameCount, memory), isCompressed: false };
 }
 
-/** Moves the optional sections to the end, as the metadata requires. */
+/**
+ * Moves the optional sections to the end of the list, which is the order that block metadata
+ * requires.
+ */
 function optionalLast(sections: readonly Section[]): Section[] {
   const isOptional = ({ kind }: Section): boolean => OPTIONAL_SECTIONS.includes(kind);
   return [...sections.filter((section) => !isOptional(section)), ...sections.filter(isOptional)];

@@ -7,7 +7,7 @@ import { encodeBlockMeta } from "./codec/block-meta-codec.ts";
 import { indexedLabelSets, segmentNamesProblem } from "./indexed-labels.ts";
 import { MemoryPartSink } from "./part-sink.ts";
 
-/** Profiles of one tenant and service that were pushed since the last flush. */
+/** The profiles that were pushed for one tenant and service since the last flush. */
 export interface SegmentDataset {
   readonly tenant: string;
   readonly service: string;
@@ -24,14 +24,18 @@ export interface BuiltSegment {
   readonly bytes: Uint8Array<ArrayBuffer>;
   /** The encoded metadata. */
   readonly meta: Uint8Array;
-  /** Datasets that could not be included, with the reason. */
+  /**
+   * The datasets that were left out of the segment, each with an error message that explains why.
+   */
   readonly failures: readonly { readonly dataset: number; readonly message: string }[];
 }
 
 /**
- * Builds a segment by merging the profiles of each dataset and dropping duplicates. If a dataset
- * cannot be decoded, or has names that the metastore would reject, it is reported in `failures` and
- * the other datasets are still written. This function is CPU-bound, so call it in a worker thread.
+ * Builds a segment by merging the profiles of each dataset and dropping duplicates. This function
+ * is CPU-bound, so call it in a worker thread.
+ *
+ * A dataset is skipped if it cannot be decoded, or if the metastore would reject its service name
+ * or labels. Skipped datasets are reported in `failures`.
  *
  * @param arena - scratch memory. The arena is reset before each dataset, so it must not be in use
  *   elsewhere. The result holds no references into the arena.

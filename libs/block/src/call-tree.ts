@@ -16,7 +16,7 @@ export interface CallTree {
    * precede their children (`parent[i] < i`), and no two siblings have the same name.
    */
   readonly parent: Uint32Array;
-  /** Index into `names` for each node. */
+  /** Maps each node to the index of its name in `names`. */
   readonly name: Uint32Array;
   /** Maps each stack trace to the node that represents its leaf frame. */
   readonly nodeOf: Uint32Array;
@@ -106,9 +106,8 @@ class FrameNames {
 }
 
 /**
- * Returns the file name from a binary's path, keeping at most its last {@link
- * MAX_BINARY_NAME_BYTES} bytes. The limit saves space, because the file name is repeated in the
- * name of every unsymbolized frame.
+ * Returns the file name from a binary's path, truncated to the last {@link MAX_BINARY_NAME_BYTES}
+ * bytes. Truncating saves space, because the file name is repeated in every unsymbolized frame.
  */
 function binaryName({ bytes, offsets }: StringColumn, path: number): string {
   const end = offsets[path + 1]!;

@@ -2,7 +2,7 @@ import { DataLossError } from "@hearth/errors";
 import type { DatasetMeta, Section, SectionKind } from "./block-meta.ts";
 import { openSection } from "./codec/section-codec.ts";
 
-/** Reads ranges of one object. `@hearth/object-store` provides implementations. */
+/** Reads byte ranges from a single object. `@hearth/object-store` provides implementations. */
 export interface RangeReader {
   /** Reads exactly `length` bytes, starting at `offset`. */
   read(offset: number, length: number, signal: AbortSignal): Promise<Uint8Array>;
@@ -24,7 +24,7 @@ interface Range {
  * Fetches sections of a dataset, verifies their checksums and decompresses them. Neighboring
  * sections are read in one request.
  *
- * @param block - block id for error messages.
+ * @param block - the block ID, used in error messages.
  * @returns the decompressed bytes of every requested section.
  * @throws {DataLossError} if a section is missing or damaged.
  */
@@ -37,7 +37,7 @@ export async function fetchSections(
   return openSections(await fetchStoredSections(dataset, kinds, options, signal), options.block);
 }
 
-/** A section as stored: neither verified nor decompressed. */
+/** A section's raw bytes from storage, before checksum verification and decompression. */
 export interface StoredSection {
   readonly section: Section;
   readonly stored: Uint8Array;

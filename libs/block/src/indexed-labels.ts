@@ -15,7 +15,10 @@ const LIMITS = { labelSets: 4_096, labels: 256, length: 16_384 } as const;
  */
 const MAX_SEGMENT_TEXT_LENGTH = 1 << 20;
 
-/** Returns the distinct sets of indexed labels, for `DatasetMeta.labelSets`. */
+/**
+ * Reduces the labels of each series to the {@link INDEXED_LABELS} and returns the distinct sets.
+ * The result is stored in `DatasetMeta.labelSets`.
+ */
 export function indexedLabelSets({ series }: Pick<ProfileColumns, "series">): Labels[] {
   const sets = new Map<string, Labels>();
   for (const { labels } of series) {
@@ -48,8 +51,8 @@ export function segmentNamesProblem(dataset: Pick<DatasetMeta, "service" | "labe
  * Checks whether the metastore would accept a dataset's service name and labels. A single invalid
  * name makes the metastore reject the whole block, including the profiles of other services.
  *
- * Never change the wording of the returned messages. The metastore stores them in its replicated
- * state, so nodes running different versions would diverge.
+ * Never change the wording of the returned messages. They are part of the metastore's replicated
+ * state, so a change would make old and new nodes diverge.
  *
  * @returns a description of the problem, or undefined if there is none.
  */

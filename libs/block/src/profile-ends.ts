@@ -32,8 +32,8 @@ export interface MarkedProfiles {
 }
 
 /**
- * How many of a dataset's earliest rows, and how many of its latest rows, get a mark. This covers
- * about 40 seconds at each end if a service writes 100 rows per second to the shard.
+ * The number of rows at each end of a dataset's time range for which we store a mark (a short hash
+ * of the profile ID). At 100 rows per second, this covers the first and last 40 seconds or so.
  */
 const END_ROWS = 4096;
 

@@ -5,9 +5,9 @@ import { decodeBlockMeta } from "./codec/block-meta-codec.ts";
 import { decodeTrailer, TRAILER_SIZE_BYTES } from "./codec/trailer.ts";
 
 /**
- * Reads the metadata from a complete block.
+ * Reads the metadata from a block that is held entirely in memory.
  *
- * @throws {DataLossError} if the object is not a block, or its end is damaged.
+ * @throws {DataLossError} if the object is not a block, or its trailer or metadata is damaged.
  */
 export function readBlockMeta(object: Uint8Array): BlockMeta {
   const trailer = decodeTrailer(object.subarray(-TRAILER_SIZE_BYTES));

@@ -4,8 +4,8 @@ import { type ExactColumn, ExactSums } from "@hearth/exact-integers";
 import type { ProfileColumns, RowColumns, SampleColumns } from "@hearth/profile";
 
 /**
- * The total value of each stack trace across all of a dataset's rows for one profile type. The sums
- * are exact, and no stack traces are dropped.
+ * The precomputed sums for one profile type in a dataset. A rollup holds each stack trace's total
+ * value across all rows. The sums are exact, and no stack traces are dropped.
  */
 export interface Rollup {
   /**
@@ -22,8 +22,7 @@ export interface Rollup {
 
 /**
  * A rollup is only stored if each of its sums replaces at least this many samples on average.
- * Otherwise, the rollup would be almost as large as the samples and would save queries little
- * reading.
+ * Otherwise, reading the rollup would cost almost as much as reading the samples.
  */
 const MIN_SAMPLES_PER_SUM = 2;
 
@@ -126,8 +125,8 @@ function pickSums(
 }
 
 /**
- * Checks that a rollup's sums add up to the total of the rows it was built from. Queries read the
- * rollup instead of the rows, so they would not notice a mismatch.
+ * Checks that a rollup's sums add up to the total of the rows it was built from. We have to catch a
+ * mismatch now, because queries trust the rollup without reading the rows.
  */
 function checkTotal({ value, profileType }: Rollup, total: ExactSums): void {
   const sum = sumOf(value);

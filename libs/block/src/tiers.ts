@@ -1,6 +1,6 @@
 /**
- * A compaction level for data from past days. Once a day is over, compaction merges its blocks into
- * a few large blocks in a tier. Some tiers also downsample the data by summing rows per time
+ * A tier is a compaction level for data from past days. Once a day is over, that day's blocks are
+ * merged into a few large blocks. Some tiers also downsample the data by summing rows per time
  * bucket.
  */
 export interface Tier {
@@ -15,9 +15,9 @@ export interface Tier {
 }
 
 /**
- * All tiers, in order of increasing level and bucket length. Their levels start above 3, which is
- * the highest level that ordinary merges produce. Never change an existing entry, because blocks
- * store only their level and rely on this table for its meaning.
+ * All tiers, in order of increasing level and bucket length. Tiers start at level 4, because
+ * ordinary merges use the levels up to 3. Never change an existing entry: stored blocks record only
+ * their level, and this table defines what each level means.
  */
 export const TIERS: readonly Tier[] = [
   { level: 4, resolutionMs: 0, name: "day" },

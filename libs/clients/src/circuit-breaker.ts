@@ -62,8 +62,8 @@ export function stepAdmit(breaker: Breaker): Breaker {
 
 /**
  * Records the outcome of a call and returns the breaker's new state. An open breaker ignores all
- * outcomes. A half-open breaker treats every outcome as the result of a trial call, even if the
- * call started earlier.
+ * outcomes. A half-open breaker counts every outcome as a trial, even if the call started before
+ * the breaker became half-open.
  */
 export function stepOutcome(breaker: Breaker, outcome: Outcome, nowMs: number): Breaker {
   switch (breaker.type) {

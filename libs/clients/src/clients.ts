@@ -63,7 +63,7 @@ export interface SegmentWriterMember {
   readonly isAvailable: () => boolean;
 }
 
-/** Returns the current segment writers of a pool, sorted by id. */
+/** Returns the segment writers that are currently in the pool, sorted by ID. */
 export function segmentWriterMembers(pool: ServicePool): SegmentWriterMember[] {
   return pool.members.map((member) => ({
     id: member.address.id,

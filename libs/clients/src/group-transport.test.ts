@@ -13,8 +13,8 @@ import { Connection } from "./connection.ts";
 import { defaultGroupTransportSettings, GroupTransport } from "./group-transport.ts";
 
 /**
- * The length of every pause between retries, given that the test's random number is always 0.5. The
- * fake clock treats a sleep of any other length as a deadline.
+ * The length of each pause between retries. It is half the maximum, because the test's random
+ * source always returns 0.5. The fake clock uses this value to tell pauses from deadlines.
  */
 const PAUSE_MS = defaultGroupTransportSettings.pauseMs / 2;
 

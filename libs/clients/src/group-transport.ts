@@ -11,8 +11,8 @@ export interface GroupTransportSettings {
   /** Default deadline of a call, including retries. */
   readonly defaultTimeoutMs: number;
   /**
-   * The upper bound of the random pause before retrying, after every member has been tried without
-   * success. For comparison, a leader election takes one to two seconds.
+   * The maximum pause before retrying once every member has been tried without success. The actual
+   * pause is random. For comparison, a leader election takes one to two seconds.
    */
   readonly pauseMs: number;
   /**

@@ -18,16 +18,16 @@ import type { Logger } from "@hearth/telemetry";
 import { outcomeOf } from "./connection.ts";
 
 /**
- * How long a process may go without responding before we send it a health check. A push normally
- * waits for its segment to be flushed, so this is longer than the flush interval to avoid needless
- * checks.
+ * How long a process may go without responding before we send it a health check. This is longer
+ * than the segment flush interval, so that a push that is just waiting for its flush does not
+ * trigger a check.
  */
 const SILENCE_MS = 750;
 const CHECK_TIMEOUT_MS = 1_000;
 /**
- * If a process responds after a health check has timed out, it was overloaded rather than dead.
- * Retrying its calls on other processes would only add load, so we give its health checks a longer
- * timeout for the next `durationMs`.
+ * Health check settings for an overloaded process. If a process responds after a check has timed
+ * out, it was overloaded rather than dead. Retrying its calls elsewhere would only add load, so we
+ * use a longer check timeout for the next `durationMs`.
  */
 const OVERLOAD = { checkTimeoutMs: 4_000, durationMs: 30_000 };
 
@@ -124,9 +124,8 @@ export class HealthCheckedTransport implements Transport, AsyncDisposable {
   }
 
   /**
-   * Sends one health check and records the result. Any response counts as healthy, whatever status
-   * it reports, because a metastore node may already be the leader before it reports itself as
-   * ready.
+   * Sends one health check and records the result. Any response counts as healthy, even "not
+   * ready", because a metastore node can become the leader before it reports that it is ready.
    */
   async #check(stop: AbortSignal): Promise<void> {
     const silentSinceMs = this.#silentSinceMs;

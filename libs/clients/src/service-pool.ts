@@ -50,8 +50,8 @@ export const defaultPoolSettings: PoolSettings = {
 };
 
 /**
- * The shorter interval between DNS lookups that applies while the pool is empty or a process is
- * unavailable. It lets us quickly find a replacement process, which may have a different address.
+ * The interval between DNS lookups while the pool is empty or a process is unavailable. It is short
+ * so that we quickly find a replacement process, which may have a different address.
  */
 const QUICK_REFRESH_MS = 1_000;
 
@@ -66,9 +66,10 @@ const RETRY: RetryPolicy = {
 
 /**
  * A pool of connections to all instances of a service. When used as a `Transport`, it distributes
- * calls round-robin and skips unresponsive instances. Calls that fail with `Unavailable` are
- * retried within their deadline, so every method must be idempotent, as Hearth's methods are. To
- * call a specific instance, use `members`.
+ * calls round-robin and skips unresponsive instances. To call a specific instance, use `members`.
+ *
+ * Calls that fail with `Unavailable` are retried within their deadline. This is safe because
+ * Hearth's RPC methods are idempotent.
  */
 export class ServicePool implements Transport, AsyncDisposable {
   readonly #target: Target;
@@ -95,7 +96,7 @@ export class ServicePool implements Transport, AsyncDisposable {
     if (this.#target.type !== "static") this.#tasks.spawn("refresh", (stop) => this.#refreshUntil(stop));
   }
 
-  /** The known processes, sorted by id. */
+  /** The connections to all known instances of the service, sorted by ID. */
   get members(): readonly Connection[] {
     return this.#members;
   }
@@ -128,8 +129,8 @@ export class ServicePool implements Transport, AsyncDisposable {
   }
 
   /**
-   * Returns the next available member in round-robin order. If no member is available, it returns
-   * an unavailable one and leaves it to that member's circuit breaker to reject the call.
+   * Returns the next available member in round-robin order. If all members are unavailable, we
+   * return the next member anyway and let its circuit breaker decide whether to reject the call.
    */
   #next(): Connection {
     const { length } = this.#members;

@@ -2,16 +2,15 @@ import { DeadlineExceededError, type DomainError, UnavailableError } from "@hear
 import type { Clock } from "@hearth/runtime";
 
 /**
- * The longest that we expect connecting to take. If an attempt has been running for longer than
- * this, we assume that it reached the process and that the process is still working on the
- * response.
+ * The maximum time that we expect a connection attempt to take. If a call has been running for
+ * longer than this, we assume that it reached the server and is still being processed.
  */
 const CONNECT_WITHIN_MS = 5_000;
 
 /**
  * Tracks the `Unavailable` errors seen while a call is being retried. If the deadline expires
- * because no process could be reached, we report that instead of a timeout. A timeout would suggest
- * that the request was too expensive, and callers would try a smaller request in vain.
+ * because no process could be reached, we report the call as unavailable rather than timed out. A
+ * timeout would wrongly suggest that a smaller request might succeed.
  */
 export class UnavailabilityTracker {
   readonly #clock: Pick<Clock, "monotonicMs">;

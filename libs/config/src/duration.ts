@@ -12,8 +12,8 @@ const UNIT_MS = {
   ms: 1,
 } as const;
 /**
- * All units that the parser accepts. Units smaller than a millisecond are valid in input but are
- * never used for formatting.
+ * All units that the parser accepts. Units smaller than a millisecond can be parsed, but are never
+ * used for formatting.
  */
 const READABLE_UNIT_MS: Readonly<Record<string, number>> = {
   ...UNIT_MS,

@@ -12,7 +12,10 @@ Each command has its own -help. In a clone, write "npm start --" instead of "hea
 Flags of the server:
 `;
 
-/** Returns the text of `-help` (common flags) or `-help-all`, sorted by flag. */
+/**
+ * Returns the output of `-help` (common flags only) or `-help-all` (all flags). Flags are sorted by
+ * name.
+ */
 export function helpText(catalog: Catalog, which: "common" | "all"): string {
   const flags = catalog.entries
     .map(({ setting }) => setting)

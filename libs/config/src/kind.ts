@@ -55,8 +55,8 @@ interface Bounds {
 }
 
 /**
- * The upper bounds for settings that do not declare their own maximum. No setting needs a larger
- * value, and the operating system and our libraries would reject one.
+ * The upper bounds for settings that do not declare their own maximum. Larger values are never
+ * useful, and the operating system or our libraries would reject them.
  */
 const MAX_INT = 2 ** 31 - 1;
 const MAX_FLOAT = 1e9;

@@ -10,8 +10,8 @@ import { buildCatalog } from "./catalog.ts";
 export type RenderMode = "current" | "diff" | "default";
 
 /**
- * Formats settings as a configuration file, with masked secrets. Loading this file yields the same
- * settings, except for secrets and for settings that exist only as flags.
+ * Formats settings as a YAML configuration file. Loading the file reproduces the settings, with two
+ * exceptions: secrets are masked, and flag-only settings are left out.
  */
 export function renderSettings<S extends Schemas>(
   schemas: S,
@@ -21,7 +21,7 @@ export function renderSettings<S extends Schemas>(
   return stringify(settingsObject(schemas, settings, mode), { lineWidth: 0, aliasDuplicateObjects: false });
 }
 
-/** Like {@link renderSettings}, but returns plain data. */
+/** Like {@link renderSettings}, but returns a plain object instead of YAML text. */
 export function settingsObject<S extends Schemas>(
   schemas: S,
   settings: AllSettings<S>,

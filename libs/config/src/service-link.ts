@@ -11,8 +11,8 @@ const LINK =
  * `hearth-…` produce variables such as `HEARTH_SERVICE_HOST` and
  * `HEARTH_METASTORE_PORT_9095_TCP_ADDR`.
  *
- * A name that simply ends in `_PORT` could also be a misspelled setting, so we attribute it to
- * Kubernetes only if its value is a service URL such as `tcp://…`.
+ * A name that ends in `_PORT` could also be a misspelled setting, so for those names we also
+ * require a value such as `tcp://…`.
  */
 export function isServiceLink(name: string, value: string): boolean {
   return LINK.test(name) || (name.endsWith("_PORT") && /^(?:tcp|udp|sctp):\/\//u.test(value));

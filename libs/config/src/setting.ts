@@ -17,7 +17,7 @@ import {
   type Kind,
 } from "./kind.ts";
 
-/** A setting: its type, default and bounds, its names, and its documentation. */
+/** The declaration of a setting, including its type, default value, names and help text. */
 export interface Setting<T> {
   readonly kind: Kind<T>;
   readonly default: T;
@@ -75,7 +75,8 @@ export const setting = {
    */
   durationMs: (options: Options<string> & Bounds<string>): Setting<number> => {
     const exact = durationKind({});
-    // Timeouts end up in Node's timers, which fire immediately if the delay exceeds 24.8 days.
+    // Limit timeouts to 24 days, because Node's timers fire immediately if the delay exceeds 24.8
+    // days.
     const max = options.max ?? (options.flag?.endsWith("timeout") ? "24d" : undefined);
     const kind = durationKind({
       min: exact.parse(options.min ?? "0s"),
@@ -129,7 +130,7 @@ export type Fields = Readonly<Record<string, Setting<unknown>>>;
 /** Maps each field of a schema to the type of its parsed value. */
 export type Values<F extends Fields> = { readonly [K in keyof F]: F[K] extends Setting<infer T> ? T : never };
 
-/** The settings of one package. */
+/** A schema that declares a group of related settings. */
 export interface SettingsSchema<F extends Fields = Fields> {
   /** The heading under which these settings appear in the generated documentation. */
   readonly title: string;
@@ -171,8 +172,8 @@ export function defaultsOf<F extends Fields>(schema: SettingsSchema<F>): Values<
 }
 
 /**
- * Returns the environment variable of a setting, such as `HEARTH_SERVER_HTTP_LISTEN_PORT` for
- * `server.http-listen-port`, or `undefined` if the setting has no flag.
+ * Returns the name of the environment variable for a setting, or `undefined` if the setting has no
+ * flag. For example, `server.http-listen-port` becomes `HEARTH_SERVER_HTTP_LISTEN_PORT`.
  */
 export function environmentName(field: Setting<unknown>): string | undefined {
   return field.flag === undefined

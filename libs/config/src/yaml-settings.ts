@@ -99,9 +99,9 @@ export class YamlFile {
   }
 
   /**
-   * Handles a key that is not in the catalog. If `judge` does not recognize the key and its value
-   * is a mapping, we check the nested keys one by one, because a compatibility rule may match them
-   * without matching their parent.
+   * Handles a key that is not in the catalog. If `judge` does not recognize the key either, we
+   * descend into any nested keys. A compatibility rule may match a nested key even though it does
+   * not match the parent.
    */
   #readUnknown(
     { key, value, path }: { key: unknown; value: unknown; path: string },

@@ -1,6 +1,6 @@
 import { createMatcher, labelValue, type Labels, type Matcher, MatcherBudget } from "@hearth/labels";
 
-/** A condition on one label in a serializable form, which can be passed to another thread. */
+/** A label matcher in serializable form, so that it can be passed to another thread. */
 export type LabelCondition = Pick<Matcher, "name" | "operator" | "value">;
 
 /**
@@ -31,9 +31,9 @@ export interface CompiledDeletion extends DataDeletion {
 }
 
 /**
- * Compiles the label matchers of a deletion. We apply no cost limit here, because the metastore
- * already checked the cost when the deletion was requested, and a deletion that was accepted must
- * always compile.
+ * Compiles the label matchers of a deletion. We apply no cost limit here, because an accepted
+ * deletion must always compile. The metastore already checked the cost when the deletion was
+ * requested.
  *
  * @throws {InvalidArgumentError} if a regular expression is invalid.
  */
@@ -42,7 +42,7 @@ export function compileDeletion<D extends DataDeletion>(deletion: D): D & Compil
   return { ...deletion, matchers: deletion.matchers.map((matcher) => createMatcher(matcher, budget)) };
 }
 
-/** Whether all matchers accept the labels of a series. */
+/** Returns whether the given labels satisfy all of the matchers. */
 export function coversLabels(matchers: readonly Matcher[], labels: Labels): boolean {
   return matchers.every((matcher) => matcher.matches(labelValue(labels, matcher.name)));
 }

@@ -23,7 +23,10 @@ export interface DeletedSpans {
   isDeleted(series: number, timeMs: number): boolean;
   /** Returns whether the series has any deleted time ranges. */
   concerns(series: number): boolean;
-  /** Whether every row of the series between the two times (inclusive) is deleted. */
+  /**
+   * Returns whether the entire range from `minTimeMs` to `maxTimeMs` (inclusive) is deleted for the
+   * given series.
+   */
   isWholeDeleted(series: number, minTimeMs: number, maxTimeMs: number): boolean;
 }
 

@@ -56,9 +56,9 @@ export class DiskError extends UnavailableError {
 }
 
 /**
- * Finds a disk failure in `error` or its causes. Returns undefined if there is none.
+ * Looks for a disk failure in `error` and its chain of causes. Returns undefined if there is none.
  *
- * @param folder - reported as the path if the error itself has none.
+ * @param folder - the path to report if the system error does not include a path.
  */
 export function diskErrorOf(error: unknown, folder: string): DiskError | undefined {
   for (let cause = error; typeof cause === "object" && cause !== null; cause = Reflect.get(cause, "cause")) {

@@ -37,7 +37,7 @@ export class AlreadyExistsError extends DomainError {
   readonly code = Code.AlreadyExists;
 }
 
-/** The request is valid, but something else must change before it can succeed. */
+/** The request is valid, but cannot succeed in the system's current state. */
 export class FailedPreconditionError extends DomainError {
   readonly code = Code.FailedPrecondition;
 }
@@ -47,7 +47,10 @@ export class ResourceExhaustedError extends DomainError {
   readonly code = Code.ResourceExhausted;
 }
 
-/** Something that the request needs is temporarily unavailable. Retry, possibly on another node. */
+/**
+ * A required service or resource is temporarily unavailable. The client should retry, possibly on
+ * another node.
+ */
 export class UnavailableError extends DomainError {
   readonly code = Code.Unavailable;
 }

@@ -6,7 +6,7 @@ export const RETRY_AFTER_MS = 1_000;
 
 const RETRYABLE: ReadonlySet<Code> = new Set([Code.Unavailable, Code.Aborted, Code.ResourceExhausted]);
 
-/** Whether the same request may succeed later. */
+/** Returns whether a request that failed with this error may succeed if it is retried later. */
 export function isRetryable(error: unknown): boolean {
   return error instanceof DomainError && RETRYABLE.has(error.code);
 }

@@ -32,8 +32,8 @@ export interface ExactColumn {
 }
 
 /**
- * Returns one value of a column. Values above {@link LARGEST}, which may occur in old blocks, are
- * capped.
+ * Returns the value at `index` as a bigint. The result is capped at {@link LARGEST}, because blocks
+ * written by earlier versions of Hearth may contain larger values.
  */
 export function exactToBigInt(column: ExactColumn, index: number): bigint {
   const low = column.low[index]!;

@@ -3,9 +3,8 @@ import { ExactSums, exactToBigInt, LARGEST, WORD, type ExactColumn } from "./exa
 export interface Fitted {
   readonly column: ExactColumn;
   /**
-   * Whether the values may have been reduced. This is true if the total exceeded the limit. It is
-   * also true if the total equals the limit exactly, because an earlier step may already have
-   * capped it.
+   * Whether the values may have been reduced to fit the limit. This is also true if the total
+   * equals the limit exactly, because such a total may already have been capped by an earlier step.
    */
   readonly isCut: boolean;
 }

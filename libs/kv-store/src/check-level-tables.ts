@@ -32,9 +32,9 @@ interface BlockHandle {
 /**
  * Verifies all table files in a directory. A missing or empty directory is not an error.
  *
- * A truncated table is not necessarily a problem. It may have been left behind by a full disk or a
- * killed process, and LevelDB deletes unneeded tables when it opens the store. The store is only
- * damaged if a truncated table still exists after that.
+ * Truncated tables are returned rather than rejected, because they may be harmless leftovers from a
+ * full disk or a killed process. LevelDB deletes such leftovers when it opens the store. The store
+ * is only damaged if a truncated table still exists after that.
  *
  * @returns the file names of the truncated tables.
  * @throws {KvUnreadableError} if a table is damaged in any other way. The message names the file.

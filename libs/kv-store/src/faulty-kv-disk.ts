@@ -10,8 +10,8 @@ interface Pending {
 }
 
 /**
- * To simulate latency, each write is delayed by a random number of microtask turns, up to but
- * excluding this number.
+ * To simulate latency, each write is delayed by a random number of microtask turns. This constant
+ * is the exclusive upper bound.
  */
 const MAX_TURNS = 8;
 
@@ -51,9 +51,9 @@ export class FaultyKvDisk {
   }
 
   /**
-   * Lets the next `count` commits succeed and makes every commit after that fail. The failures
-   * continue until {@link crash} or this method is called again. A commit that fails may still have
-   * been stored.
+   * Lets the next `count` commits succeed, then fails all further commits. Calling {@link crash}
+   * clears the failure, and calling this method again restarts the count. A commit that fails may
+   * still have been stored.
    *
    * @param errno - the system error code to report for the failed commits.
    */

@@ -6,7 +6,10 @@ import { KvLockedError, KvUnreadableError, KvWriteError } from "./kv-store.ts";
 import { levelDiskError } from "./level-failure.ts";
 
 export interface LevelStoreOptions {
-  /** Size of LevelDB's write buffer. When it is full, LevelDB writes a table. */
+  /**
+   * The size of LevelDB's in-memory write buffer. When the buffer is full, LevelDB flushes it to a
+   * table file.
+   */
   readonly writeBufferBytes: number;
 }
 
@@ -83,8 +86,8 @@ class LevelStore implements KvStore {
   async #commit(writes: readonly KvWrite[]): Promise<void> {
     if (this.#writeFailure) throw this.#writeFailure;
     try {
-      // The `sync` option is missing from the types of `level`, which also targets browsers, so we
-      // pass it as a plain `object`.
+      // The `level` package also targets browsers, so its type definitions omit the `sync` option.
+      // We work around this by typing the options as a plain `object`.
       const durable: object = { sync: true };
       await this.#level.batch(writes.map(toBatchOperation), durable);
     } catch (error) {
@@ -114,8 +117,8 @@ function toBatchOperation(
 }
 
 /**
- * Finds out why the store could not be opened. `level` only reports "not open", with the reason in
- * a chain of causes.
+ * Returns an error that explains why the store could not be opened. The `level` package only
+ * reports "not open", so we search the chain of causes for the real reason.
  */
 function openError(directory: string, error: unknown): Error {
   for (

@@ -1,13 +1,16 @@
 import { InvalidArgumentError } from "@hearth/errors";
 
 /**
- * The size limit of a list of label names or values, in characters. Such lists pass through the
- * main thread as strings, so a longer list would delay other clients. The limit fits about 100,000
- * pod names.
+ * The maximum total size, in characters, of the label names or values that a query may return. The
+ * main thread has to process these strings, so a longer list would delay other clients. The limit
+ * allows for about 100,000 pod names.
  */
 export const MAX_LABEL_LIST_SIZE = 8 * 2 ** 20;
 
-/** The fixed cost of handling one string, expressed as a number of characters. */
+/**
+ * The number of extra characters charged for each list entry, to account for the fixed cost of
+ * handling a string.
+ */
 const ENTRY_OVERHEAD = 32;
 
 /** Returns how much a label name or value counts towards {@link MAX_LABEL_LIST_SIZE}. */

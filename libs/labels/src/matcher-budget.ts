@@ -22,7 +22,10 @@ const MAX_INSTRUCTIONS = 10_000;
  * that lists tens of thousands of names, which takes 50 ms to parse.
  */
 const MAX_CHARACTERS = 256 * 2 ** 10;
-/** The maximum number of escape sequences in the selectors of a request. Each takes up to 1 µs. */
+/**
+ * The maximum number of escape sequences in a request's selectors. Each sequence takes up to 1 µs
+ * to parse.
+ */
 const MAX_ESCAPES = 30_000;
 
 /**
@@ -32,7 +35,8 @@ const MAX_ESCAPES = 30_000;
  */
 export const MatchingLimit = {
   /**
-   * The limit on the main thread. It is low because slow matching there would delay all clients.
+   * The limit for matching on the main thread. It is low because slow matching would delay all
+   * clients.
    */
   mainThread: 400_000,
   /**

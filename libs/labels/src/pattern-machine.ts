@@ -7,8 +7,8 @@ import type { RE2JS } from "re2js";
  *
  * The engine is a lazy DFA. Each state is a set of positions in the compiled program, and each
  * input character leads to another state. States and transitions are cached, so most characters
- * cost a single table lookup, while building a new state costs one step per position. A malicious
- * pattern can force a new state for every character, so all steps are charged to a {@link
+ * cost a single table lookup. Building a new state is more expensive, at one step per position. A
+ * malicious pattern can force a new state for every character, so all steps are charged to a {@link
  * MatchWork} budget.
  */
 
@@ -65,8 +65,8 @@ interface Instruction {
 interface State {
   readonly positions: readonly number[];
   /**
-   * The previous input character, which assertions such as `\b` depend on. It may be replaced by a
-   * placeholder that gives the same result for every assertion.
+   * The previous input character, which is needed to evaluate assertions such as `\b`. To keep the
+   * number of states small, equivalent characters share one value (see {@link representative}).
    */
   readonly before: number;
   /** The cached transitions out of this state, keyed by input character. */
@@ -85,8 +85,8 @@ const NEWLINE = 10;
 const STATE_BYTES = 400;
 const TRANSITION_BYTES = 50;
 /**
- * The number of input characters that are charged as one step of work when their transitions are
- * already cached.
+ * Following a cached transition is cheap, so this many input characters count as a single step of
+ * work.
  */
 const CACHED_CHARACTERS_PER_STEP = 8;
 /**
@@ -95,8 +95,8 @@ const CACHED_CHARACTERS_PER_STEP = 8;
  */
 const TRANSITION_STEPS = 20;
 /**
- * Looking up a state requires a pass over the bitmap of visited positions. We charge one step of
- * work per this many words of the bitmap.
+ * The number of bitmap words that count as one step of work. We charge for these words because
+ * every state lookup scans the whole bitmap of visited positions.
  */
 const WORDS_PER_STEP = 16;
 
@@ -156,8 +156,8 @@ export class PatternMachine {
   }
 
   /**
-   * Returns the state's program positions after stepping over every assertion (such as `\b` or `$`)
-   * that is satisfied when the upcoming character is `next`.
+   * Evaluates the state's pending assertions (such as `\b` or `$`), now that the next character is
+   * known. Returns the program positions after advancing past the assertions that hold.
    */
   #resolveAssertions({ positions, before }: State, next: number, work: MatchWork): readonly number[] {
     return this.#hasAssertions ? this.#closure(positions, conditionsBetween(before, next), work) : positions;

@@ -6,8 +6,9 @@
 const UNICODE_CLASS_SIZE = 50;
 
 /**
- * In a case-insensitive pattern, the compiler case-folds every character in a range, up to the last
- * Unicode character that has a case. We charge one instruction per this many folded characters.
+ * The number of case-folded characters that we charge as one instruction. Ranges are expensive in a
+ * case-insensitive pattern, because the compiler folds each character separately, up to
+ * `LAST_WITH_CASE`.
  */
 const FOLDED_PER_INSTRUCTION = 50;
 const LAST_WITH_CASE = 0x1e943;

@@ -130,8 +130,9 @@ function enginePattern(pattern: string, budget: MatcherBudget): CompiledPattern 
 function literalPrefix(pattern: string): string {
   if (pattern.includes("|")) return "";
   const plain = /^[^.+*?()|[\]{}^$\\]*/u.exec(pattern)?.[0] ?? "";
-  // A quantifier that allows zero repetitions makes the last character optional. The quantifier may
-  // also follow something that matches no text itself, such as `(?i)` or `\Q\E`.
+  // If the literal is followed by a quantifier such as `*` or `?`, its last character may be
+  // optional and must be left out of the prefix. We treat `(?` and `\Q` the same way, because in
+  // patterns such as `ab(?i)*` the quantifier still applies to the `b`.
   const isOptional = /^(?:[*?{]|\(\?|\\Q)/.test(pattern.slice(plain.length));
   return isOptional ? Array.from(plain).slice(0, -1).join("") : plain;
 }

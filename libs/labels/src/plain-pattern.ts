@@ -11,13 +11,12 @@ export type PatternPredicate = (text: string, work: MatchWork) => boolean;
 
 /**
  * The longest literal for which `.*literal.*` is handled with a plain substring search. We limit
- * the length because the search can take time proportional to the literal's length times the
- * input's length.
+ * the length because the search takes O(literal length × input length) time in the worst case.
  */
 const MAX_CONTAINED = 64;
 /**
- * The maximum number of alternatives, such as `.*suffix`, that we are willing to test one by one.
- * Patterns with more of them fall back to the regex engine.
+ * The maximum number of alternatives, such as `.*suffix`, that we test one by one. A pattern that
+ * exceeds this limit falls back to the regex engine.
  */
 const MAX_TRIED = 20;
 /** The number of input characters that are charged as one step of work in a substring search. */

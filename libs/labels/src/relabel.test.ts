@@ -19,7 +19,7 @@ function relabeled(pairs: Pairs, rules: readonly RelabelRule[]): string | undefi
 const labels: Pairs = { a: "foo", b: "bar", c: "baz" };
 
 describe("relabeling", () => {
-  // Cases follow Prometheus' documentation of each action.
+  // These test cases are based on the Prometheus documentation for each action.
   it.each<{ name: string; rules: RelabelRule[]; want: string | undefined; from?: Pairs }>([
     {
       name: "replace writes groups",

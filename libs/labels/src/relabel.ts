@@ -18,7 +18,7 @@ export type RelabelAction =
   | "lowercase"
   | "uppercase";
 
-/** A Prometheus relabeling rule, as configured. */
+/** A Prometheus-style relabeling rule, as it appears in the configuration. */
 export interface RelabelRule {
   readonly action?: RelabelAction;
   readonly sourceLabels?: readonly string[];
@@ -49,9 +49,9 @@ export type DefaultRulesPosition = "first" | "last" | "disabled";
  * The built-in relabeling rules. The first three remove the `godeltaprof_` prefix that Go's
  * delta-profiling library adds to profile names.
  *
- * The last two rename the CPU samples of a wall-clock profile to `process_cpu`. They match on the
- * `__type__` label, which does not exist yet when a profile is pushed. In practice, this renaming
- * is therefore done by `renameWallCpu` in `@hearth/profile` when the series are built.
+ * The last two rules rename the CPU samples of a wall-clock profile to `process_cpu`. In practice
+ * they have no effect, because the `__type__` label is only added after relabeling. Instead,
+ * `renameWallCpu` in `@hearth/profile` does this renaming when the series are built.
  */
 const DEFAULT_RELABEL_RULES: readonly RelabelRule[] = [
   {

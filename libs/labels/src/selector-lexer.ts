@@ -25,7 +25,10 @@ export class SelectorProblem extends Error {
   }
 }
 
-/** A string with one character per byte. Appending to it is much cheaper than joining buffers. */
+/**
+ * Binary data stored in a string, with one byte per character. Appending to a string is much
+ * cheaper than concatenating buffers.
+ */
 type ByteString = string;
 
 const BLANK_OR_COMMENT = /(?:[ \t\r\n]+|#[^\r\n]*)*/y;
@@ -55,7 +58,11 @@ export class SelectorLexer {
   #position = 0;
   #isInside = false;
 
-  /** @param budget - limits the number of escape sequences. */
+  /**
+   * Creates a lexer for the selector in `source`.
+   *
+   * @param budget - limits the number of escape sequences.
+   */
   constructor(source: string, budget: MatcherBudget) {
     this.#source = source;
     this.#budget = budget;
@@ -172,8 +179,8 @@ export class SelectorLexer {
   }
 
   /**
-   * Matches a sticky (`/y`) regular expression at the current position, and consumes and returns
-   * the matched text.
+   * Consumes and returns the text that `pattern` matches at the current position. The pattern must
+   * be sticky (`/y`).
    */
   #take(pattern: RegExp): string {
     pattern.lastIndex = this.#position;

@@ -16,8 +16,8 @@ export interface AccessStep {
 
 /**
  * Returns the steps of an access check, which writes, reads, lists and deletes a small test object.
- * The steps must be run in order. Each step can still test its permission if an earlier step has
- * failed.
+ * The steps must be run in order. If a step fails, the remaining steps can still be run to test the
+ * other permissions.
  *
  * @param id - a ULID for the test object, so that concurrent checks do not interfere with each
  *   other.

@@ -28,9 +28,9 @@ export interface Fault {
    * hangs until the caller aborts it.
    */
   readonly delayMs?: number;
-  /** Fails with this error without performing the operation. */
+  /** If set, the operation is not performed and this error is thrown instead. */
   readonly error?: Error;
-  /** Performs the operation, then fails as if the response had been lost. */
+  /** If true, the operation is performed but still throws, as if its response had been lost. */
   readonly replyIsLost?: boolean;
   /**
    * Truncates the result of a read to this many bytes, to simulate a dropped connection or a

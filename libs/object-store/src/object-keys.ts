@@ -36,7 +36,7 @@ const SNAPSHOT_PATTERN = /^([1-9][0-9]{0,15})-([1-9][0-9]{0,15})\.bin$/;
 
 /** The components that make up the object key of a metastore backup. */
 export interface SnapshotLocation {
-  /** Id of the metastore's cluster: 32 hexadecimal digits. */
+  /** The metastore's cluster ID, as 32 hexadecimal digits. */
   readonly clusterId: string;
   /** Log index and term of the last entry in the snapshot, both at least 1. */
   readonly index: number;

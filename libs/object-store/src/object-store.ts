@@ -49,9 +49,8 @@ export interface ObjectStore {
    */
   delete(key: string, signal: AbortSignal): Promise<void>;
   /**
-   * Lists all objects whose keys start with `prefix`, sorted by the bytes of their keys. Objects
-   * that are created or removed during the listing may or may not be included. All others are
-   * included exactly once.
+   * Lists all objects whose keys start with `prefix`, sorted bytewise by key. Each object is listed
+   * exactly once, except that objects created or removed during the listing may be omitted.
    */
   list(prefix: string, options: ListOptions, signal: AbortSignal): AsyncIterable<ListEntry>;
   /**
@@ -109,8 +108,8 @@ export class ObjectNotFoundError extends NotFoundError {
 
 /**
  * Thrown when one object is unreadable while the rest of the bucket works, for example because of
- * wrong permissions or a bad sector. Callers treat the object as damaged instead of waiting for it
- * to become readable, although its data may still be recoverable.
+ * wrong permissions or a bad sector. The data may still be recoverable, but callers treat the
+ * object as damaged rather than retrying.
  */
 export class ObjectUnreadableError extends DataLossError {
   constructor(key: string, problem: string, options?: ErrorOptions) {
@@ -118,7 +117,7 @@ export class ObjectUnreadableError extends DataLossError {
   }
 }
 
-/** A conditional `put` found an existing object. */
+/** Thrown when a conditional `put` fails because the object already exists. */
 export class ObjectExistsError extends AlreadyExistsError {
   constructor(key: string, options?: ErrorOptions) {
     super(`object already exists: key=${key}`, options);

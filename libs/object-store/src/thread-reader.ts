@@ -14,8 +14,8 @@ import type { ByteRange, ObjectStore } from "./object-store.ts";
 type RangeStore = Pick<ObjectStore, "getRange">;
 
 /**
- * The bucket that the main thread shares with worker threads. It is either a local directory, or a
- * store that the main thread reads on their behalf.
+ * The bucket that the main thread shares with worker threads: either a local directory that the
+ * workers read directly, or a store that the main thread reads for them.
  */
 export type BucketSource = { readonly dir: string } | { readonly store: RangeStore };
 
@@ -35,8 +35,8 @@ type Request =
 type Response = { readonly id: number } & ({ readonly bytes: Uint8Array } | { readonly failure: Failure });
 
 /**
- * Creates a bucket handle for one worker thread. Any reads that the main thread is running for that
- * worker are canceled when the result is disposed or the worker exits.
+ * Creates a bucket handle for one worker thread. When the worker exits or the returned object is
+ * disposed, the main thread cancels that worker's pending reads.
  */
 export function shareBucket(source: BucketSource): SharedBucket {
   if ("dir" in source) return { handle: source, transfer: [], [Symbol.dispose]() {} };

@@ -288,7 +288,7 @@ export async function names(store: ObjectStore, prefix: string, options: ListOpt
   return entries.map((entry) => (entry.type === "object" ? entry.key : entry.prefix));
 }
 
-/** A simple model of `list`. */
+/** A reference implementation of `list`, against which the real stores are compared. */
 function modelList(keys: readonly string[], prefix: string, options: ListOptions): string[] {
   const folded = keys
     .filter((key) => key.startsWith(prefix))

@@ -22,8 +22,8 @@ export function openStore(
 }
 
 /**
- * Waits for `operation` to fail with a `StorageError`, and returns the error's report for
- * operators.
+ * Waits for `operation` to fail with a `StorageError`, and returns the message that an operator
+ * would see.
  */
 export async function reportOf(operation: Promise<unknown>): Promise<string> {
   const error = await operation.then(

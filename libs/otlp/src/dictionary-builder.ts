@@ -71,7 +71,8 @@ class StringTable {
   build(): OtlpStrings {
     const bytes = this.#bytes.subarray(0, this.#sizeBytes);
     const strings = { count: this.#offsets.count - 1, bytes, offsets: this.#offsets.build() };
-    // The strings are validated together, so check that no character spans two of them.
+    // We validate the concatenated strings with a single `isUtf8` call. That would miss a character
+    // that is split across two strings, so we check for this case separately.
     const splitsCharacter = strings.offsets.some((at) => at < bytes.length && (bytes[at]! & 0xc0) === 0x80);
     return isUtf8(bytes) && !splitsCharacter ? strings : repaired(strings);
   }

@@ -15,9 +15,9 @@ export function unsupportedLayout(found: string): InvalidArgumentError {
 }
 
 /**
- * Checks that an export with profiles also has the strings and stacks they refer to.
+ * Checks that an export that contains profiles also has a non-empty dictionary.
  *
- * @throws {InvalidArgumentError} if the sender, or a relay, dropped the dictionary.
+ * @throws {InvalidArgumentError} if the dictionary is missing or empty.
  */
 export function requireDictionary(resources: readonly OtlpResource[], dictionary: OtlpDictionary): void {
   const profiles = resources.flatMap(({ scopes }) => scopes.flatMap((scope) => scope.profiles));

@@ -1,9 +1,9 @@
 import { SATURATED } from "@hearth/protobuf-wire";
 
 /**
- * A decoded OTLP profile export in columnar form, which is the same for every encoding and OTLP
- * version. Table indexes have not been validated yet and may be out of range. Any index that is
- * negative or does not fit in 32 bits is stored as {@link OUT_OF_RANGE}.
+ * A decoded OTLP profile export in columnar form. All encodings and OTLP versions are decoded to
+ * this structure. Table indexes have not been validated yet and may be out of range. Any index that
+ * is negative or does not fit in 32 bits is stored as {@link OUT_OF_RANGE}.
  */
 export interface OtlpExport {
   readonly resources: readonly OtlpResource[];
@@ -25,8 +25,8 @@ export interface OtlpLimits {
   /** Limit on the total number of table entries, profiles and samples. */
   readonly maxEntryCount: number;
   /**
-   * Limit on the total number of list elements, such as the locations of stacks and attributes of
-   * samples.
+   * The maximum total number of elements in all index lists, such as each stack's locations and
+   * each sample's attributes.
    */
   readonly maxListedCount: number;
 }
@@ -183,8 +183,8 @@ export interface OtlpStacks {
 }
 
 /**
- * Converts a `profile_id` to hex. OTLP treats an ID as absent unless it has 16 bytes, not all
- * zero.
+ * Converts a `profile_id` to hex. Returns `undefined` if the ID is all zeros or is not 16 bytes
+ * long, because OTLP treats such IDs as absent.
  */
 export function profileIdText(id: Uint8Array): string | undefined {
   return id.length === 16 && id.some((byte) => byte !== 0) ? Buffer.from(id).toString("hex") : undefined;

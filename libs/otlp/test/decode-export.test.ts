@@ -64,8 +64,8 @@ describe("decodeOtlpExport", () => {
   it("decodes the layout of OTLP 1.8 and 1.9 to the same export", () => {
     fc.assert(
       fc.property(anySamples, (profiles) => {
-        // Skip exports in which every sample is ambiguous, because the decoder assumes the current
-        // layout for those.
+        // Skip exports in which every sample is valid in both layouts, because the decoder then
+        // assumes the current layout.
         fc.pre(!profiles.flat().every(isAmbiguous));
         const request = requestOf(profiles);
         const wanted = plain(decodeOtlpExport(encodeCurrent(request)));

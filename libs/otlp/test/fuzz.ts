@@ -92,7 +92,7 @@ function edit(bytes: Uint8Array, random: Random): Uint8Array {
     case 3:
       return Buffer.concat([before, anyBytes(length, random), bytes.subarray(at)]);
     default:
-      // We replace a single byte more often than we make the other edits. This usually leaves the
+      // Replacing a single byte is twice as likely as any other edit. It usually leaves the
       // protobuf length prefixes valid, so the decoder gets further into the body.
       return Buffer.concat([before, anyBytes(1, random), bytes.subarray(at + 1)]);
   }

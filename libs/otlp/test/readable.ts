@@ -34,8 +34,8 @@ export function samplesOf(symbols: Symbols, group: SampleGroup): string[] {
 }
 
 /**
- * Returns the function names of a stack trace, root first, or hex addresses for locations without a
- * function.
+ * Returns the function names in a stack trace, root first. A location without a function is shown
+ * as its hex address.
  */
 export function framesOf(
   { strings, functions, locations, lines, stacktraces }: Symbols,
@@ -55,7 +55,8 @@ export function framesOf(
 }
 
 /**
- * Formats all groups of an export as `type {labels} [samples]`, without `__name__` and `__otel__`.
+ * Formats each sample group in an export as `type {labels} [samples]`, omitting the `__name__` and
+ * `__otel__` labels.
  */
 export function linesOf({ profiles, symbols }: ConvertedExport): string[] {
   return profiles.flatMap((profile) =>

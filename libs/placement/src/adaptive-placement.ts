@@ -18,8 +18,8 @@ export interface PlacementRule {
   readonly service: string;
   readonly shardCount: number;
   /**
-   * Whether the load is so uneven that even profiles from the same series should be spread across
-   * shards.
+   * Whether a few busy series would overload one shard. If so, distributors spread each series
+   * across all of the dataset's shards.
    */
   readonly isSkewed: boolean;
 }
@@ -30,8 +30,8 @@ export interface PlacementRule {
  */
 const OUTDATED_ROUNDS = 4;
 /**
- * For this many rounds, a new leader takes over the rules that distributors report. This gives
- * every distributor time to poll at least once.
+ * The number of rounds during which a new leader adopts the rules that distributors report. It is
+ * long enough for every distributor to poll at least once.
  */
 const ADOPTING_ROUNDS = 2;
 
@@ -52,8 +52,9 @@ export class AdaptivePlacement {
   }
 
   /**
-   * Returns whether a distributor has polled recently. Call `observe` only while this is true. In a
-   * single-process deployment, for example, nobody polls, so there is no point in measuring.
+   * Returns whether a distributor has polled recently. Call `observe` only while this is true,
+   * because the measurements are useless if nobody polls for rules, as in a single-process
+   * deployment.
    */
   isMeasuring(nowMs: number): boolean {
     return nowMs - this.#roundStartMs <= OUTDATED_ROUNDS * this.#roundMs;

@@ -29,8 +29,8 @@ const SKEWED_ROUNDS = 4;
 
 /**
  * Measures a dataset's write rate and decides how many shards it needs. We add shards immediately,
- * but remove them only after they have been unnecessary for a whole decay window. This avoids
- * frequent changes, each of which moves series between shards.
+ * but remove them only after they have been unnecessary for a whole decay window. The delay keeps
+ * the shard count stable, which matters because every change moves series between shards.
  */
 export class DatasetLoad {
   shardCount = 1;
@@ -96,8 +96,8 @@ export class DatasetLoad {
     if (needed > this.shardCount) {
       const isBurst = nowMs - this.#grownAtMs < burstWindowMs;
       this.#grownAtMs = nowMs;
-      // Growing twice within the burst window indicates a real surge in traffic. In that case, we
-      // use the latest rate instead of waiting for the moving average to catch up.
+      // If the shard count has to grow twice within the burst window, traffic is really surging. In
+      // that case, we use the latest rate instead of waiting for the moving average to catch up.
       return isBurst ? Math.max(needed, Math.ceil(latestRate / unitBytes)) : needed;
     }
     const { sinceMs, peak } = this.#decay;

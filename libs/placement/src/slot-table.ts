@@ -5,7 +5,10 @@ export interface Writer {
   readonly address: string;
 }
 
-/** Assigns slots to segment writers. The slot of a shard determines its preferred writer. */
+/**
+ * A mapping from slots to segment writers. Each shard corresponds to one slot, and the slot's owner
+ * is the shard's preferred writer.
+ */
 export interface SlotTable {
   readonly writers: readonly Writer[];
   readonly slotCount: number;
@@ -15,9 +18,9 @@ export interface SlotTable {
 
 /**
  * Assigns slots to writers so that few slots change owner when a writer is added. Writers are
- * sorted by the number at the end of their ID, with the full ID breaking ties, so the next writer
- * goes to the end of the list. The slots are then shuffled with a fixed seed, in such a way that
- * each new slot displaces at most one existing slot.
+ * sorted by the number at the end of their ID, and then by the full ID, so a newly added replica
+ * comes last. The slots are then shuffled with a fixed seed, in such a way that each new slot
+ * displaces at most one existing slot.
  *
  * @param slotsPerWriter - how many slots each writer owns. Each slot is a shard with its own open
  *   segment.
@@ -44,8 +47,8 @@ function ordinal(id: string): number {
 }
 
 /**
- * Returns a permutation of `[0, count)`: an inside-out Fisher-Yates shuffle with a fixed generator.
- * Increasing `count` by one changes at most one of the existing elements.
+ * Returns a permutation of `[0, count)`, using an inside-out Fisher-Yates shuffle with a fixed
+ * seed. Increasing `count` by one changes at most one of the existing elements.
  */
 function shuffledIndexes(count: number): Uint32Array {
   const permutation = new Uint32Array(count);

@@ -6,9 +6,9 @@ import { type EncodePprofInput, PprofTables, type TypeAndUnit } from "./pprof-ta
 
 /**
  * Encodes samples of a single type as an uncompressed profile (`google.v1.Profile`). The output
- * contains only the symbols that the samples use, numbered from 1 in order of first use. Locations
- * without a mapping are given an empty mapping, because pprof readers expect every location to have
- * one.
+ * contains only the symbols that the samples use, numbered from 1 in order of first use. Because
+ * pprof readers expect every location to have a mapping, we supply an empty mapping where it is
+ * missing.
  */
 export function encodePprof(input: EncodePprofInput): Uint8Array<ArrayBuffer> {
   return new PprofEncoder(new PprofTables(input)).encode();

@@ -169,9 +169,9 @@ export class Int64Builder {
     if (high < 0x10_00_00) {
       this.#low[this.count++] = high * TWO_32 + low;
     } else if (high >= 0x80_00_00_00) {
-      // The value is negative, so we get its magnitude by inverting the bits and adding one. We add
-      // the one to the low part without carrying, so that the low part is never zero and can hold
-      // the sign.
+      // The value is negative, so its magnitude is the bitwise complement plus 1. We add the 1 to
+      // the low part and never carry into the high part. This keeps the low part nonzero, so it can
+      // hold the sign.
       const complement = ~high >>> 0;
       this.#storeParts(-(complement >>> 20), -((complement & 0x0f_ff_ff) * TWO_32 + (~low >>> 0) + 1));
     } else {

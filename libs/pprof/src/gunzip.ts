@@ -15,12 +15,13 @@ const SLACK_BYTES = 64;
 const MIN_MEMBER_BYTES = 18;
 
 /**
- * How much larger than its content we allow a gzip stream to be. For incompressible data, gzip adds
- * five bytes per block, plus a header that may include a file name.
+ * The maximum number of bytes by which a gzip stream may exceed the limit on its uncompressed size.
+ * Incompressible data grows when it is gzipped, by five bytes per block plus a header that may
+ * include a file name.
  */
 export const MAX_GZIP_OVERHEAD_BYTES = 64 * 1024;
 
-/** The uncompressed profile exceeds the tenant's size limit. */
+/** Thrown when an uncompressed profile exceeds the tenant's size limit. */
 export class ProfileTooLargeError extends InvalidArgumentError {}
 
 /**

@@ -63,8 +63,8 @@ export class PprofTables {
   readonly functions: Numbering;
   readonly locations: Numbering;
   /**
-   * The output indexes of strings that are not symbols, such as the sample type. In the output's
-   * string table, these strings come right after the empty string and before all symbol strings.
+   * Maps strings that are not symbols, such as the sample type, to their indexes in the output's
+   * string table. They come right after the empty string and before all symbol strings.
    */
   readonly #texts = new Map<string, number>();
   readonly #strings: Numbering;

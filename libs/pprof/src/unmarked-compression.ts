@@ -1,8 +1,8 @@
 import { brotliDecompressSync, constants, inflateRawSync } from "node:zlib";
 
 /**
- * How many bytes we try to decompress from the start of the input. With this many, random data is
- * very unlikely to be mistaken for compressed data.
+ * How many bytes at the start of the input we try to decompress. Random data of this length is very
+ * unlikely to decompress by accident.
  */
 const HEAD_BYTES = 1024;
 const MIN_BYTES = 32;

@@ -9,9 +9,9 @@ const texts = ["", "leaf", "main", "main.go", "/bin/app", "unused", "größe"];
 const encoded = texts.map((text) => new TextEncoder().encode(text));
 
 /**
- * Test symbols with two functions in `main.go` and a third function that is unused. Location 1
- * contains both functions from `main.go`, one inlined into the other. Location 2 contains a single
- * function, and location 3 is unused.
+ * A symbol table for tests. Location 1 has two functions from `main.go`, one inlined into the
+ * other, and location 2 has a single function. The table also has one unused function and one
+ * unused location.
  */
 const symbols: Symbols = {
   strings: {

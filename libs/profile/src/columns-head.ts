@@ -3,8 +3,8 @@ import { ColumnReader } from "./encode-profile-columns.ts";
 import { readFingerprints } from "./encode-series.ts";
 
 /**
- * The metadata at the start of encoded profile columns, which can be read without decoding
- * everything.
+ * The metadata at the start of encoded profile columns. It can be read without decoding the samples
+ * or symbols.
  */
 export interface ColumnsHead {
   /** Fingerprint of each series. */

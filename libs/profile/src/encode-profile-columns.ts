@@ -24,8 +24,8 @@ const NO_BYTES = new Uint8Array(0);
 const NO_DOUBLES = new Float64Array(0);
 
 /**
- * Copies columns into one buffer, aligned to 8 bytes. The buffer can be transferred to another
- * thread.
+ * Encodes profile columns by copying them into a single buffer, with each column aligned to 8
+ * bytes. The buffer can be transferred to another thread.
  */
 export function encodeProfileColumns(columns: ProfileColumns): Uint8Array<ArrayBuffer> {
   const parts = columnsOf(columns);

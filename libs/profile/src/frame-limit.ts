@@ -1,8 +1,8 @@
-/** The lower bound for the frame limit. Even the smallest upload is allowed this many frames. */
+/** The number of frames that every upload is allowed, no matter how small it is. */
 const SMALL_FRAME_COUNT = 100_000;
 /**
- * How many frames a location may expand to on average, counting its inlined calls. Code from real
- * compilers averages less than half of this.
+ * The limit on the average number of frames per location, counting inlined calls. In real programs,
+ * the average is less than half of this limit.
  */
 const MAX_FRAMES_PER_LOCATION = 10;
 

@@ -2,7 +2,7 @@ import { grown, type Memory } from "@hearth/arena";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 import type { RowColumns } from "./profile-columns.ts";
 
-/** Number of 32-bit words in a profile id. */
+/** The number of 32-bit words in a profile ID. */
 const ID_WORDS = 4;
 
 /**
@@ -45,7 +45,7 @@ export class KeptRows {
     return this.#source;
   }
 
-  /** Index of each row within its source. */
+  /** For each row, its index within the merge input that it came from. */
   get row(): Uint32Array {
     return this.#row;
   }
@@ -164,7 +164,7 @@ export class KeptRows {
     return keys;
   }
 
-  /** Compares two rows of one series by time, then by profile id. */
+  /** Compares two rows of the same series by time, then by profile ID. */
   #compare(a: number, b: number): number {
     const order = this.#timeMs[a]! - this.#timeMs[b]! || this.#timeRestNanos[a]! - this.#timeRestNanos[b]!;
     if (order !== 0) return order;

@@ -4,7 +4,7 @@ import type { Symbols } from "@hearth/symbols";
 
 /**
  * The decoded profiles of one service in columnar form. Distributors send profiles to segment
- * writers in this form, and it is also used to merge them into blocks.
+ * writers in this form, and merges operate on it too.
  *
  * A pushed profile can have several sample types, and its samples can have different labels. Each
  * combination of sample type and label set becomes one row, whose samples are stored contiguously.
@@ -19,15 +19,18 @@ export interface ProfileColumns {
 
 /** A series, identified by its full set of labels, including the profile type. */
 export interface Series {
-  /** All labels in the stored order, including `__profile_type__` and its parts. */
+  /**
+   * All labels in storage order, including `__profile_type__` and the labels for its components,
+   * such as `__type__` and `__unit__`.
+   */
   readonly labels: Labels;
   /** Unsigned 64-bit xxHash64 of the labels. */
   readonly fingerprint: bigint;
 }
 
 /**
- * The columns that have one entry per row. A row is identified by its series, time and profile ID,
- * and merges drop rows that are duplicates by this key.
+ * The columns that have one entry per row. Rows with the same series, time and profile ID are
+ * duplicates, and a merge keeps only one of them.
  */
 export interface RowColumns {
   readonly count: number;

@@ -42,10 +42,10 @@ export function profileIdOf(content: ProfileContent): Uint8Array {
 }
 
 /**
- * Mixes a sequence number into a profile's IDs, in place, so that identical profiles get different
+ * Mixes a sequence number into the profile ID of each row, so that identical profiles get different
  * IDs.
  *
- * @param profileIds - the IDs to modify, 16 bytes per row.
+ * @param profileIds - the IDs to modify in place, 16 bytes per row.
  * @param number - how many identical profiles came before this one. If it is 0, the IDs are left
  *   unchanged.
  */

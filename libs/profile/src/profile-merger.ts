@@ -14,8 +14,8 @@ export interface ExcludedRows {
 
 /**
  * Merges profiles from one service into a single set of columns. It is used both to build segments
- * and to merge blocks. In the result, series are sorted by their labels, and rows by series, time
- * and profile ID. If several rows match in all three, only the first row is kept.
+ * and to merge blocks. In the result, series are sorted by their labels, and rows are sorted by
+ * series, time and profile ID. If several rows have the same sort key, only the first is kept.
  */
 export class ProfileMerger {
   readonly #memory: Memory;

@@ -181,7 +181,10 @@ function countPositive({ low, high }: ExactColumn, count: number): number {
   return positive;
 }
 
-/** Copies the positive samples of a row to `to`, starting at `start`. */
+/**
+ * Copies a row's samples into the output columns starting at index `start`, skipping samples whose
+ * value is 0.
+ */
 function copySamples({ group, values }: PlannedRow, to: SampleColumns, start: number): void {
   const { low, high } = values;
   let position = start;

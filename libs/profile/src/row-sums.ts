@@ -11,8 +11,8 @@ const ID_BYTES = 16;
 const MAX_NANOS = 2 ** 63 - 2 ** 10;
 
 /**
- * The row columns that `RowSums` computes. The caller has to add `series` and `firstSample` to make
- * them complete.
+ * The row columns that `RowSums` computes. The caller adds `series` and `firstSample` to get a
+ * complete `RowColumns`.
  */
 export type SummedColumns = Omit<RowColumns, "series" | "firstSample">;
 

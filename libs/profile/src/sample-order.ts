@@ -6,9 +6,9 @@ const DIGIT_BITS = 8;
 const DIGITS = 1 << DIGIT_BITS;
 
 /**
- * Sorts a row's samples by stack trace index. The indexes are small integers, so we use radix sort.
- * A comparison sort would account for a third of the total merge time. The scratch buffers are
- * reused between rows, and grow to fit the largest row.
+ * Sorts a row's samples by stack trace index. We use radix sort because the indexes are small
+ * integers, and because a comparison sort would take a third of the total merge time. The scratch
+ * buffers are reused between rows, and grow to fit the largest row.
  */
 export class SampleOrder {
   readonly #memory: Memory;

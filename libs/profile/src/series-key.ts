@@ -1,8 +1,8 @@
 import type { Labels } from "@hearth/labels";
 
 /**
- * Returns a unique string for each label set. Comparing these strings gives the same order as
- * comparing the UTF-8 bytes of the names and values, pair by pair.
+ * Returns a string key that uniquely identifies a label set. Sorting by these keys is equivalent to
+ * comparing the UTF-8 bytes of each label's name and value in turn.
  */
 export function seriesKey(labels: Labels): string {
   let text = "";

@@ -11,17 +11,17 @@ export interface TypeAndUnit {
 export interface SeriesType {
   readonly sampleType: TypeAndUnit;
   /**
-   * The type and unit of the sampling period. If this is undefined, the period type and period unit
-   * are left empty in the profile type.
+   * The type and unit of the sampling period. If this is undefined, the last two components of the
+   * profile type are left empty.
    */
   readonly periodType: TypeAndUnit | undefined;
 }
 
 export interface SeriesLabelRules {
   /**
-   * Whether to rename `wall` profiles with the sample type `cpu` to `process_cpu`. Node.js agents
-   * report CPU time this way. The original name is kept in the `__name_replaced__` label. This is
-   * one of the default relabeling rules.
+   * Whether to rename a `wall` profile to `process_cpu` if its sample type is `cpu`. This default
+   * relabeling rule exists because Node.js agents report CPU time inside their `wall` profiles. The
+   * original name is kept in the `__name_replaced__` label.
    */
   readonly renameWallCpu: boolean;
 }

@@ -9,8 +9,8 @@ import { RowSums, type SummedColumns } from "./row-sums.ts";
  * are added up, and span and trace IDs are always dropped.
  *
  * Each output row takes the latest timestamp, the total duration and the largest period of its
- * input rows. Its profile ID is derived from their IDs, or stays the same if there is only one
- * input row.
+ * input rows. Its profile ID is a hash of the input IDs, except that a row that is alone in its
+ * bucket keeps its ID.
  *
  * @param columns - the input, which is not modified. Its rows must be unique and sorted by series,
  *   time and profile ID, like the output of `ProfileMerger`.
@@ -18,8 +18,9 @@ import { RowSums, type SummedColumns } from "./row-sums.ts";
  *   `columns`.
  * @returns the summed rows, sorted like the input. Each row has one sample per stack trace, in
  *   stack trace order.
- * @remarks The operation is idempotent. It can also be done in stages: summing first at a
- *   resolution that divides `resolutionMs` affects only the profile IDs in the final result.
+ * @remarks The operation is idempotent. It can also be done in stages, as long as each resolution
+ *   divides the next. For example, summing per 5 minutes and then per hour gives the same result as
+ *   summing per hour directly, apart from the profile IDs.
  */
 export function sumRowsByTime(
   columns: ProfileColumns,

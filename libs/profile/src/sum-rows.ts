@@ -11,7 +11,7 @@ import { seriesKey } from "./series-key.ts";
  * same stack trace, span ID and trace ID are added up.
  *
  * Each output row takes the earliest timestamp, the total duration and the largest period of its
- * input rows. Its profile ID is derived from their IDs, regardless of their order.
+ * input rows. Its profile ID is derived from the input IDs and doesn't depend on their order.
  *
  * @param parts - validated profiles from one service, such as the results of
  *   `decodeProfileColumns`.
@@ -88,8 +88,8 @@ class SampleSums {
   readonly #from: SampleColumns;
   readonly #values: ExactSums;
   /**
-   * For each output sample, the index of the first input sample that was added to it. We copy the
-   * stack trace, span ID and trace ID from there, since all samples in a sum share them.
+   * For each output sample, the index of the first input sample that contributed to it. `build`
+   * copies the stack trace, span ID and trace ID from that input sample.
    */
   readonly #sample: Uint32Array;
   #count = 0;

@@ -59,9 +59,9 @@ export class WireReader {
   }
 
   /**
-   * Counts one table entry, and throws if the input has too many. We allow about one entry per four
-   * bytes of input, since real entries are at least that large. Otherwise, an input full of empty
-   * entries could take many times its own size in memory.
+   * Counts one table entry, and throws if the input has too many. Without a limit, an input full of
+   * empty entries could take many times its own size in memory. We allow about one entry per four
+   * bytes of input, since real entries are at least that large.
    */
   countEntry(): void {
     if (++this.#entryCount > this.#maxEntryCount) throw this.malformed("it has too many entries");

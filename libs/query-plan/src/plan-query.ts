@@ -2,7 +2,7 @@ import { ResourceExhaustedError } from "@hearth/errors";
 
 import { linkedShards } from "./linked-shards.ts";
 
-/** The block metadata that the query planner needs. */
+/** The metadata that the query planner needs for each block. */
 export interface BlockToRead {
   readonly id: string;
   readonly shard: number;
@@ -151,9 +151,9 @@ interface Size {
 }
 
 /**
- * A leaf may grow to this multiple of its target size in order to keep linked shards together. If
- * it would be even larger, we plan each shard separately, because a service that keeps many writers
- * busy has too much data for one thread to read.
+ * The factor by which a leaf may exceed its target size in order to keep linked shards (shards that
+ * share a service) together. Beyond that, we plan each shard separately, because the service has
+ * too much data for one thread to read.
  */
 const MAX_LINKED_GROWTH = 4;
 

@@ -6,7 +6,7 @@ import { appendOwn, becomeFollower, type RaftState } from "./raft-state.ts";
 import { releaseReads } from "./reads.ts";
 import { broadcastAppend } from "./replication.ts";
 
-/** Implements how the leader appends entries to its log and decides when they are committed. */
+/** This module appends entries to the leader's log and decides when they are committed. */
 
 export function appendAsLeader(raft: RaftState, type: EntryType, payload: Uint8Array): LogEntry {
   const entry = appendOwn(raft, type, payload);
@@ -66,8 +66,8 @@ function finishMembershipChange(raft: RaftState): void {
   if (raft.memberships.currentIndex > raft.commit) return;
   if (isJoint(raft.membership)) appendMembership(raft, finalStep(raft.membership));
   else if (!isVoter(raft.membership, raft.id)) {
-    // Send out the commit index before stepping down. Otherwise, the followers wouldn't know that
-    // the change is committed until a new leader tells them.
+    // Broadcast the commit index before stepping down. Otherwise, the followers wouldn't learn that
+    // the membership change is committed until a new leader is elected.
     broadcastAppend(raft, { evenEmpty: true });
     becomeFollower(raft, raft.term, undefined);
   }

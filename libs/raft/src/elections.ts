@@ -33,8 +33,8 @@ export function startPreVote(raft: RaftState): void {
 }
 
 /**
- * Starts an election by entering the next term and voting for this node. We neither send the vote
- * requests nor count our own vote until the term and vote are on disk. Otherwise, the node could
+ * Starts an election by entering the next term and voting for this node. We wait until the new term
+ * and our vote are on disk before requesting votes or counting our own. Otherwise, the node could
  * restart, forget its vote, and vote again in the same term.
  */
 export function startElection(raft: RaftState, isTransfer: boolean): void {
@@ -59,7 +59,7 @@ export function startElection(raft: RaftState, isTransfer: boolean): void {
   }
 }
 
-/** Counts this node's vote for itself once it is on disk. */
+/** Counts this node's vote for itself, once that vote has been written to disk. */
 export function countOwnVote(raft: RaftState): void {
   if (raft.role !== "candidate" || raft.ownVoteSeq === undefined || raft.ownVoteSeq > raft.persistedSeq) {
     return;
@@ -68,7 +68,10 @@ export function countOwnVote(raft: RaftState): void {
   recordVote(raft, raft.id, true);
 }
 
-/** Grants the pre-vote if this node could vote for the candidate. Changes no state. */
+/**
+ * Handles a pre-vote request, granting it if this node could vote for the candidate. This node's
+ * term and vote don't change.
+ */
 export function stepPreVote(raft: RaftState, request: PreVote): void {
   const isVoteFree =
     request.term > raft.term ||

@@ -69,8 +69,8 @@ export function stepHeartbeat(raft: RaftState, heartbeat: Heartbeat): void {
 }
 
 /**
- * Handles a complete snapshot from the leader. It replaces the log, unless the log already contains
- * the snapshot's last entry.
+ * Handles a fully received snapshot from the leader (Raft §7). The snapshot replaces our log,
+ * unless the log already contains the snapshot's last entry.
  */
 export function stepInstallSnapshot(raft: RaftState, { from, snapshot }: InstallSnapshot): void {
   if (!snapshot) return;
@@ -115,8 +115,8 @@ function contradictedIndex(raft: RaftState, { prev, entries }: Append): number |
 }
 
 /**
- * Appends the entries that our log doesn't have yet. If the log conflicts with them, it is
- * truncated first.
+ * Appends the entries that our log doesn't have yet. If an existing entry conflicts with a new one,
+ * we first truncate the log at that index.
  *
  * @returns false if this node halted because an entry contained an illegal membership change.
  */

@@ -5,7 +5,7 @@ import { isQuorum } from "./quorum.ts";
 import { becomeFollower, resetElectionTimer, type RaftState } from "./raft-state.ts";
 import { sendHeartbeats } from "./replication.ts";
 
-/** How a node becomes leader, and when it steps down. */
+/** Implements the leader's lifecycle: taking over after an election, and stepping down. */
 
 /**
  * Makes this node the leader and appends a no-op entry. The no-op is needed because a new leader

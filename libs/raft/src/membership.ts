@@ -83,7 +83,8 @@ export function encodeMembership({ voters, outgoing, learners }: Membership): Ui
 }
 
 /**
- * Decodes the payload of a membership entry. Returns undefined if it is not a valid configuration.
+ * Decodes the payload of a membership entry. Returns undefined if the payload is not a valid
+ * configuration.
  */
 export function decodeMembership(bytes: Uint8Array): Membership | undefined {
   try {

@@ -69,9 +69,9 @@ export interface Append extends Envelope {
    */
   readonly entries: readonly LogEntry[];
   /**
-   * The exclusive end index of the entries to send, set only if they are no longer in memory. In
-   * that case, `entries` is empty, and the driver must load `[prev.index + 1, rangeEnd)` from disk
-   * before it sends the message.
+   * Set only if the entries to send are no longer in memory. In that case, `entries` is empty, and
+   * the driver must load the range `[prev.index + 1, rangeEnd)` from disk before it sends the
+   * message.
    */
   readonly rangeEnd: number | undefined;
 }
@@ -140,8 +140,8 @@ export interface SnapshotMeta {
 }
 
 /**
- * The reply to a message from an older term. It tells that message's sender what the current term
- * is.
+ * The reply to a message with an outdated term. It tells the node that has fallen behind what the
+ * current term is.
  */
 export interface StaleTerm extends Envelope {
   readonly type: "stale-term";

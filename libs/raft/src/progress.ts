@@ -32,7 +32,7 @@ export class Progress {
   isActive = false;
   /** Ticks since the last response. */
   #silentTicks = 0;
-  /** The latest read round that the peer confirmed in this term. */
+  /** The latest read round in this term for which the peer has confirmed our leadership. */
   readId = 0;
   /**
    * The highest boot ID that we have seen from this peer. A node's boot ID increases with every

@@ -13,7 +13,10 @@ export function isQuorum(membership: Membership, has: (node: NodeId) => boolean)
   return isMajority(membership.voters, has) && isMajority(membership.outgoing, has);
 }
 
-/** The result of an election so far. `votes` has an entry for each node that has answered. */
+/**
+ * Returns whether an election is won, lost or still open. `votes` has an entry for each node that
+ * has responded.
+ */
 export function voteOutcome(membership: Membership, votes: ReadonlyMap<NodeId, boolean>): VoteOutcome {
   if (isQuorum(membership, (node) => votes.get(node) === true)) return "won";
   // The election stays open as long as we could still win with the votes of the nodes that haven't
@@ -21,7 +24,10 @@ export function voteOutcome(membership: Membership, votes: ReadonlyMap<NodeId, b
   return isQuorum(membership, (node) => votes.get(node) !== false) ? "open" : "lost";
 }
 
-/** The largest index that a quorum has reached, given the index of each node. */
+/**
+ * Returns the highest log index that a quorum of nodes has reached. `indexOf` gives the index that
+ * each node has reached.
+ */
 export function quorumIndex(membership: Membership, indexOf: (node: NodeId) => number): number {
   const inVoters = majorityIndex(membership.voters, indexOf);
   return membership.outgoing.length === 0

@@ -80,8 +80,8 @@ export class RaftCore {
       invariant(membership, `cannot decode a configuration from disk: index=${entry.index}`);
       raft.memberships.push(entry.index, membership);
     }
-    // The log is written to disk before the term, so a crash can leave the stored term behind the
-    // term of the last entry. Use whichever is higher.
+    // The driver writes log entries to disk before it writes the term. After a crash, the stored
+    // term can therefore be lower than the last entry's term, so we use whichever is higher.
     enterTerm(raft, Math.max(raft.term, raft.log.last.term));
     resetElectionTimer(raft);
     this.#raft = raft;
@@ -181,8 +181,8 @@ export class RaftCore {
   }
 
   /**
-   * Reports that the driver couldn't load the entries for an Append to `node`, because they have
-   * since been compacted.
+   * Reports that the driver couldn't load the entries for an Append to `node`, because they had
+   * already been removed by log compaction.
    */
   rangeGone(node: NodeId): void {
     noteRangeGone(this.#raft, node);
@@ -260,8 +260,8 @@ export class RaftCore {
   }
 
   /**
-   * Returns the position just before the longest run of entries that ends at `index` and fits
-   * within `limits`. See {@link RaftLog.tailStart}.
+   * Walks back from `index` over as many entries as `limits` allows, and returns the position just
+   * before those entries. See {@link RaftLog.tailStart}.
    */
   tailStart(index: number, limits: TailLimits): LogPosition | undefined {
     return this.#raft.log.tailStart(index, limits);

@@ -34,8 +34,8 @@ export class RaftLog {
   /** The running checksum at each log position. Element 0 belongs to `start`. */
   #chains: Uint32Array;
   /**
-   * The cumulative size of the log at each position, beginning with `start`. The baseline is
-   * arbitrary, so the values are only useful for computing the size of a range by subtraction.
+   * The running total of entry sizes at each log position, beginning with `start`. Subtracting two
+   * totals gives the size of a range of entries. The totals don't necessarily start at 0.
    */
   #sizes: Float64Array;
   /**
@@ -48,8 +48,8 @@ export class RaftLog {
   #handedIndex: number;
   #handed: Handed[] = [];
   /**
-   * The position after which the next write must truncate the log on disk. It is set when we remove
-   * entries that were already handed to the driver for writing.
+   * If set, the next write must first delete the entries after this position from disk. We set it
+   * when we truncate entries that were already handed to the driver for writing.
    */
   #truncateAfter: LogPosition | undefined;
 
@@ -92,8 +92,8 @@ export class RaftLog {
   }
 
   /**
-   * Finds the longest run of entries that ends at `index` and fits within both limits, and returns
-   * the position just before that run. Returns undefined if `index` is outside the log.
+   * Walks back from `index` over as many entries as the count and size limits allow, and returns
+   * the position just before those entries. Returns undefined if `index` is outside the log.
    */
   tailStart(index: number, { entryCount, sizeBytes }: TailLimits): LogPosition | undefined {
     if (this.#terms.at(index) === undefined) return undefined;
@@ -150,8 +150,9 @@ export class RaftLog {
   }
 
   /**
-   * Returns the truncation and the new entries that the driver must write next, and records that
-   * they belong to the `Ready` numbered `seq`.
+   * Returns the log changes that the driver must write next: an optional truncation, followed by
+   * new entries. The entries become stable when `persisted` is called with this `seq` or a later
+   * one.
    */
   handOut(seq: number): { truncateAfter: LogPosition | undefined; entries: LogEntry[] } {
     const truncateAfter = this.#truncateAfter;
@@ -231,9 +232,9 @@ export class RaftLog {
   }
 
   /**
-   * Evicts the oldest stable entries when the cache exceeds its limits. We shrink the cache to
-   * three quarters of the limits in one go, because evicting entries one by one would shift the
-   * array every time.
+   * Evicts the oldest entries when the cache exceeds its limits, but keeps any that are not on disk
+   * yet. We shrink the cache to three quarters of the limits in one go, because evicting entries
+   * one by one would shift the array every time.
    */
   #trimCache(): void {
     const { entryCount, sizeBytes } = this.#limits;

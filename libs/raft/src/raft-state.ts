@@ -61,8 +61,8 @@ export interface RaftStart {
   /** The position before the first entry. */
   readonly start: LogPosition;
   /**
-   * All log entries after `start`. Only membership entries and the newest entries, which stay
-   * cached in memory, need to include their payloads.
+   * All log entries after `start`. Payloads are required only for membership entries and for
+   * entries that are recent enough to stay in the cache.
    */
   readonly entries: Iterable<LogEntry>;
   /** The configuration at `start`. */
@@ -214,12 +214,13 @@ export class RaftState {
   }
 
   /**
-   * Whether this node is a voter, or was removed as a voter by an entry that is not committed yet.
+   * Whether this node is a voter, or has been removed by a membership entry that is not committed
+   * yet.
    *
-   * A removed voter must still be able to campaign, because the entry may not have reached any of
-   * the remaining voters. In that case, the remaining voters cannot win an election until a removed
-   * voter becomes leader and replicates the entry (Raft thesis §4.2.2). A removed voter doesn't
-   * count its own vote.
+   * A removed voter must still be able to campaign, because it may be the only node that has that
+   * entry. The other nodes may then need its vote, which it refuses because their logs are behind.
+   * To make progress, it has to become leader itself and replicate the entry (Raft thesis §4.2.2).
+   * It doesn't count its own vote in that election.
    */
   get isNeededAsVoter(): boolean {
     const { current, currentIndex } = this.memberships;

@@ -26,12 +26,12 @@ export interface ConfirmedRead {
  */
 export class ReadQueue {
   /**
-   * Reads that arrived before the leader committed an entry in its own term. They have to wait,
-   * because the leader's commit index may be out of date until then.
+   * Reads that are on hold because the leader has not yet committed an entry in its own term. Until
+   * it does, its commit index may be out of date.
    */
   #held: ReadOrigin[] = [];
   #waiting: Waiting[] = [];
-  /** The latest round assigned to a read. */
+  /** The ID of the heartbeat round that was most recently assigned to a read. */
   #roundId = 0;
   /** The latest round for which heartbeats were sent. */
   #sentRoundId = 0;
@@ -40,7 +40,7 @@ export class ReadQueue {
     return this.#held.length + this.#waiting.length;
   }
 
-  /** The round that heartbeats ask peers to confirm. */
+  /** The round ID to include in outgoing heartbeats. Peers confirm the round by echoing this ID. */
   get roundId(): number {
     return this.#roundId;
   }

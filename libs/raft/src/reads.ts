@@ -53,7 +53,10 @@ export function releaseReads(raft: RaftState): void {
   askQuorum(raft);
 }
 
-/** Answers the reads whose round has been confirmed by a quorum. */
+/**
+ * Completes the reads whose heartbeat round a quorum has acknowledged, by passing the read index to
+ * the node that started each read.
+ */
 export function confirmReads(raft: RaftState): void {
   if (raft.reads.length === 0) return;
   const { reads } = raft;

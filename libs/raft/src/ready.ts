@@ -29,8 +29,9 @@ export interface Ready {
 }
 
 /**
- * A set of changes that the driver must write to disk atomically. It installs the snapshot first,
- * then truncates the log, and then appends the entries.
+ * The changes that the driver must write to disk for one `Ready`. The driver first installs the
+ * snapshot, then truncates the log and appends the entries in one atomic write, and finally stores
+ * the term and vote.
  */
 export interface ReadyWrite {
   readonly hard: HardStateChange | undefined;

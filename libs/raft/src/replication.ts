@@ -75,8 +75,8 @@ export function sendAppend(
 }
 
 /**
- * Asks the driver to send a snapshot to a peer. We skip peers that haven't responded recently,
- * because they are unlikely to receive it.
+ * Asks the driver to send a snapshot to a peer. Does nothing if the peer hasn't responded recently,
+ * because the transfer would probably fail.
  */
 export function sendSnapshot(raft: RaftState, node: NodeId, progress: Progress): void {
   if (!progress.isActive || progress.state === "snapshot") return;
@@ -91,8 +91,8 @@ export function sendSnapshot(raft: RaftState, node: NodeId, progress: Progress):
 }
 
 /**
- * Sends the next batch of entries to a peer. If those entries have been compacted, it falls back to
- * a snapshot and returns false.
+ * Sends the next batch of entries to a peer. If log compaction has removed those entries, falls
+ * back to a snapshot and returns false.
  */
 function sendNextAppend(raft: RaftState, node: NodeId, progress: Progress): boolean {
   const { log } = raft;

@@ -8,7 +8,8 @@ import { sendAppend, sendAppends, sendSnapshot } from "./replication.ts";
 import { continueTransfer } from "./transfer.ts";
 
 /**
- * Implements how the leader handles its followers' responses during log replication (Raft §5.3).
+ * This module handles the responses that the leader receives from its followers during log
+ * replication (Raft §5.3).
  */
 
 export function stepAppendResponse(raft: RaftState, response: AppendResponse): void {
@@ -50,8 +51,8 @@ export function notePeerUnreachable(raft: RaftState, node: NodeId): void {
 }
 
 /**
- * Falls back to sending a snapshot when the entries that a follower needs were compacted before the
- * driver could load them.
+ * Falls back to sending a snapshot to `node`. This is called when log compaction has removed the
+ * entries for an Append before the driver could load them.
  */
 export function noteRangeGone(raft: RaftState, node: NodeId): void {
   const progress = raft.progress.get(node);
@@ -73,9 +74,9 @@ export function noteSnapshotSent(raft: RaftState, node: NodeId, index: number, i
 }
 
 /**
- * Handles a rejected Append by probing again from an earlier index. The logs cannot match beyond
- * the follower's hint, so we use the hint to skip whole terms instead of backing up one entry at a
- * time.
+ * Handles a rejected Append by probing again from an earlier index. The follower's hint is the
+ * highest index at which the two logs could still match. It lets us skip whole terms instead of
+ * backing up one entry at a time.
  */
 function stepRejection(
   raft: RaftState,

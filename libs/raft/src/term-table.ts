@@ -69,7 +69,7 @@ export class TermTable {
     return end;
   }
 
-  /** The last run that starts at or before `index`. */
+  /** Returns which run of equal terms contains log index `index`, as an offset into `#starts`. */
   #runOf(index: number): number {
     let run = this.#starts.length - 1;
     while (run > 0 && this.#starts[run]! > index) run--;

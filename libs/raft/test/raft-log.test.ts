@@ -164,8 +164,8 @@ function isSame(chance: Chance, { log, naive, persistedSeq, seq }: Pair): boolea
   const from = chance.between(log.start.index + 1, log.lastIndex + 1);
   const cached = log.entries(from, log.lastIndex + 1);
   const wanted = naive.entries.filter(({ index }) => index >= from);
-  // The cache may be missing entries only if they are on disk. When the whole log is on disk, the
-  // cache must also be within its size limit.
+  // An entry may be missing from the cache only if it is on disk. Once the whole log is on disk,
+  // the cache must be within its size limit.
   const mayLack = from <= log.stableIndex;
   const mustLack =
     seq === persistedSeq && log.stableIndex === log.lastIndex && wanted.length > CACHE.entryCount;

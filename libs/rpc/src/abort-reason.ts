@@ -4,15 +4,15 @@ import { CanceledError, DomainError } from "@hearth/errors";
 import { fromConnectError } from "./error-mapping.ts";
 
 /**
- * The abort reason given to a call's signal once the call has finished. If we passed no reason,
- * Node would create a `DOMException` with a stack trace every time, which would account for much of
- * the cost of a small call.
+ * The reason with which we abort a call's signal once the call has finished. Without an explicit
+ * reason, Node would create a `DOMException` and capture a stack trace each time. That overhead is
+ * significant for small calls.
  */
 export const CALL_IS_OVER = new CanceledError("the call is over");
 
 /**
- * Returns the reason of an aborted signal as a `DomainError`. If the caller simply disconnected,
- * the result is a `CanceledError`.
+ * Returns a signal's abort reason as a `DomainError`. If the client simply disconnected, the result
+ * is a `CanceledError`.
  */
 export function abortReason(signal: AbortSignal): DomainError {
   const reason: unknown = signal.reason;

@@ -9,10 +9,9 @@ import { methodPath } from "./service-registration.ts";
 type Call = Parameters<ReturnType<Interceptor>>[0];
 
 /**
- * Returns an interceptor that converts a handler's errors into the errors sent to the client. It
- * also logs errors caused by bugs or damaged data, whose details are not meant for the client.
- * Interceptors that wrap this one must not throw errors of their own, because those errors would
- * not be converted.
+ * Returns an interceptor that converts a handler's errors to `ConnectError`s for the client. Errors
+ * caused by bugs or damaged data are also logged. Interceptors that wrap this one must not throw
+ * errors of their own, because those errors would not be converted.
  */
 export function errorInterceptor(logger: Logger): Interceptor {
   return (next) => async (request) => {
@@ -38,8 +37,8 @@ async function* mapErrors<T>(
 }
 
 function mapAndLog(logger: Logger, request: Call, thrown: unknown): ConnectError {
-  // Aborted code throws a variety of generic errors. Report the signal's reason instead, because it
-  // says why the call was aborted.
+  // An aborted handler typically throws a generic abort error. Report the signal's reason instead,
+  // because it says why the call was aborted.
   const error = request.signal.aborted && isAbort(thrown) ? abortReason(request.signal) : thrown;
   const mapped = toConnectError(error);
   if (isOurFault(error, mapped)) {

@@ -141,8 +141,8 @@ function leaderOf(error: ConnectError): { leader: GroupMember | undefined } | un
 
 /**
  * Returns the retry delay that an error asks for, in milliseconds. We prefer the `RetryInfo` detail
- * because it is exact. The fallback is the `Retry-After` header, which only has whole seconds but
- * is not stripped by proxies.
+ * because it is exact. If the detail is missing, for example because a proxy stripped it, we use
+ * the `Retry-After` header, which is in whole seconds.
  */
 function retryAfterOf(error: ConnectError): number | undefined {
   for (const detail of error.details) {

@@ -25,10 +25,10 @@ export interface Http2TransportSettings {
 }
 
 /**
- * Creates a transport that makes binary, uncompressed Connect calls over one HTTP/2 connection. Use
- * it for long-lived streams, where sending a message costs less than half as much as a small unary
- * call. Failed calls reject with a `ConnectError`, which `fromConnectError` can convert. Disposing
- * the transport aborts any pending calls.
+ * Creates a transport that makes binary, uncompressed Connect calls over one HTTP/2 connection. It
+ * is meant for long-lived streams: sending a message on a stream costs less than half as much as
+ * making a small unary call. Failed calls reject with a `ConnectError`, which `fromConnectError`
+ * converts to a `DomainError`. Disposing the transport aborts any pending calls.
  */
 export function http2Transport(settings: Http2TransportSettings): ClosableTransport {
   const session = new Http2SessionManager(settings.origin, undefined, {

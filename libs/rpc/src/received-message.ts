@@ -4,7 +4,9 @@ import { type ContextKey, createContextKey, type Interceptor } from "@connectrpc
 /** A large request message that our server decoded directly, bypassing Connect's decoder. */
 export interface ReceivedMessage {
   readonly message: Message;
-  /** The encoded message. `message` refers to parts of this buffer. */
+  /**
+   * The encoded message. The `bytes` fields in the decoded `message` are views into this buffer.
+   */
   readonly bytes: Uint8Array;
 }
 
@@ -19,8 +21,9 @@ export const receivedMessageKey: ContextKey<ReceivedMessage | undefined> = creat
 >(undefined, { description: "received message" });
 
 /**
- * Returns an interceptor that replaces the request message with the message stored under {@link
- * receivedMessageKey}, if there is one. It must run before any interceptor that reads the message.
+ * Returns an interceptor that swaps in the request message that the server has already decoded, if
+ * there is one (see {@link receivedMessageKey}). It must run before any interceptor that reads the
+ * message.
  */
 export function receivedMessageInterceptor(): Interceptor {
   return (next) => async (request) => {

@@ -9,7 +9,7 @@ import { toConnectError } from "./error-mapping.ts";
  */
 export type TenantResolver = (header: Headers) => Tenants;
 
-/** Services that need no tenant. */
+/** The RPC services that can be called without a tenant ID. */
 const WITHOUT_TENANT: ReadonlySet<string> = new Set(["grpc.health.v1.Health", "version.v1.Version"]);
 
 /**

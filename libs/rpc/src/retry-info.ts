@@ -2,8 +2,8 @@ import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 
 /**
  * The type name of the error detail that tells clients when to retry. OTLP senders retry only if
- * this detail is present. We encode it by hand, because we need nothing else from its protobuf
- * package. Its layout is:
+ * this detail is present. We encode it by hand, because it is the only message we need from
+ * `google.rpc`. Its layout is:
  *
  *   { 1: Duration { 1: seconds, 2: nanos } }
  */

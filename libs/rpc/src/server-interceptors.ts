@@ -13,8 +13,8 @@ export interface ServerInterceptorOptions {
   /** The maximum duration of a unary call. */
   readonly maxDurationMs: number;
   /**
-   * The metrics in which to record calls as RPCs. Set this only for internal calls, because the
-   * server already counts public calls as HTTP requests.
+   * If set, each call is recorded in these metrics as an RPC. Set this only for internal calls,
+   * because the server already counts public calls as HTTP requests.
    */
   readonly metrics?: RequestMetrics;
 }

@@ -2,7 +2,7 @@ import { createServiceImplSpec, type MethodImplSpec } from "@connectrpc/connect"
 
 import { type JsonToBinary, methodPath, type ServiceRegistration } from "./service-registration.ts";
 
-/** A method with a single request and response message, ready to be called. */
+/** A unary RPC method, together with its handler and its request settings. */
 export interface UnaryMethod {
   readonly spec: MethodImplSpec & { kind: "unary" };
   readonly readMaxBytes: number;

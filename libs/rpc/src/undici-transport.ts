@@ -138,8 +138,8 @@ async function post(
       body: request.body,
       signal: request.signal,
     });
-    // undici ignores the signal while it is still connecting. If the host has vanished, the
-    // connection is never established, so we watch the signal ourselves.
+    // undici ignores the abort signal while it is still connecting, which can take a long time if
+    // the host is unreachable. We therefore watch the signal ourselves.
     const response = await untilAborted(sent, request.signal);
     const body = await readBounded(response, settings.readMaxBytes);
     const header = webHeaders(response.headers);
@@ -194,7 +194,10 @@ function decodeAnswer<O extends DescMessage>(output: O, body: Uint8Array): Messa
   }
 }
 
-/** Decodes a Connect error, or derives one from the HTTP status if the body contains none. */
+/**
+ * Returns the error for a failed response. We decode the Connect error in the body if there is one,
+ * and otherwise derive an error from the HTTP status.
+ */
 function errorOf(status: number, header: Headers, body: Uint8Array): DomainError {
   const fallback = new ConnectError(`HTTP ${status}`, codeFromHttpStatus(status), header);
   try {

@@ -16,8 +16,8 @@ const pem = (name: string): Buffer => readFileSync(join(import.meta.dirname, "ce
 const [cert, key] = [pem("self.crt"), pem("self.key")];
 
 /**
- * Starts a server that requires a client certificate, and a client for it. `subjects` lists the
- * subjects of the certificates that the server has received.
+ * Starts a server that requires mutual TLS, and creates a client that connects to it. The returned
+ * `subjects` array records the common name of each client certificate that the server sees.
  */
 async function against(tls: ClientTls | undefined) {
   const subjects: unknown[] = [];

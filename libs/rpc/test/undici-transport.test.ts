@@ -11,7 +11,7 @@ import { deadline, systemClock } from "@hearth/runtime";
 
 import { undiciTransport } from "../src/index.ts";
 
-/** Starts a server with the given handler, and a client for it. */
+/** Starts a server with the given handler, and creates a client that connects to it. */
 async function against(handler: RequestListener) {
   const server = createServer(handler).listen(0, "127.0.0.1");
   await new Promise((resolve) => server.once("listening", resolve));

@@ -33,8 +33,8 @@ export async function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Pr
 }
 
 /**
- * Yields the items of `source` and ends without an error when `signal` aborts. A pending `next()`
- * of the source is abandoned.
+ * Yields the items from `source` until `signal` aborts, and then ends without an error. It does not
+ * wait for a pending `next()` call on the source.
  */
 export async function* itemsUntilAborted<T>(
   source: AsyncIterable<T>,
@@ -62,7 +62,7 @@ async function nextUntilAborted<T>(
 }
 
 /**
- * Returns the reason of an aborted signal, wrapped in a `CanceledError` if it is not an `Error`.
+ * Returns a signal's abort reason. A reason that is not an `Error` is wrapped in a `CanceledError`.
  */
 export function abortReason(signal: AbortSignal): Error {
   const reason: unknown = signal.reason;

@@ -1,8 +1,9 @@
 /**
- * Maps items concurrently and yields the results in the order of the source. At most `concurrency`
- * items are in progress or waiting to be consumed.
+ * Maps items concurrently and yields the results in source order. At most `concurrency` items are
+ * in progress or waiting to be consumed.
  *
- * @param work - processes one item. If it rejects, the error is thrown after all earlier results.
+ * @param work - processes one item. If it rejects, the generator yields the results for all earlier
+ *   items and then throws the error.
  */
 export async function* mapAhead<T, U>(
   source: AsyncIterable<T> | Iterable<T>,
@@ -30,9 +31,9 @@ export async function* mapAhead<T, U>(
 }
 
 /**
- * Reads up to `capacity` items from `source` before the consumer needs them. Unlike {@link
- * mapAhead}, which pulls items only when its consumer asks for a result, this keeps a slow source
- * busy while the consumer works. If the source fails, the error is thrown after all earlier items.
+ * Prefetches up to `capacity` items from `source`, which keeps a slow source busy while the
+ * consumer works. (In contrast, {@link mapAhead} pulls items only when its consumer asks for a
+ * result.) If the source fails, the generator yields the buffered items and then throws the error.
  */
 export async function* bufferAhead<T>(
   source: AsyncIterable<T>,
@@ -71,7 +72,9 @@ export async function* bufferAhead<T>(
   }
 }
 
-/** Lets a producer and a consumer wait for each other's next step. */
+/**
+ * A condition variable with which the producer and the consumer in `bufferAhead` wake each other.
+ */
 class Steps {
   #step = Promise.withResolvers<void>();
   /** Set once the consumer has stopped. */
@@ -93,8 +96,8 @@ class Steps {
 }
 
 /**
- * Marks `promise` as handled and returns it, so that Node does not report an unhandled rejection if
- * it fails before it is awaited.
+ * Marks `promise` as handled and returns it. This keeps Node from reporting an unhandled rejection
+ * if the promise rejects before we await it.
  */
 function handled<T>(promise: Promise<T>): Promise<T> {
   promise.catch(() => {});

@@ -40,8 +40,8 @@ export function deadline(
 }
 
 /**
- * Returns a controller whose signal aborts when `parent` does and inherits the parent's deadline.
- * Dispose the controller when the work is done.
+ * Returns an `AbortController` that aborts when `parent` does. Its signal also inherits the
+ * parent's deadline. Dispose the controller when the work is done.
  */
 export function childController(parent: AbortSignal | undefined): AbortController & Disposable {
   const controller = new AbortController();

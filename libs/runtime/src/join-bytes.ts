@@ -11,8 +11,9 @@ let copiedBytes = 0;
 let nextTurn: Promise<void> | undefined;
 
 /**
- * Concatenates `parts` into a new buffer, yielding to the event loop during large copies. All
- * callers share one budget per turn, so many concurrent copies cannot block the event loop either.
+ * Concatenates `parts` into a new buffer, yielding to the event loop during large copies. The limit
+ * of `BYTES_PER_TURN` is shared by all callers, so the event loop stays responsive even when many
+ * copies run at once.
  *
  * @param sizeBytes - the total size of the parts.
  */
@@ -36,8 +37,8 @@ export async function joinBytes(
 
 /**
  * Waits for the next turn of the event loop, then resets the count of copied bytes. We use
- * `scheduler.yield` rather than a timer, because Node runs overdue timers before it handles I/O, so
- * a timer might not give I/O a chance to run.
+ * `scheduler.yield` to make sure that pending I/O is handled in between. A timer would not
+ * guarantee that, because Node runs overdue timers before I/O.
  */
 function startOfNextTurn(): Promise<void> {
   nextTurn ??= scheduler.yield().then(() => {

@@ -1,13 +1,13 @@
 /**
- * A cache that keeps recently used entries within a weight budget. It has a young and an old
- * generation. Whenever an entry is added or read, it goes into the young generation. When the young
- * generation reaches half of the budget, it replaces the old generation, whose entries are dropped.
- * An entry therefore stays cached as long as it is used once per generation, and a read costs only
- * a lookup.
+ * An approximate LRU cache with a budget for the total weight of its entries. It has a young and an
+ * old generation, and every entry that is added or read goes into the young generation. When that
+ * generation reaches half of the budget, we drop the old generation and the young one takes its
+ * place. An entry therefore stays cached as long as it is used once per generation, and a read
+ * costs only a lookup.
  *
- * The working set is only guaranteed to stay cached if it fits in half of the budget. If it needs
- * nearly the whole budget, as decoded block sections do, a true LRU cache (`lru-cache`) retains
- * more of it.
+ * The working set is only guaranteed to stay cached if it fits in half of the budget. For working
+ * sets that need nearly the whole budget, such as decoded block sections, a true LRU cache
+ * (`lru-cache`) has a better hit rate.
  */
 export class RecentMap<K, V> {
   readonly #halfBudget: number;
@@ -16,8 +16,8 @@ export class RecentMap<K, V> {
   #youngWeight = 0;
 
   /**
-   * Creates a cache whose entries weigh at most `budget` in total. The total can only go higher if
-   * a single entry weighs more than half of the budget.
+   * Creates a cache whose entries weigh at most `budget` in total. The budget may be exceeded if a
+   * single entry weighs more than half of it.
    */
   constructor(budget: number) {
     this.#halfBudget = budget / 2;

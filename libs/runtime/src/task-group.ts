@@ -20,7 +20,10 @@ export class TaskGroup {
     return this.#stop.signal;
   }
 
-  /** Starts `task`, which must return soon after `stop` aborts. */
+  /**
+   * Starts `task` in the background. The task receives a `stop` signal, and must return promptly
+   * when that signal aborts.
+   */
   spawn(name: string, task: (stop: AbortSignal) => Promise<void>): void {
     const running = this.#guard(name, task).finally(() => this.#running.delete(running));
     this.#running.add(running);

@@ -5,10 +5,10 @@ import { deadline } from "./deadline.ts";
  * Runs `work` with a {@link deadline}. When the deadline passes, this function rejects immediately,
  * even if `work` ignores its signal.
  *
- * @param parent - a signal whose abort is forwarded to `work`. Unlike a timeout, such an abort does
- *   not stop us from waiting for `work` to finish.
- * @throws {DeadlineExceededError} if the deadline passes. The message refers to the operation as
- *   `what`.
+ * @param parent - if this signal aborts, we forward the abort to `work`, but still wait for `work`
+ *   to finish.
+ * @throws {DeadlineExceededError} if the deadline passes. The error message uses `what` as the name
+ *   of the operation.
  */
 export async function withTimeLimit<T>(
   { ms, what }: { readonly ms: number; readonly what: string },

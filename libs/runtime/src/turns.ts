@@ -17,7 +17,7 @@ export class Turns {
   #pause: Promise<void> | undefined;
 
   /**
-   * Starts the first turn.
+   * Starts the computation's first time slice.
    *
    * @param options - `turnMs` is how long the computation may run before it yields. `giveWay` is
    *   called to yield, and resolves when the computation may continue.
@@ -33,11 +33,11 @@ export class Turns {
   }
 
   /**
-   * Yields if the computation has used up its time slice. The call is very cheap otherwise, so
-   * await it after every small unit of work.
+   * Yields to the event loop if the computation has used up its time slice. Otherwise, the call is
+   * very cheap, so await it after every small unit of work.
    *
-   * @param rest - called before yielding. It must resolve once all work that the computation has
-   *   started so far is finished.
+   * @param rest - a function that waits for the computation's in-flight work to finish. We await it
+   *   before yielding.
    */
   async pass(rest?: () => Promise<unknown>): Promise<void> {
     if (this.#clock.monotonicMs() - this.#startMs < this.#turnMs) return;

@@ -1,8 +1,8 @@
 import type { Labels } from "@hearth/labels";
 
 /**
- * The labels of all series in a dataset, stored as one column per label name. The index numbers the
- * series in the same way as the dataset does.
+ * The labels of all series in a dataset, stored as one column per label name. Each series has the
+ * same number here as in the dataset.
  */
 export interface SeriesIndex {
   readonly count: number;

@@ -9,12 +9,15 @@ import {
 } from "@connectrpc/connect/protocol";
 import { type AnswerForm, answerFormKey } from "@hearth/rpc";
 
-/** Matches the Connect, gRPC and gRPC-Web request content types that call for a binary response. */
+/**
+ * Matches the binary content types of Connect, gRPC and gRPC-Web. A request with such a type gets a
+ * binary response.
+ */
 const BINARY = /^application\/(?:proto|grpc(?:-web)?(?:\+proto)?)$/iu;
 
 /**
- * Matches the request content type that calls for a plain JSON response. Only the Connect protocol
- * qualifies, because gRPC prefixes each message with a header.
+ * Matches the Connect protocol's JSON content type. gRPC's JSON type is deliberately left out,
+ * because gRPC prefixes each message with a header, so its body is not plain JSON.
  */
 const PLAIN_JSON = /^application\/json(?:; ?charset=utf-?8)?$/iu;
 
@@ -28,8 +31,8 @@ const MIN_COMPRESSED_BYTES = 1024;
  */
 export function withAnswerForm(handler: UniversalHandler, compressions: Compression[]): UniversalHandler {
   const withForm = async (request: UniversalServerRequest): Promise<UniversalServerResponse> => {
-    // GET requests specify their format in the query string instead of a header. They are rare, so
-    // we skip this optimization for them.
+    // A GET request specifies its format in the query string instead of a header. GET requests are
+    // rare, so we don't support pre-encoded responses for them.
     const contentType = request.method === "POST" ? (request.header.get("content-type") ?? "") : "";
     if (BINARY.test(contentType)) return handler(inForm(request, { type: "binary" }));
     if (!PLAIN_JSON.test(contentType)) return handler(request);

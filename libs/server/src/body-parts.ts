@@ -12,8 +12,8 @@ export class BodyParts {
   readonly #parts: Uint8Array[] = [];
   #sizeBytes = 0;
   /**
-   * Block that small parts are copied into. The bytes from `#runStart` to `#blockEnd` have not been
-   * added to `#parts` yet.
+   * The buffer into which small parts are copied. The bytes from `#runStart` to `#blockEnd` have
+   * not been added to `#parts` yet.
    */
   #block = new Uint8Array(0);
   #runStart = 0;

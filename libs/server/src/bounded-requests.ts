@@ -79,11 +79,11 @@ function isStream(body: UniversalServerRequest["body"]): body is AsyncIterable<U
 }
 
 /**
- * Returns request headers that match the decompressed body that we pass to Connect, by removing the
- * original length and encoding.
+ * Returns the request headers to pass to Connect along with the decompressed body. We remove
+ * `content-length` and `content-encoding`, since they describe the original body.
  *
- * When a compressed request has no `accept-encoding`, Connect normally compresses the response too.
- * We add that header to preserve this behavior.
+ * If a request is gzipped and has no `accept-encoding`, Connect normally gzips the response too. To
+ * preserve that behavior, we add `accept-encoding: gzip` to such requests.
  */
 function headerOfContent(header: Headers): Headers {
   const own = new Headers(header);
@@ -118,8 +118,8 @@ class BoundedCall {
   }
 
   /**
-   * Yields the request message of a call that uses the Connect protocol, in which the message makes
-   * up the whole body.
+   * Yields the request message for a Connect protocol call. Unlike in gRPC, the message has no
+   * header and makes up the whole body.
    */
   async *content(): AsyncGenerator<Uint8Array> {
     yield await withConnectErrors(async () => this.#open(await this.#receive(), this.#call.isGzip));
@@ -131,7 +131,8 @@ class BoundedCall {
     const content = received.subarray(ENVELOPE_BYTES);
     if (content.length === 0 || lengthIn(received) !== content.length) {
       if (received.length > SMALL_BYTES) throw notOneMessage(received);
-      // Pass the bytes on unchanged, so that Connect reports the problem.
+      // The message is empty or incorrectly framed. Pass the bytes on unchanged, and let Connect
+      // accept or reject them.
       yield received;
       return;
     }

@@ -10,13 +10,13 @@ import { methodPath, type ServiceRegistration } from "@hearth/rpc";
  * This module protects against malicious web pages, which can make a visitor's browser send
  * requests to servers on the visitor's network. A browser does not let a page read responses from
  * another site, but it does let the page post forms and plain text there. An attacker can also make
- * the page's host name resolve to this server (DNS rebinding), so that the browser treats the two
- * as the same origin. Even then, the page cannot hide its host name, or omit `Origin` from requests
- * other than GET.
+ * the page's host name resolve to this server (DNS rebinding), so that the browser treats the page
+ * and the server as the same origin. Even then, the `Host` header reveals the attacker's host name,
+ * and requests that could change data still carry an `Origin` header.
  *
  * We therefore let a browser change data only if both of these conditions hold:
  *
- * - It addresses the server by a name that an attacker cannot control.
+ * - The request addresses the server by a name that an attacker cannot control.
  * - The page was served by this server or by a trusted host.
  *
  * Clients other than browsers send neither `Origin` nor `Sec-Fetch-Site`, and are never refused.

@@ -15,7 +15,10 @@ import { shorten } from "@hearth/errors";
 /** Start of Connect's error message for a request that cannot be decoded. */
 const UNREADABLE = "parse binary: ";
 
-/** Longer error messages are cut, because an oversized gRPC trailer ends the whole connection. */
+/**
+ * The maximum length of an error message. We truncate longer messages because gRPC sends them in a
+ * trailer, and an oversized trailer breaks the whole connection.
+ */
 const MAX_MESSAGE_CHARACTERS = 7000;
 const MAX_WORD_CHARACTERS = 1000;
 
@@ -67,15 +70,19 @@ async function correctConnect(response: UniversalServerResponse): Promise<Univer
   return { ...response, status: isUnreadable ? 400 : status, header, body: createAsyncIterable([corrected]) };
 }
 
-/** Shortens the invalid values that Connect quotes in full in its own error messages. */
+/**
+ * Truncates overly long values in an error message. This is needed because Connect's own messages
+ * quote invalid input in full.
+ */
 function withoutLongValues(message: string): string {
   if (message.length > MAX_MESSAGE_CHARACTERS) return shorten(message);
   return message.replaceAll(/\S+/gu, (word) => (word.length > MAX_WORD_CHARACTERS ? shorten(word) : word));
 }
 
 /**
- * Corrects the status of a gRPC response. gRPC carries the status in trailers, which are not final
- * until the body has ended, so we wait until then and edit them in place.
+ * Corrects the status of a gRPC response. The status is sent in the trailers, which are not final
+ * until the body has ended. We therefore wait for the end of the body and then edit the trailers in
+ * place.
  */
 function correctGrpc(response: UniversalServerResponse): UniversalServerResponse {
   const { body, trailer } = response;

@@ -93,11 +93,11 @@ export interface ServerDeps {
   readonly services: readonly ServiceRegistration[];
   readonly routes: readonly Routes[];
   /**
-   * Reads the tenants from the request headers. Providing this function makes the listener
-   * client-facing, which means that its calls are counted as HTTP requests.
+   * Reads the tenants from the request headers. If this is set, the listener is client-facing, and
+   * its metrics count calls as HTTP requests.
    *
-   * Omit it for an internal listener, which takes the tenants from the messages, counts calls as
-   * RPCs and does not use compression.
+   * Omit it for an internal listener. Internal listeners read the tenants from the request message,
+   * count calls as RPCs and do not use compression.
    */
   readonly resolveTenants?: TenantResolver;
 }
@@ -119,7 +119,7 @@ export function createServer(settings: ListenerSettings, deps: ServerDeps): Hear
   return new HearthServer(settings, deps);
 }
 
-/** Serves RPCs and plain routes. */
+/** A server that handles both RPCs and plain HTTP routes on one port. */
 export class HearthServer implements AsyncDisposable {
   readonly #settings: ListenerSettings;
   readonly #clock: Clock;

@@ -39,8 +39,8 @@ export interface DirectRouteOptions {
   /** Reads the tenants from the request headers. It is undefined on internal listeners. */
   readonly resolveTenants: TenantResolver | undefined;
   /**
-   * The metrics and clock used to record calls as HTTP requests, or undefined if calls should not
-   * be recorded that way.
+   * The metrics and clock for counting calls as HTTP requests. It is undefined on internal
+   * listeners, which count calls as RPCs instead.
    */
   readonly counting: RequestCounting | undefined;
   readonly nextRequestId: () => string;
@@ -55,13 +55,13 @@ interface DirectMethod extends UnaryMethod {
 
 /**
  * Creates a fast path for the most frequent kind of call: unary, binary and uncompressed, over
- * HTTP/1.1. It speaks the Connect protocol and uses the same request gate and interceptors as the
- * normal path. However, it bypasses Fastify and Connect's stream pipeline, which cost several times
- * as much as the call itself.
+ * HTTP/1.1. The fast path speaks the Connect protocol and uses the same request gate and
+ * interceptors as the normal path. However, it bypasses Fastify and Connect's stream pipeline,
+ * whose overhead is several times the cost of the call itself.
  *
- * On an internal listener, every unary method can use the fast path. On a client-facing listener,
- * responses may need to be compressed, so only methods with an empty response qualify, such as
- * pushes from agents.
+ * The fast path cannot compress responses. On a client-facing listener, it therefore serves only
+ * methods with an empty response, such as pushes from agents. On an internal listener, it serves
+ * every unary method.
  *
  * @returns a handler that returns true if it takes care of the request. If it returns false, the
  *   caller must pass the request to Fastify.

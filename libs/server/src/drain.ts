@@ -14,8 +14,8 @@ const MONITORING = /\/(?:ready|live|metrics|grpc\.health\.v1\.Health\/\w+)(?:\?|
 
 /**
  * Waits for traffic to stop before a server shuts down. Load balancers take a while to notice that
- * a process is no longer ready, and we can only tell that they have noticed when requests stop
- * arriving.
+ * a process is no longer ready, and keep sending requests in the meantime. A quiet period is our
+ * only sign that they have stopped.
  */
 export class Drain {
   readonly #clock: Pick<Clock, "monotonicMs" | "sleep">;

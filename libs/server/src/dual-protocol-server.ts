@@ -37,8 +37,8 @@ export interface ConnectionLimits {
   /** The maximum number of concurrent streams per HTTP/2 connection. */
   readonly maxConcurrentStreams: number;
   /**
-   * The maximum number of open connections. At the limit, the server makes room for a new
-   * connection by closing an existing connection on which it is only waiting for the client.
+   * The maximum number of open connections. When the limit is reached, the server makes room for a
+   * new connection by closing one that is idle or waiting for data from its client.
    */
   readonly maxConnections: number;
 }
@@ -188,8 +188,8 @@ export class DualProtocolServer extends Http1Server {
         .on("session", (session) => this.#onSession(session))
         .on("stream", (stream) => this.#onStream(stream))
         .on("sessionError", (error) => this.emit("sessionError", error))
-        // Node's compatibility layer creates requests and responses with the same interface as for
-        // HTTP/1.1.
+        // We can re-emit HTTP/2 requests as they are, because Node's compatibility layer gives them
+        // the same interface as HTTP/1.1 requests.
         .on("request", (request, response) => this.emit("request", request, response))
     );
   }

@@ -20,7 +20,7 @@ export const PROCESS_ONLY = "process";
  */
 const MAX_REQUEST_BYTES = 4096;
 
-/** Interval at which the status is refreshed for watchers. */
+/** How often a `Watch` stream refreshes the health status. */
 const WATCH_INTERVAL_MS = 5_000;
 /**
  * The maximum number of concurrent `Watch` streams. Each stream uses 80 kB of memory and may stay

@@ -3,7 +3,10 @@ import type { Clock } from "@hearth/runtime";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { FastifyInstance } from "fastify";
 
-/** Status that nginx uses for a client that disconnected before the response. */
+/**
+ * The HTTP status that we record when a client disconnects before the response is complete. The
+ * code is borrowed from nginx.
+ */
 const CLIENT_CLOSED_REQUEST = 499;
 
 export interface RequestCounting {

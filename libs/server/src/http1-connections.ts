@@ -17,11 +17,12 @@ const LINGER_MS = 200;
  */
 export class Http1Connections {
   /**
-   * `bytesRead` of each socket at the end of its last response, or {@link BUSY}. A connection is
-   * idle as long as its `bytesRead` has not changed.
+   * Maps each socket to the value of its `bytesRead` counter when its last response ended, or to
+   * {@link BUSY}. If the counter still has that value, no new request has arrived and the
+   * connection is idle.
    */
   readonly #readWhenIdle = new Map<Socket, number>();
-  /** Number of pending responses of each socket. */
+  /** The number of pending responses on each socket. */
   readonly #answering = new Map<Socket, number>();
   #closing = false;
 

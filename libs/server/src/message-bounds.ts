@@ -4,15 +4,15 @@ import { InvalidArgumentError } from "@hearth/errors";
 
 /**
  * The default maximum number of fields in a message. Messages are decoded on the main thread, so
- * decoding has to be quick. We limit fields because they, rather than the size, determine the
- * decoding time. An embedded profile is a single cheap field of bytes, whereas one megabyte can
- * hold half a million empty messages that each become an object.
+ * decoding has to be quick, and its cost depends more on the number of fields than on the message
+ * size. For example, a large embedded profile is just one `bytes` field and is cheap to decode. In
+ * contrast, one megabyte can hold half a million empty messages, each of which becomes an object.
  */
 export const DEFAULT_MAX_FIELDS = 50_000;
 
 /**
- * The maximum size of a JSON message that is decoded on the main thread. It is small because JSON
- * that contains base64 takes 40 ms per megabyte to decode.
+ * The maximum size of a JSON message that is decoded on the main thread. We keep the limit low
+ * because decoding JSON with base64 data takes 40 ms per megabyte.
  */
 const MAX_JSON_BYTES = 2 ** 20;
 
@@ -74,8 +74,8 @@ function tooManyFields(limit: number): InvalidArgumentError {
 
 /**
  * Counts the fields in a message and its nested messages, stopping once the count exceeds
- * `maxFields`. Malformed input also stops the count. We do not report it here, because the decoder
- * will.
+ * `maxFields`. If the message is malformed, we return the count so far and leave it to the decoder
+ * to report the error.
  */
 function countFields(schema: DescMessage, bytes: Uint8Array, maxFields: number): number {
   const reader = new BinaryReader(bytes);
@@ -106,8 +106,9 @@ function countFields(schema: DescMessage, bytes: Uint8Array, maxFields: number):
 }
 
 /**
- * The fields of a message type that can hold many values, keyed by field number. A nested message
- * maps to its descriptor, and a packed list of numbers maps to `"numbers"`.
+ * Describes which fields of a message type contain further values to count. The key is the field
+ * number. The value is the descriptor of the nested message, or `"numbers"` for a packed list of
+ * numbers.
  */
 type Nested = ReadonlyMap<number, DescMessage | "numbers">;
 

@@ -33,8 +33,9 @@ function matches(pattern: readonly string[], segments: readonly string[]): boole
 }
 
 /**
- * Installs the handler for requests that match no route. It responds in plain text, with 405 and an
- * `Allow` header if only the method is wrong, and with 404 otherwise.
+ * Installs the handler for requests that match no route. If the path exists but the method is
+ * wrong, the handler responds with 405 and an `Allow` header. Otherwise it responds with 404. Both
+ * responses are plain text.
  */
 export function answerUnrouted(app: FastifyInstance): void {
   const table = new RouteTable();

@@ -10,8 +10,8 @@ interface ConnectionState {
 }
 
 /**
- * Tracks open connections and chooses one to close when there are too many. It prefers connections
- * from the client address that has the most connections open, and considers them in this order:
+ * Tracks open connections and chooses one to close when there are too many. It starts with the
+ * client address that has the most connections open, and looks for a candidate in this order:
  *
  * 1. Connections that have never sent a request.
  * 2. Idle connections.

@@ -6,9 +6,9 @@ const BLANK_LINE = Buffer.from("\r\n\r\n", "latin1");
 const NOTHING = Buffer.alloc(0);
 
 /**
- * How many bytes of headers and chunked bodies we parse before yielding to other connections. Node
- * reads up to 2 MiB at once, and parsing that much would take seconds if a client sent its body in
- * one-byte chunks.
+ * The number of bytes that we parse before yielding to other connections. Only headers and chunked
+ * bodies count toward this budget. Node reads up to 2 MiB at once, and parsing all of it would take
+ * seconds if a client sent its body in one-byte chunks.
  */
 const TURN_BYTES = 16 * 1024;
 
@@ -48,7 +48,7 @@ export class PipelinedResponse<
 class Pipeline {
   readonly #socket: Socket;
   readonly #parse: Parse;
-  /** Request being received or answered. */
+  /** The request that is currently being received or answered. */
   #current: IncomingMessage | undefined;
   /** The number of body bytes still expected, if the current request has a `content-length`. */
   #bodyBytesLeft = 0;

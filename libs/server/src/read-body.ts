@@ -6,8 +6,9 @@ import { BodyParts } from "./body-parts.ts";
 import { countBody } from "./request-memory.ts";
 
 /**
- * Reads the body of a request. It uses events, which are cheaper than an async iterator. If the
- * body turns out to be too large, the rest of it is discarded.
+ * Reads the body of a request into memory. We listen for stream events because that is cheaper than
+ * using an async iterator. If the body turns out to be too large, the promise rejects and the rest
+ * of the body is discarded.
  *
  * @param refuse - creates the error for a body longer than `maxBytes`.
  * @throws {ResourceExhaustedError} if the bodies of all requests together exceed the memory limit.

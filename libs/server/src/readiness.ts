@@ -5,9 +5,10 @@ export interface ReadinessCheck {
   readonly name: string;
   readonly covers: Coverage;
   /**
-   * Runs the check. Returns undefined if it passes, or otherwise a message that describes the
-   * problem and how to fix it. A rejected promise also counts as a failure. The check is never
-   * started again while it is still running, so even if it hangs, it ties up at most one thread.
+   * Runs the check, and returns undefined if it passes. If it fails, returns a message that
+   * describes the problem and how to fix it. A rejected promise also counts as a failure.
+   *
+   * Runs of the same check never overlap, so a check that hangs ties up at most one thread.
    */
   readonly check: (signal: AbortSignal) => Promise<string | undefined> | string | undefined;
 }
@@ -52,8 +53,9 @@ export class Readiness {
   #shuttingDown = false;
 
   /**
-   * Creates an evaluator for `checks`. List each check after the checks that it depends on, because
-   * the first failure is reported as the reason why the process is not ready.
+   * Creates an evaluator for `checks`. The first check in the list that fails is reported as the
+   * reason why the process is not ready. To make that the root cause, list each check after its
+   * dependencies.
    */
   constructor(
     checks: readonly ReadinessCheck[],

@@ -83,9 +83,9 @@ export class RequestMemory {
 const counters = new WeakMap<IncomingMessage, (bytes: number) => void>();
 
 /**
- * Records that another `bytes` bytes of the request's body are being held in memory.
+ * Charges `bytes` of request body data against the memory limit.
  *
- * @throws {ResourceExhaustedError} if this exceeds the per-tenant or the overall memory limit.
+ * @throws {ResourceExhaustedError} if this exceeds the per-tenant or the overall limit.
  */
 export function countBody(request: IncomingMessage, bytes: number): void {
   counters.get(request)?.(bytes);

@@ -51,7 +51,7 @@ export class RequestTurns {
     this.#startedCount = 0;
     for (const [name, queue] of this.#queues) {
       const next = queue.shift()!;
-      // Move the queue to the end.
+      // Move this queue to the end of the map, so that the other queues are served first.
       this.#queues.delete(name);
       if (queue.length > 0) this.#queues.set(name, queue);
       if (!next.response.destroyed) this.#begin(next.begin);

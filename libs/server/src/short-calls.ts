@@ -21,8 +21,8 @@ const CONTENT_TYPES: ReadonlySet<string | undefined> = new Set([
 /**
  * Returns whether a request is a "short call", meaning a small unary Connect call over HTTP/1.1.
  * Most queries qualify. Short calls use the normal Connect handler, but bypass the streams that
- * Connect's Fastify plugin sets up. Those streams can cost more than the query itself when the
- * query needs only the metastore.
+ * Connect's Fastify plugin sets up. For a cheap query that needs only the metastore, those streams
+ * can cost more than the query itself.
  */
 export function isShortCall({ headers, httpVersionMajor, method }: IncomingMessage): boolean {
   return (

@@ -10,8 +10,8 @@ import { type RunningServer, startServer } from "./support/start-server.ts";
 const PUSH = "/push.v1.PusherService/Push";
 
 /**
- * A test Push service. The value of the request's first label selects how the call ends, and the
- * tenant is echoed in a response header.
+ * A fake Push service. The value of the request's first label determines whether the call succeeds
+ * or which error it throws. The tenant is echoed in a response header.
  */
 const services = [
   implement(
@@ -122,9 +122,9 @@ describe("a binary push", () => {
 });
 
 /**
- * Reduces a response to the parts that the tests compare: the body of a success, or the code and
- * text of an error. For errors about the request body, the text is omitted, because Connect and the
- * direct route word them differently.
+ * Reduces a response to the parts that the tests compare: the body if the call succeeded, or the
+ * error code and message if it failed. We ignore messages that complain about the request body,
+ * because Connect and the direct route word them differently.
  */
 function shapeOf({ status, body }: Answer): unknown {
   if (status === 200) return body;

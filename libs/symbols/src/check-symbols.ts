@@ -28,7 +28,8 @@ export function checkSymbols(symbols: Symbols): void {
 }
 
 /**
- * Checks that every table has at least its entry 0, and that its columns have the same length.
+ * Checks that no table is missing its reserved entry at index 0, and that all columns within a
+ * table have the same length.
  *
  * @throws {DataLossError} if a check fails.
  */

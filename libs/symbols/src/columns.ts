@@ -48,8 +48,9 @@ export interface FunctionColumns {
 }
 
 /**
- * The table of locations, which are positions in the profiled code. Location `i` owns the entries
- * `[firstLine[i], firstLine[i + 1])` of the line table, starting with the innermost inlined call.
+ * The table of locations, which are positions in the profiled code. The source lines of location
+ * `i` are entries `[firstLine[i], firstLine[i + 1])` of the line table, with the innermost inlined
+ * call first.
  */
 export interface LocationColumns {
   /** The mapping of each location, as an index into the mapping table. */

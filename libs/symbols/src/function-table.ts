@@ -9,8 +9,9 @@ import { SlotTable } from "./slot-table.ts";
 export interface ForeignFunctions {
   readonly functions: FunctionColumns;
   /**
-   * Translates the string indexes used by `functions` into indexes in the target's string table. A
-   * string that the target does not have maps to an unused index, so it never matches.
+   * Maps each string index in the source to the index of the same string in the target. A string
+   * that is missing from the target maps to an unused index, so looking up a function with that
+   * string finds nothing.
    */
   readonly stringMap: Uint32Array;
 }

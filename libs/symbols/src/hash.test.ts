@@ -26,8 +26,8 @@ const COUNT = 1 << 12;
 const KEYS = 8;
 
 /**
- * Families of inputs designed to collide under a weak hash function. They target functions in which
- * the seed does not affect every input word, or affects the words only linearly.
+ * Families of inputs that are designed to collide under a weak hash function. They would expose a
+ * hash whose seed is not mixed into every input word, or is mixed in only linearly.
  */
 const FAMILIES: readonly { readonly name: string; readonly words: (i: number) => readonly number[] }[] = [
   { name: "small numbers", words: (i) => [i >>> 6, i & 63] },
@@ -77,8 +77,8 @@ function probesPerInput(inputs: readonly (readonly number[])[], { low, high }: H
 }
 
 /**
- * Expands the low 12 bits of `input` into 12 pairs of words. A set bit becomes the pair `1 <<
- * first, 1 << second`, and a clear bit becomes two zeros.
+ * Expands the low 12 bits of `input` into 12 pairs of words.
+ * A set bit becomes `[1 << first, 1 << second]`, and a clear bit becomes `[0, 0]`.
  */
 function bitPairs(input: number, first: number, second: number): number[] {
   return Array.from({ length: 24 }, (_, word) => {

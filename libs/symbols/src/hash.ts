@@ -1,14 +1,15 @@
 import { systemRandom } from "@hearth/runtime";
 
 /**
- * The secret key of the hash function used by all tables that hold client data. Each thread
- * generates its own key at startup. Without a secret key, an attacker could craft names or numbers
- * that all hash to the same slot, turning every lookup into a linear scan.
+ * The secret key for hashing client data. Each thread generates its own key at startup and uses it
+ * for all such hash tables. Without a secret key, an attacker could craft names or numbers that all
+ * hash to the same slot, turning every lookup into a linear scan.
  *
  * Randomly seeding an ordinary hash would not be enough, because functions such as MurmurHash3 have
- * inputs that collide under every seed. We use NH from the UMAC paper (Black et al., 1999), which
- * adds part of the key to each half of a word and multiplies the two sums. For any two distinct
- * words, at most one key in 2^15 makes their hashes collide or differ by a given amount.
+ * inputs that collide under every seed. We use the NH hash from the UMAC paper (Black et al.,
+ * 1999). It splits a word in half, adds part of the key to each half, and multiplies the two sums.
+ * With a random key, the chance that two distinct words have equal hashes (or hashes that differ by
+ * a chosen amount) is at most 2^-15.
  *
  * Because hashes differ between threads, they must never be stored, sent elsewhere, or used for
  * ordering.
@@ -35,8 +36,8 @@ export function mix(hash: number, value: number): number {
 export function mixWithKey(keyLow: number, keyHigh: number, hash: number, value: number): number {
   const sum = (hash + value) | 0;
   const product = Math.imul((sum & 0xffff) + keyLow, (sum >>> 16) + keyHigh);
-  // The low bits of a product are often zero. Rotate the result so that those bits are not at the
-  // bottom again in the next multiplication.
+  // The low bits of a product are often zero, which makes them poor input for the next
+  // multiplication. Rotate the product so that better-mixed bits take their place.
   return (product << 15) | (product >>> 17);
 }
 

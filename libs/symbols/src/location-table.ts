@@ -11,13 +11,14 @@ export interface ForeignLocations {
   readonly locations: LocationColumns;
   readonly lines: LineColumns;
   /**
-   * Translates the mapping indexes used by `locations` into indexes in the target's mapping table.
-   * A mapping that the target does not have gets an unused index, so it never matches.
+   * Translates each mapping's index in the source to its index in the target. A mapping that is
+   * missing from the target gets an unused index, so looking up a location in that mapping finds
+   * nothing.
    */
   readonly mappingMap: Uint32Array;
   /**
-   * Translates the function indexes used by `lines` into indexes in the target's function table. A
-   * missing function also gets an unused index.
+   * Translates each function's index in the source to its index in the target. A function that is
+   * missing from the target gets an unused index.
    */
   readonly functionMap: Uint32Array;
 }
@@ -39,7 +40,10 @@ const NONE: ForeignLocations = {
 export class LocationTable {
   readonly #memory: Memory;
   readonly #plain: PlainLocations;
-  /** The hash table for the locations that do not qualify for {@link PlainLocations}. */
+  /**
+   * The hash table for locations that cannot go in {@link PlainLocations}, for example because they
+   * have an address or several lines.
+   */
   readonly #others: SlotTable;
   #count = 0;
   #mapping: Uint32Array;

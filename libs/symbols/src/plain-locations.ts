@@ -2,15 +2,15 @@ import type { Memory } from "@hearth/arena";
 import { finish, mix } from "./hash.ts";
 
 /**
- * The number of words in a slot. They hold the function, the line, the mapping, and the location's
- * ID plus 1. A slot is free if its last word is 0.
+ * The number of 32-bit words in a slot. The layout is `[function, line, mapping, id + 1]`. We add 1
+ * to the location's ID so that 0 can mark a free slot.
  */
 const WIDTH = 4;
 
 /**
  * A hash table specialized for "plain" locations. A location is plain if it has exactly one line,
- * has no address, and is not folded, which is true of nearly all locations in symbolized profiles.
- * The whole location fits in its slot, so a lookup touches only one place in memory.
+ * has no address, and is not folded. Nearly all locations in symbolized profiles are plain. Such a
+ * location fits entirely in its slot, so a lookup touches only one place in memory.
  */
 export class PlainLocations {
   readonly #memory: Memory;

@@ -56,7 +56,10 @@ export class SlotTable {
     return this.#probe(hash, hash << 1);
   }
 
-  /** Continues a search that {@link firstWith} began. Returns the next id with this hash, or -1. */
+  /**
+   * Continues a search started by {@link firstWith}. Returns the next ID with this hash, or -1 if
+   * there are no more.
+   */
   nextWith(hash: number): number {
     return this.#probe(hash, this.#cursor + 2);
   }

@@ -10,9 +10,10 @@ export class StacktraceTable {
   readonly #memory: Memory;
   readonly #pairs: PairInterner;
   /**
-   * A cache that maps each location to the most recent stack trace with that location as its leaf,
-   * or to 0 if there is none yet. Most locations occur in only a few stack traces, so the cache
-   * usually hits. Confirming a hit only requires comparing the parents, which saves a hash lookup.
+   * A cache that lets us skip most hash lookups. For each location, it holds the ID of the last
+   * stack trace seen with that location as its leaf, or 0 if there is none yet. If that stack trace
+   * also has the parent we are looking for, it is a match. This is the usual case, because most
+   * locations occur in only a few stack traces.
    */
   #latest: Uint32Array;
 
@@ -28,10 +29,11 @@ export class StacktraceTable {
   }
 
   /**
-   * Adds the wanted stack traces of a source to this table, unless they are already present.
+   * Adds the source stack traces flagged in `wanted` to this table, unless they are already
+   * present.
    *
    * @param wanted - one flag per source stack trace, set to 1 if it should be added. The ancestors
-   *   of a wanted stack trace must be flagged too.
+   *   of a flagged stack trace must be flagged too.
    * @param locations - maps each source location to its index in the target.
    * @param locationCount - the number of locations in the target.
    * @param numbers - receives each stack trace's index in this table. The caller must have filled

@@ -9,8 +9,8 @@ import { NOT_MERGED } from "./symbols-merge.ts";
 import { StringInterner } from "./string-interner.ts";
 
 /**
- * A stack trace as a list of frames, root first. A frame with inlined calls joins its function
- * names with `+`, innermost first.
+ * A stack trace as a list of frames, root first. A frame with inlined calls is written as function
+ * names joined by `+`, innermost first.
  */
 type Stack = readonly string[];
 

@@ -97,8 +97,8 @@ export class SymbolsMerge {
   }
 
   /**
-   * Looks up the wanted symbols in the target tables. Mappings are an exception: there are so few
-   * that we add any missing mappings right away.
+   * Looks up the wanted strings, functions and locations in the target tables, without adding them.
+   * Missing mappings are added right away, because there are so few of them.
    */
   #find(wanted: Wanted): void {
     const { strings, functions, locations } = this.#from;
@@ -162,8 +162,9 @@ export class SymbolsMerge {
 }
 
 /**
- * Creates a map from source indexes to target indexes, filled with {@link NOT_MERGED}. Only index 0
- * is mapped from the start, because entry 0 is the same in every table.
+ * Creates a map from source indexes to target indexes. Every entry starts out as {@link
+ * NOT_MERGED}, except that index 0 maps to 0, because all tables reserve that index for the empty
+ * entry.
  */
 export function unmapped(count: number, memory: Memory): Uint32Array {
   const map = memory.uint32(count).fill(NOT_MERGED);

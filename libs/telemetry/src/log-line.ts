@@ -14,8 +14,9 @@ const MAX_CAUSES = 5;
 const RESERVED_KEYS: ReadonlySet<string> = new Set(["ts", "level", "component", "msg", "traceId"]);
 
 /**
- * Characters that are legal in JSON strings but unsafe in a log: terminal control codes, which move
- * the cursor or change colors, and separators at which some viewers break lines.
+ * Matches characters that are legal in JSON strings but unsafe in a log. These are terminal control
+ * codes, which can move the cursor or change colors, and Unicode separators, which some viewers
+ * display as line breaks.
  */
 // oxlint-disable-next-line no-control-regex -- control characters are the subject
 const UNSAFE_IN_JSON = /[\u007f-\u009f\u2028\u2029]/gu;
@@ -101,8 +102,8 @@ function jsonValue(value: unknown): string {
 }
 
 /**
- * Joins the messages of an error and its causes. An error without a `code` indicates a bug, so in
- * that case we append the stack trace.
+ * Formats an error by joining its message with the messages of its causes. Expected errors have a
+ * `code` property. Any other error indicates a bug, so we also append its stack trace.
  */
 function describeError(error: Error): string {
   const messages: string[] = [];

@@ -31,7 +31,7 @@ export interface Gauge<L extends string = never> {
   set(...args: [...Labels<L>, value: number]): void;
   inc(...args: [...Labels<L>, by?: number]): void;
   dec(...args: [...Labels<L>, by?: number]): void;
-  /** Deletes one series. */
+  /** Deletes the series with the given labels. */
   remove(...args: Labels<L>): void;
   /** Deletes all series. This is useful for gauges that are recomputed on every scrape. */
   reset(): void;
@@ -63,7 +63,7 @@ export interface MetricSpec<M> {
 type Metrics<S extends Specs> = { readonly [K in keyof S]: S[K] extends MetricSpec<infer M> ? M : never };
 type Specs = Readonly<Record<string, MetricSpec<unknown>>>;
 
-/** Prefix that existing dashboards and alerts expect. */
+/** The metric name prefix that existing dashboards and alerts expect. */
 const METRIC_PREFIX = "pyroscope_";
 
 /** Declares a counter. Pass `name` without the `pyroscope_` prefix. */
@@ -104,7 +104,7 @@ export function unprefixed<M>(spec: MetricSpec<M>): MetricSpec<M> {
   return { ...spec, unprefixed: true };
 }
 
-/** Response to a scrape. */
+/** The response to a Prometheus scrape. */
 export interface Exposition {
   readonly contentType: string;
   readonly body: string;
@@ -113,8 +113,8 @@ export interface Exposition {
 const DEFAULT_MAX_TENANTS = 500;
 
 /**
- * How many characters of metrics we render before yielding to the event loop. Rendering this many
- * takes a few milliseconds.
+ * The number of characters of output that we render before yielding to the event loop. This
+ * corresponds to a few milliseconds of work.
  */
 const CHARACTERS_PER_TURN = 64 * 1024;
 
@@ -185,8 +185,8 @@ export class MetricRegistry {
   }
 
   /**
-   * Renders the metrics one at a time, periodically yielding to the event loop, because the output
-   * can reach several megabytes when there are many tenants.
+   * Renders the metrics as text. With many tenants the output can reach several megabytes, so we
+   * render one metric at a time and periodically yield to the event loop.
    */
   async #render(): Promise<string> {
     const parts: string[] = [];

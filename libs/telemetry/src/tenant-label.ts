@@ -6,8 +6,8 @@ const METHODS = ["inc", "dec", "set", "observe", "remove"] as const;
 type Call = (labels: Readonly<Record<string, string>>, ...rest: readonly unknown[]) => unknown;
 
 /**
- * Patches the methods of `metric` to pass the `tenant` label through `tenants`, which caps the
- * number of distinct values.
+ * Patches the methods of `metric` to cap the cardinality of its `tenant` label. Once `tenants` is
+ * full, any new tenant is reported under a shared overflow value.
  */
 export function boundTenants<M extends object>(metric: M, tenants: BoundedLabel): M {
   const own = metric as Partial<Record<(typeof METHODS)[number], Call>>;

@@ -5,7 +5,10 @@ import { formatLogLine, type LogFormat } from "./log-line.ts";
 import { levelledLogger, type LogEvent, type Logger, type LogLevel } from "./logger.ts";
 import { activeTraceId } from "./spans.ts";
 
-/** Maximum number of lines buffered within one event loop turn. */
+/**
+ * The maximum number of lines to buffer. A full buffer is flushed without waiting for the next turn
+ * of the event loop.
+ */
 const BATCH_LINES = 64;
 /** Key under which winston expects the formatted line. */
 const LINE = Symbol.for("message");

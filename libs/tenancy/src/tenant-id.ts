@@ -10,8 +10,8 @@ const MAX_TENANT_ID_BYTES = 150;
 const UNSUPPORTED_CHARACTER = /[^A-Za-z0-9!_.*'()-]/u;
 
 /**
- * Creates the error for a request that names no tenant. The message starts with the same words as
- * Pyroscope's, because clients may match on them.
+ * Creates the error for a request without a tenant ID. The message starts with "no org id", as it
+ * does in Pyroscope, because clients may match on that text.
  */
 export function noTenant(): UnauthenticatedError {
   return new UnauthenticatedError("no org id: set the header X-Scope-OrgID to the tenant");

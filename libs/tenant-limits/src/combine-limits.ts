@@ -1,7 +1,10 @@
 import { invariant } from "@hearth/errors";
 import type { TenantLimits } from "./limits-schema.ts";
 
-/** The limits that apply to queries, which may cover several tenants. */
+/**
+ * The subset of a tenant's limits that applies to queries. When a query spans several tenants,
+ * {@link combineQueryLimits} combines their limits.
+ */
 export type QueryLimits = Pick<
   TenantLimits,
   | "maxQueryLookbackMs"
@@ -39,8 +42,8 @@ export function combineQueryLimits(tenants: readonly QueryLimits[]): QueryLimits
     maxFlamegraphNodesOnSelectMergeProfile: tenants.some(
       (limits) => limits.maxFlamegraphNodesOnSelectMergeProfile,
     ),
-    // Take the plain minimum here, because 0 means that no async queries are allowed, rather than
-    // "unlimited".
+    // For this limit, 0 means "no async queries" rather than "unlimited", so we use `Math.min`
+    // instead of `smallestPositive`.
     maxAsyncQueryConcurrency: Math.min(...tenants.map((limits) => limits.maxAsyncQueryConcurrency)),
     querySanitizeOnMerge: first.querySanitizeOnMerge,
     queryTreeEnabled: tenants.some((limits) => limits.queryTreeEnabled),

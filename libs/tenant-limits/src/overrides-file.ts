@@ -50,8 +50,8 @@ export function mergeOverrides(files: readonly Overrides[]): Overrides {
 }
 
 /**
- * Appends the tenant's name to each problem from index `first` onward, because a line number alone
- * does not tell the reader which tenant's limits are wrong.
+ * Appends the tenant ID to each message in `problems`, starting at index `first`. The messages
+ * include a line number, but that alone does not tell the user which tenant's limits are wrong.
  */
 function nameTenant(problems: string[], first: number, tenant: string): void {
   for (let index = first; index < problems.length; index++) problems[index] += ` (tenant ${tenant})`;

@@ -5,8 +5,8 @@ import { z } from "zod";
 
 /**
  * Schemas for limits that are lists or objects rather than single values. Users write these limits
- * in YAML, even in command-line flags, and the code keeps the YAML field names. Relabeling rules
- * follow the format documented by Prometheus.
+ * in YAML, even when passing them as command-line flags. The parsed objects keep the snake_case
+ * field names from the YAML. Relabeling rules follow the format documented by Prometheus.
  */
 
 const relabelAction = z.enum([

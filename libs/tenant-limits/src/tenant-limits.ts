@@ -72,10 +72,10 @@ export class RuntimeLimits implements LimitsSource {
   }
 
   /**
-   * Loads the overrides for the first time.
+   * Loads the overrides at startup. Unlike a failed reload, a failure here is fatal, because the
+   * process must not run without its overrides.
    *
-   * @throws {OverridesError} if a file is missing or invalid, because the process must not start
-   *   without its overrides.
+   * @throws {OverridesError} if a file is missing or invalid.
    */
   async start(): Promise<void> {
     this.#apply(await this.#read());

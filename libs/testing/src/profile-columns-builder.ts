@@ -8,7 +8,7 @@ export interface RowSketch {
   readonly labels: Readonly<Record<string, string>>;
   readonly timeMs: number;
   readonly timeRestNanos?: number;
-  /** Last byte of the profile id. The other bytes are zero. */
+  /** The last byte of the profile ID. The other bytes are zero. */
   readonly id: number;
   readonly samples: readonly SampleOfRow[];
 }

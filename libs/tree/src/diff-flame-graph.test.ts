@@ -79,7 +79,8 @@ describe("diffFlameGraph", () => {
  * Lists the bars of a flame graph, or of one side of a diff, with their absolute positions. Bars of
  * zero width are skipped.
  *
- * @param first - the offset at which the chosen side's values start within each bar.
+ * @param first - the offset of the first value to read in each bar. Pass 3 for the right side of a
+ *   diff, and 0 otherwise.
  * @param size - the number of values per bar.
  */
 function bars(graph: Pick<Plain<DiffFlameGraph>, "names" | "levels">, first: number, size: 4 | 7): string[] {

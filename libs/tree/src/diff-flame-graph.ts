@@ -68,8 +68,8 @@ function align(left: Tree, right: Tree): AlignedTrees {
 }
 
 /**
- * Returns the self and total values of `tree`, indexed by the nodes that both sides of the diff
- * share.
+ * Computes the self and total values for one side of the diff. The results are indexed like
+ * `nodes`, which holds the union of both trees.
  *
  * @param own - maps each node of `tree` to its index in `nodes`.
  */

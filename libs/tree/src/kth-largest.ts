@@ -8,7 +8,7 @@ export interface ExactValue {
 
 export const ZERO: ExactValue = { low: 0, high: 0 };
 
-/** Whether `column[index]` is at least `threshold`. */
+/** Returns whether `column[index]` is at least `threshold`. */
 export function isAtLeast(column: ExactColumn, index: number, threshold: ExactValue): boolean {
   const high = column.high === undefined ? 0 : column.high[index]!;
   return high === threshold.high ? column.low[index]! >= threshold.low : high > threshold.high;

@@ -28,9 +28,9 @@ export class NameList {
   }
 
   /**
-   * Returns the position of a name in the list, adding the name first if necessary. The empty name
-   * gets its own entry instead of position 0, so that an unnamed function is not displayed as
-   * `total`.
+   * Returns the position of a name in the list, adding the name first if necessary. In the tree,
+   * the root and unnamed functions both have the empty name. Here the empty name gets an entry
+   * separate from the root's, so that an unnamed function is not displayed as `total`.
    */
   number(name: number): number {
     if (name === FOLDED) {

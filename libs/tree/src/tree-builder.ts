@@ -8,8 +8,8 @@ import { FOLDED, nameCount, treeTotals, type Tree } from "./tree.ts";
 export const NOT_IN_TREE = 0xffff_ffff;
 
 /**
- * The placeholder stored as the root's parent. Using 0 would make the root indistinguishable from
- * an unnamed child of the root.
+ * The placeholder stored as the root's parent. Nodes are keyed by (parent, name), so if the root's
+ * parent were 0, the root would have the same key as its own unnamed child.
  */
 const NO_PARENT = 0xffff_ffff;
 

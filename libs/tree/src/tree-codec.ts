@@ -41,8 +41,8 @@ export function encodeTree(tree: Tree): Uint8Array<ArrayBuffer> {
 /**
  * Writes the names that the tree's nodes refer to, in order of first use.
  *
- * @returns an array that maps each name index to the number that represents the name in the
- *   encoding.
+ * @returns an array that maps each name's index in the tree to the number that encoded nodes must
+ *   use to refer to that name.
  */
 function encodeNames({ names, name }: Tree, out: VarintWriter): Uint32Array {
   const written = new Uint32Array(nameCount(names));

@@ -26,9 +26,9 @@ export interface Tree {
 }
 
 /**
- * The name index that marks a folded node, which stands in for the siblings that truncation
- * removed. A folded node has no children. It is displayed as {@link FOLDED_TEXT}, but is never
- * confused with a real function of that name.
+ * The name index that marks a folded node. When truncation removes some of a node's children, they
+ * are replaced by a single folded node, which has no children of its own. It is displayed as {@link
+ * FOLDED_TEXT}, but stays separate from any real function with that name.
  */
 export const FOLDED = 0xffff_ffff;
 

@@ -25,8 +25,9 @@ export class VarintWriter {
   exact(low: number, high: number): void {
     if (high === 0) return this.uint(low);
     this.#reserve(10);
-    // Write the value in two parts: the lowest 28 bits, which fill exactly four bytes, and then the
-    // remaining bits, which fit in an ordinary number.
+    // The value may be too large for a JavaScript number, so we write it in two parts. The lowest
+    // 28 bits fill exactly four varint bytes, and the remaining bits are small enough to pass to
+    // `uint`.
     const bottom = low % TWO_POW_28;
     const top = Math.floor(low / TWO_POW_28) + high * TWO_POW_24;
     for (let shift = 0; shift < 28; shift += 7)

@@ -106,8 +106,8 @@ export function slowTruncated(samples: readonly Sample[], maxNodes: number): Sta
 const names = ["", "a", "b", "main", "other", "é", "ｗ", "𝔸"];
 
 /**
- * Generates random samples. They draw on only a few names, so that stacks share nodes, and some
- * samples have very large values.
+ * Generates random samples. Function names come from a small set, so that the stacks often overlap.
+ * Some samples have very large values.
  */
 export const anySamples: fc.Arbitrary<readonly Sample[]> = fc.array(
   fc.record({

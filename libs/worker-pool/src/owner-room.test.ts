@@ -2,8 +2,8 @@ import { describe, expect, it } from "@jest/globals";
 import { OwnerRoom } from "./owner-room.ts";
 
 /**
- * Lets each owner in turn add tasks until it is refused, and returns how many tasks were accepted
- * from each owner.
+ * For each owner in turn, adds tasks until `room` refuses to admit more. Returns the number of
+ * tasks admitted for each owner.
  */
 function taken(room: OwnerRoom, owners: readonly string[]): number[] {
   return owners.map((owner) => {

@@ -12,8 +12,8 @@ export interface ScheduledTask {
 }
 
 /**
- * How long every running task must have been running before a task from a different owner may use
- * the spare thread.
+ * The spare thread becomes available only after all regular threads have been busy with their
+ * current tasks for this long.
  */
 export const PATIENCE_MS = 250;
 
@@ -22,8 +22,8 @@ export const PATIENCE_MS = 250;
  * Among tasks of equal urgency, owners are served round-robin.
  *
  * One owner's tasks could still occupy every thread for seconds, so we allow one spare thread. It
- * is available only to owners that have no running tasks, and only once every running task has been
- * running for at least {@link PATIENCE_MS}.
+ * becomes available once all regular threads have been busy with their current tasks for {@link
+ * PATIENCE_MS}. Only an owner with no running tasks may use it.
  */
 export class ThreadSchedule<T extends ScheduledTask> {
   readonly #maxThreads: number;
@@ -74,8 +74,8 @@ export class ThreadSchedule<T extends ScheduledTask> {
     for (const startMs of this.#running.values()) if (nowMs - startMs < PATIENCE_MS) return undefined;
     const busy = new Set(Array.from(this.#running.keys(), ({ owner }) => owner));
     const urgent = this.#urgent.take(busy);
-    // Non-urgent tasks without an owner do not get the spare thread, because they may be doing work
-    // for an owner that already occupies a thread.
+    // Exclude shared tasks (whose owner is `""`) from the spare thread unless they are urgent. A
+    // shared task may include work for an owner that already occupies a thread.
     return urgent ?? this.#ordinary.take(busy.add(""));
   }
 }

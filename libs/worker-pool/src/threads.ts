@@ -40,9 +40,9 @@ export interface ThreadCall {
 }
 
 /**
- * A set of worker threads shared by several pools. A thread loads the code for a kind of task the
- * first time that it runs such a task. Every thread holds its own copy of the compiled code, so
- * sharing threads uses less memory than giving each pool its own.
+ * A set of worker threads shared by several pools. Each thread loads a task's code on first use and
+ * keeps its own compiled copy. Sharing the threads therefore uses less memory than giving each pool
+ * separate threads.
  */
 export class Threads implements AsyncDisposable {
   readonly maxThreads: number;
@@ -51,7 +51,10 @@ export class Threads implements AsyncDisposable {
   readonly #urgentEntries = new Set<string>();
   readonly #running = new Set<Task>();
   #piscina: Piscina | undefined;
-  /** Whether a timer is set to check for waiting tasks that may use the spare thread. */
+  /**
+   * Whether `#retryLater` has a timer pending. When the timer fires, we check whether a waiting
+   * task can now use the spare thread.
+   */
   #isRetryScheduled = false;
 
   constructor(settings: ThreadsSettings) {

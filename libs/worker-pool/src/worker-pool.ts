@@ -23,8 +23,8 @@ export interface WorkerPoolSettings {
   readonly isUrgent?: boolean;
   /**
    * Whether to terminate a running task's thread when the caller aborts. Enable this only for tasks
-   * that can take seconds, because letting a short task finish is quicker than starting a new
-   * thread.
+   * that can take seconds. For short tasks, replacing the terminated thread costs more than letting
+   * the task finish.
    */
   readonly endsAbandonedTasks?: boolean;
 }
@@ -100,8 +100,8 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
   }
 
   /**
-   * Stops accepting tasks and waits for the outstanding tasks to finish, except for any that their
-   * callers have aborted.
+   * Stops accepting tasks and waits for the outstanding tasks to finish. It does not wait for tasks
+   * whose callers have aborted.
    */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;

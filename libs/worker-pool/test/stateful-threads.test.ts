@@ -10,7 +10,7 @@ const DIED = { code: Code.Unavailable, message: "died" };
 
 describe("StatefulThreads", () => {
   let threads: StatefulThreads<Command, unknown>;
-  /** One port for each thread that was started. */
+  /** The test's end of the message channel to each thread that was started. */
   let ports: MessagePort[];
   let crashes: string[];
   const call = (command: Command, signal = never) => threads.call(command, 0, signal);

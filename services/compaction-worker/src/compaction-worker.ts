@@ -64,8 +64,8 @@ export interface CompactionWorkerDeps {
 }
 
 /**
- * How long a closing worker keeps trying to report its jobs, as a multiple of the request timeout.
- * It may take several polls to get through to a busy metastore.
+ * How long the worker keeps trying to report its jobs during shutdown, as a multiple of the request
+ * timeout. It may take several polls to get through to a busy metastore.
  */
 const FINAL_POLLS = 3;
 
@@ -248,9 +248,9 @@ export class CompactionWorker implements AsyncDisposable {
   }
 
   /**
-   * Counts and logs a job report that the metastore refused. A refused compaction result means
-   * wasted work, so it is logged as a warning. Other refusals are logged at debug level, because
-   * they may just mean that the metastore had already received the same report.
+   * Counts and logs a job report that the metastore refused. If the report was for a successful
+   * compaction, that work was wasted, so we log a warning. Other refusals are logged at debug
+   * level, because they may just mean that the report was a duplicate.
    */
   #noteRefusal({ claim, outcome, refusal }: Change["settled"][number]): void {
     if (refusal === undefined) return;

@@ -62,7 +62,10 @@ export class CompactionWorkerService implements AsyncDisposable {
     this.#worker.start();
   }
 
-  /** Finishes the running jobs, or returns them to the metastore. */
+  /**
+   * Shuts the service down. Running jobs are given until the drain timeout to finish, and any
+   * unfinished jobs are then returned to the metastore.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#worker[Symbol.asyncDispose]();
     await this.#merger[Symbol.asyncDispose]();

@@ -64,8 +64,8 @@ describe("CompactionWorkerService", () => {
   }
 
   /**
-   * Stores and registers a segment with data from two tenants. One of its rows is unique, and the
-   * other two are duplicated in every segment.
+   * Stores and registers a segment with three rows from two tenants. One row is unique to this
+   * segment, and the other two are the same in every segment.
    */
   async function storeSegment(index: number): Promise<BlockMeta> {
     const dataset = (tenant: string, service: string, ids: readonly number[]) => ({

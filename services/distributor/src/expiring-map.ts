@@ -1,7 +1,7 @@
 /**
- * A map whose entries expire some time after they were set. To avoid scanning for expired entries,
- * the map keeps two generations, and drops the older generation whenever it starts a new one. An
- * entry therefore lives for between one and two times the `spanMs` passed to `expire`.
+ * A map whose entries expire. To avoid scanning for expired entries, it stores them in two
+ * generations. Every `spanMs` (see {@link expire}), it drops the older generation and starts a new
+ * one. An entry therefore lives for between `spanMs` and `2 * spanMs` after it was set.
  */
 export class ExpiringMap<K, V> {
   readonly #maxSize: number;

@@ -115,8 +115,8 @@ export class DistributorService implements AsyncDisposable {
     };
     await registerIngestRoutes(app, { ...routeDeps, clock });
     await registerOtlpRoutes(app, routeDeps);
-    // A closing server waits for in-flight requests to finish. Begin our shutdown before that, so
-    // that requests waiting on an artificial delay or on aggregation do not hold it up.
+    // When the server closes, it waits for in-flight requests to finish. Begin our own shutdown
+    // first, so that the server does not have to wait out artificial delays or aggregation windows.
     app.addHook("preClose", async () => this.beginShutdown());
   }
 

@@ -136,8 +136,8 @@ describe("the rate charged for a profile", () => {
 
   it("grows with the text of its service name and profile types, since the index keeps them for each block", async () => {
     expect(await profilesAtOnce({ name: "process_cpu", service: "api" })).toBe(100);
-    // Each profile has 30 profile types of 2,012 bytes each, and the rate limiter charges eight
-    // times their size.
+    // Each profile has 30 profile type names of 2,012 bytes each, and the rate limiter charges
+    // eight tokens per byte for these names.
     expect(await profilesAtOnce({ name: "n".repeat(2000), service: "api" })).toBe(5);
     expect(await profilesAtOnce({ name: "process_cpu", service: "s".repeat(2000) })).toBeLessThan(100);
   });

@@ -32,7 +32,7 @@ const benchOf = (setup: Setup = {}): TestBench =>
     limits: { aggregationWindowMs: PERIOD_MS, aggregationPeriodMs: PERIOD_MS, ...setup.limits },
   });
 
-/** Creates the `n`-th profile of a service. Its value is 10^n. */
+/** Creates a service's `n`-th profile, which has a single sample with the value 10^n. */
 const nth = (n: number, service = "api", sketch: Partial<PprofSketch> = {}): PushedProfile =>
   pushedCpu(service, {
     timeNanos: WINDOW_NANOS + BigInt(n),

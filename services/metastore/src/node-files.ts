@@ -6,7 +6,7 @@ import { openDirectory, type Directory } from "./raft/disk/directory.ts";
 import type { ClusterSettings, StorageDeps } from "./raft/replicated-log/open-storage.ts";
 import { SnapshotStore } from "./raft/replicated-log/snapshot-store.ts";
 
-/** Derives the folders and the name of a node from its settings. */
+/** This module derives a node's folders and name from its settings. */
 
 const CLUSTER_NAME = "metastore";
 /** The subfolder of the Raft folder that holds the log's LevelDB database. */
@@ -46,9 +46,8 @@ export function snapshotsDirOf({ raftDir, snapshotsDir }: NodeFolders): string {
 /**
  * Opens the LevelDB database that holds a node's log.
  *
- * @throws {KvLockedError} if another process has the log open. The error message warns operators
- *   not to work around this by just picking another folder, because that would start a second
- *   metastore on the same bucket.
+ * @throws {KvLockedError} if another process has the log open. The message warns that choosing a
+ *   different Raft folder is not enough, because two metastores would then share one bucket.
  */
 export async function openLog(raftDir: string): Promise<KvStore> {
   try {

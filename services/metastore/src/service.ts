@@ -87,13 +87,13 @@ export interface MetastoreServiceDeps {
 
 const MB = 1_000_000;
 /**
- * How many bytes of log entries to keep even though the latest snapshot already includes them. This
- * is usually enough to keep every entry since the previous snapshot.
+ * The maximum total size of the old log entries that are kept after a snapshot. This is usually
+ * enough to keep every entry since the previous snapshot.
  */
 const TRAILING_BYTES = 2 * SNAPSHOT_BYTES;
 /**
- * The maximum number of committed entries that a node can have left to apply and still count as
- * ready. A node that is this close will catch up soon.
+ * How far a node's applied index may lag behind its commit index before the node is reported as not
+ * ready. A node within this distance will catch up soon.
  */
 const MAX_LAG_ENTRIES = 10_240;
 
@@ -374,9 +374,9 @@ export class MetastoreService implements AsyncDisposable {
     const backup = this.#backup;
     if (!backup) return;
     this.#tasks.spawn("snapshot copy", async (signal) => {
-      // Only back up if we own the bucket. Taking a backup also prunes old backups, so we could
-      // otherwise delete the backups of another metastore that has the same name and shares the
-      // folder.
+      // Only take a backup if we own the bucket, because doing so also prunes old backups. Another
+      // metastore with the same name would use the same backup folder, and we must not delete its
+      // backups.
       if (await ownership.confirm(signal)) await backup.backUp(signal);
     });
   }

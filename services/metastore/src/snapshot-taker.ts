@@ -33,8 +33,8 @@ export class SnapshotTaker {
   }
 
   /**
-   * Checks the log periodically until `stop` aborts, and takes a snapshot whenever the number or
-   * size of the entries applied since the last snapshot reaches its threshold.
+   * Checks the log periodically until `stop` aborts. It takes a snapshot whenever enough entries
+   * have been applied since the last one, measured by either count or total size.
    */
   async takeUntil(schedule: SnapshotSchedule, stop: AbortSignal): Promise<void> {
     const { clock, log } = this.#deps;

@@ -60,8 +60,8 @@ export const queryFrontendSettings = defineSettings("Query frontend", {
 });
 
 /**
- * Returns how many worker threads to use for merging large results. By default, we use all CPUs but
- * one, which is left for the main thread.
+ * Returns how many worker threads to use for merging large results. By default, we leave one CPU
+ * for the main thread and use the rest.
  */
 export function mergeThreads({ mergeWorkers }: Pick<QueryFrontendSettings, "mergeWorkers">): number {
   return mergeWorkers > 0 ? mergeWorkers : Math.max(1, availableParallelism() - 1);

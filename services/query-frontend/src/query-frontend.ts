@@ -28,8 +28,8 @@ export interface QueryCall extends QueryContext {
   readonly tenants: readonly string[];
   readonly acceptsUtf8LabelNames: boolean;
   /**
-   * Whether the handler must return a message object or may return already encoded protobuf or
-   * JSON.
+   * Tells the handler whether it has to return a message object, or can respond with pre-encoded
+   * protobuf or JSON bytes.
    */
   readonly answerForm: AnswerForm;
 }

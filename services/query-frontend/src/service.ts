@@ -69,7 +69,7 @@ export class QueryFrontendService implements AsyncDisposable {
     return [querierService(this.#frontend)];
   }
 
-  /** The RPC services intended for operators, which provide the profile deletion API. */
+  /** The RPC services for operators. They provide the profile deletion API. */
   get operatorServices(): readonly ServiceRegistration[] {
     return [profileDeletionService(this.#deletions)];
   }

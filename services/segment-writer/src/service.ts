@@ -29,8 +29,8 @@ export interface SegmentWriterServiceDeps {
 }
 
 /**
- * The maximum size of a push RPC. A single RPC carries all the profiles from one client request
- * that belong to the same shard.
+ * The maximum size of a push RPC. The distributor splits each client request by shard, and sends
+ * all of a shard's profiles in a single RPC.
  */
 const MAX_REQUEST_BYTES = 100 << 20;
 

@@ -5,9 +5,9 @@ import { implement, type ServiceRegistration } from "@hearth/rpc";
 
 /**
  * Returns stubs for the non-query services that Grafana's Profiles Drilldown calls. Drilldown shows
- * an error if any of these calls fails, so the stubs succeed and report that there are no saved
- * settings and no recording rules, along with the list of feature flags. Methods that modify state
- * still return `unimplemented`.
+ * an error if any of these calls fails, so the stubs return valid responses: no saved settings, no
+ * recording rules and a fixed list of feature flags. Methods that modify state still return
+ * `unimplemented`.
  */
 export function clientFeatures(): readonly ServiceRegistration[] {
   return [

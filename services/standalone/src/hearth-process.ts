@@ -106,8 +106,8 @@ export class HearthProcess implements AsyncDisposable {
   readonly #context: ProcessContext;
   readonly #health = new HealthStatus((service) => this.#refreshHealth(service));
   /**
-   * The health status served on the internal port. Only this port reports the health of internal
-   * services, so a caller that is configured with the wrong port notices the mistake.
+   * The health status served on the internal port. The other ports do not report internal services
+   * as healthy, so a caller that is configured with the wrong port sees its health checks fail.
    */
   readonly #internalHealth = new HealthStatus((service) => this.#refreshHealth(service));
   readonly #failed = Promise.withResolvers<PartFailure>();
@@ -173,8 +173,8 @@ export class HearthProcess implements AsyncDisposable {
   }
 
   /**
-   * Runs until `stop` is aborted or a service fails. If the cause is a disk failure, the unaffected
-   * services keep running while we wait for the disk to become writable again.
+   * Runs until `stop` is aborted or a service fails. If a service fails because of its disk, the
+   * other services keep running while we wait for the disk to become writable again.
    *
    * @returns exit code 0 if `stop` was aborted, exit code 1 if a service failed, or `"restart"` if
    *   a failed disk has recovered.
@@ -220,10 +220,9 @@ export class HearthProcess implements AsyncDisposable {
   }
 
   /**
-   * Recomputes the health status of `service`. Other processes check an individual service's status
-   * before calling it, so that status is based only on this process's own checks. If it also
-   * covered remote dependencies, two processes could each wait forever for the other to become
-   * healthy.
+   * Recomputes the health status of `service`. The status of an individual service ignores remote
+   * dependencies. Processes check each other's health before making calls, so two processes that
+   * depend on each other could otherwise wait forever for the other to become healthy.
    */
   async #refreshHealth(service: string): Promise<void> {
     const scope = service === "" ? "all" : service === PROCESS_ONLY ? "process" : "own";
@@ -244,8 +243,8 @@ export class HearthProcess implements AsyncDisposable {
   }
 
   /**
-   * Starts tracing, if it is enabled. Resources are closed in reverse order, so we start tracing
-   * first in order to close it last and still export the spans created during shutdown.
+   * Starts tracing, if it is enabled. Tracing has to shut down last so that it can export the spans
+   * created during shutdown. Because resources are closed in reverse order, we start it first.
    */
   async #startTracing(): Promise<void> {
     const { tracing } = this.#options;

@@ -8,8 +8,8 @@ import { runServer } from "./run-server.ts";
 import { schemas } from "./settings.ts";
 
 /**
- * How much extra time shutdown allows for storing accepted profiles after the last request has
- * finished. When it runs out, the process is forced to exit.
+ * The extra time allowed during shutdown for storing accepted profiles, on top of the time allowed
+ * for requests to finish. If shutdown takes any longer, the process is forced to exit.
  */
 const FLUSH_TIMEOUT_MS = 60_000;
 

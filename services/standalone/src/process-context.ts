@@ -36,8 +36,8 @@ const MAX_INTERNAL_CALL_MS = 60_000;
 const THREAD_IDLE_MS = 60_000;
 
 /**
- * Everything that the parts of a process share: settings, object store, metrics, clients. It opens
- * the object store and all other shared resources; `HearthProcess` closes them through
+ * Holds everything that the parts of a process share: settings, the object store, metrics and
+ * clients. This class opens the shared resources, and `HearthProcess` closes them by disposing of
  * {@link resources}.
  */
 export class ProcessContext {
@@ -92,12 +92,12 @@ export class ProcessContext {
   }
 
   /**
-   * Returns the worker thread pool shared by the distributor and the segment writer, or an empty
-   * object if this process does not run both. Sharing the pool halves the number of threads that
-   * must compile the code and keep it in memory.
+   * Returns the worker thread pool shared by the distributor and the segment writer. If this
+   * process does not run both parts, returns an empty object. Every thread compiles and keeps its
+   * own copy of the code, so one pool is cheaper than two.
    *
-   * Call this before starting a part that uses the pool, so that the part is closed before the pool
-   * at shutdown.
+   * Resources are closed in reverse order, so call this before starting a part that uses the pool.
+   * Otherwise the pool would be closed while the part is still running.
    */
   ingestThreads(): { readonly threads?: Threads } {
     const { distributor, segmentWriter } = this.settings;
@@ -110,7 +110,11 @@ export class ProcessContext {
     return { threads: this.#ingestThreads };
   }
 
-  /** Reads the tenants from the headers of a request. @throws {UnauthenticatedError} */
+  /**
+   * Reads the tenant IDs from a request's headers.
+   *
+   * @throws {UnauthenticatedError} if the tenant header is required, but missing or invalid.
+   */
   readonly resolveTenants = (header: Headers): readonly string[] =>
     tenantResolver(this.settings.process).forRead(header.get(TENANT_HEADER));
 
@@ -169,8 +173,8 @@ export class ProcessContext {
   }
 
   /**
-   * Whether this process runs a metastore node that has peers, or that peers can join later. If so,
-   * the local node is not necessarily the leader.
+   * Whether this process runs a metastore node that has peers or can accept peers later. If so, the
+   * local node is not necessarily the leader.
    */
   get metastoreHasPeers(): boolean {
     return this.runs("metastore") && hasPeers(this.settings.metastore);
@@ -210,7 +214,9 @@ export class ProcessContext {
     return target === "metastore" ? new GroupTransport(pool, this) : pool;
   }
 
-  /** Returns a transport to the services that parts of this process have registered so far. */
+  /**
+   * Returns an in-memory transport for calling the RPC services registered in this process so far.
+   */
   inProcess(): Transport {
     const interceptors = serverInterceptors({
       logger: this.logger.child("rpc"),

@@ -3,10 +3,10 @@ import { loadSettings, modulesText, type LoadInput, type LoadOutcome, type Schem
 import { version } from "./version.ts";
 
 /**
- * Reads the settings of a command from its flags, the environment and the configuration file.
+ * Reads a command's settings from its flags, the environment and the configuration file.
  *
  * @param from - the arguments and environment. `argv` must omit the program and script names.
- * @throws {SettingsError}
+ * @throws {SettingsError} if the settings are invalid.
  */
 export function readSettings<S extends Schemas>(
   schemas: S,

@@ -16,8 +16,8 @@ const TIMEOUT_MS = 2_000;
 /**
  * Returns a readiness check that verifies access to the bucket.
  *
- * @param use - the kind of access to verify. Pass `read` if the process never writes, because its
- *   bucket may be mounted read-only.
+ * @param use - the kind of access to verify. A process that never writes should pass `read`,
+ *   because its bucket may be mounted read-only.
  */
 export function storageCheck(
   objectStore: Pick<ObjectStore, "checkAccess" | "head">,
@@ -72,7 +72,7 @@ export interface PartAddress {
   /** The RPC service to ask about in health checks. Every instance of the part must provide it. */
   readonly service: DescService;
   readonly address: string;
-  /** Flag that sets the address. */
+  /** The flag that configures `address`, for use in error messages. */
   readonly flag: string;
 }
 

@@ -1,4 +1,6 @@
-/** Registers all blocks of the bucket with the metastore. */
+/**
+ * The entry point of `rebuild-index`, which registers every block in the bucket with the metastore.
+ */
 import { runCommand } from "./command.ts";
 import { rebuildHelpText, rebuildSchemas } from "./rebuild/rebuild-settings.ts";
 import { runRebuild } from "./rebuild/run-rebuild.ts";

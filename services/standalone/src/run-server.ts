@@ -68,8 +68,8 @@ class OutageListener implements AsyncDisposable {
   }
 
   /**
-   * Records a failure and starts listening, if not already doing so. The failure is printed to
-   * standard error unless it is the same as the previous failure.
+   * Records a failure and starts the listener if it is not running yet. The failure is also printed
+   * to standard error, unless it repeats the previous failure.
    */
   async report(failure: Outage): Promise<void> {
     const { report } = failure;
@@ -102,8 +102,8 @@ class OutageListener implements AsyncDisposable {
   };
 
   #refuse(request: FastifyRequest, reply: FastifyReply): FastifyReply {
-    // Send the failure's `message` rather than its `report`, which contains a path that clients do
-    // not need to see.
+    // Use `failure.message` here, because `failure.report` contains a path that clients do not need
+    // to see.
     const awaited = this.#failure instanceof StorageError ? "bucket" : "disk";
     const message = `the server is waiting for its ${awaited}: ${this.#failure?.message}`;
     void reply.header("Retry-After", String(RETRY_MS / 1000));

@@ -11,7 +11,7 @@ import {
 
 import { schemas } from "./settings.ts";
 
-/** For each kind of setting, values that are always invalid. */
+/** Examples of invalid values for each kind of setting. */
 const INVALID: Readonly<Record<string, readonly string[]>> = {
   bool: ["yes", "2", "", "x".repeat(500)],
   int: ["many", "1.1", "-1", "99999999999999999999", "1e400", "0x10", ""],

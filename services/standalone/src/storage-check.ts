@@ -1,4 +1,7 @@
-/** Checks that the bucket can be written, read, listed and cleaned up. */
+/**
+ * The entry point of `storage check`, which verifies that objects in the bucket can be written,
+ * read, listed and deleted.
+ */
 import { runCommand } from "./command.ts";
 import { schemas } from "./settings.ts";
 import { runStorageCheck, storageCheckHelpText } from "./storage/run-storage-check.ts";

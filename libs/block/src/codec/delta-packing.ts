@@ -15,8 +15,9 @@ const MINIBLOCKS = BLOCK_VALUES / MINIBLOCK_VALUES;
 const MAX_BLOCK_BYTES = 5 + MINIBLOCKS + BLOCK_VALUES * 4;
 
 /**
- * Encodes 32-bit integers using Parquet's DELTA_BINARY_PACKED encoding. It stores the deltas
- * between consecutive values, after subtracting the smallest delta in each block.
+ * Encodes 32-bit integers using Parquet's DELTA_BINARY_PACKED encoding. This encoding groups the
+ * deltas between consecutive values into blocks, and stores each delta relative to the smallest
+ * delta in its block.
  */
 export function packDeltas(values: Int32Array): Uint8Array {
   const blocks = Math.ceil(Math.max(0, values.length - 1) / BLOCK_VALUES);

@@ -15,8 +15,7 @@ export type PageEncoding = "PLAIN" | "DELTA_BINARY_PACKED" | "BYTE_STREAM_SPLIT"
 export function encodePage(values: ColumnValues, encoding: PageEncoding): Uint8Array {
   if (encoding === "DELTA_BINARY_PACKED") return packDeltas(values as Int32Array);
   if (encoding === "BYTE_STREAM_SPLIT") return splitBytes(values);
-  // The bytes can be used as they are, because both Parquet and all supported processors are
-  // little-endian.
+  // No byte swapping is needed, because Parquet and all supported processors are little-endian.
   return new Uint8Array(values.buffer, values.byteOffset, values.byteLength);
 }
 
@@ -66,8 +65,8 @@ function pickDoubles(dictionary: Float64Array, indexes: Int32Array, values: Colu
 
 /**
  * Looks up each index in a dictionary of integers. This deliberately duplicates {@link
- * pickDoubles}, so that the JIT compiler can specialize each function for one array type, which
- * makes it twice as fast.
+ * pickDoubles}, so that the JIT compiler can specialize each function for one array type. The
+ * specialized code is twice as fast.
  */
 function pickIntegers(dictionary: Int32Array, indexes: Int32Array, values: ColumnValues): void {
   for (let i = 0; i < indexes.length; i++) values[i] = dictionary[indexes[i]!]!;

@@ -8,7 +8,10 @@ import { compressZstd } from "./zstd.ts";
 
 type ColumnMetaData = NonNullable<FileMetaData["row_groups"][number]["columns"][number]["meta_data"]>;
 
-/** A flat, required column of 32-bit integers or doubles, which decodes to a typed array. */
+/**
+ * A Parquet column of 32-bit integers or doubles. Columns are never nested and contain no nulls, so
+ * they can be decoded into typed arrays.
+ */
 export interface ParquetColumn {
   readonly name: string;
   readonly data: ColumnValues;
@@ -29,7 +32,7 @@ const MAGIC = 0x31524150;
  */
 const COMPRESS_FROM_BYTES = 1024;
 
-/** Maximum size of the values in a page before encoding. */
+/** The maximum size of a page, measured before its values are encoded. */
 const PAGE_BYTES = 1 << 22;
 
 /**

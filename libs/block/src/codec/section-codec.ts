@@ -21,7 +21,7 @@ export function compressSection(raw: Uint8Array): { bytes: Uint8Array; codec: Se
 /**
  * Verifies the stored bytes of a section and decompresses them.
  *
- * @param block - block id for error messages.
+ * @param block - the block ID, used in error messages.
  * @throws {DataLossError} if the length or the checksum is wrong.
  */
 export function openSection(section: Section, stored: Uint8Array, block: string): Uint8Array {

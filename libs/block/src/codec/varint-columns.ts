@@ -127,9 +127,9 @@ export class VarintReader {
   }
 
   /**
-   * Reads the number of entries in a table, and checks that so many entries could fit in the
-   * remaining bytes. Every entry takes at least one byte, except for entry 0, which is not stored.
-   * The check prevents a corrupt count from causing a huge allocation.
+   * Reads the number of entries in a table. To keep a corrupt count from causing a huge allocation,
+   * we check it against the number of bytes remaining. Every entry takes at least one byte, except
+   * for entry 0, which is not stored.
    */
   count(): number {
     const count = this.uint();

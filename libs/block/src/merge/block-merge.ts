@@ -20,14 +20,15 @@ import { SourceReader } from "./source-reader.ts";
 const DEFAULT_MAX_READS = 8;
 /**
  * Rollups (precomputed sums) are only written for blocks at this level or higher. At lower levels,
- * the same row may appear in several blocks, so adding up their rollups would count it twice. Those
- * blocks are also compacted again within minutes.
+ * the same row may appear in several blocks, and rollups would count that row more than once.
+ * Rollups would also be of little use there, because lower-level blocks are compacted again within
+ * minutes.
  */
 const ROLLUP_LEVEL = 2;
 /**
- * The maximum stored size of a dataset that is merged in an arena. Larger datasets are merged on
- * the heap, where temporary arrays can be freed along the way, whereas an arena would hold on to
- * them until the end.
+ * Datasets up to this stored size are merged in an arena, and larger datasets on the heap. An arena
+ * keeps every temporary array until the dataset is finished, which would take too much memory for a
+ * large dataset.
  */
 const ARENA_BYTES = 4 << 20;
 
@@ -54,9 +55,9 @@ export interface MergeInput<Sink extends PartSink> {
   /** The deletions to apply during the merge. By default, no rows are deleted. */
   readonly deletions?: MergeDeletions;
   /**
-   * To merge the sources into a tier, set this to the tier's level, which must be higher than the
-   * level of the sources. If the tier has a time resolution, rows are summed per time bucket. For
-   * an ordinary merge or a rewrite, omit this field or set it to 0.
+   * The level of the tier to merge into, which must be higher than the level of the sources. If the
+   * tier has a time resolution, rows are summed per time bucket. For an ordinary merge or a
+   * rewrite, omit this field or set it to 0.
    */
   readonly outputLevel?: number;
 }
@@ -80,7 +81,7 @@ export interface MergeDeletions {
   readonly isRewrite: boolean;
 }
 
-/** A block whose bytes are in `sink`. */
+/** An output block of a merge, together with the sink that it was written to. */
 export interface MergedBlock<Sink extends PartSink> {
   readonly meta: BlockMeta;
   readonly sink: Sink;
@@ -117,7 +118,7 @@ interface WrittenOutput<Sink extends PartSink> {
   readonly writer: BlockWriter;
 }
 
-/** State of one merge. See `mergeBlocks`. */
+/** Holds the state of a merge while it runs. See `mergeBlocks` for the public entry point. */
 export class BlockMerge<Sink extends PartSink> {
   readonly #plan: MergePlan;
   readonly #openSink: (tenant: string) => Sink;
@@ -165,8 +166,8 @@ export class BlockMerge<Sink extends PartSink> {
       if (output) written.push(output);
     }
     if (this.#isFaulty) throw new FaultySourcesError([...this.#faults.values()].sort(byBlock));
-    // The metadata of each block records how many blocks the merge produced. We could not write it
-    // any earlier, because a tenant whose rows all turn out to be deleted gets no block.
+    // Write the metadata last, because each block records how many blocks the merge produced. That
+    // number is only known now, since a tenant gets no block if all of its rows were deleted.
     return this.#result(written.map((output) => this.#finish(output, written.length)));
   }
 

@@ -16,10 +16,12 @@ interface Tally {
 }
 
 /**
- * Verifies that a merge neither loses nor invents data, which matters because the source blocks are
- * removed afterwards. The ledger tallies the input rows that the merge keeps and compares them with
- * the output. The row count, sample count and sums must match exactly for every series, and
- * therefore for every profile type.
+ * Verifies that a merge neither loses nor invents data. A mistake would be permanent, because the
+ * source blocks are removed afterwards.
+ *
+ * The ledger tallies the input rows that the merge keeps and compares them with the output. The row
+ * count, sample count and sums must match exactly for every series, and therefore for every profile
+ * type.
  */
 export class ConservationLedger {
   readonly #kept = new Map<string, Tally>();
@@ -58,7 +60,8 @@ export class ConservationLedger {
   }
 
   /**
-   * Checks rows that were summed per time bucket against the recorded input rows.
+   * Checks that the output still matches the recorded input after its rows have been summed per
+   * time bucket.
    *
    * @throws {InvariantError} if summing changed the totals of a series, or increased its number of
    *   rows or samples.

@@ -29,7 +29,7 @@ export interface PlannedOutput {
   readonly datasets: readonly PlannedDataset[];
 }
 
-/** The profiles of one tenant and service. */
+/** An output dataset, which will hold the profiles for one tenant and service. */
 export interface PlannedDataset {
   readonly service: string;
   /** The source datasets that are merged into this dataset, sorted by block ID. */

@@ -3,13 +3,12 @@ import { fetchStoredSections, type RangeReader, type StoredSection } from "../da
 import { DATASET_SECTIONS } from "../decode-dataset.ts";
 
 /**
- * If a block has several datasets and is no larger than this, we fetch all of them in a single
- * request. For such a small block, downloading some unneeded bytes is cheaper than making more
- * requests.
+ * The maximum size of a block whose datasets are all fetched in a single request. For such a small
+ * block, downloading some unneeded bytes is cheaper than making one request per dataset.
  */
 const WHOLE_READ_BYTES = 1 << 20;
 
-/** Reads the datasets of one source and counts the bytes read. */
+/** Reads datasets from one source block and keeps track of how many bytes it has fetched. */
 export class SourceReader {
   readonly #meta: BlockMeta;
   readonly #reader: RangeReader;

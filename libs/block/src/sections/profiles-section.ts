@@ -16,7 +16,7 @@ export interface StoredRows {
 
 /**
  * Encodes the rows as a Parquet file. There is one row per profile and series, sorted by (series,
- * time, profile id).
+ * time, profile ID).
  */
 export function encodeProfiles({ rows, sharing }: StoredRows): Uint8Array {
   const columns: ParquetColumn[] = [

@@ -7,7 +7,7 @@ import { type Rollup, sumOf } from "../roll-up.ts";
 
 const SECTION = "rollup";
 
-/** Rollups of a dataset. */
+/** The contents of a dataset's `rollup` section. */
 export interface DatasetRollups {
   /** One rollup per profile type. */
   readonly types: readonly Rollup[];
@@ -149,8 +149,8 @@ function readSums(bytes: Uint8Array, entry: DirectoryEntry): Rollup {
   reader.end();
   const value = { low, high };
   const total = sumOf(value);
-  // `sumOf` caps its result at the largest supported value, but old blocks may store a total above
-  // that cap. Apply the same cap to the stored total before comparing the two.
+  // `sumOf` caps its result at the largest supported value, but earlier versions of Hearth may have
+  // stored a total above that cap. Apply the same cap to the stored total before comparing the two.
   const stored = sumOf({ low: Float64Array.of(entry.total.low), high: Float64Array.of(entry.total.high) });
   if (total.low !== stored.low || total.high !== stored.high)
     throw new DataLossError(`block: sums do not add up: section=${SECTION} type=${profileType}`);
@@ -164,8 +164,8 @@ function writeText(writer: VarintWriter, text: string): void {
 }
 
 /**
- * Returns the greatest common divisor of the values, or 1 if there are none. Dividing by it saves
- * space for CPU profiles, whose values are all multiples of the sampling period.
+ * Returns the greatest common divisor of the values, or 1 if the array is empty. Factoring out this
+ * divisor saves space for CPU profiles, whose values are all multiples of the sampling period.
  */
 function greatestDivisor(values: Float64Array): number {
   let divisor = 0;

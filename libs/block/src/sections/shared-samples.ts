@@ -16,15 +16,15 @@ import { finish, mix, SlotTable } from "@hearth/symbols";
 /** Records which rows reuse the stack traces or values of an earlier row. */
 export interface SampleSharing {
   /**
-   * For each row, how many rows to go back to find a row with the same sequence of stack traces,
-   * span IDs and trace IDs. An entry is 0 if there is no such row. The column is omitted if every
-   * entry would be 0.
+   * For each row, the distance back to an earlier row with the same stack traces, span IDs and
+   * trace IDs. An entry is 0 if there is no such row. The column is omitted if every entry would be
+   * 0.
    */
   readonly like: Int32Array | undefined;
   /**
-   * For each row, 1 if it also reuses the values of the earlier row that `like` points to, and 0
-   * otherwise. Values can be reused if they are equal after each row has been divided by its own
-   * `unit`. The column is omitted if every entry would be 0.
+   * A flag for each row, set to 1 if the row reuses an earlier row's values as well as its stack
+   * traces (see `like`). This is possible when both rows have the same values after dividing by
+   * their respective `unit`. The column is omitted if no flag is set.
    */
   readonly likeValues: Int32Array | undefined;
   /**
@@ -120,9 +120,9 @@ export function storedSamples(
 /**
  * Restores samples from their stored form, in place.
  *
- * @returns the stack traces, which reuse the memory of the deltas.
+ * @returns the stack trace indexes, which overwrite the deltas in `stacktraceDelta`.
  * @throws {DataLossError} if a row refers to a row that does not exist or has a different number of
- * samples.
+ *   samples.
  */
 export function expandSamples(
   { count, firstSample }: Pick<RowColumns, "count" | "firstSample">,

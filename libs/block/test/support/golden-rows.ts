@@ -76,8 +76,8 @@ export const rolledUpRows: Readonly<Record<string, readonly RowSketch[]>> = {
  */
 export const sharedRows: Readonly<Record<string, readonly RowSketch[]>> = {
   acme: [
-    // These two rows cannot share their values, because the values are not proportional and one of
-    // them exceeds 2^52.
+    // These two rows cannot share their values, because the values are not proportional and the
+    // largest value exceeds 2^52.
     heapRow("alloc_objects:count", [3n, 5n, 1n]),
     heapRow("alloc_space:bytes", [96n, 40n, 2n ** 60n]),
     ...["a", "b", "c"].map((pod, number) => cpuRow("cpu:nanoseconds", { pod, number, unit: 10_000_000n })),

@@ -20,12 +20,12 @@ export class BucketGoneError extends UnavailableError {
 }
 
 /**
- * Checks that the bucket itself still exists after a file was not found. An unmounted disk looks
- * like an empty folder. If we reported its objects as missing, callers would delete all their
- * references to those objects.
+ * Checks that the bucket itself still exists. Call this before reporting an object as missing,
+ * because an unmounted disk looks like an empty folder, and callers would otherwise drop their
+ * references to every object on that disk.
  *
- * We recognize a bucket by its staging folder. If the staging folder is gone but other files
- * remain, someone has probably just cleaned up empty folders, so we recreate it.
+ * We recognize a bucket by its staging folder. If that folder is gone but other files remain,
+ * someone has probably just cleaned up empty folders. In that case, we recreate the staging folder.
  *
  * @param cause - the original "not found" error.
  * @throws {BucketGoneError} if the bucket is missing.
@@ -60,9 +60,8 @@ export async function makeStaging(root: string): Promise<void> {
 }
 
 /**
- * Matches the names of the folders that segments are stored under. Entries with these names are
- * checked even if they are files or symlinks, because they could block the folder from being
- * created.
+ * Matches the folder names in a segment's path: a shard number or `anonymous`. We also check files
+ * and symlinks with these names, because they could prevent the folder from being created.
  */
 const SEGMENT_FOLDER_NAME = /^(?:\d+|anonymous)$/u;
 

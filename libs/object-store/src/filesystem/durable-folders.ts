@@ -23,8 +23,8 @@ export class DurableFolders {
   readonly #known = new Map<string, Promise<void>>();
   readonly #running = new Map<string, Promise<void>>();
   /**
-   * For each folder, the next sync, which is queued behind the running sync. New callers cannot
-   * rely on the running sync, because it may have started before they created their files.
+   * The queued sync for each folder, which starts once the running sync has finished. New callers
+   * cannot rely on the running sync, because it may have started before they created their files.
    */
   readonly #waiting = new Map<string, Promise<void>>();
 
@@ -49,8 +49,8 @@ export class DurableFolders {
   }
 
   /**
-   * Forgets that a folder and its ancestors exist, so that the next `ensure` recreates them. Call
-   * this when any of them may have been removed.
+   * Removes a folder and its ancestors from the cache, so that the next `ensure` recreates them.
+   * Call this if the folders may have been deleted from disk.
    */
   forget(folder: string): void {
     for (let path = folder; path !== this.#root; path = dirname(path)) this.#known.delete(path);

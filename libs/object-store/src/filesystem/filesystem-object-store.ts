@@ -52,15 +52,15 @@ export interface FilesystemObjectStoreDeps {
 }
 
 /**
- * Stores objects as files in a local folder. Call {@link start} before writing. Reading from an
- * existing bucket does not require that call.
+ * Stores objects as files in a local folder. You must call {@link start} before writing, but an
+ * existing bucket can be read right away.
  */
 export class FilesystemObjectStore implements ObjectStore, AsyncDisposable {
   readonly #root: string;
   readonly #staging: string;
   readonly #deps: FilesystemObjectStoreDeps;
   readonly #folders: DurableFolders;
-  /** Operations in progress, including those that callers no longer wait for. */
+  /** The file operations that are still running, even if their callers have already aborted. */
   readonly #pending = new Set<Promise<unknown>>();
 
   /**
@@ -259,8 +259,9 @@ export class FilesystemObjectStore implements ObjectStore, AsyncDisposable {
   }
 
   /**
-   * Waits for `work`, but rejects as soon as the signal is aborted. The work keeps running in the
-   * background, so we track it in order to wait for it when the store is closed.
+   * Waits for `work`, but rejects as soon as the signal is aborted. Aborted work may keep running
+   * in the background, so it stays in `#pending` until it finishes. Closing the store waits for all
+   * pending work.
    */
   async #run<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
     this.#pending.add(work);

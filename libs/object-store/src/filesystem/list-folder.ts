@@ -42,7 +42,7 @@ export async function* listFolder(listing: Listing, folder: string): AsyncGenera
   }
 }
 
-/** Returns the keys and subfolders (ending with `/`) in `folder`, sorted by bytes. */
+/** Returns the keys and subfolders in `folder`, sorted bytewise. Subfolder names end with `/`. */
 async function namesIn(listing: Listing, folder: string): Promise<string[]> {
   try {
     const entries = await readdir(join(listing.root, folder), { withFileTypes: true });

@@ -15,7 +15,7 @@ export interface StagingObserver {
   /** The time at which this process started, in Unix milliseconds. */
   readonly processStartMs: number;
   readonly nowMs: number;
-  /** Whether a process with this id is running on this host. */
+  /** Returns whether a process with the given PID is running on this host. */
   readonly isRunning: (pid: number) => boolean;
 }
 

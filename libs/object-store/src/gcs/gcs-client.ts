@@ -152,7 +152,8 @@ export class GcsClient implements BucketClient {
 
   /**
    * Sends a request for a single object. A 404 can mean that either the object or the whole bucket
-   * is missing. Unless the response says that it is the object, we list the bucket to find out.
+   * is missing. If the response does not say "No such object", we list the bucket to check that the
+   * bucket exists.
    */
   async #sendToObject(request: Request, signal: AbortSignal): Promise<HttpResponse> {
     const response = await this.#send(request, signal);

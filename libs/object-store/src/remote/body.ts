@@ -56,9 +56,9 @@ export async function readBody(body: AsyncIterable<Uint8Array>): Promise<Uint8Ar
  *
  * @param contentRange - the `Content-Range` header, which is missing if a proxy sent the whole
  *   object.
- * @throws {RequestError} if the response does not cover the range. The error's kind is `too-short`
- *   if the object itself is too short and therefore damaged, or `transient` if only the response
- *   was incomplete and the read can be retried.
+ * @throws {RequestError} if the response does not cover the range. The kind `too-short` means that
+ *   the stored object is truncated. The kind `transient` means that only the response was
+ *   incomplete, so the read can be retried.
  */
 export function rangeOfResponse(
   body: Uint8Array,

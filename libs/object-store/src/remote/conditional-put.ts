@@ -68,8 +68,9 @@ export class ConditionalPuts {
   #probe(signal: AbortSignal): Promise<boolean> {
     const overwrite = async ({ key }: ScratchObject): Promise<boolean> => {
       try {
-        // Write different bytes than the scratch object has. Otherwise, a retried put would find
-        // identical content, assume that its first attempt had stored it, and report success.
+        // Use content that differs from the scratch object's. When a retried put finds identical
+        // content, it assumes that its first attempt succeeded, so we would wrongly conclude that
+        // the header was ignored.
         await this.#bucket.put(key, SCRATCH_BYTES.subarray(1), { ifNoneMatch: "*" }, signal);
         return false;
       } catch (error) {

@@ -48,7 +48,10 @@ export class HttpClient implements AsyncDisposable {
     this.#agent = isLocal ? new Agent(options) : new EnvHttpProxyAgent({ ...options, requestTls: connect });
   }
 
-  /** Sends a request and reads the complete response. An error status does not make it throw. */
+  /**
+   * Sends a request and reads the complete response. HTTP error responses are returned rather than
+   * thrown.
+   */
   async send({ body, headers, ...target }: HttpRequest, signal: AbortSignal): Promise<HttpResponse> {
     const response = await this.#agent.request({
       ...target,

@@ -17,9 +17,9 @@ import { RetryingBucket, type RemoteDeps, type RemoteSettings } from "./retrying
 import { withScratchObject } from "./scratch-object.ts";
 
 /**
- * For this long after a successful put, health checks assume that we still have write access and
- * only test a read. This saves money, because health checks run every few seconds and a write costs
- * about ten times as much as a read.
+ * How long a successful put counts as proof of write access. During this time, health checks only
+ * test a read. This saves money, because the checks run every few seconds and a write costs about
+ * ten times as much as a read.
  */
 const WRITE_PROOF_MS = 5 * 60_000;
 

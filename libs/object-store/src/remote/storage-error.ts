@@ -6,12 +6,12 @@ const MAX_EXPLANATION_CHARACTERS = 600;
 
 /**
  * Thrown when the storage service fails or rejects a request. The code is always `unavailable`,
- * even for a missing permission, so that agents keep their profiles and retry. Clients can see the
- * message, so it doesn't reveal the bucket name or the identity we use.
+ * even for a missing permission, so that agents keep their profiles and retry. Because the message
+ * is sent to clients, it omits the bucket name and the identity that made the request.
  */
 export class StorageError extends UnavailableError {
   readonly failure: RequestError;
-  /** The full description, for operators. */
+  /** A detailed description of the failure, intended for operators rather than clients. */
   readonly report: string;
 
   constructor(failure: RequestError, { name, permission, identity, bucket, endpoint }: OperationFacts) {

@@ -1,12 +1,15 @@
-/** Finds the region and the credentials in the places where all AWS tools look for them. */
+/**
+ * Looks up the AWS region and credentials in the standard locations, such as environment variables
+ * and profile files.
+ */
 import type { S3Settings } from "@hearth/config";
 
 import { RequestError } from "../remote/bucket-client.ts";
 import type { Credentials } from "./credentials.ts";
 
 /**
- * Maps each source tag that the AWS SDK attaches to credentials to a description for our error
- * messages.
+ * The AWS SDK tags credentials with the source they came from. This table maps each tag to the
+ * description that we use in error messages.
  */
 const SOURCES = [
   ["CREDENTIALS_ENV_VARS_STS_WEB_ID_TOKEN", () => `role ${process.env["AWS_ROLE_ARN"]}`],
@@ -63,7 +66,7 @@ async function fetchFromSdk(region: string): Promise<Credentials> {
 
 /**
  * Describes an access key for error messages. We show only the last four characters of the key ID,
- * because people sometimes enter the secret key in its place.
+ * in case someone has entered the secret key there by mistake.
  */
 function keyName(accessKeyId: string): string {
   return `access key …${accessKeyId.slice(-4)}`;

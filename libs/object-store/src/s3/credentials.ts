@@ -11,8 +11,8 @@ export interface Credentials {
 }
 
 /**
- * We start refreshing credentials this long before they expire. EC2 publishes new credentials at
- * least five minutes in advance, so they are available by then.
+ * How long before expiry we start refreshing credentials. EC2 makes new credentials available at
+ * least five minutes before the old ones expire.
  */
 const REFRESH_AHEAD_MS = 5 * 60_000;
 /**
@@ -54,8 +54,8 @@ export class CredentialCache {
     if (current === undefined || current === this.#rejected) return this.#refresh();
     const leftMs = current.expiresUnixMs - this.#clock.nowMs();
     if (leftMs <= 0) return this.#refresh();
-    // Refresh in the background and ignore errors, because the current credentials still work. If
-    // fetching is still failing when they expire, the caller gets the error then.
+    // Refresh in the background and ignore errors, because the current credentials still work.
+    // Callers only see a fetch error once the credentials have expired.
     if (leftMs < REFRESH_AHEAD_MS) this.#refresh().catch(() => undefined);
     return current;
   }

@@ -70,8 +70,9 @@ class S3Client implements BucketClient {
 
   /**
    * Returns an object's size and modification time. We GET the first byte instead of sending a HEAD
-   * request, which would cost the same. HEAD responses have no error body, so we couldn't tell a
-   * missing object from a missing bucket, or an expired token from clock skew.
+   * request, because HEAD responses have no error body. Without that body, we couldn't tell a
+   * missing object from a missing bucket, or an expired token from clock skew. Both requests cost
+   * the same.
    */
   async head(key: string, signal: AbortSignal): Promise<ObjectInfo> {
     const { body, headers } = await this.#getObject(key, { offset: 0, length: 1 }, signal).catch(

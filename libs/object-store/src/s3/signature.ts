@@ -39,8 +39,8 @@ function withVersion4(request: UnsignedRequest, { credentials, region, date }: S
     "x-amz-date": date.toISOString().replaceAll(/[-:]|\.\d+/gu, ""),
     "x-amz-content-sha256": bodyHash,
   };
-  // Leave these two headers out of the signature. Caching proxies drop them, which would otherwise
-  // make the signature invalid.
+  // Don't sign the Range and If-None-Match headers. Caching proxies drop them, and dropping a
+  // signed header invalidates the signature.
   const { range: _range, "if-none-match": _condition, ...covered } = headers;
   const { accessKeyId, secretAccessKey } = credentials;
   const authorization = signV4(

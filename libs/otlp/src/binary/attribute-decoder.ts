@@ -49,7 +49,10 @@ function readAnyValue(reader: WireReader, limit: number): OtlpAttributeValue {
   return value;
 }
 
-/** Returns the only element of a list, or `undefined` if it has several. Ignores nested lists. */
+/**
+ * Returns the element of a single-element list. Returns `undefined` if the list has any other
+ * length, or if the element is not a string or an integer.
+ */
 function readOnlyElement(reader: WireReader, end: number): OtlpAttributeValue {
   let count = 0;
   let value: OtlpAttributeValue;

@@ -180,9 +180,9 @@ class ExportDecoder {
   }
 
   /**
-   * Throws if the tag shows that the profile comes from OTLP 1.7 or earlier. In those versions,
-   * three fields had different wire types: field 3 was a list, field 5 was the duration, and field
-   * 6 was the period type.
+   * Throws if the tag shows that the profile comes from OTLP 1.7 or earlier. We recognize those
+   * versions by the wire types of fields 3, 5 and 6, which used to hold a list, the duration and
+   * the period type.
    */
   #refuseOlderLayouts(tag: number): void {
     if (tag !== bytesTag(3) && tag !== numberTag(5) && tag !== bytesTag(6)) return;

@@ -149,8 +149,8 @@ function readStack(reader: WireReader, end: number, { stacks }: DictionaryBuilde
 }
 
 /**
- * Reads a repeated index field, packed or unpacked, and passes each index to `add`. If `tag`
- * belongs to a field other than `field`, that field is skipped instead.
+ * If `tag` has the field number `field`, reads the field's indexes (packed or unpacked) and passes
+ * each to `add`. Otherwise, skips the field.
  */
 export function readIndexes(
   reader: WireReader,

@@ -1,6 +1,6 @@
 /**
- * Selects the attributes that become labels. Since each distinct label set is a series, attributes
- * with many values should be excluded.
+ * Selects which attributes become labels. High-cardinality attributes should be excluded, because
+ * every distinct label set creates a new series.
  */
 export interface AttributePolicy {
   /** Keys that never become labels. A key that ends in `*` excludes all keys with that prefix. */

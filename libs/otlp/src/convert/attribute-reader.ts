@@ -12,9 +12,9 @@ export interface TextAttribute {
 }
 
 /**
- * Attribute keys and values are truncated to this length, counted in bytes for string table entries
- * and in characters otherwise. The length is far above any label limit. Its purpose is to bound the
- * work we do when many attributes or profiles refer to a huge string.
+ * Attribute keys and values are truncated to this length, which is far above any label limit.
+ * Truncating bounds the work we do when many attributes or profiles refer to the same huge string.
+ * The unit is bytes for entries in the string table, and characters for inline strings.
  */
 const MAX_TEXT_LENGTH = 16_384;
 
@@ -41,8 +41,8 @@ export class AttributeReader {
   }
 
   /**
-   * Returns string `index`, truncated if it is very long, or `undefined` if the index is out of
-   * range. String 0 is empty.
+   * Returns entry `index` of the string table, or `undefined` if the index is out of range. Entry 0
+   * is always empty. Long strings are truncated to `MAX_TEXT_LENGTH` bytes.
    */
   text(index: number): string | undefined {
     if (index === 0) return "";

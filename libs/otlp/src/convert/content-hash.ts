@@ -14,8 +14,8 @@ export function mix(hash: number, value: number): number {
 }
 
 /**
- * Finalizes a hash (the finalizer of MurmurHash3). Returns a signed 32-bit number, which V8 never
- * boxes.
+ * Applies MurmurHash3's finalizer to a hash. The result is a signed 32-bit integer, which V8 can
+ * hold without a heap allocation.
  */
 export function finish(hash: number): number {
   let h = hash ^ (hash >>> 16);

@@ -48,10 +48,10 @@ const DEFAULT_DURATION_NANOS = 10_000_000_000;
 const INT64_LIMIT = 2n ** 63n;
 
 /**
- * Converts an OTLP export to the form from which rows are built. The export's dictionary becomes a
- * symbol table that all profiles share. Each profile is split into its metadata (the head) and one
- * group of samples per label set. A profile that cannot be stored is rejected without affecting the
- * rest of the export.
+ * Converts a decoded OTLP export to the intermediate form that `buildServices` turns into rows. The
+ * export's dictionary becomes a symbol table that all profiles share. Each profile is split into
+ * its metadata (the head) and one group of samples per label set. An invalid profile is rejected
+ * without affecting the rest of the export.
  */
 export function convertOtlpExport(exported: OtlpExport, options: ConvertOptions): ConvertedExport {
   return new ExportConverter(exported, options).convert();
@@ -136,9 +136,9 @@ class ExportConverter {
   /** Converts one profile, or returns `undefined` if it has no samples to store. */
   #convertProfile(profile: OtlpProfile, labels: ScopeLabels, index: number): ConvertedProfile | undefined {
     if (hasOnlyPayload(profile)) throw unreadPayload(profile);
-    // Skip a profile without samples, since there is nothing to store. We still require it to have
-    // a sample type, but don't validate the type, because some senders leave its name and unit
-    // empty.
+    // Skip a profile without samples, since there is nothing to store. Its `sample_type` field must
+    // still be present, but we don't validate the field, because some senders leave the type's name
+    // and unit empty.
     const isEmpty = profile.firstSample === profile.endSample;
     if (isEmpty && profile.sampleType !== undefined) return undefined;
     const kind = this.#kinds.read(profile);

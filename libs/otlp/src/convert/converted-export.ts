@@ -3,15 +3,18 @@ import type { ProfileHead, SampleGroup } from "@hearth/profile";
 import type { Symbols } from "@hearth/symbols";
 import { OUT_OF_RANGE } from "../otlp-export.ts";
 
-/** A converted export, from which rows are built. */
+/** The result of `convertOtlpExport`, which `buildServices` turns into rows. */
 export interface ConvertedExport {
   /** The converted profiles, in their original order. Rejected and empty profiles are left out. */
   readonly profiles: readonly ConvertedProfile[];
-  /** The converted dictionary, which all profiles share. Most profiles use few of its entries. */
+  /**
+   * The symbol table built from the export's dictionary. All profiles share it, although most use
+   * only a few of its entries.
+   */
   readonly symbols: Symbols;
   /**
-   * The first {@link MAX_REJECTIONS} profiles that cannot be stored, with reasons for
-   * `partial_success`.
+   * The rejected profiles and the reason for each, to be reported in the response's
+   * `partial_success` field. Only the first {@link MAX_REJECTIONS} are listed.
    */
   readonly rejections: readonly ProfileRejection[];
   readonly counts: ConvertCounts;
@@ -61,7 +64,10 @@ export interface ConvertedProfile {
   /** The position of this profile in the export. */
   readonly index: number;
   readonly head: Omit<ProfileHead, "profileId">;
-  /** The `profile_id` that the sender chose, if any. It tells identical profiles apart. */
+  /**
+   * The `profile_id` that the sender chose, if any. It distinguishes profiles that are otherwise
+   * identical.
+   */
   readonly uploadId: string | undefined;
   /** The labels of the first sample group, used to identify the profile in error messages. */
   readonly labels: Labels;
@@ -128,8 +134,8 @@ export class RejectedProfile {
 /**
  * Returns the error for an index that is out of range.
  *
- * @param from - kind of entry that the index refers to.
- * @param table - name of the table in the protocol.
+ * @param from - the kind of entry that the index refers to, such as "link".
+ * @param table - the table's name in the OTLP protocol, such as "link_table".
  */
 export function indexOutOfRange(
   from: string,

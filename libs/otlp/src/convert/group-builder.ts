@@ -39,9 +39,10 @@ export class GroupBuilder {
   }
 
   /**
-   * Drops sums that are not positive. Call this once, after adding all samples.
+   * Removes the samples whose summed value is zero or negative. Call this once, after adding all
+   * samples.
    *
-   * @returns the number of negative sums.
+   * @returns how many of the removed samples were negative.
    */
   dropNegative(): number {
     if (this.values.every((value) => value > 0)) return 0;

@@ -36,7 +36,7 @@ export class LinkConverter {
   }
 
   /**
-   * Returns the deduplicated number for entry `index` of the export's link table.
+   * Maps an index in the export's link table to the link's number after deduplication.
    *
    * @throws {RejectedProfile} if the index is out of range.
    */

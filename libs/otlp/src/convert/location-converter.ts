@@ -38,9 +38,9 @@ const ALL_FLAGS = HAS_FUNCTIONS | HAS_FILENAMES | HAS_LINE_NUMBERS;
  * one invalid reference, so a location without a valid function is identified by its address or its
  * binary instead. If it has neither, it becomes an unknown frame.
  *
- * A mapping is flagged as having functions if all of its locations have a function, and likewise
- * for file names and line numbers. Locations in a mapping with functions no longer need their
- * addresses. We drop those addresses, which lets us merge locations that are otherwise equal.
+ * A mapping gets the `HAS_FUNCTIONS` flag if every location in it has a function. The flags for
+ * file names and line numbers work the same way. When `HAS_FUNCTIONS` is set, we drop the
+ * locations' addresses, so that locations that differ only in address can be merged.
  *
  * @param functions - the dictionary's functions at their original indexes, followed by a
  *   placeholder function for unknown frames.
@@ -184,7 +184,8 @@ class LocationTable {
   }
 
   /**
-   * Whether location `id` has this mapping and address, and the same lines as the current location.
+   * Returns whether location `id` equals the location that is being built, comparing the mapping,
+   * address and lines.
    */
   #equals(id: number, mapping: number, addressLow: number, addressHigh: number): boolean {
     const first = this.#firstLine.at(id);
@@ -202,8 +203,8 @@ class LocationTable {
   build(): Pick<ConvertedLocations, "locations" | "lines"> {
     return {
       locations: {
-        // Shift the mapping indexes up by one. Our mapping 0 must be empty, but the dictionary's
-        // mapping 0 may have flags, so it needs its own entry.
+        // Shift the mapping indexes up by one. Mapping 0 must be empty in the output, but the
+        // dictionary's mapping 0 may have flags, so it moves to index 1.
         mapping: this.#mapping.build().map((mapping, index) => (index === 0 ? 0 : mapping + 1)),
         addressLow: this.#addressLow.build(),
         addressHigh: this.#addressHigh.build(),

@@ -10,7 +10,7 @@ export interface ProfileKind {
   /** Whether the sample values are event counts that must be multiplied by the sampling period. */
   readonly isScaledByPeriod: boolean;
   /**
-   * Whether the number of values may differ from the number of timestamps, as in off-CPU profiles.
+   * Whether a sample may have several values without a timestamp for each, as in off-CPU profiles.
    */
   readonly hasManyValues: boolean;
 }

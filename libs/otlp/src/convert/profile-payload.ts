@@ -59,8 +59,8 @@ export class PayloadNumbering {
   /**
    * Writes a sequence number into the last four bytes of `payload`.
    *
-   * @param context - the profile's time and type. Payloads are numbered separately for each
-   *   context.
+   * @param context - the profile's `profile_id`, time and type. Payloads are numbered separately
+   *   for each context.
    */
   number(payload: Uint8Array, context: string): void {
     const key = `${context} ${xxHash64(payload)}`;

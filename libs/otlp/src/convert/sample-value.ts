@@ -3,12 +3,12 @@ import { RejectedProfile } from "./converted-export.ts";
 
 export interface ValueRules {
   /**
-   * The factor to multiply each value by. It is the sampling period for event counts that need
-   * scaling, and 1 otherwise.
+   * The factor by which each value is multiplied. It is the sampling period when CPU sample counts
+   * are converted to CPU time, and 1 otherwise.
    */
   readonly scale: bigint;
   /**
-   * Whether the number of values may differ from the number of timestamps, as in off-CPU profiles.
+   * Whether a sample may have several values without a timestamp for each, as in off-CPU profiles.
    */
   readonly hasManyValues: boolean;
 }

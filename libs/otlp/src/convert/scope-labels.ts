@@ -31,8 +31,8 @@ const UNKNOWN_SERVICE = "unknown_service";
  */
 export class ScopeLabels {
   /**
-   * The resource and scope attributes that become labels, truncated to the maximum size of a label
-   * set.
+   * The resource and scope attributes that become labels. Attributes beyond the limit on labels per
+   * series are left out.
    */
   readonly #attributes: ReadonlyMap<string, string>;
   /**

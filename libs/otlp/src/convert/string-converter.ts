@@ -3,8 +3,8 @@ import type { OtlpStrings } from "../otlp-export.ts";
 
 /**
  * Copies the dictionary's strings into a column at their original indexes, and appends the strings
- * in `more`. String 0 is always empty. If a string is too long, its beginning is cut off at a
- * character boundary.
+ * in `more`. String 0 is always empty. If a string is too long, we keep only its end, without
+ * splitting a character.
  *
  * @param maxLengthBytes - the maximum length of a string, or 0 for no limit.
  */

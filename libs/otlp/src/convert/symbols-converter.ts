@@ -49,7 +49,10 @@ export class SymbolsConverter {
    */
   readonly #numbers: Uint32Array;
   #truncatedCount = 0;
-  /** Number of frames in all stack traces. */
+  /**
+   * The number of frames converted so far. A prefix that several stack traces share is counted
+   * once.
+   */
   #frameCount = 0;
   readonly #locationHashes: Uint32Array;
   /** Content hash of each stack trace. */
@@ -72,10 +75,10 @@ export class SymbolsConverter {
   }
 
   /**
-   * Returns the stack trace for stack `index` of the dictionary. Stack 0 is empty, even if the
-   * dictionary has no stacks.
+   * Converts entry `index` of the dictionary's stack table and returns its stack trace number.
+   * Index 0 (the empty stack) is valid even if the table has no entries.
    *
-   * @throws {RejectedProfile} if the stack, or one of its locations, is out of range.
+   * @throws {RejectedProfile} if `index` or one of the stack's location indexes is out of range.
    */
   stacktrace(index: number): number {
     if (index >= this.#numbers.length) {
@@ -117,8 +120,8 @@ export class SymbolsConverter {
   }
 
   /**
-   * Returns the part of a stack that fits in the maximum depth, counted from the root. Inlined
-   * calls count as frames.
+   * Determines how much of a stack fits within the depth limit, keeping the frames nearest the
+   * root. Inlined calls count as frames.
    */
   #keptPart(first: number, end: number): { start: number; frameCount: number } {
     const { location } = this.#dictionary.stacks;
@@ -202,7 +205,7 @@ class BuildIds {
     this.#reader = reader;
   }
 
-  /** Returns the string number of a mapping's build id, or 0 if it has none. */
+  /** Returns the string index of a mapping's build ID, or 0 if it has none. */
   ofMapping(mapping: number): number {
     const { firstAttribute, attribute } = this.#dictionary.mappings;
     const indexes = attribute.subarray(firstAttribute[mapping], firstAttribute[mapping + 1]);
@@ -229,9 +232,9 @@ class BuildIds {
 }
 
 /**
- * Converts the dictionary's mappings, moving mapping `i` to index `i + 1` because our mapping 0
- * must be empty. The dictionary's mapping 0 also means "no mapping", but it needs its own entry to
- * hold the flags for locations that have no mapping.
+ * Converts the dictionary's mappings, moving mapping `i` to index `i + 1`. The shift is needed
+ * because mapping 0 must be empty in the output, whereas we use the dictionary's mapping 0 to hold
+ * the flags for locations without a mapping.
  */
 function convertMappings(
   { mappings, strings }: OtlpDictionary,

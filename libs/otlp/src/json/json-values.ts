@@ -78,17 +78,17 @@ export function indexOf(value: unknown, name: string): number {
   return index < 0 || index > OUT_OF_RANGE ? OUT_OF_RANGE : index;
 }
 
-/** Returns a signed integer, clamped to 32 bits. */
+/** Parses an integer field and clamps it to the signed 32-bit range. */
 export function int32Of(value: unknown, name: string): number {
   const number = Number(integerOf(value, name));
   return Math.max(-0x80_00_00_00, Math.min(number, 0x7f_ff_ff_ff));
 }
 
 /**
- * Parses a trace or span ID. OTLP writes IDs in hex, while plain protobuf JSON uses base64. We
- * accept both encodings and tell them apart by their length.
+ * Parses a trace, span or profile ID. OTLP writes IDs in hex, while plain protobuf JSON uses
+ * base64. We accept both encodings and tell them apart by their length.
  *
- * @param sizeBytes - 16 for a trace ID, or 8 for a span ID.
+ * @param sizeBytes - 16 for a trace or profile ID, or 8 for a span ID.
  */
 export function idOf(value: unknown, name: string, sizeBytes: number): Uint8Array {
   const text = textOf(value, name);

@@ -31,7 +31,7 @@ export class NaiveLog {
     return this.start.index + this.#kept.length;
   }
 
-  /** The highest index up to which all current entries have been written. */
+  /** The highest index up to which the log is on disk. */
   get stableIndex(): number {
     const open = this.#kept.findIndex(({ seq }) => seq === undefined || seq > this.#persistedSeq);
     return open < 0 ? this.lastIndex : this.start.index + open;

@@ -15,8 +15,5 @@ export function chainOf(chainBefore: number, { term, index, type, payload }: Unc
   return crc32(payload, crc32(new Uint8Array(head.buffer)));
 }
 
-/**
- * The position at which each member's log starts, since all members of a new cluster begin with the
- * same snapshot.
- */
+/** The log position of the initial snapshot, from which every member of a new cluster starts. */
 export const bootstrap: LogPosition = { index: 1, term: 1, chain: 1 };

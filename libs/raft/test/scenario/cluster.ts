@@ -34,7 +34,7 @@ export class Cluster {
   readonly #nodes = new Map<NodeId, ScriptedNode>();
   readonly #print: (line: string) => void;
   /**
-   * The entry that was first applied at each index. We use it to check that all nodes apply the
+   * The entry that was applied at each log index. We use this map to check that all nodes apply the
    * same entries.
    */
   readonly #applied = new Map<number, string>();
@@ -128,8 +128,8 @@ export class Cluster {
   }
 
   /**
-   * Loads an Append's entries from the sender's disk if the message only specifies their range. It
-   * is safe to do this as late as delivery time, because a leader never overwrites its own entries.
+   * If an Append carries only an index range, loads its entries from the sender's disk. We can
+   * defer this until the message is delivered, because a leader never overwrites its own entries.
    */
   #load(message: Message): Message | undefined {
     if (message.type !== "append" || message.rangeEnd === undefined) return message;

@@ -63,7 +63,9 @@ export class Command {
     return from !== undefined && to !== undefined ? { from, to } : undefined;
   }
 
-  /** Parses `a | b c` as lists of nodes. */
+  /**
+   * Parses the sides of a network partition. For example, `a | b c` becomes `[["a"], ["b", "c"]]`.
+   */
   sides(): NodeId[][] {
     return this.words
       .join(" ")

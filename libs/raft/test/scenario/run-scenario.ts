@@ -28,7 +28,7 @@ export function runScenario(text: string): string {
   return `${output.join("\n")}\n`;
 }
 
-/** The rule that a scenario demonstrates, taken from its first line. */
+/** Returns a scenario's title, which is its first line and states the Raft rule being tested. */
 export function ruleOf(text: string): string {
   const [first = ""] = text.split("\n");
   invariant(first.startsWith("# "), "the first line of a scenario must be a rule after `# `");

@@ -43,8 +43,8 @@ export class ScriptedNetwork {
 
   /**
    * Removes and returns the queued messages that `isWanted` accepts, ordered by sender and
-   * receiver. Connections that a partition has cut are skipped, unless `pair` names the connection
-   * explicitly.
+   * receiver. If `pair` is given, we take messages from that connection only, even during a
+   * partition. Otherwise, we take them from all connections that are not partitioned.
    */
   take(pair: Pair | undefined, isWanted: (message: Message) => boolean): Message[] {
     const taken: Message[] = [];

@@ -78,7 +78,10 @@ export class ScriptedNode {
     this.disk.crash(keepCount);
   }
 
-  /** Passes an input to the core, then does what the core requests. */
+  /**
+   * Runs `input` against the Raft core, then processes each resulting `Ready` unless the node is
+   * paused.
+   */
   act(input: (core: RaftCore) => void): void {
     const { core } = this;
     input(core);

@@ -9,7 +9,7 @@ export interface Account {
 }
 
 export interface Authority {
-  /** Accounts by access key ID. */
+  /** The known accounts, keyed by access key ID. */
   readonly accounts: ReadonlyMap<string, Account>;
   readonly region: string;
   readonly now: Date;

@@ -57,7 +57,7 @@ interface StoredJob {
 /** A minimal model of the metastore that follows the job polling protocol. */
 class ModelMetastore {
   readonly jobs: StoredJob[] = [];
-  /** Names of the runs whose reports were accepted. */
+  /** The names of the job runs whose reports the metastore accepted. */
   readonly accepted: string[] = [];
 
   addJob(sizeBytes: number): void {
@@ -112,7 +112,7 @@ function toJob({ job, token, sizeBytes }: StoredJob): Job {
 /** Wraps the worker state under test and checks its invariants. */
 class CheckedWorker {
   held: HeldJobs = noJobs(limits);
-  /** Current runs, keyed by job number. */
+  /** The job runs that are in progress, keyed by job number. */
   readonly runs = new Map<number, { claim: JobClaim; name: string; sizeBytes: number; isStopped: boolean }>();
   /** The runs that finished on their own (without being stopped) and have not been reported yet. */
   readonly unreported = new Map<string, JobClaim>();
@@ -214,8 +214,8 @@ describe("a worker and a metastore", () => {
         const metastore = new ModelMetastore();
         const worker = new CheckedWorker();
         for (const each of steps) take(each, metastore, worker);
-        // From here on no messages are lost, so every job must complete. The number of rounds
-        // needed is bounded by the number of jobs plus the number of leftover runs.
+        // From here on no messages are lost, so every job must complete. We allow one round per
+        // job, plus extra rounds for any runs that the random steps above left unfinished.
         take({ type: "release" }, metastore, worker);
         for (let round = 0; round < 2 * metastore.jobs.length + 5; round++) {
           take({ type: "poll", fate: "answered" }, metastore, worker);

@@ -62,7 +62,7 @@ type Stage =
 export interface Poll {
   readonly jobCapacity: number;
   readonly byteCapacity: number;
-  /** Jobs that the worker is running, or will report in a later poll. */
+  /** The jobs that are still running, or whose reports did not fit in this poll. */
   readonly held: readonly JobClaim[];
   readonly reports: readonly JobReport[];
 }
@@ -158,7 +158,7 @@ export function applyEnd(before: HeldJobs, report: JobReport, sizeBytes: number)
 }
 
 /**
- * Stops all running jobs, for use when their leases may have expired. Jobs that have already
+ * Stops all running jobs. Call this when their leases may have expired. Jobs that have already
  * finished are still reported, and the metastore decides whether to accept their outcomes.
  */
 export function applyLostLeases(before: HeldJobs): Change {
@@ -179,7 +179,7 @@ export function isRunning(held: HeldJobs): boolean {
   return load(held).jobCount > 0;
 }
 
-/** Whether any outcome is waiting to be reported. */
+/** Returns whether any job outcome is waiting to be reported. */
 export function hasReports(held: HeldJobs): boolean {
   return [...held.jobs.values()].some(({ stage }) => stage.type === "ended");
 }
@@ -203,7 +203,8 @@ function takeOrLeave(
   change: { start: Job[]; stop: JobClaim[]; settled: Change["settled"][number][] },
 ): void {
   const known = jobs.get(job.claim.job);
-  // Ignore duplicate and stale offers, whose token is no newer than the token we already hold.
+  // If the offer's token is no newer than the token we already hold, the offer is a duplicate or is
+  // stale, so ignore it.
   if (known !== undefined && job.claim.token <= known.claim.token) return;
   if (known !== undefined) revoke(jobs, known.claim, change);
   // If the previous run of this job is still stopping, ignore the offer. The metastore will repeat

@@ -23,11 +23,11 @@ export interface CompactionJob {
   readonly shard: number;
   /** The compaction level of the source blocks. */
   readonly level: number;
-  /** The blocks to merge, sorted by id. */
+  /** The blocks to merge, sorted by ID. */
   readonly sources: readonly BlockMeta[];
   /**
-   * The deletions to apply during the merge. This also says whether the job is a rewrite, which
-   * replaces a single block without changing its level.
+   * The deletions to apply during the merge. Its `isRewrite` field says whether the job only
+   * replaces a single block, without changing the block's level.
    */
   readonly deletions: MergeDeletions;
   /**

@@ -11,7 +11,8 @@ export interface PollTiming {
 export interface PollHistory {
   /**
    * The time at which the last successful poll was sent, or undefined if no poll has succeeded yet.
-   * This is the earliest time at which that poll could have renewed the leases.
+   * We do not know exactly when the metastore renewed the leases, so we use the send time as a
+   * conservative estimate.
    */
   readonly renewedMs: number | undefined;
   /** The time at which the last poll completed or failed, or undefined before the first poll. */
@@ -67,9 +68,9 @@ export function stepFailed(
  * @param now.hasNews - whether a job has ended since the last poll, or an outcome is still waiting
  *   to be reported.
  * @param now.holdsLeases - whether the worker has running or unreported jobs. If so, it polls at
- *   least three times per lease duration to keep their leases alive.
- * @param now.jitter - a uniform random number in `[0, 1)`, which spreads out the retries of workers
- *   that failed at the same time.
+ *   least three times per lease period, so that the leases do not expire.
+ * @param now.jitter - a uniform random number in `[0, 1)`. It keeps workers whose polls failed at
+ *   the same time from all retrying at once.
  */
 export function nextPollMs(
   history: PollHistory,

@@ -3,8 +3,7 @@ import { isMainThread } from "node:worker_threads";
 
 /**
  * Lowers the priority of the calling worker thread. This is a no-op on the main thread. It is also
- * a no-op on systems other than Linux, because there `setPriority()` would affect the whole
- * process.
+ * a no-op on non-Linux systems, where `setPriority()` would affect the whole process.
  *
  * @param niceness - the nice value, from 0 to 19. A thread that already has a lower priority is
  *   left unchanged.

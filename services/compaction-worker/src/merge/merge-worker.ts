@@ -38,7 +38,7 @@ const deps = { clock: systemClock, random: systemRandom };
 /** This signal is never aborted. The pool cancels a task by terminating its thread instead. */
 const { signal } = new AbortController();
 
-/** Merges the sources of a job. Returns the outputs, or the reason why the merge is impossible. */
+/** Merges a job's source blocks. Returns the output blocks, or the reason why the merge failed. */
 export const merge = workerTask(async (task: MergeTask) => {
   lowerThreadPriority(task.niceness);
   using spool = new OutputSpool(task.folder, task.memoryBytes);

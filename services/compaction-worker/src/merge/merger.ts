@@ -2,14 +2,14 @@ import type { BlockMeta, SourceFault } from "@hearth/block";
 
 import type { CompactionJob, DroppedRows } from "../jobs/job.ts";
 
-/** Result of merging the sources of a job. */
+/** The result of merging a job's source blocks. */
 export type Merged =
   | ({
       readonly type: "merged";
       /** The output blocks, at most one per tenant. */
       readonly outputs: readonly MergedOutput[];
     } & DroppedRows)
-  /** Some sources are missing or damaged. */
+  /** Some source blocks are missing or damaged. */
   | { readonly type: "faults"; readonly faults: readonly SourceFault[] }
   /**
    * The bucket or the disk for temporary files is unavailable. The job may succeed later or on

@@ -29,7 +29,7 @@ describe("TempFolder", () => {
       `other@${host}@${gonePid}@05`,
     ];
     for (const name of [...abandoned, ...kept]) await mkdir(join(parent, name, "1-1"), { recursive: true });
-    // Backdate this folder, so that it appears to come from an earlier process with the same pid.
+    // Backdate this folder, so that it appears to come from an earlier process with the same PID.
     await utimes(join(parent, abandoned[1]!), 0, 0);
     expect(await new TempFolder(parent, { random: seededRandom(1) }).removeAbandoned()).toBe(2);
     expect((await readdir(parent)).sort()).toEqual(kept.sort());

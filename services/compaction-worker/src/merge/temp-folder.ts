@@ -52,9 +52,9 @@ export class TempFolder implements AsyncDisposable {
 }
 
 /**
- * Returns whether the process that created the folder has exited. A restarted container often
- * reuses the same pid, so a folder with our own pid also counts as abandoned if it was last
- * modified before this process started.
+ * Returns whether the process that created the folder has exited. A folder with our own PID is not
+ * necessarily ours, because a restarted container often gets the same PID again. We treat such a
+ * folder as abandoned if it was last modified before this process started.
  */
 async function isAbandoned(name: string, path: string): Promise<boolean> {
   const [prefix, host, pid] = name.split("@");

@@ -8,8 +8,8 @@ interface Outputs extends DroppedRows {
 }
 
 /**
- * Checks the metadata of a job's outputs, to catch outputs that the metastore would refuse or that
- * would lose data.
+ * Validates the metadata of a job's output blocks. This catches merges that have lost data, as well
+ * as blocks that the metastore would refuse.
  *
  * @returns a description of the first problem, or undefined if there is none.
  */

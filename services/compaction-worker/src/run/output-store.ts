@@ -29,9 +29,11 @@ export class OutputStore {
   }
 
   /**
-   * Uploads all output blocks, and fails if any upload fails. Blocks that were uploaded before the
-   * failure must not be cleaned up: block ids are derived from the content, so another run of the
-   * job may already have registered the very same objects.
+   * Uploads all output blocks, and fails if any upload fails.
+   *
+   * After a failure, we must not delete the blocks that were already uploaded. Block IDs are
+   * derived from the content, so another run of the job may have produced the same objects and
+   * registered them.
    *
    * @throws the bucket's error once the retries are exhausted, or the signal's reason if it is
    *   aborted.

@@ -10,8 +10,8 @@ export interface CompactionDeps {
 }
 
 /**
- * Merges the source blocks of a job and stores the outputs. Faulty sources and storage outages are
- * reported in the returned outcome.
+ * Merges the source blocks of a job and stores the output blocks. If a source block is missing or
+ * damaged, or storage is unavailable, the problem is reported in the returned outcome.
  *
  * @throws any other error, including the signal's reason if it is aborted.
  */

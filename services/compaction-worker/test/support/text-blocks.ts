@@ -105,7 +105,7 @@ function merged(job: CompactionJob, rows: readonly Row[]): Merged {
 }
 
 /**
- * Builds the output block for one tenant. As in a real merge, the block id is derived from the
+ * Builds the output block for one tenant. As in a real merge, the block ID is derived from the
  * timestamp of the newest source block and from the merged content.
  */
 function output(job: CompactionJob, tenant: string, rows: readonly Row[]): MergedOutput {

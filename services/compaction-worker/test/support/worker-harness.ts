@@ -67,8 +67,8 @@ export function makeHarness({ options, storeFault, pollFault, pause }: HarnessOp
     return worker;
   };
   /**
-   * Starts a worker and returns a handle for closing it. The handle also advances the manual clock,
-   * so that the shutdown can complete.
+   * Starts a worker and returns a disposable handle. Disposing of the handle closes the worker, and
+   * advances the manual clock so that the shutdown can complete.
    */
   const runWorker = (): AsyncDisposable => {
     const worker = startWorker();

@@ -28,7 +28,7 @@ export async function storeSegments(harness: Harness, count: number, rowBytes = 
   return segments;
 }
 
-/** Keys of all objects in the bucket. */
+/** Returns the keys of all objects in the bucket. */
 export async function keysIn({ bucket }: Harness): Promise<string[]> {
   const keys: string[] = [];
   for await (const entry of bucket.list("", {}, signal)) if (entry.type === "object") keys.push(entry.key);
@@ -36,7 +36,8 @@ export async function keysIn({ bucket }: Harness): Promise<string[]> {
 }
 
 /**
- * Returns the outcome of each report that the metastore accepted, using the protobuf field names.
+ * Returns the outcome (such as `compacted` or `deleted`) of each job report that the metastore
+ * accepted.
  */
 export function outcomes({ taken }: FakeMetastore): (string | undefined)[] {
   return taken.map(({ outcome }) => outcome.case);

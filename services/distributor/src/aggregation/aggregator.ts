@@ -35,9 +35,11 @@ interface HeldBatches {
 const MAX_HELD_BYTES = 64 * 2 ** 20;
 
 /**
- * Sums the batches of frequently pushed series before sending them to segment writers. When a batch
- * arrives soon after the previous batch of its series, we collect that series' batches for the
- * tenant's aggregation period and then send their sum. All other batches are sent immediately.
+ * Sums the batches of frequently pushed series before sending them to segment writers. If a batch
+ * arrives within one aggregation period of the previous batch for the same series, we start holding
+ * batches for that series. After one more period, we send their sum. All other batches are sent
+ * immediately.
+ *
  * Either way, the client gets its response only once its profiles are stored, unless the tenant has
  * `async_ingest` enabled.
  */
@@ -131,7 +133,7 @@ export class Aggregator implements AsyncDisposable {
     return held;
   }
 
-  /** Waits for the aggregation period. Returns early if the process stops. */
+  /** Waits until the aggregation period has elapsed, or until the process starts shutting down. */
   async #waitForPeriod(periodMs: number, stop: AbortSignal): Promise<void> {
     try {
       await this.#deps.clock.sleep(periodMs, stop);

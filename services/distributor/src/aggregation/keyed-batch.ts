@@ -11,11 +11,17 @@ export interface KeyedBatch extends Batch {
    * Batches with the same key can be summed.
    */
   readonly key: string;
-  /** Identifies the pushed profile and service. A retry has the same ID. */
+  /**
+   * An ID made up of the profile ID and the service name. It stays the same when a client retries
+   * the push.
+   */
   readonly id: string;
 }
 
-/** Whether the tenant's profiles are aggregated. Both the window and the period must be set. */
+/**
+ * Returns whether aggregation is enabled for the tenant. This requires both the aggregation window
+ * and the aggregation period to be set.
+ */
 export function isAggregated({ aggregationWindowMs, aggregationPeriodMs }: TenantLimits): boolean {
   return aggregationWindowMs > 0 && aggregationPeriodMs > 0;
 }

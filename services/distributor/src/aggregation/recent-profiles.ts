@@ -2,8 +2,8 @@ import type { StoreOutcome } from "../batch.ts";
 import { ExpiringMap } from "../expiring-map.ts";
 
 /**
- * The minimum time for which a profile is remembered. Client retries are expected to arrive within
- * this window.
+ * Each profile is remembered for at least this long, unless it is evicted early to stay within
+ * `MAX_PROFILES`. Client retries are expected to arrive within this window.
  */
 const REMEMBERED_MS = 5 * 60_000;
 const MAX_PROFILES = 50_000;
@@ -33,9 +33,11 @@ export class RecentProfiles {
   readonly #entries = new ExpiringMap<string, Entry>(MAX_PROFILES);
 
   /**
-   * Looks up the previous attempt to store a profile and returns its outcome. Returns `retry`
-   * instead if the profile was sent directly and the attempt failed, or undefined if the profile is
-   * new.
+   * Looks up the previous attempt to store a profile, and returns one of the following:
+   *
+   * - The attempt's outcome, if it is still in progress or has succeeded.
+   * - `"retry"`, if the profile was sent without aggregation and the attempt failed.
+   * - `undefined`, if there is no record of the profile.
    */
   find(id: string, nowMs: number): Promise<StoreOutcome> | "retry" | undefined {
     this.#entries.expire(nowMs, REMEMBERED_MS);

@@ -99,7 +99,10 @@ function isTransferred(batches: readonly Batch[]): boolean {
   return batches.some(({ columns }) => columns.length === 0);
 }
 
-/** Codes for which trying another writer is pointless. */
+/**
+ * The error codes that would recur on any other segment writer, so we do not fail over after
+ * receiving them.
+ */
 const FINAL_CODES: ReadonlySet<Code> = new Set([
   Code.InvalidArgument,
   Code.Canceled,

@@ -12,7 +12,10 @@ export interface KnownWriter {
   readonly id: string;
   readonly address: string;
   readonly client: SegmentWriterClient;
-  /** Returns false while calls to the writer are expected to fail. */
+  /**
+   * Returns false if the writer is currently believed to be unavailable. Such writers are tried
+   * last.
+   */
   readonly isAvailable?: () => boolean;
 }
 

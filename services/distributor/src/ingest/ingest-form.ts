@@ -15,7 +15,10 @@ export type SampleTypeConfig = ReadonlyMap<string, { readonly displayName?: stri
 
 const MAX_PARTS = 16;
 
-/** The parser gets this many bytes at a time, which take a few milliseconds in the worst case. */
+/**
+ * The number of bytes that we feed to the parser at a time. Parsing one slice takes at most a few
+ * milliseconds.
+ */
 const SLICE_BYTES = 16 * 1024;
 
 /**
@@ -25,8 +28,8 @@ const SLICE_BYTES = 16 * 1024;
 const MAX_CONFIG_BYTES = 64 * 1024;
 
 /**
- * Extracts the files from a `multipart/form-data` body. A crafted form is slow to parse, so the
- * function regularly lets other requests run.
+ * Extracts the files from a `multipart/form-data` body. A malicious form can be slow to parse, so
+ * we periodically yield to the event loop to let other requests run.
  *
  * @throws {InvalidArgumentError} if the form is invalid.
  */
@@ -88,17 +91,16 @@ async function contentOf(chunks: readonly Buffer[] | undefined): Promise<Uint8Ar
 }
 
 /**
- * Creates the error for a form that has several parts with the same name. If we accepted such a
- * form, we would keep one of those parts and silently lose the rest.
+ * Creates the error for a form with duplicate part names. We reject such forms because we would
+ * otherwise keep only one of the duplicates and silently lose the rest.
  */
 function repeatedPart(name: string): InvalidArgumentError {
   return new InvalidArgumentError(`form has several parts named ${shorten(name)}; send one request for each`);
 }
 
 /**
- * Parses the `sample_type_config` form part, a JSON object keyed by sample type. We only read each
- * type's `display-name`, and can ignore the other options because clients no longer send cumulative
- * profiles.
+ * Parses the `sample_type_config` form part, a JSON object keyed by sample type. We read only each
+ * type's `display-name` option and ignore the rest.
  *
  * @throws {UnreadableProfileError} if the part is malformed or too large.
  */

@@ -7,7 +7,7 @@ import { ExpiringMap } from "../expiring-map.ts";
  * stay active for up to twice this time.
  */
 const ACTIVE_MS = 10 * 60_000;
-/** Maximum number of tenants whose items are remembered. */
+/** The maximum number of tenants for which we track active items. */
 const MAX_TENANTS = 100_000;
 
 /** Creates the error to return when new items would put a tenant over its limit. */
@@ -34,12 +34,15 @@ export class ActiveItems {
   }
 
   /**
-   * Admits either all items of a profile or none of them.
+   * Admits a profile's items if they all fit within the tenant's limit. Otherwise, none are
+   * admitted.
    *
    * @param limit - the maximum number of active items; 0 means no limit.
-   * @param items - returns the items, and is called only if there is a limit. Items are strings
-   *   because JavaScript hashes numbers predictably, so a client could force hash collisions.
-   * @param admitRest - applies further limits. If it returns an error, the items are not recorded.
+   * @param items - returns the items, and is called only if there is a limit. We use strings rather
+   *   than numbers because JavaScript hashes numbers predictably, which would let a client force
+   *   hash collisions.
+   * @param admitRest - checks any remaining limits. If it returns an error, the items are not
+   *   recorded.
    * @returns the error to refuse the profile with, or undefined if the profile is admitted.
    */
   admit(

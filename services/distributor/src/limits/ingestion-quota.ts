@@ -37,8 +37,9 @@ export class IngestionQuota {
   }
 
   /**
-   * Returns the usage groups that have reached their quota as `throttled`. A throttled group is
-   * also listed in `exhausted` if it is allowed no more pushes in the current sampling period.
+   * Returns two lists of usage groups. `throttled` contains the groups that have reached their
+   * quota. `exhausted` contains the throttled groups that have also used up the pushes allowed in
+   * the current sampling period.
    */
   throttledGroups(
     tenant: string,
@@ -53,10 +54,11 @@ export class IngestionQuota {
   }
 
   /**
-   * Counts a push against the sampling allowance of a usage group that has reached its quota.
+   * Decides whether to admit a push for a usage group that has reached its quota. Such a group is
+   * still allowed a fixed number of pushes per sampling period.
    *
-   * @returns undefined if the push is admitted, or an error for the group's profiles if the
-   *   allowance is used up.
+   * @returns undefined if the push is admitted, or otherwise the error to reject the group's
+   *   profiles with.
    */
   admitGroup(tenant: string, limit: IngestionLimit, group: string): ResourceExhaustedError | undefined {
     return this.#admit(keyOf(tenant, group), limit) ? undefined : this.groupError(limit, group);

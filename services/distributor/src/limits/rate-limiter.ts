@@ -10,13 +10,13 @@ const MIB = 2 ** 20;
  */
 const INDEX_COST = 8;
 /**
- * The number of tokens by which the charge for indexed text may overdraw a bucket. It is enough to
- * cover the profile type names of one profile. Without this allowance, a profile of the maximum
- * size could need more tokens than the bucket holds, and would never be admitted.
+ * How far the charge for indexed text may overdraw a token bucket. The overdraft is large enough to
+ * cover one profile's type names. Without it, a maximum-size profile could need more tokens than
+ * the bucket holds, and would never be admitted.
  */
 const MAX_DEBT_BYTES = INDEX_COST * MAX_PROFILE_TYPES_BYTES;
 /**
- * The number of token buckets at which we start evicting the buckets that have refilled completely.
+ * Once there are this many token buckets, we start evicting buckets that have refilled completely.
  */
 const MAX_IDLE_BUCKETS = 10_000;
 

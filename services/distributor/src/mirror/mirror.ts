@@ -15,8 +15,8 @@ import type { RequestCopy } from "./request-copy.ts";
 export const MIRRORED_HEADER = "x-hearth-mirrored";
 
 /**
- * The minimum size that each mirrored request counts for against the in-flight byte limit. This
- * makes the byte limit cap the number of open connections as well.
+ * Every mirrored request counts as at least this many bytes toward the in-flight limit. As a
+ * result, the limit also caps the number of open connections.
  */
 const MIN_COPY_BYTES = 64 * 1024;
 const WARNING_INTERVAL_MS = 60_000;
@@ -31,8 +31,8 @@ export interface MirrorDeps {
 
 /**
  * Sends copies of accepted requests to a second server. Mirroring happens in the background, so
- * clients never wait for it or see its errors. Failed copies are not retried, because a Pyroscope
- * server would count any duplicate twice.
+ * clients never wait for it or see its errors. We do not retry failed copies, because a Pyroscope
+ * server would double-count a profile that it received twice.
  */
 export class Mirror implements AsyncDisposable {
   readonly #settings: MirrorSettings;
@@ -51,7 +51,10 @@ export class Mirror implements AsyncDisposable {
     this.#tasks = new TaskGroup((name, error) => deps.logger.error("task failed", { name, error }));
   }
 
-  /** Sends a copy in the background, or drops it if too many are in flight. */
+  /**
+   * Sends a copy of a request to the mirror in the background. The copy is dropped if it would
+   * exceed the limit on in-flight bytes.
+   */
   send(tenant: string, copy: RequestCopy): void {
     const sizeBytes = Math.max(MIN_COPY_BYTES, copy.sizeBytes);
     const limitBytes = this.#settings.mirrorMaxInFlightBytes;
@@ -75,7 +78,7 @@ export class Mirror implements AsyncDisposable {
     });
   }
 
-  /** Waits for the copies that are in flight. */
+  /** Waits for in-flight mirror requests to finish, then closes the connection pool. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#tasks.stop();
     await this.#pool.destroy();

@@ -31,8 +31,8 @@ export function exportService(
   ): Promise<ExportProfilesServiceResponse> => {
     const startMs = delay.start();
     const tenant = onlyTenant(context.values.get(tenantsKey));
-    // Reuse the bytes as they were received if they are available, because re-encoding a large
-    // request is slow.
+    // Re-encoding a large request is slow, so reuse the original request bytes when they are
+    // available.
     const body = context.values.get(receivedMessageKey)?.bytes ?? toBinary(rawExportSchema, request);
     const pushed = { body, encoding: "protobuf", compression: "identity" } as const;
     const partialSuccess = partialSuccessOf(await distributor.pushExport(tenant, pushed, context.signal));

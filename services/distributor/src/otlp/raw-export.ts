@@ -8,9 +8,10 @@ import { invariant } from "@hearth/errors";
 import { ProfilesService } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 
 /**
- * A variant of the OpenTelemetry export service that leaves decoding to us. The request layout
- * changed between releases without a new package name, so our decoder needs the original bytes. To
- * get them, we declare the embedded messages as `bytes` fields, which have the same wire encoding.
+ * A variant of the OpenTelemetry export service that leaves decoding to us. OpenTelemetry has
+ * changed the request layout between releases without renaming the package, so our decoder needs
+ * the original bytes to tell the layouts apart. To get those bytes, we declare the embedded
+ * messages as `bytes` fields, which have the same wire encoding.
  */
 
 /** An `ExportProfilesServiceRequest` whose embedded messages are left as raw bytes. */

@@ -107,7 +107,8 @@ function buildStacks(profile: WorkingProfile, samples: Uint32Array): Stacks {
 }
 
 /**
- * Limits the number of frames that the stack traces expand to when inlined calls are counted.
+ * Checks that the stack traces do not expand to too many frames. A single location can stand for
+ * many frames because of inlined calls.
  *
  * @throws {ProfileRejectedError} if the stack traces have far more frames than locations.
  */
@@ -124,8 +125,8 @@ function checkFrameCount({ pprof, stackLocations }: WorkingProfile, tree: StackT
 }
 
 /**
- * Merges functions that became equal when they were renamed, and then any locations and stack
- * traces that became equal as a result.
+ * Deduplicates symbols after functions have been renamed. Renaming can make two functions
+ * identical, which in turn can produce duplicate locations and stack traces.
  */
 function mergeEqual({ symbols, stacktrace }: Stacks): Stacks {
   const builder = new SymbolsBuilder();

@@ -28,11 +28,13 @@ export interface UsedSymbols {
  * Copies the symbols that the stack traces refer to, renumbering them in order of first use.
  * Strings are copied as raw bytes.
  *
- * If only some of a mapping's locations have function names, the mapping is split in two. The
- * symbolized locations get a copy without addresses, which is identical in every process that runs
- * the binary. The remaining locations get a copy that keeps its addresses and is marked as not
- * symbolized. In the {@link Numbering} of mappings, entry `i` is mapping `i` with addresses, and
- * entry `mappings.count + i` is its copy without addresses.
+ * If only some of a mapping's locations have function names, the mapping is split into two copies.
+ * Symbolized locations use a copy without addresses, so that it is identical for every process that
+ * runs the binary. The other locations use a copy that keeps its addresses and is marked as not
+ * symbolized.
+ *
+ * The {@link Numbering} therefore has two entries for mapping `i`: entry `i` for the copy with
+ * addresses, and entry `mappings.count + i` for the copy without.
  */
 export function buildSymbols(profile: WorkingProfile, used: UsedSymbols): Symbols {
   const mappings = new Numbering(2 * profile.pprof.mappings.count, profile.memory);

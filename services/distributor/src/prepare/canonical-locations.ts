@@ -2,7 +2,7 @@ import type { Memory } from "@hearth/arena";
 import type { PprofProfile } from "@hearth/pprof";
 import { finish, mix } from "@hearth/symbols";
 
-/** The mapping flag that indicates that the mapping has been symbolized. */
+/** The flag that marks a mapping as symbolized. */
 export const HAS_FUNCTIONS = 1;
 
 /** The result of deduplicating a profile's locations. */

@@ -5,8 +5,7 @@ import type { LabelGroup } from "./split-samples.ts";
 import { malformed } from "./validate-profile.ts";
 
 /**
- * Checks that the combined length of a profile's profile type IDs does not exceed {@link
- * MAX_PROFILE_TYPES_BYTES}.
+ * Checks that a profile's type IDs take up at most {@link MAX_PROFILE_TYPES_BYTES} in total.
  *
  * @throws {ProfileRejectedError} if the limit is exceeded.
  */

@@ -6,8 +6,8 @@ import { malformed } from "./validate-profile.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
 /**
- * Checks that the total of each sample type is small enough that many profiles can be summed
- * without overflowing.
+ * Checks that the profile's total for each sample type leaves enough headroom to sum many profiles
+ * without overflow.
  *
  * @throws {ProfileRejectedError} if a total is too large.
  */

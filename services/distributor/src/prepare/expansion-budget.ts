@@ -44,8 +44,9 @@ export class ExpansionBudget {
   }
 
   /**
-   * Counts one prepared profile of a push. The profile also raises the limit in proportion to its
-   * decompressed size, which is not known before it has been prepared.
+   * Charges one prepared profile against the budget, after raising the limit in proportion to the
+   * profile's decompressed size. The limit cannot be set up front, because we only learn that size
+   * while preparing the profile.
    */
   addProfile(decompressedBytes: number, batches: readonly { readonly columns: Uint8Array }[]): void {
     this.#limitBytes += LIMIT_PER_UPLOADED_BYTE * decompressedBytes;

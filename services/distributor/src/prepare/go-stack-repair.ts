@@ -36,8 +36,8 @@ interface Group {
 }
 
 /**
- * A group that can supply missing frames. Its stacks contain the matched frames, with `shift` more
- * frames between the match and the root.
+ * A group that can supply the frames missing from a truncated stack. The group's stacks contain the
+ * same window of frames, followed by `shift` more frames toward the root.
  */
 interface Source {
   readonly group: Group;
@@ -145,8 +145,8 @@ function missingTail(group: Group, sources: FrameTable<Source>, locations: Uint3
 }
 
 /**
- * Returns the offset in `stackLocations` of the `WINDOW` frames nearest the group's root, after
- * skipping the outermost `shift` frames.
+ * Returns the offset in `stackLocations` of a window of `WINDOW` frames in the group's stack. The
+ * window ends `shift` frames short of the root.
  */
 function windowStart({ end }: Group, shift: number): number {
   return end - WINDOW - shift;

@@ -63,7 +63,7 @@ export function applyIngestHints(profile: WorkingProfile, hints: IngestHints, ma
   if (SCRIPTING_SPIES.has(hints.spyName)) prefixFilenames(profile, hints.spyName, maxSizeBytes);
 }
 
-/** Renames functions of scripting languages to `<file> <function>`. */
+/** Renames functions to `<file> <function>`. This is only done for scripting languages. */
 function prefixFilenames(profile: WorkingProfile, spyName: string, maxSizeBytes: number): void {
   const { functions, lines }: PprofProfile = profile.pprof;
   const used = new Set(lines.functionIndex);

@@ -3,10 +3,7 @@ import type { PprofProfile } from "@hearth/pprof";
 import type { UsageVerdict } from "../usage/judge-series.ts";
 import type { PreparedProfile } from "./prepared-profile.ts";
 
-/**
- * Creates an empty result for a profile that is not stored at all, because the rules of its usage
- * groups dropped or refused it.
- */
+/** Creates an empty result for a profile that the usage group rules have dropped or refused. */
 export function leftOut(
   usage: UsageVerdict,
   profile: { readonly labels: Labels; readonly pprof: PprofProfile; readonly payload: Uint8Array },

@@ -11,7 +11,7 @@ export interface PushedProfile {
    * which case the body is compressed twice.
    */
   readonly hasGzipEncoding?: boolean;
-  /** ID that the client gave the profile. See {@link uploadIdOf}. */
+  /** The ID that the client assigned to the profile. See {@link uploadIdOf}. */
   readonly id?: string;
   /** Additional request parameters, present only if the profile was sent to `/ingest`. */
   readonly ingest?: IngestHints;
@@ -82,9 +82,9 @@ export interface Relabeling {
 }
 
 /**
- * Returns the client-assigned ID that lets us recognize a retry, if the profile has one. Empty IDs
- * and all-zero UUIDs are treated as missing, because clients send these same values for every
- * profile.
+ * Returns the profile's client-assigned ID, which we use to recognize retries, or undefined if
+ * there is none. An empty ID or an all-zero UUID counts as missing, because clients send these as
+ * placeholders for every profile.
  */
 export function uploadIdOf({ id = "" }: Pick<PushedProfile, "id">): string | undefined {
   return /[^0-]/.test(id) ? id : undefined;

@@ -47,8 +47,8 @@ const MAX_PROFILE_SIZE_BYTES = 256 << 20;
 
 export interface PrepareOptions {
   /**
-   * The allocator for all working data and for the returned rows, but not for the decompressed
-   * body. Defaults to the heap.
+   * The allocator for intermediate data and for the returned rows. It is not used for the
+   * decompressed body. Defaults to the heap.
    */
   readonly memory?: Memory;
   /**
@@ -98,10 +98,11 @@ export function preparePprof(
 }
 
 /**
- * Sorts and validates the labels that the client sent, and adds a default service name if there is
- * none. The labels are not final yet if relabeling rules may change them, or if the profile name
- * still has to be derived. In those cases we only check for duplicate names here, and validate the
- * final label sets later.
+ * Sorts and validates the client's labels, adding a default service name if there is none.
+ *
+ * The labels can still change if the tenant has relabeling rules, or if the profile name has yet to
+ * be derived. In those cases we only check for duplicate names here, and do the full validation
+ * later.
  */
 function initialLabels({ labels, limits, ingest }: PrepareInput, relabel: Relabel | undefined): Labels {
   const hasService = labels.some(({ name }) => name === "service_name");
@@ -145,7 +146,7 @@ function prepare(
     repairFunctionIds: ingest !== undefined && isDotnet(ingest),
     memory,
   });
-  // Protobuf messages of other types can decode as pprof without an error. If the result looks
+  // Other protobuf messages can happen to decode as pprof without an error. If the result looks
   // empty, check whether the body is actually in another format.
   if (pprof.sampleTypes.length === 0 || pprof.strings.count === 0) refuseForeignFormat(payload);
   const profile = new WorkingProfile(pprof, memory);

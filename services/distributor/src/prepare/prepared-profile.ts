@@ -82,8 +82,8 @@ export interface PrepareCounts {
   /** The number of sample labels whose value was truncated, counted once per distinct label set. */
   readonly truncatedLabels: number;
   /**
-   * The number of sample labels that were removed because their name was invalid or there were too
-   * many labels. They are counted once per distinct label set.
+   * The number of sample labels that were removed for having an invalid name or exceeding the label
+   * count limit. A label is counted once per distinct label set.
    */
   readonly droppedLabels: number;
   /**

@@ -27,10 +27,11 @@ const MEANING = { plain: 1, spanId: 2, profileId: 3, traceId: 4, base: 5 } as co
 type Meaning = (typeof MEANING)[keyof typeof MEANING];
 
 /**
- * The sample labels that get special treatment. `profile_id` is the name that older agents use for
- * the span ID. `pprof::base` marks the baseline samples in the output of `go tool pprof
- * -diff_base`. We drop that label, because it would put the baseline into a separate series, where
- * it could not be subtracted from the other samples.
+ * The sample labels that get special treatment. Older agents send the span ID as `profile_id`.
+ *
+ * `pprof::base` marks the baseline samples in the output of `go tool pprof -diff_base`. We drop
+ * this label so that the baseline stays in the same series as the other samples and can be
+ * subtracted from them.
  */
 const MEANINGS: ReadonlyMap<string, Meaning> = new Map([
   ["span_id", MEANING.spanId],

@@ -15,8 +15,8 @@ export interface StoredType {
 }
 
 /**
- * Converts sample type names to the form in which they are stored. Each new name is appended to the
- * string table, because other parts of the profile may still refer to the old string.
+ * Normalizes the names of the sample types for storage. We append each new name to the string table
+ * instead of overwriting the old name, which other parts of the profile may still refer to.
  */
 export function renameSampleTypes(profile: WorkingProfile): void {
   const sampleTypes = profile.pprof.sampleTypes.map((sampleType) => {
@@ -30,10 +30,12 @@ export function renameSampleTypes(profile: WorkingProfile): void {
 }
 
 /**
- * Returns whether the profile has a sample type named `samples`, which determines how negative
- * values are handled. In such a profile, all values of a sample describe the same events, so one
- * negative value invalidates them all. Other profiles measure independent quantities, such as
- * allocated and in-use memory, so a negative value does not affect the remaining values.
+ * Returns whether the profile has a sample type named `samples`. Callers use this to decide how to
+ * handle negative values.
+ *
+ * If the profile has that type, all of a sample's values describe the same events, so one negative
+ * value invalidates them all. Otherwise, the values are independent (allocated and in-use memory,
+ * for example), and only the negative value is invalid.
  */
 export function countsSamples(types: readonly string[]): boolean {
   return types.includes("samples");

@@ -18,7 +18,7 @@ import { ExpansionBudget } from "./expansion-budget.ts";
 import type { PrepareLimits, Relabel } from "./prepare-input.ts";
 import { ProfileRejectedError } from "./rejection.ts";
 
-/** A label set and the samples that have it. */
+/** A group of samples that share a label set. */
 export interface LabelGroup {
   readonly labels: Labels;
   /** The positions of this group's samples in the list of selected samples, in ascending order. */
@@ -95,8 +95,8 @@ function namesOf(labels: Labels, relabel: Relabel | undefined): ReadonlySet<stri
 /**
  * Truncates or removes sample labels to fit the tenant's limits.
  *
- * @param fixed - the names of the labels that must be left unchanged because they did not come from
- *   a sample.
+ * @param fixed - the names of the labels that did not come from a sample. These labels are left
+ *   unchanged.
  */
 export function fitSampleLabels(
   labels: Labels,

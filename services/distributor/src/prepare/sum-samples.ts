@@ -43,8 +43,9 @@ export interface SummedSamples {
 
 /**
  * Sums samples that have the same stack trace, span ID and trace ID, one label group at a time.
- * Negative sums are set to zero and are not stored. They can occur in delta profiles such as
- * `/debug/pprof/heap?seconds=30`, where a stack trace may have freed more memory than it allocated.
+ *
+ * A sum can be negative in a delta profile such as `/debug/pprof/heap?seconds=30`, where a stack
+ * trace may have freed more memory than it allocated. Negative sums are discarded.
  */
 export class SampleSummer {
   readonly #samples: SummableSamples;

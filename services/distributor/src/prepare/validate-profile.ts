@@ -112,9 +112,9 @@ function checkDistinctIds(table: string, repeatedId: bigint | undefined): void {
 }
 
 /**
- * Limits the number of sample types, and the length of the names and units of the sample and period
- * types. These strings are decoded and copied into every series. Without the limits, a profile
- * whose types all share one long string could expand to many times its size in memory.
+ * Checks that the profile does not have too many sample types, and that no sample type or period
+ * type has an overly long name or unit. These strings are copied into every series, so without the
+ * limits, a small profile that reuses one long string could consume a huge amount of memory.
  *
  * @throws {ProfileRejectedError} if a limit is exceeded.
  */

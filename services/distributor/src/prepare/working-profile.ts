@@ -9,8 +9,8 @@ import type { PprofProfile, PprofSamples } from "@hearth/pprof";
 export class WorkingProfile {
   pprof: PprofProfile;
   /**
-   * The allocator for all data derived from this profile, up to the point where its rows are
-   * encoded.
+   * The allocator for all intermediate data that we derive from this profile before encoding its
+   * rows.
    */
   readonly memory: Memory;
   /**

@@ -7,9 +7,8 @@ import type { ProfileCounters } from "./profile-counters.ts";
 
 const MIB = 2 ** 20;
 /**
- * The factor by which a push may grow during preparation at no extra cost. If its batches are
- * larger than this multiple of the push's size plus 1 MiB, the excess counts against the tenant's
- * rate limit.
+ * The factor by which a push may grow during preparation without being charged extra. Any prepared
+ * bytes beyond `FREE_GROWTH * push size + 1 MiB` count against the tenant's rate limit.
  */
 const FREE_GROWTH = 10;
 
@@ -19,8 +18,8 @@ export interface Push {
   readonly limits: TenantLimits;
   readonly profileCount: number;
   /**
-   * The time at which the request was first received. A retry keeps the time of the original
-   * attempt. This is used as the timestamp of any profile that has none.
+   * The time at which the request was first received, used as the default timestamp for its
+   * profiles. A retry keeps the time of the original attempt.
    */
   readonly receivedNanos: bigint;
 }

@@ -100,9 +100,9 @@ export class Distributor {
   }
 
   /**
-   * Returns the tenant's size limit for a multipart form, or 0 if there is no limit. It leaves room
-   * for two profiles, because a form may include the previous profile as well as the current
-   * profile.
+   * Returns the tenant's size limit for a multipart form, or 0 if there is no limit. The limit
+   * leaves room for two profiles, because a form may have both a `profile` and a `prev_profile`
+   * part.
    */
   maxFormBytes(tenant: string): number {
     const { maxProfileSizeBytes } = this.#deps.limits.limitsFor(tenant);
@@ -232,9 +232,9 @@ export class Distributor {
   }
 
   /**
-   * Prepares the profiles in worker threads. We build the inputs and record the metrics one task at
-   * a time, because doing so for thousands of profiles at once would block the main thread and
-   * delay other requests.
+   * Prepares the profiles in worker threads. The main thread builds the inputs and records the
+   * metrics separately for each task, because handling thousands of profiles in one go would block
+   * other requests.
    */
   async #prepare(push: Push, profiles: readonly PushedProfile[], signal: AbortSignal): Promise<Prepared[]> {
     const { clock, preparer } = this.#deps;
@@ -378,7 +378,7 @@ export class Distributor {
 }
 
 /**
- * Combines an export's invalid and over-quota profiles into a single outcome.
+ * Builds the outcome of an export, listing both invalid and over-quota profiles as rejections.
  *
  * @param refused - the quota errors, keyed by the profile's index in the export.
  * @throws {ResourceExhaustedError} if every profile is over a quota.
@@ -407,9 +407,9 @@ function isKnown(outcome: PendingOutcome): outcome is StoreOutcome {
 }
 
 /**
- * Truncates an oversized body to one byte more than the size limit (including the allowance for
- * gzip overhead). The worker thread still rejects the body as too large, and we avoid copying all
- * of it.
+ * Truncates an oversized body to avoid copying all of it to a worker thread. We keep one byte more
+ * than the limit allows (including gzip overhead), so the worker still rejects the body as too
+ * large.
  */
 function truncateOversized(body: Uint8Array, { maxProfileSizeBytes }: PrepareInput["limits"]): Uint8Array {
   return maxProfileSizeBytes > 0 ? body.subarray(0, maxProfileSizeBytes + MAX_GZIP_OVERHEAD_BYTES + 1) : body;

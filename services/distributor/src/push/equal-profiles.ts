@@ -36,7 +36,9 @@ const MAX_CONTENTS = 50_000;
 const MAX_FAILED_REQUESTS = 10_000;
 const MAX_UPLOADS = 50_000;
 
-/** Number of bytes at each end of a body that are hashed to recognize a retry. */
+/**
+ * To recognize a retry, we hash only this many bytes from the start and from the end of each body.
+ */
 const END_BYTES = 4096;
 /**
  * The maximum number of profiles to hash per request. This bounds the cost for requests that
@@ -158,8 +160,9 @@ export class EqualProfiles {
   }
 
   /**
-   * Returns the time at which this request was first received. We only track that time if all of
-   * the request's profiles have client-assigned IDs. For other requests, the result is `nanos`.
+   * Returns the time at which this request was first received, treating `nanos` as that time if the
+   * request is new. If any profile lacks a client-assigned ID, the request is not tracked here and
+   * we simply return `nanos`.
    */
   #firstUploadNanos(content: PushContent, nanos: bigint): bigint {
     if (content.profiles.some((profile) => uploadIdOf(profile) === undefined)) return nanos;

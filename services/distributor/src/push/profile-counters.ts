@@ -11,8 +11,8 @@ import type { EncodedProfile } from "../worker/prepare-profiles.ts";
 import type { PreparedBatch } from "../worker/prepared-batch.ts";
 
 /**
- * The maximum number of distinct values for a metric label whose values come from clients. Each new
- * value adds about a dozen time series to a histogram.
+ * The cardinality limit for metric labels that hold client-supplied values. Each distinct value
+ * adds about a dozen time series to a histogram.
  */
 const MAX_VALUES = 100;
 const MAX_VALUES_PER_TENANT = 20;

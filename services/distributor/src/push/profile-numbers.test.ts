@@ -7,7 +7,7 @@ class Model {
   readonly inFlight: number[] = [];
   readonly failed = new Set<number>();
   /**
-   * Maps each sequence number that a successful request has released to the step in which that
+   * The sequence numbers released by successful requests, each mapped to the step at which its
    * request was answered.
    */
   readonly answered = new Map<number, number>();

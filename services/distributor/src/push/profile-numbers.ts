@@ -13,10 +13,12 @@ export class ProfileNumbers {
   #next = 0;
 
   /**
-   * Assigns a sequence number to a request that started at `startStep`. We first try to reuse the
-   * number of a failed request, because that request's profile may have been stored anyway. Failing
-   * that, we reuse the number of a request that succeeded before `startStep`. If neither exists,
-   * the request is not a retry and gets a new number.
+   * Assigns a sequence number to a request that started at `startStep`.
+   *
+   * A retry must reuse an earlier number, so that its profile is not counted twice. We prefer the
+   * number of a failed request, whose profile may have been stored despite the failure. The next
+   * choice is the number of a request that succeeded before `startStep`. If neither exists, the
+   * request cannot be a retry and gets a new number.
    */
   take(startStep: number): number {
     const failed = this.#failed.pop();

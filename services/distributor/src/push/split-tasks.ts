@@ -9,8 +9,9 @@ import { estimateDecompressedBytes } from "./estimate-size.ts";
 const TASK_BYTES = 128 * 1024;
 const TASK_PROFILES = 64;
 /**
- * The typical compression ratio of a profile. When filling a task, we count a profile that
- * compresses better than this as its estimated decompressed size divided by this ratio.
+ * The typical compression ratio of a profile. Tasks are sized in compressed bytes, which would
+ * understate the work for a highly compressed profile. We therefore count each profile as at least
+ * its estimated decompressed size divided by this ratio.
  */
 const USUAL_RATIO = 8;
 

@@ -5,9 +5,9 @@ import type { Distributor } from "../push/distributor.ts";
 import { requestError } from "../push/push-outcome.ts";
 
 /**
- * The maximum total length of the labels in one request. A series' labels count once for each of
- * its profiles, because the main thread hashes and copies them that many times. The limit allows
- * for 3,000 profiles, each with 30 labels of 60 characters.
+ * The maximum total length of the labels in one request. The labels of a series are counted once
+ * per profile, because the main thread hashes and copies them for every profile. The limit is
+ * enough for 3,000 profiles, each with 30 labels of 60 characters.
  */
 const MAX_LABEL_CHARACTERS = 8 * 2 ** 20;
 /** The fixed cost charged for each label, on top of the length of its name and value. */

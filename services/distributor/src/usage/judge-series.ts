@@ -3,9 +3,8 @@ import { UsageGroups, type UsageGroup } from "./usage-groups.ts";
 
 /**
  * The rules for a tenant's usage groups: which series belong to each group, which groups are over
- * their quota, and what fraction of each group's profiles is kept. The rules are plain data so that
- * they can be sent to worker threads, which are the only place where a series' full label set is
- * known.
+ * their quota, and what fraction of each group's profiles is kept. Only the worker threads know a
+ * series' full label set, so the rules are plain data that can be sent to them.
  *
  * A group's name may contain label placeholders. Rules can refer to such a group by either its
  * expanded name or its configured name; see {@link UsageGroup}.
@@ -22,13 +21,13 @@ export interface UsageRules {
   readonly throttled: readonly string[];
   /** The throttled groups for which every profile is currently refused. */
   readonly exhausted: readonly string[];
-  /** Whether to keep the totals of profiles that sampling drops. */
+  /** Whether to still store a profile's totals when the profile is dropped by sampling. */
   readonly keepStripped: boolean;
 }
 
 /**
- * The label that marks a profile that sampling has reduced to its totals. Queries ignore such
- * profiles unless the tenant has opted to include them.
+ * The label added to a profile when sampling keeps only its totals. Queries ignore such profiles
+ * unless the tenant has opted to include them.
  */
 export const SAMPLED_LABEL: Readonly<Record<string, string>> = { __sampled__: "true" };
 
@@ -41,8 +40,8 @@ export interface UsageVerdict {
   /** Expanded names of the groups that the series belongs to. */
   readonly groups: readonly string[];
   /**
-   * The groups that this series belongs to and that have exceeded their quota. The names match the
-   * entries of {@link UsageRules.throttled}.
+   * The over-quota groups that this series belongs to, named as they are in {@link
+   * UsageRules.throttled}.
    */
   readonly throttledBy: readonly string[];
 }

@@ -13,7 +13,7 @@ export interface UsageGroup {
    * becomes `team/shop`.
    */
   readonly name: string;
-  /** Name as configured by the tenant. */
+  /** The group's name as configured, before any placeholders are expanded. */
   readonly configuredName: string;
 }
 

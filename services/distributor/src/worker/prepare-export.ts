@@ -167,7 +167,7 @@ function convertLimits(limits: PrepareLimits): ConvertLimits {
 }
 
 /**
- * The labels that the OTLP conversion adds itself. All other labels come from OTLP attributes, and
+ * The labels that we add when converting from OTLP. All other labels come from OTLP attributes, and
  * may be truncated or removed to fit the tenant's limits.
  */
 const OWN_LABELS: ReadonlySet<string> = new Set(["__name__", "__otel__", "service_name"]);

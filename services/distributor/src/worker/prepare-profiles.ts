@@ -10,7 +10,7 @@ import { encodeBatches, type PreparedBatch } from "./prepared-batch.ts";
 import { relabelingOf, type RelabelConfig } from "./relabeling.ts";
 import { judgeOf, type UsageTask } from "./usage-judge.ts";
 
-/** Profiles of one tenant that a worker thread prepares together. */
+/** A set of profiles from one tenant, prepared together by a worker thread. */
 export interface PrepareTask {
   readonly inputs: readonly PrepareInput[];
   readonly relabel: RelabelConfig;
@@ -28,9 +28,11 @@ export type EncodedOutcome = EncodedProfile | RejectedProfile;
 /**
  * Prepares profiles and encodes their batches.
  *
- * @param arena - memory of the thread, reused for each profile. The result does not refer to it.
+ * @param arena - the thread's scratch memory, reused for each profile. The result holds no
+ *   references into it.
  * @returns the outcome of each profile, in order.
- * @throws {InvalidArgumentError} if the profiles together expand too much.
+ * @throws {InvalidArgumentError} if the prepared profiles exceed their shared {@link
+ *   ExpansionBudget}.
  */
 export function prepareProfiles(
   { inputs, relabel, usage }: PrepareTask,

@@ -12,7 +12,7 @@ const [COMMA, BRACKET, BRACE] = Buffer.from(",[{");
 /**
  * Converts a `PushRequest` from JSON to protobuf.
  *
- * @throws {InvalidArgumentError} if it is invalid.
+ * @throws {InvalidArgumentError} if the request is invalid.
  */
 export function pushRequestToBinary(json: Uint8Array): Uint8Array<ArrayBuffer> {
   checkValueCount(json);

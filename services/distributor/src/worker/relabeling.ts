@@ -6,7 +6,7 @@ import {
 } from "@hearth/labels";
 import type { Relabeling } from "../prepare/index.ts";
 
-/** The relabeling rules of a tenant as plain data for worker threads. */
+/** A tenant's relabeling rules, as plain data that can be sent to a worker thread. */
 export interface RelabelConfig {
   readonly series: readonly RelabelRule[];
   readonly defaultRules: DefaultRulesPosition;

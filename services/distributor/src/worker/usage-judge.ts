@@ -1,7 +1,7 @@
 import { seededRandom } from "@hearth/runtime";
 import { UsageJudge, type SeriesJudge, type UsageRules } from "../usage/judge-series.ts";
 
-/** The usage groups of a tenant as plain data for worker threads. */
+/** A tenant's usage group rules, as plain data that can be sent to a worker thread. */
 export interface UsageTask {
   readonly rules: UsageRules;
   /** The seed for the random generator used in sampling. One number is drawn per judged profile. */

@@ -119,7 +119,10 @@ describe("symbols of a profile", () => {
   });
 });
 
-/** Creates a profile with one stack that repeats a single location. */
+/**
+ * Creates a profile with a single stack, which repeats one location `depth` times. The location has
+ * `lines` lines, representing inlined calls.
+ */
 function inlined({ lines, depth }: { lines: number; depth: number }): Uint8Array {
   const out = new ProtoWriter();
   for (const text of ["", "cpu", "f"]) out.string(6, text);

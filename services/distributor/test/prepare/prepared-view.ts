@@ -53,7 +53,7 @@ export function inputOf(body: Uint8Array, changes: InputChanges = {}): PrepareIn
   };
 }
 
-/** Prepares a profile. Fails if it is rejected or if the symbols are invalid. */
+/** Prepares a profile, and throws if the profile is rejected or ends up with invalid symbols. */
 export function prepared(
   body: Uint8Array,
   changes: InputChanges = {},

@@ -220,7 +220,7 @@ export const cpuSketch: PprofSketch = {
   samples: [{ stack: ["work", "main"], values: [5] }],
 };
 
-/** Creates a CPU profile of a service. */
+/** Creates a CPU profile for the given service. */
 export function pushedCpu(service: string, sketch: Partial<PprofSketch> = {}): PushedProfile {
   return {
     labels: [

@@ -18,8 +18,8 @@ export interface TenantStats {
 }
 
 /**
- * The threshold for reclaiming the memory of removed rows. A partition is rebuilt once it has more
- * than this many removed rows and they also outnumber its live rows.
+ * The threshold for rebuilding a partition to reclaim memory. We rebuild once the number of removed
+ * rows exceeds both this threshold and the number of live rows.
  */
 const VACUUM_ROWS = 1_024;
 

@@ -7,8 +7,9 @@ import type { DatasetKind, Vocabulary } from "./vocabulary.ts";
  * Encodes block metadata as compact records for the index. A record does not include the block's
  * ID.
  *
- * Each dataset is stored as its kind (a reference into the vocabulary), a byte length, and then its
- * numeric fields. The length lets a query skip over datasets whose kind does not match.
+ * Each dataset is stored as a kind, a length in bytes, and the dataset's numeric fields. The kind
+ * refers to the vocabulary entry that holds the dataset's tenant, service and label sets. The
+ * length lets a query skip over datasets that it does not need.
  */
 
 /**
@@ -40,9 +41,10 @@ export interface RecordHead {
 }
 
 /**
- * Appends the record of a block to `out`, and adds missing entries to the vocabulary.
+ * Encodes a block as a record and appends it to `out`. Any new strings and dataset kinds are added
+ * to the vocabulary.
  *
- * @param scratch - working buffer; its content is overwritten.
+ * @param scratch - a temporary buffer, whose contents are overwritten.
  */
 export function encodeRecord(
   block: BlockMeta,
@@ -73,8 +75,8 @@ export function encodeRecord(
 }
 
 /**
- * Returns the number that identifies the last deletion applied when the block was written, or 0 if
- * no deletion was applied.
+ * Returns the highest deletion number that has been applied to the block, or 0 if no deletion has
+ * been applied.
  */
 export function decodeDeletionsApplied(bytes: ByteReader): number {
   for (let left = skipRecordHead(bytes); left > 0; left--) {

@@ -8,8 +8,8 @@ const BLOCK_LIMITS = {
   sections: 64,
   hostLength: 16_384,
   /**
-   * This limit must fit a timestamp, because a deletion's number is the time it was requested, in
-   * milliseconds.
+   * Deletions are numbered by their request time in milliseconds, so this limit must be large
+   * enough for a timestamp.
    */
   deletionsApplied: 2 ** 48,
 } as const;
@@ -19,12 +19,14 @@ const TENANT_PATTERN = /^[a-zA-Z0-9!\-_.*'()]{1,150}$/;
 
 /**
  * Validates a block for registration. Returns the reason for refusing the block, or undefined if it
- * is valid. A valid block is safe to store and serve: every dataset and section lies within its
- * parent's range, the tenant name can be used in an object key, and all numbers are safe integers.
+ * is valid. In a valid block, every dataset and section lies within its parent's range, the tenant
+ * name is safe to use in an object key, and all numbers are safe integers.
  *
- * The check runs twice. It runs before the command is proposed, so that the writer gets an error,
- * and again when the command is applied, because log entries are not trusted. The returned messages
- * can end up in the replicated state, so changing their wording requires a new `STATE_VERSION`.
+ * We run this check before proposing a command, so that the writer gets an error. We run it again
+ * when applying the command, because log entries are not trusted.
+ *
+ * The returned messages can end up in the replicated state, so changing their wording requires a
+ * new `STATE_VERSION`.
  */
 export function blockRefusal(block: BlockMeta): string | undefined {
   if (!isUlid(block.id)) return "the id is not a ulid";

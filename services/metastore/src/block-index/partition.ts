@@ -106,8 +106,8 @@ export class Partition {
   }
 
   /**
-   * The digest covers the rows and each tenant's last registration time. The vocabulary has its own
-   * digest.
+   * A digest of the partition's rows and each tenant's last registration time. It does not cover
+   * the vocabulary, which has its own digest.
    */
   get digest(): HashWords {
     return this.#digest;
@@ -132,9 +132,9 @@ export class Partition {
   }
 
   /**
-   * Adds a valid block.
+   * Adds a block that has already been validated.
    *
-   * @returns false when a block with this id already exists.
+   * @returns false if a block with the same ID already exists.
    */
   add(block: BlockMeta, stampMs: number): boolean {
     writeUlidWords(block.id, this.#soughtId, 0);
@@ -184,8 +184,8 @@ export class Partition {
   }
 
   /**
-   * Returns the number that identifies the last deletion applied when the block was written, or 0
-   * if no deletion was applied.
+   * Returns the highest deletion number that has been applied to the block, or 0 if no deletion has
+   * been applied.
    */
   deletionsApplied(row: number): number {
     return this.#deletionsApplied[row]!;
@@ -282,8 +282,8 @@ export class Partition {
    * Decodes the block in `row`, keeping only the datasets that overlap `range` and are accepted by
    * `select`.
    *
-   * `select` returns the dataset's kind to accept it, or undefined to skip it. It may also filter
-   * the label sets of the kind that it returns.
+   * To accept a dataset, `select` returns its {@link DatasetKind}, optionally with some label sets
+   * filtered out. To skip the dataset, it returns undefined.
    */
   block(
     row: number,
@@ -327,7 +327,7 @@ export class Partition {
     };
   }
 
-  /** Writes the id and record of a row, to be read by {@link restoreRow}. */
+  /** Serializes a row's block ID and record in the format that {@link restoreRow} reads. */
   encodeRow(row: number, out: ByteWriter): void {
     for (let i = 0; i < ULID_WORDS; i++) out.uint32(this.#ids[row * ULID_WORDS + i]!);
     const record = this.#records.record(row);
@@ -406,8 +406,8 @@ export class Partition {
   }
 
   /**
-   * Removes a row from the counts and the per-tenant lists. Time ranges are not recomputed here:
-   * the tenants' ranges are marked as stale, and the other ranges are left unchanged.
+   * Removes a row from the counts and the per-tenant lists. This does not recompute any time
+   * ranges. It only marks the affected tenants' ranges as stale.
    */
   #unlistRow(row: number): void {
     const head = decodeRecordHead(new ByteReader(this.#records.record(row)), this.vocabulary);

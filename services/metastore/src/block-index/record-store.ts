@@ -1,8 +1,8 @@
 import { grown } from "@hearth/arena";
 /**
- * The minimum and maximum chunk size. A partition can hold anywhere from ten blocks to a million,
- * so chunks start small, and each new chunk doubles the store's capacity until the maximum chunk
- * size is reached.
+ * The minimum and maximum chunk size. Chunks start small, because a partition can hold anywhere
+ * from ten blocks to a million. Each new chunk doubles the store's capacity, until chunks reach the
+ * maximum size.
  */
 const MIN_CHUNK_BYTES = 4 * 1024;
 const MAX_CHUNK_BYTES = 1024 * 1024;

@@ -14,11 +14,12 @@ export interface Tombstone extends BlockPlace {
   readonly removedMs: number | undefined;
   /** The log time at which the block left the index. */
   readonly sinceMs: number;
-  /** Whether the object is in a removal job. */
+  /** Whether the object has been assigned to a removal job. */
   readonly isTaken: boolean;
   /**
-   * Whether the block is an orphan, meaning that it was never registered. Unlike those of a
-   * compacted block, an orphan's profiles are not stored anywhere else.
+   * Whether the block is an orphan, meaning that it was never registered. An orphan's profiles are
+   * not stored anywhere else, whereas a compacted block's profiles live on in the compaction
+   * output.
    */
   readonly isOrphan: boolean;
 }
@@ -140,9 +141,9 @@ export class Tombstones {
   /**
    * Drops the tombstones whose objects were removed at or before `beforeMs`.
    *
-   * A tombstone is kept if the timestamp in its block ID is later than `beforeMs`. Registration
-   * does not check that the object exists for a block that looks recent, so without the tombstone
-   * the block could be registered again.
+   * We keep a tombstone if the timestamp in its block ID is later than `beforeMs`. Registration
+   * assumes that the object of such a recent block exists, so only the tombstone prevents the
+   * removed block from being registered again.
    */
   forgetRemoved(beforeMs: number): void {
     for (const tombstone of this.#removed.values()) {

@@ -35,7 +35,7 @@ export interface BlockKeyParts {
   readonly tenant: string | undefined;
 }
 
-/** Parses the key of a block. Returns undefined for all other keys. */
+/** Parses the object key of a block or segment. Returns undefined for any other key. */
 export function parseBlockKey(key: string): BlockKeyParts | undefined {
   const parsed = parseObjectKey(key);
   switch (parsed?.type) {

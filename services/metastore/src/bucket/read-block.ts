@@ -7,7 +7,7 @@ import type { ListedObject } from "./list-blocks.ts";
 import { OBJECT_RETRIES } from "./retry-policy.ts";
 
 /**
- * The maximum size of a block's metadata. The metadata must fit in a single log command, with room
+ * The maximum size of a block's metadata. The metadata must fit in a single Raft command, with room
  * left for the command's other fields.
  */
 const MAX_META_BYTES = MAX_COMMAND_BYTES - 64 * 1024;

@@ -8,7 +8,10 @@ import type { DroppedRows } from "./poll.ts";
  */
 export interface OutputTerms {
   readonly job: Pick<CompactionJob, "isRewrite" | "deletionsUpTo" | "outputLevel">;
-  /** The tenants for which the job applied a deletion to at least one source block. */
+  /**
+   * The tenants whose rows the job was allowed to delete, because they have a deletion that affects
+   * one of the source blocks.
+   */
   readonly deletingTenants: ReadonlySet<string>;
 }
 

@@ -21,11 +21,11 @@ export interface CompactionSettings {
    */
   readonly levels: readonly LevelSettings[];
   readonly leaseMs: number;
-  /** After this many failures a job is split, to find the block that makes it fail. */
+  /** The number of failures after which a job is split up in order to isolate the faulty block. */
   readonly maxFailures: number;
   /**
-   * How long to keep a block's object after the block has been merged, so that running queries can
-   * still read it.
+   * How long to keep a source block's object after compaction has replaced the block, so that
+   * running queries can still read it.
    */
   readonly tombstoneDelayMs: number;
   /** Maximum number of objects per removal job. */
@@ -36,18 +36,21 @@ export interface CompactionSettings {
    */
   readonly rewriteDelayMs: number;
   /**
-   * How long a block waits for other blocks to merge with before it is compacted on its own. A
-   * value of 0 means that it waits indefinitely.
+   * How long a block may wait for other blocks to merge with. After this time, it is compacted on
+   * its own. A value of 0 means that it waits indefinitely.
    */
   readonly loneAgeMs: number;
   /**
-   * How long a deletion remains in force after its data is gone, so that it also applies to data
-   * that arrives late.
+   * How long a deletion remains in force after the matching data has been removed. During this
+   * period, matching data that arrives late is deleted too.
    */
   readonly deletionKeepMs: number;
 }
 
-/** Highest level that ordinary merges produce. Blocks of this level are only merged into tiers. */
+/**
+ * The highest level that ordinary compaction produces. Blocks at this level are merged further only
+ * by tier jobs, which combine the blocks from past days.
+ */
 export const MAX_LEVEL = 3;
 
 const SECOND_MS = 1_000;

@@ -36,7 +36,10 @@ const REMEMBERED_MS = 2 * 60 * 60 * 1_000;
 export interface CompactionCapture {
   readonly lastNumber: number;
   readonly jobs: readonly Job[];
-  /** The notes on solo and quarantined blocks, sorted by block ID. */
+  /**
+   * The notes that mark blocks as quarantined or as needing to be compacted alone, sorted by block
+   * ID.
+   */
   readonly notes: readonly (readonly [id: string, note: BlockNote])[];
   readonly tombstones: readonly Tombstone[];
   readonly orphans: WatchCapture;
@@ -55,11 +58,12 @@ export const GIVEN_UP =
 /**
  * The replicated state for compaction. It tracks which blocks are queued for merging, which blocks
  * are in jobs, which worker holds each job, and which objects are awaiting removal. The state
- * changes only through log commands and never depends on the local clock.
+ * changes only through Raft commands and never depends on the local clock.
  *
  * Every registered block below {@link MAX_LEVEL} is in exactly one of three states: queued, in a
- * job, or quarantined. Blocks at or above that level are never queued, and join a job only to be
- * rewritten, gathered or summed. `checkCompaction` in `invariants.ts` verifies these rules.
+ * job, or quarantined. Blocks at or above that level are never queued. They join a job only to be
+ * rewritten after a deletion, or to be merged into a tier. `checkCompaction` in `invariants.ts`
+ * verifies these rules.
  */
 export class Compaction {
   readonly #index: BlockIndex;
@@ -118,8 +122,7 @@ export class Compaction {
   }
 
   /**
-   * Removes the blocks whose data has fully expired from the index, and cancels any jobs that
-   * include them.
+   * Removes fully expired blocks from the index, and cancels any jobs that include them.
    *
    * @returns the number of blocks removed.
    */
@@ -194,8 +197,8 @@ export class Compaction {
   }
 
   /**
-   * Queues a block that has been restored into the index from a snapshot. All blocks must be
-   * restored before any jobs or notes.
+   * Queues a block for compaction while a snapshot is being restored. All blocks must be restored
+   * before any jobs or notes.
    */
   restoreBlock(place: BlockPlace): void {
     this.waiting.add(place);
@@ -318,9 +321,10 @@ export class Compaction {
   }
 
   /**
-   * Returns whether a tier job must be redone because a deletion requested after the job was
-   * assigned affects one of its sources. We cannot apply the deletion to the output later, because
-   * rows cannot be separated once they have been summed.
+   * Returns whether a tier job has missed a deletion and must be redone. This happens if a new
+   * deletion affects one of the job's source blocks after the job was assigned. We cannot simply
+   * apply the deletion to the job's output, because rows cannot be separated once they have been
+   * summed.
    */
   #isOutdated({ outputLevel, blocks, deletionsUpTo }: CompactionJob): boolean {
     if (outputLevel === 0) return false;

@@ -2,13 +2,13 @@
  * Plans the jobs that merge blocks from past days into tiers. A block belongs to the UTC day that
  * contains its newest data.
  *
- * Once a day is old enough, its blocks are grouped by tenant, shard and level, and each group is
- * packed into as few jobs as possible. Each job produces one block in the coarsest tier that the
- * day qualifies for. If the day does not qualify for summing, its small blocks are gathered into
- * larger ones instead.
+ * Once a day has passed a tier's cutoff, its blocks are grouped by tenant, shard and level, and
+ * each group is packed into as few jobs as possible. Each job sums its sources into one block in
+ * the coarsest eligible tier. If a day is not eligible for summing, its small blocks are instead
+ * gathered into larger blocks, with their rows unchanged.
  *
- * Data that arrives after its day has been summed is summed separately. A block is never summed
- * into the same tier twice, so a day can end up with several blocks in one tier.
+ * Late-arriving data is summed by a separate job. The result is not merged with the blocks already
+ * in the tier, so a day can end up with several blocks in one tier.
  */
 import type { BlockNotes } from "./block-notes.ts";
 import { MAX_LEVEL } from "./compaction-settings.ts";
@@ -43,7 +43,7 @@ export interface TiersPlanned {
 /** Blocks that may be merged together. */
 interface DueGroup {
   readonly tenant: string;
-  /** Days since 1970. */
+  /** The UTC day that the blocks belong to, counted from the Unix epoch. */
   readonly day: number;
   readonly shard: number;
   readonly level: number;

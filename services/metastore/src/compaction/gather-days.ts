@@ -79,8 +79,8 @@ class DatasetSizes {
   }
 
   /**
-   * Returns the size that the largest service would have after adding `others`. Only services that
-   * appear in `others` are considered.
+   * Adds each service's size in `others` to its size here, and returns the largest sum. Neither
+   * object is modified.
    */
   largestWith(others: DatasetSizes): number {
     let largest = 0;

@@ -40,8 +40,8 @@ export function checkCompaction(
   }
   for (const { id, level } of index.places()) {
     const found = places.get(id) ?? [];
-    // A block at or above `MAX_LEVEL` is never queued, although it may be in one job or in
-    // quarantine. Every other block must be in exactly one place.
+    // A block below `MAX_LEVEL` must be in exactly one place: a queue, a job or quarantine. Any
+    // other block must not be queued, but may be either in one job or in quarantine.
     if (level >= MAX_LEVEL ? found.length > 1 || found[0] === "waits" : found.length !== 1)
       problems.push(`${id} of level ${level} is in ${found.length} places: ${found.join(", ")}`);
     if (compaction.tombstones.has(id)) problems.push(`${id} is registered and has a tombstone`);

@@ -40,7 +40,9 @@ export class JobScheduler {
     this.#state = state;
   }
 
-  /** Whether a poll from an idle worker would change anything other than the log time. */
+  /**
+   * Returns whether a poll from an idle worker would have any effect beyond advancing the log time.
+   */
   hasWork(
     { worker, sumsRows }: Pick<Poll, "worker" | "sumsRows">,
     settings: CompactionSettings,
@@ -104,8 +106,8 @@ export class JobScheduler {
       }
     };
     holdWaiting((job) => !isTierJob(job));
-    // `readyJobs` returns at most one job per queue, but a long queue can fill several. Keep
-    // calling it until no more jobs can be assigned.
+    // `readyJobs` returns at most one job per queue, but a long queue may hold enough blocks for
+    // several jobs. Repeat until no more jobs can be assigned.
     for (let isNew = true; isNew && room.jobs > 0;) {
       isNew = false;
       for (const ready of this.readyJobs(settings, nowMs)) {
@@ -120,7 +122,7 @@ export class JobScheduler {
       const removal = this.#beginRemoval(settings, nowMs);
       if (removal && tryReserve(room, 0)) hold(removal);
     }
-    // Tiers are not urgent, so they come last.
+    // Tier jobs are not urgent, so they are assigned last.
     if (sumsRows) holdWaiting(isTierJob);
   }
 

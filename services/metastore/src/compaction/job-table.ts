@@ -34,7 +34,7 @@ export interface CompactionJob extends Assignment {
    * rewrite.
    */
   readonly outputLevel: number;
-  /** The highest deletion number that the worker holding the current lease must apply. */
+  /** The job's current worker must apply all deletions up to and including this deletion number. */
   readonly deletionsUpTo: number;
 }
 
@@ -75,7 +75,7 @@ export class JobTable {
     return this.#jobs.values();
   }
 
-  /** Returns the ids of all blocks in compaction jobs. */
+  /** Returns the IDs of the source blocks of all unfinished compaction jobs. */
   blockIds(): ReadonlySet<string> {
     const ids = new Set<string>();
     for (const job of this.#jobs.values()) {

@@ -15,7 +15,10 @@ import type { JobOutcome, JobReport, Poll } from "./poll.ts";
 
 const MAX_NAME_LENGTH = 256;
 const MAX_REASON_LENGTH = 1_000;
-/** Upper limit for counts, far above any realistic value. */
+/**
+ * A sanity limit for the counts in a poll, such as its job capacity. It is far above any realistic
+ * value.
+ */
 const MAX_COUNT = 100_000;
 
 /**
@@ -74,8 +77,7 @@ function settingsFromWire(wire: WireSettings): CompactionSettings | undefined {
     maxFailures: wire.maxFailures,
     tombstoneDelayMs: Number(wire.tombstoneDelayMs),
     removalBatch: wire.deletionBatch,
-    // The next three fields are 0 in commands from older leaders, which did not support deletions
-    // or compacting a lone block.
+    // Older leaders did not have the next three settings, so these fields are 0 in their commands.
     rewriteDelayMs: Number(wire.rewriteDelayMs),
     deletionKeepMs: Number(wire.deletionKeepMs),
     loneAgeMs: Number(wire.loneAgeMs),

@@ -8,8 +8,7 @@ export interface Poll {
   /** The number of additional jobs that the worker can take on. */
   readonly jobCapacity: number;
   /**
-   * The number of additional bytes that the worker can take on, measured as the total size of the
-   * new jobs' source blocks.
+   * The worker's spare capacity in bytes. Each new job uses up the total size of its source blocks.
    */
   readonly byteCapacity: number;
   /** Jobs that the worker is still working on. Their leases are renewed. */
@@ -63,7 +62,7 @@ export interface PollResult {
    * assignments or earlier assignments that the worker missed because a response was lost.
    */
   readonly assigned: readonly JobClaim[];
-  /** Claims that are no longer valid. */
+  /** The jobs that the worker listed in its poll but no longer holds the lease for. */
   readonly revoked: readonly JobClaim[];
   /** The job reports that were refused, each with the reason. */
   readonly refusals: readonly { readonly claim: JobClaim; readonly reason: string }[];

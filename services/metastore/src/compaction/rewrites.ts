@@ -22,10 +22,10 @@ const COVERED_BATCH = 500;
 
 /**
  * Returns the blocks that must be rewritten to drop their deleted rows, sorted by level and then
- * oldest first. Each block is rewritten by a job of its own.
+ * oldest first. Each block gets its own job.
  *
- * A rewrite is needed only if no normal merge has picked up the block within the rewrite delay, so
- * it is rarely needed for low-level blocks.
+ * Normal merges also drop deleted rows, so we rewrite a block only if it has not been merged within
+ * the rewrite delay. Low-level blocks are merged quickly and rarely need a rewrite.
  */
 export function dueRewrites(view: RewriteView): BlockPlace[] {
   const { touched } = view;
@@ -42,7 +42,7 @@ export function hasDueRewrite(view: RewriteView): boolean {
   return view.touched.count > 0 && dueRewrites(view).length > 0;
 }
 
-/** Returns up to {@link COVERED_BATCH} blocks that contain only deleted rows, sorted by id. */
+/** Returns up to {@link COVERED_BATCH} blocks that contain only deleted rows, sorted by ID. */
 export function coveredBlocks(touched: TouchedBlocks): BlockPlace[] {
   if (touched.coveredCount === 0) return [];
   const covered = [...touched.all()].filter(({ isCovered }) => isCovered).map(({ place }) => place);
@@ -51,8 +51,8 @@ export function coveredBlocks(touched: TouchedBlocks): BlockPlace[] {
 
 function isDue({ place, sinceMs }: TouchedBlock, { notes, nowMs, rewriteDelayMs }: RewriteView): boolean {
   if (notes.isQuarantined(place.id) || nowMs - sinceMs < rewriteDelayMs) return false;
-  // A block created after the deletion request also gets the full delay, to give a normal merge a
-  // chance to pick it up. A negative age means that the writer's clock was ahead, in which case we
+  // Also wait until the block itself is `rewriteDelayMs` old, so that a normal merge has a chance
+  // to pick it up first. A negative age means that the writer's clock was ahead, in which case we
   // do not wait.
   const ageMs = nowMs - ulidTimeMs(place.id);
   return ageMs < 0 || ageMs >= rewriteDelayMs;

@@ -7,9 +7,9 @@ import {
 } from "@hearth/proto/hearth/metastore/v1";
 
 /**
- * Returns a map from tier name to the age, in milliseconds, at which the tenant's data is summed
- * into that tier. A zero or missing entry disables the tier. The ages come from the tenant's
- * limits, which may change at run time.
+ * Returns how old a tenant's data must be before it is summed into each tier. The ages are in
+ * milliseconds and keyed by tier name, and a zero or missing entry disables the tier. They come
+ * from the tenant's limits, which may change at run time.
  */
 export type TierAges = (tenant: string) => Readonly<Record<string, number>>;
 
@@ -18,19 +18,22 @@ export interface TierCutoff {
   readonly tenant: string;
   /** Level of the tier. */
   readonly level: number;
-  /** The cutoff in Unix milliseconds. A day is due if it ended at or before this time. */
+  /**
+   * The cutoff in Unix milliseconds. A day's data is ready to be summed if the day ended at or
+   * before this time.
+   */
   readonly beforeMs: number;
 }
 
 /**
  * Specifies which days to sum or gather into tiers, and the limits on the resulting jobs. The plan
- * is included in the log command so that all nodes create the same jobs.
+ * is included in the Raft command so that all nodes create the same jobs.
  */
 export interface TierPlan {
   readonly cutoffs: readonly TierCutoff[];
   /** Maximum number of unfinished tier jobs. */
   readonly maxJobs: number;
-  /** Maximum number of sources per job. */
+  /** The maximum number of source blocks per job. */
   readonly maxBlocks: number;
   /**
    * The maximum total size of a job's source blocks. A block that exceeds this limit by itself gets
@@ -53,14 +56,14 @@ export interface GatherRule {
   readonly sinceMs: number;
   readonly beforeMs: number;
   /**
-   * The maximum stored size of any one service's data, summed over a job's source blocks. The size
-   * is limited because a query has to read the whole gathered dataset even if it covers only part
-   * of the day.
+   * The maximum stored size of any one service's data, summed over a job's source blocks. We limit
+   * this size because even a query for a small part of the day has to read the service's whole
+   * dataset.
    */
   readonly maxDatasetBytes: number;
   /** Blocks larger than this size are not gathered. */
   readonly maxBlockBytes: number;
-  /** Minimum number of sources per job. */
+  /** The minimum number of source blocks per job. */
   readonly minBlocks: number;
 }
 

@@ -16,8 +16,8 @@ export interface ReadyJob {
 export interface PlanView {
   readonly levels: readonly LevelSettings[];
   /**
-   * How long a block waits for other blocks to merge with before it is compacted on its own. A
-   * value of 0 means that it waits indefinitely.
+   * How long a block may wait for other blocks to merge with. After this time, it is compacted on
+   * its own. A value of 0 means that it waits indefinitely.
    */
   readonly loneAgeMs: number;
   /** Log time in Unix milliseconds. */
@@ -115,7 +115,10 @@ function keyOf({ tenant, shard, level }: BlockPlace): string {
   return `${level}/${shard}/${tenant}`;
 }
 
-/** Returns the first position whose id is not less than `id`. */
+/**
+ * Returns the position of the first block whose ID is greater than or equal to `id`, or the queue's
+ * length if there is no such block.
+ */
 function positionOf(queue: readonly BlockPlace[], id: string): number {
   // Fast path: a new block usually belongs at the end of the queue.
   if (queue.length > 0 && queue.at(-1)!.id < id) return queue.length;

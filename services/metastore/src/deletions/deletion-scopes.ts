@@ -6,7 +6,10 @@ import type { DatasetKind, Vocabulary } from "../block-index/vocabulary.ts";
 import type { Deletion } from "./deletion.ts";
 import type { DeletionTable } from "./deletion-table.ts";
 
-/** Describes how a deletion applies to a dataset kind whose series it may match. */
+/**
+ * Describes how a deletion affects datasets of one kind, meaning one combination of tenant, service
+ * and label sets.
+ */
 export interface KindScope<D extends CompiledDeletion = Deletion> {
   readonly deletion: D;
   /**
@@ -106,7 +109,7 @@ export function touches({ deletion }: KindScope, times: DataTimes, applied: numb
   return deletion.number > applied && times.minTimeMs < deletion.endMs && times.maxTimeMs >= deletion.startMs;
 }
 
-/** Whether a deletion covers a whole time range. */
+/** Returns whether `times` lies entirely within the deletion's time range. */
 export function isInside(times: DataTimes, { startMs, endMs }: Deletion): boolean {
   return times.minTimeMs >= startMs && times.maxTimeMs < endMs;
 }
@@ -130,11 +133,11 @@ export function kindScope<D extends CompiledDeletion>(
 }
 
 /**
- * Determines how many of the series with these labels a deletion matches: all, none, or possibly
- * some.
+ * Determines whether a deletion matches all, none, or possibly some of the series that have these
+ * labels.
  *
- * @param known - the label names that the index records. If one of these names is missing from
- *   `labels`, the series do not have that label. Matchers on other names cannot be evaluated here.
+ * @param known - the label names that the index records. Only matchers on these names can be
+ *   evaluated here. A known label that is missing from `labels` is treated as empty.
  */
 function verdictOf(
   labels: Labels,

@@ -17,8 +17,8 @@ export interface Deletion extends CompiledDeletion {
   readonly requestedBy: string;
   readonly reason: string;
   /**
-   * The time at which the last block with matching rows left the index, or undefined if such a
-   * block is still registered.
+   * The time at which the last block affected by this deletion left the index, or undefined if any
+   * affected block is still registered.
    */
   readonly clearedMs: number | undefined;
   /**
@@ -60,8 +60,8 @@ export const DELETION_LIMITS = {
 } as const;
 
 /**
- * Runs the checks on a deletion request that do not depend on the metastore's state. They run
- * before the command is proposed, so that the caller gets an error, and again when it is applied.
+ * Validates a deletion request without consulting the metastore's state. We run this check before
+ * proposing the command, so that the caller gets an error, and again when applying the command.
  *
  * @returns an error message, or undefined if the request is valid.
  */

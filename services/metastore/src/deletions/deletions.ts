@@ -25,9 +25,9 @@ export interface DeletionsCapture {
  * The replicated state for user-requested deletions. A deletion is a predicate on rows, and queries
  * start skipping the matching rows as soon as the request is applied.
  *
- * Each block records the last deletion that was applied when it was written, so we can tell from
- * the index which blocks may still contain deleted rows. A deletion stays in force for a while
- * after its data is gone, so that it also applies to data that arrives late.
+ * Each block records the most recent deletion that has been applied to it, so we can tell from the
+ * index which blocks may still contain deleted rows. A deletion stays in force for a while after
+ * the matching data has been removed, so that it also covers data that arrives late.
  */
 export class Deletions {
   readonly table = new DeletionTable();
@@ -109,8 +109,9 @@ export class Deletions {
   /**
    * Updates the progress of every deletion that is in force.
    *
-   * @param keepMs - how long a deletion stays in force after its data is gone.
-   * @returns the number of each deletion whose data this call found to be gone from the bucket.
+   * @param keepMs - how long a deletion stays in force after the matching data has been removed.
+   * @returns the deletions that have just completed, identified by deletion number. A deletion
+   *   completes when its data is gone from the bucket.
    */
   advance(tombstones: Tombstones, { nowMs, keepMs }: { nowMs: number; keepMs: number }): number[] {
     const gone: number[] = [];
@@ -156,9 +157,9 @@ export class Deletions {
   }
 
   /**
-   * Marks a deletion as unfinished again because matching data has arrived late. This must happen
-   * immediately. By the next call to {@link advance}, the late block may have left the index, and
-   * we would not notice that its object is still in the bucket.
+   * Marks a deletion as unfinished again because a block with matching data has arrived late. We
+   * cannot leave this to {@link advance}: by the time it runs, the block may already have left the
+   * index, and we would not notice that the block's object is still in the bucket.
    */
   #reopen(number: number): void {
     const deletion = this.table.get(number);

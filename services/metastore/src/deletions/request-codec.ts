@@ -3,7 +3,7 @@ import { DomainError } from "@hearth/errors";
 import type { LabelMatcher, RequestDeletionCommand } from "@hearth/proto/hearth/metastore/v1";
 import type { DeletionRequest } from "./deletion.ts";
 
-/** The deletion request fields that are common to the RPC message and the log command. */
+/** The deletion request fields that are common to the RPC message and the Raft command. */
 export type WireRequest = Pick<
   RequestDeletionCommand,
   "tenant" | "matchers" | "startTimeMs" | "endTimeMs" | "requestedBy" | "reason" | "requestId"

@@ -62,7 +62,9 @@ export class ByteWriter {
   }
 }
 
-/** Reads what {@link ByteWriter} wrote. Reading past the end throws a {@link DataLossError}. */
+/**
+ * Decodes data written by {@link ByteWriter}. Reading past the end throws a {@link DataLossError}.
+ */
 export class ByteReader {
   readonly #bytes: Uint8Array;
   readonly #end: number;

@@ -50,7 +50,10 @@ export interface WorkOrder extends Pick<PollResult, "revoked" | "refusals"> {
 const NOTHING = { compactions: [], removals: [], revoked: [], refusals: [] };
 const MAX_SILENCE_MS = 60_000;
 
-/** Answers the polls of compaction workers. `Compaction.poll` chooses the jobs. */
+/**
+ * Handles polls from compaction workers. The scheduling decisions themselves are made by
+ * `Compaction.poll`.
+ */
 export class JobBroker {
   readonly #deps: JobBrokerDeps;
   readonly #settings: CompactionSettings;
@@ -92,9 +95,9 @@ export class JobBroker {
   }
 
   /**
-   * Returns whether a poll would change nothing, in which case it can be answered without writing a
-   * log entry. We still log at least one poll every {@link MAX_SILENCE_MS}, because log time
-   * advances only when entries are written.
+   * Returns whether a poll would change nothing, in which case we can answer it without writing to
+   * the Raft log. We still write at least one poll to the log every {@link MAX_SILENCE_MS}, because
+   * log time advances only when entries are written.
    */
   #isIdle({ worker, held, reports, sumsRows }: PollJobsRequest): boolean {
     const { log, clock, proposer, stateMachine } = this.#deps;

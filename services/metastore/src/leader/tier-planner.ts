@@ -44,8 +44,8 @@ const PLAN_LIMITS = { maxJobs: 100, maxBlocks: 200, maxBytes: 128 * 1024 * 1024 
 const GATHER_WITHIN_MS = 2 * DAY_MS;
 const GATHER_LIMITS = { maxBlockBytes: 16 * 1024 * 1024, minBlocks: 4 };
 /**
- * The shorter planning interval used when there is a backlog, meaning that the job limit kept the
- * previous run from creating all due jobs.
+ * The shorter planning interval that applies while there is a backlog. A backlog arises when a run
+ * hits the job limit before it has created all the jobs that are due.
  */
 export const BACKLOG_INTERVAL_MS = 60_000;
 
@@ -87,8 +87,8 @@ export function gatherRuleOf(
  * Creates tier jobs for the days that are ready to be summed or gathered. This must be called on
  * the leader.
  *
- * @throws {UnavailableError} if the jobs may not have been created. The next call creates any
- *   missing jobs.
+ * @throws {UnavailableError} if the proposal could not be confirmed, so the jobs may or may not
+ *   exist. The next call creates any that are missing.
  */
 export async function planTiers(deps: TierDeps, signal: AbortSignal): Promise<TiersPlanned> {
   const { proposer, state, tierAgesMsOf, gatherDatasetBytes } = deps;

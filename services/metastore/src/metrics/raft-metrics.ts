@@ -87,7 +87,8 @@ export class RaftMetrics {
   }
 
   /**
-   * Updates the counters for leader changes and for elections in which this node is a candidate.
+   * Updates the leader change and election counters. An election is counted only if this node is a
+   * candidate in it.
    */
   noteStatus({ role, term, leader }: Pick<RaftStatus, "role" | "term" | "leader">): void {
     const known = leader === undefined ? undefined : `${term} ${leader}`;

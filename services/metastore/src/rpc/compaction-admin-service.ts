@@ -36,7 +36,7 @@ export interface CompactionAdminDeps {
   readonly settings: ReportSettings;
 }
 
-/** Maximum number of block ids per request. */
+/** The maximum number of block IDs per request. */
 const MAX_IDS = 10_000;
 /**
  * The number of objects that one `findMissingBlocks` call looks up. This many lookups take a few

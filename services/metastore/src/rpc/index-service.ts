@@ -17,7 +17,7 @@ import { MAX_COMMAND_BYTES } from "../state/command-codec.ts";
 import type { BucketOwnership } from "../leader/ownership/bucket-ownership.ts";
 import type { Reader } from "../state-reader.ts";
 
-/** The maximum number of block ids in a `getBlocks` request. */
+/** The maximum number of block IDs in a `getBlocks` request. */
 const MAX_IDS = 10_000;
 /**
  * The maximum request size. It is based on the command size limit, because a request is turned into
@@ -26,7 +26,7 @@ const MAX_IDS = 10_000;
 const READ_MAX_BYTES = MAX_COMMAND_BYTES + 1024;
 
 /**
- * Implements `IndexService`, which has methods to register blocks, look them up by id, and take
+ * Implements `IndexService`, which has methods to register blocks, look them up by ID, and take
  * over ownership of the bucket.
  */
 export function indexService(deps: {

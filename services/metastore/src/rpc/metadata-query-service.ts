@@ -123,9 +123,8 @@ function rememberingAnswers(predicate: LabelPredicate): LabelPredicate {
 }
 
 /**
- * Encodes the deletions that affect the given blocks. Each deletion appears once in `deletions`.
- * `blockDeletions` has an entry for each affected block, which refers to that block's deletions by
- * their index in the list.
+ * Encodes the deletions that affect the given blocks. In the result, `deletions` lists each
+ * deletion once, and `blockDeletions` maps each affected block to positions in that list.
  */
 function wireDeletions(blocks: readonly MatchingBlock[]): {
   deletions: WireDeletion[];

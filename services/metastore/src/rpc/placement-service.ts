@@ -24,7 +24,7 @@ export function placementService(deps: {
 }
 
 /**
- * Reports the size of each dataset in newly registered segments to adaptive placement. Only the
+ * Tells adaptive placement how large the datasets in newly registered segments are. Only the
  * samples section is counted. Symbols are duplicated in every shard, so including them would make a
  * dataset appear to grow each time it was given another shard.
  */

@@ -13,10 +13,10 @@ export type RememberedResult = Extract<CommandResult, { readonly type: "blocks-a
 export const RESULT: Readonly<Record<RememberedResult["type"], number>> = { "blocks-added": 1, rejected: 2 };
 
 export interface AppliedResult {
-  /** The 16-byte request id, stored as a Latin-1 string. */
+  /** The 16-byte request ID, stored as a Latin-1 string. */
   readonly requestId: string;
   /**
-   * The CRC-32 of the command's body. A command counts as a retry only if both its request id and
+   * The CRC-32 of the command's body. A command counts as a retry only if both its request ID and
    * this checksum match.
    */
   readonly bodyCrc: number;
@@ -29,7 +29,7 @@ export interface AppliedResult {
  * that arrives after eviction is applied again, so commands must still be idempotent.
  */
 export class AppliedResults {
-  /** The results, keyed by request id, in the order their commands were applied. */
+  /** The results, keyed by request ID, in the order their commands were applied. */
   readonly #byRequest = new Map<string, AppliedResult>();
   readonly #digest = new DigestSum();
   readonly #hash = new ElementHash();

@@ -81,7 +81,7 @@ export interface CommandEnvelope {
   /** The timestamp that the leader assigned to the command, in Unix nanoseconds. */
   readonly stampNanos: bigint;
   /**
-   * The id used to detect retries. It is {@link REQUEST_ID_BYTES} bytes long, or empty for commands
+   * The ID used to detect retries. It is {@link REQUEST_ID_BYTES} bytes long, or empty for commands
    * that are never retried.
    */
   readonly requestId: Uint8Array;
@@ -92,8 +92,8 @@ export type DecodedCommand =
       readonly type: "add-blocks";
       readonly stampNanos: bigint;
       /**
-       * The request id as a string of {@link REQUEST_ID_BYTES} Latin-1 characters, or an empty
-       * string if the command has no id.
+       * The request ID as a string of {@link REQUEST_ID_BYTES} Latin-1 characters, or an empty
+       * string if the command has no ID.
        */
       readonly requestId: string;
       readonly bodyCrc: number;
@@ -119,7 +119,7 @@ export type DecodedCommand =
       readonly requestId: string;
       readonly bodyCrc: number;
       /**
-       * The ids of the blocks to release from quarantine or drop from the index. An empty list
+       * The IDs of the blocks to release from quarantine or drop from the index. An empty list
        * releases all quarantined blocks.
        */
       readonly ids: readonly string[];
@@ -185,8 +185,7 @@ export function encodePollJobs(
 }
 
 /**
- * Returns the settings with any features turned off that the given command version does not
- * support.
+ * Returns the settings with unsupported features turned off, based on the given command version.
  */
 export function settingsInVersion(settings: CompactionSettings, version: number): CompactionSettings {
   return version < TIERS_VERSION ? { ...settings, loneAgeMs: 0 } : settings;

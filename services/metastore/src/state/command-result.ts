@@ -28,8 +28,8 @@ export type CommandResult =
 
 export interface BlockRefusal {
   /**
-   * The id of the refused block, exactly as it was submitted. It is not necessarily a valid block
-   * id.
+   * The ID of the refused block, exactly as it was submitted. It is not necessarily a valid block
+   * ID.
    */
   readonly block: string;
   readonly reason: string;

@@ -15,7 +15,7 @@ import type { Job } from "../compaction/job-table.ts";
 const MAX_ITEMS = 100;
 const MAX_TENANTS = 1_000;
 
-/** State of compaction and retention. All times are Unix milliseconds. */
+/** A report on the state of compaction and retention. All timestamps are in Unix milliseconds. */
 export interface CompactionReport {
   /** Timestamp of the last applied command. */
   readonly logTimeMs: number;
@@ -72,7 +72,10 @@ export interface TenantReport {
    * kept forever.
    */
   readonly expiry: { readonly beginsMs: number; readonly endsMs: number } | undefined;
-  /** A report for each summed tier that the tenant has enabled or has data in, ordered by level. */
+  /**
+   * The reports for the tenant's summed tiers, ordered by level. A tier is included if it is
+   * enabled for the tenant or holds any of its data.
+   */
   readonly tiers: readonly TierReport[];
 }
 

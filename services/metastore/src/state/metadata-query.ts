@@ -17,9 +17,9 @@ export interface LabelPredicate {
 export interface MetadataQuery extends TimeRange {
   readonly tenants: readonly string[];
   /**
-   * The label conditions, all of which must match. If a predicate refers to a label that is not in
-   * a dataset's indexed label set, the metastore skips that predicate. It is evaluated later, when
-   * the block is read.
+   * The label conditions, all of which must match. If the index does not store a label for a
+   * dataset, the metastore skips the conditions on that label. They are evaluated later, when the
+   * block is read.
    */
   readonly predicates: readonly LabelPredicate[];
 }
@@ -44,8 +44,8 @@ export interface MatchingBlock {
 }
 
 /**
- * Returns the blocks that may contain matching profiles, sorted by shard, then id. Datasets whose
- * matching rows are all deleted are omitted.
+ * Returns the blocks that may contain matching profiles, sorted by shard and then by ID. A dataset
+ * is omitted if all of its matching rows have been deleted.
  */
 export function queryMetadata(
   index: BlockIndex,
@@ -65,7 +65,7 @@ export function queryMetadata(
       blocks.push({ partition, row, shard, selection, deletions, read });
     }
   }
-  // Sorting by shard is enough, because each shard's blocks are already in id order and the sort is
+  // Sorting by shard is enough, because each shard's blocks are already in ID order and the sort is
   // stable.
   return blocks.sort((a, b) => a.shard - b.shard);
 }
@@ -124,7 +124,8 @@ interface KindMatch {
   /** The dataset kind, with only the label sets that match the query. */
   readonly kind: DatasetKind;
   /**
-   * The indexes of the matching label sets in the original kind, or undefined if all of them match.
+   * The positions of the matching label sets within the kind's full list of label sets, or
+   * undefined if all of them match.
    */
   readonly sets: readonly number[] | undefined;
   /**
@@ -188,7 +189,7 @@ interface DatasetSelection {
   readonly selection: string;
   /** Positions of datasets that match but are completely deleted; undefined when there are none. */
   readonly hidden: ReadonlySet<number> | undefined;
-  /** Deletions that may cover rows of the selected datasets. */
+  /** The deletions that may affect rows in the selected datasets. */
   readonly deletions: readonly Deletion[];
 }
 
@@ -231,7 +232,7 @@ function overlaps(times: { minTimeMs: number; maxTimeMs: number }, range: TimeRa
 
 /**
  * Returns the index rows of the blocks that overlap the query's time range and hold data for any of
- * its tenants. The result has no duplicates, and each shard's rows are sorted by block id.
+ * its tenants. The result has no duplicates, and each shard's rows are sorted by block ID.
  */
 function rowsOf(partition: Partition, query: MetadataQuery): { shard: number; row: number }[] {
   const lists = new Map<number, RowList[]>();
@@ -270,9 +271,9 @@ interface FoundLabels {
 
 /**
  * Finds the matching label sets that have data in the query's time range. Usually it is enough to
- * check the overall time range of each dataset kind. We only scan individual blocks if a kind lies
- * partly outside the query's range or is affected by deletions, and we stop as soon as all of its
- * label sets have been confirmed.
+ * check the overall time range of each dataset kind. Individual blocks are scanned only if a kind
+ * lies partly outside the query's range or is affected by deletions. The scan stops once it has
+ * found data for every label set in question.
  */
 function labelSetsInRange(partition: Partition, scopes: DeletionScopes, query: MetadataQuery): FoundLabels[] {
   const matcher = new KindMatcher(partition, query);
@@ -294,11 +295,11 @@ function labelSetsInRange(partition: Partition, scopes: DeletionScopes, query: M
 }
 
 /**
- * Scans individual blocks to find out which of the undecided label sets have data in the query's
- * time range.
+ * Scans individual blocks to find out which of the given label sets have data in the query's time
+ * range.
  *
- * @param unsettled - the indexes of the undecided label sets, keyed by kind number. This function
- *   removes each label set from the map as it is confirmed.
+ * @param unsettled - the indexes of the label sets to check, keyed by kind number. A label set is
+ *   removed from this map once it is known to have data.
  */
 function settle(
   partition: Partition,

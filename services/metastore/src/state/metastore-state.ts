@@ -124,10 +124,11 @@ export class MetastoreState {
   /**
    * Prepares this state to be used as the starting point of a new metastore.
    *
-   * The original metastore may have registered more blocks after this state was saved. We restart
-   * orphan tracking so that those blocks are not mistaken for orphans. The original may also still
-   * be running, so the new metastore takes over the bucket under a new owner ID, which stops the
-   * original from writing to it.
+   * The old metastore may have registered more blocks after this state was saved. We restart orphan
+   * tracking so that those blocks are not mistaken for orphans.
+   *
+   * The old metastore may also still be running. To stop it from writing to the bucket, the new
+   * metastore takes the bucket over under a new owner ID.
    */
   becomeSuccessor(): void {
     this.compaction.orphans.end();

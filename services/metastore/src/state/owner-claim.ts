@@ -22,9 +22,8 @@ export const OWNER_ID = /^[0-9a-f]{32}$/u;
 export const NO_CLAIM: OwnerClaim = { ownerId: "", takesOver: false };
 
 /**
- * The initial claim of a metastore that starts from a copy of another metastore's state. The
- * original may still be running, so the new metastore must choose its own ID and take over the
- * bucket.
+ * The initial claim of a metastore that starts from a copy of another metastore's state. The old
+ * metastore may still be running, so the new one must choose its own ID and take over the bucket.
  */
 export const INHERITED_CLAIM: OwnerClaim = { ownerId: "", takesOver: true };
 

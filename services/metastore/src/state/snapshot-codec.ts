@@ -28,8 +28,8 @@ import { Partition, type PartitionCapture } from "../block-index/partition.ts";
 
 const FORMAT = 1;
 /**
- * The target size of a frame. The size is checked after each item is written, so the last item can
- * take a frame over this size.
+ * The target size of a frame. A frame can exceed it by up to one item, because the size is checked
+ * only after an item has been written.
  */
 const FRAME_BYTES = 128 * 1024;
 
@@ -230,9 +230,9 @@ function* encodeDeletions({ lastNumber, deletions }: DeletionsCapture): Generato
 }
 
 /**
- * Encodes the compaction state. These frames must come after the blocks, because the decoder first
- * puts every block into a compaction queue, and then takes blocks back out as it restores the jobs
- * and notes that refer to them.
+ * Encodes the compaction state. These frames must come after the frames that hold the blocks. The
+ * decoder first puts every block into a compaction queue, and removes a block from its queue when
+ * it later reads a job or note that refers to it.
  */
 function* encodeCompaction({
   lastNumber,

@@ -15,7 +15,7 @@ interface Sketch {
   readonly tenant?: string;
   readonly shard?: number;
   readonly level?: number;
-  /** When the data of the block starts and ends, in hours since the start of day 0. */
+  /** The start and end of the block's time range, in hours since the start of day 0. */
   readonly from?: number;
   readonly to: number;
   readonly sizeBytes?: number;
@@ -25,7 +25,7 @@ interface Sketch {
 
 /**
  * Builds an index from `blocks` and returns the tier jobs that are due. Each block has a
- * single-letter name, and block ids increase in the order the blocks are listed.
+ * single-letter name, and block IDs increase in the order the blocks are listed.
  */
 function dueOf(
   blocks: Readonly<Record<string, Sketch>>,

@@ -24,7 +24,7 @@ interface Sketch {
   readonly tenant?: string;
   readonly shard?: number;
   readonly level?: number;
-  /** When the data of the block ends, in hours since the start of day 0. */
+  /** The end of the block's time range, in hours since the start of day 0. */
   readonly hour?: number;
   /** The size of each of the block's datasets. The dataset at index `n` belongs to service `n`. */
   readonly bytes?: readonly number[];
@@ -32,8 +32,9 @@ interface Sketch {
 }
 
 /**
- * Builds an index from `blocks` and returns the jobs planned to gather each day's blocks together.
- * Each block has a single-letter name, and block ids increase in the order the blocks are listed.
+ * Builds an index from `blocks` and returns the planned gather jobs, which combine blocks from the
+ * same day. Each block has a single-letter name, and block IDs increase in the order the blocks are
+ * listed.
  */
 function gathered(
   blocks: Readonly<Record<string, Sketch>>,

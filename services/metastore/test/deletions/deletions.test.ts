@@ -82,7 +82,7 @@ describe("what queries see of a dataset after a deletion", () => {
     run.register(segment(from(10, 20), from(10, 20, { tenant: "other" })));
     run.delete(request);
     expect(run.visible()).toEqual(want);
-    // The deletion also applies to data that is registered after it was requested.
+    // The deletion also applies to data that is registered later.
     run.register(segment(from(10, 20)));
     expect(run.visible()).toEqual([...want, ...want]);
   });
@@ -325,8 +325,9 @@ describe("a deletion", () => {
     const [claim] = run.poll().assigned;
     run.finish(claim!, [], { acme: 3 });
     run.poll();
-    // Register late data for two services. The deletion's scope for "shop" was cached before the
-    // rewrite finished, whereas "till" has not been seen before. The deletion must apply to both.
+    // Register late data for two services. The deletion must apply to both: to "shop", whose
+    // matching deletions were cached before the rewrite finished, and to "till", which has not been
+    // seen before.
     const both = segment(from(0, 10), from(0, 10, { service: "till", offset: 400 }));
     run.register(both);
     expect(run.state.deletions.touched.get(both.id)!.deletions).toEqual([number]);

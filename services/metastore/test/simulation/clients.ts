@@ -25,7 +25,7 @@ export class Clients {
   readonly #cluster: Cluster;
   #nextRequestId = 1;
   #hasEnded = false;
-  /** For each client, the id of the node it believes to be the leader. */
+  /** For each client, the ID of the node it believes to be the leader. */
   readonly #beliefs: (string | undefined)[];
   #open = 0;
   answered = 0;
@@ -149,9 +149,9 @@ export class Clients {
   }
 
   /**
-   * Picks the node for a client's next request. This is usually the node that the client believes
-   * to be the leader. One time in ten, or if that node is unknown or down, it is a random running
-   * node.
+   * Picks the node for a client's next request. Nine times out of ten, this is the node that the
+   * client believes to be the leader. We pick a random running node the rest of the time, and
+   * whenever the presumed leader is unknown or down.
    */
   #target(client: number): Member | undefined {
     const { streams, running } = this.#cluster;

@@ -8,7 +8,10 @@ import { FAULT_KINDS, type FaultKind } from "./swarm.ts";
 /** The election timeout. */
 const ELECTION_MS = 1_000;
 
-/** Injects random faults, one after another, according to the run's {@link Swarm}. */
+/**
+ * Injects random faults, one after another. The run's {@link Swarm} settings determine how often
+ * each kind of fault occurs.
+ */
 export class Faults {
   readonly #cluster: Cluster;
   readonly #operator: Operator;
@@ -155,8 +158,8 @@ export class Faults {
       for (const b of names.slice(split)) {
         if (a === bridge || b === bridge) continue;
         pairs.add(`${a}>${b}`);
-        // Usually block the reverse direction too. Otherwise the partition is one-way, so that
-        // requests can arrive while their responses are lost.
+        // Most partitions block the reverse direction too. The rest are one-way, so a request can
+        // arrive while its response is lost.
         if (kind > 0.25) pairs.add(`${b}>${a}`);
       }
     }

@@ -1,8 +1,9 @@
 import { Violation } from "./violation.ts";
 
 /**
- * Tracks a client operation that is in progress. `floor` is the highest position in the command
- * order that any completed operation had seen when this operation started.
+ * Tracks a client operation that is in progress. `floor` is the highest command position that
+ * clients had already observed when the operation started. The operation must not take effect at an
+ * earlier position.
  */
 export interface Invocation {
   readonly floor: number;
@@ -21,7 +22,7 @@ export class History {
    */
   readonly #values = new Map<number, { position: number; value: number }[]>();
   readonly #positions = new Map<number, number>();
-  /** The highest position that any completed operation has written or read at. */
+  /** The highest command position observed by any completed read or write. */
   #ended = 0;
 
   /** Called when the command at `position` is applied for the first time on any node. */

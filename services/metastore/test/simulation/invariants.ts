@@ -45,7 +45,7 @@ export class Invariants {
   readonly #leaders = new Map<number, string>();
   readonly #votes = new Map<string, string>();
   readonly #chains = new Map<number, number>();
-  /** The committed entries, stored at their log index. Log indexes start at 1. */
+  /** The committed entries, keyed by log index. Log indexes start at 1. */
   readonly #committed: (Committed | undefined)[] = [];
   #committedIndex = 1;
   readonly #durableTerms = new Map<string, number>();
@@ -181,9 +181,9 @@ export class Invariants {
         if (message.rejection) return;
         const { matchIndex } = message;
         const own = position(matchIndex);
-        // A snapshot only counts as covering the entry once the log has also been compacted past
-        // it. Having the snapshot file is not enough, because the node might not use that snapshot
-        // after a restart.
+        // A snapshot file alone does not make the entry durable, because the node might not use
+        // that snapshot after a restart. The entry only counts as covered once the log has been
+        // compacted past it.
         const isCovered = matchIndex <= (disk.start?.index ?? 0);
         const isWitnessed = isCovered || (hard?.witness.index ?? 0) >= matchIndex;
         // Skip the check if this is a delayed response to an earlier leader, and the acknowledged
@@ -219,9 +219,9 @@ export class Invariants {
   }
 
   /**
-   * Checks that a snapshot matches the committed state at its index (invariant I11). The same
-   * invariant also requires that entries stay in the log until a snapshot covers them, which {@link
-   * compacts} checks.
+   * Checks that a snapshot matches the committed state at its index (invariant I11). {@link
+   * compacts} checks the other half of this invariant: entries must stay in the log until a
+   * snapshot covers them.
    */
   snapshot(node: string, position: LogPosition, hash: number): void {
     const known = this.#committed[position.index];

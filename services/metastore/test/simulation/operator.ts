@@ -29,7 +29,7 @@ export class Operator {
   readonly #cluster: Cluster;
   readonly #retired = new Set<string>();
   #replacement: Replacement | undefined;
-  /** The ids of the members whose disks have been wiped. */
+  /** The IDs of the members whose disks have been wiped. */
   readonly #wiped = new Set<string>();
   #target: MembershipTarget | undefined;
   readonly #incarnations = new Map<string, number>();
@@ -186,8 +186,8 @@ export class Operator {
     const fresher = this.#cluster.member(fresh);
     if (fresher?.state === "down" && !this.isRetired(fresher)) fresher.boot();
     if (fresher?.state === "corrupt" || (fresher && this.#wiped.has(fresh))) {
-      // The replacement node has lost its data too. Abandon this attempt, after first removing the
-      // node from the group if it is a learner.
+      // The replacement node has lost its data too, so abandon this attempt. If the node has
+      // already joined as a learner, it is removed from the group first.
       this.#giveUp(replacement);
       return;
     }

@@ -1,9 +1,9 @@
 import type { SourceEdit } from "./source-edit.ts";
 
 /**
- * Deliberate bugs that the simulator must be able to detect. Each bug is a find-and-replace edit to
- * a source file. Loading fails unless the search text occurs exactly once, so we notice when an
- * entry no longer matches the code.
+ * A deliberate bug that the simulator must be able to detect, expressed as a find-and-replace edit
+ * to a source file. The edit fails unless the search text occurs exactly once, so we notice when
+ * the code has changed and the edit needs updating.
  */
 export interface PlantedBug extends SourceEdit {
   readonly name: string;

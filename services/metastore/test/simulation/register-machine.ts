@@ -2,7 +2,7 @@ import type { Outcome, StateMachine, StateRestore } from "../../src/raft/replica
 
 /**
  * A command that sets the register `key` to `value`. A retried command keeps its original request
- * id.
+ * ID.
  */
 export interface RegisterCommand {
   readonly requestId: number;
@@ -12,8 +12,8 @@ export interface RegisterCommand {
 
 export interface RegisterResult {
   /**
-   * The command's position in the order in which commands were applied. The position is the same on
-   * every node, and a retry returns the position of the original command.
+   * The command's position in the sequence of applied commands. The position is the same on every
+   * node, and a retry returns the position of the original command.
    */
   readonly position: number;
   readonly isRepeated: boolean;

@@ -15,8 +15,8 @@ export interface Hunted {
 }
 
 /**
- * Injects each bug into a separate simulator process, which tries successive seeds until it detects
- * the bug or has run `maxSeeds` of them.
+ * Runs a separate simulator process for each planted bug. The process tries up to `maxSeeds` seeds,
+ * and stops as soon as it detects the bug.
  */
 export async function* huntPlanted(maxSeeds: number, only?: string): AsyncGenerator<Hunted> {
   for (const bug of PLANTED_BUGS) {

@@ -28,13 +28,14 @@ export interface SeedOptions {
 }
 
 /**
- * How long the cluster has to elect a leader after the faults have stopped. This equals 20 election
+ * The time limit for electing a leader after the faults have stopped. This equals 20 election
  * timeouts.
  */
 const LEADER_WITHIN_MS = 20_000;
 /**
- * How long the cluster has to settle after the faults have stopped. By then, lost members must be
- * replaced, all nodes caught up, and all client requests answered.
+ * The time limit for the cluster to settle after the faults have stopped. The cluster has settled
+ * once lost members have been replaced, all nodes have caught up, and all client requests have been
+ * answered.
  */
 const SETTLED_WITHIN_MS = 120_000;
 const LOOK_EVERY_EVENTS = 200;

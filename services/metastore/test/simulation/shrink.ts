@@ -2,8 +2,8 @@ import { runSeed, type SeedOutcome } from "./run-seed.ts";
 import { FAULT_KINDS, type Swarm } from "./swarm.ts";
 
 /**
- * Minimizes a failing run by turning off faults one at a time, keeping each change if the same seed
- * still violates the same invariant. The network, disks and fault schedule use separate random
+ * Minimizes a failing run by turning off faults one at a time. A fault stays off if the run still
+ * violates the same invariant without it. The network, disks and fault schedule use separate random
  * streams, which limits how much each change disturbs the rest of the run.
  */
 export function shrink(outcome: SeedOutcome): SeedOutcome {

@@ -32,7 +32,7 @@ export interface DiskRates {
 export interface Recovered {
   readonly type: "start";
   readonly hard: HardFacts;
-  /** The sequence number of the hard state write performed during this startup. */
+  /** The sequence number of the hard state that was written during this startup. */
   readonly sequence: number;
   readonly snapshot: StoredSnapshot;
   readonly start: LogPosition;
@@ -172,7 +172,7 @@ export class SimulatedDisk implements NodeDisk {
     return this.#start;
   }
 
-  /** The hard state that a restart would find now. */
+  /** The hard state that the node would load if it restarted now. */
   get hardFacts(): HardFacts | undefined {
     return this.#newestPage()?.facts;
   }
@@ -190,10 +190,7 @@ export class SimulatedDisk implements NodeDisk {
     return this.#log.get(index)?.chain === chain;
   }
 
-  /**
-   * Returns the indexes between `from` and `to`, inclusive, at which this log holds a committed
-   * entry.
-   */
+  /** Returns the indexes of this log's committed entries between `from` and `to`, inclusive. */
   committedAmong(
     { from, to }: { from: number; to: number },
     committed: { committed(index: number): { chain: number } | undefined },
@@ -270,8 +267,9 @@ export class SimulatedDisk implements NodeDisk {
   }
 
   /**
-   * Damages the hard state file, which consists of two pairs of identical pages. This destroys
-   * either one page in each pair, which a node can normally survive, or all four pages.
+   * Damages the hard state file, which consists of two pairs of identical pages. Half of the time
+   * we destroy one page in each pair, which a node can normally survive. Otherwise we destroy all
+   * four pages.
    *
    * @returns true if no intact page is left.
    */

@@ -30,7 +30,9 @@ export interface Swarm {
 
   /** The maximum number of entries in a single Append message. */
   readonly maxAppendEntries: number;
-  /** Number of entries that the core keeps in memory. Older ones are read from disk. */
+  /**
+   * The number of log entries that the Raft core keeps in memory. Older entries are read from disk.
+   */
   readonly cachedEntries: number;
 
   readonly snapshotEveryMs: number;

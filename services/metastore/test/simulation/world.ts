@@ -16,7 +16,7 @@ export interface World {
   readonly invariants: Invariants;
   readonly history: History;
   readonly seen: Seen;
-  /** All members that ever existed, including former ones. */
+  /** All current and former members of the cluster. */
   readonly members: readonly Member[];
   /** Records an event if tracing is on. */
   trace(line: () => string): void;

@@ -58,8 +58,8 @@ describe("the compaction report", () => {
       waitingBlockCount: 4,
       waitingBytes: 4 * sizeBytes,
       queueCount: 2,
-      // The block that is alone in its queue is older than this, but it is ignored because it has
-      // nothing to merge with.
+      // One block has been waiting even longer, but it does not count because there is no other
+      // block in its queue to merge it with.
       oldestWaitingMs: START_MS,
     });
     expect(levelOf(report, 3)).toMatchObject({ blockCount: 1, waitingBlockCount: 0, queueCount: 0 });

@@ -22,7 +22,7 @@ export const clockOfBlocks: Clock = {
 export const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 export const MEMORY = "memory:inuse_space:bytes:space:bytes";
 
-/** Creates a ULID with a given time. The same arguments yield the same id. */
+/** Creates a ULID with the given timestamp. The same arguments always produce the same ID. */
 export function ulidAt(timeMs: number, random: Random): string {
   const clock = { nowMs: () => timeMs, nowNanos: () => 0n, monotonicMs: () => 0, sleep: async () => {} };
   return new UlidFactory({ clock, random }).next();

@@ -8,8 +8,8 @@ const TENANTS = ["acme", "other", "third"];
 const SHARDS = [1, 2];
 const MAX_LEVEL = 3;
 /**
- * The levels of the simulated tiers. A tier block can be built from any lower level that is at
- * least `MAX_LEVEL`.
+ * The levels of the simulated tiers. A tier block is built from blocks at `MAX_LEVEL` or from
+ * blocks in a lower tier.
  */
 const TIER_LEVELS = [4, 5];
 

@@ -53,9 +53,9 @@ export class DeletingState {
   }
 
   /**
-   * Requests a deletion, and returns its number.
+   * Requests a deletion and returns the number assigned to it.
    *
-   * @throws when the request is refused.
+   * @throws if the request is refused.
    */
   delete(sketch: Partial<DeletionRequest> = {}): number {
     const result = this.request(sketch);
@@ -109,8 +109,8 @@ export class DeletingState {
   }
 
   /**
-   * Plans tier jobs, which sum up old profiles, for tenant "acme". Only days that ended before
-   * `beforeMs` are eligible.
+   * Plans the jobs that move the blocks of tenant "acme" into the tier at `level`. Only days that
+   * ended before `beforeMs` are eligible.
    */
   planTiers(beforeMs: number, level = 5): CommandResult {
     const cutoffs = [{ tenant: "acme", level, beforeMs }];
@@ -164,9 +164,9 @@ export class DeletingState {
   }
 
   /**
-   * Lists the tenant's datasets that are visible to queries. Each entry is the service name
-   * followed by the deletions that a query must apply, counted from 0. For example, `shop-0-2` is
-   * service "shop" with the first and third deletions.
+   * Lists the tenant's datasets that are visible to queries. Each entry is a service name followed
+   * by the zero-based numbers of the deletions that apply to it. For example, `shop-0-2` means that
+   * the first and third deletions apply to service "shop".
    */
   visible(tenant = "acme"): string[] {
     const { index, deletions } = this.state;

@@ -11,7 +11,7 @@ const MAX_TURNS = 6;
 interface StoredFile {
   /** The file's content as of the last sync. This content survives a crash. */
   durable: Uint8Array;
-  /** Content that readers see. */
+  /** The content that readers see, including writes that have not been synced yet. */
   current: Uint8Array;
   /**
    * The indexes of the chunks that have been written since the last sync. Each chunk is {@link

@@ -12,8 +12,7 @@ export interface FuzzOutcome {
 }
 
 /**
- * One in this many commands is applied a second time, to check that repeating it leaves the state
- * unchanged.
+ * We apply every Nth command twice, to check that repeating a command leaves the state unchanged.
  */
 const COMPARE_EVERY = 50;
 
@@ -21,8 +20,7 @@ const COMPARE_EVERY = 50;
  * Fuzzes the state machine with a mix of random bytes, valid commands and corrupted commands. Use a
  * small `count` in regular tests and a large one for a long fuzzing run.
  *
- * @throws if applying a command throws, or if applying the same command twice changes the state
- *   again.
+ * @throws if applying a command throws, or if repeating a command changes the state.
  */
 export function fuzzCommands(options: { seed: number; count: number }): FuzzOutcome {
   const random = seededRandom(options.seed);

@@ -29,13 +29,13 @@ export interface Needs {
    */
   readonly rollups?: boolean;
   /**
-   * The shared call tree to map the dataset's stack traces into. It is set only if the query sums
-   * values per tree node.
+   * The shared call tree that the dataset's stack traces should be mapped into, if the query needs
+   * that mapping.
    */
   readonly nodesIn?: SharedTree;
   /**
-   * The shared symbol table to map the dataset's stack traces into. It is set only if the query
-   * sums values per stack trace.
+   * The shared symbol table that the dataset's stack traces should be mapped into. It is set only
+   * if the query sums values per stack trace.
    */
   readonly stacktracesIn?: SharedSymbols;
   /** Whether the query needs the dataset's own call tree in order to filter by call site. */

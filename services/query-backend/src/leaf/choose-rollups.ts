@@ -13,9 +13,10 @@ interface TimeRange {
 }
 
 /**
- * Decides which datasets can be answered from their rollups. A profile that was stored twice must
- * be counted only once, but a duplicate cannot be removed from a precomputed sum. We therefore use
- * a dataset's rollups only if none of its profiles also appear in another dataset in the leaf.
+ * Decides for which datasets the query can read rollups instead of rows. A profile that was stored
+ * twice must be counted only once, but a duplicate cannot be removed from a precomputed sum. We
+ * therefore use a dataset's rollups only if none of its profiles also appear in another dataset in
+ * the leaf.
  *
  * To detect duplicates, we compare short hashes of the profiles, called marks. All copies of a
  * profile have the same tenant, service, series, timestamp and mark. Rollups store the marks of a
@@ -49,8 +50,8 @@ export async function chooseRollups(
 }
 
 /**
- * Returns true if we can be sure that no profile in `source` also appears in a matching series in
- * any of the other datasets.
+ * Returns true if we can be sure that the other datasets hold no duplicates of the profiles in
+ * `source`. Duplicates in series that do not match the query may be ignored.
  */
 async function sharesNoProfile(
   source: DatasetSource,
@@ -95,9 +96,9 @@ async function unlessUnreadable<T>(read: Promise<T>): Promise<T | undefined> {
 }
 
 /**
- * Returns a stored list of marks (profile hashes) that includes every profile in `range`. Rollups
- * only store marks for the start and the end of a dataset, so this returns undefined if the range
- * does not fit within either window.
+ * Returns the stored marks (profile hashes) that cover `range`. Rollups store marks for only two
+ * time windows, one at the start of the dataset and one at the end. If neither window contains the
+ * whole range, the result is undefined.
  */
 function marksWithin(rollups: DatasetRollups | undefined, range: TimeRange): Uint32Array | undefined {
   if (!rollups) return undefined;

@@ -69,7 +69,7 @@ export class DatasetSource {
 
   /**
    * Frees the read buffers for this dataset and for all earlier datasets in the block. Call this
-   * once you have finished reading all of them.
+   * once you have finished reading those datasets.
    */
   release(): void {
     this.#reader.release(this.meta.offset + this.meta.sizeBytes);
@@ -175,8 +175,8 @@ export class DatasetSource {
   }
 
   /**
-   * Reads one part of the dataset. If the data appears to be damaged, retries once and bypasses the
-   * read buffers, because the stored object may still be intact.
+   * Reads one part of the dataset. If the data appears to be damaged, we fetch it once more
+   * directly from object storage, because only our copy may be corrupt.
    */
   async #readPart<T>(key: string, read: (reader: RangeReader) => Promise<T>): Promise<T> {
     try {

@@ -4,7 +4,7 @@ import type { RowColumns } from "@hearth/profile";
 import { selectSeries, type SeriesIndex } from "@hearth/series-index";
 
 /**
- * Returns the deleted time spans of each series in a dataset, or undefined if no deletion touches
+ * Returns the deleted time spans for each series in a dataset, or undefined if no deletion affects
  * the dataset.
  */
 export function deletedSpansOf(
@@ -27,11 +27,11 @@ export function deletedSpansOf(
 }
 
 /**
- * Filters `series` down to those that still have at least one row after deletions are applied. A
- * fully deleted series must not appear in query results.
+ * Returns the series that still have at least one row after deletions are applied. A fully deleted
+ * series must not appear in query results.
  *
- * @param loadRows - loads the dataset's rows. It is called only if the dataset's time range is not
- *   enough to tell whether a series is fully deleted.
+ * @param loadRows - loads the dataset's rows. It is called only if we cannot tell from the
+ *   dataset's time range alone whether a series is fully deleted.
  */
 export async function visibleSeries(
   series: Uint32Array,

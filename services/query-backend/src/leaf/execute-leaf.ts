@@ -27,8 +27,8 @@ export interface LeafDeps {
    */
   readonly readAhead: number;
   /**
-   * Used to yield to other work on this thread. A leaf may contain thousands of small datasets, so
-   * without yielding it would hold up other leaves and cancellation messages.
+   * Lets the leaf yield to other work on this thread. A leaf may contain thousands of small
+   * datasets, so without yielding it would hold up other leaves and cancellation messages.
    */
   readonly turns: Pick<Turns, "pass">;
 }
@@ -44,9 +44,9 @@ export interface LeafAnswer {
 }
 
 /**
- * Runs the queries of one leaf over all its datasets and counts each profile once. Datasets are
- * read ahead but summed in the order of the request, so that the result does not depend on the
- * timing of reads.
+ * Runs a leaf's queries over all of its datasets, counting duplicate profiles only once. Datasets
+ * are prefetched concurrently but summed in request order, so that the result does not depend on
+ * which read finishes first.
  */
 export async function executeLeaf(
   request: LeafRequest,

@@ -56,8 +56,8 @@ export type LeafQuery =
 export interface TimeSeriesQuery {
   readonly type: "timeSeries";
   /**
-   * The time that the buckets are aligned to. Bucket `k` ends at `originMs + k · stepMs`,
-   * inclusive.
+   * The time that the buckets are aligned to. Bucket `k` covers times up to and including `originMs
+   * + k · stepMs`.
    */
   readonly originMs: number;
   readonly stepMs: number;

@@ -36,8 +36,8 @@ export class Omissions {
     const isMissing = error instanceof NotFoundError;
     if (this.#omit === "nothing" || !(isMissing || error instanceof DataLossError)) throw error;
     // A missing object may simply have been replaced by compaction, so we fail and let the frontend
-    // replan the query with fresh metadata. However, if a replanned query has recently failed to
-    // find the same object, replanning would not help, and we skip the dataset instead.
+    // replan the query with fresh metadata. However, if the object was still missing after a recent
+    // replan, another attempt would not help, so we skip the dataset instead.
     if (isMissing && this.#omit !== "damaged-or-missing" && !this.#faults.get(blockId)) throw error;
     if (isMissing && this.#omit === "damaged-or-missing") this.#faults.remember(blockId, error);
     this.#all.push({ block: blockPosition, dataset: position, isMissing, reason: error.message });

@@ -42,7 +42,10 @@ const anyRow = fc.record({
 const anyPush = fc.record({
   row: anyRow,
   segment: fc.nat(SEGMENTS - 1),
-  /** How many segments later the row is pushed a second time, or 0 if it is pushed only once. */
+  /**
+   * The number of segments between the original push and its retry, or 0 if the row is pushed only
+   * once.
+   */
   again: fc.constantFrom(0, 0, 0, 0, 0, 0, 0, 1, 2),
 });
 

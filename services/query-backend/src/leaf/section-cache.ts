@@ -22,8 +22,8 @@ export class SectionCache {
    */
   constructor(budgetBytes: number) {
     this.#entries = new LRUCache({
-      // `maxSize` must be an integer, but the budget can be fractional because it comes from
-      // dividing the configured cache size.
+      // `maxSize` must be an integer, but the budget is a fraction of the configured cache size and
+      // may not be a whole number.
       maxSize: Math.max(1, Math.floor(budgetBytes)),
       sizeCalculation: ({ sizeBytes }) => Math.max(1, sizeBytes),
     });

@@ -26,8 +26,8 @@ function idPredicate(
   size: number,
 ): SamplePredicate {
   if (ids.length === 0) return undefined;
-  // An all-zero ID in storage means that the sample has no ID. Drop all-zero IDs from the filter so
-  // that it never matches those samples.
+  // Samples without an ID are stored with an all-zero ID. Drop all-zero IDs from the filter so that
+  // it never matches those samples.
   const wanted = ids.filter((id) => id.some((byte) => byte !== 0));
   if (!column) return () => false;
   return (sample) => wanted.some((id) => sameBytes(id, 0, column, sample * size, size));
@@ -44,8 +44,8 @@ export function nodesBelowCallSite(tree: CallTree, callSite: readonly string[]):
   const wanted = callSite.map((name) => new TextEncoder().encode(name));
   const { parent, name, names } = tree;
   /**
-   * How many leading names in `callSite` each node's path matches, or -1 if the path has diverged
-   * from the call site.
+   * For each node, the number of names in `callSite` that its path has matched so far, or -1 if the
+   * path has diverged from the call site.
    */
   const matched = new Int32Array(parent.length);
   const below = new Uint8Array(parent.length);

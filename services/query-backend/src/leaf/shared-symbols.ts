@@ -69,7 +69,10 @@ function picked<C extends Uint32Array | Float64Array>(column: C, entries: Uint32
   return own;
 }
 
-/** Wraps the samples in profile columns with a single row, which has no labels and no timestamp. */
+/**
+ * Wraps the samples in a `ProfileColumns` object with a single row. The row has no labels and no
+ * timestamp.
+ */
 function oneRow(
   symbols: Symbols,
   { stacktrace, value }: Pick<SampleColumns, "stacktrace" | "value">,

@@ -28,7 +28,7 @@ const anyRow: fc.Arbitrary<RowSketch> = fc.record({
     pod: fc.constantFrom("a", "b"),
     service_name: fc.constantFrom("shop", "till"),
   }),
-  // Cluster many timestamps in the first hour, so that some profiles fall into the same interval
+  // Put many of the timestamps in the first hour, so that some profiles fall into the same interval
   // and get summed.
   timeMs: fc.oneof(fc.integer({ min: 0, max: 3_600_000 }), fc.nat(DAY_MS - 1)).map((ms) => START + ms),
   id: fc.nat(255),

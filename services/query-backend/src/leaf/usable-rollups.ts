@@ -57,8 +57,9 @@ function isWithin(dataset: DatasetMeta, { startMs, endMs }: Pick<LeafRequest, "s
 }
 
 /**
- * Returns the profile types of the selected `series`, provided that every series of those types is
- * selected. Otherwise returns undefined, because a rollup sums all series of its type.
+ * Returns the profile types of the selected `series`, or undefined if any of those types is only
+ * partly selected. A rollup sums all series of a type, so it cannot answer a query that selects
+ * only some of them.
  */
 export function wholeTypes(index: SeriesIndex, series: Uint32Array): string[] | undefined {
   const column = index.columns.find(({ name }) => name === PROFILE_TYPE_LABEL);

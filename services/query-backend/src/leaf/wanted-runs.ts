@@ -15,9 +15,9 @@ export interface RunRequest extends Pick<LeafRequest, "matchers" | "startMs" | "
 }
 
 /**
- * Predicts which byte ranges (runs) of a block the query will read. If a dataset might turn out to
- * have no matching series, the series sections get runs of their own. That way, the remaining
- * sections are fetched only when a series does match.
+ * Predicts which byte ranges (runs) of a block the query will read. Unless we already know that
+ * every dataset has a matching series, the series sections are fetched separately. That way, we can
+ * skip the other sections when no series matches.
  *
  * @param isKnown - returns whether a section is already cached.
  */

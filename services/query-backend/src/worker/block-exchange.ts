@@ -44,8 +44,8 @@ export class BlockSender {
   /**
    * Creates a sender for one worker thread.
    *
-   * @param limit - how many datasets the thread may keep metadata for. Once this is exceeded, the
-   *   thread is told to discard all of its metadata.
+   * @param limit - the maximum number of datasets in the thread's metadata cache. Once the limit is
+   *   exceeded, the thread is told to clear that cache.
    */
   constructor(limit: number) {
     this.#limit = limit;

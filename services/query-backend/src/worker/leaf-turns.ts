@@ -15,8 +15,8 @@ interface WaitingLeaf {
  * submitted. Only one tenant runs at a time, and it is limited to a single leaf while other tenants
  * are waiting.
  *
- * Tenants take turns because a small leaf makes many short reads. If all leaves ran concurrently, a
- * small leaf would have to queue behind the other tenants' work after every read.
+ * Taking turns keeps small queries fast. Even a small leaf makes many reads, and if all leaves ran
+ * concurrently, it would have to queue behind the other tenants' work after every read.
  */
 export class LeafTurns {
   readonly #clock: Pick<Clock, "monotonicMs">;

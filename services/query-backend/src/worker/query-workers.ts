@@ -18,8 +18,8 @@ export interface QueryWorkersSettings extends Omit<QueryWorkerSettings, "bucket"
 }
 
 /**
- * The maximum number of datasets that a worker thread caches metadata for. Each dataset takes about
- * one kilobyte.
+ * The maximum number of datasets in a worker thread's metadata cache. The metadata takes about one
+ * kilobyte per dataset.
  */
 const MAX_KNOWN_DATASETS = 50_000;
 
@@ -80,8 +80,8 @@ function setUpThread({
 /**
  * Encodes a request for a worker thread, leaving out block metadata that the thread already has.
  *
- * @throws if the request cannot be encoded. The new metadata then never reaches the thread, so we
- *   reset `sender` to make later requests send all metadata again.
+ * @throws if the request cannot be encoded. In that case we also reset `sender`, because it has
+ *   marked metadata as sent that will never reach the thread.
  */
 function encodeLeaf(request: InvokeRequest, sender: BlockSender): EncodedLeaf {
   const { unknown, ...blocks } = sender.pack(request.blocks);

@@ -11,9 +11,7 @@ export interface DamagedBlock {
   /** True if the object does not exist, false if its content is damaged. */
   readonly isMissing: boolean;
   readonly reason: string;
-  /**
-   * When a query first failed to read the block, and when one last failed, in Unix milliseconds.
-   */
+  /** The times of the first and the most recent failure to read the block, in Unix milliseconds. */
   readonly firstMetMs: number;
   readonly lastMetMs: number;
 }

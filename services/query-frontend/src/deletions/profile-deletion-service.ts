@@ -96,9 +96,9 @@ async function deleteProfiles(
 }
 
 /**
- * Rejects a timestamp that appears to be in seconds rather than milliseconds. It would be read as a
- * date in 1970: as a start time, it would extend the deletion back to the oldest data, and as an
- * end time, it would make the deletion match nothing.
+ * Rejects a timestamp that appears to be in seconds rather than milliseconds, because it would be
+ * read as a date in 1970. A start time in 1970 would extend the deletion back to the oldest data,
+ * and an end time in 1970 would delete nothing.
  */
 function checkMilliseconds(field: string, time: bigint): void {
   if (time < 1_000_000_000n || time >= 10_000_000_000n) return;

@@ -7,9 +7,10 @@ import { shortFunctionName } from "./short-name.ts";
 import { percentText, valueText } from "./value-text.ts";
 
 /**
- * Builds a profile with one sample per line. A line has the form `leaf<inlined into;caller value`,
- * where `;` separates locations and `<` separates the inlined frames within a location. Each frame
- * is written as `name:line`, and its file name is derived from the first part of the function name.
+ * Builds a profile with one sample per line. Each line is a stack, leaf first, followed by a space
+ * and the value. A `;` separates locations, and `a<b` means that `a` was inlined into `b`. Each
+ * frame is written as `name:line`, and its file name is derived from the first part of the function
+ * name.
  */
 function profileOf(lines: readonly string[], unit = "nanoseconds"): Profile {
   const strings = ["", "cpu", unit, "/srv/app", "b0b1b2b3"];

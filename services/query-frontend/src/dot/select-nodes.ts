@@ -44,8 +44,8 @@ function interest({ callers, callees, flat, cumulative }: CallNode): number {
 }
 
 /**
- * Measures how much a node branches, as the entropy in bits of its edge weights and its `self`
- * value. Returns 1 if there are no edges.
+ * Measures how much a node branches. The result is the entropy, in bits, of the node's edge weights
+ * together with its `self` value. Returns 1 if there are no edges.
  */
 function branching(edges: readonly CallEdge[], self: number): number {
   if (edges.length === 0) return 1;

@@ -2,10 +2,10 @@ import { checkLabelListSize, labelListEntrySize, MAX_LABEL_LIST_SIZE } from "@he
 import { type Clock, Turns } from "@hearth/runtime";
 
 /**
- * Joins lists of label names or values. Duplicates are removed only if the result would otherwise
- * exceed the size limit, because the merge step that follows removes them anyway.
+ * Concatenates lists of label names or values. The merge step removes duplicates later, so we only
+ * remove them here if the result would otherwise exceed the size limit.
  *
- * @throws {InvalidArgumentError} if the distinct strings alone exceed the size limit.
+ * @throws {InvalidArgumentError} if the result exceeds the size limit even without duplicates.
  */
 export async function joinLabelLists(lists: readonly (readonly string[])[], clock: Clock): Promise<string[]> {
   if (fitsWithDuplicates(lists)) return lists.flat();

@@ -15,8 +15,8 @@ export function metadataSizeBytes(meta: BlockMeta): number {
   sum += integer(meta.level) + wide(meta.minTimeMs) + wide(meta.maxTimeMs) + integer(meta.createdBy);
   sum += wide(meta.sizeBytes);
   for (const dataset of meta.datasets) sum += nested(datasetBytes(dataset));
-  // We can't use `text` here, because protobuf encodes empty strings when they are elements of a
-  // repeated field.
+  // We can't use `text` here, because it counts an empty string as zero bytes. In a repeated field,
+  // protobuf encodes empty strings too.
   for (const string of meta.stringTable) sum += nested(Buffer.byteLength(string));
   return nested(sum);
 }

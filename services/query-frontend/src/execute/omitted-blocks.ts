@@ -48,8 +48,8 @@ export function omittedBlocks(
 }
 
 /**
- * The labels that the metastore filters datasets by. If a query's matchers use only these labels,
- * every dataset that the metastore returns is guaranteed to have a matching series.
+ * The labels that the metastore uses to filter datasets. If a query's matchers use only these
+ * labels, every dataset that the metastore returns is guaranteed to have a matching series.
  */
 const SELECTED_BY: ReadonlySet<string> = new Set([SERVICE_NAME_LABEL, PROFILE_TYPE_LABEL]);
 
@@ -73,7 +73,7 @@ export function omittedServices(
 }
 
 /**
- * The maximum number of blocks listed in a warning, and of services listed per block. Warnings must
+ * A warning lists at most this many blocks, and at most this many services per block. Warnings must
  * stay short because they are sent in a response header.
  */
 const MAX_NAMES = 3;

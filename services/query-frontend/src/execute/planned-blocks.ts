@@ -127,7 +127,7 @@ function datasetTimes({ datasets }: BlockMeta): Pick<PlannedBlock, "minTimeMs" |
   return { minTimeMs, maxTimeMs };
 }
 
-/** Returns the total size in object storage of the dataset's sections of the given kinds. */
+/** Returns how many bytes the given sections of a dataset occupy in object storage. */
 export function sectionBytes(dataset: Dataset, sections: readonly SectionKind[]): number {
   let sum = 0;
   for (const { kind, sizeBytes } of dataset.sections) if (sections.includes(kind)) sum += Number(sizeBytes);

@@ -15,7 +15,10 @@ export function isMissingObject(error: unknown): boolean {
   return codeOf(error) === Code.NotFound;
 }
 
-/** Adds the name of the called service to `Unavailable` errors, to show which service is down. */
+/**
+ * Awaits a call to another service. If the call fails with an `Unavailable` error, adds the
+ * service's name to the message to show which service is down.
+ */
 export async function withServiceName<T>(part: string, work: Promise<T>): Promise<T> {
   try {
     return await work;

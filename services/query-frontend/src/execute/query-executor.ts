@@ -275,9 +275,9 @@ export class QueryExecutor {
 /**
  * Returns the intersection of the query's time range and the leaf's time range.
  *
- * A backend normally treats the end time as exact and excludes rows that are even a nanosecond
- * later. If the leaf ends before the query does, we set `wholeEndMs`, so that the leaf covers every
- * row before `beforeMs` and leaves no gap before the next leaf.
+ * A backend normally excludes rows that are even a nanosecond past the end time, which would leave
+ * a gap between consecutive leaves. If the leaf ends before the query does, we therefore set
+ * `wholeEndMs` to include all of the leaf's final millisecond.
  */
 function leafRange(
   { startMs, endMs }: TimeRange,

@@ -43,7 +43,7 @@ export function encodeMergedTree(trees: EncodedTrees, maxNodes: number): Encoded
 }
 
 /**
- * Merges the left and right trees separately, and encodes their comparison as a
+ * Merges the trees on each side of a comparison, and encodes the diff between the two sides as a
  * `querier.v1.FlameGraphDiff`.
  *
  * @param maxNodes - the maximum number of nodes in the combined graph, or 0 for no limit.

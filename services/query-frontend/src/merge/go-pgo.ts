@@ -9,7 +9,10 @@ export interface GoPgo {
    * How many locations to keep in each stack, counting from the leaf, or 0 to keep the whole stack.
    */
   readonly keepLocations: number;
-  /** Whether to treat a callee as one function regardless of the line that was running. */
+  /**
+   * Whether to ignore the line number in each stack's leaf function (the callee), so that samples
+   * from different lines are merged.
+   */
   readonly aggregateCallees: boolean;
 }
 

@@ -14,8 +14,8 @@ import { encodeStringsAnswer, type StringsOptions } from "./strings-answer.ts";
 import type { TimeSeriesOptions } from "./time-series.ts";
 
 /**
- * Describes the final step of a query, in which the backends' partial results, which may be large,
- * are merged, then truncated and encoded. A `maxNodes` of 0 disables truncation.
+ * Describes the final step of a query: merging the backends' partial results, then truncating and
+ * encoding the output. A `maxNodes` of 0 disables truncation.
  */
 export type MergeTask =
   | {
@@ -124,8 +124,8 @@ export function taskParts(task: MergeTask): readonly Uint8Array[] {
 }
 
 /**
- * The cost of one string in {@link taskCost}. Sorting costs about as much per string as merging
- * this many bytes of flame graph input.
+ * The cost that {@link taskCost} charges for each string to be sorted, expressed as the equivalent
+ * number of bytes of flame graph input.
  */
 const STRING_BYTES = 32;
 

@@ -191,8 +191,8 @@ export class Merger implements AsyncDisposable {
 
 /**
  * Returns the buffers that can be transferred to a worker thread rather than copied. We assume that
- * an array owns its underlying buffer if it covers more than half of it. A smaller array may share
- * its buffer with unrelated data, so it has to be copied.
+ * an array covering more than half of a buffer is that buffer's only user. A smaller array may
+ * share its buffer with unrelated data, so it has to be copied.
  */
 function ownBuffers(parts: readonly Uint8Array[]): ArrayBuffer[] {
   const own = parts.filter((part) => part.length * 2 > part.buffer.byteLength);

@@ -66,10 +66,7 @@ export function mergeTimeSeries(series: readonly TimeSeries[], options: TimeSeri
 interface PointSums {
   sum: number;
   count: number;
-  /**
-   * The point's annotations. The map key combines each annotation's key and value, which removes
-   * duplicates.
-   */
+  /** The point's annotations, keyed by their (key, value) pair so that duplicates are removed. */
   readonly annotations: Map<string, { readonly key: string; readonly value: string }>;
   /** The point's candidate exemplars, keyed by timestamp and profile ID. */
   readonly exemplars: Map<string, MergedExemplar>;
@@ -134,7 +131,7 @@ function addExemplar(exemplars: Map<string, MergedExemplar>, added: MergedExempl
   exemplars.set(key, { ...(added.value > known.value ? added : known), labels });
 }
 
-/** Returns the exemplar with the highest value. Ties are broken by time, then by profile id. */
+/** Returns the exemplar with the highest value. Ties are broken by time, then by profile ID. */
 function highest(exemplars: readonly MergedExemplar[]): MergedExemplar[] {
   return exemplars
     .toSorted((a, b) => b.value - a.value || a.timeMs - b.timeMs || Buffer.compare(a.profileId, b.profileId))

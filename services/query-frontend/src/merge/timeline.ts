@@ -18,8 +18,8 @@ export interface Timeline {
 }
 
 /**
- * A table for rounding an exact step to a convenient size. The first row whose `upTo` is at least
- * the exact step gives the step to use. All values are in seconds.
+ * A table for rounding a computed step to a convenient size. Each row means "for computed steps up
+ * to `upTo`, use `stepSeconds`", and the first matching row wins. All values are in seconds.
  */
 const STEPS: readonly (readonly [upTo: number, stepSeconds: number])[] = [
   [17.5, 15],

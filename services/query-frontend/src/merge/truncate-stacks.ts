@@ -63,9 +63,9 @@ function valuesAt({ values }: ProfileSum, stacktraces: Uint32Array): ExactColumn
 }
 
 /**
- * Returns the prefix of `stack` that survives truncation. Like Pyroscope, we include one location
- * beyond the last kept one, so that the user can still see which function was called next. If even
- * the outermost location is not kept, the result is the empty stack.
+ * Returns the prefix of `stack` that survives truncation. Like Pyroscope, we extend the prefix by
+ * one location past the cutoff, so that the user can still see which function was called next. If
+ * no location in the stack is marked in `kept`, the result is the empty stack.
  */
 function truncationPoint({ stacktraces }: Symbols, kept: Uint8Array, stack: number): number {
   let nearest = stack;

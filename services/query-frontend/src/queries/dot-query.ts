@@ -13,9 +13,8 @@ const DEFAULT_NODES = 100;
 const MAX_NODES = 1000;
 
 /**
- * The lowest node limit that we apply to the profile that the graph is built from. The profile
- * usually keeps more nodes than the graph shows, so that we have enough candidates to pick the most
- * interesting ones from.
+ * The minimum node limit for the merged profile. We usually keep more nodes in the profile than the
+ * graph will show, so that there are enough candidates when we choose which nodes to draw.
  */
 const MIN_SOURCE_NODES = 512;
 

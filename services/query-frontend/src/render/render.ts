@@ -30,8 +30,8 @@ export async function render(
   const times = timesOf(parameters, { from: "from", until: "until" }, nowMs);
   const maxNodes = allowedMaxNodes(requestedMaxNodes(parameters), limits);
   const range = queriedRange(times, limits, nowMs);
-  // `range` is undefined if the request is entirely older than the tenant's lookback limit. In that
-  // case we draw an empty graph over the requested times.
+  // `range` is undefined if the whole requested range is older than the tenant's lookback limit. In
+  // that case we draw an empty graph over the requested range.
   const drawn = range ?? { startMs: Number(times.start), endMs: Number(times.end) };
   const grid = timelineGrid(drawn);
   checkPointCount(drawn, grid.stepMs, frontend.settings.maxPointsPerSeries);

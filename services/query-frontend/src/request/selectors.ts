@@ -50,9 +50,10 @@ export function profileSelection(profileTypeId: string, selector: string): Profi
 }
 
 /**
- * Parses a query parameter: `<profile type id>{selector}` or `{__name__="<profile type id>",...}`.
+ * Parses a query parameter of the form `<profile type ID>{selector}` or `{__name__="<profile type
+ * ID>",...}`.
  *
- * @param parameter - name of the parameter, for error messages.
+ * @param parameter - the name of the parameter, for error messages.
  * @throws {InvalidArgumentError} if the query is malformed or has no profile type.
  */
 export function profileSelectionOfQuery(query: string, parameter = "query"): ProfileSelection {
@@ -73,8 +74,8 @@ export function profileSelectionOfQuery(query: string, parameter = "query"): Pro
 
 /**
  * Parses the selectors of a label query into a single list of matchers, all of which must match.
- * Dashboards send selectors of the form `<profile type id>{}`, so we treat such a name as a profile
- * type rather than a metric name.
+ * Dashboards send selectors of the form `<profile type ID>{}`. If a selector's metric name is a
+ * valid profile type ID, we therefore match on the profile type instead.
  *
  * @param failure - the prefix for error messages.
  */

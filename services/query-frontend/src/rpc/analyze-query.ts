@@ -46,7 +46,7 @@ export async function analyzeQuery(
   };
 }
 
-/** Parses `<profile type id>{selector}` or a plain selector. An empty query matches everything. */
+/** Parses `<profile type ID>{selector}` or a plain selector. An empty query matches everything. */
 function analyzedMatchers(query: string): Matcher[] {
   return query === "" ? [] : labelMatchers([query], 'failed to parse "query"');
 }

@@ -39,8 +39,10 @@ export async function diff(
 
 /**
  * Fetches the trees for one side of the diff. They are not truncated, because a node that is small
- * on one side may be large on the other. Returns an empty list if `query` is undefined, which means
- * that its range is older than the lookback limit.
+ * on one side may be large on the other.
+ *
+ * If this side's time range is older than the lookback limit, `query` is undefined and the result
+ * is empty.
  */
 async function fetchSide(
   frontend: QueryFrontend,

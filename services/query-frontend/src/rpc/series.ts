@@ -67,8 +67,8 @@ async function fromSeries(
   call: QueryCall,
 ): Promise<MessageInitShape<typeof SeriesResponseSchema>> {
   const shown = call.acceptsUtf8LabelNames ? labelNames : labelNames.filter(isClassicLabelName);
-  // All of the requested names were filtered out, so return early. Passing an empty list to
-  // `fetchSeries` would request every label.
+  // Return early if all of the requested names were filtered out, because `fetchSeries` treats an
+  // empty list as a request for every label.
   if (labelNames.length > 0 && shown.length === 0) return {};
   const reports = await fetchSeries(frontend, { range, matchers, labelNames: shown }, call);
   const options = {

@@ -67,5 +67,8 @@ export async function treeAnswer(
   return {};
 }
 
-/** The size must be a multiple of three, so that only the last slice ends in base64 padding. */
+/**
+ * The number of bytes to base64-encode at a time. It must be a multiple of three, so that only the
+ * last slice ends in padding.
+ */
 const BASE64_SLICE_BYTES = 3 * 2 ** 18;

@@ -29,7 +29,7 @@ export interface FlushSettings {
 }
 
 /**
- * The state of a shard that {@link planFlush} bases its decision on. All times come from the
+ * The shard state that {@link planFlush} uses to make its decision. All times come from the
  * monotonic clock.
  */
 export interface ShardState {

@@ -24,9 +24,9 @@ export interface BlockIndex {
 }
 
 /**
- * Thrown when the metastore permanently rejects a block. Clients can still retry their pushes,
- * because their profiles will go into a new block, which probably won't contain the profile that
- * caused the rejection.
+ * Thrown when the metastore permanently rejects a block. Clients can still retry their pushes. The
+ * retried profiles go into a new block, which probably won't contain the profile that caused the
+ * rejection.
  */
 export class BlockRefusedError extends UnavailableError {
   constructor(block: string, reason: string) {

@@ -54,7 +54,9 @@ export interface ClosedSegment {
  */
 const BATCH_OVERHEAD_BYTES = 256;
 
-/** Returns how many bytes a push counts toward the segment size limit and the in-flight limit. */
+/**
+ * Returns the size of a push, as counted against the segment size limit and the in-flight limit.
+ */
 export function pushSizeBytes(push: Push): number {
   return push.batches.reduce((sum, { columns }) => sum + columns.length + BATCH_OVERHEAD_BYTES, 0);
 }

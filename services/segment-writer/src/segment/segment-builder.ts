@@ -13,8 +13,8 @@ export class WorkerSegmentBuilder implements SegmentBuilder, AsyncDisposable {
   readonly #pool: WorkerPool<typeof tasks>;
 
   constructor(settings: { readonly maxQueued: number }, threads: Threads) {
-    // Give segment builds priority over the distributor's profile preparation, which may share
-    // these threads. A hundred callers can be waiting on a single segment.
+    // Give segment builds priority, because a hundred callers can be waiting on a single segment.
+    // Otherwise builds could queue behind the distributor's tasks, which may share these threads.
     const entry = new URL("./build-worker.ts", import.meta.url);
     this.#pool = new WorkerPool({ entry, ...settings, isUrgent: true }, threads);
   }
@@ -31,11 +31,12 @@ export class WorkerSegmentBuilder implements SegmentBuilder, AsyncDisposable {
 }
 
 /**
- * Returns the owner key that the worker pool uses to schedule a segment build fairly.
+ * Returns the owner key for a segment build. The worker pool shares its threads fairly among
+ * owners.
  *
  * If one tenant accounts for more than half of the segment's bytes, the build is attributed to that
- * tenant, so that its large segments do not delay other tenants' segments. The key is not simply
- * the tenant ID, because the build would then queue behind the tenant's other tasks.
+ * tenant, so that its large segments do not delay other tenants' segments. We add a prefix to the
+ * tenant ID so that the build does not queue behind the tenant's other tasks.
  */
 export function ownerOf(datasets: readonly SegmentDataset[]): string {
   const sizes = new Map<string, number>();

@@ -23,7 +23,7 @@ export interface SegmentUploaderDeps {
 
 /**
  * Returns a description of an upload error that is safe to show to the client. For unexpected
- * errors, it only points to the server's log.
+ * errors, we hide the details and refer the client to the server's log.
  */
 function reasonOf(error: unknown): string {
   const failure = diskErrorOf(error, "");

@@ -222,10 +222,10 @@ function tierText({ level, afterMs, blockCount, sizeBytes }: TenantTier): string
 }
 
 /**
- * Renders `rows` as a table, or shows the message `none` if there are no rows.
+ * Renders `rows` as a table, or shows the text in `none` if there are no rows.
  *
- * @param count - the total number of entries. If `rows` has fewer, a note says that the list is
- *   truncated.
+ * @param count - the total number of entries. If it exceeds the number of rows, we add a note that
+ *   the list is truncated.
  */
 function list(count: number, none: string, headings: readonly string[], rows: readonly string[][]): string {
   if (rows.length === 0) return `<p class="facts">${none}</p>`;

@@ -18,9 +18,7 @@ export interface DamageReport {
   /** The time range covered by the block's profiles, in Unix milliseconds. */
   readonly fromMs: number;
   readonly untilMs: number;
-  /**
-   * When a query first failed to read the block, and when one last failed, in Unix milliseconds.
-   */
+  /** The times of the first and the most recent failure to read the block, in Unix milliseconds. */
   readonly firstMetMs: number;
   readonly lastMetMs: number;
 }
@@ -57,7 +55,7 @@ ${reports.length === 0 ? '<p class="facts">Queries found no damaged blocks in th
   return renderPage({ title: "Damaged blocks", body });
 }
 
-/** Formats tenants and their services: `acme: cart, shop; zoo: shop`. */
+/** Formats a list of tenants and their services, for example `acme: cart, shop; zoo: shop`. */
 export function ownersText(owners: DamageReport["holds"]): string {
   return owners.map(({ tenant, services }) => `${tenant}: ${services.join(", ")}`).join("; ");
 }

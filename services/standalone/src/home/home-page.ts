@@ -12,7 +12,7 @@ export interface HomeModel {
   readonly address: string;
   readonly multitenancyEnabled: boolean;
   /**
-   * The admin server's port if the operator pages are served only there, and otherwise undefined.
+   * The admin server's port, or undefined if the operator pages are available on the public port.
    */
   readonly adminPort: number | undefined;
   readonly nowMs: number;

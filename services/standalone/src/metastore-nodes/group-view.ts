@@ -1,6 +1,6 @@
 /** State that a node reports about itself. */
 export interface NodeView {
-  /** The address at which the node was reached, in the format used by `-metastore.address`. */
+  /** The address that was used to reach the node, in the same format as `-metastore.address`. */
   readonly address: string;
   readonly serverId: string;
   readonly state: string;
@@ -70,8 +70,8 @@ export function groupView(answers: readonly NodeAnswer[]): GroupView {
 }
 
 /**
- * Returns the current leader. If several nodes claim to be the leader, we pick the node with the
- * highest term, because the others have not yet noticed that they were replaced.
+ * Returns the current leader. A deposed leader may not know yet that it was replaced, so if several
+ * nodes claim to be the leader, we pick the node with the highest term.
  */
 function leaderOf(nodes: readonly NodeView[]): NodeView | undefined {
   return latest(nodes.filter(({ state }) => state === "Leader"));

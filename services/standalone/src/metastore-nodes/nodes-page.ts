@@ -72,9 +72,7 @@ function nodeRow(node: ListedNode, view: GroupView): string {
   return `<tr>${cells.join("")}</tr>`;
 }
 
-/**
- * Renders the table row for a node that the other nodes list as a member, but that did not respond.
- */
+/** Renders the table row for a group member that did not respond. */
 function missingRow(serverId: string, view: GroupView): string {
   const remove = form(view, button("remove", serverId, "Remove"));
   return `<tr><th scope="row">${escapeHtml(serverId)}</th><td><span class="state bad">no answer</span></td><td colspan="6"></td><td>${folded("Remove …", remove)}</td></tr>`;

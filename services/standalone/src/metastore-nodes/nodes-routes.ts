@@ -24,8 +24,8 @@ const CHANGE_TIMEOUT_MS = 10_000;
 const READ_TIMEOUT_MS = 5_000;
 
 /**
- * Serves the pages about the metastore's nodes. Links and redirects are relative, since a proxy may
- * add a path prefix.
+ * Registers the operator pages for the metastore nodes. Links and redirects are relative, because a
+ * proxy may add a path prefix.
  */
 export async function registerNodesRoutes(app: FastifyInstance, deps: NodesRoutesDeps): Promise<void> {
   await app.register(async (scope) => {

@@ -17,9 +17,8 @@ async function storageChecks(context: ProcessContext): Promise<ReadinessCheck[]>
 }
 
 /**
- * Returns a check that the metastore is reachable, if any part of this process calls it. The check
- * is omitted when this process runs a single-node metastore, because that metastore provides its
- * own checks.
+ * Returns a check that the metastore is reachable. Returns no checks if this process never calls
+ * the metastore, or if it runs a single-node metastore, which provides its own checks.
  */
 async function metastoreChecks(context: ProcessContext): Promise<ReadinessCheck[]> {
   const callers = ["segment-writer", "compaction-worker", "query-frontend"] as const;

@@ -59,7 +59,7 @@ export async function startQueryFrontend(
     operatorServices: frontend.operatorServices,
     operatorRoutes: [
       (app) => registerDamagedBlocksRoute(app, () => frontend.damagedBlocks()),
-      // Skip the metastore pages if this process runs a metastore, which already serves them.
+      // If this process runs a metastore, `startMetastore` has already added these pages.
       ...(context.runs("metastore") ? [] : await metastorePages(context)),
     ],
     checks: pool ? [partCheck(pool, { ...QUERY_BACKEND, address: addresses.queryBackend })] : [],

@@ -5,9 +5,9 @@ import { helpOf } from "../command.ts";
 import { schemas } from "../settings.ts";
 
 /**
- * Settings of `rebuild-index`. It accepts all settings of the server, so that the same flags and
- * configuration file can be used. Only two defaults differ: the metastore's address and the log
- * level.
+ * The settings of `rebuild-index`. The command accepts every server setting, so it can be run with
+ * the same flags and configuration file as the server. Only two defaults differ: the metastore
+ * address and the log level.
  */
 export const rebuildSchemas = {
   ...schemas,

@@ -84,9 +84,9 @@ async function expectBucket(path: string): Promise<void> {
 }
 
 /**
- * How long to wait for the bucket's previous owner to notice that it has been replaced. The
- * previous owner keeps accepting new blocks until it notices, so the rebuild could miss blocks if
- * it listed the bucket any sooner.
+ * How long to wait for the metastore that previously owned the bucket to notice that it has been
+ * replaced. Until then it keeps accepting new blocks, which the rebuild would miss if it listed the
+ * bucket too early.
  */
 const OWNER_CHANGE_MS = 5_000;
 
@@ -107,9 +107,8 @@ async function connectToOwner(
     : context.inProcess();
   const { index } = metastoreClients(transport);
   const takeOver = () => index.takeOverBucket({}, { signal });
-  // Retry if the metastore is remote, because it may be in the middle of an election. A local
-  // metastore needs no retries: either it is already the leader, or the call fails with an error
-  // that explains why not.
+  // A remote metastore may be in the middle of an election, so we retry. A local metastore should
+  // already be the leader, so we report its errors immediately.
   const { wasForeign } = isRemote ? await retry(takeOver, OUTAGE_RETRIES, context, signal) : await takeOver();
   for (const { check } of checks) {
     const problem = await check(signal);

@@ -16,8 +16,8 @@ export async function checkAtStartup(
   deps: { readonly clock: Clock; readonly random: Random; readonly logger: Logger },
   signal: AbortSignal,
 ): Promise<void> {
-  // Test reading first. Unlike the write test, it cannot leave objects behind, no matter how often
-  // startup is retried.
+  // Check read access first, so that an unreadable bucket fails before we write to it. Otherwise,
+  // every startup attempt could leave a test object behind.
   await checkReadAccess(store, signal);
   if (use === "read") return;
   const failures: unknown[] = [];

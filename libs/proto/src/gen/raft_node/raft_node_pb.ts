@@ -115,7 +115,7 @@ export const NodeInfoResponseSchema: GenMessage<NodeInfoResponse> = /*@__PURE__*
  */
 export type NodeInfo = Message<"raft_node.NodeInfo"> & {
   /**
-   * The node's id, in the form `name/incarnation`. Until the node knows its incarnation, this is
+   * The node's ID, in the form `name/incarnation`. Until the node knows its incarnation, this is
    * just the name.
    *
    * @generated from field: string server_id = 1;
@@ -138,7 +138,7 @@ export type NodeInfo = Message<"raft_node.NodeInfo"> & {
   state: string;
 
   /**
-   * The leader's server id; empty if no leader is known.
+   * The leader's server ID, or an empty string if no leader is known.
    *
    * @generated from field: string leader_id = 4;
    */
@@ -168,14 +168,14 @@ export type NodeInfo = Message<"raft_node.NodeInfo"> & {
   stats?: NodeInfo_Stats | undefined;
 
   /**
-   * All voters and learners, including this node, sorted by id.
+   * All voters and learners, including this node, sorted by ID.
    *
    * @generated from field: repeated raft_node.NodeInfo.Peer peers = 9;
    */
   peers: NodeInfo_Peer[];
 
   /**
-   * Index of the log entry that lists these peers; 0 if unknown.
+   * The index of the log entry that defines the membership in `peers`, or 0 if it is unknown.
    *
    * @generated from field: uint64 configuration_index = 10;
    */
@@ -256,8 +256,9 @@ export type NodeInfo_Peer = Message<"raft_node.NodeInfo.Peer"> & {
   serverAddress: string;
 
   /**
-   * The peer's voting status, either Voter or Nonvoter. Hearth has no separate Staging status,
-   * because every learner becomes a voter once it has caught up.
+   * The peer's voting status, either Voter or Nonvoter. Hearth never reports Staging (a nonvoter
+   * awaiting promotion). It does not need the distinction, because every learner becomes a voter
+   * once it has caught up.
    *
    * @generated from field: string suffrage = 3;
    */
@@ -556,7 +557,8 @@ export const RaftNodeService: GenService<{
     output: typeof PromoteToLeaderResponseSchema;
   },
   /**
-   * Hearth only. Takes a snapshot of this node's state and discards the log that it covers.
+   * Takes a snapshot of this node's state and discards the log entries that the snapshot covers.
+   * Hearth only.
    *
    * @generated from rpc raft_node.RaftNodeService.SnapshotNow
    */
@@ -566,8 +568,8 @@ export const RaftNodeService: GenService<{
     output: typeof SnapshotNowResponseSchema;
   },
   /**
-   * Hearth only. Replaces one server with another in a single change, so the number of voters stays
-   * the same.
+   * Replaces one server with another in a single membership change, so the number of voters stays
+   * the same. Hearth only.
    *
    * @generated from rpc raft_node.RaftNodeService.ReplaceMember
    */

@@ -23,7 +23,8 @@ export interface OrphanNotes {
    */
   readonly graceMs: number;
   /**
-   * Whether objects created before the metastore started watching for orphans may also be removed.
+   * Whether we may also remove objects that were created before the metastore started watching for
+   * orphans.
    */
   readonly includesOld: boolean;
 }
@@ -34,7 +35,10 @@ export interface OrphansNoted {
   readonly noted: number;
   /** The number of objects that this command scheduled for removal. */
   readonly removed: number;
-  /** The number of objects that were kept because they predate the start of the orphan watch. */
+  /**
+   * The number of objects that were kept because they may have been created before the metastore
+   * started watching for orphans.
+   */
   readonly old: number;
 }
 

@@ -3,7 +3,7 @@ import { placeOf, type BlockPlace } from "../../block-index/block-place.ts";
 import { DigestSum, ELEMENT, ElementHash } from "../../encoding/state-digest.ts";
 import type { OrphanNotes, OrphansNoted } from "./orphan-notes.ts";
 
-/** An unknown object that may be an orphan. All times are log times in Unix milliseconds. */
+/** An unregistered object that may be an orphan. All times are log times in Unix milliseconds. */
 export interface Candidate extends BlockPlace {
   /** When a sweep first found the object. */
   readonly firstMs: number;
@@ -36,8 +36,9 @@ export interface WatchedIndex {
 export const MAX_CANDIDATES = 10_000;
 
 /**
- * The longest gap in log time that is considered normal. Workers poll continuously, and the leader
- * logs at least one poll per minute.
+ * The longest gap between consecutive commands that we consider normal. Gaps are usually much
+ * shorter, because workers poll continuously and the leader appends at least one poll per minute to
+ * the log.
  *
  * A longer gap means that the metastore was down, that its files were restored from an older copy,
  * or that a new leader has a different clock. After such a gap, we have to assume that the index
@@ -46,14 +47,14 @@ export const MAX_CANDIDATES = 10_000;
 export const MAX_STEP_MS = 10 * 60_000;
 
 /**
- * Tracks unregistered objects in the bucket, from the time a sweep first finds them until their
- * grace period ends and they can be removed. By then no writer is still trying to register the
- * object, because the writer's clients have long since received an error or given up.
+ * Tracks unregistered objects in the bucket. An object can be removed once a grace period has
+ * passed since a sweep first found it. By then its writer is no longer trying to register it,
+ * because the clients have long since received an error or given up.
  *
- * Objects created before the watch began are kept, because the index may have lost registrations
- * from that time. Objects created during the watch's first grace period are kept too. This allows
- * for clock skew, since an object's creation time comes from its ID and the writer's clock may have
- * been ahead.
+ * By default, we keep objects that were created before the watch began, because the index may have
+ * lost their registrations. To allow for clock skew, we also keep objects created within one grace
+ * period after the watch began. (An object's creation time comes from its ID, and the writer's
+ * clock may have been ahead.)
  */
 export class OrphanWatch {
   readonly #candidates = new Map<string, Candidate>();
@@ -106,8 +107,8 @@ export class OrphanWatch {
   }
 
   /**
-   * Call this when the log time advances. After a gap longer than {@link MAX_STEP_MS} the watch
-   * starts over.
+   * Restarts the watch if the log time has jumped by more than {@link MAX_STEP_MS}. Call this
+   * whenever the log time advances.
    */
   step(fromMs: number, toMs: number): void {
     if (this.#sinceMs === undefined || toMs - fromMs <= MAX_STEP_MS) return;
@@ -166,7 +167,8 @@ export class OrphanWatch {
    * The period must have ended before the sweep started, not merely before the command is applied.
    * This guarantees that the sweep saw every dead letter written during the grace period.
    *
-   * If two objects share an ID, only the object recorded in `found` can be due.
+   * Returns false if `object` merely shares the candidate's ID, but belongs to a different tenant
+   * or shard.
    */
   #isDue(found: Candidate, object: BlockPlace, { graceMs, sweepStartMs }: OrphanNotes): boolean {
     const isSame = found.shard === object.shard && found.tenant === object.tenant;

@@ -23,7 +23,7 @@ export interface DeadLetterDeps {
   readonly random: Random;
 }
 
-/** Maximum number of blocks per command. */
+/** The maximum number of blocks to register in one command. */
 const BATCH = 64;
 
 interface Letter {

@@ -1,14 +1,14 @@
 import type { BlockMeta } from "@hearth/block";
 
 /**
- * The number of unregistered objects that a sweep always accepts as plausible, even if they make up
- * most of the bucket.
+ * A sweep can find up to this many unregistered objects without being considered suspicious, even
+ * if they make up most of the bucket.
  */
 const MAX_BELIEVED = 100;
 
 /**
  * Returns whether a sweep found so many unregistered objects that the index has probably lost track
- * of valid blocks. In that case, it is not safe to remove any of them.
+ * of valid blocks. In that case, none of the objects can safely be removed.
  *
  * @param sweep.objectCount - the total number of block objects in the bucket.
  */

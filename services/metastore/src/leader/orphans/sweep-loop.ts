@@ -47,9 +47,10 @@ export async function sweepUntil(
 }
 
 /**
- * Warns that the bucket contains old blocks that are missing from the index. This is called
- * whenever their number grows. If the metastore's files were restored from an older copy, this
- * warning is the only sign that queries are missing profiles.
+ * Warns about unregistered blocks that were created before the metastore started watching for
+ * orphans. We warn whenever a sweep finds more of them than the previous sweep did. If the
+ * metastore's files were restored from an older copy, this warning is the only sign that queries
+ * are missing profiles.
  */
 function warnOfOld(blockCount: number, logger: Logger): void {
   logger.warn(

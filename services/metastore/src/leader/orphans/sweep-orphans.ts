@@ -63,14 +63,14 @@ const BATCH = 500;
 const CONCURRENT_READS = 8;
 
 /**
- * Compares the bucket with the index and records any unregistered objects in the log. This must be
- * called on the leader.
+ * Compares the bucket with the index and records any unregistered objects in the Raft log. This
+ * must be called on the leader.
  *
- * The order of the steps matters: we list the blocks, then list the dead letters, and read the
- * state last. A dead letter is deleted only after its block is registered, so if a letter
- * disappears before we list it, we find its block in the state. Likewise, if we list the output of
- * a job that is still running, the state already contains the job's sources. Blocks registered
- * after the state was read are filtered out when the command is applied.
+ * To avoid mistaking a live block for an orphan, we list the blocks first, then list the dead
+ * letters, and read the index last. A dead letter is deleted only after its block is registered, so
+ * if we miss the letter, we find the block in the index. Likewise, if we list the output of a
+ * running job, the job's source blocks are already in the index when we read it. Blocks that are
+ * registered even later are filtered out when the command is applied.
  *
  * @throws {UnavailableError} if the bucket or the log fails. Some objects may already have been
  *   recorded by then.
@@ -97,7 +97,7 @@ export async function sweepOrphans(
 }
 
 /**
- * Lists the block objects that the index does not know. Up to {@link MAX_CANDIDATES} of them are
+ * Lists the unregistered block objects in the bucket. Up to {@link MAX_CANDIDATES} of them are
  * returned in `found`, keyed by ID, and the rest are only counted in `beyond`.
  */
 async function listUnknown(
@@ -129,8 +129,8 @@ async function dropLetters(
   found: Map<string, Unknown>,
   signal: AbortSignal,
 ): Promise<void> {
-  // List the pending letters before the refused ones. That way, a letter that is moved aside while
-  // we are listing still appears in at least one of the two listings.
+  // List the pending dead letters before the refused ones. That way, a letter that moves from
+  // pending to refused in the meantime still appears in at least one listing.
   for (const prefix of [DEAD_LETTERS_PREFIX, REFUSED_LETTERS_PREFIX]) {
     for await (const entry of objectStore.list(prefix, {}, signal)) {
       const parsed = entry.type === "object" ? parseObjectKey(entry.key) : undefined;

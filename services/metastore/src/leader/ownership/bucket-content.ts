@@ -15,18 +15,18 @@ import type { BucketContent } from "./plan-ownership.ts";
 /** The number of blocks to sample from the index and look for in the bucket. */
 const SAMPLES = 16;
 /**
- * Maximum number of blocks to sample from one partition. The sample is spread over several
- * partitions because any one of them may have been lost or compacted.
+ * The maximum number of blocks to sample from one partition. We spread the sample over several
+ * partitions, because the blocks in any single partition may all have been lost or compacted.
  */
 const SAMPLES_OF_PARTITION = 4;
 
 /**
  * Determines whether the bucket's contents match this metastore's index.
  *
- * We first look for a sample of the indexed blocks, which avoids listing the bucket. If none of
- * them exists, we list the bucket to find a block that some metastore has registered, and check
- * whether our index knows it. Blocks that have a dead letter are skipped, because segment writers
- * may have stored them before any metastore was running.
+ * To avoid listing the bucket, we first check whether it contains any of a few blocks sampled from
+ * the index. If it does not, we list the bucket and check whether the first block we find is in our
+ * index. The listing skips blocks that have a dead letter, because segment writers may have stored
+ * them before any metastore was running.
  *
  * @throws if the bucket returns a transient error.
  */

@@ -118,7 +118,8 @@ export class BucketOwnership {
   }
 
   /**
-   * Checks that this metastore owns the bucket, for calls that only the owner may serve.
+   * Checks that this metastore owns the bucket. Call this before serving a request that requires
+   * ownership.
    *
    * @returns undefined if ownership is already established, or otherwise a promise that the caller
    *   must await before proceeding.
@@ -209,8 +210,8 @@ export class BucketOwnership {
       const found = await readOwner(objectStore, signal);
       const { ownerClaim } = state();
       if (isSignedWith(found, ownerClaim) && !ownerClaim.takesOver) return { type: "owner" };
-      // The local state may not include the group's latest claim yet, so fetch the claim again with
-      // a linearizable read.
+      // This node may not have applied the latest ownership claim yet, so fetch the claim again
+      // with a linearizable read.
       const readClaim = (limited: AbortSignal) => reader.read(limited, (current) => current.ownerClaim);
       const claim = await withTimeLimit(CLAIM_LIMIT, this.#deps.clock, readClaim, signal);
       const plan = await planOwnership(claim, found, () => bucketContent(objectStore, state(), signal));

@@ -2,8 +2,8 @@ import { METASTORE_OWNER_KEY, ObjectNotFoundError, type ObjectStore } from "@hea
 import { OWNER_ID } from "../../state/owner-claim.ts";
 
 /**
- * The record, stored in the bucket, that identifies the metastore that owns the bucket. Ownership
- * depends only on `ownerId`. The other fields help operators track down the owner.
+ * A record stored in the bucket to identify which metastore owns it. Ownership depends only on
+ * `ownerId`. The other fields help operators track down the owner.
  */
 export interface OwnerRecord {
   readonly ownerId: string;

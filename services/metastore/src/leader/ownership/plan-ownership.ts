@@ -6,9 +6,9 @@ import type { FoundOwner, OwnerRecord } from "./owner-record.ts";
 export type BucketContent =
   /** The bucket holds no blocks. */
   | "empty"
-  /** The index knows at least one block in the bucket. */
+  /** At least one block in the bucket is known to the index. */
   | "known"
-  /** The bucket holds blocks, but the index knows none of them. */
+  /** The bucket holds blocks, but none of them are in the index. */
   | "unknown"
   /**
    * None of the blocks in the index were found in the bucket. This can happen if the bucket's disk
@@ -28,10 +28,11 @@ export type OwnershipPlan =
 /**
  * Decides who owns the bucket.
  *
- * The owner record may be missing, or damaged by a power failure or a full disk. In that case, a
- * metastore may claim the bucket only if its index knows the blocks stored there. This lets
- * installations that predate owner records keep their bucket, while locking out a metastore that
- * has lost its index. An empty bucket goes to the first metastore that claims it.
+ * The owner record may be missing, or may have been damaged by a power failure or a full disk. In
+ * that case, a metastore may claim the bucket only if the blocks stored there match its index. This
+ * lets installations that predate owner records keep their bucket, while locking out a metastore
+ * that has lost its index. An empty bucket goes to the first metastore with an empty index that
+ * claims it.
  *
  * @param content - inspects the bucket's blocks. It is called only if the bucket has no owner and
  *   no takeover is in progress.

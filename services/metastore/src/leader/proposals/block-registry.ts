@@ -20,9 +20,10 @@ export interface BlockRegistryDeps {
 export const OBJECT_GONE = "the object does not exist: it was compacted and removed, or never stored";
 
 /**
- * If a block's ID is older than this, we check that its object exists before registering it. The
- * check keeps a block that was compacted and removed from being registered again. Younger blocks do
- * not need it, because tombstones are kept for much longer than this age. See docs/compaction.md.
+ * Before registering a block older than this, we check that its object still exists. This prevents
+ * a block that was compacted and removed from being registered again. Younger blocks need no check,
+ * because they would still have a tombstone if they had been removed. A block's age is derived from
+ * its ID. See docs/compaction.md.
  */
 const TRUSTED_AGE_MS = 60 * 60 * 1_000;
 const LOOKUPS = 16;
@@ -43,8 +44,8 @@ export function mustBeLookedUp(
 
 export interface Registration {
   /**
-   * An ID of {@link REQUEST_ID_BYTES} bytes that stays the same across retries of a request. It may
-   * also be empty.
+   * An optional ID that stays the same across retries of a request. It must be either empty or
+   * {@link REQUEST_ID_BYTES} bytes long.
    */
   readonly requestId: Uint8Array;
   /**
@@ -93,7 +94,10 @@ export class BlockRegistry {
     return [...refusals, ...result.refusals];
   }
 
-  /** Returns the ids of old blocks whose objects do not exist. */
+  /**
+   * Returns the IDs of the blocks whose objects are missing from the bucket. Only blocks older than
+   * {@link TRUSTED_AGE_MS} (one hour) are checked.
+   */
   async #findGone(blocks: readonly ValidBlock[], signal: AbortSignal): Promise<ReadonlySet<string>> {
     const { clock, objectStore, proposer } = this.#deps;
     const now = { wallMs: clock.nowMs(), logMs: proposer.logMs };

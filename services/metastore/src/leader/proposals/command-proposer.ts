@@ -50,9 +50,10 @@ export class CommandProposer {
   }
 
   /**
-   * Whether all nodes can apply commands of this version.
+   * Returns whether all nodes can apply commands of the given version.
    *
-   * @throws {NotLeaderError} on followers, which do not know their peers' versions.
+   * @throws {NotLeaderError} instead of returning false if this node is a follower, because
+   *   followers do not know their peers' versions.
    */
   supports(version: number): boolean {
     if (this.commandVersion >= version) return true;
@@ -66,12 +67,13 @@ export class CommandProposer {
   }
 
   /**
-   * Proposes a command and returns its result once it has been applied.
+   * Proposes a command, waits for it to be applied, and returns the result.
    *
    * @param encode - encodes the command. It is called once, immediately before the command is
    *   proposed.
    * @throws {FailedPreconditionError} if the bucket belongs to another metastore.
-   * @throws {InvalidArgumentError} if the command is too large or this version cannot apply it.
+   * @throws {InvalidArgumentError} if the command is too large, is invalid, or has an unsupported
+   *   version.
    * @throws {UnavailableError} if the command may not have been applied.
    */
   async propose(encode: EncodeCommand, signal: AbortSignal): Promise<AppliedCommand> {

@@ -25,7 +25,7 @@ export interface DeletionRegistryDeps {
   readonly logger: Logger;
 }
 
-/** Accepts deletion requests, and logs them for audits. */
+/** Accepts deletion requests and records them in the audit log. */
 export class DeletionRegistry {
   readonly #deps: DeletionRegistryDeps;
 
@@ -70,9 +70,9 @@ export class DeletionRegistry {
   }
 
   /**
-   * Estimates what a request would delete now.
+   * Estimates how much data a request would delete, without deleting anything.
    *
-   * @throws {InvalidArgumentError} when the request is invalid.
+   * @throws {InvalidArgumentError} if the request is invalid.
    */
   async reach(request: DeletionRequest, signal: AbortSignal): Promise<DeletionReach> {
     checkRequest(request);

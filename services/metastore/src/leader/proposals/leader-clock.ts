@@ -14,12 +14,12 @@ export interface StampInput {
 }
 
 /**
- * After the wall clock jumps forward, command timestamps advance at this multiple of real time
- * until they catch up with it.
+ * After the wall clock jumps forward, command timestamps advance this many times faster than real
+ * time until they have caught up.
  *
  * We cannot simply ignore the jump, because the new time may be correct, for example after the
- * machine wakes from sleep. If timestamps stayed behind, an open-ended deletion would miss recent
- * data, since it covers data only up to its own timestamp.
+ * machine wakes from sleep. A deletion covers data only up to its command's timestamp, so lagging
+ * timestamps would make deletions miss recent data.
  */
 const CATCH_UP = 2n;
 

@@ -4,9 +4,9 @@ import { z } from "zod";
 import type { SteadyCutoffs } from "./steady-cutoffs.ts";
 
 /**
- * Saves the cutoffs from the last retention run in the bucket, so that the next run can detect a
- * sudden jump. Keeping them in memory would not be enough, because changing a retention period
- * usually involves restarting the leader.
+ * Persists the retention cutoffs in the bucket, so that each retention run can detect a sudden jump
+ * since the previous run. Keeping the cutoffs in memory would not be enough, because changing a
+ * retention period usually involves restarting the leader.
  */
 const recordSchema = z.record(z.string(), z.object({ cutoffMs: z.number(), heldMs: z.number() }));
 

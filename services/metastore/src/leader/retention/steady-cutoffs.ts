@@ -11,8 +11,8 @@ const HELD_MS = 24 * 60 * 60_000;
 const MAX_LEAP_MS = 60 * 60_000;
 
 /**
- * A tenant's effective retention cutoff, along with how long any jump to a later cutoff has been
- * delayed.
+ * A tenant's effective retention cutoff. Large forward jumps in the cutoff are delayed, so this
+ * also tracks how long a jump has been pending.
  */
 export interface SteadyCutoff {
   /**

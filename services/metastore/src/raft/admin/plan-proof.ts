@@ -4,10 +4,10 @@ import type { LeaderFacts } from "./plan.ts";
 /**
  * Plans a no-op membership entry that checks which voters are alive before the real change is made.
  *
- * The leader takes a second or two to notice that a voter is down. If the new configuration needed
- * that voter for a quorum, the group could lose its quorum permanently. The leader therefore writes
- * a no-op entry first. Any voter that acknowledges the entry is known to be alive and to have a
- * working disk.
+ * The leader takes a second or two to notice that a voter is down. In that time, it could switch to
+ * a configuration that has no quorum without the dead voter, and the group might never recover. The
+ * leader therefore writes a no-op entry first. Any voter that acknowledges the entry is known to be
+ * alive and to have a working disk.
  *
  * @param plan - the intended change.
  * @returns the plan for the no-op entry, or `done` if `plan` leaves the voters unchanged.

@@ -4,7 +4,7 @@ import type { MembershipFacts } from "../group/plan-membership.ts";
 
 /** The leader's view of the group, which it uses to evaluate admin requests. */
 export interface LeaderFacts extends MembershipFacts {
-  /** The leader's own id. */
+  /** The leader's own ID. */
   readonly self: NodeId;
 }
 

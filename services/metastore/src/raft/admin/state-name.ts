@@ -1,6 +1,6 @@
 import type { LogRole } from "../replicated-log/replicated-log.ts";
 
-/** Role names that dashboards and tools expect. */
+/** Maps each role to the state name that dashboards and tools expect. */
 export const STATE_NAMES: Readonly<Record<LogRole, string>> = {
   starting: "Follower",
   follower: "Follower",

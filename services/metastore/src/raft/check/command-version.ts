@@ -10,12 +10,12 @@ export interface CommandVersions {
 }
 
 /**
- * Chooses the version in which the leader writes commands, which is the newest version that all
- * members can apply. The result is never lower than `oldest`. A member that does not support even
- * that version halts at the first command it cannot apply.
+ * Chooses the command version that the leader writes. This is the newest version that all members
+ * can apply, but never lower than `oldest`. If a member does not even support `oldest`, it halts at
+ * the first command it cannot apply.
  *
- * @param others - the newest version supported by each other member, including learners. An entry
- *   is undefined if that member's version is unknown.
+ * @param others - the newest version supported by each of the other members, including learners. An
+ *   entry is undefined if that member's version is unknown.
  */
 export function commandVersion(
   { oldest, newest }: CommandVersions,

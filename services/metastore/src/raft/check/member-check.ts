@@ -33,7 +33,7 @@ export interface MemberCheckDeps {
 export interface VerdictReport {
   readonly index: number;
   readonly verdict: StateVerdict;
-  /** Digests of the nodes that have the checkpoint. */
+  /** The state digest reported by each node that has the checkpoint. */
   readonly digests: ReadonlyMap<NodeId, string>;
 }
 
@@ -44,12 +44,12 @@ interface Leadership {
 }
 
 /**
- * Runs the leader's checks on the other members, outside of the Raft protocol. While any member may
- * be running an older release, the leader asks which command versions each member supports. At each
- * checkpoint, it also compares the members' state digests with its own.
+ * Lets the leader run two checks on the other members, outside of the Raft protocol. During an
+ * upgrade, it asks which command versions each member supports. At each checkpoint, it compares the
+ * members' state digests with its own.
  *
- * Call {@link look} periodically. Each call compares the latest checkpoint as of the previous call,
- * which gives the other members time to reach that checkpoint.
+ * Call {@link look} periodically. When a call finds a new checkpoint, the comparison is deferred to
+ * the next call, so that the other members have time to reach the checkpoint too.
  */
 export class MemberCheck {
   readonly #deps: MemberCheckDeps;
@@ -71,9 +71,9 @@ export class MemberCheck {
   }
 
   /**
-   * Runs one round of checks. During an upgrade, this asks the members which command versions they
+   * Runs one round of checks. During an upgrade, it asks the members which command versions they
    * support. If there is a new checkpoint, it also compares digests and stops any node that
-   * disagrees with the quorum, even if that is this node.
+   * disagrees with the quorum, including the leader itself.
    *
    * @throws a disk error if this node has diverged and cannot record the fact on disk.
    */
@@ -85,8 +85,8 @@ export class MemberCheck {
       this.#newestOf.clear();
       return;
     }
-    // While any member is not known to be on the newest version, we keep asking all members,
-    // because an upgraded member may since have been rolled back.
+    // Keep polling until every member has reported the newest version. We also poll members that
+    // have already upgraded, because they may have been rolled back since.
     const isUpgrading = lead.others.some((node) => (this.#newestOf.get(node) ?? 0) < versions.newest);
     if (!due && !isUpgrading) return;
     if (due) this.#comparedIndex = due.index;

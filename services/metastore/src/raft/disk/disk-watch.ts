@@ -11,9 +11,9 @@ const MIN_FREE_SHARE = 0.05;
 /** A write that takes longer than this will probably never finish. */
 const STUCK_WRITE_MS = 30_000;
 /**
- * The number of consecutive checks that must see a stuck write before we act. A single check could
- * be a false alarm, because a process that has just been resumed from suspension may not have seen
- * the write complete yet.
+ * The number of consecutive checks that must find a write overdue before we treat it as stuck. A
+ * single check could be a false alarm: right after a suspended process resumes, a finished write
+ * can still appear to be pending.
  */
 const STUCK_LOOKS = 3;
 

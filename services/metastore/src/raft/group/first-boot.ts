@@ -56,7 +56,7 @@ export async function decideFirstIdentity(
 
 /**
  * Waits until all peers have created their initial state. Elections must not start before then,
- * because a peer recognizes a new cluster by the fact that no node has voted yet.
+ * because a starting peer treats the cluster as new only if no node has voted yet.
  */
 export async function waitForBeginning(
   { client, clock, logger }: FirstBootDeps,

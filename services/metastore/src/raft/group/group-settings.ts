@@ -1,7 +1,7 @@
 import { FailedPreconditionError } from "@hearth/errors";
 
 export interface PeerSettings {
-  /** Name of this node, which is the address where its peers reach it: `host:port`. */
+  /** The name of this node. It is also the `host:port` address at which peers reach the node. */
   readonly serverId: string;
   readonly bootstrapPeers: readonly string[];
   /**

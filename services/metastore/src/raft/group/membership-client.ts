@@ -5,7 +5,7 @@ import type { ClientTls } from "@hearth/rpc";
 import { callPeer } from "../transport/index.ts";
 import type { PeerState } from "./plan-first-boot.ts";
 
-/** Queries peers before this node has joined a group. */
+/** The client that a node uses to contact its peers before it has joined a group. */
 export class MembershipClient {
   readonly #tls: ClientTls | undefined;
 

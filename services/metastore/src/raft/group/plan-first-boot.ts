@@ -6,7 +6,8 @@
  * cast votes and acknowledged entries that it no longer remembers.
  *
  * We tell the two cases apart by the peers' terms. A candidate persists its new term before anyone
- * votes for it, so if all peers are still in the first term, no vote has ever been cast.
+ * votes for it. So if all peers are still in the first term, this node cannot have voted for any of
+ * them.
  */
 
 /** The term in which every log starts. Elections take place only in later terms. */
@@ -49,8 +50,9 @@ export function planFirstBoot(peers: ReadonlyMap<string, PeerState>, isNamed: bo
 }
 
 /**
- * Whether a new node may take part in elections. It must wait while a peer may still be deciding
- * whether the cluster is new.
+ * Returns whether a new node may take part in elections. The node must wait until every peer has
+ * created its initial state, because an election would make the cluster look established to a peer
+ * that is still starting.
  */
 export function mayTakePart(peers: ReadonlyMap<string, PeerState>): boolean {
   return [...peers.values()].every(({ type }) => type === "begun" || type === "member");

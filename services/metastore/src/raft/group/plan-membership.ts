@@ -46,7 +46,7 @@ export function planPromotion(facts: MembershipFacts): MembershipTarget | undefi
 }
 
 export type JoinPlan =
-  /** The node is already a member, and only needs to learn its id. */
+  /** The node is already a member and only needs to be told its ID. */
   | { readonly type: "known"; readonly nodeId: NodeId }
   | { readonly type: "add"; readonly nodeId: NodeId; readonly target: MembershipTarget }
   | { readonly type: "wait"; readonly reason: string };
@@ -67,8 +67,8 @@ export function planJoin(
   if (nodeId !== undefined && members.includes(nodeId)) return { type: "known", nodeId };
   if (!isCommitted || isJoint(membership))
     return { type: "wait", reason: "a membership change is in progress" };
-  // Use the index of the log entry that adds the node as its incarnation number. This guarantees
-  // that the ID differs from that of every earlier member, including members that left long ago.
+  // The incarnation number is the index of the log entry that adds the node. This guarantees that
+  // no earlier member had the same ID, not even one that left long ago.
   const fresh = `${name}/${lastIndex + 1}`;
   // An existing learner with the same name has never voted, so we can drop it right away.
   const learners = membership.learners.filter((node) => nameOf(node) !== name);

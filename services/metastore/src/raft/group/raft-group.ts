@@ -47,7 +47,7 @@ export interface RaftGroupDeps<Result> extends StorageDeps {
   /** The directory that holds the snapshot files. */
   readonly snapshotsDirectory: Directory;
   readonly stateMachine: StateMachine<Result>;
-  /** Command versions that the state machine can apply and that may be proposed. */
+  /** The range of command versions that this node can both propose and apply. */
   readonly versions: CommandVersions;
   readonly clock: Clock;
   readonly random: Random;
@@ -78,8 +78,8 @@ const MEMBERS_INTERVAL_MS = 500;
 const CHECK_INTERVAL_MS = 5_000;
 const READ_MAX_BYTES = 1024 * 1024;
 /**
- * The maximum request size for the metastore's own services on the Raft port. It matches the limit
- * on the port that other components use to call them.
+ * The maximum request size for the metastore's own RPC services when they are called on the Raft
+ * port. The same limit applies on their regular port.
  */
 const SERVICE_READ_MAX_BYTES = 100 * 1024 * 1024;
 const MAX_CALL_MS = 60_000;
@@ -147,9 +147,8 @@ export class RaftGroup<Result> implements AsyncDisposable {
   }
 
   /**
-   * The version in which to encode new commands, chosen so that all members can apply them as far
-   * as this node knows. The value can change, so do not `await` between reading it and proposing
-   * the command.
+   * The version in which to encode new commands, based on the versions that the members last
+   * reported. The value can change, so do not `await` between reading it and proposing the command.
    */
   get commandVersion(): number {
     return this.#check.commandVersion;

@@ -6,13 +6,13 @@ import type { StateMachine } from "../replicated-log/replicated-log.ts";
 /** The outcome of a proposal. */
 export type ProposalResult<Result> =
   | { readonly type: "applied"; readonly result: Result }
-  /** The command may or may not be applied. Retry with the same request id. */
+  /** The command may or may not take effect. The caller should retry with the same request ID. */
   | { readonly type: "unknown"; readonly reason: string };
 
 export interface ApplierDeps<Result> {
   readonly stateMachine: StateMachine<Result>;
   readonly nowMs: () => number;
-  /** Runs `turn` soon, after other pending work. */
+  /** Schedules the `turn` callback to run after other pending work. */
   readonly defer: (turn: () => void) => void;
   /** Returns entries `[from, to)` if they are in memory. */
   readonly cachedEntries: (from: number, to: number) => readonly LogEntry[] | undefined;
@@ -51,8 +51,8 @@ export interface Checkpoint {
 const SLICE_MS = 10;
 const ENTRIES_AT_ONCE = 256;
 /**
- * The number of recent checkpoints to keep. The leader may ask for a checkpoint up to 10 seconds
- * after it was taken, and even a busy log produces fewer than this many in 10 seconds.
+ * The number of recent checkpoints to keep. The leader may ask for a checkpoint that is up to 10
+ * seconds old, and this number covers that period even under heavy load.
  */
 export const KEPT_CHECKPOINTS = 16;
 

@@ -21,7 +21,7 @@ export interface NodeDisk {
    * called once they are on disk. Calls must not overlap.
    */
   writeHardState(state: HardFacts, done: Done): void;
-  /** Removes all entries up to `start`. */
+  /** Removes all entries up to and including `start`. */
   compactLog(start: LogPosition, done: Done): void;
   /**
    * Loads entries `[from, to)` and passes them to `done`. If the entries are large, only a prefix

@@ -28,9 +28,9 @@ export interface RaftNodeDeps<Result> {
   readonly disk: NodeDisk;
   readonly network: NodeNetwork;
   readonly stateMachine: StateMachine<Result>;
-  /** Monotonic clock. */
+  /** Returns the current time from a monotonic clock. */
   readonly nowMs: () => number;
-  /** Runs `turn` soon, after other pending work. */
+  /** Schedules the `turn` callback to run after other pending work. */
   readonly defer: (turn: () => void) => void;
   readonly events: RaftNodeEvents;
   /**
@@ -82,10 +82,10 @@ type ProposalAnswer<Result> =
 const MAX_READ_DISTANCE = 10_240;
 
 /**
- * One node of a Raft group, which connects the Raft core to a disk and a network. It carries out
- * the work in each `Ready` from the core, in the order that Raft's guarantees require (see
- * docs/raft.md, section 2). All methods return immediately and deliver asynchronous results through
- * callbacks.
+ * One node of a Raft group. This class connects the Raft core to a disk and a network. The core
+ * hands out its pending work as `Ready` objects, and the node performs that work in the order that
+ * Raft requires for safety (see docs/raft.md, section 2). All methods return immediately and
+ * deliver asynchronous results through callbacks.
  */
 export class RaftNode<Result> {
   readonly #deps: RaftNodeDeps<Result>;
@@ -102,8 +102,8 @@ export class RaftNode<Result> {
    */
   #held: { readonly seq: number; readonly messages: readonly Message[] }[] = [];
   /**
-   * The snapshot installations in progress. Each entry stays here until its `Ready` has been
-   * persisted.
+   * The snapshot installations in progress. An installation is removed from this list once the
+   * `Ready` that requested it has been persisted.
    */
   #installing: { readonly seq: number; readonly position: LogPosition }[] = [];
   #lastReadId = 0;
@@ -267,7 +267,7 @@ export class RaftNode<Result> {
     return this.#core.position(index);
   }
 
-  /** The last index that is on disk. */
+  /** The index of the last log entry that has been written to disk. */
   get stableIndex(): number {
     return this.#core.stableIndex;
   }

@@ -87,7 +87,7 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
    * is still valid, but it cannot accept any changes.
    */
   #isCutOffFromDisk = false;
-  /** The reason why proposals are temporarily being refused, if they are. */
+  /** The reason why proposals are temporarily refused, or undefined if there is no such hold. */
   #hold: string | undefined;
   #bytesSinceSnapshot = 0;
   /** Called when the node's status changes or when the log fails permanently. */
@@ -271,9 +271,9 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
 
   async #run(storage: OpenStorage): Promise<void> {
     const { hardStateFile, snapshot, start, end } = storage;
-    // The witness must cover every entry that this node acknowledges. Once the node is running, it
-    // may acknowledge any entry that is already in its log, so move the witness to the end of the
-    // log first.
+    // The witness records the last entry that this node has acknowledged. Once the node is running,
+    // it may acknowledge any entry that is already in its log, so we first move the witness to the
+    // end of the log.
     const hardState = { ...storage.hardState, witness: end };
     const { clock, random, stateMachine, observer, network } = this.#deps;
     const entries: LogEntry[] = [];

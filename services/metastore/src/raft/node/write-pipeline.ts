@@ -274,8 +274,8 @@ function merge(batch: Batch, write: ReadyWrite): void {
 }
 
 /**
- * Whether the batch installs a snapshot and `position` is at or after it. Installing the snapshot
- * empties the log on disk, so there is nothing left to truncate there.
+ * Returns whether the batch installs a snapshot whose index is at or before `position`. In that
+ * case no truncation is needed on disk, because installing the snapshot already empties the log.
  */
 function isAtOrAfterSnapshot(batch: Batch, position: LogPosition): boolean {
   return batch.snapshot !== undefined && position.index >= batch.snapshot.position.index;

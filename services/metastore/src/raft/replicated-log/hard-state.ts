@@ -25,9 +25,9 @@ export interface HardState {
 
 export const HARD_STATE_FILE = "hard-state";
 /**
- * The temporary file name for the new hard state during recovery from a lost majority. The file
- * exists while the recovery is replacing the node's folders, and the node refuses to start as long
- * as it is there. See `lost-majority/swap.ts`.
+ * The temporary name of the new hard state file while a group is being recovered after losing its
+ * majority. The file exists only while the node's folders are being replaced, and its presence
+ * prevents the node from starting. See `lost-majority/swap.ts`.
  */
 export const RECOVERING_HARD_STATE_FILE = "hard-state.recovering";
 export const PAGE_BYTES = 4096;

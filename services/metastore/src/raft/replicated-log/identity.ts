@@ -45,8 +45,8 @@ export function isSameIdentity(a: Identity, b: Identity): boolean {
 }
 
 /**
- * Returns the position at which every log in the cluster starts. It corresponds to the empty state,
- * so it does not need a snapshot file.
+ * Returns the position at which every node's log starts. The state is empty at this position, so no
+ * snapshot file is needed for it.
  */
 export function bootstrapPosition(identity: Identity): LogPosition {
   return { index: 1, term: 1, chain: crc32(identity.clusterId) };

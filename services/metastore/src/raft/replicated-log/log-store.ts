@@ -22,7 +22,7 @@ const ENTRY_PREFIX = 0x6c;
 /** The maximum number of keys to delete in one LevelDB batch. */
 const DELETE_BATCH = 1_000;
 const READ_BATCH = 256;
-/** Approximate size limit for entries that are read together. */
+/** The approximate maximum total size of the entries returned by one range read. */
 const RANGE_BYTES = 4 * 1024 * 1024;
 
 /** Result of reading a stored value. */
@@ -130,7 +130,7 @@ export class LogStore implements AsyncDisposable {
     await this.#removeRange(entryKey(0), entryKey(index));
   }
 
-  /** Removes entries from `index` on. */
+  /** Removes the entry at `index` and all later entries. */
   async removeFrom(index: number): Promise<void> {
     await this.#removeRange(entryKey(index), Uint8Array.of(ENTRY_PREFIX + 1));
   }

@@ -64,7 +64,7 @@ export type StorageOutcome =
   | {
       readonly type: "refused";
       readonly reason: RefusalReason;
-      /** Additional explanation. */
+      /** Further details about why the node refuses to start. */
       readonly detail?: string | undefined;
       readonly cause?: unknown;
     };
@@ -119,7 +119,7 @@ export interface ExaminedStorage {
   readonly snapshot: LogPosition;
   /** The group's membership as of `snapshot`. */
   readonly membership: Membership;
-  /** Whether `membership` comes from the settings, because no snapshot was loaded. */
+  /** True if no snapshot was loaded, so `membership` was taken from the settings. */
   readonly isMembershipOfSettings: boolean;
   readonly findings: LogFindings;
   /** The contents of the divergence marker file, if it exists. */
@@ -149,9 +149,9 @@ export async function examineStorage(
   }
   await using opened = new AsyncDisposableStack();
   const log = opened.use(new LogStore(kv));
-  // Look for this file only after opening the log, to avoid racing with a running recovery. A
-  // recovery holds the log's lock until it has created the file, so we either fail to open the log
-  // or see the file.
+  // Check for an unfinished recovery only after opening the log, to avoid racing with a recovery
+  // that is still running. The recovery holds the log's lock until it has created this file. So if
+  // we were able to open the log, we are sure to see the file.
   const hasUnfinishedRecovery = (await deps.directory.list()).includes(RECOVERING_HARD_STATE_FILE);
   const found = await HardStateFile.open(deps.directory, deps.hardStateName ?? HARD_STATE_FILE);
   const identity = found.type === "valid" ? found.value.state.identity : firstIdentity(identityOf(cluster));
@@ -214,9 +214,10 @@ async function planFrom(
  * Returns the membership to start with, after checking that the configured initial peers have not
  * changed.
  *
- * Until a snapshot or a log entry records the voters, they are taken from the settings. A founding
+ * The voter list comes from the settings until a snapshot or a log entry records it. A founding
  * node that was restarted with a different peer list could therefore form a separate majority. We
- * detect this through the cluster ID, which is a hash of the founding nodes' names.
+ * detect a changed list by checking it against the cluster ID, which is a hash of the founding
+ * nodes' names.
  */
 async function checkedMembership(examined: ExaminedStorage, cluster: ClusterSettings): Promise<Membership> {
   const { plan, identity, log, membership } = examined;
@@ -234,9 +235,10 @@ async function checkedMembership(examined: ExaminedStorage, cluster: ClusterSett
 }
 
 /**
- * Works out which of the configured peers founded the group, by looking for a subset that hashes to
- * the cluster ID. The settings may also list nodes that were added later. We need the exact
- * founders because the first membership change in the log is valid only relative to them.
+ * Works out which of the configured peers founded the group, since the settings may also list nodes
+ * that were added later. It looks for a subset of the peers that hashes to the cluster ID. We need
+ * the exact founders because the first membership change in the log builds on that initial
+ * membership.
  */
 function foundingMembership({ clusterId }: Identity, cluster: ClusterSettings): Membership | undefined {
   const { initialPeers, nodeName } = cluster;

@@ -14,8 +14,8 @@ export interface RecoveryFindings {
   /** The node's current name. */
   readonly nodeName: string;
   /**
-   * Whether a recovery from a lost majority was interrupted partway through replacing the node's
-   * folders.
+   * Whether an attempt to recover from a lost majority was interrupted while it was replacing the
+   * node's folders.
    */
   readonly hasUnfinishedRecovery: boolean;
   readonly hardState: Stored<HardState>;
@@ -43,8 +43,8 @@ export interface ChainFindings {
   /** The last position in the run of intact, consecutive entries that follows the snapshot. */
   readonly end: LogPosition;
   /**
-   * The chain value of the log entry at the witness index, or undefined if that index is outside
-   * `(snapshot, end]`.
+   * The chain value (running checksum) of the last acknowledged entry, as found in the log. It is
+   * undefined if that entry's index is outside `(snapshot, end]`.
    */
   readonly chainAtWitness: number | undefined;
   /**

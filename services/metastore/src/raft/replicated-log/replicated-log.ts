@@ -4,14 +4,15 @@
  */
 export interface ReplicatedLog<Result> {
   /**
-   * Writes a command, waits until it cannot be lost, and applies it. Commands take effect in the
-   * order of the calls.
+   * Appends a command to the log, waits until it is committed, and applies it. Commands take effect
+   * in the order in which they were proposed.
    *
    * @returns the result of applying the command.
    * @throws {UnavailableError} if this node cannot accept proposals, or if the outcome is unknown.
-   * The command may still take effect, so retry with the same request id.
+   *   The command may still take effect, so retry with the same request ID.
    * @throws {ResourceExhaustedError} if there are too many uncommitted proposals.
-   * @throws the signal's reason. The outcome is then unknown as well.
+   * @throws the abort reason if `signal` is aborted. In that case, too, the command may still take
+   *   effect.
    */
   propose(command: Uint8Array, signal: AbortSignal): Promise<Result>;
   /**

@@ -7,7 +7,7 @@ import { readSnapshot, readSnapshotHeader, writeSnapshot, type SnapshotHeader } 
 const NAME_PATTERN = /^snapshot-([0-9]{16})\.bin$/;
 const TEMPORARY_SUFFIX = ".tmp";
 
-/** Each file ends with a SHA-256 digest. */
+/** The size of the SHA-256 digest at the end of each snapshot file. */
 const DIGEST_BYTES = 32;
 
 /** An open snapshot file whose contents have not been verified. */
@@ -61,10 +61,11 @@ export class SnapshotStore {
   }
 
   /**
-   * Writes a snapshot to a temporary file, syncs and renames it, and reads it back. If any step
-   * fails, the file is removed. Other snapshots are not affected.
+   * Writes a snapshot to a temporary file, syncs and renames the file, and reads it back to verify
+   * it. If any step fails, the file is removed. Other snapshots are not affected.
    *
-   * @param bytesPerSecond - write rate limit, so the log on the same disk is not slowed down.
+   * @param bytesPerSecond - the maximum write rate. The limit keeps the snapshot from slowing down
+   *   log writes on the same disk.
    * @returns the size of the file in bytes.
    */
   async write(
@@ -102,9 +103,8 @@ export class SnapshotStore {
   }
 
   /**
-   * Adds a snapshot that was received from another node to the store. The file, which must already
-   * be in this directory, is verified and then given its final name. If verification fails, no
-   * files are changed.
+   * Imports a snapshot received from another node. The file must already be in this directory. It
+   * is verified and then given its final name. If verification fails, no files are changed.
    *
    * @param name - the current name of the file.
    * @returns the snapshot's header. The caller must check that the snapshot belongs to this

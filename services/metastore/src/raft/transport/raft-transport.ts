@@ -37,9 +37,9 @@ export interface RaftTransportDeps {
 const MAX_RESPONSE_BYTES = 64 * 1024;
 
 /**
- * Sends a node's messages to its peers. There are two lanes per peer, each with its own connection,
- * so that votes and heartbeats do not wait behind entries. Messages can be lost, but a lane never
- * reorders them.
+ * Sends a node's messages to its peers. Each peer has two send queues, called lanes, with separate
+ * connections. This keeps votes and heartbeats from waiting behind log entries. Messages can be
+ * lost, but a lane never reorders them.
  */
 export class RaftTransport implements AsyncDisposable {
   readonly #deps: RaftTransportDeps;
@@ -73,11 +73,11 @@ export class RaftTransport implements AsyncDisposable {
 
   /**
    * Sends a snapshot in chunks, resuming an earlier attempt if possible. At most `maxSnapshots`
-   * transfers run at a time, and further transfers wait their turn. A transfer is refused if the
-   * node is already being sent a snapshot.
+   * transfers run at a time, and further transfers wait their turn. A transfer is refused if
+   * another one to the same peer is in progress.
    *
    * @param snapshot - the file to send, which must stay open until the transfer has ended.
-   * @returns true if the node has received and verified the snapshot. Returns false if the node was
+   * @returns true if the peer has received and verified the snapshot. Returns false if the peer was
    *   unreachable, the snapshot was damaged or superseded, or this node is shutting down.
    */
   async sendSnapshot(to: NodeId, snapshot: OutgoingSnapshot): Promise<boolean> {

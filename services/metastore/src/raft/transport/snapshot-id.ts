@@ -4,7 +4,7 @@ import { MAX_CHUNK_BYTES } from "./frame-limits.ts";
 import { InvalidFrameError, required, safeInteger } from "./invalid-frame-error.ts";
 import { decodePosition } from "./wire-bodies.ts";
 
-/** Identifies the content of a snapshot file. Files with equal ids are identical. */
+/** Identifies the content of a snapshot file. Files with the same ID are identical. */
 export interface SnapshotId {
   /** The position of the last log entry included in the snapshot. */
   readonly position: LogPosition;

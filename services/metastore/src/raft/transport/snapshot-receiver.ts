@@ -211,9 +211,9 @@ export class SnapshotReceiver implements AsyncDisposable {
 }
 
 /**
- * Returns whether the snapshot that `chunk` belongs to supersedes the transfer in progress. A
- * snapshot sent in a later term always does. Within the same term, its index must be at least as
- * high as the current snapshot's.
+ * Returns whether `chunk` belongs to a snapshot that should replace the one being received. This is
+ * the case if the chunk was sent in a later term, or if the terms are equal and its snapshot has
+ * the same or a higher index.
  */
 function isNewer(chunk: SnapshotChunk, current: Unfinished): boolean {
   if (chunk.term !== current.term) return chunk.term > current.term;

@@ -24,11 +24,11 @@ export interface SnapshotSendingDeps {
 
 /**
  * Sends a snapshot in chunks, starting at the offset that the receiver requests. Temporary failures
- * are retried until there has been no progress for too long, or the receiver has lost data too
- * often.
+ * are retried. We give up if the transfer stalls for too long or the receiver repeatedly loses its
+ * partial file.
  *
  * @returns whether the receiver has the complete snapshot and has verified it.
- * @throws errors from reading the file, and the reason of `signal`.
+ * @throws if the file cannot be read or `signal` is aborted.
  */
 export async function sendSnapshotChunks(
   snapshot: OutgoingSnapshot,
@@ -106,7 +106,7 @@ class SendingProgress {
    * Records the result of a call.
    *
    * @param wasProbe - whether the call intentionally sent no data.
-   * @param jitter - uniformly distributed in `[0, 1)`.
+   * @param jitter - a random number in `[0, 1)` that scales the backoff delay.
    * @returns how long to wait before the next call, in milliseconds.
    */
   note(answer: SnapshotResponse | Failure, wasProbe: boolean, jitter: number): number {

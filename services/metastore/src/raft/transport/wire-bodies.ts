@@ -57,7 +57,7 @@ export function decodeBody(field: string, message: RaftMessage, context: FrameCo
 /**
  * Decodes a position in the log.
  *
- * @throws {InvalidFrameError}
+ * @throws {InvalidFrameError} if the position is missing or out of range.
  */
 export function decodePosition(field: string, position: Position | undefined): LogPosition {
   const { index, term, chain } = required(field, position);

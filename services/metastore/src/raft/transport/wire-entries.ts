@@ -12,9 +12,10 @@ import { MAX_FRAME_BYTES, MAX_PAYLOAD_BYTES } from "./frame-limits.ts";
 import { InvalidFrameError } from "./invalid-frame-error.ts";
 
 /**
- * Encodes the entries of an Append; see `raft.proto` for the layout. Indexes are omitted, because
- * entries follow `prev` without gaps. The code is written by hand because entries make up most of
- * the traffic, and generated code would be several times slower.
+ * Encodes the entries of an Append message; see `raft.proto` for the layout. Indexes are omitted,
+ * because they are consecutive and can be derived from the message's `prev` position. The code is
+ * written by hand because entries make up most of the traffic, and generated code would be several
+ * times slower.
  */
 
 /** Upper bound for the size of an entry without its payload. */
@@ -58,8 +59,9 @@ export interface EntryContext {
  * @throws {InvalidFrameError} if an entry is invalid.
  */
 export function decodeEntries(field: string, bytes: Uint8Array, context: EntryContext): LogEntry[] {
-  // Data from a socket arrives as a Buffer, whose `slice` method does not copy. Wrap it in a plain
-  // Uint8Array, because that is what the code that consumes payloads expects.
+  // Data from a socket arrives as a Buffer, but consumers of the payloads expect a plain
+  // Uint8Array, so we wrap it in one. The difference matters because `slice` copies a Uint8Array
+  // but not a Buffer.
   const reader = new ByteReader(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength));
   const entries: LogEntry[] = [];
   let before = context.prev;

@@ -28,9 +28,9 @@ const DIGEST_BYTES = 32;
  * Imports a snapshot as the initial state of an empty metastore. Call this before opening the
  * metastore's files.
  *
- * The whole snapshot is verified and decoded before anything is written. An interrupted import
- * leaves the metastore either empty or unable to start until the import is run again, so the
- * metastore never starts from a partial import.
+ * The whole snapshot is verified and decoded before anything is written. The metastore never starts
+ * from a partial import. After an interruption, it is either still empty or refuses to start until
+ * the import is run again.
  *
  * @throws {FailedPreconditionError} if the metastore is not empty, or there is no valid snapshot.
  * @throws {KvLockedError} if another process is using the files.

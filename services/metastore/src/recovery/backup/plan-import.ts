@@ -9,9 +9,9 @@ import type { ClusterSettings } from "../../raft/replicated-log/open-storage.ts"
  * Decides whether a snapshot from another metastore may become the initial state of this metastore.
  *
  * An import keeps the snapshot's data and log position, but not its membership or identity. The
- * result is a new cluster, whose id is derived from the settings and the snapshot. Nodes that
- * import the same snapshot therefore form one cluster. They can never join the original cluster, or
- * nodes that imported a different snapshot or started empty.
+ * result is a new cluster, whose ID is derived from the settings and the snapshot. A node can
+ * therefore form a cluster only with nodes that imported the same snapshot. In particular, it can
+ * never join the cluster that the snapshot came from.
  */
 export interface ImportFindings {
   readonly cluster: ClusterSettings;
@@ -71,7 +71,7 @@ export function planImport(findings: ImportFindings): ImportPlan {
 
 /**
  * Returns the identity of a node that starts from an imported snapshot. Nodes with the same cluster
- * settings and the same snapshot file get the same cluster id.
+ * settings and the same snapshot file get the same cluster ID.
  */
 export function importedIdentity(cluster: ClusterSettings, digest: string): Identity {
   const { clusterName: name, initialPeers: peers, nodeName } = cluster;

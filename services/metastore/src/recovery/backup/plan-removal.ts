@@ -6,13 +6,13 @@ export interface StoredCopy {
 }
 
 /**
- * Chooses which snapshot backups to remove so that only the newest `retain` remain. Backups are
- * ordered by upload time rather than by log index, because the index restarts at 1 when a cluster
- * is recreated under the same name.
+ * Chooses which snapshot backups to remove so that only the `retain` most recent backups are left.
+ * Backups are ordered by upload time rather than by log index, because the index restarts at 1 when
+ * a cluster is recreated under the same name.
  *
  * @param copies - the objects in the cluster's backup folder. Objects that are not backups are
  *   ignored.
- * @param justStored - the key of the backup that was just stored, which is always kept.
+ * @param justStored - the key of the backup that was just stored. This backup is always kept.
  */
 export function copiesToRemove(
   copies: readonly StoredCopy[],

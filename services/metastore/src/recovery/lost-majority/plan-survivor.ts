@@ -9,7 +9,7 @@ import type { RecoveryPlan } from "../../raft/replicated-log/recovery.ts";
  * node. Every entry in the survivor's log is treated as committed. There is no way to tell whether
  * the last few entries were acknowledged, and it is safer to keep them than to drop them.
  *
- * The survivor keeps its cluster id, moves to the next recovery epoch, and becomes the only voter.
+ * The survivor keeps its cluster ID, moves to the next recovery epoch, and becomes the only voter.
  * Nodes from the old epoch are ignored from then on, because their logs may conflict with the
  * survivor's.
  */
@@ -28,8 +28,8 @@ export interface SurvivorFindings {
    */
   readonly isMembershipOfSettings: boolean;
   /**
-   * Files left by an earlier recovery that would be overwritten when this recovery moves the old
-   * state aside.
+   * Leftover files from an earlier recovery. They block this recovery, because moving the old state
+   * aside would overwrite them.
    */
   readonly inTheWay: readonly string[];
 }
@@ -45,7 +45,7 @@ export interface Survivor {
   readonly snapshotIndex: number;
   readonly end: LogPosition;
   readonly membership: Membership;
-  /** Names of the other members, whose folders must be emptied before they rejoin. */
+  /** The names of the other members. Their folders must be emptied before they can rejoin. */
   readonly toWipe: readonly string[];
 }
 

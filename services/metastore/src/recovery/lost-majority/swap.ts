@@ -71,14 +71,14 @@ export function namesInTheWay({ raft, snapshots }: FolderNames, epoch: number): 
 export function planSwap({ raft, snapshots }: FolderNames, epoch: number): Rename[] {
   const renames: Rename[] = [];
   const oldLog = asideName(LOG_FOLDER, epoch);
-  // Move the old log aside unless that has already been done. If it has, any log we find here is an
-  // empty log created by a failed startup, and it can stay.
+  // Move the old log aside, unless an earlier attempt already did. In that case, a failed startup
+  // may have created a new log here, but it is empty and can stay.
   if (raft.includes(LOG_FOLDER) && !raft.includes(oldLog)) {
     renames.push({ folder: "raft", from: LOG_FOLDER, to: oldLog });
   }
   // If the staging directory still exists, the new snapshot has yet to be moved into place. First
-  // move the old snapshots aside, unless that has already been done. If it has, any snapshot
-  // directory we find here was created by a failed startup and is empty, so we can replace it.
+  // move the old snapshots aside, unless an earlier attempt already did. In that case, a failed
+  // startup may have created a new snapshot directory here, but it is empty and safe to replace.
   if (snapshots.includes(BUILT_SNAPSHOTS_FOLDER)) {
     const oldSnapshots = asideName(SNAPSHOTS_FOLDER, epoch);
     if (snapshots.includes(SNAPSHOTS_FOLDER) && !snapshots.includes(oldSnapshots)) {

@@ -24,8 +24,8 @@ export interface BlockRegistrationDeps {
 
 /**
  * Registers blocks with the metastore in batches, sending one batch while the next is being filled.
- * The requests tell the metastore that the blocks' objects have just been read, so callers must
- * read each object immediately before adding its block.
+ * Callers must read a block's object immediately before adding the block, because each request
+ * assures the metastore that the objects were just read.
  */
 export class BlockRegistration {
   readonly #deps: BlockRegistrationDeps;
@@ -53,7 +53,7 @@ export class BlockRegistration {
     await this.#sending;
   }
 
-  /** Waits for the batch that is being sent, whether or not it succeeds. */
+  /** Waits for the request in flight to finish, ignoring any error. */
   async settle(): Promise<void> {
     await Promise.allSettled([this.#sending]);
   }

@@ -26,8 +26,8 @@ export interface InventoryEntry extends ListedObject {
 }
 
 /**
- * Says which of the entries still in the `open` state should be registered, and how many should be
- * skipped. See {@link planSupersession}.
+ * The plan for the blocks that have not been registered yet. It lists the blocks to register and
+ * counts the blocks to skip. See {@link planSupersession}.
  */
 export interface InventoryPlan {
   toRegister: InventoryEntry[];
@@ -45,7 +45,7 @@ export interface InventoryPlan {
 /** Tracks every block found in the bucket, along with its state in the rebuild. */
 export class BucketInventory {
   readonly #entries: InventoryEntry[] = [];
-  /** The metadata of compacted blocks, indexed by object key. */
+  /** The metadata of the blocks produced by compaction, indexed by object key. */
   readonly #merged = new Map<string, MergedBlock>();
   /**
    * An intern table for tenant IDs and source lists. These strings repeat often: for example, all
@@ -78,8 +78,8 @@ export class BucketInventory {
   }
 
   /**
-   * Records the metadata of a compacted block (level 1 or higher). A block can only supersede its
-   * sources once its metadata has been recorded here.
+   * Records the metadata of a block produced by compaction (level 1 or higher). Until this is
+   * called, the planner does not know which source blocks it replaces.
    */
   noteMerged({ key, id }: InventoryEntry, { shard, level, tenant, minTimeMs, origin }: BlockMeta): void {
     const packed = origin && packOrigin(origin);

@@ -5,17 +5,17 @@ import { unpackSources, type MergedBlock } from "./output-group.ts";
 type TimeRange = readonly [number, number];
 
 /**
- * Tracks the gaps in a shard's compaction history. A gap is a block that another block lists as a
- * source, but that is no longer in the bucket. We cannot tell which blocks the missing block was
- * built from. If one of them still exists and we register it, its rows end up in the index twice.
- * Timestamps let us narrow down which existing blocks are at risk:
+ * Tracks the gaps in a shard's compaction history. A gap is a block that is listed as a compaction
+ * source but is no longer in the bucket. We cannot tell which blocks the missing block was itself
+ * built from. If one of those blocks still exists and we register it, its rows end up in the index
+ * twice. The timestamps in block IDs let us narrow down which existing blocks are at risk:
  *
- * - **The missing block has a higher level.** Its data ends at the timestamp in its id, and starts
- *   no earlier than the block it was merged into. An existing block is at risk only if its own
- *   timestamp, or a source's timestamp, falls within that range.
- * - **The missing block has the same level.** The two blocks can share a source only if they came
- *   from different attempts at all or part of the same job. In that case, one block has a source
- *   whose timestamp matches the other block's.
+ * - **Blocks at a lower level than the missing block.** The missing block's data starts no earlier
+ *   than the block it was merged into, and ends at the timestamp in its own ID. An existing block
+ *   is at risk only if it, or one of its sources, has a timestamp in that range.
+ * - **Blocks at the same level as the missing block.** Two such blocks can share a source only if a
+ *   job, or part of a job, was run twice. In that case, the timestamp of one block matches the
+ *   timestamp of a source of the other.
  */
 export class CompactionGaps {
   /**
@@ -24,13 +24,13 @@ export class CompactionGaps {
   readonly #ranges = new Map<number, Map<string, TimeRange[]>>();
   /** The union of all time ranges in `#ranges`, across levels and tenants. */
   #allRanges: TimeRange[] = [];
-  /** The timestamps in the missing blocks' ids, indexed by level and then by tenant. */
+  /** The timestamps in the missing blocks' IDs, indexed by level and then by tenant. */
   readonly #times = new Map<number, Map<string, Set<number>>>();
 
   /**
    * Records that some of a block's sources are no longer in the bucket.
    *
-   * @param missing - the ids of the missing sources.
+   * @param missing - the IDs of the missing sources.
    * @param level - the compaction level of those sources.
    */
   add(block: MergedBlock, missing: readonly string[], level: number): void {
@@ -42,8 +42,8 @@ export class CompactionGaps {
       block.minTimeMs,
       times.reduce((max, timeMs) => Math.max(max, timeMs), 0),
     ]);
-    // A rewrite job has only a single source, so we skip recording timestamps for the same-level
-    // check.
+    // The timestamps recorded below are used to detect merge jobs with overlapping sources. We skip
+    // them for a rewrite job, which has only one source.
     if ((block.origin?.rewrite ?? 0) > 0) return;
     const known = entryOf(this.#times, level, block.tenant, () => new Set());
     for (const timeMs of times) known.add(timeMs);
@@ -65,12 +65,12 @@ export class CompactionGaps {
     this.#allRanges = united(all);
   }
 
-  /** Whether rows of a segment may also be in a missing block. */
+  /** Returns whether a missing block may contain rows from the given segment. */
   mayHoldSegment(id: string): boolean {
     return covers(this.#allRanges, ulidTimeMs(id));
   }
 
-  /** Whether rows of a merged block may also be in a missing block. */
+  /** Returns whether a missing block may contain rows from the given compaction output. */
   mayHold({ id, level, tenant, origin }: MergedBlock): boolean {
     const times = (origin ? unpackSources(origin) : [id]).map(ulidTimeMs);
     for (const [above, byTenant] of this.#ranges) {

@@ -2,11 +2,11 @@ import { unpackSources, type MergedBlock, type OutputGroup } from "./output-grou
 import { settleSourceLevels, sourceLevelsOf, type UnsettledGroup } from "./source-levels.ts";
 
 /**
- * Groups a shard's merged blocks by the compaction job that produced them. Returns the groups
- * indexed by the level of their sources.
+ * Groups a shard's compaction outputs by the job that produced them. Returns the groups indexed by
+ * the level of their sources.
  *
- * A block is skipped if it lists a source at a level that it could not have been built from.
- * Trusting such metadata could make two blocks supersede each other.
+ * An output is skipped if one of its listed sources has an impossible level, such as a level higher
+ * than its own. Trusting such metadata could make two blocks supersede each other.
  *
  * @param levelOf - returns the level of a block, or undefined if the block is not in the bucket.
  */
@@ -28,8 +28,8 @@ export function groupOutputs(
 }
 
 /**
- * Builds a group from outputs that share the same sources. Returns an empty array if any source is
- * at a level that the outputs could not have been built from. The group's `sourceLevel` is left
+ * Builds a group from outputs that share the same sources. Returns an empty array if the level of
+ * any source is inconsistent with the level of the outputs. The group's `sourceLevel` is left
  * undefined if it cannot be determined yet.
  */
 function groupOf(

@@ -1,9 +1,9 @@
 import type { BlockOrigin } from "@hearth/block";
 
-/** The length of a block id in characters. */
+/** The length of a block ID in characters. */
 const ID_LENGTH = 26;
 
-/** The metadata that the rebuild needs for a compacted block (level 1 or higher). */
+/** The metadata that the rebuild needs for a block produced by compaction (level 1 or higher). */
 export interface MergedBlock {
   readonly id: string;
   readonly shard: number;
@@ -19,12 +19,12 @@ export interface MergedBlock {
 }
 
 /**
- * A compact representation of a block's origin. Size matters because the rebuild keeps the origin
- * of every block in the bucket in memory. Joining twenty source ids into a single string halves the
- * memory they use.
+ * A compact representation of a block's origin. Size matters because the rebuild holds the origins
+ * of all blocks in memory. Joining twenty source IDs into a single string halves the memory they
+ * use.
  */
 export interface PackedOrigin {
-  /** The ids of the source blocks, sorted and concatenated without separators. */
+  /** The IDs of the source blocks, sorted and concatenated without separators. */
   readonly sources: string;
   readonly outputCount: number;
   /**
@@ -40,9 +40,9 @@ export interface OutputGroup {
   /** Level of the outputs. */
   readonly level: number;
   /**
-   * The level of the source blocks. A merge reads blocks one level below its outputs, and a rewrite
-   * reads a block at the same level. A tier job can read blocks at the highest merge level or
-   * above.
+   * The level of the source blocks. For a merge, this is one level below the outputs. For a
+   * rewrite, it is the same as the output's level. For a tier job, it is either the highest merge
+   * level or the level of a finer tier.
    */
   readonly sourceLevel: number;
   /** Sources that exist in the bucket. */
@@ -57,7 +57,7 @@ export interface OutputGroup {
   readonly outputs: readonly MergedBlock[];
   /** See {@link PackedOrigin.rewrite}. */
   readonly rewrite: number;
-  /** Whether every tenant's output exists. */
+  /** Whether all of the job's outputs, one per tenant, exist in the bucket. */
   readonly isComplete: boolean;
   readonly smallestId: string;
 }

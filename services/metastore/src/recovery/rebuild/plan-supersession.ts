@@ -17,10 +17,10 @@
  * 1. A group is complete if it has an output for every tenant. A complete group is accepted, and
  *    its sources are superseded.
  * 2. If two complete groups share a source, only one of them was ever registered. This happens when
- *    a job is dissolved and its sources are merged in a different combination. We consider the
- *    groups that rule 4 forces us to accept first, and the rest in order of their smallest output
- *    id. A later group is orphaned if each of its sources either still exists or belongs to an
- *    earlier group.
+ *    a job is dissolved and its sources are merged in a different combination. We start with the
+ *    groups that must be accepted under rule 4, and then take the rest in order of their smallest
+ *    output ID. A later group is orphaned if each of its sources either still exists or belongs to
+ *    an earlier group.
  * 3. An incomplete group is orphaned if each of its sources either still exists or belongs to a
  *    complete group. This happens when a worker stops before registering its outputs. Nothing is
  *    lost, because the sources hold all of the data.
@@ -32,9 +32,9 @@
  *    register the remaining sources, to cover the tenants whose outputs are missing, and mark those
  *    sources as doubtful. If an accepted group shares a source with a previously accepted group,
  *    its outputs are doubtful.
- * 6. An accepted group can have several outputs with the same rows for one tenant. We keep the
- *    output that was compacted further, or the first output if none was, and orphan the duplicates.
- *    A duplicate that was also compacted further is marked as doubtful instead.
+ * 6. An accepted group can have several outputs with the same rows for one tenant. We keep one and
+ *    orphan the duplicates. We prefer an output that was compacted further, and otherwise keep the
+ *    first. A duplicate that was also compacted further is marked as doubtful instead.
  * 7. A registered block is doubtful if its rows may also be in a missing block that was compacted
  *    further (see {@link CompactionGaps}). This includes the leftover sources of a job whose
  *    outputs are all gone.
@@ -59,7 +59,7 @@ export interface BucketBlocks {
   /** Blocks of level 0. */
   readonly segments: readonly { readonly id: string; readonly shard: number }[];
   /**
-   * The blocks at level 1 and above, with no duplicate ids. Callers must omit unreadable blocks,
+   * The blocks at level 1 and above, with no duplicate IDs. Callers must omit unreadable blocks,
    * because an unreadable block must not supersede its sources.
    */
   readonly merged: readonly MergedBlock[];
@@ -75,8 +75,8 @@ export interface SupersessionPlan {
   /** Outputs that must not be registered, since other blocks hold the same rows. */
   readonly orphaned: ReadonlySet<string>;
   /**
-   * Blocks whose rows may be in the index more than once, either directly or in the blocks they
-   * were merged into.
+   * The blocks whose rows may end up in the index more than once. This can include blocks that have
+   * since been merged into other blocks.
    */
   readonly doubtful: ReadonlySet<string>;
 }

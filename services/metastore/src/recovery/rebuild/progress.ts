@@ -16,13 +16,14 @@ export interface RebuildCounts {
    */
   readonly registered: number;
   /**
-   * The number of blocks skipped because they were merged into other blocks. Like `orphaned` and
-   * `doubtful`, this count is not known until the merged blocks have been read.
+   * The number of blocks skipped because compaction has already merged them into other blocks. Like
+   * `orphaned` and `doubtful`, this count stays at 0 until the rebuild has read the metadata of all
+   * compaction outputs.
    */
   readonly superseded: number;
   /**
-   * The number of merged blocks skipped because their compaction job never finished and other
-   * blocks hold the same rows.
+   * The number of compaction outputs skipped because their job never finished and other blocks hold
+   * the same rows.
    */
   readonly orphaned: number;
   /**

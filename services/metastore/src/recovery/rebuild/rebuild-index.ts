@@ -53,7 +53,10 @@ export const defaultRebuildSettings: RebuildSettings = {
   progressIntervalMs: 1_000,
 };
 
-/** Maximum number of merged blocks that are listed but not yet read. */
+/**
+ * How far the bucket listing may run ahead of the metadata reads, in blocks. Segments do not count
+ * toward this limit.
+ */
 const LISTED_AHEAD = 100_000;
 
 /**
@@ -96,7 +99,10 @@ class Rebuild {
   readonly #settings: RebuildSettings;
   readonly #registration: BlockRegistration;
   readonly #inventory = new BucketInventory();
-  /** The entries whose registration the metastore has not answered yet, indexed by object key. */
+  /**
+   * The entries that are waiting for the metastore's response to their registration, indexed by
+   * object key.
+   */
   readonly #sent = new Map<string, InventoryEntry>();
   readonly #startMs: number;
   #counts = NOTHING_YET;

@@ -7,8 +7,8 @@ export type UnsettledGroup = Omit<OutputGroup, "sourceLevel"> & {
 };
 
 /**
- * Returns the levels that the sources of a block can have, in ascending order. All sources of a
- * block have the same level.
+ * Returns the possible levels of a block's sources, in ascending order. All sources of one block
+ * are at the same level.
  */
 export function sourceLevelsOf({
   level,
@@ -22,11 +22,11 @@ export function sourceLevelsOf({
 /**
  * Fills in the source level of groups whose sources are all missing from the bucket.
  *
- * A tier block does not record whether it was built from merged blocks or from a finer tier, so we
- * take the level from another group that shares one of its sources. Such groups must have the same
- * source level, because the planner only compares groups within a level. If no other group tells us
- * the level, we assume the level just below the outputs. A wrong guess can cause blocks to be
- * reported as doubtful unnecessarily.
+ * A tier block does not record whether it was built from regular blocks or from a finer tier. We
+ * therefore copy the level from another group that has a source in common with it. The two groups
+ * need the same source level, or the planner would never compare them. If there is no such group,
+ * we assume the level just below the outputs. A wrong guess can cause needless warnings about
+ * duplicate rows.
  */
 export function settleSourceLevels(groups: readonly UnsettledGroup[]): OutputGroup[] {
   const known = new Map<string, number>();

@@ -103,8 +103,8 @@ class Bench {
 }
 
 /**
- * Creates a harness and advances its clock by the grace period, so that any new block is clearly
- * newer than the start of orphan tracking.
+ * Creates a harness and advances its clock by the grace period. Blocks created after that are
+ * recent enough for orphan tracking to cover them.
  */
 function oldBench(): Bench {
   const bench = new Bench();

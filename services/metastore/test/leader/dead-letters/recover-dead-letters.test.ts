@@ -40,7 +40,7 @@ beforeEach(() => {
 /**
  * Runs one round of dead letter recovery.
  *
- * @returns the ids of the registered blocks, the dead letters left in the bucket, the statuses
+ * @returns the IDs of the registered blocks, the dead letters left in the bucket, the statuses
  *   recorded in metrics, and the levels of the logged messages.
  */
 async function recover(refusals: readonly BlockRefusal[] = [], bucket: ObjectStore = objectStore) {

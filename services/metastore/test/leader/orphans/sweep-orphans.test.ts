@@ -109,8 +109,8 @@ class Fixture {
   }
 
   /**
-   * Stores a block's dead letter under the prefix for refused letters, as if its registration had
-   * been refused.
+   * Stores a block's dead letter in the folder for refused dead letters, as if the metastore had
+   * refused to register the block.
    */
   async putLetterAside({ meta }: BlockObject): Promise<void> {
     const key = deadLetterKey(meta).replace("dlq/", REFUSED_LETTERS_PREFIX);
@@ -185,8 +185,8 @@ describe("a sweep", () => {
     expect(await fixture.sweep()).toEqual(want);
     expect(fixture.candidates).toEqual([orphan.meta.id]);
     expect(blockObjectKey([...fixture.stateMachine.state.compaction.orphans.all()][0]!)).toBe(orphan.key);
-    // Once its sources have expired, no job can register the output any more, so it no longer
-    // counts as unfinished.
+    // Expire the sources of the unfinished output. No job can register that output now, so it no
+    // longer counts as unfinished.
     fixture.expireAll();
     expect(await fixture.sweep()).toEqual({ ...want, unfinished: 0 });
   });

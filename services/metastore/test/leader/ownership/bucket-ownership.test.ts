@@ -78,8 +78,8 @@ function clientsOf(metastore: MetastoreService) {
 }
 
 /**
- * Starts a metastore and deletes the owner record, to imitate an installation that predates owner
- * records.
+ * Starts a metastore, registers the test blocks, and then deletes the bucket's owner record. This
+ * imitates an installation from before owner records were introduced.
  */
 async function startKnowing(name: string): Promise<void> {
   await using metastore = await startMetastore(name);

@@ -75,9 +75,9 @@ class Registering {
 }
 
 /**
- * Checks that a follower refers version-dependent calls to the leader. A follower does not know
- * which versions its peers run, so it must not reject these calls on the assumption that the peers
- * are too old.
+ * Checks that a follower redirects calls to the leader when they require a minimum command version.
+ * Only the leader knows which versions the members run, so a follower must not reject such calls as
+ * unsupported.
  */
 async function expectReferralToLeader({ metastore }: GroupMember): Promise<void> {
   const transport = inProcessTransport(metastore.services, []);

@@ -129,9 +129,9 @@ describe("a group of three that permanently lost two nodes", () => {
     async () => {
       const members = await Promise.all(trio.names.map((name) => trio.start(name)));
       await until(async () => (await Promise.all(members.map(isLeading))).includes(true));
-      // Wait until the group has claimed the bucket before registering anything. The test's blocks
-      // have no objects in the bucket, so the metastore could not use them later to work out that
-      // the bucket is its own.
+      // Wait until the group has claimed the bucket before registering any blocks. Once the index
+      // has blocks, the metastore recognizes its bucket by finding their objects in it, and this
+      // test never stores those objects.
       await until(() => hasOwner(trio.bucket));
       const leader = members[(await Promise.all(members.map(isLeading))).indexOf(true)]!;
       const [survivor, wiped] = members.filter((member) => member !== leader);

@@ -36,11 +36,11 @@ interface Disk {
   readonly log?: "empty";
   readonly logIdentity?: Stored<Identity>;
   /**
-   * The index that the log records as preceding its first entry, or "damaged" if that record is
-   * unreadable.
+   * The stored start position of the log (the index just before its first entry), or "damaged" if
+   * it is unreadable.
    */
   readonly start?: number | "damaged";
-  /** Indexes of the existing entries. */
+  /** The indexes of the log entries that are on disk. */
   readonly present?: readonly number[];
   readonly damaged?: readonly number[];
   readonly nodeName?: string;

@@ -41,8 +41,8 @@ async function snapshotsIn(path: string): Promise<SnapshotStore> {
 }
 
 /**
- * Creates a snapshot of a metastore in which the test blocks are registered. The snapshot is saved
- * to a local directory and backed up to the bucket, as the leader of a three-node group would do.
+ * Registers the test blocks in a metastore and takes a snapshot. Then saves the snapshot to a local
+ * directory and backs it up to the bucket, as the leader of a three-node group would.
  */
 async function backUp(registry: MetricRegistry): Promise<string> {
   const machine = new MetastoreStateMachine();

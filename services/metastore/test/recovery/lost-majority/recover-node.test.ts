@@ -297,7 +297,10 @@ function killedAtLogRename(deps: RecoverNodeDeps): RecoverNodeDeps {
   return { ...deps, folders: { ...deps.folders, raft: { ...new Kill(Infinity).directory(raft), rename } } };
 }
 
-/** Starts a node on the files and describes the outcome in one word. */
+/**
+ * Opens the node's storage and returns which state was found: "old", "new" or "neither". If the
+ * node refuses to start, returns the reason instead.
+ */
 async function startAfter(own: SurvivorFiles): Promise<string> {
   const { storage, machine } = await own.open();
   if (storage.type === "refused") return storage.reason;

@@ -108,10 +108,7 @@ class Disks {
     return content && new TextDecoder().decode(content);
   }
 
-  /**
-   * Returns a map from each file name on either disk to the file's contents, which are "old" or
-   * "new".
-   */
+  /** Returns the contents ("old" or "new") of every file on both disks, keyed by file name. */
   all(): Record<string, string | undefined> {
     const disks = [this.raft, this.snapshots];
     const found = disks.flatMap((disk) => disk.names().map((name) => [name, this.text(disk, name)] as const));

@@ -52,7 +52,7 @@ class CompactedBucket {
   }
 
   /**
-   * Runs compaction jobs until there are none left. The objects of the source blocks stay in the
+   * Runs compaction jobs until there are none left, without deleting the source blocks from the
    * bucket.
    */
   async compact(): Promise<void> {

@@ -7,7 +7,7 @@ import { BucketHistory, bucketOf } from "../../support/bucket-history.ts";
 import { START_MS, ulidAt } from "../../support/blocks.ts";
 
 const random = seededRandom(11);
-/** Maps single-letter names to block ids. The ids sort in the same order as the letters. */
+/** Maps single-letter names to block IDs. The IDs sort in the same order as the letters. */
 const ids = Object.fromEntries(
   Array.from("abcdefghijklmnop", (name, at) => [name, ulidAt(START_MS + at * 1_000, random)]),
 );
@@ -18,7 +18,10 @@ interface Output {
   readonly of?: number;
   readonly level?: number;
   readonly tenant?: string;
-  /** If set, the block is a rewrite, and this is the number of the last deletion applied to it. */
+  /**
+   * Marks the block as having been rewritten to remove deleted data. The value is the sequence
+   * number of the last deletion that was applied.
+   */
   readonly rewrite?: number;
 }
 

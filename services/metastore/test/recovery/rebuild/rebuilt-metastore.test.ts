@@ -149,7 +149,7 @@ describe("a rebuild of an index that is older than the last compaction", () => {
   }
 
   /**
-   * Runs a rebuild against the restored index, and returns the ids of the blocks that are
+   * Runs a rebuild against the restored index, and returns the IDs of the blocks that are
    * registered afterwards.
    */
   async function rebuild(

@@ -54,7 +54,7 @@ export type FileMetadata = Message<"debuginfo.v1alpha1.FileMetadata"> & {
   goBuildId: string;
 
   /**
-   * The file id that the OpenTelemetry eBPF profiler computes.
+   * The file ID that the OpenTelemetry eBPF profiler computes.
    *
    * @generated from field: string otel_file_id = 3;
    */

@@ -167,14 +167,14 @@ export type SelectMergeStacktracesRequest = Message<"querier.v1.SelectMergeStack
   profileIdSelector: string[];
 
   /**
-   * Runs the query in the background. The client polls for the result by request id.
+   * Runs the query in the background. The client polls for the result by request ID.
    *
    * @generated from field: optional querier.v1.AsyncQueryRequest async = 9;
    */
   async?: AsyncQueryRequest | undefined;
 
   /**
-   * The trace ids to filter by, each as 32 hexadecimal digits. This field cannot be combined with
+   * The trace IDs to filter by, each as 32 hexadecimal digits. This field cannot be combined with
    * `span_selector`.
    *
    * @generated from field: repeated string trace_id_selector = 10;
@@ -182,7 +182,7 @@ export type SelectMergeStacktracesRequest = Message<"querier.v1.SelectMergeStack
   traceIdSelector: string[];
 
   /**
-   * The span ids to filter by, each as 16 hexadecimal digits.
+   * The span IDs to filter by, each as 16 hexadecimal digits.
    *
    * @generated from field: repeated string span_selector = 11;
    */
@@ -201,7 +201,7 @@ export const SelectMergeStacktracesRequestSchema: GenMessage<SelectMergeStacktra
  */
 export type AsyncQueryRequest = Message<"querier.v1.AsyncQueryRequest"> & {
   /**
-   * The id of the query to poll, as returned when the query was submitted. Leave it empty to submit
+   * The ID of the query to poll, as returned when the query was submitted. Leave it empty to submit
    * a new query.
    *
    * @generated from field: string request_id = 1;
@@ -222,7 +222,7 @@ export const AsyncQueryRequestSchema: GenMessage<AsyncQueryRequest> = /*@__PURE_
   messageDesc(file_querier_v1_querier, 5);
 
 /**
- * Exactly one field is set, depending on the requested format.
+ * The result of the query. Exactly one field is set, depending on the requested format.
  *
  * @generated from message querier.v1.SelectMergeStacktracesResponse
  */
@@ -386,7 +386,7 @@ export type SelectMergeSpanProfileRequest = Message<"querier.v1.SelectMergeSpanP
   labelSelector: string;
 
   /**
-   * The span ids to filter by, each as 16 hexadecimal digits. An empty list selects all samples.
+   * The span IDs to filter by, each as 16 hexadecimal digits. An empty list selects all samples.
    *
    * @generated from field: repeated string span_selector = 3;
    */
@@ -488,7 +488,7 @@ export type SelectMergeProfileRequest = Message<"querier.v1.SelectMergeProfileRe
   profileIdSelector: string[];
 
   /**
-   * The trace ids to filter by, each as 32 hexadecimal digits.
+   * The trace IDs to filter by, each as 32 hexadecimal digits.
    *
    * @generated from field: repeated string trace_id_selector = 8;
    */
@@ -1059,7 +1059,7 @@ export const HeatmapQueryTypeSchema: GenEnum<HeatmapQueryType> = /*@__PURE__*/
  */
 export const QuerierService: GenService<{
   /**
-   * Returns the tenant's profile types in a time range, sorted by id.
+   * Returns the tenant's profile types in a time range, sorted by ID.
    *
    * @generated from rpc querier.v1.QuerierService.ProfileTypes
    */

@@ -178,7 +178,7 @@ export const ListRecordingRulesResponseSchema: GenMessage<ListRecordingRulesResp
  */
 export type RecordingRule = Message<"settings.v1.RecordingRule"> & {
   /**
-   * The rule's id, which may contain only letters.
+   * The rule's ID, which may contain only letters.
    *
    * @generated from field: string id = 1;
    */
@@ -326,7 +326,7 @@ export const GetRecordingRuleResponseSchema: GenMessage<GetRecordingRuleResponse
  */
 export type UpsertRecordingRuleRequest = Message<"settings.v1.UpsertRecordingRuleRequest"> & {
   /**
-   * The id of the rule to replace. Leave it empty to create a new rule with a server-assigned id.
+   * The ID of the rule to replace. Leave it empty to create a new rule with a server-assigned ID.
    *
    * @generated from field: string id = 1;
    */
@@ -483,7 +483,8 @@ export const SettingsService: GenService<{
   serviceDesc(file_settings_v1_settings, 0);
 
 /**
- * Manages rules that turn profiles into metrics. The service is available only if it is enabled.
+ * Manages rules that turn profiles into metrics. Hearth does not support recording rules. It
+ * implements only ListRecordingRules, which returns an empty list.
  *
  * @generated from service settings.v1.RecordingRulesService
  */
@@ -505,7 +506,7 @@ export const RecordingRulesService: GenService<{
     output: typeof GetRecordingRuleResponseSchema;
   },
   /**
-   * Creates a rule, or replaces the existing rule that has the given id and generation. Fails with
+   * Creates a rule, or replaces the existing rule that has the given ID and generation. Fails with
    * `already_exists` if the given generation is out of date.
    *
    * @generated from rpc settings.v1.RecordingRulesService.UpsertRecordingRule

@@ -66,9 +66,8 @@ export const LabelsSchema: GenMessage<Labels> = /*@__PURE__*/
  */
 export type ProfileType = Message<"types.v1.ProfileType"> & {
   /**
-   * The id of the profile type, in the form
-   * `<name>:<sample type>:<sample unit>:<period type>:<period unit>`. The last two parts are empty
-   * if the profiles have no period.
+   * The ID of the profile type, in the form `<name>:<sample type>:<sample unit>:<period
+   * type>:<period unit>`. The last two parts are empty if the profiles have no period.
    *
    * @generated from field: string ID = 1;
    */
@@ -221,7 +220,7 @@ export type Exemplar = Message<"types.v1.Exemplar"> & {
   profileId: string;
 
   /**
-   * The span id as 16 hexadecimal digits, or an empty string if there is none.
+   * The span ID as 16 hexadecimal digits, or an empty string if there is none.
    *
    * @generated from field: string span_id = 3;
    */
@@ -242,7 +241,7 @@ export type Exemplar = Message<"types.v1.Exemplar"> & {
   labels: LabelPair[];
 
   /**
-   * The trace id as 32 hexadecimal digits, or an empty string if there is none.
+   * The trace ID as 32 hexadecimal digits, or an empty string if there is none.
    *
    * @generated from field: string trace_id = 6;
    */
@@ -303,7 +302,7 @@ export const GetProfileStatsResponseSchema: GenMessage<GetProfileStatsResponse> 
   messageDesc(file_types_v1_types, 8);
 
 /**
- * Prepares a profile for profile-guided optimisation by the Go compiler.
+ * Options for preparing a profile for the Go compiler's profile-guided optimization (PGO).
  *
  * @generated from message types.v1.GoPGO
  */
@@ -317,7 +316,7 @@ export type GoPGO = Message<"types.v1.GoPGO"> & {
   keepLocations: number;
 
   /**
-   * If true, the line number of the first function in the leaf location is ignored, so samples that
+   * If true, the line number of each stack trace's innermost frame is ignored, so samples that
    * differ only in that line number are summed.
    *
    * @generated from field: bool aggregate_callees = 2;

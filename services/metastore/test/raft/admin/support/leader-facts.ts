@@ -3,8 +3,8 @@ import type { Membership, NodeId, PeerStatus } from "@hearth/raft";
 import type { LeaderFacts } from "../../../../src/raft/admin/plan.ts";
 
 /**
- * Builds the facts known to `a/0` as the leader of a group that also contains `b/0` and `c/0`. By
- * default, all nodes are responsive and up to date.
+ * Builds the leader's view of a group in which `a/0` leads `b/0` and `c/0`. By default, all nodes
+ * are responsive and up to date.
  */
 export function leaderFacts(
   changes: Partial<Membership> & {

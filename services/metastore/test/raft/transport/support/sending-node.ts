@@ -7,7 +7,7 @@ import {
 import { Recorded, RecordingObserver } from "./recorded.ts";
 import { identityOf } from "./samples.ts";
 
-/** Creates the sending side of a node. `origins` maps each peer's node id to its address. */
+/** Creates the sending side of a node. `origins` maps each peer's node ID to its address. */
 export function sender(
   origins: Readonly<Record<string, string>>,
   options: Partial<RaftTransportDeps> & { settings?: Partial<RaftTransportSettings>; nodeId?: string } = {},

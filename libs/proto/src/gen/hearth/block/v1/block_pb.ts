@@ -99,8 +99,8 @@ export type BlockMeta = Message<"hearth.block.v1.BlockMeta"> & {
   stringTable: string[];
 
   /**
-   * Describes the merge that produced the block. It is not set for segments. The metastore's index
-   * keeps only its `deletions_applied` field.
+   * Describes the merge that produced the block. It is not set for segments. In the metastore's
+   * copy of the metadata, only `origin.deletions_applied` is filled in.
    *
    * @generated from field: hearth.block.v1.Origin origin = 12;
    */
@@ -121,7 +121,7 @@ export const BlockMetaSchema: GenMessage<BlockMeta> = /*@__PURE__*/
  */
 export type Origin = Message<"hearth.block.v1.Origin"> & {
   /**
-   * The IDs of the blocks that were merged, in sorted order.
+   * The IDs of the merge's source blocks, in sorted order.
    *
    * @generated from field: repeated string sources = 1;
    */
@@ -238,7 +238,7 @@ export type Dataset = Message<"hearth.block.v1.Dataset"> & {
 
   /**
    * Sections that a reader may skip, because their content can be derived from the required
-   * sections. Readers ignore any optional section whose kind they do not know.
+   * sections. Readers ignore optional sections of an unknown kind.
    *
    * @generated from field: repeated hearth.block.v1.Section optional_sections = 12;
    */

@@ -282,8 +282,9 @@ export type Deletion = Message<"hearth.deletion.v1.Deletion"> & {
   state: string;
 
   /**
-   * `touched_blocks` is the number of blocks that may still contain deleted rows. Of those,
-   * `quarantined_blocks` are in quarantine and therefore cannot be rewritten.
+   * `touched_blocks` is the number of blocks that may still contain deleted rows.
+   * `quarantined_blocks` is how many of those blocks cannot be rewritten because they are
+   * quarantined.
    *
    * @generated from field: uint64 touched_blocks = 9;
    */

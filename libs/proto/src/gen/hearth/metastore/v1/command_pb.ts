@@ -195,8 +195,8 @@ export type CompactionSettings = Message<"hearth.metastore.v1.CompactionSettings
   deletionBatch: number;
 
   /**
-   * How long to wait before rewriting a block to drop its deleted rows. No rewrite is needed if the
-   * block is merged in the meantime.
+   * How long to wait before rewriting a block to drop its deleted rows. If regular compaction
+   * merges the block in the meantime, the merge drops those rows and no rewrite is needed.
    *
    * @generated from field: int64 rewrite_delay_ms = 6;
    */
@@ -315,8 +315,8 @@ export type PlanTiersCommand = Message<"hearth.metastore.v1.PlanTiersCommand"> &
   maxBytes: bigint;
 
   /**
-   * Selects small blocks to combine without summing their rows. If it is not set, no such jobs are
-   * planned.
+   * Selects small blocks from past days to be merged without downsampling. If this field is not
+   * set, no such merges are planned.
    *
    * @generated from field: hearth.metastore.v1.GatherDays gather = 5;
    */
@@ -350,9 +350,9 @@ export type GatherDays = Message<"hearth.metastore.v1.GatherDays"> & {
   beforeMs: bigint;
 
   /**
-   * The maximum stored size of any one service's data, summed over a job's source blocks. We limit
-   * this size because a query has to read the whole merged dataset, even when it needs only part of
-   * the day.
+   * The maximum amount of stored data that a job may merge for any one service. We limit it because
+   * a query has to read the service's whole dataset in the output block, even when it needs only
+   * part of the day.
    *
    * @generated from field: uint64 max_dataset_bytes = 3;
    */
@@ -503,8 +503,7 @@ export type NoteOrphansCommand = Message<"hearth.metastore.v1.NoteOrphansCommand
   graceMs: bigint;
 
   /**
-   * Whether to also remove objects that were created before the metastore began watching for
-   * orphans.
+   * Whether to also remove orphans that were created before the metastore began tracking orphans.
    *
    * @generated from field: bool includes_old = 5;
    */
@@ -533,7 +532,7 @@ export type ClaimBucketCommand = Message<"hearth.metastore.v1.ClaimBucketCommand
   ownerId: string;
 
   /**
-   * Whether the bucket still has to be taken over from another metastore.
+   * True while this metastore is in the process of taking the bucket over from another metastore.
    *
    * @generated from field: bool takes_over = 2;
    */
@@ -548,8 +547,8 @@ export const ClaimBucketCommandSchema: GenMessage<ClaimBucketCommand> = /*@__PUR
   messageDesc(file_hearth_metastore_v1_command, 12);
 
 /**
- * A block that exists in the bucket but not in the index. Its identity is parsed from its object
- * key.
+ * A block that exists in the bucket but not in the index. Its ID, tenant and shard are parsed from
+ * the object key.
  *
  * @generated from message hearth.metastore.v1.UnknownObject
  */

@@ -285,8 +285,8 @@ export const DeletionState = {
   REWRITING: 1,
 
   /**
-   * The deleted rows now exist only in old objects, which are kept for a while because running
-   * queries may still need them.
+   * The deleted rows now exist only in blocks that have been removed from the index. The objects of
+   * those blocks stay in the bucket for a while, because running queries may still need them.
    *
    * @generated from enum value: DELETION_STATE_REMOVING = 2;
    */

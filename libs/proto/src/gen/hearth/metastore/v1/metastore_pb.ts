@@ -336,8 +336,8 @@ export type TenantReport = Message<"hearth.metastore.v1.TenantReport"> & {
   retentionMs: bigint;
 
   /**
-   * The times at which the tenant's current data will start to expire and will have fully expired.
-   * Both are 0 if the data is kept forever.
+   * The times at which the oldest and the newest of the tenant's stored data will expire. Both are
+   * 0 if the data is kept forever.
    *
    * @generated from field: int64 expiry_begins_ms = 7;
    */
@@ -1053,9 +1053,9 @@ export type AddBlocksRequest = Message<"hearth.metastore.v1.AddBlocksRequest"> &
   requestId: Uint8Array;
 
   /**
-   * Whether the caller has read every block's object within the last few minutes. Before
-   * registering an old block, the metastore normally checks that its object still exists. Setting
-   * this field skips that check.
+   * Set to true if the caller has read every block's object within the last few minutes. Before
+   * registering a block that is more than an hour old, the metastore normally checks that its
+   * object still exists. Setting this field skips that check.
    *
    * @generated from field: bool objects_were_read = 3;
    */
@@ -1229,8 +1229,9 @@ export type QueryMetadataRequest = Message<"hearth.metastore.v1.QueryMetadataReq
   endTimeMs: bigint;
 
   /**
-   * Selects the datasets that satisfy every matcher. The metastore ignores matchers on labels that
-   * its index does not store, so those must be evaluated when the blocks are read.
+   * Selects the datasets that satisfy every matcher. The index stores only some labels, and the
+   * metastore ignores matchers on any other label. The ignored matchers must be applied later, when
+   * the blocks are read.
    *
    * @generated from field: repeated hearth.metastore.v1.LabelMatcher matchers = 4;
    */
@@ -1340,8 +1341,9 @@ export type QueryMetadataLabelsResponse = Message<"hearth.metastore.v1.QueryMeta
   labelSets: LabelSet[];
 
   /**
-   * Whether any of the label sets occurs only in datasets that are partly deleted. If so, the
-   * caller must read the series to find out whether that label set still has any rows.
+   * True if some of the returned label sets may no longer have any data, because they occur only in
+   * partly deleted datasets. The caller must then read the series from the blocks to find out which
+   * label sets remain.
    *
    * @generated from field: bool may_be_deleted = 2;
    */
@@ -1629,7 +1631,7 @@ export const IndexService: GenService<{
     output: typeof AddBlocksResponseSchema;
   },
   /**
-   * Looks up the metadata of blocks by id.
+   * Looks up the metadata of blocks by ID.
    *
    * @generated from rpc hearth.metastore.v1.IndexService.GetBlocks
    */

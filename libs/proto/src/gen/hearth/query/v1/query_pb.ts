@@ -70,9 +70,9 @@ export type InvokeRequest = Message<"hearth.query.v1.InvokeRequest"> & {
   blockDeletions: BlockDeletions[];
 
   /**
-   * If true, the range covers the whole millisecond `end_time_ms` rather than stopping at its
-   * start. The caller sets this when it has split the time range, and another leaf begins at the
-   * next millisecond.
+   * Whether to include profiles that fall less than a millisecond after `end_time_ms`. The caller
+   * sets this when it has split the time range and the next part starts at `end_time_ms + 1`, so
+   * that no profile falls into the gap.
    *
    * @generated from field: bool whole_end_ms = 9;
    */
@@ -80,7 +80,8 @@ export type InvokeRequest = Message<"hearth.query.v1.InvokeRequest"> & {
 
   /**
    * The kinds of unreadable data that the backend may omit from the reports. Any other unreadable
-   * data fails the call. Older callers leave this field unset, which allows no omissions.
+   * data fails the call. Older query frontends do not set this field, so nothing may be omitted for
+   * them.
    *
    * @generated from field: hearth.query.v1.AllowedOmissions allowed_omissions = 10;
    */
@@ -256,21 +257,21 @@ export const TimeSeriesQuerySchema: GenMessage<TimeSeriesQuery> = /*@__PURE__*/
  */
 export type SampleSelector = Message<"hearth.query.v1.SampleSelector"> & {
   /**
-   * The span ids to select. Each id is 8 bytes, in the same byte order as its hexadecimal form.
+   * The span IDs to select. Each ID is 8 bytes, in the same byte order as its hexadecimal form.
    *
    * @generated from field: repeated bytes span_ids = 1;
    */
   spanIds: Uint8Array[];
 
   /**
-   * The trace ids to select, 16 bytes each.
+   * The trace IDs to select, 16 bytes each.
    *
    * @generated from field: repeated bytes trace_ids = 2;
    */
   traceIds: Uint8Array[];
 
   /**
-   * The profile ids to select, 16 bytes each.
+   * The profile IDs to select, 16 bytes each.
    *
    * @generated from field: repeated bytes profile_ids = 3;
    */
@@ -419,8 +420,8 @@ export const OmissionSchema: GenMessage<Omission> = /*@__PURE__*/
   messageDesc(file_hearth_query_v1_query, 10);
 
 /**
- * The backend's answer to one query. Series and time series reports can be large, so they are
- * embedded as bytes and are not decoded until they reach the thread that merges them.
+ * The backend's answer to one query. Series reports and time series reports can be large, so they
+ * are embedded as bytes. This lets the frontend defer decoding them to the thread that merges them.
  *
  * @generated from message hearth.query.v1.Report
  */
@@ -764,7 +765,8 @@ export const AllowedOmissions = {
 
   /**
    * The backend may omit damaged datasets as well as blocks whose object is missing. The caller
-   * falls back to this if an object is still missing after it has refreshed the metadata.
+   * uses this as a last resort, when it has retried with fresh metadata and an object is still
+   * missing.
    *
    * @generated from enum value: ALLOWED_OMISSIONS_DAMAGED_OR_MISSING = 2;
    */
@@ -787,8 +789,9 @@ export const AllowedOmissionsSchema: GenEnum<AllowedOmissions> = /*@__PURE__*/
  */
 export const QueryBackendService: GenService<{
   /**
-   * Executes one leaf of a query plan by running every query in the request over the given
-   * datasets. Each profile is counted once, even if it was stored twice.
+   * Executes one leaf of a query plan, which is the share of the work assigned to one backend. It
+   * runs every query in the request over the given datasets. Each profile is counted once, even if
+   * it was stored twice.
    *
    * @generated from rpc hearth.query.v1.QueryBackendService.Invoke
    */

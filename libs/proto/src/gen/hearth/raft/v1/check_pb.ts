@@ -90,9 +90,9 @@ export const CompareStateResponseSchema: GenMessage<CompareStateResponse> = /*@_
  */
 export const RaftCheckService: GenService<{
   /**
-   * Returns the node's state machine version and its state digest at a checkpoint. The leader calls
-   * this on every member. A node that is no longer participating in the group responds with
-   * `unavailable`.
+   * Returns the node's state machine version, and a digest of its state at the requested log index.
+   * The leader calls this on every member. A node that is no longer participating in the group
+   * responds with `unavailable`.
    *
    * @generated from rpc hearth.raft.v1.RaftCheckService.CompareState
    */

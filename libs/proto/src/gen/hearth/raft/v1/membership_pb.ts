@@ -35,14 +35,14 @@ export type GetStatusResponse = Message<"hearth.raft.v1.GetStatusResponse"> & {
   state: NodeState;
 
   /**
-   * The cluster id as 32 hexadecimal digits, or an empty string if the state is EMPTY.
+   * The cluster ID as 32 hexadecimal digits, or an empty string if the state is EMPTY.
    *
    * @generated from field: string cluster_id = 2;
    */
   clusterId: string;
 
   /**
-   * The node's id in the form `name/incarnation`, or an empty string if the state is EMPTY.
+   * The node's ID in the form `name/incarnation`, or an empty string if the state is EMPTY.
    *
    * @generated from field: string node_id = 3;
    */
@@ -56,7 +56,7 @@ export type GetStatusResponse = Message<"hearth.raft.v1.GetStatusResponse"> & {
   term: bigint;
 
   /**
-   * The leader's node id, or an empty string if no leader is known.
+   * The leader's node ID, or an empty string if no leader is known.
    *
    * @generated from field: string leader_id = 5;
    */
@@ -82,8 +82,8 @@ export type JoinRequest = Message<"hearth.raft.v1.JoinRequest"> & {
   name: string;
 
   /**
-   * The id that this node was assigned earlier, if any. Sending it back makes a repeated request
-   * idempotent.
+   * The ID that an earlier Join call assigned to this node, if any. Passing it makes the call safe
+   * to repeat.
    *
    * @generated from field: string node_id = 2;
    */
@@ -112,7 +112,7 @@ export type JoinResponse = Message<"hearth.raft.v1.JoinResponse"> & {
   recoveryEpoch: bigint;
 
   /**
-   * The id assigned to the node.
+   * The ID assigned to the node.
    *
    * @generated from field: string node_id = 3;
    */

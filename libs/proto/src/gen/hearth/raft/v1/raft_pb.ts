@@ -24,7 +24,7 @@ export const file_hearth_raft_v1_raft: GenFile = /*@__PURE__*/
  */
 export type Envelope = Message<"hearth.raft.v1.Envelope"> & {
   /**
-   * The 16-byte cluster id, written as 32 hexadecimal digits.
+   * The 16-byte cluster ID, written as 32 hexadecimal digits.
    *
    * @generated from field: string cluster_id = 1;
    */
@@ -38,7 +38,7 @@ export type Envelope = Message<"hearth.raft.v1.Envelope"> & {
   recoveryEpoch: bigint;
 
   /**
-   * The sender's node id, in the form `name/incarnation`. The name has at most 200 characters and
+   * The sender's node ID, in the form `name/incarnation`. The name has at most 200 characters and
    * contains no spaces or slashes. The incarnation is a decimal number.
    *
    * @generated from field: string sender = 3;
@@ -46,7 +46,7 @@ export type Envelope = Message<"hearth.raft.v1.Envelope"> & {
   sender: string;
 
   /**
-   * The receiver's node id, in the same form as `sender`.
+   * The receiver's node ID, in the same form as `sender`.
    *
    * @generated from field: string receiver = 4;
    */
@@ -127,7 +127,8 @@ export const FrameSchema: GenMessage<Frame> = /*@__PURE__*/
  */
 export type RaftMessage = Message<"hearth.raft.v1.RaftMessage"> & {
   /**
-   * The sender's term. Pre-votes and responses that grant them carry the proposed term instead.
+   * The sender's current term. In a PreVote, or a response that grants a pre-vote, this is instead
+   * the term in which the candidate wants to run.
    *
    * @generated from field: uint64 term = 1;
    */
@@ -407,7 +408,7 @@ export type AppendResponse = Message<"hearth.raft.v1.AppendResponse"> & {
   lastIndex: bigint;
 
   /**
-   * Identifies the responding process. The value increases every time the node starts.
+   * Distinguishes restarts of the responding node. The value increases every time the node starts.
    *
    * @generated from field: uint64 boot_id = 4;
    */
@@ -463,8 +464,9 @@ export type Heartbeat = Message<"hearth.raft.v1.Heartbeat"> & {
   commit: bigint;
 
   /**
-   * The id of the leader's latest round of reads in this term. By responding, the follower confirms
-   * the sender's leadership for this round and all earlier rounds.
+   * The ID of the latest batch of reads that the leader has started in this term. The follower
+   * echoes the ID in its response, which confirms the sender's leadership for that batch and all
+   * earlier batches.
    *
    * @generated from field: uint64 read_id = 2;
    */
@@ -523,7 +525,7 @@ export const StaleTermSchema: GenMessage<StaleTerm> = /*@__PURE__*/
  */
 export type ReadIndex = Message<"hearth.raft.v1.ReadIndex"> & {
   /**
-   * An id that the requesting process assigns to the read. It is unique for a given `boot_id`.
+   * An ID that the requesting process assigns to the read. It is unique for a given `boot_id`.
    *
    * @generated from field: uint64 read_id = 1;
    */
@@ -585,7 +587,7 @@ export const TimeoutNowSchema: GenMessage<TimeoutNow> = /*@__PURE__*/
   messageDesc(file_hearth_raft_v1_raft, 18);
 
 /**
- * Identifies a snapshot file. Two files with the same id have identical contents.
+ * Identifies a snapshot file. Two files with the same ID have identical contents.
  *
  * @generated from message hearth.raft.v1.SnapshotId
  */

@@ -218,7 +218,8 @@ function binaryOf({ path, headers, body }: Seed): Uint8Array | undefined {
     const json = JSON.parse(Buffer.from(body).toString()) as JsonValue;
     return toBinary(method.input, fromJson(method.input, json));
   } catch {
-    return undefined; // the recorded request was meant to be refused
+    // The recorded request is deliberately invalid.
+    return undefined;
   }
 }
 

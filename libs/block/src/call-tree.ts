@@ -112,7 +112,8 @@ class FrameNames {
 function binaryName({ bytes, offsets }: StringColumn, path: number): string {
   const end = offsets[path + 1]!;
   let start = Math.max(offsets[path]!, end - MAX_BINARY_NAME_BYTES);
-  while (start < end && (bytes[start]! & 0xc0) === 0x80) start++; // skip the rest of a cut character
+  // Skip the remaining bytes of a character that the cut has split.
+  while (start < end && (bytes[start]! & 0xc0) === 0x80) start++;
   const tail = Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start).toString();
   return tail.slice(tail.lastIndexOf("/") + 1) || "unknown";
 }

@@ -2,7 +2,7 @@ import { heap, type Memory } from "@hearth/arena";
 import type { RowColumns } from "@hearth/profile";
 
 /*
- * A mark is a short hash of a profile id. Datasets store the marks of their earliest and latest
+ * A mark is a short hash of a profile ID. Datasets store the marks of their earliest and latest
  * profiles. A retried push may put the same profile into two consecutive blocks, which then overlap
  * by a few seconds. Sums do not reveal which profiles they contain, so a reader compares these
  * marks before it adds the sums of two blocks.

@@ -165,7 +165,8 @@ describe("decodeRollups", () => {
 
   it("does not decode types that are not requested", () => {
     const damaged = section.slice();
-    damaged[damaged.length - 1]! ^= 1; // belongs to "wall"
+    // The last byte belongs to the rollup of "wall".
+    damaged[damaged.length - 1]! ^= 1;
     expect(decodeRollups(damaged, ["cpu"])?.types).toHaveLength(1);
     expect(() => decodeRollups(damaged, ["wall"])).toThrow(/sums do not add up/);
   });

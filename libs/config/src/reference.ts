@@ -30,6 +30,7 @@ function item(field: Setting<unknown>): string {
   const printed = field.kind.print(field.default);
   const byDefault = printed === "" ? "" : `, default \`${printed}\``;
   const also = others.length === 0 ? "" : `\n  Also ${others.map((text) => `\`${text}\``).join(", ")}.`;
-  const doc = field.doc.replaceAll(/__\w+__/gu, "`$&`"); // or Markdown would make them bold
+  // Put names like __name__ in backticks, or Markdown would render them in bold.
+  const doc = field.doc.replaceAll(/__\w+__/gu, "`$&`");
   return `- \`${name}\` (${field.kind.name}${byDefault}): ${doc}${also}`;
 }

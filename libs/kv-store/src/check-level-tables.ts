@@ -92,7 +92,8 @@ function* handlesIn(table: Uint8Array, handle: BlockHandle): Generator<BlockHand
   const restartCount = view(block).getUint32(block.length - 4, true);
   const reader = new VarintReader(block.subarray(0, Math.max(0, block.length - 4 - 4 * restartCount)));
   while (!reader.isAtEnd) {
-    reader.next(); // length of the prefix shared with the previous key
+    // Skip the length of the prefix that this key shares with the previous key.
+    reader.next();
     const keyBytes = reader.next();
     const valueBytes = reader.next();
     reader.skip(keyBytes);

@@ -207,7 +207,8 @@ function replace(values: Map<string, string>, rule: CompiledRule, source: string
 }
 
 function mapNames(values: Map<string, string>, rule: CompiledRule): Verdict {
-  const before = [...values]; // a copy, so that new names are not mapped again
+  // Iterate over a copy, so that newly added names are not mapped again.
+  const before = [...values];
   for (const [name, value] of before) {
     const groups = groupsOf(rule, name);
     if (groups) set(values, expand(rule.replacement, groups), value);

@@ -234,7 +234,8 @@ describe("strings", () => {
   it.each([
     { text: "abcdefghijkl", want: "efghijkl" },
     { text: "abcdefgh", want: "abcdefgh" },
-    { text: "ab€defgh", want: "defgh" }, // the limit splits the euro sign
+    // The limit falls in the middle of the euro sign.
+    { text: "ab€defgh", want: "defgh" },
   ])("above the limit keep their end, in whole characters: $text", ({ text, want }) => {
     const converted = convert(lengthened(text), { maxSymbolValueLengthBytes: text === "ab€defgh" ? 7 : 8 });
     expect(stacksOf(converted)).toEqual(["", want]);

@@ -285,7 +285,8 @@ describe("refusals", () => {
   });
 
   it("cover more entries than a real message of this size can have", () => {
-    const dictionary = new Uint8Array(100_000).map((_, i) => (i % 2 === 0 ? 0x12 : 0)); // empty locations
+    // The dictionary consists of 50,000 empty locations.
+    const dictionary = new Uint8Array(100_000).map((_, i) => (i % 2 === 0 ? 0x12 : 0));
     const bytes = new ProtoWriter().bytes(2, dictionary).finish();
     expect(() => decodeOtlpExport(bytes)).toThrow(/too many entries/);
   });

@@ -147,7 +147,8 @@ function moveFields(sample: Sample): void {
   const { values, attributeIndices, linkIndex } = sample;
   const packed = (numbers: readonly (number | bigint)[]): Uint8Array => {
     const content = new ProtoWriter().packed(1, numbers).finish();
-    return content.subarray(1); // without the tag
+    // Drop the field tag.
+    return content.subarray(1);
   };
   sample.$unknown = [];
   if (values.length > 0) sample.$unknown.push({ no: 2, wireType: 2, data: packed(values) });

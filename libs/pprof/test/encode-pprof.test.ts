@@ -119,7 +119,8 @@ describe("encodePprof", () => {
 
   it("replaces invalid UTF-8, which readers would refuse", () => {
     const bytes = symbols.strings.bytes.slice();
-    bytes[1] = 0xff; // of "leaf"
+    // Corrupt one byte of the name "leaf".
+    bytes[1] = 0xff;
     const written = encodePprof({
       ...input,
       symbols: { ...symbols, strings: { ...symbols.strings, bytes } },

@@ -3,7 +3,8 @@ import { RowBuilder, type ProfileColumns, type ProfileHead, type SampleGroup } f
 import type { Symbols } from "@hearth/symbols";
 import { describe, expect, it } from "@jest/globals";
 
-const symbols = {} as Symbols; // rows refer to symbols only by number
+// A stub is enough, because rows refer to symbols only by number.
+const symbols = {} as Symbols;
 const head: ProfileHead = {
   sampleTypes: [
     { type: "objects", unit: "count" },

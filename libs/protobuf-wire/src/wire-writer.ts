@@ -63,7 +63,8 @@ export class WireWriter {
   begin(field: number): number {
     this.#reserve(MAX_VARINT_BYTES + 1);
     this.#varint(bytesTag(field), 0);
-    this.#position++; // room for a one-byte length; `end` inserts more if needed
+    // Reserve one byte for the length. `end` makes more room if necessary.
+    this.#position++;
     return this.#position;
   }
 

@@ -47,7 +47,8 @@ export function sniffProtocol(
     seen = seen.length === 0 ? chunk : Buffer.concat([seen, chunk]);
     const protocol = protocolOf(seen);
     if (protocol === undefined) return;
-    socket.unshift(seen); // Both servers of Node read buffered bytes first.
+    // Put the bytes back, so that the HTTP/1 or HTTP/2 server reads them first.
+    socket.unshift(seen);
     settle(protocol);
   };
   for (const event of GIVE_UP_EVENTS) socket.on(event, giveUp);

@@ -72,7 +72,8 @@ const sendHttp2: Send = async (port, { path, type = "application/json", method =
 
 const CHANGING: readonly Call[] = [
   { path: "/hearth/push.v1.PusherService/Push" },
-  { path: "/hearth/push.v1.PusherService/Push", type: "application/proto" }, // bypasses Fastify
+  // This request is handled directly, without going through Fastify.
+  { path: "/hearth/push.v1.PusherService/Push", type: "application/proto" },
   { path: "/hearth//push.v1.PusherService/Push", type: "application/proto" },
   { path: "/hearth/hearth.deletion.v1.ProfileDeletionService/DeleteTenant" },
   { path: "/hearth/ingest" },

@@ -35,7 +35,8 @@ export function parseTenants(header: string | null | undefined): readonly string
   if (!header) throw noTenant();
   const ids = new Set(header.split("|").map((part) => part.split(":", 1)[0] ?? ""));
   for (const id of ids) checkTenantId(id);
-  return [...ids].sort(); // ids are ASCII, so this is bytewise order
+  // Tenant IDs are ASCII, so the default sort orders them bytewise.
+  return [...ids].sort();
 }
 
 /**

@@ -25,8 +25,7 @@ export const fail = workerTask(
       case "plain":
         throw new RangeError("out of range");
       default:
-        // oxlint-disable-next-line typescript/only-throw-error, no-throw-literal -- what a library
-        // might do
+        // oxlint-disable-next-line typescript/only-throw-error, no-throw-literal
         throw "a text";
     }
   },

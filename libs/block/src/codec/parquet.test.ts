@@ -20,7 +20,8 @@ const integer = fc.oneof(
 );
 const double = fc.oneof(
   { weight: 4, arbitrary: fc.nat(3) },
-  fc.double({ noNaN: true }).map((value) => value + 0), // no -0: the dictionaries of other writers may not preserve it
+  // Adding 0 turns -0 into 0, because other Parquet writers may not preserve the sign.
+  fc.double({ noNaN: true }).map((value) => value + 0),
   fc.constantFrom(0, 2 ** 52, 1e7),
 );
 /**

@@ -38,6 +38,7 @@ export async function mergeBlocks<Sink extends PartSink>(
   try {
     return await new BlockMerge(plan, input, AbortSignal.any([signal, stop.signal])).run();
   } finally {
-    stop.abort(); // cancels reads that were started in advance
+    // Cancel any read-ahead that is still in flight.
+    stop.abort();
   }
 }

@@ -13,9 +13,8 @@ import { VarintReader, VarintWriter } from "../codec/varint-columns.ts";
 import { readStrings, writeStrings } from "./tree-section.ts";
 
 /*
- * The section `symbols` holds everything except function names, which are the first entries of the
- * section `names`. Strings are numbered across both: first the function names, then the strings of
- * this section.
+ * Function names are stored at the start of the `names` section, and all other symbol data in the
+ * `symbols` section. The two sections share one string numbering, with the function names first.
  */
 
 /**

@@ -77,7 +77,8 @@ function examineSample(
     if (tag === bytesTag(3)) return "earlier";
     if (tag === numberTag(4)) {
       reader.varint();
-      if (linkOrValue >= 0) return "current"; // Repeated, so it is an unpacked list.
+      // The field occurs more than once, so it must be an unpacked list.
+      if (linkOrValue >= 0) return "current";
       linkOrValue = reader.high * 2 ** 32 + reader.low;
       continue;
     }

@@ -27,7 +27,8 @@ export class LinkConverter {
       }
       return number;
     });
-    if (this.#numbers.length > 0) this.#numbers[0] = 0; // link 0 always means "none"
+    // Link index 0 always means that the sample has no link.
+    if (this.#numbers.length > 0) this.#numbers[0] = 0;
   }
 
   /** Number of distinct links, including link 0. */

@@ -38,7 +38,8 @@ export function convertStrings(
 function keptStart(bytes: Uint8Array, start: number, end: number, maxLengthBytes: number): number {
   if (maxLengthBytes === 0 || end - start <= maxLengthBytes) return start;
   let kept = end - maxLengthBytes;
-  while (kept < end && (bytes[kept]! & 0xc0) === 0x80) kept++; // skip the rest of a split character
+  // Skip the remaining bytes of a character that the cut has split.
+  while (kept < end && (bytes[kept]! & 0xc0) === 0x80) kept++;
   return kept;
 }
 

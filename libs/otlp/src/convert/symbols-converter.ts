@@ -257,7 +257,8 @@ function convertMappings(
   for (let i = 0; i < mappings.count; i++) {
     columns.filename[i + 1] = textIndex(strings, mappings.filename[i]!);
     columns.buildId[i + 1] = buildIds.ofMapping(i);
-    if (flags[i] !== 0) continue; // addresses are only needed without functions
+    // A location needs its address only if it has no functions.
+    if (flags[i] !== 0) continue;
     columns.startLow[i + 1] = mappings.startLow[i]!;
     columns.startHigh[i + 1] = mappings.startHigh[i]!;
     columns.limitLow[i + 1] = mappings.limitLow[i]!;

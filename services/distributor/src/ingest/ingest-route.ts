@@ -138,7 +138,8 @@ function profileOf(
  */
 function hasGzipEncoding(contentEncoding: string | undefined): boolean {
   const encoding = (contentEncoding ?? "identity").trim().toLowerCase();
-  if (encoding === "gzip" || encoding === "x-gzip") return true; // synonyms: RFC 9110 §8.4.1.3
+  // The two names are synonyms (RFC 9110 §8.4.1.3).
+  if (encoding === "gzip" || encoding === "x-gzip") return true;
   if (encoding === "identity" || encoding === "") return false;
   throw new InvalidArgumentError(
     `content-encoding is not supported: ${shorten(encoding)}; use gzip or identity`,

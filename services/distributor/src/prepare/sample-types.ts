@@ -20,7 +20,8 @@ export interface StoredType {
  */
 export function renameSampleTypes(profile: WorkingProfile): void {
   const sampleTypes = profile.pprof.sampleTypes.map((sampleType) => {
-    if (sampleType.type >= profile.stringCount) return sampleType; // refused later, with the name of the field
+    // Leave an invalid index alone. Validation refuses it later and names the field.
+    if (sampleType.type >= profile.stringCount) return sampleType;
     const name = profile.text(sampleType.type);
     const renamed = storedTypeName(name);
     if (renamed === name) return sampleType;

@@ -103,7 +103,8 @@ export class SampleSummer {
       }
       slotOf[index] = this.#slotOfStacktrace[node]! - 1;
     }
-    for (let slot = 0; slot < count; slot++) this.#slotOfStacktrace[stacktrace[first[slot]!]!] = 0; // reset for the next group
+    // Clear the slots for the next group.
+    for (let slot = 0; slot < count; slot++) this.#slotOfStacktrace[stacktrace[first[slot]!]!] = 0;
     return { slotOf, first: first.subarray(0, count) };
   }
 

@@ -3,10 +3,9 @@ import { invariant } from "@hearth/errors";
 import { blockMetaFromWire, type BlockMeta } from "@hearth/block";
 
 /*
- * Metadata of datasets is immutable, and a wide query names thousands of sections. Encoding and
- * decoding them for each query would cost more than summing a cached block. So a block is sent to a
- * thread once, with the datasets that a query names, and later queries send only its number.
- * Numbers are never reused.
+ * A wide query refers to thousands of sections, and sending their metadata to a worker thread would
+ * take longer than summing a cached block. Since the metadata never changes, we send it only once
+ * per block and thread, and later queries refer to it by a number that is never reused.
  */
 
 /** A query's block list in the compact form that is sent to a worker thread. */

@@ -133,8 +133,7 @@ export class BlockRegistrar {
    */
   #addBlocks(blocks: readonly BlockMeta[]): Promise<AddBlocksResponse> {
     const requestId = new Uint8Array(16);
-    // oxlint-disable-next-line unicorn/no-array-fill-with-reference-type -- `fill` of Random, not
-    // of an array
+    // oxlint-disable-next-line unicorn/no-array-fill-with-reference-type -- not an array
     this.#deps.random.fill(requestId);
     const request = create(AddBlocksRequestSchema, { blocks: [...blocks], requestId });
     const limit = { ms: this.#settings.metadataUpdateTimeoutMs, what: "block registration" };

@@ -32,8 +32,7 @@ export async function runDelete(task: DeleteTask, deps: RunDeleteDeps, signal: A
     return 0;
   }
   const requestId = new Uint8Array(16);
-  // oxlint-disable-next-line unicorn/no-array-fill-with-reference-type -- `fill` of Random, not of
-  // an array
+  // oxlint-disable-next-line unicorn/no-array-fill-with-reference-type -- not an array
   deps.random.fill(requestId);
   const { selector, reason, requestedBy, isDryRun: dryRun } = task;
   const times = { start: BigInt(task.startMs), end: BigInt(task.endMs) };

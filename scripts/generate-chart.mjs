@@ -13,8 +13,8 @@ const CHART = join(import.meta.dirname, "..", "deploy", "helm", "hearth");
 const TABLE_MARK = "<!-- The rest is generated from values.yaml by `npm run chart`. -->";
 const ANNOTATION = "@schema ";
 /**
- * The first key under `pyroscope` in values.yaml that an individual component can override. All
- * keys after it can be overridden too.
+ * Individual components can override some of the keys under `pyroscope` in values.yaml: this key,
+ * and all keys listed after it.
  */
 const FIRST_COMPONENT_KEY = "replicaCount";
 

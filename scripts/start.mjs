@@ -1,6 +1,6 @@
 // The entry point of the `hearth` command, which starts the server or a subcommand. `npm start`
-// runs this script with the copy of Node 24 in `node_modules`, and falls back to the system's Node
-// if there is none.
+// runs this script with the copy of Node 24 in `node_modules`, or with the system's Node if that
+// copy is missing.
 import { enableCompileCache } from "node:module";
 import { join } from "node:path";
 
@@ -17,7 +17,7 @@ if (major < 24) {
 // short-lived arrays of about 100 KB, so the arenas would tie up a quarter of the process's memory.
 // To make glibc return that memory to the system, we limit it to two arenas and have it mmap large
 // arrays individually. glibc only reads these settings at startup, so we re-execute the process
-// with `execve`, which keeps the process id.
+// with `execve`, which keeps the process ID.
 const mallocSettings = { MALLOC_ARENA_MAX: "2", MALLOC_MMAP_THRESHOLD_: "131072" };
 const isMallocSet = Object.keys(mallocSettings).some((name) => process.env[name] !== undefined);
 if (process.platform === "linux" && process.execve !== undefined && !isMallocSet) {
@@ -37,14 +37,21 @@ enableCompileCache(cache);
 // is not enough for a process that writes to both the metastore's log and the bucket.
 process.env["UV_THREADPOOL_SIZE"] ??= "8";
 
-const commands = ["storage check", "delete-profiles", "rebuild-index", "recover-metastore"];
+const commands = {
+  "storage check": () => import("../services/standalone/src/storage-check.ts"),
+  "delete-profiles": () => import("../services/standalone/src/delete-profiles.ts"),
+  "rebuild-index": () => import("../services/standalone/src/rebuild-index.ts"),
+  "recover-metastore": () => import("../services/standalone/src/recover-metastore.ts"),
+};
 const given = process.argv.slice(2);
-const words = commands
+const words = Object.keys(commands)
   .map((name) => name.split(" "))
   .find((name) => name.every((word, index) => given[index] === word));
 if (words === undefined && given.length > 0 && !given[0].startsWith("-")) {
-  process.stderr.write(`hearth: unknown command "${given[0]}"; the commands are: ${commands.join(", ")}\n`);
+  process.stderr.write(
+    `hearth: unknown command "${given[0]}"; the commands are: ${Object.keys(commands).join(", ")}\n`,
+  );
   process.exit(2);
 }
 process.argv.splice(2, words?.length ?? 0);
-await import(`../services/standalone/src/${words?.join("-") ?? "main"}.ts`);
+await (words ? commands[words.join(" ")]() : import("../services/standalone/src/main.ts"));

@@ -13,9 +13,9 @@ install_commands() {
   install deploy/image/hearth deploy/image/hearth-ready "$root/usr/local/bin/"
 }
 
-# Removes what Node never loads. Licenses stay.
+# Removes files that Node never loads. Licenses and manifests stay, for vulnerability scanners too.
 prune_packages() {
-  rm -rf node_modules/node-linux-* node_modules/.bin node_modules/@types
+  rm -rf node_modules/node-linux-* node_modules/.bin node_modules/@types node_modules/*esbuild
   rm -rf node_modules/classic-level/deps node_modules/@opentelemetry/*/build/es*
   rm -rf node_modules/@aws-sdk/*/dist-es node_modules/@smithy/*/dist-es
   rm -rf node_modules/@azure/*/dist/browser node_modules/@azure/*/dist/react-native
@@ -49,16 +49,15 @@ install_system() {
 
 # Pruning too much must fail the build, even if it affects code that is loaded only on demand.
 check_imports() {
-  for module in ./libs/object-store/src/*/*-client.js ./libs/telemetry/src/tracing-sdk.js \
-    ./services/standalone/src/run-server.js @azure/identity node_modules/@aws-sdk/credential-provider-*; do
+  for module in ./dist/*-client-*.js ./dist/tracing-sdk-*.js @azure/identity node_modules/@aws-sdk/credential-provider-*; do
     set -- "$@" --import "${module#node_modules/}"
   done
-  "$root/usr/local/bin/node" "$@" --eval ''
+  "$root/usr/local/bin/node" "$@" dist/start.js -version >/dev/null
 }
 
 install_commands
+"$root/usr/local/bin/node" deploy/image/bundle.mjs
 prune_packages
 install_system
-"$root/usr/local/bin/node" --no-warnings deploy/image/strip-types.mjs
 check_imports
-rm -r deploy package-lock.json
+rm -rf deploy scripts package-lock.json libs/*/src services/*/src node_modules/.cache

@@ -131,7 +131,7 @@ const IGNORED: readonly CompatRule[] = [
       "because connections are pooled automatically; see -storage.request-timeout and -storage.max-retries",
     flags: [
       "storage.{s3,gcs}.{http.,}{idle-conn-timeout,response-header-timeout,expect-continue-timeout,max-idle-connections*}",
-      "storage.gcs.{http.*,max-connections-per-host}",
+      "storage.gcs.{http.*,max-connections-per-host,tls-handshake-timeout}",
       "storage.azure.max-retries",
     ],
     yaml: [
@@ -155,13 +155,13 @@ const REFUSED: readonly CompatRule[] = [
   {
     reason:
       "-server.grpc-tls-ca-path, -server.grpc-tls-cert-path and -server.grpc-tls-key-path enable mutual TLS for all calls between parts",
-    flags: ["server.grpc-tls-*", "*.grpc-client-config.tls-*"],
-    yaml: ["server.grpc_tls_config"],
+    flags: ["server.grpc-tls-*", "*.{grpc-client-config,frontend-client}.tls-*"],
+    yaml: ["server.grpc_tls_config", "*.grpc_client_config.tls_*"],
   },
   {
     reason: "TLS is not available yet; use a proxy",
-    flags: ["server.http-tls-*", "*.tls-*"],
-    yaml: ["server.http_tls_config", "*.tls_*"],
+    flags: ["server.http-tls-*"],
+    yaml: ["server.http_tls_config"],
   },
   {
     reason: "the PROXY protocol is not available",
@@ -196,12 +196,18 @@ export function judgeFlag(name: string, value: string | undefined): CompatVerdic
 }
 
 /**
- * Like {@link judgeFlag}, but for a key in the configuration file.
+ * Like {@link judgeFlag}, but for a key in the configuration file. A section that would be ignored
+ * gets no verdict if it contains a refused key, so that the caller judges its keys one by one.
  *
  * @param value - the key's value, converted from YAML to a plain JavaScript value.
  */
 export function judgeYamlPath(path: string, value: unknown): CompatVerdict | undefined {
-  return judge(path, value, { refused: REFUSED_YAML, ignored: IGNORED_YAML });
+  const verdict = judge(path, value, { refused: REFUSED_YAML, ignored: IGNORED_YAML });
+  if (verdict?.type !== "ignored" || typeof value !== "object" || value === null) return verdict;
+  const isHarmless = Object.entries(value).every(
+    ([key, nested]) => judgeYamlPath(`${path}.${key}`, nested)?.type === "ignored",
+  );
+  return isHarmless ? verdict : undefined;
 }
 
 type CompiledRules = readonly { readonly pattern: RegExp; readonly reason: string }[];

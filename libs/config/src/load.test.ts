@@ -420,3 +420,27 @@ describe("flags that print a text", () => {
     });
   });
 });
+
+it("warns about a PYROSCOPE_ variable only if it matches a setting", () => {
+  expect(
+    settingsFrom({ env: { PYROSCOPE_STORAGE_KEY: "secret", PYROSCOPE_APPLICATION_NAME: "shop" } }),
+  ).toMatchObject({
+    key: "",
+    warnings: [
+      "settings without effect, because Hearth's variables start with HEARTH_: PYROSCOPE_STORAGE_KEY (use HEARTH_STORAGE_KEY)",
+    ],
+  });
+});
+
+it.each(["metastore", "frontend_worker"])(
+  "refuses TLS within the ignored client settings of %s",
+  (section) => {
+    const file = `${section}: { grpc_client_config: { max_send_msg_size: 1, tls_enabled: true } }`;
+    expect(problemsFrom({ file })).toEqual([
+      expect.stringContaining(
+        `${section}.grpc_client_config.tls_enabled is not supported: -server.grpc-tls-ca-path`,
+      ),
+    ]);
+    expect(problemsFrom({ file: file.replace("true", "false") })).toEqual([]);
+  },
+);

@@ -129,7 +129,9 @@ class Loader {
 
   readEnvironment(env: Readonly<Record<string, string | undefined>>): void {
     for (const [name, text] of Object.entries(env)) {
-      if (!name.startsWith("HEARTH_") || text === undefined) continue;
+      if (text === undefined) continue;
+      if (name.startsWith("PYROSCOPE_")) this.#suggestOwnVariable(name);
+      if (!name.startsWith("HEARTH_")) continue;
       const entry = this.#catalog.byEnvironment.get(name);
       if (entry !== undefined) this.#parse(entry, text, { where: name, rank: RANK.environment });
       else if (!isServiceLink(name, text)) this.#unknown(name, this.#catalog.byEnvironment.keys());
@@ -202,8 +204,19 @@ class Loader {
   #judged(name: string, verdict: CompatVerdict | undefined): UnknownKey {
     if (verdict === undefined) return "unknown";
     if (verdict.type === "refused") return { problem: `is not supported: ${verdict.reason}` };
-    this.#ignored.set(verdict.reason, [...(this.#ignored.get(verdict.reason) ?? []), name]);
+    this.#ignore(name, verdict.reason);
     return "ignored";
+  }
+
+  /** Variables that match no setting get no warning, because SDKs use the same prefix. */
+  #suggestOwnVariable(name: string): void {
+    const own = name.replace("PYROSCOPE_", "HEARTH_");
+    if (this.#catalog.byEnvironment.has(own))
+      this.#ignore(`${name} (use ${own})`, "because Hearth's variables start with HEARTH_");
+  }
+
+  #ignore(name: string, reason: string): void {
+    this.#ignored.set(reason, [...(this.#ignored.get(reason) ?? []), name]);
   }
 
   #unknown(name: string, known: Iterable<string>): void {

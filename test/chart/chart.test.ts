@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
@@ -13,6 +13,7 @@ import { parseManifests, settingsOf, settingsOfWorkloads } from "./settings-of.t
 
 const MICROSERVICES = `--values=${join(CHART, "values-microservices.yaml")}`;
 const DOWNLOAD_TIMEOUT_MS = 300_000;
+const EXCLUSIVE = "pyroscope.structuredConfig.admin_server.mode=exclusive";
 const GATEWAY = "--set=httpRoute.enabled=true,httpRoute.gateway.name=public";
 
 /**
@@ -90,6 +91,32 @@ withTools("helm")("the chart", () => {
   });
 
   it.each([
+    ["pyroscope.resources.requests.memory=2048Mi", "memory: 2048Mi"],
+    ["pyroscope.resources.requests.memory=8Gi,pyroscope.resources.limits=null", "memory: 8Gi"],
+    ["pyroscope.podDisruptionBudget.minAvailable=0", "spec:\n  minAvailable: 0\n  selector:"],
+    ["pyroscope.service.scheme=HTTPS,pyroscope.extraContainers[0].name=tls", "scheme: HTTPS"],
+    ["pyroscope.replicaCount=3,pyroscope.extraCustomEnvVars.HEARTH_STORAGE_BACKEND.value=s3", "replicas: 3"],
+    ["architecture.deployUnifiedServices=true,pyroscope.fullnameOverride=other", "name: hearth-write"],
+  ])("accepts %s", async (values, text) => {
+    expect(await render("--set", values)).toContain(text);
+  });
+
+  it("opens the admin port only if somebody needs it", async () => {
+    const addressWith = async (values: string): Promise<string | undefined> =>
+      settingsOfWorkloads(parseManifests(await render("--set", EXCLUSIVE, "--set", values)))[0]?.adminServer
+        .httpListenAddress;
+    expect(await addressWith("networkPolicy.enabled=false")).toBe("localhost");
+    expect(await addressWith("networkPolicy.enabled=false,serviceMonitor.enabled=true")).toBe("");
+  });
+
+  it("warns if the operator pages are published", async () => {
+    // `helm template` omits the notes, so we include them in an object.
+    const notes = `--set-literal=extraObjects[0]=notes: {{ include "hearth/templates/NOTES.txt" . | quote }}`;
+    expect(await render(notes, GATEWAY)).toContain("POST /metastore-nodes");
+    expect(await render(notes, GATEWAY, "--set", EXCLUSIVE)).not.toContain("POST /metastore-nodes");
+  });
+
+  it.each([
     ["architecture.microservices.enabled=true", "Several pods need a bucket"],
     ["pyroscope.components.distributor.replicaCount=2", "Several pods need a bucket"],
     ["pyroscope.replicaCount=3", "Several pods need a bucket"],
@@ -104,11 +131,65 @@ withTools("helm")("the chart", () => {
     ["pyroscope.image.repository=grafana/pyroscope", "an image of Hearth"],
     ["architecture.storage.v1=true", "Remove architecture.storage"],
     ["minio.enabled=true,alloy.enabled=true", /does not install MinIO.*\n.*installs no collector/u],
+    ["pyroscope.persistence.enabled=false", "- pyroscope.persistence.enabled is false"],
+    [
+      "architecture.microservices.enabled=true,architecture.microservices.v2.metastore.persistence.enabled=false",
+      "- architecture.microservices.v2.metastore.persistence.enabled is false",
+    ],
+    ["pyroscope.resources.requests.memory=2.2G", "Set pyroscope.resources.limits.memory"],
+    [
+      "pyroscope.components.distributor.resources.requests.memory=2Gi",
+      "Set pyroscope.components.distributor.resources.limits.memory",
+    ],
+    ["pyroscope.hostNetwork=true", "pyroscope.hostNetwork is true"],
+    ["pyroscope.service.scheme=HTTPS", "all probes would fail"],
+    [
+      "pyroscope.components.distributor.persistence.extraVolumeClaimTemplates[0].metadata.name=a",
+      "which is a Deployment",
+    ],
+    ["pyroscope.replicaCount=3,pyroscope.extraEnvFrom[0].secretRef.name=s3", "cannot see whether a Secret"],
+    [
+      "pyroscope.replicaCount=3,pyroscope.extraEnvVars.HEARTH_STORAGE_BACKEND.valueFrom.secretKeyRef.name=s3",
+      "cannot see whether a Secret",
+    ],
+    [`serviceMonitor.enabled=true,${EXCLUSIVE}`, "Add Prometheus to networkPolicy.adminClients"],
+    [
+      `serviceMonitor.enabled=true,${EXCLUSIVE},pyroscope.structuredConfig.admin_server.http_listen_address=localhost`,
+      "is a loopback address",
+    ],
+    [
+      "serviceMonitor.enabled=true,pyroscope.components.metastore.extraEnvVars.HEARTH_ADMIN_SERVER_MODE=exclusive",
+      "metastore has its own admin-server.mode",
+    ],
     ["httpRoute.enabled=true", "Name the Gateway"],
   ])("refuses %s", async (values, message) => {
     await expect(render("--set", values)).rejects.toThrow(message);
   });
 });
+
+const pyroscopeChart = process.env["PYROSCOPE_CHART"];
+if (pyroscopeChart !== undefined) {
+  describe.each(globSync(join(pyroscopeChart, "{values*,ci/**/*values}.yaml")))(
+    "the unmodified %s",
+    (path) => {
+      it("works, or is refused with remedies", async () => {
+        expect(await render("--values", path).catch(String)).toMatch(
+          /^kind: StatefulSet$|cannot be installed with these values:\n- /mu,
+        );
+      });
+
+      it("yields settings that the server accepts once the remedies are applied", async () => {
+        const manifests = await render(
+          "--values",
+          path,
+          "--values",
+          join(import.meta.dirname, "remedies.yaml"),
+        );
+        expect(settingsOfWorkloads(parseManifests(manifests))).not.toHaveLength(0);
+      });
+    },
+  );
+}
 
 withTools(
   "helm",

@@ -58,6 +58,8 @@ pyroscope:
 
   # Number of pods of the single binary. More than one need object storage; use 3 or 5.
   replicaCount: 1
+  # Ignored, because workloads are named after the release and their component.
+  name: ""
   # Kind of workload. The metastore and the single binary must be a StatefulSet.
   # @schema {enum: [Deployment, StatefulSet]}
   kind: StatefulSet
@@ -78,10 +80,11 @@ pyroscope:
   # Flags without their dash, such as `{log.level: debug}`. They override the chart's flags and the configuration file.
   # @schema {additionalProperties: {type: [string, number, boolean, "null"]}}
   extraArgs: {}
-  # Environment variables, as names and values.
+  # Environment variables, as names and values. A value may also be a source, such as `{valueFrom: …}`.
   extraEnvVars: {}
-  # Environment variables with a source, such as `{AWS_SECRET_ACCESS_KEY: {valueFrom: {secretKeyRef: {name: s3, key: secret}}}}`.
-  extraCustomEnvVars: {}
+  # Environment variables with a source, such as `{AWS_SECRET_ACCESS_KEY: {valueFrom: {secretKeyRef: {name: s3, key: secret}}}}`. A list like a container's `env` works too.
+  # @schema {type: [object, array, "null"], items: {type: object, required: [name]}}
+  extraCustomEnvVars: null
   # Existing Secrets or ConfigMaps whose keys become environment variables, such as `[{secretRef: {name: s3}}]`.
   extraEnvFrom: []
   # Labels for all objects, including pods.
@@ -101,7 +104,7 @@ pyroscope:
     port_name: http2
     # Protocol that gateways use toward this port. gRPC needs HTTP/2.
     appProtocol: kubernetes.io/h2c
-    # Scheme of the probes.
+    # Scheme of the probes. HTTPS needs a sidecar for TLS, whose port each probe names in `httpGet.port`.
     # @schema {enum: [HTTP, HTTPS]}
     scheme: HTTP
     # Annotations for the Service.
@@ -116,6 +119,8 @@ pyroscope:
   persistence:
     # Keeps the index on a PersistentVolume. Otherwise, it is lost with its pod.
     enabled: true
+    # Confirms that the index may be lost. Without this, `enabled: false` is refused.
+    allowDataLoss: false
     # Size of each volume. Without object storage, it also holds all profiles.
     size: 10Gi
     # Storage class of the volumes. By default, it is the cluster's default class.
@@ -127,6 +132,10 @@ pyroscope:
     annotations: {}
     # Labels that select among existing volumes.
     selectorLabels: {}
+    # A complete label selector, which replaces `selectorLabels`.
+    selector: {}
+    # Further claims for each pod of a StatefulSet, which `extraVolumeMounts` can mount.
+    extraVolumeClaimTemplates: []
     # An existing claim to use instead of a new one. This works only with one replica.
     existingClaim: ""
     # Directory of the volume to use instead of its root.
@@ -152,6 +161,9 @@ pyroscope:
     # Number or percentage of a component's pods that may be evicted at once.
     # @schema {type: [integer, string]}
     maxUnavailable: 1
+    # Number or percentage of a component's pods that must remain. It replaces `maxUnavailable`.
+    # @schema {type: [integer, string, "null"]}
+    minAvailable: null
   # A HorizontalPodAutoscaler. Set it per component, since the metastore and the single binary cannot have one.
   autoscaling:
     # Creates the autoscaler, which then replaces `replicaCount`.
@@ -196,6 +208,8 @@ pyroscope:
   tolerations: []
   # Priority class of pods.
   priorityClassName: ""
+  # Must be false, because NetworkPolicies cannot protect the internal ports on the node's network.
+  hostNetwork: false
   # DNS policy of pods.
   dnsPolicy: ClusterFirst
   # Containers that run before Hearth starts.
@@ -264,7 +278,7 @@ architecture:
     clusterLabelSuffix: ""
   # Resources that replace those of all components, for example in a small test cluster.
   overwriteResources: {}
-  # Adds Services on port 80 whose names end in `-write` and `-read`, and are the same in both architectures.
+  # Adds the Services `<release>-write` and `<release>-read` on port 80, which are the same in both architectures.
   deployUnifiedServices: false
   # Pyroscope's storage architectures. Hearth corresponds to v2.
   storage:
@@ -325,6 +339,8 @@ networkPolicy:
   enabled: true
   # Peers that may reach the port for clients; remember Prometheus and the ingress controller. Without any, everybody may.
   clients: []
+  # Peers that may reach the admin port if `admin_server.mode` is `exclusive`, such as Prometheus. Without any, it is closed.
+  adminClients: []
   # Further ingress rules, for example for the ports of sidecars.
   extraIngress: []
   # Egress rules, which must allow the object storage. DNS and Hearth's pods are added. Without any, everything is allowed.

@@ -3,7 +3,7 @@ architecture:
   storage: { v1: false, v2: true }
   overwriteResources: { requests: { cpu: 10m } }
 pyroscope:
-  persistence: { enabled: false }
+  persistence: { enabled: false, allowDataLoss: true }
   podDisruptionBudget: { enabled: false }
   memberlist: { port: 7000 }
   rbac: { create: false }

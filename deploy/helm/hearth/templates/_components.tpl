@@ -70,6 +70,10 @@ runtime-config.file: /etc/hearth/overrides/overrides.yaml
 {{- range pick $components "metastore" "segment-writer" "query-backend" }}
 {{ .target }}.address: dns:///{{ include "hearth.headlessHost" (list $root .) }}:{{ .grpc.port }}
 {{- end }}
+{{- $hasAdminClients := or $root.Values.serviceMonitor.enabled $root.Values.networkPolicy.adminClients }}
+{{- if and $hasAdminClients (include "hearth.adminPort" .) (not (include "hearth.adminAddress" .)) }}
+admin-server.http-listen-address: ""
+{{- end }}
 {{- if $component.hasIndex }}
 {{ include "hearth.metastoreFlags" . }}
 {{- end }}
@@ -105,11 +109,26 @@ the setting's flag and its path in the configuration file.
 {{- $variable := print "HEARTH_" (regexReplaceAll "[.-]" $flag "_" | upper) }}
 {{- $inFile := include "hearth.config" (first .) | fromYaml }}
 {{- range splitList "." (last .) }}{{ $inFile = get ($inFile | default dict) . }}{{ end }}
-{{- coalesce (get ($component.extraArgs | default dict) $flag) (get ($component.extraEnvVars | default dict) $variable) $inFile | default "" }}
+{{- $inEnvironment := "" }}
+{{- range include "hearth.extraVariables" $component | fromYamlArray }}
+  {{- if eq .name $variable }}{{ $inEnvironment = .value }}{{ end }}
+{{- end }}
+{{- coalesce (get ($component.extraArgs | default dict) $flag) $inEnvironment $inFile | default "" }}
 {{- end }}
 
 {{- define "hearth.pathPrefix" -}}
 {{- with concat . (list "server.path-prefix" "server.http_path_prefix") | include "hearth.setting" | trimAll "/" }}/{{ . }}{{ end }}
+{{- end }}
+
+{{/* The port to which metrics and operator pages have moved, if they have. */}}
+{{- define "hearth.adminPort" -}}
+{{- if concat . (list "admin-server.mode" "admin_server.mode") | include "hearth.setting" | eq "exclusive" }}
+{{- concat . (list "admin-server.http-listen-port" "admin_server.http_listen_port") | include "hearth.setting" | default 4042 }}
+{{- end }}
+{{- end }}
+
+{{- define "hearth.adminAddress" -}}
+{{ concat . (list "admin-server.http-listen-address" "admin_server.http_listen_address") | include "hearth.setting" }}
 {{- end }}
 
 {{- define "hearth.url" -}}

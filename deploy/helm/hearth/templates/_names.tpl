@@ -76,6 +76,14 @@ labels: {{- include "hearth.componentLabels" . | nindent 2 }}
 {{ kindIs "string" . | ternary . (toJson .) }}
 {{- end }}
 
+{{/* A Kubernetes quantity, such as 1.5Gi, as a number. */}}
+{{- define "hearth.quantity" -}}
+{{- $text := include "hearth.text" . }}
+{{- $unit := regexFind "[A-Za-z]*$" $text }}
+{{- $factors := dict "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 }}
+{{- trimSuffix $unit $text | mulf (get $factors $unit | default 1) }}
+{{- end }}
+
 {{/* A map as YAML, without its empty values. */}}
 {{- define "hearth.withoutEmpty" -}}
 {{- $kept := dict }}

@@ -52,6 +52,9 @@ ports:
   {{- if $component.hasIndex }}
   - { name: {{ $component.metastore.port_name }}, containerPort: {{ $component.metastore.port }} }
   {{- end }}
+  {{- with include "hearth.adminPort" . }}
+  - { name: admin, containerPort: {{ . }} }
+  {{- end }}
 {{- $prefix := include "hearth.pathPrefix" . }}
 {{- range $probe, $path := dict "startupProbe" "/live" "livenessProbe" "/live" "readinessProbe" "/ready?scope=process" }}
 {{- with get $component $probe }}
@@ -79,11 +82,25 @@ volumeMounts:
 {{- define "hearth.environment" -}}
 - { name: HEARTH_CONFIG_FILE, value: /etc/hearth/config/config.yaml }
 - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
-{{- range $name, $source := omit (.extraCustomEnvVars | default dict) "POD_NAME" }}
-{{ merge (dict "name" $name) $source | list | toYaml }}
+{{- include "hearth.extraVariables" . }}
 {{- end }}
-{{- range $name, $value := .extraEnvVars }}
+
+{{/* The user's environment variables for a component, as a YAML list. */}}
+{{- define "hearth.extraVariables" -}}
+{{- /* A list comes last, so that its entries can refer to the other variables as $(NAME). */}}
+{{- $sources := list .extraCustomEnvVars .extraEnvVars }}
+{{- if kindIs "slice" .extraCustomEnvVars }}{{ $sources = reverse $sources }}{{ end }}
+{{- range compact $sources }}
+{{- range $key, $value := . }}
+{{- $name := $key }}
+{{- if kindIs "int" $key }}{{ $name = $value.name }}{{ end }}
+{{- if eq $name "POD_NAME" }}
+{{- else if kindIs "map" $value }}
+{{ merge (dict "name" $name) $value | list | toYaml }}
+{{- else }}
 - { name: {{ quote $name }}, value: {{ include "hearth.text" $value | quote }} }
+{{- end }}
+{{- end }}
 {{- end }}
 {{- end }}
 

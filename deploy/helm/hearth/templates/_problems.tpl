@@ -5,11 +5,17 @@
 {{- include "hearth.migrationProblems" . }}
 {{- include "hearth.componentNameProblems" . }}
 {{- include "hearth.indexProblems" (list . $index) }}
-{{- $backend := include "hearth.setting" (list . $index "storage.backend" "storage.backend") | default "filesystem" }}
+{{- range $components }}{{ include "hearth.podProblems" (list $ .) }}{{ end }}
+{{- if .Values.serviceMonitor.enabled }}{{ include "hearth.scrapeProblems" . }}{{ end }}
+{{- $backend := include "hearth.setting" (list . $index "storage.backend" "storage.backend") }}
 {{- $sharedDir := include "hearth.setting" (list . $index "storage.filesystem.dir" "storage.filesystem.dir") }}
 {{- $hasSeveralPods := or $components.metastore (gt (int $index.replicaCount) 1) }}
-{{- if and $hasSeveralPods (eq $backend "filesystem") (not (and $sharedDir $index.extraVolumeMounts)) }}
+{{- if and $hasSeveralPods (has $backend (list "" "filesystem")) (not (and $sharedDir $index.extraVolumeMounts)) }}
+{{- if and (not $backend) (or $index.extraEnvFrom (include "hearth.extraVariables" $index | contains "HEARTH_STORAGE_BACKEND")) }}
+- Several pods need a bucket that they share, and the chart cannot see whether a Secret or ConfigMap names one. Set pyroscope.structuredConfig.storage.backend to s3, gcs or azure, even if HEARTH_STORAGE_BACKEND says the same. The other storage settings can stay in variables.
+{{- else }}
 - Several pods need a bucket that they share, but the storage backend is "filesystem". Set pyroscope.structuredConfig.storage.backend to s3, gcs or azure, or point storage.filesystem.dir to a ReadWriteMany volume in pyroscope.extraVolumeMounts.
+{{- end }}
 {{- end }}
 {{- if and .Values.httpRoute.enabled (not .Values.httpRoute.gateway.name) }}
 - httpRoute.gateway.name is empty. Name the Gateway that the route attaches to.
@@ -64,6 +70,10 @@ tenant-settings ad-hoc-profiles admin overrides-exporter
 {{- if $index.autoscaling.enabled }}
 - {{ $path }}.autoscaling is enabled, but an autoscaler could remove the majority of the metastore nodes. Enable it only for other components, under pyroscope.components.
 {{- end }}
+{{- if not (or $index.persistence.enabled $index.persistence.allowDataLoss) }}
+{{- $origin := append . "persistence.enabled" | include "hearth.origin" }}
+- {{ $origin }}.persistence.enabled is false, so the index would be lost with its pods. Set it to true, or for a trial, set {{ $origin }}.persistence.allowDataLoss to true.
+{{- end }}
 {{- if and $index.persistence.existingClaim (gt $count 1) }}
 - {{ $path }}.persistence.existingClaim is set, but {{ $count }} metastore nodes cannot share a volume. Remove it.
 {{- end }}
@@ -71,4 +81,54 @@ tenant-settings ad-hoc-profiles admin overrides-exporter
 {{- if and (gt $count 0) (lt $count $running) }}
 - {{ $path }}.replicaCount is {{ $count }}, but {{ $running }} metastore nodes are running, and stopped nodes would still count as voters. First remove the last ones on the page /metastore-nodes, then run: kubectl scale statefulset {{ $index.name }} --replicas={{ $count }}
 {{- end }}
+{{- end }}
+
+{{- define "hearth.podProblems" -}}
+{{- $component := last . }}
+{{- range $resource, $request := ($component.resources).requests }}
+{{- $limit := get ($component.resources.limits | default dict) $resource }}
+{{- if and $limit (gt (include "hearth.quantity" $request | float64) (include "hearth.quantity" $limit | float64)) }}
+{{- $path := eq $component.target "all" | ternary "pyroscope.resources" (printf "pyroscope.components.%s.resources" $component.target) }}
+{{- if (first $).Values.architecture.overwriteResources }}{{ $path = "architecture.overwriteResources" }}{{ end }}
+- {{ $component.name }} requests {{ include "hearth.text" $request }} of {{ $resource }}, which is above its limit of {{ include "hearth.text" $limit }}. Set {{ $path }}.limits.{{ $resource }} to at least the request.
+{{- end }}
+{{- end }}
+{{- if and (eq $component.service.scheme "HTTPS") (not (or $component.extraContainers (toJson $component.initContainers | contains `"restartPolicy":"Always"`))) }}
+- {{ append . "service.scheme" | include "hearth.origin" }}.service.scheme is HTTPS, but Hearth serves plain HTTP, so all probes would fail. Set it to HTTP, or add a sidecar for TLS to extraContainers and give its port to the probes as httpGet.port.
+{{- end }}
+{{- if $component.hostNetwork }}
+- {{ append . "hostNetwork" | include "hearth.origin" }}.hostNetwork is true, which would open the internal ports to the node's network despite the NetworkPolicies. Remove it, and set pyroscope.service.type to NodePort or LoadBalancer.
+{{- end }}
+{{- if and $component.persistence.extraVolumeClaimTemplates (ne $component.kind "StatefulSet") }}
+- {{ append . "persistence.extraVolumeClaimTemplates" | include "hearth.origin" }}.persistence.extraVolumeClaimTemplates applies to {{ $component.target }}, which is a Deployment. Set it only for StatefulSets, or set pyroscope.components.{{ $component.target }}.kind to StatefulSet.
+{{- end }}
+{{- end }}
+
+{{- define "hearth.scrapeProblems" -}}
+{{- $port := include "hearth.adminPort" (list . .Values.pyroscope) }}
+{{- if and $port .Values.networkPolicy.enabled (not .Values.networkPolicy.adminClients) }}
+- admin-server.mode is exclusive, so the metrics are on port {{ $port }}, which the NetworkPolicies close. Add Prometheus to networkPolicy.adminClients.
+{{- end }}
+{{- range include "hearth.components" . | fromYaml }}
+{{- if ne (empty $port) (include "hearth.adminPort" (list $ .) | empty) }}
+- {{ .target }} has its own admin-server.mode, but the ServiceMonitor scrapes all components alike. Set only pyroscope.structuredConfig.admin_server.mode.
+{{- else if and $port (has (include "hearth.adminAddress" (list $ .)) (list "localhost" "127.0.0.1" "::1")) }}
+- admin-server.http-listen-address is a loopback address, where Prometheus cannot reach the metrics. Remove it.
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/*
+The section of the values from which a component gets a value. Takes the root context, the
+component and the value's path.
+*/}}
+{{- define "hearth.origin" -}}
+{{- $origin := "pyroscope" }}
+{{- range list "architecture.microservices.v2" "pyroscope.components" }}
+  {{- $section := print . "." (index $ 1).target }}
+  {{- $value := (first $).Values }}
+  {{- range print $section "." (last $) | splitList "." }}{{ $value = get ($value | default dict) . }}{{ end }}
+  {{- if toString $value }}{{ $origin = $section }}{{ end }}
+{{- end }}
+{{- $origin }}
 {{- end }}

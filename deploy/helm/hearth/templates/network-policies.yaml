@@ -21,6 +21,10 @@ spec:
       {{- with $policy.clients }}
       from: {{- toYaml . | nindent 8 }}
       {{- end }}
+    {{- with and $policy.adminClients (include "hearth.adminPort" (list $ .)) }}
+    - ports: [{ port: {{ . }} }]
+      from: {{- toYaml $policy.adminClients | nindent 8 }}
+    {{- end }}
     {{- with $policy.extraIngress }}{{ toYaml . | nindent 4 }}{{ end }}
   {{- with $policy.egress }}
   egress:

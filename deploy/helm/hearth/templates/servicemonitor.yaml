@@ -22,8 +22,14 @@ spec:
   targetLabels: {{- toYaml . | nindent 4 }}
   {{- end }}
   endpoints:
+    {{- if include "hearth.adminPort" (list $ $.Values.pyroscope) }}
+    {{- /* Only the pods list this port, because a Service may be a public load balancer. */}}
+    - targetPort: admin
+      path: /metrics
+    {{- else }}
     - port: {{ $.Values.pyroscope.service.port_name }}
       path: {{ include "hearth.pathPrefix" (list $ $.Values.pyroscope) }}/metrics
+    {{- end }}
       {{- pick . "scheme" "interval" "scrapeTimeout" "relabelings" "metricRelabelings" "tlsConfig" | include "hearth.withoutEmpty" | nindent 6 }}
 {{- end }}
 {{- end }}

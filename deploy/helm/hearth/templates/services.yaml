@@ -54,7 +54,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "hearth.fullname" $ }}-{{ $suffix }}
+  name: {{ $.Release.Name }}-{{ $suffix }}
   namespace: {{ quote $.Release.Namespace }}
   labels: {{- include "hearth.labels" (list $ $unscraped) | nindent 4 }}
 spec:

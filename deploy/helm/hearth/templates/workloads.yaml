@@ -1,5 +1,5 @@
 {{- with include "hearth.problems" . }}
-{{- fail (print "\n\nHearth cannot be installed with these values:" .) }}
+{{- fail (print "\n\nHearth cannot be installed with these values:" (splitList "\n" . | uniq | join "\n")) }}
 {{- end }}
 {{- range include "hearth.components" . | fromYaml }}
 ---
@@ -22,8 +22,10 @@ spec:
     rollingUpdate: { maxSurge: 25%, maxUnavailable: 0 }
   {{- end }}
   template: {{- include "hearth.podTemplate" (list $ .) | nindent 4 }}
-  {{- if and .hasIndex .persistence.enabled (not .persistence.existingClaim) }}
+  {{- $hasClaim := and .hasIndex .persistence.enabled (not .persistence.existingClaim) }}
+  {{- if or $hasClaim .persistence.extraVolumeClaimTemplates }}
   volumeClaimTemplates:
+    {{- if $hasClaim }}
     - apiVersion: v1
       kind: PersistentVolumeClaim
       metadata: {{- include "hearth.withoutEmpty" (dict "name" "data" "annotations" .persistence.annotations) | nindent 8 }}
@@ -33,8 +35,12 @@ spec:
         {{- if kindIs "string" .persistence.storageClassName }}
         storageClassName: {{ quote .persistence.storageClassName }}
         {{- end }}
-        {{- with .persistence.selectorLabels }}
-        selector: { matchLabels: {{ toJson . }} }
+        {{- if .persistence.selector }}
+        selector: {{ toJson .persistence.selector }}
+        {{- else if .persistence.selectorLabels }}
+        selector: { matchLabels: {{ toJson .persistence.selectorLabels }} }
         {{- end }}
+    {{- end }}
+    {{- with .persistence.extraVolumeClaimTemplates }}{{ toYaml . | nindent 4 }}{{ end }}
   {{- end }}
 {{- end }}

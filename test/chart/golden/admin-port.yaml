@@ -1,0 +1,349 @@
+# Generated from the chart and admin-port.yaml by `npm run chart`. Do not edit.
+---
+# Source: hearth/templates/network-policies.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: hearth
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: all
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: "hearth"
+      app.kubernetes.io/instance: "hearth"
+      app.kubernetes.io/component: all
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: "hearth"
+              app.kubernetes.io/instance: "hearth"
+    - ports:
+        - port: 4040
+    - ports: [{ port: 4050 }]
+      from:
+        - podSelector:
+            matchLabels:
+              app: prometheus
+---
+# Source: hearth/templates/disruption-budgets.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: hearth
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: all
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  minAvailable: 60%
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: "hearth"
+      app.kubernetes.io/instance: "hearth"
+      app.kubernetes.io/component: all
+---
+# Source: hearth/templates/serviceaccount.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: hearth
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+---
+# Source: hearth/templates/configmaps.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: hearth-config
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+data:
+  config.yaml: |
+    admin_server:
+      http_listen_port: 4050
+      mode: exclusive
+    compaction_worker:
+      job_concurrency: 2
+    distributor:
+      worker_threads: 2
+    metastore:
+      backup:
+        enabled: true
+    query_backend:
+      worker_threads: 2
+    query_frontend:
+      merge_workers: 2
+    segment_writer:
+      build_threads: 2
+    self_profiling:
+      disable_push: true
+    server:
+      http_path_prefix: /profiles
+    storage:
+      gcs:
+        bucket_name: profiles
+---
+# Source: hearth/templates/configmaps.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: hearth-overrides-config
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+data:
+  overrides.yaml: |
+    overrides: {}
+---
+# Source: hearth/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: hearth
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: all
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  type: LoadBalancer
+  selector:
+    app.kubernetes.io/name: "hearth"
+    app.kubernetes.io/instance: "hearth"
+    app.kubernetes.io/component: all
+  ports:
+    - name: http2
+      port: 4040
+      targetPort: http2
+      appProtocol: kubernetes.io/h2c
+---
+# Source: hearth/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: hearth-headless
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: all
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+    prometheus.io/service-monitor: "false"
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    app.kubernetes.io/name: "hearth"
+    app.kubernetes.io/instance: "hearth"
+    app.kubernetes.io/component: all
+  ports:
+    - { name: http2, port: 4040 }
+    - { name: grpc, port: 9095, appProtocol: tcp }
+    - { name: raft, port: 9099, appProtocol: tcp }
+---
+# Source: hearth/templates/workloads.yaml
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: hearth
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: all
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  replicas: 3
+  minReadySeconds: 30
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: "hearth"
+      app.kubernetes.io/instance: "hearth"
+      app.kubernetes.io/component: all
+  serviceName: hearth-headless
+  podManagementPolicy: Parallel
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/component: all
+        app.kubernetes.io/instance: hearth
+        app.kubernetes.io/managed-by: Helm
+        app.kubernetes.io/name: hearth
+        app.kubernetes.io/version: 0.1.0
+      annotations:
+        checksum/config: a9ac66962857382e41202e7fd3b027e6c021d30965cc39ae9b3c4afbe9b2215d
+    spec:
+      serviceAccountName: hearth
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 10001
+        runAsNonRoot: true
+        runAsUser: 10001
+        seccompProfile:
+          type: RuntimeDefault
+      terminationGracePeriodSeconds: 120
+      dnsPolicy: ClusterFirst
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/component: all
+                  app.kubernetes.io/instance: hearth
+                  app.kubernetes.io/name: hearth
+              topologyKey: kubernetes.io/hostname
+            weight: 100
+      topologySpreadConstraints:
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/component: all
+            app.kubernetes.io/instance: hearth
+            app.kubernetes.io/name: hearth
+        maxSkew: 1
+        topologyKey: topology.kubernetes.io/zone
+        whenUnsatisfiable: ScheduleAnyway
+      containers:
+        - name: hearth
+          image: "hearth:0.1.0"
+          imagePullPolicy: IfNotPresent
+          args:
+            - "-admin-server.http-listen-address="
+            - "-metastore.raft.bind-address=:9099"
+            - "-metastore.raft.bootstrap-peers=hearth-0.hearth-headless.hearth.svc.cluster.local.:9099,hearth-1.hearth-headless.hearth.svc.cluster.local.:9099,hearth-2.hearth-headless.hearth.svc.cluster.local.:9099"
+            - "-metastore.raft.dir=/data/.metastore/raft"
+            - "-metastore.raft.server-id=$(POD_NAME).hearth-headless.hearth.svc.cluster.local.:9099"
+            - "-runtime-config.file=/etc/hearth/overrides/overrides.yaml"
+            - "-server.grpc-listen-port=9095"
+            - "-server.http-listen-port=4040"
+            - "-target=all"
+          env:
+            - { name: HEARTH_CONFIG_FILE, value: /etc/hearth/config/config.yaml }
+            - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+            - name: NODE_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: spec.nodeName
+            - name: HEARTH_STORAGE_BACKEND
+              value: gcs
+          ports:
+            - { name: http2, containerPort: 4040 }
+            - { name: grpc, containerPort: 9095 }
+            - { name: raft, containerPort: 9099 }
+            - { name: admin, containerPort: 4050 }
+          livenessProbe:
+            failureThreshold: 6
+            httpGet:
+              path: /profiles/live
+              port: http2
+              scheme: HTTP
+            periodSeconds: 10
+            timeoutSeconds: 5
+          readinessProbe:
+            failureThreshold: 3
+            httpGet:
+              path: /profiles/ready?scope=process
+              port: http2
+              scheme: HTTP
+            periodSeconds: 2
+            timeoutSeconds: 5
+          startupProbe:
+            failureThreshold: 600
+            httpGet:
+              path: /profiles/live
+              port: http2
+              scheme: HTTP
+            periodSeconds: 1
+            timeoutSeconds: 5
+          resources:
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: 500m
+              memory: 1Gi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+          terminationMessagePolicy: FallbackToLogsOnError
+          volumeMounts:
+            - { name: config, mountPath: /etc/hearth/config }
+            - { name: overrides, mountPath: /etc/hearth/overrides }
+            - { name: data, mountPath: /data }
+            - mountPath: /tmp
+              name: scratch
+      volumes:
+        - { name: config, configMap: { name: hearth-config } }
+        - { name: overrides, configMap: { name: hearth-overrides-config } }
+        - { name: hearth-tmp, emptyDir: {} }
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: data
+      spec:
+        accessModes: ["ReadWriteOnce"]
+        resources: { requests: { storage: "10Gi" } }
+        selector: {"matchExpressions":[{"key":"fast","operator":"Exists"}]}
+    - metadata:
+        name: scratch
+      spec:
+        accessModes:
+        - ReadWriteOnce
+        resources:
+          requests:
+            storage: 5Gi
+---
+# Source: hearth/templates/servicemonitor.yaml
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: hearth
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+spec:
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: "hearth"
+      app.kubernetes.io/instance: "hearth"
+    matchExpressions:
+      - { key: prometheus.io/service-monitor, operator: NotIn, values: ["false"] }
+  endpoints:
+    - targetPort: admin
+      path: /metrics
+      scheme: http

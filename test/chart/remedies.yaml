@@ -1,0 +1,9 @@
+# What the chart asks for when it refuses the values files of Pyroscope's chart.
+pyroscope:
+  image: { repository: hearth }
+  persistence: { enabled: true }
+  structuredConfig:
+    storage: { backend: gcs, gcs: { bucket_name: profiles } }
+  components: { ingester: null, compactor: null, querier: null, store-gateway: null, query-scheduler: null }
+minio: { enabled: false }
+alloy: { enabled: false }

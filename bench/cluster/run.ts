@@ -1,9 +1,9 @@
 /**
- * Compares a single process with a cluster of 14 processes, running the same load against an S3
- * test server. Reports the CPU time per profile and the number of PUT requests per hour, both
- * including compaction.
+ * Compares a single process with a cluster of 14 processes, by CPU time per profile and by PUT
+ * requests per hour. Both figures include compaction. The two systems take turns, so that changes
+ * in the speed of the machine affect both alike.
  *
- *   npm run bench:cluster -- [--seconds 40] [--rate 200]
+ * npm run bench:cluster -- [--rounds 4] [--seconds 20]
  */
 import { parseArgs } from "node:util";
 
@@ -17,54 +17,88 @@ import { goldenFlags, ServerProcess } from "../../test/support/server-process.ts
 import { temporaryFolder } from "../../test/support/temporary-folder.ts";
 
 const { values } = parseArgs({
-  options: { seconds: { type: "string", default: "40" }, rate: { type: "string", default: "200" } },
+  options: { rounds: { type: "string", default: "4" }, seconds: { type: "string", default: "20" } },
 });
-const durationMs = Number(values.seconds) * 1000;
-const FLAGS = ["-compaction-worker.start-delay=0s"];
-const LOADS = [
-  { name: "idle", agentCount: 0 },
-  { name: "warm-up", agentCount: 400, perSecond: Number(values.rate) },
-  { name: `${values.rate} per second`, agentCount: 400, perSecond: Number(values.rate) },
-  { name: "full load", agentCount: 400 },
-];
+const AGENTS = 200;
+/** V8 needs about this long under load to optimize the code of every process and thread. */
+const WARM_UP_MS = 60_000;
+const IDLE_MS = 10_000;
 
-type Processes = Readonly<Record<string, readonly ServerProcess[]>>;
-
-/**
- * Runs each load and prints its results. Returns the CPU time per profile for each load, in
- * milliseconds.
- */
-async function measure(
-  s3: S3TestServer,
-  entries: readonly ServerProcess[],
-  processes: Processes,
-): Promise<number[]> {
-  const costsMs: number[] = [];
-  for (const { name, ...load } of LOADS) {
-    const before = { cpu: await cpuSeconds(processes), puts: s3.counts.put, atMs: systemClock.monotonicMs() };
-    const [statuses] = await Promise.all([
-      flood({ ...load, urls: entries.map(({ url }) => url), durationMs }),
-      systemClock.sleep(durationMs),
-    ]);
-    const seconds = (systemClock.monotonicMs() - before.atMs) / 1000;
-    const cores = (await cpuSeconds(processes)).map((after, n) => (after - before.cpu[n]!) / seconds);
-    const stored = statuses.get(200) ?? 0;
-    const costMs = (1000 * seconds * sum(cores)) / stored;
-    const pushes = `${(stored / seconds).toFixed(0)} profiles/s, ${sum([...statuses.values()]) - stored} failed, ${costMs.toFixed(2)} ms of CPU each, `;
-    console.log(
-      `  ${name}: ${statuses.size > 0 ? pushes : ""}${Math.round((3600 * (s3.counts.put - before.puts)) / seconds)} PUT/h`,
-    );
-    console.log(
-      `    cores: ${Object.keys(processes)
-        .map((part, n) => `${part} ${cores[n]!.toFixed(3)}`)
-        .join(", ")}`,
-    );
-    costsMs.push(costMs);
-  }
-  return costsMs;
+interface System {
+  readonly name: string;
+  readonly s3: S3TestServer;
+  /** The processes that accept pushes. */
+  readonly entries: readonly ServerProcess[];
+  readonly processes: Readonly<Record<string, readonly ServerProcess[]>>;
 }
 
-function cpuSeconds(processes: Processes): Promise<number[]> {
+/** What a system has done during one period of load. */
+interface Usage {
+  readonly seconds: number;
+  readonly storedCount: number;
+  readonly failedCount: number;
+  readonly putCount: number;
+  /** The CPU time of each entry of {@link System.processes}. */
+  readonly cpuSeconds: readonly number[];
+}
+
+async function compare(systems: readonly [single: System, cluster: System]): Promise<void> {
+  for (const system of systems) report("idle", system, [await measure(system, 0, IDLE_MS)]);
+  for (const system of systems) report("warm-up", system, [await measure(system, AGENTS, WARM_UP_MS)]);
+  const single: Usage[] = [];
+  const cluster: Usage[] = [];
+  for (let round = 1; round <= Number(values.rounds); round++) {
+    single.push(await measure(systems[0], AGENTS, Number(values.seconds) * 1000));
+    cluster.push(await measure(systems[1], AGENTS, Number(values.seconds) * 1000));
+    console.log(`round ${round}: ratio ${(costMs(cluster.slice(-1)) / costMs(single.slice(-1))).toFixed(2)}`);
+  }
+  report("full load", systems[0], single);
+  report("full load", systems[1], cluster);
+  console.log(`CPU per profile, cluster / one process: ${(costMs(cluster) / costMs(single)).toFixed(2)}`);
+}
+
+async function measure(system: System, agentCount: number, durationMs: number): Promise<Usage> {
+  const { s3, entries } = system;
+  const before = { cpu: await cpuSecondsOf(system), puts: s3.counts.put, atMs: systemClock.monotonicMs() };
+  const urls = entries.map(({ url }) => url);
+  const [statuses] = await Promise.all([
+    flood({ agentCount, urls, durationMs }),
+    systemClock.sleep(durationMs),
+  ]);
+  const storedCount = statuses.get(200) ?? 0;
+  return {
+    seconds: (systemClock.monotonicMs() - before.atMs) / 1000,
+    storedCount,
+    failedCount: sum([...statuses.values()]) - storedCount,
+    putCount: s3.counts.put - before.puts,
+    cpuSeconds: (await cpuSecondsOf(system)).map((after, n) => after - before.cpu[n]!),
+  };
+}
+
+function report(load: string, { name, processes }: System, usages: readonly Usage[]): void {
+  const perSecond = (count: (usage: Usage) => number): number =>
+    sum(usages.map(count)) / sum(usages.map(({ seconds }) => seconds));
+  const rate = perSecond(({ storedCount }) => storedCount);
+  const failed = sum(usages.map(({ failedCount }) => failedCount));
+  const pushes =
+    rate > 0 ? `${rate.toFixed(0)} profiles/s, ${costMs(usages).toFixed(2)} ms of CPU each, ` : "";
+  const cores = Object.keys(processes).map(
+    (part, n) => `${part} ${perSecond(({ cpuSeconds }) => cpuSeconds[n]!).toFixed(3)}`,
+  );
+  console.log(
+    `${name}, ${load}: ${pushes}${failed} failed, ${Math.round(3600 * perSecond(({ putCount }) => putCount))} PUT/h`,
+  );
+  console.log(`  cores: ${cores.join(", ")}`);
+}
+
+function costMs(usages: readonly Usage[]): number {
+  return (
+    (1000 * sum(usages.flatMap(({ cpuSeconds }) => cpuSeconds))) /
+    sum(usages.map(({ storedCount }) => storedCount))
+  );
+}
+
+function cpuSecondsOf({ processes }: System): Promise<number[]> {
   const of = (member: ServerProcess): Promise<number> => metricOf(member, "process_cpu_seconds_total");
   return Promise.all(
     Object.values(processes).map(async (members) => sum(await Promise.all(members.map(of)))),
@@ -75,33 +109,22 @@ function sum(numbers: readonly number[]): number {
   return numbers.reduce((total, number) => total + number, 0);
 }
 
-async function measureSingle(dir: string): Promise<number[]> {
-  console.log("one process");
-  await using s3 = await S3TestServer.start();
-  await using server = await ServerProcess.start({ dir, flags: [...goldenFlags, ...s3.flags, ...FLAGS] });
-  return await measure(s3, [server], { all: [server] });
-}
-
-async function measureCluster(dir: string): Promise<number[]> {
-  console.log(`cluster with ${REDUNDANT_SIZES["segment-writer"]} segment writers`);
-  await using s3 = await S3TestServer.start();
-  await using cluster = await Cluster.start({ dir, sizes: REDUNDANT_SIZES, flags: [...s3.flags, ...FLAGS] });
-  return await measure(
-    s3,
-    cluster.members("distributor"),
-    Object.fromEntries(PARTS.map((part) => [part, cluster.members(part)])),
-  );
-}
-
 const folder = temporaryFolder("bench-cluster");
 try {
-  const single = await measureSingle(folder.path);
-  const cluster = await measureCluster(folder.path);
-  for (const [n, { name, agentCount }] of LOADS.entries())
-    if (agentCount > 0)
-      console.log(
-        `CPU per profile, cluster / one process, ${name}: ${(cluster[n]! / single[n]!).toFixed(2)}`,
-      );
+  const optionsFor = ({ flags }: S3TestServer) => ({
+    dir: folder.path,
+    flags: [...goldenFlags, ...flags, "-compaction-worker.start-delay=0s"],
+    isTuned: true,
+  });
+  await using singleS3 = await S3TestServer.start();
+  await using clusterS3 = await S3TestServer.start();
+  await using server = await ServerProcess.start(optionsFor(singleS3));
+  await using cluster = await Cluster.start({ ...optionsFor(clusterS3), sizes: REDUNDANT_SIZES });
+  const processes = Object.fromEntries(PARTS.map((part) => [part, cluster.members(part)]));
+  await compare([
+    { name: "one process", s3: singleS3, entries: [server], processes: { all: [server] } },
+    { name: "cluster", s3: clusterS3, entries: cluster.members("distributor"), processes },
+  ]);
 } finally {
   folder.remove();
 }

@@ -326,6 +326,7 @@ data:
       merge_workers: 2
     segment_writer:
       build_threads: 2
+      max_segment_bytes: 64MiB
     self_profiling:
       disable_push: true
     storage:
@@ -665,7 +666,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 1233cd8eda4a5ad1d581f68de19a72f12ef693930fa1c508d5978bfe0fc3d05b
+        checksum/config: e5d46ae0cb6557764f8941560e2564d18e0b56ab400d8bfa3c09d3f3687f02a9
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -800,7 +801,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 1233cd8eda4a5ad1d581f68de19a72f12ef693930fa1c508d5978bfe0fc3d05b
+        checksum/config: e5d46ae0cb6557764f8941560e2564d18e0b56ab400d8bfa3c09d3f3687f02a9
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -935,7 +936,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 1233cd8eda4a5ad1d581f68de19a72f12ef693930fa1c508d5978bfe0fc3d05b
+        checksum/config: e5d46ae0cb6557764f8941560e2564d18e0b56ab400d8bfa3c09d3f3687f02a9
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1070,7 +1071,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 1233cd8eda4a5ad1d581f68de19a72f12ef693930fa1c508d5978bfe0fc3d05b
+        checksum/config: e5d46ae0cb6557764f8941560e2564d18e0b56ab400d8bfa3c09d3f3687f02a9
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1205,7 +1206,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 1233cd8eda4a5ad1d581f68de19a72f12ef693930fa1c508d5978bfe0fc3d05b
+        checksum/config: e5d46ae0cb6557764f8941560e2564d18e0b56ab400d8bfa3c09d3f3687f02a9
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1340,7 +1341,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 1233cd8eda4a5ad1d581f68de19a72f12ef693930fa1c508d5978bfe0fc3d05b
+        checksum/config: e5d46ae0cb6557764f8941560e2564d18e0b56ab400d8bfa3c09d3f3687f02a9
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false

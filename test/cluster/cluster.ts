@@ -1,11 +1,11 @@
 import { join } from "node:path";
 
 import { type Part, PARTS } from "../durability/parts.ts";
-import { goldenFlags, ServerProcess } from "../support/server-process.ts";
+import { goldenFlags, type ServerOptions, ServerProcess } from "../support/server-process.ts";
 import { stablePorts } from "../support/stable-ports.ts";
 import { type NameServer, startNameServer } from "./name-server.ts";
 
-export interface ClusterOptions {
+export interface ClusterOptions extends Pick<ServerOptions, "isTuned"> {
   readonly dir: string;
   /** How many processes to run for each part. Defaults to 1. */
   readonly sizes: Partial<Record<Part, number>>;
@@ -122,6 +122,7 @@ export class Cluster implements AsyncDisposable {
       dir: join(this.#options.dir, `${part}-${index}`),
       flags: [...goldenFlags, `-target=${part}`, ...addresses, ...raft, ...this.#options.flags],
       ports: { http: before ? portOf(before.url) : await this.#newPort(), rpc: await this.#newPort() },
+      isTuned: this.#options.isTuned,
       env: { ...this.#names?.env },
     });
     members[index] = member;

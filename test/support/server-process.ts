@@ -2,6 +2,7 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 
+import manifest from "../../package.json" with { type: "json" };
 import { cleanEnvironment } from "./clean-environment.ts";
 import { freePorts } from "./free-ports.ts";
 import { waitUntil } from "./wait-until.ts";
@@ -30,9 +31,16 @@ export interface ServerOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** The ports to listen on. By default, free ports are chosen automatically. */
   readonly ports?: { readonly http: number; readonly rpc: number };
+  /** Whether to apply the memory settings of `npm start`, which matter for benchmarks. */
+  readonly isTuned?: boolean | undefined;
 }
 
-const MAIN = join(import.meta.dirname, "..", "..", "services", "standalone", "src", "main.ts");
+const ROOT = join(import.meta.dirname, "..", "..");
+const START_ARGUMENTS = [
+  ...manifest.scripts.start.split(" ").filter((word) => word.startsWith("--")),
+  join(ROOT, "scripts", "start.mjs"),
+];
+const MAIN = join(ROOT, "services", "standalone", "src", "main.ts");
 const START_TIMEOUT_MS = 180_000;
 const STOP_TIMEOUT_MS = 30_000;
 const KEPT_LOG_CHARACTERS = 200_000;
@@ -92,7 +100,7 @@ export class ServerProcess implements AsyncDisposable {
     this.url = `http://127.0.0.1:${ports.http}`;
     this.rpcAddress = `127.0.0.1:${ports.rpc}`;
     const flags = [...ownFlags(options.dir, ports), ...(options.flags ?? [])];
-    this.#child = spawn(process.execPath, [MAIN, ...flags], {
+    this.#child = spawn(process.execPath, [...(options.isTuned ? START_ARGUMENTS : [MAIN]), ...flags], {
       env: { ...cleanEnvironment(), ...options.env },
       stdio: ["ignore", "pipe", "pipe"],
     });

@@ -1,6 +1,6 @@
 import { checkServerIdentity, type PeerCertificate } from "node:tls";
 
-import { create, type DescMessage, fromBinary, type MessageShape, toBinary } from "@bufbuild/protobuf";
+import { type DescMessage, fromBinary, type MessageShape } from "@bufbuild/protobuf";
 import { ConnectError, type Transport } from "@connectrpc/connect";
 import { codeFromHttpStatus, errorFromJsonBytes } from "@connectrpc/connect/protocol-connect";
 import {
@@ -10,12 +10,13 @@ import {
   UnavailableError,
   UnimplementedError,
 } from "@hearth/errors";
-import { deadline, remainingMs, systemClock, untilAborted } from "@hearth/runtime";
+import { deadline, releaseBytes, remainingMs, systemClock, untilAborted } from "@hearth/runtime";
 import { traceHeaders } from "@hearth/telemetry";
 import { type Dispatcher, Pool } from "undici";
 
 import { abortReason } from "./abort-reason.ts";
 import { binaryOptions } from "./codec-options.ts";
+import { encodeRequest } from "./encode-request.ts";
 import { fromConnectError } from "./error-mapping.ts";
 import { methodPath } from "./service-registration.ts";
 
@@ -80,12 +81,13 @@ export function undiciTransport(settings: UndiciTransportSettings): ClosableTran
       const limitMs = timeoutMs ?? settings.defaultTimeoutMs;
       using limit = deadline(limitMs, systemClock, signal);
       const path = methodPath(method);
-      const body = toBinary(method.input, create(method.input, input));
+      const body = encodeRequest(method.input, input);
       const answer = await post(
         pool,
         { path, body, header, timeoutMs: Math.min(limitMs, remainingMs(signal)), signal: limit.signal },
         settings,
       );
+      releaseBytes(body);
       return {
         stream: false,
         service: method.parent,

@@ -140,6 +140,7 @@ data:
       merge_workers: 2
     segment_writer:
       build_threads: 2
+      max_segment_bytes: 64MiB
     self_profiling:
       disable_push: true
     server:
@@ -521,7 +522,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 5eacb2f0b52003db79901b36126a3d63b821768602479a570c2d97171cc82c2b
+        checksum/config: 1050046df5a7b1a3e0f2b6cc39cbc677c8e4a3d847ffe4f73e852f43700f4019
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -652,7 +653,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 5eacb2f0b52003db79901b36126a3d63b821768602479a570c2d97171cc82c2b
+        checksum/config: 1050046df5a7b1a3e0f2b6cc39cbc677c8e4a3d847ffe4f73e852f43700f4019
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -783,7 +784,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 5eacb2f0b52003db79901b36126a3d63b821768602479a570c2d97171cc82c2b
+        checksum/config: 1050046df5a7b1a3e0f2b6cc39cbc677c8e4a3d847ffe4f73e852f43700f4019
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -915,7 +916,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 5eacb2f0b52003db79901b36126a3d63b821768602479a570c2d97171cc82c2b
+        checksum/config: 1050046df5a7b1a3e0f2b6cc39cbc677c8e4a3d847ffe4f73e852f43700f4019
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1090,7 +1091,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 5eacb2f0b52003db79901b36126a3d63b821768602479a570c2d97171cc82c2b
+        checksum/config: 1050046df5a7b1a3e0f2b6cc39cbc677c8e4a3d847ffe4f73e852f43700f4019
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false
@@ -1234,7 +1235,7 @@ spec:
         app.kubernetes.io/name: hearth
         app.kubernetes.io/version: 0.1.0
       annotations:
-        checksum/config: 5eacb2f0b52003db79901b36126a3d63b821768602479a570c2d97171cc82c2b
+        checksum/config: 1050046df5a7b1a3e0f2b6cc39cbc677c8e4a3d847ffe4f73e852f43700f4019
     spec:
       serviceAccountName: hearth
       automountServiceAccountToken: false

@@ -49,7 +49,12 @@ key "all" or one key per service.
 {{- define "hearth.defaultConfig" -}}
 {{- with .Values.pyroscope -}}
 distributor: { worker_threads: {{ .workerThreads }} }
-segment_writer: { build_threads: {{ .workerThreads }} }
+segment_writer:
+  build_threads: {{ .workerThreads }}
+  {{- if $.Values.architecture.microservices.enabled }}
+  {{- /* A dedicated writer would fill the default of 8 MiB many times per second, each time with a PUT. */}}
+  max_segment_bytes: 64MiB
+  {{- end }}
 compaction_worker: { job_concurrency: {{ .workerThreads }} }
 query_frontend: { merge_workers: {{ .workerThreads }} }
 query_backend: { worker_threads: {{ .workerThreads }} }

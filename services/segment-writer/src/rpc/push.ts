@@ -5,6 +5,7 @@ import {
   type PushRequest,
   type PushResponse,
 } from "@hearth/proto/hearth/segmentwriter/v1";
+import { releaseBytes } from "@hearth/runtime";
 
 import type { SegmentWriter } from "../segment-writer.ts";
 import type { Push } from "../segment/open-segment.ts";
@@ -25,6 +26,7 @@ export async function push(
   signal: AbortSignal,
 ): Promise<PushResponse> {
   const failures = await writer.push(pushFromWire(request), signal);
+  for (const { columns } of request.batches) releaseBytes(columns);
   return create(PushResponseSchema, { failures: [...failures] });
 }
 

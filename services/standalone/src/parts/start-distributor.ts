@@ -9,7 +9,7 @@ import { DistributorService, followRulesUntil, PlacementRouter, type KnownWriter
 import type { PlacementRule } from "@hearth/placement";
 import { PlacementService } from "@hearth/proto/hearth/metastore/v1";
 import { SegmentWriterService } from "@hearth/proto/hearth/segmentwriter/v1";
-import { TaskGroup } from "@hearth/runtime";
+import { releaseBytes, TaskGroup } from "@hearth/runtime";
 import type { LimitsSource } from "@hearth/tenant-limits";
 import type { ProcessContext } from "../process-context.ts";
 import { partCheck } from "../readiness-checks.ts";
@@ -94,5 +94,10 @@ function remoteWriters(pool: ServicePool): () => readonly KnownWriter[] {
 }
 
 function toWriter({ client, ...writer }: SegmentWriterMember): KnownWriter {
-  return { ...writer, client: { push: (request, signal) => client.push(request, { signal }) } };
+  const push: KnownWriter["client"]["push"] = async (request, signal) => {
+    const response = await client.push(request, { signal });
+    for (const { columns } of request.batches ?? []) if (columns) releaseBytes(columns);
+    return response;
+  };
+  return { ...writer, client: { push } };
 }

@@ -27,7 +27,7 @@ export default {
   // Many tests spend their time waiting for child processes or the disk. Use two workers, because a
   // single worker would leave half of a two-core machine idle.
   maxWorkers: 2,
-  // Jest never frees the ES modules of finished tests, and garbage collection becomes slow once
-  // they add up to gigabytes. This limit restarts a worker before that happens.
+  // Jest never frees the ES modules loaded by finished tests, and garbage collection becomes slow
+  // once those modules take up gigabytes. This limit restarts a worker before that happens.
   workerIdleMemoryLimit: "1GB",
 };

@@ -21,7 +21,7 @@ const metrics = queryFrontendMetrics(new MetricRegistry());
 const { SERIES, PROFILES, NAMES, TREE, SAMPLES, SYMBOLS } = SectionKind;
 
 /**
- * Measures how much time label queries take in the query frontend and on a query backend's main
+ * Measures the time that label queries spend in the query frontend and on a query backend's main
  * thread. Time spent in sockets and worker threads is not included.
  */
 export function register(): void {

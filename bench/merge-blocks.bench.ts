@@ -12,14 +12,14 @@ interface Shape {
   readonly stacks: number;
   /** The number of profiles that each service contributes to a segment. */
   readonly profiles: number;
-  /** Stack traces per profile. */
+  /** The number of stack traces per profile. */
   readonly samples: number;
 }
 
 const SHAPES: readonly Shape[] = [
   // Large profiles of one service. Each segment contains most of the program's stack traces.
   { services: 1, stacks: 6000, profiles: 25, samples: 540 },
-  // Several services, each with some small profiles.
+  // Several services, each with a few small profiles.
   { services: 5, stacks: 3000, profiles: 8, samples: 215 },
 ];
 

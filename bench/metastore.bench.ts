@@ -37,8 +37,9 @@ const TYPES = [
 ];
 
 /**
- * Measures block registration on a real disk, as well as metadata queries. The queries run against
- * an index of 100,000 segments, which are spread over seven days and have three datasets each.
+ * Measures the speed of registering blocks on a real disk, and of querying their metadata. The
+ * queries run against an index of 100,000 segments, which are spread over seven days and have three
+ * datasets each.
  */
 export async function register(): Promise<void> {
   const dir = mkdtempSync(join(tmpdir(), "hearth-bench-metastore-"));

@@ -8,8 +8,8 @@ import { systemClock, systemRandom } from "@hearth/runtime";
 import { bench, group } from "mitata";
 
 /**
- * Measures how long the filesystem object store takes to write a segment, including all fsyncs, and
- * to read byte ranges from it.
+ * Measures how long the filesystem object store takes to write a segment (including all fsyncs) and
+ * to read byte ranges from that segment.
  */
 export function register(): void {
   const dir = mkdtempSync(join(tmpdir(), "hearth-bench-objects-"));

@@ -16,7 +16,7 @@ const LOCATIONS = 1500;
 const STRINGS = ["", "samples", "count", "cpu", "nanoseconds", "libc.so.6"];
 
 /**
- * Measures the decoding of an OTLP export like those that a node-wide eBPF profiler sends. The
+ * Measures how long it takes to decode a typical OTLP export from a node-wide eBPF profiler. The
  * export contains many small profiles from different processes, all sharing one dictionary.
  */
 export function register(): void {

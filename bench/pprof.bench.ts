@@ -11,7 +11,7 @@ import {
 import { buildProfileColumns, goCpuProfile } from "@hearth/testing";
 import { bench, group } from "mitata";
 
-/** A profile with 5,000 stack traces of 30 frames, as returned by a query. */
+/** Builds a profile that resembles a query result, with 5,000 stack traces of 30 frames each. */
 function queryResult(): EncodePprofInput {
   const stack = (sample: number): string =>
     Array.from({ length: 30 }, (_, depth) => `f${depth < 20 ? depth : (sample * 31 + depth) % 2000}`).join(

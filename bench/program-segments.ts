@@ -20,13 +20,13 @@ export interface ProgramOptions {
 }
 
 /**
- * Simulates a program that is profiled repeatedly. Every profile draws its stack traces from the
- * same pool, in which a few are common and most are rare. The profiles therefore share symbols,
- * like real profiles of the same binary.
+ * Simulates a program that is profiled repeatedly. Every profile draws from the same pool of stack
+ * traces, a few of which are common while most are rare. The profiles therefore share symbols, like
+ * real profiles of the same binary.
  */
 export class Program {
   readonly service: string;
-  /** For each pod, a profile that contains all stack traces. */
+  /** One template profile per pod. Each template contains every stack trace in the pool. */
   readonly #all: readonly ProfileColumns[];
   readonly #random: Random;
   readonly #intervalMs: number;
@@ -41,8 +41,9 @@ export class Program {
   }
 
   /**
-   * Generates the next profile and returns it as encoded columns. The profile has two sample types
-   * and `samples` stack traces.
+   * Generates the next profile and returns it as encoded columns. The profile has two sample types.
+   *
+   * @param samples - the number of stack traces in the profile.
    */
   profile(samples: number): Uint8Array {
     const number = this.#profileCount++;

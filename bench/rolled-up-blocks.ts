@@ -44,7 +44,7 @@ export async function runQuery(
 }
 
 /**
- * Creates the dependencies that `executeLeaf` needs to read the given blocks from memory.
+ * Creates the dependencies that let `executeLeaf` read the given blocks from memory.
  *
  * @param cacheBytes - the size limit of the cache for decoded sections, or 0 to disable the cache.
  */

@@ -26,7 +26,10 @@ const TIME_SERIES: LeafQuery = {
   maxSeries: 0,
 };
 
-/** Measures queries that cover compacted blocks in full, both with and without rollups. */
+/**
+ * Benchmarks queries with and without rollups. Each query covers the full time range of the
+ * compacted blocks.
+ */
 export async function register(): Promise<void> {
   const blocks = rolledUpBlocks({ blocks: BLOCKS, profiles: PROFILES });
   const without = withoutRollups(blocks);

@@ -16,8 +16,8 @@ const SAMPLES = 100;
 const never = new AbortController().signal;
 
 /**
- * Measures how long it takes to compact six hours of one service's profiles into tiers. The
- * benchmark merges level 3 blocks into each tier, and also merges the 5-minute tier into the 1-hour
+ * Measures how long it takes to compact six hours of profiles from one service into tiers. The
+ * benchmark builds each tier from level 3 blocks, and also builds the 1-hour tier from the 5-minute
  * tier.
  */
 export async function register(): Promise<void> {

@@ -1,5 +1,5 @@
-// Generates the Helm chart's values.schema.json and the table in its README from values.yaml. With
-// --check, the script writes nothing and fails if either file is stale.
+// Reads the Helm chart's values.yaml and generates values.schema.json and the table in the chart's
+// README. With --check, the script writes nothing and fails if either file is stale.
 //
 // In values.yaml, every key in a block-style map must have a comment, and the schema rejects
 // unknown keys in such maps. Flow-style maps (`{…}`) accept any key, because they are passed
@@ -13,8 +13,8 @@ const CHART = join(import.meta.dirname, "..", "deploy", "helm", "hearth");
 const TABLE_MARK = "<!-- The rest is generated from values.yaml by `npm run chart`. -->";
 const ANNOTATION = "@schema ";
 /**
- * Individual components can override some of the keys under `pyroscope` in values.yaml: this key,
- * and all keys listed after it.
+ * The first of the `pyroscope` keys in values.yaml that individual components can override. All
+ * keys listed after it can be overridden too.
  */
 const FIRST_COMPONENT_KEY = "replicaCount";
 
@@ -37,8 +37,8 @@ for (const [name, wanted] of Object.entries(files)) {
 function entriesOf(map, prefix) {
   return map.items.map(({ key, value }, index) => {
     const path = prefix + key.value;
-    // The YAML parser attaches the comment above a map's first key to the map itself, so we look
-    // for it there.
+    // If a comment precedes the first key of a map, the YAML parser attaches the comment to the map
+    // rather than to the key. Check both places.
     const comment = key.commentBefore ?? (index === 0 ? map.commentBefore : undefined) ?? "";
     const lines = comment.split("\n").map((line) => line.trim());
     const description = lines.filter((line) => !line.startsWith(ANNOTATION)).join(" ");

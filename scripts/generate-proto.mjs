@@ -38,7 +38,8 @@ function main(args) {
 }
 
 /**
- * Runs buf to generate code into the workspace's `gen` folder, and returns whether it succeeded.
+ * Runs `buf` to generate code into the workspace's `gen` folder. Returns whether the command
+ * succeeded.
  */
 function runBuf(workspace) {
   const env = { ...process.env, PATH: `${BINARIES}${delimiter}${process.env.PATH ?? ""}` };

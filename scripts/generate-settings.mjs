@@ -1,5 +1,5 @@
-// Writes the settings reference, deploy/settings.md, from the schemas in the code. With --check, it
-// writes nothing and fails if the file is stale.
+// Generates the settings reference, deploy/settings.md, from the schemas in the code. With --check,
+// the script writes nothing and fails if the file is stale.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { settingsReference } from "../libs/config/src/index.ts";

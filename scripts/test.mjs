@@ -13,8 +13,8 @@ const steps = [
   { name: "types", command: "tsc", args: ["--noEmit"] },
   { name: "lint", command: "oxlint", args: ["--type-aware", "--deny-warnings"] },
   { name: "format", command: "oxfmt", args: ["--check"] },
-  // Warm up the compile cache. The tests cannot be relied on to fill it, because Node only writes
-  // the cache on a normal exit and many tests kill the processes they start.
+  // Warm up the compile cache. We cannot rely on the tests to fill it, because Node only writes the
+  // cache on a normal exit, and many tests kill the processes that they start.
   { name: "compile cache", command: "node", args: ["scripts/start.mjs", "-version"] },
   {
     name: "tests",
@@ -32,6 +32,7 @@ for (const { name, command, args } of steps) {
     if (name !== "tests") process.stdout.write("0 passed, 1 failed\n");
     process.exit(status ?? 1);
   }
-  // Jest's summary must be the last line of the output, so we print no duration for that step.
+  // Jest's summary must be the last line of the output, so we do not print a duration after the
+  // test step.
   if (name !== "tests") process.stderr.write(`   ${((performance.now() - startMs) / 1000).toFixed(1)} s\n`);
 }

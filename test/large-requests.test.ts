@@ -20,15 +20,15 @@ const TENANT = { "x-scope-orgid": "large" };
 const MIB = 2 ** 20;
 const nowMs = systemClock.nowMs();
 /**
- * The number of samples in each profile. Every sample has a unique function name, which is padded
- * to bring the profile to the desired size.
+ * The number of samples in each profile. Every sample has a unique function name, and we pad the
+ * names to bring the profile to the desired size.
  */
 const SAMPLES = 10_000;
 
 /**
  * Tests the largest requests that legitimate clients send. The distributor and query frontend run
- * in a different process from the storage parts, so the large profiles and query results also have
- * to pass through internal RPCs.
+ * in one process and the storage services in another, so the large profiles and query results also
+ * have to pass through internal RPCs.
  */
 describe("large requests", () => {
   const folder = temporaryFolder("large-requests");
@@ -110,9 +110,9 @@ describe("large requests", () => {
   }
 
   /**
-   * Returns the number of samples stored for a service. It fetches the entire merged profile, so
-   * the response is as large as the pushed profile. Every pushed sample has the value 1, so summing
-   * the values gives the count.
+   * Returns the number of samples stored for a service. This function fetches the entire merged
+   * profile, so the response is as large as the pushed profile. Every pushed sample has the value
+   * 1, so summing the values gives the count.
    */
   async function storedSamples(service: string): Promise<number> {
     const querier = createClient(QuerierService, grpc());

@@ -18,8 +18,8 @@ describe("-distributor.mirror.url", () => {
     await using second = await start("second", "http://127.0.0.1:9");
     await using first = await start("first", second.url);
     expect(await replay(first, "writes")).toEqual([]);
-    // A graceful shutdown waits for pending mirrored requests, so the second server has all the
-    // data afterwards.
+    // A graceful shutdown waits for mirrored requests to finish, so once the first server has
+    // exited, the second server has all the data.
     await first.kill("SIGTERM");
     expect(await replay(second, "queries")).toEqual([]);
     expect(await metricOf(second, "pyroscope_distributor_mirrored_requests_total")).toBe(0);

@@ -52,7 +52,8 @@ const MAX_WAITING_BLOCKS = 100;
 const POLL_INTERVAL_MS = 250;
 
 /**
- * The rows of the stage duration table. The table is printed after all measurements have finished.
+ * The rows of the table that shows how long each stage took. The table is printed after all
+ * measurements have finished.
  */
 const stageLines: string[] = [];
 const folder = temporaryFolder("backlog");

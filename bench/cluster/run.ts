@@ -1,7 +1,7 @@
 /**
- * Compares a single process with a cluster of 14 processes, by CPU time per profile and by PUT
- * requests per hour. Both figures include compaction. The two systems take turns, so that changes
- * in the speed of the machine affect both alike.
+ * Compares a single process with a cluster of 14 processes. The benchmark measures CPU time per
+ * profile and PUT requests per hour, and both figures include compaction. The two systems take
+ * turns, so that changes in the speed of the machine affect both alike.
  *
  * npm run bench:cluster -- [--rounds 4] [--seconds 20]
  */
@@ -20,7 +20,10 @@ const { values } = parseArgs({
   options: { rounds: { type: "string", default: "4" }, seconds: { type: "string", default: "20" } },
 });
 const AGENTS = 200;
-/** V8 needs about this long under load to optimize the code of every process and thread. */
+/**
+ * The duration of the warm-up. V8 needs about this long under load to optimize the code in every
+ * process and thread.
+ */
 const WARM_UP_MS = 60_000;
 const IDLE_MS = 10_000;
 
@@ -32,13 +35,13 @@ interface System {
   readonly processes: Readonly<Record<string, readonly ServerProcess[]>>;
 }
 
-/** What a system has done during one period of load. */
+/** The measurements collected from a system during one period of load. */
 interface Usage {
   readonly seconds: number;
   readonly storedCount: number;
   readonly failedCount: number;
   readonly putCount: number;
-  /** The CPU time of each entry of {@link System.processes}. */
+  /** The CPU time used by each entry in {@link System.processes}. */
   readonly cpuSeconds: readonly number[];
 }
 

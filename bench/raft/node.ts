@@ -1,7 +1,7 @@
 /**
  * A process that runs one node of a Raft group for the benchmark. It uses the real log, disk and
- * transport, but its state machine only counts the applied commands. The parent process controls it
- * over IPC.
+ * transport, but its state machine only counts the applied commands. The parent process controls
+ * the node over IPC.
  */
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { join } from "node:path";

@@ -19,10 +19,10 @@ export interface ShardLoad {
 
 /** Summarizes one hour of activity in one shard. */
 export interface ShardHour {
-  /** Number, total size and total time span of new blocks, by level. */
+  /** Statistics about the new blocks at each level: their count, total size and total time span. */
   readonly levels: readonly { count: number; sizeBytes: number; spanMs: number }[];
   jobCount: number;
-  /** The number of datasets that compaction jobs read. */
+  /** The total number of datasets read by compaction jobs. */
   readCount: number;
 }
 
@@ -54,8 +54,8 @@ export function segmentDurationMs(streams: readonly Stream[], settings: FlushSet
  * Simulates one shard by registering its segments with a metastore and running the resulting
  * compaction jobs. Every job finishes before the worker's next poll.
  *
- * The simulation covers 2.5 hours. Tombstones are dropped after 2.25 hours, so this is long enough
- * for their number to level off.
+ * The simulation covers 2.5 hours. That is long enough for the tombstone count to level off,
+ * because tombstones are dropped after 2.25 hours.
  *
  * @returns the statistics for the last hour, and the final state of the metastore.
  */

@@ -1,6 +1,6 @@
 /**
- * Drives the production code for placement, flushes, compaction plans, the index and query plans
- * with a simulated load. docs/scale.md explains the model.
+ * Runs a simulated load through the production code for placement, flushing, compaction planning,
+ * indexing and query planning. docs/scale.md explains the model.
  *
  *   npm run bench:scale -- [--writers 1000] [--segment-mib 64]
  */
@@ -112,8 +112,8 @@ function showCompaction(shards: readonly ShardLoad[]): number[] {
 }
 
 /**
- * Builds an index that holds one hour of blocks from all shards, and half fills the compaction
- * queues. Then prints how fast the index grows and how long index operations take.
+ * Builds an index that holds one hour of blocks from all shards, and fills the compaction queues
+ * halfway. Then prints how fast the index grows and how long index operations take.
  */
 function showIndex(shards: readonly ShardLoad[], spansMs: readonly number[]): void {
   const beforeBytes = usedBytes();

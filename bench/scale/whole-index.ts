@@ -87,8 +87,8 @@ export function planFlameGraph(
 }
 
 /**
- * Runs `work` and measures the CPU time that it uses on this thread. CPU time is less sensitive to
- * other processes than wall-clock time.
+ * Runs `work` and measures the CPU time that it uses on this thread. We prefer CPU time to
+ * wall-clock time because it is less affected by other processes.
  */
 export function timed<T>(work: () => T): { value: T; cpuMs: number } {
   const before = process.threadCpuUsage();

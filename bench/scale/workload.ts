@@ -104,9 +104,9 @@ export function contentOf(
 }
 
 /**
- * Estimates a dataset's metadata from the measured dataset with the closest number of profiles. The
- * `profiles` and `samples` sections are scaled to the actual number of profiles, while all other
- * sections keep their measured size.
+ * Estimates a dataset's metadata by starting from the measured dataset whose profile count is
+ * closest. The `profiles` and `samples` sections are scaled to the actual number of profiles, while
+ * all other sections keep their measured size.
  */
 function datasetOf(
   content: Omit<DatasetMeta, "sections" | "sizeBytes" | "labelSets" | "seriesCount" | "sampleCount">,

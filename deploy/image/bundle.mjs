@@ -7,14 +7,18 @@ import { basename, dirname, relative, resolve } from "node:path";
 import { build } from "esbuild";
 
 /**
- * These packages stay in `node_modules`. They load their own files by path, or are rarely needed.
+ * The packages that we leave in `node_modules` instead of bundling them, because they either load
+ * their own files by path or are rarely needed.
  */
 const EXTERNAL = ["level", "piscina", "@aws-sdk/*", "@azure/*", "google-auth-library"];
 
 /** Matches a path that is relative to the current module, such as a worker thread's entry file. */
 const RELATIVE_URL = /new URL\("([^"]+)", import\.meta\.url\)/gu;
 
-/** Names a worker's bundle after its service too, because two services have a `merge-worker.ts`. */
+/**
+ * Returns the name of a worker's bundle. We prefix it with the service name, because two services
+ * each have a `merge-worker.ts`.
+ */
 const bundleName = (path) => `${path.split("/")[1]}-${basename(path, ".ts")}`;
 
 const targetOf = (module, path) => relative(".", resolve(dirname(module), path));

@@ -110,7 +110,8 @@ withTools("helm")("the chart", () => {
   });
 
   it("warns if the operator pages are published", async () => {
-    // `helm template` omits the notes, so we include them in an object.
+    // `helm template` does not print NOTES.txt, so we embed the notes in an extra object that it
+    // does print.
     const notes = `--set-literal=extraObjects[0]=notes: {{ include "hearth/templates/NOTES.txt" . | quote }}`;
     expect(await render(notes, GATEWAY)).toContain("POST /metastore-nodes");
     expect(await render(notes, GATEWAY, "--set", EXCLUSIVE)).not.toContain("POST /metastore-nodes");

@@ -1,7 +1,7 @@
 /**
- * Generates schemas for kubeconform from pinned versions of the Go modules that define the
- * Kubernetes APIs. We avoid kubeconform's default schemas because they are downloaded from an
- * unpinned branch on every run and do not cover custom resources.
+ * Generates schemas for kubeconform. They are derived from pinned versions of the Go modules that
+ * define the Kubernetes APIs. We avoid kubeconform's default schemas because they are downloaded
+ * from an unpinned branch on every run and do not cover custom resources.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -65,8 +65,8 @@ export async function writeSchemas(folder: string): Promise<string> {
 }
 
 /**
- * A `JSON.stringify` replacer that adjusts a schema to reject unknown fields, and to accept numbers
- * wherever the Kubernetes API server does.
+ * A `JSON.stringify` replacer that adjusts a schema. The adjusted schema rejects unknown fields,
+ * and accepts numbers wherever the Kubernetes API server accepts them.
  */
 function strict(key: string, value: Schema | null): unknown {
   if (key === "description" && typeof value === "string") return undefined;

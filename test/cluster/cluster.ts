@@ -40,7 +40,8 @@ export class Cluster implements AsyncDisposable {
   readonly #options: ClusterOptions;
   readonly #members = new Map<string, ServerProcess[]>(PARTS.map((part) => [part, []]));
   /**
-   * Maps every process that this cluster has started, including stopped ones, to its display name.
+   * The display name of every process that this cluster has started, including processes that have
+   * since stopped.
    */
   readonly #history = new Map<ServerProcess, string>();
   readonly #usedPorts = new Set<number>();

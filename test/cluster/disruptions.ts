@@ -55,7 +55,7 @@ export const disruptions: readonly Disruption[] = [
   })),
 ];
 
-/** For each part, the metric that `busiest` uses to compare how busy its processes are. */
+/** The metric that `busiest` compares in order to find the busiest process of each part. */
 const WORK: Partial<Record<Part, string>> = {
   metastore: 'pyroscope_metastore_raft_state{state="Leader"}',
   "segment-writer": "pyroscope_segment_writer_flushes_total",
@@ -70,8 +70,8 @@ async function restartEach(cluster: Cluster, part: Part): Promise<void> {
 }
 
 /**
- * Suspends the busiest process of a part for a while, and then replaces it. This simulates the loss
- * of a machine: the process stops responding, but its connections stay open.
+ * Finds the busiest process that runs `part`, suspends it for a while, and then replaces it. This
+ * simulates the loss of a machine: the process stops responding, but its connections stay open.
  */
 async function freeze(cluster: Cluster, part: Part): Promise<void> {
   const index = await busiest(cluster, part);
@@ -87,8 +87,8 @@ async function scale(cluster: Cluster, part: Part, count: number): Promise<void>
 }
 
 /**
- * Returns the index of the part's busiest process, ignoring processes with an index below `from`.
- * Waits until at least one candidate has done some work. If the part has no metric in `WORK`,
+ * Returns the index of the busiest process that runs `part`, ignoring indexes below `from`. Waits
+ * until at least one of these processes has done some work. If `WORK` has no metric for the part,
  * simply returns `from`.
  */
 async function busiest(cluster: Cluster, part: Part, from = 0): Promise<number> {

@@ -25,7 +25,7 @@ const bodies = Array.from({ length: SERVICES }, (_, seed) =>
 let pushCount = 0;
 
 /**
- * Floods the distributors with 110 KB profiles, with as little client-side overhead as possible.
+ * Floods the distributors with 110 KB profiles, keeping client-side overhead as low as possible.
  * Failed pushes are not retried.
  *
  * @returns the number of responses for each HTTP status. Pushes that got no response are counted

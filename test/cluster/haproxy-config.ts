@@ -2,8 +2,8 @@ import { loadRoutes, type PublicService, type Route } from "./routes.ts";
 
 export interface HaproxyOptions {
   /**
-   * The address that the proxy listens on, such as `:8080`. It accepts both HTTP/1.1 and cleartext
-   * HTTP/2.
+   * The address on which the proxy listens, such as `:8080`. The proxy accepts both HTTP/1.1 and
+   * cleartext HTTP/2.
    */
   readonly bind: string;
   /**
@@ -19,8 +19,8 @@ export interface HaproxyOptions {
 }
 
 /**
- * Generates an HAProxy configuration from the Helm chart's route table. The proxy only retries on
- * another server when it cannot connect, so it never hides a failed request from a test.
+ * Generates an HAProxy configuration from the Helm chart's route table. The proxy tries another
+ * server only after a failed connection attempt, so it never hides a failed request from a test.
  */
 export function haproxyConfig(options: HaproxyOptions): string {
   const routes = loadRoutes();

@@ -36,8 +36,8 @@ export interface InterruptionLimits {
 
 /**
  * Checks a load report for correctness violations and for interruptions that exceeded the limits.
- * An interruption is measured as the total time a client needed to complete a request, whether that
- * time was spent retrying or waiting for a response.
+ * We measure an interruption by how long a client took to complete a request, including all retries
+ * and waiting.
  *
  * @returns a description of each problem, or an empty array if the run passed.
  */

@@ -12,8 +12,8 @@ import { loadRoutes, routeOf } from "./routes.ts";
 
 const routes = loadRoutes();
 /**
- * Returns just enough dependencies to construct a service. The rest can be omitted because these
- * tests never send a request.
+ * Returns just enough dependencies to construct a service. The other dependencies can be omitted
+ * because these tests never send a request.
  */
 const deps = () => ({ clock: systemClock, registry: new MetricRegistry(), logger: noopLogger }) as never;
 

@@ -1,6 +1,6 @@
 /**
- * Tests a cluster of 14 processes that runs behind haproxy and stores its data on the S3 test
- * server:
+ * Tests a cluster of 14 processes. The cluster runs behind haproxy and stores its data on the S3
+ * test server.
  *
  *   npm run test:cluster -- [--only PATTERN] [--tls] [--logs]
  *

@@ -7,8 +7,9 @@ import { print } from "./print.ts";
 
 const ROUND = { durationMs: 8_000, agentCount: 300, perSecond: 150 };
 /**
- * How much memory usage may grow over the last two rounds. The limit is high enough to allow for
- * uncollected garbage, but low enough to detect a server that keeps the pushed profiles in memory.
+ * How much the memory usage is allowed to grow over the last two rounds. The limit is high enough
+ * to allow for uncollected garbage, but low enough to detect a server that keeps the pushed
+ * profiles in memory.
  */
 const MAX_GROWTH_MB = 100;
 

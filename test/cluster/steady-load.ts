@@ -6,8 +6,8 @@ import type { LoadReport, RequestRecord } from "./load-report.ts";
 
 export interface LoadOptions {
   /**
-   * The URL of a single server, or of a proxy in front of a cluster. The load stays within the
-   * server's default limits.
+   * The URL of a single server, or of a proxy in front of a cluster. The generated load is light
+   * enough to stay within the server's default limits.
    */
   readonly url: string;
   /** A separate URL for queries, for use with a cluster that has no proxy. Defaults to `url`. */
@@ -80,8 +80,8 @@ export class SteadyLoad implements AsyncDisposable {
   }
 
   /**
-   * Runs a disruption, and then waits until requests are completing again. The report lists the
-   * requests from this period under the name `phase`.
+   * Runs a disruption, and then waits until requests start completing again. In the report, the
+   * requests from this period are listed under the name given by `phase`.
    */
   async during(phase: string, disrupt: () => Promise<unknown>): Promise<void> {
     this.#phase = phase;
@@ -180,7 +180,7 @@ export class SteadyLoad implements AsyncDisposable {
   }
 
   /**
-   * Retries a request until it succeeds. If time runs out or the error is not retryable, it records
+   * Retries a request until it succeeds. If time runs out or the error is not retryable, records
    * the failure and returns undefined.
    */
   async #request<T>(

@@ -1,7 +1,8 @@
 const PRINTED_CHARACTERS = 300;
 
 /**
- * Describes the first difference between two JSON values. Keys are visited in order.
+ * Describes the first difference between two JSON values. Keys are visited in the order in which
+ * they appear in `wanted`, followed by any extra keys in `got`.
  *
  * @returns undefined if the values are equal.
  */

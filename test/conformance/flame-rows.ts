@@ -75,7 +75,7 @@ function covers(parent: PlacedNode, start: number, end: number): boolean {
   return start >= parent.start && end <= parent.end && (!isEmpty || start === parent.start);
 }
 
-/** Returns a node's total and self values. For a diff, it returns them for both sides. */
+/** Returns a node's total and self values. For a diff, returns the values from both sides. */
 function numbersToCompare(numbers: readonly number[]): number[] {
   return [...numbers.slice(1, 3), ...(numbers.length === DIFF_WIDTH ? numbers.slice(4, 6) : [])];
 }

@@ -12,7 +12,10 @@ import { readDataset } from "../../libs/block/test/support/read-dataset.ts";
 export interface StoredData {
   /** The stored series as `tenant/service/pod`, sorted and deduplicated. */
   readonly series: readonly string[];
-  /** The stored functions as `tenant/name`, sorted and deduplicated. */
+  /**
+   * The functions found in the stored blocks, each formatted as `tenant/name`. The list is sorted
+   * and has no duplicates.
+   */
   readonly functions: readonly string[];
 }
 

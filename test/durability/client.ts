@@ -29,7 +29,7 @@ export class RequestFailedError extends Error {
 export interface RequestOptions {
   /**
    * The base timestamp that `ProfileKey.second` counts from. The default is a fixed date in the
-   * past, so set this option if the server limits the age of profiles.
+   * past, so override it if the server enforces a maximum profile age.
    */
   readonly originMs?: number;
   readonly signal?: AbortSignal;

@@ -24,8 +24,8 @@ export type Outcome =
   | { readonly type: "offense"; readonly offenses: readonly string[] };
 
 /**
- * Copies the server's data directory and damages one file in the copy. It then starts a server on
- * the copy and queries all the data.
+ * Copies the server's data directory and damages one file in the copy. Then starts a server on the
+ * copy and queries all the data.
  */
 export async function tryDamage(
   source: { readonly dir: string; readonly flags: readonly string[]; readonly ledger: Ledger },

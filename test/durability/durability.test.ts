@@ -55,7 +55,7 @@ describe("a server killed under load", () => {
   it(
     "responds correctly or reports the loss when one of its files is damaged",
     async () => {
-      // Each trial has to restart the server, so we skip every second file to save time.
+      // Each trial has to restart the server, so we test only half of the files to save time.
       const files = oneOfEachKind(dataFilesIn(options.dir), random).filter((_, index) => index % 2 === 0);
       const trials = files.map((file, index) => ({ file, damage: DAMAGES[index % DAMAGES.length]! }));
       const offenses = [];

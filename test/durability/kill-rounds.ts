@@ -15,8 +15,8 @@ import { verify } from "./verify.ts";
 const VICTIMS = ["segment-writer", "compaction-worker", "metastore"] as const satisfies readonly Part[];
 const SERVICES = ["api", "billing", "cart", "delivery"] as const;
 /**
- * In each round, parts are killed after a random number of profiles have been acknowledged. This is
- * the upper bound for that number.
+ * In each round, the test waits for a random number of profiles to be acknowledged before it kills
+ * any processes. This is the upper bound for that number.
  */
 const MAX_ACKNOWLEDGEMENTS = 40;
 /**
@@ -25,8 +25,8 @@ const MAX_ACKNOWLEDGEMENTS = 40;
  */
 const MAX_JITTER_MS = 700;
 /**
- * The longest that a killed part stays down before it is restarted. Clients keep pushing while it
- * is down.
+ * The maximum time between killing a part and restarting it. Clients keep pushing while the part is
+ * down.
  */
 const MAX_DOWN_MS = 500;
 const MAX_STARTUP_MS = 1_200;
@@ -36,8 +36,8 @@ const MAX_STARTUP_MS = 1_200;
  */
 const PROGRESS_WITHIN_MS = 120_000;
 /**
- * The number of rounds between planting orphaned objects in the bucket. Crashes do not reliably
- * produce orphans, so we create our own to verify that they get cleaned up.
+ * How often, in rounds, we plant an orphaned object in the bucket. Crashes do not reliably produce
+ * orphans, so we create our own to verify that they get cleaned up.
  */
 const ORPHAN_EVERY = 5;
 const CHECK_EVERY = 3;

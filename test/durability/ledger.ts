@@ -47,7 +47,10 @@ export class Ledger {
     return [...this.#sent.keys()].sort();
   }
 
-  /** Returns the `second` of the last profile sent for a service, or 0 if none was sent. */
+  /**
+   * Returns the timestamp ({@link ProfileKey.second}) of the last profile sent for a service, or 0
+   * if no profile has been sent.
+   */
   lastSecond(service: string): number {
     return this.#sent.get(service)?.size ?? 0;
   }

@@ -16,7 +16,8 @@ export const PARTS = [
 export type Part = (typeof PARTS)[number];
 
 /**
- * For each part, the other parts that it calls, keyed by the flag that configures their address.
+ * Lists the parts that each part calls. The inner keys are the flags that set the addresses of the
+ * called parts.
  */
 const CALLS: Partial<Record<Part, Partial<Record<string, Part>>>> = {
   "segment-writer": { "metastore.address": "metastore" },
@@ -74,7 +75,7 @@ export class Parts implements AsyncDisposable {
     return { metastoreUrl: url, metastoreRpc: rpcAddress, bucket: join(this.#dir, "bucket") };
   }
 
-  /** Starts parts and waits until they are ready. */
+  /** Starts the given parts and waits until they are ready. */
   async startEach(parts: readonly Part[]): Promise<void> {
     await Promise.all(parts.map((part) => this.launch(part)));
     await Promise.all(parts.map((part) => this.#process(part).waitUntilReady()));

@@ -41,8 +41,9 @@ export function durabilityFlags(dir: string): readonly string[] {
     "-metastore.index.dlq-recovery-check-interval=500ms",
     "-metastore.index.orphan-sweep-interval=1s",
     `-metastore.index.orphan-grace-period=${ORPHAN_GRACE_MS}ms`,
-    // By default, the metastore keeps orphans that might predate its index. In a run this short
-    // every orphan falls into that category, so none would be removed without this flag.
+    // By default, the metastore keeps orphans that might predate its index. These test runs are so
+    // short that every orphan falls into that category, so nothing would be removed without this
+    // flag.
     "-metastore.index.orphan-include-old=true",
     "-compaction-worker.start-delay=0s",
     "-compaction-worker.job-poll-interval=300ms",

@@ -145,7 +145,9 @@ async function metricsOf({ metastoreUrl }: Stores): Promise<string> {
   return await response.text();
 }
 
-/** Sums the values of all series in a `/metrics` page that match `pattern`. */
+/**
+ * Finds the series that match `pattern` in a `/metrics` page, and returns the sum of their values.
+ */
 function sumOf(text: string, pattern: string): number {
   const series = new RegExp(`^pyroscope_${pattern} (\\S+)$`, "gmu");
   return [...text.matchAll(series)].reduce((sum, [, value]) => sum + Number(value), 0);

@@ -3,8 +3,8 @@ import type { Ledger } from "./ledger.ts";
 
 export interface Verdict {
   /**
-   * Descriptions of incorrect query results, in which data was lost, duplicated, altered or made
-   * up.
+   * A description of each incorrect query result. A result is incorrect if data was lost,
+   * duplicated, altered or made up.
    */
   readonly offenses: readonly string[];
   /** The errors and missing-data warnings that the server returned. */

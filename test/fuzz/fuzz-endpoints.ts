@@ -56,7 +56,7 @@ const REQUESTS_PER_MEMORY_CHECK = 200;
 const TIMEOUT_MS = 20_000;
 
 /**
- * Sends mutated requests and checks the responses. It also tracks the server's memory usage, and
+ * Sends mutated requests and checks the responses. Also tracks the server's memory usage, and
  * reports a failure if the server exits.
  */
 export async function fuzzEndpoints(server: ServerProcess, run: FuzzRun): Promise<FuzzReport> {
@@ -154,7 +154,7 @@ function startRequest(url: string, seed: Seed, tenant: string): Promise<Incoming
   return promise;
 }
 
-/** Returns the resident memory of a process, or 0 if the system has no /proc. */
+/** Returns a process's resident memory in bytes, or 0 if the system has no `/proc`. */
 export function memoryOf(pid: number): number {
   const path = `/proc/${pid}/status`;
   if (!existsSync(path)) return 0;

@@ -45,8 +45,8 @@ const UNREADABLE_MESSAGE = /parse%20binary|received%20compressed%20envelope/u;
 const DAMAGE = /^\{"code":"data_loss"|grpc-status: ?15\b|^15$/u;
 const UNIMPLEMENTED = 501;
 /**
- * The HTTP status for an invalid upload to `/ingest`. As in Pyroscope, these responses carry the
- * error code `unknown`, so their code is not checked.
+ * The HTTP status for an invalid upload to `/ingest`. Responses with this status carry the error
+ * code `unknown`, as they do in Pyroscope, so we do not check their error code.
  */
 const UNPROCESSABLE = 422;
 const DEADLINE = 504;

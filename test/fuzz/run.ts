@@ -48,8 +48,8 @@ const BATCH = 2_000;
 const ROUND = 100_000;
 const MAX_MEMORY_BYTES = 1e9;
 /**
- * How many characters from the end of the server's log to print after a failure. The log shows what
- * caused any internal errors.
+ * After a failure, we print this many characters from the end of the server's log. The log shows
+ * the cause of any internal errors.
  */
 const LOG_CHARACTERS = 4_000;
 let failureCount = 0;

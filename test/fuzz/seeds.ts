@@ -47,7 +47,10 @@ const TEXTS: Readonly<Record<string, string>> = {
 };
 const MAX_NESTING = 5;
 
-/** Seeds with a body larger than this are dropped, because they would only slow the fuzzer down. */
+/**
+ * The maximum body size of a seed request. Larger seeds are dropped, because they would only slow
+ * the fuzzer down.
+ */
 const MAX_BODY_BYTES = 60_000;
 
 const SERVICES: readonly DescService[] = [
@@ -74,8 +77,8 @@ const INTERNAL_SERVICES: readonly DescService[] = [
 ];
 
 /**
- * The flag that starts a process with only the parts that provide `INTERNAL_SERVICES`. Such a
- * process exposes the services on its internal RPC port.
+ * The command-line flag that makes a process run only the parts that provide `INTERNAL_SERVICES`.
+ * Such a process exposes these services on its internal RPC port.
  */
 export const INTERNAL_TARGETS = "-target=metastore,segment-writer,query-backend";
 
@@ -100,8 +103,9 @@ const PAGES = [
 ];
 
 /**
- * Returns the seed requests for the public API, grouped by endpoint. They cover every page, and
- * every unary RPC method in each encoding. Most are taken from the golden cases.
+ * Returns the fuzzer's seed requests for the public API, grouped by endpoint. They cover every web
+ * page, as well as every unary RPC method in each encoding. Most of the requests are taken from the
+ * golden cases.
  */
 export async function loadSeeds(): Promise<ReadonlyMap<string, readonly Seed[]>> {
   const steps = loadGoldenCases().flatMap(({ steps }) => steps);
@@ -117,8 +121,8 @@ export async function loadSeeds(): Promise<ReadonlyMap<string, readonly Seed[]>>
 }
 
 /**
- * Generates the seed requests for the internal API, grouped by endpoint. Each method gets an empty
- * request and a request with every field populated.
+ * Generates the seed requests for the internal API, grouped by endpoint. Each method gets two
+ * requests: one that is empty and one with every field populated.
  */
 export function loadInternalSeeds(): ReadonlyMap<string, readonly Seed[]> {
   const methods = INTERNAL_SERVICES.flatMap(({ methods }) => methods);
@@ -128,7 +132,7 @@ export function loadInternalSeeds(): ReadonlyMap<string, readonly Seed[]> {
   );
 }
 
-/** Returns the endpoint that a seed tests. */
+/** Returns the endpoint that a seed request is sent to. */
 function endpointOf({ path }: Seed): string {
   if (FIXED_PAGES.includes(path)) return "fixed pages";
   return UNKNOWN.test(path) ? "unknown" : path;
@@ -218,7 +222,7 @@ function binaryOf({ path, headers, body }: Seed): Uint8Array | undefined {
     const json = JSON.parse(Buffer.from(body).toString()) as JsonValue;
     return toBinary(method.input, fromJson(method.input, json));
   } catch {
-    // The recorded request is deliberately invalid.
+    // Some recorded requests are deliberately invalid, so they cannot be converted to binary.
     return undefined;
   }
 }

@@ -10,9 +10,9 @@ const FIND_SERVER =
   "cd /proc; for id in [0-9]*; do if [ $id/exe -ef /usr/local/bin/node ]; then echo $id; fi; done";
 
 /**
- * Sends SIGKILL to one of a component's processes. For the metastore, it picks the leader. Deleting
- * the pod would not simulate a crash, because Kubernetes sends SIGTERM first even when there is no
- * grace period.
+ * Sends SIGKILL to one of a component's processes. If the component is the metastore, we kill the
+ * leader. Deleting the pod would not simulate a crash, because Kubernetes sends SIGTERM first even
+ * when there is no grace period.
  */
 export async function killProcess(release: Release, component: string): Promise<void> {
   const { namespace } = release;

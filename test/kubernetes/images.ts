@@ -8,8 +8,8 @@ import { temporaryFolder } from "../support/temporary-folder.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
 /**
- * The commit that the upgrade test starts from, tagged `first-chart`. It is the oldest version that
- * a cluster can be upgraded from.
+ * The commit that the upgrade test starts from. It is tagged `first-chart`, and is the oldest
+ * version from which a cluster can be upgraded.
  */
 const EARLIER_COMMIT = "baade64bca1c1b5b4d83f59ef2cc244d31ba3af2";
 

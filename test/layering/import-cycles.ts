@@ -3,8 +3,8 @@ import { posix } from "node:path";
 import type { Package, SourceFile } from "./workspace.ts";
 
 /**
- * Maps each file or folder to the files or folders that it imports. Each edge carries one example
- * import for use in error messages.
+ * Maps each file or folder to the files or folders that it imports. Each edge also records one of
+ * the imports behind it, which error messages show as an example.
  */
 type ImportGraph = ReadonlyMap<string, ReadonlyMap<string, string>>;
 
@@ -12,8 +12,8 @@ const REMEDY =
   "move what both sides need into a file or folder that imports neither, or pass it in as an argument";
 
 /**
- * Finds import cycles between the files of each package. Files in a cycle cannot be understood,
- * tested or moved independently.
+ * Finds import cycles within each package. We forbid cycles because the files in a cycle cannot be
+ * understood, tested or moved independently.
  */
 export function fileCycles(packages: readonly Package[]): string[] {
   return packages.flatMap((pack) => cyclesOf(pack, (path) => path));

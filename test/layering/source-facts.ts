@@ -1,13 +1,16 @@
 import { parseSync } from "@swc/core";
 
-/** The information about a source file that the layering rules are checked against. */
+/** The facts about a source file that are needed to check the layering rules. */
 export interface SourceFacts {
   /**
    * Module specifiers of all imports and re-exports, including dynamic imports, in order of
    * appearance.
    */
   readonly imports: readonly string[];
-  /** Uses of clocks, randomness, timers, the environment or the terminal, such as `Date.now`. */
+  /**
+   * The global APIs, such as `Date.now`, that the file uses to access clocks, randomness, timers,
+   * the environment or the terminal.
+   */
   readonly ambientUses: readonly string[];
 }
 

@@ -6,7 +6,7 @@ import { sourceFacts, type SourceFacts } from "./source-facts.ts";
 export interface Package {
   /** The package name without the `@hearth/` scope, such as `block`. */
   readonly name: string;
-  /** Path from the repository root, such as `libs/block`. */
+  /** The package's directory relative to the repository root, such as `libs/block`. */
   readonly folder: string;
   readonly kind: "lib" | "service";
   readonly dependencies: readonly string[];

@@ -13,7 +13,7 @@ const reportPath = process.env["OVERLOAD_REPORTS"];
 
 /**
  * An event loop turn is always reported if it uses at least this much CPU time. Shorter turns are
- * only sampled.
+ * reported only occasionally (see `QUIET_TURNS`).
  */
 const REPORTED_MS = 5;
 const QUIET_TURNS = 20;

@@ -15,13 +15,12 @@ const START_TIMEOUT_MS = 90_000;
 const ATTACK_TIMEOUT_MS = 60_000;
 
 /**
- * How long the main thread may be blocked, as a multiple of the probe's reference workload (about
- * 50 ms). The real target is 1, but we allow some slack because other processes compete for the CPU
- * caches.
+ * How long the main thread may be blocked, in units of a reference workload that takes about 50 ms.
+ * The real target is 1, but we allow some slack because other processes compete for the CPU caches.
  */
 const MAX_BLOCK = 2;
 /**
- * The largest factor by which the server's memory usage may grow during an attack. For scale, a
+ * The largest factor by which the server's memory usage may grow during an attack. For reference, a
  * freshly started server uses about 170 MB.
  */
 const MAX_MEMORY_GROWTH = 5;
@@ -126,7 +125,8 @@ describe("while one tenant overloads the server with pushes", () => {
 
   beforeAll(async () => {
     server = await WatchedServer.start({ dir: folder.path, flags: [...goldenFlags, ...longTimeouts] });
-    // Warm up the server with one push, so that the measurements do not include compilation time.
+    // Warm up the server with one push, so that the measurements do not include JIT compilation
+    // time.
     await pushAsNeighbor(server.url);
   }, START_TIMEOUT_MS);
 

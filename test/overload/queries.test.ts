@@ -15,9 +15,9 @@ const SERVICE = '{service_name="many"}';
 const VALUES = 16_000;
 
 /**
- * How long the main thread may be blocked, as a multiple of the probe's reference workload (about
- * 50 ms). The limit leaves room for code that has not been JIT-compiled yet. For comparison, past
- * bugs blocked the thread for 10 to 500 times the reference workload.
+ * How long the main thread may be blocked, in units of a reference workload that takes about 50 ms.
+ * The limit leaves room for code that has not been JIT-compiled yet. For comparison, past bugs
+ * blocked the thread for 10 to 500 units.
  */
 const MAX_BLOCK = 2;
 const MAX_MEMORY_GROWTH = 3;

@@ -14,8 +14,8 @@ import type { ProbeReport } from "./probe.ts";
 export interface Measured<T> {
   readonly result: T;
   /**
-   * The longest time that the main thread was blocked, as a multiple of a reference workload that
-   * takes about 50 ms. A value above 1 means that every client was kept waiting too long.
+   * The longest time for which the main thread was blocked, divided by the duration of a reference
+   * workload (about 50 ms). A value above 1 means that all clients were kept waiting too long.
    */
   readonly longestBlock: number;
   /** The process's peak memory usage, divided by its memory usage before the attack. */
@@ -30,7 +30,7 @@ export interface Measured<T> {
  */
 export type Neighbor = (url: string) => Promise<void>;
 
-/** How long to wait to be sure that the probe has written a new report. */
+/** How long to wait for the probe to write a new report. */
 const REPORT_INTERVAL_MS = 60;
 const NEIGHBOR_PAUSE_MS = 20;
 const MAX_RUNS = 3;
@@ -65,8 +65,8 @@ export class WatchedServer implements AsyncDisposable {
 
   /**
    * Measures `attack` up to {@link MAX_RUNS} times, stopping after the first run in which the main
-   * thread stays responsive. The retries filter out noise from other processes, since code that
-   * really blocks the thread does so in every run.
+   * thread stays responsive. The retries filter out noise from other processes. They cannot hide a
+   * real problem, because blocking code would stall the thread in every run.
    *
    * @param maxBlock - a run counts as responsive if {@link Measured.longestBlock} is below this
    *   value.

@@ -79,8 +79,8 @@ export function metaOf(
 }
 
 /**
- * Returns a string, built from the section checksums, that identifies the exact contents of a
- * block.
+ * Returns a string that identifies the exact contents of a block. The string is built from the
+ * section checksums.
  */
 export function versionOf({ datasets }: BlockMeta): string {
   return datasets.map(({ tenant, sections }) => `${tenant}:${sections.map(({ crc }) => crc).join()}`).join();

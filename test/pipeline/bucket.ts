@@ -67,7 +67,8 @@ export class Bucket {
   }
 
   /**
-   * Runs an operation, retrying with exponential backoff while its outcome is in doubt.
+   * Runs an operation, and retries it with exponential backoff for as long as its outcome is
+   * unknown.
    *
    * @param withinMs - how long to keep retrying. Any time that the caller spends frozen counts
    *   toward this limit.

@@ -20,8 +20,8 @@ export interface DeleterDeps {
 const HOUR_MS = 3_600_000;
 const TRIES = 4;
 /**
- * The longest that the deleter waits for a merge to start. It delays some deletions in this way so
- * that they race with a merge.
+ * The maximum time to wait for a merge to start. The deleter holds back some deletions until a
+ * merge is running, so that the deletion races with the merge.
  */
 const MAX_WAIT_S = 120;
 /**
@@ -94,8 +94,8 @@ export class Deleter {
   }
 
   /**
-   * Generates a request that deletes all of a tenant's rows for one random pod, regardless of their
-   * age.
+   * Generates a request to delete all of the tenant's rows for one random pod, however old the rows
+   * are.
    */
   #drawOf(tenant: string): DeletionRequest {
     const matchers = [{ name: POD_LABEL, operator: "=" as const, value: podName(this.#dice.integer(0, 2)) }];

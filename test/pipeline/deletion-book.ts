@@ -2,7 +2,10 @@ import type { Deletion } from "../../services/metastore/src/deletions/deletion.t
 import type { DeletionTable } from "../../services/metastore/src/deletions/deletion-table.ts";
 import { isCovered } from "./rows.ts";
 
-/** Tracks which deletions were applied, and which were acknowledged to their tenants. */
+/**
+ * Tracks which deletions the metastore has applied, and which of them it has acknowledged to the
+ * client.
+ */
 export class DeletionBook {
   /** Every deletion that has ever been applied, keyed by deletion number. */
   readonly #applied = new Map<number, Deletion>();
@@ -32,15 +35,15 @@ export class DeletionBook {
   }
 
   /**
-   * Returns whether any deletion, active or expired, covers the row. If so, the row is allowed to
-   * be missing.
+   * Returns whether the row is allowed to be missing, which is the case if any active or expired
+   * deletion covers it.
    */
   mayBeGone(tenant: string, row: number, upTo = Infinity): boolean {
     return this.#ofTenant(tenant).some((deletion) => deletion.number <= upTo && isCovered(row, deletion));
   }
 
   /**
-   * Returns whether an active deletion covers the row. If so, the row must be absent.
+   * Returns whether the row must be absent because an active deletion covers it.
    *
    * @param upTo - the highest deletion number to consider.
    */

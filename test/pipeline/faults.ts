@@ -22,7 +22,7 @@ const MINUTE_MS = 60_000;
  */
 const ELECTION_MS = 10_000;
 
-/** Injects random faults into the metastore nodes and the bucket until it is stopped. */
+/** Injects random faults into the metastore nodes and the bucket, until told to stop. */
 export class Faults {
   readonly #deps: FaultDeps;
 
@@ -42,8 +42,8 @@ export class Faults {
   }
 
   /**
-   * Ends all ongoing faults and restarts any crashed nodes. Each node's clock is reset to the true
-   * time or the log time, whichever is later.
+   * Ends all ongoing faults and restarts any crashed nodes. Each node's clock is reset to the
+   * simulation's true time or to the log time, whichever is later.
    */
   end(): void {
     const { log, bucket, world } = this.#deps;

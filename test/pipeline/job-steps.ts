@@ -22,7 +22,8 @@ export interface JobDeps {
 
 const MEAN_MERGE_MS = 5_000;
 /**
- * The mean duration of a tier job. Summing a whole day of data takes longer than an ordinary merge.
+ * The mean duration of a tier job. It is longer than that of an ordinary merge, because a tier job
+ * sums a whole day of data.
  */
 const MEAN_SUM_MS = 120_000;
 const STORAGE: JobOutcome = { type: "returned", why: "storage" };

@@ -22,10 +22,7 @@ import type { World } from "./world.ts";
  * so it is too slow to run after each command.
  */
 const LOOK_EVERY = 20;
-/**
- * How much a command that changes blocks counts toward {@link LOOK_EVERY}. Other commands count as
- * 1.
- */
+/** If a command changes blocks, it counts as this many commands toward {@link LOOK_EVERY}. */
 const CHANGE = 6;
 
 /**
@@ -140,8 +137,8 @@ export class Judge implements LogObserver, BucketObserver {
 
   /**
    * Checks that no deleted rows remain in the bucket once a deletion has completed (invariant P10).
-   * The check skips objects that were never registered, and objects that a delayed writer uploaded
-   * again after their removal.
+   * The check skips objects that were never registered. It also skips objects that were removed and
+   * then uploaded again by a delayed writer.
    */
   #judgeFinished(deletion: Deletion): void {
     const { number, tenant } = deletion;
@@ -201,9 +198,9 @@ export class Judge implements LogObserver, BucketObserver {
   }
 
   /**
-   * Updates the ledger with the blocks that a log entry added or removed. This checks that no data
-   * was lost or duplicated (P2), that each new block matches its object (P3), and that no removed
-   * block has come back (P6).
+   * Updates the ledger with the blocks that a log entry added or removed. It also checks three
+   * invariants: no data was lost or duplicated (P2), each new block matches its object (P3), and no
+   * removed block has come back (P6).
    */
   #changed(
     { compaction, deletions, index, lastStampMs }: MetastoreState,
@@ -214,8 +211,9 @@ export class Judge implements LogObserver, BucketObserver {
     const { gone, live } = this.#ledger;
     const removed = removedIds.filter((id) => live.has(id) && !index.has(id));
     const added: BlockObject[] = [];
-    // A job's output block is registered and then immediately removed from the index if all its
-    // rows have been deleted. We collect such blocks here, so that the ledger records both steps.
+    // If all rows in a job's output block have been deleted, the block is registered and then
+    // immediately removed from the index. We collect such blocks here, so that the ledger records
+    // both steps.
     const passing: string[] = [];
     for (const id of new Set(addedIds)) {
       const isPassing = !live.has(id) && !gone.has(id) && compaction.tombstones.get(id)?.isOrphan === false;

@@ -25,8 +25,8 @@ interface BlockLife {
    */
   isHarmed: boolean;
   /**
-   * Whether the object has ever been removed from the bucket. It may exist again if a delayed
-   * writer uploaded it afterwards.
+   * Whether the object has ever been removed from the bucket. The object may exist again if a
+   * delayed upload arrived after the removal.
    */
   isDeleted: boolean;
 }
@@ -44,7 +44,7 @@ export class Ledger {
   readonly live = new Map<string, BlockLife>();
   /** The blocks that have been removed from the index, keyed by ID. */
   readonly gone = new Map<string, BlockLife>();
-  /** The IDs of the segments that have been acknowledged to clients as stored. */
+  /** The IDs of the segments whose pushes have been acknowledged to clients. */
   readonly acknowledged = new Set<string>();
   /** The log time at which each object was declared an orphan, keyed by block ID. */
   readonly #givenUp = new Map<string, number>();
@@ -53,8 +53,8 @@ export class Ledger {
   /** The IDs of all segments that have ever been registered. */
   readonly registered = new Set<string>();
   /**
-   * Maps each share (`segment/tenant`) to the ID of the registered block that currently contains
-   * it.
+   * Tracks where each tenant's data from each segment is now. Maps `segment/tenant` to the ID of
+   * the registered block that currently holds the data.
    */
   readonly #homes = new Map<string, string>();
   readonly #segments = new Map<string, BlockObject>();
@@ -80,7 +80,10 @@ export class Ledger {
     return this.#homes.get(`${segment}/${tenant}`);
   }
 
-  /** Yields the ID of every segment that was ever registered and contains rows for `tenant`. */
+  /**
+   * Yields the IDs of all segments that contain rows for `tenant` and have been registered at some
+   * point.
+   */
   *registeredWith(tenant: string): Generator<string> {
     for (const id of this.registered) if (this.#segments.get(id)?.rows.has(tenant)) yield id;
   }
@@ -102,7 +105,7 @@ export class Ledger {
     }
   }
 
-  /** Records that a segment was acknowledged to the clients that were waiting for it. */
+  /** Records that the pushes in a segment have been acknowledged to their clients. */
   acknowledge(id: string): void {
     this.acknowledged.add(id);
     this.#checkGivenUp(id);
@@ -216,9 +219,9 @@ export class Ledger {
   }
 
   /**
-   * Returns whether a pushed row is allowed to be missing because of a deletion. We check the row
-   * itself and every summed row that includes it. A summed row takes the timestamp of its latest
-   * input, so it can fall within a deletion's time range even if the original row does not.
+   * Returns whether a deletion could explain why a pushed row is missing. We check the row itself
+   * and every summed row that includes it. A summed row takes the timestamp of its latest input, so
+   * it can fall within a deletion's time range even if the original row does not.
    */
   mayBeGone(tenant: string, row: number): boolean {
     const sums = this.#sumsWith.get(`${tenant}/${row}`) ?? [];
@@ -232,8 +235,8 @@ export class Ledger {
   }
 
   /**
-   * Checks a summed block against its source blocks. It must contain no deleted rows (invariant
-   * P10), and must account for all the remaining source rows (invariant P11).
+   * Checks a summed block against its sources. The block must contain no deleted rows (invariant
+   * P10), and must account for every source row that was not deleted (invariant P11).
    */
   #checkSummed(object: BlockObject): void {
     const { id, origin, tenant } = object.meta;
@@ -284,7 +287,10 @@ export class Ledger {
   }
 }
 
-/** Returns a `segment/tenant` key for each share of data that a block contains. */
+/**
+ * Identifies where a block's data came from. Returns one `segment/tenant` key for each combination
+ * of original segment and tenant.
+ */
 function sharesOf({ meta, rows, segments }: BlockObject): string[] {
   if (meta.level === 0) return [...rows.keys()].map((tenant) => `${meta.id}/${tenant}`);
   return [...segments].map((segment) => `${segment}/${meta.tenant}`);

@@ -17,10 +17,13 @@ export interface MergedObjects {
 
 /** Describes the software version of the worker that runs a merge. */
 export interface MergeCode {
-  /** The name of the version. Different versions write different bytes for the same rows. */
+  /**
+   * The name of the software version. Different versions write different bytes for the same rows.
+   */
   readonly maker: string;
   /**
-   * Creates summed rows and tracks their inputs. Undefined if this version does not support tiers.
+   * Creates summed rows and tracks their inputs. This field is undefined if the worker's version
+   * does not support tiers.
    */
   readonly sums: SummedRows | undefined;
 }
@@ -80,8 +83,8 @@ export function mergeObjects(
 }
 
 /**
- * Filters out the rows that the deletions cover. `deletedSpans` works on series, so we present each
- * row to it as a separate series.
+ * Filters out the rows that the deletions cover. `deletedSpans` works on series, so we pass each
+ * row as a separate series.
  */
 function withoutDeleted(rows: readonly number[], deletions: readonly CompiledDeletion[]): readonly number[] {
   const spans = deletedSpans(

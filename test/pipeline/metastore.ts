@@ -29,8 +29,8 @@ export interface FoundBlock {
 }
 
 /**
- * The result of a call, as seen by the client. With `unavailable`, the client cannot tell whether
- * the call took effect.
+ * The result of a call, as seen by the client. If the result is `unavailable`, the client cannot
+ * tell whether the call took effect.
  */
 export type Answer<T> = { readonly type: "answered"; readonly value: T } | { readonly type: "unavailable" };
 
@@ -138,8 +138,8 @@ export class Metastore {
   }
 
   /**
-   * Returns a tenant's blocks and the deletions that apply to them. It first waits for the node to
-   * apply every entry committed so far.
+   * Waits for the node to apply every entry committed so far, and then returns the tenant's blocks
+   * and the deletions that apply to them.
    */
   *blocksOf(node: MetaNode, tenant: string): Steps<Answer<readonly FoundBlock[]>> {
     const { committed } = this.#log;

@@ -4,7 +4,7 @@ import { LeaderClock } from "../../services/metastore/src/leader/proposals/leade
 import type { SkewedClock } from "./skewed-clock.ts";
 import type { Machine } from "./steps.ts";
 
-/** Number of entries between snapshots. */
+/** The number of log entries between snapshots. */
 const SNAPSHOT_ENTRIES = 75;
 
 interface Snapshot {

@@ -26,8 +26,8 @@ import { Writer, type Clients } from "./writer.ts";
 
 const HOUR_MS = 3_600_000;
 /**
- * An acknowledgement that takes longer than this is treated as never received. Any real client
- * would have given up much earlier.
+ * The timeout for an acknowledgement. If one arrives later than this, we treat it as never
+ * received, because any real client would have given up long before.
  */
 const PATIENCE_MS = 10 * 60_000;
 
@@ -109,8 +109,8 @@ export class Pipeline implements Clients {
   }
 
   /**
-   * Describes a piece of work that is still unfinished, or returns undefined if there is none.
-   * Invariant P7 requires all work to finish once the faults have stopped.
+   * Returns a description of some unfinished work, or undefined if all work is done. Invariant P7
+   * requires all work to finish once fault injection has stopped.
    */
   unsettled(): string | undefined {
     const { nodes, entries, logMs } = this.log;
@@ -186,8 +186,11 @@ export class Pipeline implements Clients {
 
   /**
    * Returns whether an unregistered object is allowed to stay in the bucket. There are three valid
-   * reasons: the object might predate the index, a job could still register it, or it was uploaded
-   * again after removal and still has a tombstone.
+   * reasons:
+   *
+   * - The object might predate the index.
+   * - A job could still register the object.
+   * - The object was uploaded again after its removal, and still has a tombstone.
    */
   #mayStay({ meta }: BlockObject): boolean {
     const { orphans, tombstones } = this.log.nodes[0]!.state.compaction;

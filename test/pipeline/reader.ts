@@ -73,9 +73,9 @@ export class Reader {
   }
 
   /**
-   * Checks the blocks that a query found. Every row registered before the query started must be in
-   * exactly one block (invariant P2), and rows deleted before the query started must not be visible
-   * (invariant P10).
+   * Checks the blocks that a query found. A row that was registered before the query started must
+   * be in exactly one block (invariant P2). A row that was deleted before the query started must
+   * not be visible (invariant P10).
    */
   #checkComplete(
     tenant: string,

@@ -29,8 +29,8 @@ export interface Entry {
   readonly about: About;
   readonly stampMs: number;
   /**
-   * A digest of the metastore state after applying this entry, or undefined if no node has computed
-   * it.
+   * A digest of the metastore state after this entry was applied, or undefined if no node has
+   * computed the digest.
    */
   digest: string | undefined;
 }
@@ -63,7 +63,7 @@ export class ReplicatedLog {
   /** The current log time, which is the latest timestamp of any entry applied so far. */
   logMs = 0;
   /**
-   * A one-shot callback that runs after the next block registration is proposed, but before it is
+   * A one-shot callback that runs when the next block registration has been proposed but not yet
    * committed.
    */
   #ambush: (() => void) | undefined;
@@ -119,7 +119,7 @@ export class ReplicatedLog {
   }
 
   /**
-   * Deposes the current leader and elects a leader again after `leaderlessMs`. The same node may be
+   * Deposes the current leader and holds a new election after `leaderlessMs`. The same node may be
    * re-elected.
    */
   changeLeader(leaderlessMs: number, next: () => MetaNode | undefined): void {
@@ -149,7 +149,8 @@ export class ReplicatedLog {
     }
     this.#pumping.add(node);
     const { queue, streams, swarm } = this.#world;
-    // The leader applies entries faster than the followers, because it usually has them in memory.
+    // The leader applies entries sooner than the followers do, because it usually has the entries
+    // in memory.
     const lagMs = this.leader === node ? swarm.applyLagMs / 10 : swarm.applyLagMs;
     queue.after(streams.net.exponential(lagMs), () => {
       this.#pumping.delete(node);

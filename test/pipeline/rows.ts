@@ -9,8 +9,8 @@ const COUNTER = 2 ** 20;
 /** The lowest counter value used for summed rows. Pushed rows use the values below it. */
 const FIRST_SUMMED = 2 ** 19;
 /**
- * The epoch for row timestamps. It lies ten days before the start of the simulation, because
- * clients also push old profiles.
+ * The base time from which row timestamps are measured. It is ten days before the start of the
+ * simulation, because clients also push profiles with timestamps in the past.
  */
 const BASE_MS = 1_767_225_600_000 - 10 * 24 * 3_600_000;
 const PODS = 3;

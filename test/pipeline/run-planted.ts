@@ -6,7 +6,7 @@ import { PLANTED_BUGS } from "./planted-bugs.ts";
 
 const run = promisify(execFile);
 
-/** The preload script that plants a bug. It is shared with the metastore's own simulator. */
+/** The preload script that plants a bug. The metastore's own simulator uses the same script. */
 const PLANT = join(import.meta.dirname, "../../services/metastore/test/simulation/plant.ts");
 
 export interface Hunted {

@@ -1,8 +1,8 @@
 import { Sightings } from "../../services/metastore/test/simulation/sightings.ts";
 
 /**
- * The scenarios that the simulation must cover, each with the minimum number of occurrences per
- * 1,000 seeds.
+ * The scenarios that the simulation must cover. Each value is the minimum number of times that the
+ * scenario must occur per 1,000 seeds.
  */
 export const MUST_BE_SEEN = {
   "job reassigned after its lease ended": 200,

@@ -2,9 +2,9 @@ import { runSeed, type SeedOutcome } from "./run-seed.ts";
 import { FAULT_KINDS, RATES, type Swarm } from "./swarm.ts";
 
 /**
- * Simplifies a failing run by disabling one kind of fault at a time, keeping each change if the
- * same invariant still fails. Each component has its own random number stream, so disabling a fault
- * leaves most of the other events unchanged.
+ * Simplifies a failing run by disabling one kind of fault at a time. A fault stays disabled if the
+ * run still violates the same invariant without it. Each component has its own random number
+ * stream, so disabling a fault leaves most of the other events unchanged.
  */
 export function shrink(outcome: SeedOutcome): SeedOutcome {
   let smallest = outcome;

@@ -3,8 +3,8 @@ import type { Clock } from "@hearth/runtime";
 import type { World } from "./world.ts";
 
 /**
- * A simulated clock whose wall time can be offset, drift and jump. Its monotonic time is always
- * accurate.
+ * A simulated clock whose wall-clock time is subject to offset, drift and jumps. Its monotonic time
+ * is always accurate.
  */
 export class SkewedClock implements Clock {
   readonly #world: World;

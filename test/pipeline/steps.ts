@@ -18,7 +18,8 @@ export function* wait<T>(begin: Begin<T>): Steps<T> {
 }
 
 /**
- * The probabilities that a machine crashes or freezes each time one of its processes takes a step.
+ * How likely a machine is to crash or freeze. The probabilities apply each time one of the
+ * machine's processes takes a step.
  */
 export interface Mishaps {
   readonly crashRate: number;
@@ -42,7 +43,7 @@ export class Machine {
   mishaps = NO_MISHAPS;
   frozenUntilMs = 0;
   #life = 0;
-  /** The callbacks to run when the current freeze ends. */
+  /** The callbacks to run once the machine is no longer frozen. */
   #frozen: (() => void)[] = [];
 
   constructor(
@@ -60,7 +61,7 @@ export class Machine {
     return this.frozenUntilMs > this.#queue.nowMs;
   }
 
-  /** Starts a process on this machine, and returns a function that stops it. */
+  /** Starts a simulated process on this machine, and returns a function that stops the process. */
   run<T>(body: Steps<T>, onEnd: (value: T) => void = () => {}): () => void {
     const life = this.#life;
     let isStopped = false;
@@ -108,7 +109,7 @@ export class Machine {
     this.#queue.after(1_000, () => this.#thaw());
   }
 
-  /** Calls `goOn` at the end of the freeze, unless the machine crashes first. */
+  /** Calls `goOn` once the machine is no longer frozen, unless the machine crashes first. */
   whenThawed(goOn: () => void): void {
     this.#frozen.push(goOn);
   }

@@ -1,9 +1,9 @@
 import { seriesOf, summedRowAt, timeOfRow } from "./rows.ts";
 
 /**
- * Creates the summed rows stored in tier blocks, and remembers which pushed rows went into each.
- * Like any other row, a summed row is a number that encodes a time and a series. Summing the same
- * inputs again produces the same number.
+ * Creates the summed rows for tier blocks, and remembers which pushed rows went into each sum. Like
+ * every row in the simulation, a summed row is represented by a number that encodes a time and a
+ * series. Summing the same inputs again produces the same number.
  */
 export class SummedRows {
   readonly #parts = new Map<number, readonly number[]>();
@@ -44,7 +44,7 @@ export class SummedRows {
   }
 }
 
-/** Groups rows by series and interval. */
+/** Groups rows by series and by time interval. Each interval is `resolutionMs` long. */
 export function bucketsOf(rows: readonly number[], resolutionMs: number): ReadonlyMap<string, number[]> {
   return Map.groupBy(rows, (row) => `${seriesOf(row)}/${Math.floor(timeOfRow(row) / resolutionMs)}`);
 }

@@ -22,7 +22,7 @@ export interface Swarm {
   readonly deleteEveryMs: number;
   /** The probability that a deletion is timed to race with a tier job for the same tenant. */
   readonly sumsDeletedRate: number;
-  /** The probability that a push contains rows that are hours old. */
+  /** The probability that a push contains late rows, with timestamps that are hours in the past. */
   readonly lateRate: number;
   /** The probability that a push contains rows that are days old. */
   readonly oldRate: number;
@@ -33,11 +33,11 @@ export interface Swarm {
    * error that does not say which segment is at fault.
    */
   readonly poisonRate: number;
-  /** The fraction of workers that run an older version, which does not support tier jobs. */
+  /** The fraction of workers that run a version from before tier jobs were introduced. */
   readonly oldCodeRate: number;
   /**
-   * The fraction of workers that run a newer version, which writes different bytes for the same
-   * rows.
+   * The fraction of workers that simulate a newer Hearth release. These workers encode the same
+   * rows differently from the other workers.
    */
   readonly newCodeRate: number;
 

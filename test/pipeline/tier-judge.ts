@@ -37,8 +37,8 @@ export class TierJudge {
   /**
    * Called just before a tier planning command is applied.
    *
-   * @returns a callback to run afterwards, which checks the newly created jobs and then calls
-   *   `look`.
+   * @returns a callback to run after the command has been applied. The callback checks the newly
+   *   created jobs and then calls `look`.
    */
   planning(state: MetastoreState, look: () => void): () => void {
     const { compaction } = state;
@@ -77,8 +77,9 @@ export class TierJudge {
   }
 
   /**
-   * Checks the jobs that a poll assigned to a worker. Tier jobs require a worker that supports
-   * tiers, and a single-block merge job requires the block to be at least `loneAgeMs` old.
+   * Checks the jobs that a poll assigned to a worker. A tier job may only go to a worker that
+   * supports tiers. If a merge job has just one source block, that block must be at least
+   * `loneAgeMs` old.
    */
   judgePoll(
     before: ReadonlyMap<number, Job>,
@@ -103,10 +104,12 @@ export class TierJudge {
   ): void {
     const [id, second] = blocks;
     if (id === undefined || second !== undefined || isRewrite || outputLevel > 0) return;
-    // Skip the age check in the two cases where a younger block may be compacted alone. First, a
-    // block that was marked solo after failed jobs gets its own job, which can leave the block
-    // ahead of it in the queue alone too. Second, a block may be compacted alone to apply a
-    // deletion.
+    // Skip the age check in the two cases where a block may be compacted alone before it reaches
+    // `loneAgeMs`:
+    //
+    // - Some block was marked solo after its jobs failed. It gets its own job, which can also leave
+    //   the preceding block in the queue with nothing to merge with.
+    // - A deletion has to be applied to this block.
     if (compaction.notes.all().some(([, { type }]) => type === "solo") || deletions.touched.has(id)) return;
     const { loneAgeMs } = this.#world.swarm.compaction;
     const ageMs = lastStampMs - ulidTimeMs(id);

@@ -57,7 +57,7 @@ export function tierPlanOf(state: MetastoreState, { tiers }: Swarm): TierPlan | 
   return { cutoffs, maxJobs, maxBlocks, maxBytes, ...(gather && { gather }) };
 }
 
-/** Returns whether all the jobs that a plan calls for have already been created. */
+/** Returns whether every job required by `plan` has already been created. */
 export function isPlanned({ index, compaction }: MetastoreState, plan: TierPlan): boolean {
   const { jobs, notes } = compaction;
   const { due, isComplete } = dueTierJobs({ index, jobs, notes }, plan);

@@ -47,7 +47,10 @@ export class Worker {
   readonly #metastore: Metastore;
   readonly #bucket: Bucket;
   #lives = 0;
-  /** The software version that this worker is running, which affects the bytes it writes. */
+  /**
+   * The simulated software version of this worker. The version affects the bytes that the worker
+   * writes.
+   */
   #maker = "";
   #isOld = false;
   #held!: HeldJobs;

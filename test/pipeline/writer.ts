@@ -108,8 +108,8 @@ export class Writer {
   }
 
   /**
-   * Returns the rows for the next push. A failed push is retried first. Otherwise, the rows are
-   * either new or a duplicate of a recent push.
+   * Returns the rows for the next push. If an earlier push failed, we retry it. Otherwise, we
+   * either generate new rows or repeat a recent push.
    */
   #push(): Rows {
     const failed = this.#failed.pop();
@@ -128,7 +128,7 @@ export class Writer {
 
   /**
    * Uploads and registers a segment, simulating the production `SegmentPipeline`. If the metastore
-   * does not respond, it writes a dead letter instead.
+   * does not respond, the writer stores a dead letter instead.
    *
    * @returns whether the segment was stored and acknowledged.
    */

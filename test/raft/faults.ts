@@ -21,7 +21,7 @@ const SLOW_MS = 3_000;
  */
 const MIN_SYNC_MS = 300;
 const MAX_SYNC_MS = 4_000;
-/** A slow process is simulated by alternately suspending and resuming it at this interval. */
+/** The interval at which we alternately suspend and resume a process to simulate a slow node. */
 const PULSE_MS = 50;
 
 /**

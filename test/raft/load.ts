@@ -25,15 +25,16 @@ const OPERATION_TIMEOUT_MS = 15_000;
  * the node may be down or isolated and never respond.
  */
 const SINGLE_NODE_READ_TIMEOUT_MS = 2_000;
-/** The longest that a client pauses between two writes. */
+/** The maximum pause between a client's consecutive writes. */
 const MAX_WRITE_PAUSE_MS = 50;
 const MAX_READ_PAUSE_MS = 250;
 const PROGRESS_WITHIN_MS = 60_000;
 const REQUEST_ID_BYTES = 16;
 
 /**
- * Generates block IDs from the current time. Old IDs would not work, because the metastore only
- * registers an old block if its object exists, and these tests never write the objects.
+ * Generates block IDs from the current time. If an ID is more than an hour old, the metastore
+ * checks that the block's object exists before registering the block. That check would fail,
+ * because these tests never write the objects.
  */
 const ulids = new UlidFactory({ clock: systemClock, random: systemRandom });
 
@@ -96,7 +97,10 @@ export class Load implements AsyncDisposable {
     return this.#acknowledgedMs;
   }
 
-  /** Waits until `count` writes that started after this call have been acknowledged. */
+  /**
+   * Waits until `count` new writes have been acknowledged. Writes that started before this call do
+   * not count.
+   */
   async untilAcknowledged(count: number): Promise<void> {
     const nowMs = systemClock.monotonicMs();
     const first = this.#registrations.length;

@@ -1,4 +1,4 @@
-/** Computes statistics about pauses, the periods in which no write was acknowledged. */
+/** Computes statistics about pauses. A pause is a period in which no write was acknowledged. */
 
 /**
  * Returns the longest gap between consecutive acknowledgements, ignoring gaps that ended before

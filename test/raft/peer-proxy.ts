@@ -38,8 +38,8 @@ export class PeerProxy implements AsyncDisposable {
   }
 
   /**
-   * Applies the current network cuts to connections that are already open. Call this whenever the
-   * results of `cutFor` change.
+   * Applies the current network partition to connections that are already open. Call this whenever
+   * the results of `cutFor` change.
    */
   applyCuts(): void {
     for (const link of this.#links) link.applyCut();
@@ -74,7 +74,7 @@ class Link {
     peer.setNoDelay(true);
     peer.on("error", () => {});
     peer.on("close", () => {
-      // Close the socket gracefully so that data already sent still reaches the node, as it would
+      // Close the socket gracefully so that any data in flight still reaches the node, as it would
       // on a real network.
       this.#node?.end();
       onClose();

@@ -44,7 +44,10 @@ const WEIGHTS: Readonly<Record<keyof Counts, readonly (readonly [FaultName, numb
   slowDisks: [["slow disk of the leader", 1]],
 };
 
-/** Returns a random sequence of faults that contains the requested number from each category. */
+/**
+ * Returns a random sequence of faults. `counts` specifies how many faults to draw from each
+ * category.
+ */
 export function planFaults(counts: Counts, random: Random): FaultName[] {
   const categories = Object.keys(WEIGHTS) as (keyof Counts)[];
   const planned = categories.flatMap((category) => {

@@ -9,7 +9,7 @@ import { goldenFlags, ServerProcess } from "../support/server-process.ts";
 import { waitUntil } from "../support/wait-until.ts";
 import type { RaftCluster } from "./raft-cluster.ts";
 
-/** The parts needed to push and query profiles, apart from the metastore. */
+/** The services other than the metastore that are needed to push and query profiles. */
 const OTHER_PARTS = "distributor,segment-writer,query-frontend,query-backend";
 const SERVICES = 4;
 /** How long each client pauses between pushes. */

@@ -21,7 +21,7 @@ const PORTS_OF_A_NODE = 4;
 const LEADER_WITHIN_MS = 30_000;
 const HEALTHY_WITHIN_MS = 90_000;
 /**
- * The pause between health checks, which keeps the polling from slowing down nodes that are still
+ * The pause between health checks. Without it, the polling would slow down nodes that are still
  * starting.
  */
 const RETRY_MS = 50;
@@ -98,7 +98,7 @@ export class RaftCluster implements AsyncDisposable {
 
   /**
    * Waits until the group has a leader, and returns the leader's slot. If several nodes claim to be
-   * the leader, it picks the node with the highest term.
+   * the leader, we pick the node with the highest term.
    */
   async leader(): Promise<number> {
     let leader: number | undefined;
@@ -162,7 +162,10 @@ export class RaftCluster implements AsyncDisposable {
     this.#members = isMember ? [...others, slot].toSorted((a, b) => a - b) : others;
   }
 
-  /** Blocks traffic sent by the node `from` to the node `to`, until {@link heal} is called. */
+  /**
+   * Blocks traffic in one direction until {@link heal} is called. `from` is the sending node and
+   * `to` is the receiving node.
+   */
   cut(from: number, to: number, kind: CutKind): void {
     this.#partition.cut(this.node(from).name, this.node(to).name, kind);
     for (const proxy of this.#proxies) proxy.applyCuts();

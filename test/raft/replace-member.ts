@@ -8,8 +8,8 @@ const WITHIN_MS = 30_000;
 const ANY_TERM = 2n ** 64n - 1n;
 
 /**
- * Replaces a random member of the group. It starts a node in the spare slot, waits for it to join
- * automatically, and then removes and stops the old member.
+ * Replaces a random member of the group. We start a new node in the spare slot and wait for that
+ * node to join automatically. Then we remove and stop the old member.
  */
 export async function replaceMember({ cluster, random }: FaultContext): Promise<void> {
   const coming = cluster.freeSlot;

@@ -8,8 +8,8 @@ export type Sender =
   /** Not enough data has arrived to identify the sender. */
   | { readonly type: "unknown yet" }
   /**
-   * Enough data has arrived. `name` is the sender's `host:port`, or undefined if the request does
-   * not identify its sender.
+   * Enough data has arrived to tell who sent the request. `name` is the sender's `host:port`, or
+   * undefined if the request does not identify its sender.
    */
   | { readonly type: "known"; readonly name: string | undefined };
 
@@ -20,8 +20,8 @@ const HEAD_END = "\r\n\r\n";
  */
 const SENDER = /([\d.]+:\d{1,5})\/\d+"/u;
 /**
- * Matches a bare `host:port`. A node that is joining the group has no ID yet, so it sends only this
- * name.
+ * Matches a node name (`host:port`) without an incarnation. A node that is joining the group has no
+ * ID yet, so it sends only its name.
  */
 const NAME = /[\d.]+:\d{1,5}/u;
 /** An upper bound on the size of a message envelope. */

@@ -7,7 +7,10 @@ import { type FailedOperation, Load, readTenant } from "./load.ts";
 import { longestPauseMs } from "./pauses.ts";
 import type { RaftCluster } from "./raft-cluster.ts";
 
-/** How many writes must succeed before and after the fault to show that the group is working. */
+/**
+ * The number of writes that must succeed before the fault, and again after it, to show that the
+ * group is working.
+ */
 const STEADY = 20;
 const ANSWER_WITHIN_MS = 30_000;
 const ANSWER_TIMEOUT_MS = 10_000;
@@ -19,13 +22,13 @@ export interface RoundReport {
   readonly readCount: number;
   readonly acknowledgedCount: number;
   /**
-   * The operations that failed. They only count as violations if the fault is listed in
+   * The operations that failed. They count as violations only if the injected fault is listed in
    * `gracefulFaults`.
    */
   readonly failures: readonly FailedOperation[];
   /**
-   * The longest time without an acknowledged write, from the start of the fault until the group was
-   * healthy again.
+   * The longest period in which no write was acknowledged, measured between the start of the fault
+   * and the group's recovery.
    */
   readonly pauseMs: number;
 }
@@ -64,8 +67,8 @@ export async function faultRound(
 }
 
 /**
- * Queries each member directly for a tenant's blocks, and returns the block IDs keyed by the
- * member's slot.
+ * Queries each member directly for a tenant's blocks. Returns a map from each member's slot to the
+ * block IDs that the member reported.
  */
 export async function seenByEach(cluster: RaftCluster, tenant: string): Promise<Map<string, string[]>> {
   const seen = new Map<string, string[]>();

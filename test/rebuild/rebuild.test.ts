@@ -13,7 +13,7 @@ const SERVICES = ["api", "billing", "cart"];
 const SECONDS = [1, 2, 3, 4, 5];
 const TIMEOUT_MS = 120_000;
 /**
- * Lists the parts explicitly instead of using `-target=all`, so that the server also opens its
+ * This flag lists the parts explicitly, because with `-target=all` the server would not open its
  * internal RPC port to other processes.
  */
 const ALL_PARTS = "-target=metastore,segment-writer,query-backend,distributor,query-frontend";

@@ -1,6 +1,6 @@
 /**
- * The storage faults to inject. For each fault, the test verifies the behavior listed in the table
- * in docs/operate-storage.md. A fault stays active until the affected service has stopped retrying.
+ * Injects long-lasting storage faults, and checks that Hearth handles each fault as described in
+ * docs/operate-storage.md. A fault stays active until the affected service has stopped retrying.
  */
 import { expect, it } from "@jest/globals";
 import type { S3Fault } from "@hearth/testing";

@@ -10,7 +10,8 @@ import { temporaryFolder } from "../support/temporary-folder.ts";
 import { waitUntil } from "../support/wait-until.ts";
 
 /**
- * The `<service> <operation>` pairs that describe how Hearth accesses profile data in the bucket.
+ * The ways in which Hearth accesses profile data in the bucket, each written as `<service>
+ * <operation>`.
  */
 export const USES = [
   "writer put",
@@ -39,7 +40,7 @@ export function useOf({ operation, key, headers }: S3Call): Use | undefined {
 
 /**
  * A Hearth installation backed by the S3 test server. The compaction worker runs in a separate
- * process with its own access key, so that its S3 requests can be told apart.
+ * process with its own access key, so that tests can tell which S3 requests came from the worker.
  */
 export class S3Installation implements AsyncDisposable {
   readonly s3: S3TestServer;

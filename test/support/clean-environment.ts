@@ -7,8 +7,8 @@ import { join } from "node:path";
 const NODE_COMPILE_CACHE = join(import.meta.dirname, "..", "..", "node_modules", ".cache", "hearth");
 
 /**
- * Returns the environment for a child process. It omits the test runner's variables and any of the
- * developer's own settings that could affect Hearth.
+ * Returns the environment for a child process. We omit the test runner's variables, as well as any
+ * variables from the developer's shell that could affect Hearth.
  */
 export function cleanEnvironment(): NodeJS.ProcessEnv {
   const foreign = /^(?:NODE_|HEARTH_|JEST_|OTEL_|AWS_)/u;

@@ -7,7 +7,7 @@ const MAX_OUTPUT_BYTES = 64 * 2 ** 20;
 
 /**
  * Searches for a program on the PATH and in `~/go/bin`, where `go install` puts binaries. Returns
- * its path, or undefined if it is not found.
+ * the program's path, or undefined if the program is not found.
  */
 export function findProgram(name: string): string | undefined {
   const folders = [...(process.env["PATH"] ?? "").split(delimiter), join(homedir(), "go", "bin")];
@@ -27,8 +27,8 @@ export function runProgram(name: string, args: readonly string[], input = ""): P
       if (error) reject(new Error(`${error.message}${stdout}`));
       else resolve(stdout);
     });
-    // Ignore write errors, which occur if the program exits without reading its input. The exit
-    // code alone decides whether it succeeded.
+    // Ignore write errors, which occur if the program exits without reading its input. Only the
+    // exit code determines whether the program succeeded.
     child.stdin?.on("error", () => undefined).end(input);
   });
 }

@@ -2,8 +2,8 @@ import { once } from "node:events";
 import { createServer, type AddressInfo, type Server } from "node:net";
 
 /**
- * Finds distinct ports that are free at the moment. Another process may take one before it is used,
- * so callers must be prepared to retry with other ports.
+ * Finds distinct ports that are currently free. Another process may take a port before the caller
+ * binds to it, so callers must be prepared to retry with other ports.
  */
 export async function freePorts(count: number): Promise<number[]> {
   const servers = await Promise.all(Array.from({ length: count }, listenAnywhere));

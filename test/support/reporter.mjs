@@ -9,7 +9,8 @@ export default class ClosingLineReporter {
     // Jest reports no failed tests for a file that fails to load, so we count each such file as one
     // failure.
     const failed = results.numFailedTests + results.numRuntimeErrorTestSuites;
-    // Other reporters print their summaries after this one, so wait until the process exits.
+    // Other reporters print their summaries after this reporter has run. To make sure that our line
+    // comes last, print it when the process exits.
     process.once("exit", () => writeSync(1, `\n${results.numPassedTests} passed, ${failed} failed\n`));
   }
 }

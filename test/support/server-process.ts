@@ -31,7 +31,10 @@ export interface ServerOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** The ports to listen on. By default, free ports are chosen automatically. */
   readonly ports?: { readonly http: number; readonly rpc: number };
-  /** Whether to apply the memory settings of `npm start`, which matter for benchmarks. */
+  /**
+   * Whether to run the server with the same memory settings as `npm start`. These settings matter
+   * for benchmarks.
+   */
   readonly isTuned?: boolean | undefined;
 }
 
@@ -64,7 +67,7 @@ export class ServerDidNotStartError extends Error {
 export class ServerProcess implements AsyncDisposable {
   readonly #child: ChildProcess;
   readonly #options: ServerOptions;
-  /** Address for clients: `http://127.0.0.1:<port>`. */
+  /** The base URL that clients use to reach this server: `http://127.0.0.1:<port>`. */
   readonly url: string;
   /** The `host:port` address at which other Hearth processes can call this server. */
   readonly rpcAddress: string;

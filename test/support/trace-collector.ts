@@ -70,7 +70,9 @@ function readSpans(request: Uint8Array): ReceivedSpan[] {
   });
 }
 
-/** Returns all values of a length-delimited field: messages, strings or bytes. */
+/**
+ * Returns every occurrence of a length-delimited field (a nested message, string or byte array).
+ */
 function fieldsOf(message: Uint8Array, field: number): Uint8Array[] {
   const reader = new WireReader(message, { subject: "trace" });
   const values: Uint8Array[] = [];

@@ -5,8 +5,8 @@ const POLL_MS = 10;
 /**
  * Polls until `condition` returns true.
  *
- * @throws if `timeoutMs` elapses first. The error message includes the result of `what`, which
- *   should describe the expected condition.
+ * @throws if `timeoutMs` elapses first. The error message includes the text returned by
+ *   `options.what`, which should describe the expected condition.
  */
 export async function waitUntil(
   condition: () => boolean | Promise<boolean>,

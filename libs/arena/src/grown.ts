@@ -6,8 +6,8 @@ type TypedArray = Uint8Array | Uint32Array | Int32Array | Float64Array;
 const FIRST_LENGTH = 16;
 
 /**
- * Returns an array with space for at least `length` elements. The length at least doubles when an
- * array grows, so appending takes constant time on average.
+ * Returns an array with space for at least `length` elements. Each reallocation at least doubles
+ * the array's size, so appending takes amortized constant time.
  *
  * @returns `array` itself if it is long enough, otherwise a longer copy.
  */

@@ -5,7 +5,7 @@ import { Arena, heap, type Memory } from "../src/index.ts";
 const KINDS = ["uint8", "uint32", "int32", "float64"] as const;
 const anyTask = fc.array(fc.tuple(fc.constantFrom(...KINDS), fc.nat(60)), { maxLength: 20 });
 
-/** Allocates the arrays of a task and fills each with a different number. */
+/** Allocates the arrays that `task` describes, and fills each array with a different number. */
 function runTask(memory: Memory, task: readonly (readonly [(typeof KINDS)[number], number])[]) {
   return task.map(([kind, length], index) => {
     const array = memory[kind](length);

@@ -1,8 +1,8 @@
 import type { Labels } from "@hearth/labels";
 
 /**
- * The metadata of a block. It is stored at the end of the block, and the metastore keeps a copy in
- * its index. See `docs/block-format.md`.
+ * The metadata of a block. The metadata is stored at the end of the block itself, and the metastore
+ * keeps a copy in its index. See `docs/block-format.md`.
  */
 export interface BlockMeta {
   readonly formatVersion: number;
@@ -27,7 +27,8 @@ export interface BlockMeta {
   readonly datasets: readonly DatasetMeta[];
   /**
    * Describes the merge that produced this block. Segments have no origin, because they are not
-   * produced by a merge. The metastore's index also drops this field when it is not needed.
+   * produced by a merge. The field is also absent from metadata that was read from the metastore's
+   * index.
    */
   readonly origin?: BlockOrigin;
 }
@@ -47,8 +48,8 @@ export interface BlockOrigin {
    */
   readonly deletionsApplied?: number;
   /**
-   * Set if the block was produced by rewriting a single source block to remove deleted rows. A
-   * rewritten block stays at the level of its source.
+   * Set if this block is a rewrite, meaning a copy of a single source block without its deleted
+   * rows. A rewritten block stays at the level of its source.
    */
   readonly isRewrite?: true;
 }
@@ -88,7 +89,7 @@ export interface Section {
   readonly kind: SectionKind;
   /** The byte offset of the section from the start of the block. It is always a multiple of 8. */
   readonly offset: number;
-  /** Stored size, without padding. */
+  /** The size of the section as stored, excluding padding. */
   readonly sizeBytes: number;
   /** Size after decompression. */
   readonly rawSizeBytes: number;

@@ -185,8 +185,7 @@ function* encodeSections(
 }
 
 /**
- * Moves the optional sections to the end of the list, which is the order that block metadata
- * requires.
+ * Moves the optional sections to the end of the list, because block metadata must list them last.
  */
 function optionalLast(sections: readonly Section[]): Section[] {
   const isOptional = ({ kind }: Section): boolean => OPTIONAL_SECTIONS.includes(kind);

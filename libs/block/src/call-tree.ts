@@ -4,8 +4,8 @@ import { PairInterner, type StringColumn, StringInterner, type Symbols } from "@
 const MAX_BINARY_NAME_BYTES = 128;
 
 /**
- * A dataset's stack traces merged into a tree of function names, as shown in a flame graph. Each
- * inlined call is a separate frame. Stack traces that differ only in line numbers or addresses
+ * A tree of function names, as shown in a flame graph, built by merging a dataset's stack traces.
+ * Each inlined call is a separate frame. Stack traces that differ only in line numbers or addresses
  * share a node.
  */
 export interface CallTree {
@@ -112,7 +112,7 @@ class FrameNames {
 function binaryName({ bytes, offsets }: StringColumn, path: number): string {
   const end = offsets[path + 1]!;
   let start = Math.max(offsets[path]!, end - MAX_BINARY_NAME_BYTES);
-  // Skip the remaining bytes of a character that the cut has split.
+  // If `start` falls in the middle of a UTF-8 character, skip ahead to the next character.
   while (start < end && (bytes[start]! & 0xc0) === 0x80) start++;
   const tail = Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start).toString();
   return tail.slice(tail.lastIndexOf("/") + 1) || "unknown";

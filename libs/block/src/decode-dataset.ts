@@ -19,7 +19,7 @@ export const DATASET_SECTIONS: readonly SectionKind[] = ["series", "profiles", "
  * Decodes a whole dataset.
  *
  * @param sections - the decompressed {@link DATASET_SECTIONS}.
- * @param symbolMemory - allocator for the symbols only.
+ * @param symbolMemory - the allocator for the symbols. It is not used for the other columns.
  * @throws {DataLossError} if a section is damaged or contradicts the metadata.
  */
 export function decodeDataset(

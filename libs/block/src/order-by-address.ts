@@ -13,8 +13,9 @@ const DIGITS = 1 << DIGIT_BITS;
  *
  * @param low - the lower 32 bits of each address.
  * @param high - the upper 32 bits of each address.
- * @remarks We use a radix sort, which runs in linear time and needs no comparator. Calls to a
- *   comparator would account for most of the time it takes to write a small block.
+ * @remarks We use a radix sort, which runs in linear time and needs no comparator. With a
+ *   comparison sort, most of the time needed to write a small block would be spent in the
+ *   comparator.
  */
 export function orderByAddress(low: Uint32Array, high: Uint32Array, memory: Memory = heap): Uint32Array {
   let order = memory.uint32(Math.max(0, low.length - 1));

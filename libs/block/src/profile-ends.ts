@@ -9,8 +9,8 @@ import type { RowColumns } from "@hearth/profile";
  */
 
 /**
- * The marks (short hashes of profile IDs) of a dataset's earliest and latest profiles. In a small
- * dataset, `head` covers all profiles.
+ * The marks of a dataset's earliest and latest profiles. A mark is a short hash of a profile ID. In
+ * a small dataset, `head` covers all profiles.
  */
 export interface ProfileEnds {
   readonly head: MarkedProfiles;
@@ -18,29 +18,31 @@ export interface ProfileEnds {
 }
 
 /**
- * The marks (short hashes of profile IDs) of all profiles in a dataset whose timestamps fall within
- * `[startMs, endMs)`.
+ * The marks of a dataset's profiles in the time range `[startMs, endMs)`. A mark is a short hash of
+ * a profile ID.
  */
 export interface MarkedProfiles {
   readonly startMs: number;
   readonly endMs: number;
   /**
-   * The distinct 32-bit marks, in ascending order. Copies of a profile always have the same mark,
-   * and collisions between different profiles are rare.
+   * The marks (32-bit hashes of profile IDs), deduplicated and in ascending order. Copies of a
+   * profile always have the same mark, and collisions between different profiles are rare.
    */
   readonly marks: Uint32Array;
 }
 
 /**
- * The number of rows at each end of a dataset's time range for which we store a mark (a short hash
- * of the profile ID). At 100 rows per second, this covers the first and last 40 seconds or so.
+ * We store a mark (a short hash of the profile ID) for this many rows at each end of a dataset's
+ * time range. At 100 rows per second, the marks cover roughly the first and last 40 seconds.
  */
 const END_ROWS = 4096;
 
 /**
- * Computes the marks (short hashes of profile IDs) of a dataset's earliest and latest profiles.
+ * Computes short hashes of the profile IDs, called marks, for a dataset's earliest and latest
+ * profiles.
  *
- * @param endRows - the number of rows to include at each end, at least 1.
+ * @param endRows - the number of rows to include at each end of the dataset's time range. Must be
+ *   at least 1.
  */
 export function profileEnds(
   rows: RowColumns,
@@ -62,8 +64,8 @@ export function profileEnds(
 }
 
 /**
- * Returns the marks (short hashes of profile IDs) of all profiles in `[startMs, endMs)`,
- * deduplicated and in ascending order.
+ * Returns the marks of all profiles in `[startMs, endMs)`, deduplicated and in ascending order. A
+ * mark is a short hash of a profile ID.
  */
 export function profileMarks(
   { count, timeMs, profileId }: RowColumns,

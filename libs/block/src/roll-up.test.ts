@@ -165,7 +165,7 @@ describe("decodeRollups", () => {
 
   it("does not decode types that are not requested", () => {
     const damaged = section.slice();
-    // The last byte belongs to the rollup of "wall".
+    // Corrupt the last byte, which belongs to the rollup for the "wall" profile type.
     damaged[damaged.length - 1]! ^= 1;
     expect(decodeRollups(damaged, ["cpu"])?.types).toHaveLength(1);
     expect(() => decodeRollups(damaged, ["wall"])).toThrow(/sums do not add up/);
@@ -193,8 +193,8 @@ describe("decodeRollups", () => {
   });
 
   /**
-   * Decodes a rollup section and returns its totals. Returns undefined if a profile type is
-   * missing, or the name of the error if decoding throws.
+   * Decodes a rollup section and returns its totals, or undefined if a profile type is missing. If
+   * decoding throws, returns the name of the error instead.
    */
   function outcomeOf(bytes: Uint8Array, total: (read: DatasetRollups) => bigint[]): unknown {
     try {

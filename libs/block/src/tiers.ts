@@ -10,12 +10,12 @@ export interface Tier {
    * Buckets are aligned to the Unix epoch.
    */
   readonly resolutionMs: number;
-  /** Name used in limits, metrics and web pages. */
+  /** The tier's name, as it appears in tenant limits, metrics and web pages. */
   readonly name: string;
 }
 
 /**
- * All tiers, in order of increasing level and bucket length. Tiers start at level 4, because
+ * All tiers, in order of increasing level and `resolutionMs`. Tiers start at level 4, because
  * ordinary merges use the levels up to 3. Never change an existing entry: stored blocks record only
  * their level, and this table defines what each level means.
  */

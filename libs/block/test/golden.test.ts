@@ -87,8 +87,8 @@ const golden = [
 ];
 
 /**
- * The golden files are blocks that were written with each version of the format. Never regenerate
- * them, because they prove that data written by older versions can still be read.
+ * The golden files contain blocks from each version of the format. Never regenerate these files,
+ * because they prove that data written by older versions can still be read.
  */
 describe("a stored block", () => {
   it.each(golden)("can still be read: $file", async ({ file, level, tenants, rows: expected, origin }) => {
@@ -146,8 +146,8 @@ function sumsOf(type: string): { rowCount: number; sums: Record<string, bigint> 
 }
 
 /**
- * Adds up the samples whose stack traces have the same text, which combines stack traces that
- * differ only in their addresses. Sums saturate at the largest signed 64-bit integer.
+ * Sums the sample values, grouped by the text of their stack traces. Stack traces that differ only
+ * in their addresses are therefore combined. Sums saturate at the largest signed 64-bit integer.
  */
 function sumByStack(samples: readonly (readonly [string, bigint, ...unknown[]])[]): Record<string, bigint> {
   const sums: Record<string, bigint> = {};

@@ -11,7 +11,8 @@ export type Breaker =
   | { readonly type: "closed"; readonly failureCount: number }
   | { readonly type: "open"; readonly untilMs: number }
   /**
-   * Only trial calls are allowed. `inFlightCount + successCount` never exceeds {@link TRIAL_CALLS}.
+   * The breaker lets only a few trial calls through. `inFlightCount + successCount` never exceeds
+   * {@link TRIAL_CALLS}.
    */
   | { readonly type: "half-open"; readonly inFlightCount: number; readonly successCount: number };
 

@@ -47,8 +47,8 @@ export function queryBackendClient(transport: Transport): Client<typeof QueryBac
 /**
  * Creates a client for a single segment writer.
  *
- * @param transport - the {@link ServicePool} member that placement selected, or the in-process
- *   transport.
+ * @param transport - either the in-process transport or the {@link ServicePool} member for the
+ *   chosen writer.
  */
 export function segmentWriterClient(transport: Transport): Client<typeof SegmentWriterService> {
   return createClient(SegmentWriterService, transport);

@@ -69,10 +69,10 @@ export class Connection implements Transport, AsyncDisposable {
   }
 }
 
-/** Classifies a failed call by what it reveals about the health of the process. */
+/** Classifies a failed call by what it reveals about the health of the remote process. */
 export function outcomeOf(error: unknown): Outcome {
-  // `NotLeaderError` has the code `Unavailable`, but it comes from a working node, so it counts as
-  // an answer.
+  // A `NotLeaderError` has the code `Unavailable`, but it shows that the node is working. We
+  // therefore count the call as answered.
   if (!(error instanceof DomainError) || error instanceof NotLeaderError) return "answered";
   if (error.code === Code.Unavailable) return "unavailable";
   return error.code === Code.Canceled || error.code === Code.DeadlineExceeded ? "abandoned" : "answered";

@@ -13,8 +13,9 @@ import { Connection } from "./connection.ts";
 import { defaultGroupTransportSettings, GroupTransport } from "./group-transport.ts";
 
 /**
- * The length of each pause between retries. It is half the maximum, because the test's random
- * source always returns 0.5. The fake clock uses this value to tell pauses from deadlines.
+ * The length of each pause between retries. A pause lasts half the configured maximum, because the
+ * test's random source always returns 0.5. The fake clock uses this value to distinguish pauses
+ * from deadlines.
  */
 const PAUSE_MS = defaultGroupTransportSettings.pauseMs / 2;
 

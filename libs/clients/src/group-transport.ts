@@ -8,11 +8,11 @@ import type { ServicePool } from "./service-pool.ts";
 import { UnavailabilityTracker } from "./unavailability.ts";
 
 export interface GroupTransportSettings {
-  /** Default deadline of a call, including retries. */
+  /** The default timeout for a call, including all retries. */
   readonly defaultTimeoutMs: number;
   /**
-   * The maximum pause before retrying once every member has been tried without success. The actual
-   * pause is random. For comparison, a leader election takes one to two seconds.
+   * The maximum time to pause after all members have been tried without success. The actual pause
+   * is random. For comparison, a leader election takes one to two seconds.
    */
   readonly pauseMs: number;
   /**
@@ -36,10 +36,10 @@ export const defaultGroupTransportSettings: GroupTransportSettings = {
 };
 
 /**
- * A transport that routes calls to the leader of a replicated group, such as the metastore. It
- * tries the last known leader first and follows redirects to a new leader. Failing that, it cycles
- * through all members until `patienceMs` has elapsed or the deadline expires. Retries reuse the
- * same request ID, so a request is never applied twice.
+ * A transport that routes calls to the leader of a replicated group, such as the metastore. The
+ * transport tries the last known leader first and follows redirects to a new leader. Failing that,
+ * it cycles through all members until `patienceMs` has elapsed or the deadline expires. Retries
+ * reuse the same request ID, so a request is never applied twice.
  */
 export class GroupTransport implements Transport {
   readonly #pool: Pick<ServicePool, "members" | "stream">;
@@ -48,8 +48,8 @@ export class GroupTransport implements Transport {
   /** The member that last answered successfully, presumably the leader. */
   #leader: Connection | undefined;
   /**
-   * The members that failed to respond to their most recent call. They are only tried after all
-   * other members.
+   * The members that did not respond the last time we called them. We try them only after all other
+   * members.
    */
   readonly #unresponsive = new WeakSet<Connection>();
 
@@ -135,8 +135,8 @@ export class GroupTransport implements Transport {
   }
 
   /**
-   * Updates a member's status after a failed call. If the member did not respond at all, it may be
-   * down, so we stop treating it as the leader and try it last in future.
+   * Updates a member's status after a failed call. A member that did not respond at all may be
+   * down, so we stop treating it as the leader, and later calls try the other members first.
    */
   #recordFailure(member: Connection, error: unknown): void {
     if (isAnswer(error)) {
@@ -176,8 +176,8 @@ export class GroupTransport implements Transport {
 }
 
 /**
- * Returns whether the error is a response from the member, as opposed to a timeout or a failure to
- * reach it.
+ * Returns whether the error is a response from the member, as opposed to a timeout or a connection
+ * failure.
  */
 function isAnswer(error: unknown): boolean {
   return error instanceof NotLeaderError || !(error instanceof DomainError) || !isTemporary(error.code);

@@ -1,12 +1,12 @@
 /**
- * When a process hangs, or its machine or pod disappears, its connections stay open. Calls to it
- * just look slow, and would wait until their deadlines. We use health checks to tell a dead process
- * from a slow call.
+ * When a process hangs, or its machine or pod disappears, connections to the process stay open.
+ * Calls on those connections just look slow, and would wait until their deadlines. We use health
+ * checks to tell a dead process from a slow call.
  *
  * Any response proves that a process is alive, so we only send a health check after a call has
  * failed, or when pending calls have received no response for a while. We avoid periodic checks
- * because every caller would have to poll every process, which would dominate the idle load of a
- * large cluster.
+ * because every caller would have to poll every process. In a large cluster, that polling would
+ * account for most of the idle load.
  */
 import { createClient, type Transport } from "@connectrpc/connect";
 import { Code, DomainError, UnavailableError } from "@hearth/errors";
@@ -18,16 +18,16 @@ import type { Logger } from "@hearth/telemetry";
 import { outcomeOf } from "./connection.ts";
 
 /**
- * How long a process may go without responding before we send it a health check. This is longer
- * than the segment flush interval, so that a push that is just waiting for its flush does not
- * trigger a check.
+ * How long a process may go without responding before we send it a health check. This must be
+ * longer than the segment flush interval, or a push could trigger a check merely by waiting for its
+ * flush.
  */
 const SILENCE_MS = 750;
 const CHECK_TIMEOUT_MS = 1_000;
 /**
  * Health check settings for an overloaded process. If a process responds after a check has timed
- * out, it was overloaded rather than dead. Retrying its calls elsewhere would only add load, so we
- * use a longer check timeout for the next `durationMs`.
+ * out, the process was overloaded rather than dead. Retrying its calls elsewhere would only add
+ * load, so for the next `durationMs` we raise the check timeout to `checkTimeoutMs`.
  */
 const OVERLOAD = { checkTimeoutMs: 4_000, durationMs: 30_000 };
 

@@ -50,8 +50,9 @@ export const defaultPoolSettings: PoolSettings = {
 };
 
 /**
- * The interval between DNS lookups while the pool is empty or a process is unavailable. It is short
- * so that we quickly find a replacement process, which may have a different address.
+ * The interval between DNS lookups while the pool is empty or one of its processes is unavailable.
+ * We keep the interval short in order to quickly find a replacement process, which may have a
+ * different address.
  */
 const QUICK_REFRESH_MS = 1_000;
 
@@ -88,8 +89,8 @@ export class ServicePool implements Transport, AsyncDisposable {
   }
 
   /**
-   * Looks up the addresses of the service. A failed lookup does not throw and is retried in the
-   * background.
+   * Looks up the addresses of the service. If the lookup fails, it is retried in the background and
+   * no error is thrown.
    */
   async start(): Promise<void> {
     await this.#refresh();

@@ -10,7 +10,7 @@ export type Schemas = Readonly<Record<string, SettingsSchema>>;
 /** The loaded setting values, grouped under the same names as their schemas. */
 export type AllSettings<S extends Schemas> = { readonly [K in keyof S]: SettingsOf<S[K]> };
 
-/** A setting, together with the names of the schema and the field that declare it. */
+/** A setting, together with its field name and the name of the schema that declares it. */
 export interface Entry {
   readonly schema: string;
   readonly field: string;

@@ -1,6 +1,6 @@
 /**
- * Returns the candidate that is most similar to a misspelled name, or undefined if every candidate
- * differs from the name in more than a third of its characters.
+ * Returns the candidate that is most similar to a misspelled name, or undefined if none is close
+ * enough. A candidate is close enough if the edit distance is at most a third of the name's length.
  */
 export function closest(name: string, candidates: Iterable<string>): string | undefined {
   let best: string | undefined;
@@ -16,7 +16,7 @@ export function closest(name: string, candidates: Iterable<string>): string | un
   return best;
 }
 
-/** Levenshtein distance, computed row by row. */
+/** Returns the Levenshtein distance between two strings. */
 function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, j) => j);
   for (let i = 1; i <= a.length; i++) {

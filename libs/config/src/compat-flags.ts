@@ -1,5 +1,5 @@
 /**
- * A rule that matches Pyroscope settings that Hearth does not have. Most of these settings are
+ * A rule for handling Pyroscope settings that do not exist in Hearth. Most of these settings are
  * ignored with a warning, so that existing command lines, Helm charts and configuration files keep
  * working. A setting that would be dangerous to ignore is rejected, unless it is empty or turned
  * off. The rules never apply to settings that a Hearth schema declares.
@@ -196,8 +196,9 @@ export function judgeFlag(name: string, value: string | undefined): CompatVerdic
 }
 
 /**
- * Like {@link judgeFlag}, but for a key in the configuration file. A section that would be ignored
- * gets no verdict if it contains a refused key, so that the caller judges its keys one by one.
+ * Like {@link judgeFlag}, but for a key in the configuration file. We ignore a whole section only
+ * if every key inside it can be ignored. If it contains a refused key, we return undefined so that
+ * the caller checks each key individually.
  *
  * @param value - the key's value, converted from YAML to a plain JavaScript value.
  */

@@ -13,8 +13,8 @@ export function expandVariables(text: string, env: Readonly<Record<string, strin
 }
 
 /**
- * Returns the first variable in a YAML file that {@link expandVariables} would replace, ignoring
- * comments.
+ * Returns the first variable reference in a YAML file, skipping comments. It recognizes the same
+ * references as {@link expandVariables}.
  */
 export function findVariable(text: string): string | undefined {
   const withoutComments = text.replaceAll(/(?:^|\s)#.*$/gmu, "");

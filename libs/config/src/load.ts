@@ -33,7 +33,7 @@ export interface LoadInput {
   readonly readFile: (path: string) => string;
   /** Output of `-version`. */
   readonly versionText: string;
-  /** Output of `-modules`. */
+  /** The text that the `-modules` flag prints. */
   readonly modulesText: string;
 }
 
@@ -198,8 +198,8 @@ class Loader {
   }
 
   /**
-   * Translates a compatibility verdict into the action to take for an undeclared setting. Ignored
-   * settings are recorded so that we can warn about them later.
+   * Decides how to treat a setting that Hearth does not declare, given the verdict of the Pyroscope
+   * compatibility rules. Ignored settings are recorded so that we can warn about them later.
    */
   #judged(name: string, verdict: CompatVerdict | undefined): UnknownKey {
     if (verdict === undefined) return "unknown";
@@ -208,7 +208,11 @@ class Loader {
     return "ignored";
   }
 
-  /** Variables that match no setting get no warning, because SDKs use the same prefix. */
+  /**
+   * Warns that a `PYROSCOPE_*` environment variable is ignored, and suggests the `HEARTH_*`
+   * equivalent. If there is no equivalent, we don't warn, because the SDKs also use the
+   * `PYROSCOPE_` prefix for their own variables.
+   */
   #suggestOwnVariable(name: string): void {
     const own = name.replace("PYROSCOPE_", "HEARTH_");
     if (this.#catalog.byEnvironment.has(own))

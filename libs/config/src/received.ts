@@ -1,6 +1,6 @@
 /**
- * The maximum number of characters of a value to quote in an error message. The start of a value is
- * usually enough to spot the problem, and the limit keeps entire files out of the log.
+ * The maximum number of characters that an error message quotes from a value. The start of a value
+ * is usually enough to spot the problem, and the limit keeps entire files out of the log.
  */
 const MAX_SHOWN = 60;
 

@@ -1,6 +1,6 @@
 /**
- * Matches the suffixes of the environment variables that Kubernetes generates for a service, such
- * as `_SERVICE_HOST`, `_SERVICE_PORT_HTTP` and `_PORT_9095_TCP_ADDR`.
+ * Matches suffixes such as `_SERVICE_HOST`, `_SERVICE_PORT_HTTP` and `_PORT_9095_TCP_ADDR`.
+ * Kubernetes generates environment variables with these suffixes for each service.
  */
 const LINK =
   /_(?:SERVICE_HOST|SERVICE_PORT(?:_[A-Z0-9_]+)?|PORT_\d+_(?:TCP|UDP|SCTP)(?:_(?:PROTO|PORT|ADDR))?)$/u;

@@ -136,8 +136,8 @@ export interface SettingsSchema<F extends Fields = Fields> {
   readonly title: string;
   readonly fields: F;
   /**
-   * Checks for settings that are valid on their own but conflict with each other, and returns a
-   * message for each problem.
+   * Finds settings that are valid on their own but conflict with each other, and returns a message
+   * for each problem.
    */
   check(values: Values<F>): readonly string[];
 }

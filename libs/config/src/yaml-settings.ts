@@ -26,7 +26,7 @@ export type UnknownKey = "unknown" | "ignored" | { readonly problem: string };
 type Judge = (path: string, value: unknown) => UnknownKey;
 
 /**
- * Reads a YAML file and collects all problems with their line and column, so that they can be
+ * Reads a YAML file. Problems are collected, each with its line and column, so that they can all be
  * reported together.
  */
 export class YamlFile {
@@ -53,8 +53,8 @@ export class YamlFile {
   }
 
   /**
-   * Returns the node as a YAML mapping, or `undefined` if it is not a mapping. A node of the wrong
-   * type is also reported as a problem, unless it is empty.
+   * Returns the YAML node if it is a mapping. Otherwise, returns `undefined` and, unless the node
+   * is empty, reports a problem.
    */
   asMap(node: unknown, what: string): YAMLMap | undefined {
     const target = this.#resolve(node);
@@ -100,8 +100,8 @@ export class YamlFile {
 
   /**
    * Handles a key that is not in the catalog. If `judge` does not recognize the key either, we
-   * descend into any nested keys. A compatibility rule may match a nested key even though it does
-   * not match the parent.
+   * descend into any nested keys, because a compatibility rule may match a nested key without
+   * matching its parent.
    */
   #readUnknown(
     { key, value, path }: { key: unknown; value: unknown; path: string },

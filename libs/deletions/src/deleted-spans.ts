@@ -1,6 +1,6 @@
 /**
- * A deletion whose label matchers have been resolved to a list of series in one dataset. This
- * avoids evaluating the matchers for every row.
+ * A deletion whose label matchers have been resolved to a list of series in one dataset. Resolving
+ * the matchers up front avoids evaluating them for every row.
  */
 export interface SeriesDeletion {
   /** The indexes of the series that the deletion matches. */
@@ -31,8 +31,8 @@ export interface DeletedSpans {
 }
 
 /**
- * Combines the deletions that apply to a dataset into one lookup structure. Returns undefined if no
- * series ends up with a deleted time range.
+ * Combines a dataset's deletions into one lookup structure. Returns undefined if no series ends up
+ * with a deleted time range.
  */
 export function deletedSpans(
   seriesCount: number,
@@ -56,8 +56,8 @@ export function deletedSpans(
  */
 class SpanColumns implements DeletedSpans {
   /**
-   * Offsets into `#starts` and `#ends`. The spans of series `i` are at the indexes `[first[i],
-   * first[i + 1])`.
+   * Offsets into `#starts` and `#ends`. The deleted time ranges of series `i` are stored at the
+   * indexes `[first[i], first[i + 1])`.
    */
   readonly #first: Uint32Array;
   readonly #starts: number[] = [];
@@ -85,8 +85,8 @@ class SpanColumns implements DeletedSpans {
   }
 
   /**
-   * Searches the spans of a series for the one that contains `timeMs`. Returns its index, or -1 if
-   * there is none.
+   * Returns the index of the series' deleted time span that contains `timeMs`, or -1 if there is
+   * none.
    */
   #spanOf(series: number, timeMs: number): number {
     const first = this.#first[series]!;

@@ -65,8 +65,9 @@ export function deletionToWire({ number, tenant, matchers, startMs, endMs }: Dat
 /**
  * Looks up the deletions that affect each block.
  *
- * @returns a map from each block's index to its deletions. Blocks with no deletions have no entry.
- * @throws {InvalidArgumentError} if a link refers to an index outside of `deletions`.
+ * @returns the deletions for each block, keyed by the block's position. Unaffected blocks have no
+ *   entry.
+ * @throws {InvalidArgumentError} if an entry in `links` refers to an index outside of `deletions`.
  */
 export function deletionsOfBlock<D>(
   links: readonly BlockDeletions[],

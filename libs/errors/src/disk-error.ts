@@ -2,8 +2,8 @@ import { UnavailableError } from "./domain-error.ts";
 
 /**
  * Messages for the system errors that make a file inaccessible without damaging it. The data is
- * readable again once the cause is fixed. Never treat these errors as corruption, or we would
- * reject or replace an intact file.
+ * readable again once the cause is fixed. These errors must never be treated as corruption, because
+ * we would then reject or replace an intact file.
  */
 const PROBLEMS: Readonly<Record<string, string>> = {
   EACCES: "permission denied: give the server's user read and write access",
@@ -26,7 +26,7 @@ const PROBLEMS: Readonly<Record<string, string>> = {
   ENOTCONN: "the file system is not connected: mount it again",
 };
 
-/** Messages for the `mkdir` errors that mean a directory cannot be created at the given path. */
+/** Messages for the `mkdir` error codes that indicate an unusable path. */
 const MKDIR_PROBLEMS: Readonly<Record<string, string>> = {
   EEXIST: "a file with this name exists: choose another directory",
   ENOENT: "the directory cannot be created: create it yourself, or mount its disk for writing",
@@ -36,7 +36,7 @@ const NETWORK_CALLS: ReadonlySet<unknown> = new Set(["listen", "bind", "connect"
 
 /**
  * Thrown when the disk is temporarily unusable. The data is not damaged, so the operation can be
- * retried. The message omits the file path because it is shown to clients.
+ * retried. Because clients see the error message, it does not include the file path.
  */
 export class DiskError extends UnavailableError {
   /** The system's error code, such as `ENOSPC`. */

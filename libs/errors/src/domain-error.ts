@@ -6,7 +6,7 @@ import { Code } from "./code.ts";
  * extend this class are reported to clients as `internal error`.
  */
 export abstract class DomainError extends Error {
-  /** Determines the HTTP status, the gRPC status, and whether clients retry. */
+  /** The error code. It determines the HTTP status, the gRPC status, and whether clients retry. */
   abstract readonly code: Code;
   /** Delay before a client should retry, if known (`Retry-After`, gRPC `RetryInfo`). */
   readonly retryAfterMs: number | undefined;
@@ -42,7 +42,7 @@ export class FailedPreconditionError extends DomainError {
   readonly code = Code.FailedPrecondition;
 }
 
-/** A limit is exceeded. The message names the limit and its value. */
+/** Thrown when a limit is exceeded. The message names the limit and its value. */
 export class ResourceExhaustedError extends DomainError {
   readonly code = Code.ResourceExhausted;
 }
@@ -56,8 +56,8 @@ export class UnavailableError extends DomainError {
 }
 
 /**
- * The request must be handled by the leader, but was sent to another node. Retry it on `leader`, or
- * on any other node if the leader is unknown.
+ * The request must be handled by the leader, but was sent to another node. Retry the request on
+ * `leader`, or on any other node if the leader is unknown.
  */
 export class NotLeaderError extends UnavailableError {
   readonly leader: GroupMember | undefined;
@@ -71,7 +71,7 @@ export class NotLeaderError extends UnavailableError {
 /** A node of a metastore group. */
 export interface GroupMember {
   readonly id: string;
-  /** The `host:port` address that other nodes use to connect to this node. */
+  /** The `host:port` address at which other nodes can reach this node. */
   readonly address: string;
 }
 

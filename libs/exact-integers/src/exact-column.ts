@@ -15,14 +15,14 @@ import { heap, type Memory } from "@hearth/arena";
  */
 export const WORD = 2 ** 52;
 
-/** High part of {@link LARGEST}. Its low part is `WORD - 1`. */
+/** The high part of {@link LARGEST}. The corresponding low part is `WORD - 1`. */
 export const LARGEST_HIGH = 2 ** 11 - 1;
 
 /** The largest supported value, 2^63 - 1. Sums are capped at this value. */
 export const LARGEST = 2n ** 63n - 1n;
 
 export interface ExactColumn {
-  /** Low parts of the values: `0 <= low < 2^52`. */
+  /** The low 52 bits of each value, so that `0 <= low < 2^52`. */
   readonly low: Float64Array;
   /**
    * The high part of each value, or undefined if all high parts are zero. The array has the same

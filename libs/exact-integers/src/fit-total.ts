@@ -3,7 +3,7 @@ import { ExactSums, exactToBigInt, LARGEST, WORD, type ExactColumn } from "./exa
 export interface Fitted {
   readonly column: ExactColumn;
   /**
-   * Whether the values may have been reduced to fit the limit. This is also true if the total
+   * Whether the values may have been reduced to fit the limit. The flag is also set if the total
    * equals the limit exactly, because such a total may already have been capped by an earlier step.
    */
   readonly isCut: boolean;

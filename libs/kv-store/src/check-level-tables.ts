@@ -5,13 +5,14 @@ import { KvUnreadableError } from "./kv-store.ts";
 
 /**
  * Verifies the table files of a LevelDB store before it is opened. We have to do this ourselves,
- * because LevelDB does not verify them when used through the `level` package. A flipped bit would
- * either be returned as valid data or trigger an assertion that crashes the process.
+ * because LevelDB skips verification when it is used through the `level` package. A flipped bit
+ * would either be returned as valid data or trigger an assertion that crashes the process.
  *
  * A table file consists of blocks followed by a 48-byte footer. The footer points to the index
  * block and the meta index block, which together list all other blocks. Every block is followed by
- * its compression type (1 byte) and a masked CRC-32C that covers both the block and the type (4
- * bytes).
+ * a 1-byte compression type and a 4-byte masked CRC-32C. The checksum covers both the block and the
+ * type.
+ *
  * Source: LevelDB, doc/table_format.md.
  */
 
@@ -32,9 +33,9 @@ interface BlockHandle {
 /**
  * Verifies all table files in a directory. A missing or empty directory is not an error.
  *
- * Truncated tables are returned rather than rejected, because they may be harmless leftovers from a
+ * A truncated table is not treated as an error either, because it may be a harmless leftover from a
  * full disk or a killed process. LevelDB deletes such leftovers when it opens the store. The store
- * is only damaged if a truncated table still exists after that.
+ * is damaged only if a truncated table still exists after that.
  *
  * @returns the file names of the truncated tables.
  * @throws {KvUnreadableError} if a table is damaged in any other way. The message names the file.

@@ -1,6 +1,6 @@
 /**
- * Implements CRC-32C (the Castagnoli polynomial), which LevelDB uses for its checksums. We cannot
- * use `crc32` from `node:zlib`, because it is based on a different polynomial.
+ * The Castagnoli polynomial for CRC-32C, the checksum that LevelDB uses. We implement this checksum
+ * ourselves, because `crc32` from `node:zlib` is based on a different polynomial.
  */
 
 const POLYNOMIAL = 0x82f6_3b78;

@@ -10,8 +10,8 @@ interface Pending {
 }
 
 /**
- * To simulate latency, each write is delayed by a random number of microtask turns. This constant
- * is the exclusive upper bound.
+ * To simulate latency, each write is delayed by a random number of microtask turns. The number is
+ * always less than this limit.
  */
 const MAX_TURNS = 8;
 

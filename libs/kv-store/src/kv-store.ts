@@ -28,12 +28,12 @@ export interface KvStore extends AsyncDisposable {
   /** Returns the value stored under `key`, or undefined if the key does not exist. */
   get(key: Uint8Array): Promise<Uint8Array | undefined>;
   /**
-   * Applies a batch of writes atomically. The writes are durable once the promise resolves, and
-   * commits take effect in the order in which they were called.
+   * Applies a batch of writes atomically. The writes are durable once the promise resolves. Batches
+   * take effect in the order of the `commit` calls.
    *
-   * @throws {KvWriteError} if the commit fails, in which case it may or may not have been stored.
-   *   The store rejects all further writes, because we have seen LevelDB acknowledge writes after a
-   *   failure and then lose them on restart.
+   * @throws {KvWriteError} if the commit fails, in which case the batch may or may not have been
+   *   stored. The store then rejects all further writes, because we have seen LevelDB acknowledge
+   *   writes after a failure and then lose them on restart.
    */
   commit(writes: readonly KvWrite[]): Promise<void>;
   scan(range: KvRange): KvScan;
@@ -46,10 +46,10 @@ export class KvWriteError extends Error {
   override readonly name = "KvWriteError";
 }
 
-/** Another process has the store open. */
+/** Thrown when another process has the store open. */
 export class KvLockedError extends FailedPreconditionError {}
 
-/** The files of the store are damaged or not readable by LevelDB. */
+/** Thrown when the store's files are damaged or LevelDB cannot read them. */
 export class KvUnreadableError extends Error {
   override readonly name = "KvUnreadableError";
 }

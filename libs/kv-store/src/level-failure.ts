@@ -1,4 +1,6 @@
-/** LevelDB reports system errors as text. This file translates them back to error codes. */
+/**
+ * LevelDB reports system errors only as text. This file translates that text back into error codes.
+ */
 
 /** Maps the `strerror` text of each disk-related error to its error code. */
 const ERRNO_OF_TEXT: Readonly<Record<string, string>> = {

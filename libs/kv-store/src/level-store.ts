@@ -51,8 +51,8 @@ export async function openLevelStore(
 }
 
 /**
- * Returns the truncated table files that still exist. LevelDB deletes unneeded tables when it opens
- * the store, so any file that remains holds live data.
+ * Returns the names of the truncated table files that still exist after the store has been opened.
+ * LevelDB deletes unneeded tables on startup, so any remaining file must hold live data.
  */
 async function existingNames(directory: string, torn: readonly string[]): Promise<string[]> {
   if (torn.length === 0) return [];
@@ -65,7 +65,8 @@ class LevelStore implements KvStore {
   #writeFailure: KvWriteError | undefined;
   /**
    * A promise that settles when all commits issued so far have finished. Each new commit waits for
-   * it, because LevelDB calls run on a thread pool and could otherwise be applied out of order.
+   * this promise, because LevelDB runs its calls on a thread pool and could otherwise apply the
+   * commits out of order.
    */
   #written: Promise<void> = Promise.resolve();
 

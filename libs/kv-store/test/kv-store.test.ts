@@ -79,8 +79,8 @@ describe.each([
 
   it("applies concurrent commits in the order of the calls", async () => {
     await using store = await open();
-    // Repeat the test many times, because a race between threads would only rarely reorder the
-    // commits.
+    // Repeat the test many times. If there were a race between threads, it would only rarely
+    // reorder the commits.
     for (let round = 0; round < 100; round++) {
       await Promise.all([1, 2, 3, 4, 5].map((n) => store.commit([put(bytes(1), bytes(n))])));
       expect(await readAll(store)).toEqual([[1, 5]]);
@@ -113,8 +113,8 @@ describe("openLevelStore", () => {
 
 describe("tables of a LevelDB store", () => {
   /**
-   * Creates a store with a table file and returns the file's path. The store is opened twice,
-   * because reopening makes LevelDB flush its log into a table.
+   * Creates a store that contains a table file, and returns the file's path. The store is opened
+   * twice, because reopening makes LevelDB flush its log into a table.
    */
   async function storeWithTable(): Promise<string> {
     for (let life = 0; life < 2; life++) {

@@ -19,7 +19,7 @@ const ADDED_MATCHERS = 10;
 const MAX_INSTRUCTIONS = 10_000;
 /**
  * The maximum combined length of the regular expressions in a request. This is enough for a pattern
- * that lists tens of thousands of names, which takes 50 ms to parse.
+ * that lists tens of thousands of names. Parsing such a pattern takes 50 ms.
  */
 const MAX_CHARACTERS = 256 * 2 ** 10;
 /**
@@ -40,8 +40,8 @@ export const MatchingLimit = {
    */
   mainThread: 400_000,
   /**
-   * The limit in worker threads. It is higher because matching there does not block the main
-   * thread.
+   * The limit for matching in worker threads. It is higher than `mainThread`, because slow matching
+   * in a worker does not block the main thread.
    */
   workerThread: 20_000_000,
 } as const;

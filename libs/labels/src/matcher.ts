@@ -8,7 +8,10 @@ export type MatchOperator = "=" | "!=" | "=~" | "!~";
 export interface Matcher {
   readonly name: string;
   readonly operator: MatchOperator;
-  /** Literal text for `=` and `!=`, a regular expression for `=~` and `!~`. */
+  /**
+   * The value to match against. It is literal text for `=` and `!=`, and a regular expression for
+   * `=~` and `!~`.
+   */
   readonly value: string;
   matches(value: string): boolean;
 }
@@ -39,7 +42,7 @@ export function createMatcher(
  * @param maxSteps - the limit on matching work, taken from {@link MatchingLimit}. The returned
  *   matchers share this limit and throw once it is exceeded.
  * @throws {InvalidArgumentError} if a matcher is invalid, or if the matchers together exceed the
- *   budget.
+ *   request's {@link MatcherBudget}.
  */
 export function createMatchers(conditions: readonly MatcherCondition[], maxSteps: number): Matcher[] {
   const budget = MatcherBudget.ofServer(maxSteps);

@@ -2,14 +2,14 @@ import type { RE2JS } from "re2js";
 
 /**
  * A regular expression engine that matches entire strings and keeps track of how much work it does.
- * We use RE2JS to compile patterns but not to run them, because it can spend up to a second on one
- * string and cannot be interrupted.
+ * We use RE2JS to compile patterns but not to run them, because RE2JS can spend up to a second on
+ * one string and cannot be interrupted.
  *
- * The engine is a lazy DFA. Each state is a set of positions in the compiled program, and each
+ * Our engine is a lazy DFA. Each state is a set of positions in the compiled program, and each
  * input character leads to another state. States and transitions are cached, so most characters
- * cost a single table lookup. Building a new state is more expensive, at one step per position. A
- * malicious pattern can force a new state for every character, so all steps are charged to a {@link
- * MatchWork} budget.
+ * cost a single table lookup. Building a new state is more expensive: it costs one step of work per
+ * position. A malicious pattern can force a new state for every character, so all steps are charged
+ * to a {@link MatchWork} budget.
  */
 
 /** Tracks the work spent on matching, so that expensive patterns can be stopped. */
@@ -32,8 +32,8 @@ const MATCH = 6;
 const NO_OPERATION = 7;
 
 /**
- * Bit flags for the conditions that an assertion instruction can require. They are stored in the
- * instruction's `arg` field.
+ * Bit flags for the conditions that a regex assertion, such as `^` or `\b`, can require. The flags
+ * are stored in the instruction's `arg` field.
  */
 const LINE_BEGINS = 1;
 const LINE_ENDS = 2;
@@ -72,8 +72,8 @@ interface State {
   /** The cached transitions out of this state, keyed by input character. */
   readonly next: Map<number, State>;
   /**
-   * Whether the pattern matches if the input ends in this state. It is computed lazily and is
-   * `undefined` until then.
+   * Whether the pattern matches when the input ends in this state. The value is computed on first
+   * use, and is `undefined` until then.
    */
   accepts: boolean | undefined;
 }
@@ -81,7 +81,7 @@ interface State {
 /** A sentinel character that represents the start or the end of the input. */
 const EDGE = -1;
 const NEWLINE = 10;
-/** Estimated memory of a cached state or transition. */
+/** The estimated memory usage of a cached state and of a cached transition. */
 const STATE_BYTES = 400;
 const TRANSITION_BYTES = 50;
 /**
@@ -90,13 +90,13 @@ const TRANSITION_BYTES = 50;
  */
 const CACHED_CHARACTERS_PER_STEP = 8;
 /**
- * The fixed cost, in steps, of computing a transition that is not cached. Each program position
- * involved is charged on top of this.
+ * The fixed cost, in steps, of computing a transition that is not cached. There is an additional
+ * cost for each program position involved.
  */
 const TRANSITION_STEPS = 20;
 /**
- * The number of bitmap words that count as one step of work. We charge for these words because
- * every state lookup scans the whole bitmap of visited positions.
+ * Every state lookup scans the whole bitmap of visited positions, so we charge the scan to the work
+ * budget. Scanning this many words of the bitmap counts as one step.
  */
 const WORDS_PER_STEP = 16;
 
@@ -175,7 +175,8 @@ export class PatternMachine {
   }
 
   /**
-   * Reserves `sizeBytes` in the state cache, clearing the cache first if it would exceed its limit.
+   * Reserves `sizeBytes` in the state cache. If there is not enough room, the cache is cleared
+   * first.
    */
   #makeRoom(sizeBytes: number): void {
     if (this.#stateBytes + sizeBytes > this.#maxStateBytes) {
@@ -187,8 +188,8 @@ export class PatternMachine {
   }
 
   /**
-   * Returns the program positions that can be reached from `from` without consuming a character.
-   * The search stops at any assertion that `conditions` does not satisfy.
+   * Returns the program positions that are reachable without consuming a character, starting at the
+   * positions in `from`. The search does not go past an assertion unless `conditions` satisfies it.
    */
   #closure(from: readonly number[], conditions: number, work: MatchWork): number[] {
     const reached: number[] = [];

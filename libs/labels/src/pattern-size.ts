@@ -6,9 +6,9 @@
 const UNICODE_CLASS_SIZE = 50;
 
 /**
- * The number of case-folded characters that we charge as one instruction. Ranges are expensive in a
- * case-insensitive pattern, because the compiler folds each character separately, up to
- * `LAST_WITH_CASE`.
+ * Case-folding this many characters counts as one instruction. Character ranges are expensive in a
+ * case-insensitive pattern, because the compiler separately folds every character in the range, up
+ * to code point `LAST_WITH_CASE`.
  */
 const FOLDED_PER_INSTRUCTION = 50;
 const LAST_WITH_CASE = 0x1e943;
@@ -20,8 +20,8 @@ const TOKEN = new RegExp(
     String.raw`\\Q(?<quoted>.*?)(?:\\E|$)`,
     String.raw`\\(?:(?<unicode>[pP](?:\{[^}]*\}|.))|x\{[^}]*\}|.)`,
     String.raw`(?<set>\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]\\])*(?:\]|$))`,
-    // A flag group such as `(?i)` generates no instructions, so a repetition operator that follows
-    // the group applies to the preceding element.
+    // A flag group such as `(?i)` generates no instructions. If a repetition operator follows a
+    // flag group, the operator applies to the element before the group.
     String.raw`(?<flags>\(\?[a-zA-Z-]*\))`,
     String.raw`(?<open>\((?:\?(?:P?<\w+>|[a-zA-Z-]*:?))?)`,
     String.raw`(?<close>\))`,
@@ -37,7 +37,7 @@ const TOKEN = new RegExp(
  * reached yet.
  */
 interface Group {
-  /** The total size of the group so far, excluding its last element. */
+  /** The total size of the regex group so far, excluding its last element. */
   before: number;
   /**
    * The size of the group's last element. It is tracked separately because a repetition operator

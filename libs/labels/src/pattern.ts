@@ -27,7 +27,7 @@ const ENTRY_BYTES = 500;
 const INSTRUCTION_BYTES = 500;
 /**
  * These constants set the memory budget for one pattern's cached DFA states. The budget starts at
- * the minimum and grows with each instruction, up to the maximum.
+ * the minimum and grows with the number of instructions in the compiled pattern, up to the maximum.
  */
 const MIN_STATE_BYTES = 64 * 2 ** 10;
 const STATE_BYTES_PER_INSTRUCTION = 1024;

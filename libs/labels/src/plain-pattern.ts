@@ -10,8 +10,9 @@ import type { MatchWork } from "./pattern-machine.ts";
 export type PatternPredicate = (text: string, work: MatchWork) => boolean;
 
 /**
- * The longest literal for which `.*literal.*` is handled with a plain substring search. We limit
- * the length because the search takes O(literal length × input length) time in the worst case.
+ * The maximum length of the literal in a `.*literal.*` pattern for which we use a plain substring
+ * search. We limit the length because the search takes O(literal length × input length) time in the
+ * worst case.
  */
 const MAX_CONTAINED = 64;
 /**
@@ -19,7 +20,7 @@ const MAX_CONTAINED = 64;
  * exceeds this limit falls back to the regex engine.
  */
 const MAX_TRIED = 20;
-/** The number of input characters that are charged as one step of work in a substring search. */
+/** The number of input characters that a substring search can scan per step of its work budget. */
 const SEARCHED_CHARACTERS_PER_STEP = 10;
 
 /**
@@ -40,9 +41,9 @@ interface PlainText {
 }
 
 /**
- * Builds a predicate for an alternation such as `a.*|b|.*c`, or returns `undefined` if it is too
- * complex. Such patterns may list many services, so literals and prefixes are looked up rather than
- * tested one by one.
+ * Builds a predicate for an alternation such as `a.*|b|.*c`, or returns `undefined` if the
+ * alternation is too complex. Such a pattern may list many services, so we index its literals and
+ * prefixes instead of testing them one by one.
  */
 function alternatives(patterns: readonly string[]): PatternPredicate | undefined {
   const exact = new Set<string>();

@@ -43,8 +43,8 @@ export function storedTypeName(type: string): string {
 
 /**
  * Formats a profile type as the value of the `__profile_type__` label. Colons inside a component
- * are replaced with underscores, because queries would mistake them for separators and could never
- * select the type.
+ * are replaced with underscores. Otherwise, queries would mistake those colons for separators and
+ * could never select the type.
  */
 export function formatProfileType(type: ProfileType): string {
   const { name, sampleType, sampleUnit, periodType, periodUnit } = type;

@@ -78,7 +78,7 @@ const DEFAULT_RELABEL_RULES: readonly RelabelRule[] = [
   },
 ];
 
-/** Combines a tenant's rules with the built-in ones. */
+/** Combines a tenant's relabeling rules with the built-in rules. */
 export function withDefaultRules(
   rules: readonly RelabelRule[],
   position: DefaultRulesPosition,
@@ -229,9 +229,9 @@ function set(values: Map<string, string>, name: string, value: string): Verdict 
 }
 
 /**
- * Implements the `hashmod` action. It reads the last eight bytes of the MD5 digest as a big-endian
- * integer and reduces it modulo `modulus`. The algorithm must never change, because tenants rely on
- * it for sharding.
+ * Implements the `hashmod` action. The last eight bytes of the MD5 digest are read as a big-endian
+ * integer, which is then reduced modulo `modulus`. The algorithm must never change, because tenants
+ * rely on it for sharding.
  */
 function hashModulo(source: string, modulus: number): string {
   const digest = createHash("md5").update(source).digest();

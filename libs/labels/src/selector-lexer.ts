@@ -8,7 +8,7 @@ import type { MatcherBudget } from "./matcher-budget.ts";
 export interface Token {
   readonly type: "identifier" | "string" | "operator" | "{" | "}" | "," | "end" | "other";
   readonly text: string;
-  /** Describes the token in error messages. */
+  /** The text used to describe the token in error messages. */
   readonly description: string;
   /** The offset of the token in the selector, in UTF-16 code units. */
   readonly start: number;

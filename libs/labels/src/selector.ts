@@ -10,7 +10,7 @@ import { SelectorLexer, SelectorProblem, type Token } from "./selector-lexer.ts"
  *
  * @param budget - limits the total cost of all selectors in a request.
  * @throws {InvalidArgumentError} if the selector is invalid. The message gives the line, column and
- *   reason, and callers should prefix it with their own context.
+ *   reason. Callers should add their own context in front of the message.
  */
 export function parseSelector(selector: string, budget = MatcherBudget.ofUser()): Matcher[] {
   try {

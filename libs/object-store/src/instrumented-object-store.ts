@@ -32,8 +32,8 @@ type Operation = "upload" | "get" | "get_range" | "attributes" | "delete" | "ite
 const OPERATION_SECONDS = [0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 0.6, 1, 3, 6, 9, 20, 30, 60, 90, 120];
 
 /**
- * Registers the object store metrics, and must be called only once per registry. The metric names
- * are left unprefixed so that they match those of other object storage clients.
+ * Registers the object store metrics. Call this only once per registry. The metric names have no
+ * prefix, so that they match the names used by other object storage clients.
  */
 export function objectStoreMetrics(registry: MetricRegistry) {
   const labels = ["bucket", "operation"] as const;

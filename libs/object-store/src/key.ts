@@ -13,7 +13,7 @@ const FORBIDDEN = /[\u0000-\u001f\u007f\\]/;
 
 /**
  * Checks that a key is valid for every storage backend and cannot escape the root folder of a
- * filesystem bucket. Its path components must not be empty, `.` or `..`, and must not contain
+ * filesystem bucket. The key's path components must not be empty, `.` or `..`, and must not contain
  * control characters or backslashes.
  *
  * @throws {InvalidArgumentError} if the key is invalid. The message explains why.
@@ -24,7 +24,8 @@ export function checkKey(key: string): void {
 }
 
 /**
- * Checks that `prefix` could be the start of a valid key. It does not have to end at a slash.
+ * Checks that `prefix` could be the start of a valid key. The prefix does not have to end with a
+ * slash.
  *
  * @throws {InvalidArgumentError} if the prefix is invalid. The message explains why.
  */
@@ -46,7 +47,7 @@ function keyProblem(key: string): string | undefined {
   return undefined;
 }
 
-/** Compares keys by their UTF-8 bytes, which is the order in which buckets list them. */
+/** Compares keys by their UTF-8 bytes. This matches the order in which buckets list keys. */
 export function compareKeys(a: string, b: string): number {
   if (a === b) return 0;
   return Buffer.compare(Buffer.from(a), Buffer.from(b));

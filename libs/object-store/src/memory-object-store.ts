@@ -87,7 +87,7 @@ export class MemoryObjectStore implements ObjectStore {
 }
 
 /**
- * Returns the subfolder directly below `prefix` that contains `key`, as a full path with a trailing
+ * Returns the immediate subfolder of `prefix` in which `key` lies, as a full path with a trailing
  * slash. Returns undefined if the key is not in a subfolder.
  */
 function folderOf(key: string, prefix: string): string | undefined {

@@ -16,7 +16,8 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { isUlid } from "@hearth/runtime";
 
 /**
- * The placeholder for the tenant in segment keys, since a segment can hold data from many tenants.
+ * The placeholder that segment keys use instead of a tenant ID, because a segment can hold data
+ * from many tenants.
  */
 const NO_TENANT = "anonymous";
 const TENANT_PATTERN = /^[A-Za-z0-9!_.*'()-]{1,150}$/;
@@ -38,7 +39,7 @@ const SNAPSHOT_PATTERN = /^([1-9][0-9]{0,15})-([1-9][0-9]{0,15})\.bin$/;
 export interface SnapshotLocation {
   /** The metastore's cluster ID, as 32 hexadecimal digits. */
   readonly clusterId: string;
-  /** Log index and term of the last entry in the snapshot, both at least 1. */
+  /** The log index and term of the last entry that the snapshot includes. Both are at least 1. */
   readonly index: number;
   readonly term: number;
 }
@@ -80,8 +81,8 @@ export function blockObjectKey(block: BlockLocation): string {
 }
 
 /**
- * Returns the object key of a block's dead letter, which holds the block's metadata until the
- * metastore can register it.
+ * Returns the object key of a block's dead letter. A dead letter holds the block's metadata until
+ * the metastore can register the block.
  *
  * @throws {InvalidArgumentError} if the shard, tenant or block ID is invalid.
  */
@@ -91,7 +92,9 @@ export function deadLetterKey(block: BlockLocation): string {
   return `${DEAD_LETTERS_PREFIX}${shard}/${tenant}/${id}/meta.pb`;
 }
 
-/** Returns the key under which a dead letter is kept if its block cannot be registered. */
+/**
+ * Returns the key that a dead letter is moved to if the metastore refuses to register its block.
+ */
 export function refusedLetterKey({ shard, tenant, id }: LetterKey): string {
   return `${REFUSED_LETTERS_PREFIX}${shard}/${tenant}/${id}/meta.pb`;
 }

@@ -33,8 +33,9 @@ export interface ObjectStore {
    * Reads exactly the bytes `[offset, offset + length)`. The result has its own `ArrayBuffer`.
    *
    * @throws {ObjectNotFoundError} if the object does not exist.
-   * @throws {DataLossError} if the object ends before the range does.
-   * @throws {InvalidArgumentError} if the range is empty, or its numbers are not valid integers.
+   * @throws {DataLossError} if the range extends past the end of the object.
+   * @throws {InvalidArgumentError} if the range is empty, or its offset or length is not a valid
+   *   integer.
    */
   getRange(key: string, range: ByteRange, signal: AbortSignal): Promise<Uint8Array>;
   /**

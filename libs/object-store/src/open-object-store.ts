@@ -10,7 +10,7 @@ import type { BucketClient } from "./remote/bucket-client.ts";
 
 /**
  * A client factory for each remote backend. The client libraries are large, so we import them
- * lazily and a process only loads the library that it uses.
+ * lazily. That way, a process loads only the library that it uses.
  */
 const CLIENTS = {
   s3: async (settings, clock) => (await import("./s3/s3-client.ts")).openS3Client(settings, clock),

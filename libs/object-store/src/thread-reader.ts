@@ -19,7 +19,10 @@ type RangeStore = Pick<ObjectStore, "getRange">;
  */
 export type BucketSource = { readonly dir: string } | { readonly store: RangeStore };
 
-/** A handle that gives a worker thread access to the bucket. It can be sent with `postMessage`. */
+/**
+ * A handle that gives a worker thread access to the bucket. The handle can be sent with
+ * `postMessage`.
+ */
 export type BucketHandle = { readonly dir: string } | { readonly port: MessagePort };
 
 export interface SharedBucket extends Disposable {

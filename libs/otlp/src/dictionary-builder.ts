@@ -71,8 +71,9 @@ class StringTable {
   build(): OtlpStrings {
     const bytes = this.#bytes.subarray(0, this.#sizeBytes);
     const strings = { count: this.#offsets.count - 1, bytes, offsets: this.#offsets.build() };
-    // We validate the concatenated strings with a single `isUtf8` call. That would miss a character
-    // that is split across two strings, so we check for this case separately.
+    // We validate all the strings at once by calling `isUtf8` on their concatenation. That call
+    // cannot detect a character that is split across two strings, so we check for this case
+    // separately.
     const splitsCharacter = strings.offsets.some((at) => at < bytes.length && (bytes[at]! & 0xc0) === 0x80);
     return isUtf8(bytes) && !splitsCharacter ? strings : repaired(strings);
   }

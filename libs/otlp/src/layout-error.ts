@@ -15,14 +15,14 @@ export function unsupportedLayout(found: string): InvalidArgumentError {
 }
 
 /**
- * Checks that an export that contains profiles also has a non-empty dictionary.
+ * Checks that the export has a non-empty dictionary if it contains any profiles.
  *
  * @throws {InvalidArgumentError} if the dictionary is missing or empty.
  */
 export function requireDictionary(resources: readonly OtlpResource[], dictionary: OtlpDictionary): void {
   const profiles = resources.flatMap(({ scopes }) => scopes.flatMap((scope) => scope.profiles));
-  // A profile that consists only of an `original_payload` doesn't need a dictionary. We let it pass
-  // here, so that the converter can reject it with a more accurate message.
+  // A profile that consists only of an `original_payload` doesn't need a dictionary. We let such a
+  // profile pass here, so that the converter can reject it with a more accurate error message.
   if (profiles.every((profile) => hasOnlyPayload(profile)) || hasEntries(dictionary)) return;
   throw new InvalidArgumentError(
     "otlp export has profiles, but its dictionary is missing or empty; make sure that the sender and any relays " +

@@ -13,8 +13,8 @@ export interface OtlpExport {
 }
 
 /**
- * The value that is stored in place of a negative or oversized index. It is larger than any table,
- * so it always fails the range check.
+ * The value that is stored in place of a negative or oversized index. The value lies past the end
+ * of any table, so it always fails the range check.
  */
 export const OUT_OF_RANGE = SATURATED;
 
@@ -32,8 +32,8 @@ export interface OtlpLimits {
 }
 
 /**
- * The default limits, which are far above what a node-wide profiler sends in a minute. Converting
- * an export that reaches both limits takes about 500 MB of memory.
+ * The default limits. They are far above what a profiler that covers a whole machine sends in a
+ * minute. An export that reaches both limits takes about 500 MB of memory to convert.
  */
 export const DEFAULT_OTLP_LIMITS: OtlpLimits = { maxEntryCount: 2_000_000, maxListedCount: 16_000_000 };
 
@@ -60,12 +60,15 @@ export interface OtlpProfile {
    * payload itself.
    */
   readonly originalPayloadBytes: number;
-  /** This profile's samples are the range `[firstSample, endSample)` in the export's `samples`. */
+  /**
+   * The start of this profile's samples. They occupy the range `[firstSample, endSample)` of the
+   * export's `samples`.
+   */
   readonly firstSample: number;
   readonly endSample: number;
 }
 
-/** A type and its unit, as string indexes. */
+/** A value type, such as `cpu`, and its unit. Both are indexes into the string table. */
 export interface OtlpValueType {
   readonly type: number;
   readonly unit: number;
@@ -94,7 +97,7 @@ export interface OtlpSamples {
 
 export interface OtlpAttribute {
   readonly key: string;
-  /** String index of the key, used if `key` is empty. */
+  /** The key as an index into the string table. This field is used only if `key` is empty. */
   readonly keyIndex: number;
   readonly value: OtlpAttributeValue;
 }
@@ -147,7 +150,10 @@ export interface OtlpLocations {
   readonly mapping: Uint32Array;
   readonly addressLow: Uint32Array;
   readonly addressHigh: Uint32Array;
-  /** Location `i` has the lines `[firstLine[i], firstLine[i + 1])`, innermost call first. */
+  /**
+   * The offset of each location's first line. The lines of location `i` occupy the range
+   * `[firstLine[i], firstLine[i + 1])`, with the innermost call first.
+   */
   readonly firstLine: Uint32Array;
   readonly lineFunction: Uint32Array;
   /** The source line numbers, clamped to signed 32-bit integers. */

@@ -16,7 +16,7 @@ export class SamplesBuilder {
   #value = new Float64Array(64);
   readonly #wideValue = new Map<number, bigint>();
 
-  /** Fields of the current sample. */
+  /** The fields of the sample that is currently being built. */
   stack = 0;
   link = 0;
   timestampCount = 0;

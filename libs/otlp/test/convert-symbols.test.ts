@@ -234,7 +234,7 @@ describe("strings", () => {
   it.each([
     { text: "abcdefghijkl", want: "efghijkl" },
     { text: "abcdefgh", want: "abcdefgh" },
-    // The limit falls in the middle of the euro sign.
+    // The length limit would cut the string in the middle of the three-byte euro sign.
     { text: "ab€defgh", want: "defgh" },
   ])("above the limit keep their end, in whole characters: $text", ({ text, want }) => {
     const converted = convert(lengthened(text), { maxSymbolValueLengthBytes: text === "ab€defgh" ? 7 : 8 });

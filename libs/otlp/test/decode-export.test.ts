@@ -39,8 +39,8 @@ const requestOf = (profiles: readonly SampleSketch[][]) =>
 const anyRequest = anySamples.map(requestOf);
 
 /**
- * Returns whether a sample encoded in the OTLP 1.8 layout would also be valid in the current
- * layout, where its values would be read as attribute indexes.
+ * Returns whether the OTLP 1.8 encoding of a sample is also valid in the current OTLP layout. If
+ * so, a decoder could mistake the sample's values for attribute indexes.
  */
 function isAmbiguous({ attributeIndices, linkIndex, values, timestampsUnixNano }: SampleSketch): boolean {
   const couldBeAttributes = (values ?? []).every((value) => {
@@ -64,8 +64,8 @@ describe("decodeOtlpExport", () => {
   it("decodes the layout of OTLP 1.8 and 1.9 to the same export", () => {
     fc.assert(
       fc.property(anySamples, (profiles) => {
-        // Skip exports in which every sample is valid in both layouts, because the decoder then
-        // assumes the current layout.
+        // Skip exports whose samples are all valid in both layouts. The decoder cannot tell which
+        // layout such an export uses, so it assumes the current layout.
         fc.pre(!profiles.flat().every(isAmbiguous));
         const request = requestOf(profiles);
         const wanted = plain(decodeOtlpExport(encodeCurrent(request)));

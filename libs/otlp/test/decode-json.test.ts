@@ -8,7 +8,7 @@ function decodeLink(link: Readonly<Record<string, string>>): string {
   return `${Buffer.from(links[0]!.traceId).toString("hex")} ${Buffer.from(links[0]!.spanId).toString("hex")}`;
 }
 
-/** Decodes an export with one profile, given as JSON. */
+/** Wraps the JSON of a single profile in an export, and decodes that export. */
 function decodeProfile(profile: string): OtlpExport {
   return decodeOtlpExportJson(
     `{"resourceProfiles":[{"scopeProfiles":[{"profiles":[${profile}]}]}],"dictionary":{"stringTable":[""]}}`,

@@ -92,8 +92,8 @@ function edit(bytes: Uint8Array, random: Random): Uint8Array {
     case 3:
       return Buffer.concat([before, anyBytes(length, random), bytes.subarray(at)]);
     default:
-      // Replacing a single byte is twice as likely as any other edit. It usually leaves the
-      // protobuf length prefixes valid, so the decoder gets further into the body.
+      // We replace a single byte twice as often as we make any other edit. A replacement usually
+      // leaves the protobuf length prefixes valid, so the decoder gets further into the body.
       return Buffer.concat([before, anyBytes(1, random), bytes.subarray(at + 1)]);
   }
 }

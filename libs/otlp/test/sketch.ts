@@ -7,8 +7,8 @@ import type { Sample } from "@hearth/proto/opentelemetry/proto/profiles/v1develo
 import { ProtoWriter } from "@hearth/testing";
 
 /**
- * Describes a sample for a test. Its indexes refer to {@link DICTIONARY}, which defines stacks 1 to
- * 3.
+ * Describes a sample for a test. The indexes refer to entries in {@link DICTIONARY}, which defines
+ * stacks 1 to 3.
  */
 export interface SampleSketch {
   readonly stackIndex?: number;
@@ -103,7 +103,7 @@ export interface ExportSketch {
   readonly dictionary?: JsonObject;
 }
 
-/** Returns an export request in plain protobuf JSON. */
+/** Builds an OTLP export request as a plain object in protobuf's JSON format. */
 export function exportSketch({
   profiles,
   resource = [],

@@ -1,6 +1,6 @@
 /**
- * Adaptive placement spreads busy datasets over more shards. The metastore leader measures each
- * dataset's write rate from the segments it registers, and distributors poll the leader for the
+ * Adaptive placement spreads busy datasets over additional shards. The metastore leader measures
+ * each dataset's write rate as it registers segments, and distributors poll the leader for the
  * resulting placement rules.
  *
  * The rules affect only load balancing, so we don't replicate or persist them. Instead, each
@@ -30,14 +30,14 @@ export interface PlacementRule {
  */
 const OUTDATED_ROUNDS = 4;
 /**
- * The number of rounds during which a new leader adopts the rules that distributors report. It is
- * long enough for every distributor to poll at least once.
+ * The number of rounds during which a new leader adopts the placement rules that distributors
+ * report. This period is long enough for every distributor to poll at least once.
  */
 const ADOPTING_ROUNDS = 2;
 
 /**
- * Tracks the write rate of each dataset and derives placement rules from it. All times passed to
- * this class must come from a monotonic clock.
+ * Tracks the write rate of each dataset and derives placement rules from those rates. All times
+ * passed to this class must come from a monotonic clock.
  */
 export class AdaptivePlacement {
   readonly #roundMs: number;
@@ -52,9 +52,9 @@ export class AdaptivePlacement {
   }
 
   /**
-   * Returns whether a distributor has polled recently. Call `observe` only while this is true,
-   * because the measurements are useless if nobody polls for rules, as in a single-process
-   * deployment.
+   * Returns whether a distributor has recently polled for placement rules. Call `observe` only
+   * while this is true. If nobody polls, as in a single-process deployment, the measurements would
+   * never be used.
    */
   isMeasuring(nowMs: number): boolean {
     return nowMs - this.#roundStartMs <= OUTDATED_ROUNDS * this.#roundMs;
@@ -65,8 +65,9 @@ export class AdaptivePlacement {
   }
 
   /**
-   * Handles a distributor's poll and returns the up-to-date rules. The distributor reports the
-   * rules it currently follows and the number of segment writers it knows about.
+   * Handles a distributor's poll and returns the latest placement rules. In the poll, the
+   * distributor reports which rules it currently follows and how many segment writers it knows
+   * about.
    */
   poll(
     { rules, writerCount }: { rules: readonly PlacementRule[]; writerCount: number },

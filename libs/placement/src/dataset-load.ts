@@ -1,8 +1,8 @@
 /** A tenant's settings for adaptive placement. */
 export interface AdaptationLimits {
   /**
-   * The target write rate per shard, in bytes per second. A dataset gets enough shards to stay
-   * within this rate.
+   * The target write rate per shard, in bytes per second. A dataset is given enough shards to keep
+   * each shard within this rate.
    */
   readonly unitBytes: number;
   /** The maximum number of shards for a dataset. It must be at least 1. */
@@ -17,13 +17,13 @@ export interface AdaptationLimits {
  */
 const SMOOTHING = 0.25;
 /**
- * A shard counts as overloaded when it receives at least this many times its fair share of a
- * dataset's traffic. Its write rate must also be at least twice `unitBytes`.
+ * A shard counts as overloaded when its traffic from a dataset is at least `MAX_SKEW` times its
+ * fair share. The shard's write rate must also be at least twice `unitBytes`.
  */
 const MAX_SKEW = 1.5;
 /**
- * The number of consecutive rounds with an overloaded shard before we mark a dataset as skewed. A
- * shorter overload is normal, because distributors take a round or two to pick up a new rule.
+ * We mark a dataset as skewed once it has had an overloaded shard for this many consecutive rounds.
+ * A shorter overload is normal, because distributors take a round or two to pick up a new rule.
  */
 const SKEWED_ROUNDS = 4;
 
@@ -44,8 +44,9 @@ export class DatasetLoad {
   #bytesPerSecond = 0;
   #grownAtMs = -Infinity;
   /**
-   * The current decay window. `sinceMs` is when the dataset last needed all of its shards, and
-   * `peak` is the largest number of shards it has needed since then.
+   * The current decay window, which is the period in which the dataset has needed fewer shards than
+   * it has. `sinceMs` is when the dataset last needed all of its shards, and `peak` is the most
+   * shards that it has needed since then.
    */
   #decay: { readonly sinceMs: number; peak: number };
   #skewedRounds = 0;
@@ -55,8 +56,8 @@ export class DatasetLoad {
   }
 
   /**
-   * Whether the dataset has a single shard and practically no traffic, so that we can stop tracking
-   * it.
+   * Whether the dataset has a single shard and practically no traffic. We can stop tracking such a
+   * dataset.
    */
   get isIdle(): boolean {
     return this.shardCount === 1 && this.#bytesPerSecond < 1;
@@ -80,8 +81,9 @@ export class DatasetLoad {
     const overloadRate = Math.max(2 * limits.unitBytes, (MAX_SKEW * rate) / before);
     const isOverloaded = this.shardCount === before && rates.some((each) => each >= overloadRate);
     this.#skewedRounds = isOverloaded ? this.#skewedRounds + 1 : 0;
-    // Keep the flag set until the dataset is back to one shard. Once its series are spread across
-    // shards, the load looks even, so we can't tell whether the skew has gone away.
+    // Keep `isSkewed` set until the dataset is back to one shard. While the dataset's series are
+    // spread across shards, the load looks balanced, so we can't tell whether the skew has gone
+    // away.
     this.isSkewed = this.shardCount > 1 && (this.isSkewed || this.#skewedRounds >= SKEWED_ROUNDS);
   }
 

@@ -136,9 +136,12 @@ describe("slotTable", () => {
     };
     const tenants = Array.from({ length: 400 }, (_, index) => `tenant-${index}`);
     const moved = tenants.filter((tenant) => writerOf(20, tenant) !== writerOf(21, tenant));
-    // The 25% bound allows for three effects of adding a writer. About 1/21 of the tenants move to
-    // the new slot, and one existing slot gets a different writer. In addition, about one tenant in
-    // ten has a slot range that wraps around the end of the table, and that range shifts.
+    // The 25% bound allows for three effects of adding a writer:
+    //
+    // - About 1/21 of the tenants move to the new slot.
+    // - One existing slot gets a different writer.
+    // - Any slot range that wraps around the end of the table shifts. About one tenant in ten has
+    //   such a range.
     expect(moved.length).toBeLessThan(400 * 0.25);
   });
 });

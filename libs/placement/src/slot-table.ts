@@ -1,6 +1,8 @@
 /** A segment writer found by service discovery. */
 export interface Writer {
-  /** The writer's ID, such as `segment-writer-10`. Writers are sorted by the number at the end. */
+  /**
+   * The writer's ID, such as `segment-writer-10`. Writers are sorted by the ID's numeric suffix.
+   */
   readonly id: string;
   readonly address: string;
 }
@@ -17,10 +19,10 @@ export interface SlotTable {
 }
 
 /**
- * Assigns slots to writers so that few slots change owner when a writer is added. Writers are
- * sorted by the number at the end of their ID, and then by the full ID, so a newly added replica
- * comes last. The slots are then shuffled with a fixed seed, in such a way that each new slot
- * displaces at most one existing slot.
+ * Assigns slots to writers in such a way that only a few slots change owner when a writer is added.
+ * Writers are sorted by the number at the end of their ID, and then by the full ID, so a newly
+ * added replica comes last. The slots are then shuffled with a fixed seed. In this shuffle, each
+ * new slot displaces at most one existing slot.
  *
  * @param slotsPerWriter - how many slots each writer owns. Each slot is a shard with its own open
  *   segment.
@@ -34,8 +36,8 @@ export function slotTable(writers: readonly Writer[], slotsPerWriter = 1): SlotT
 }
 
 /**
- * Sorts `segment-writer-2` before `segment-writer-10`. IDs without a number come first, sorted as
- * strings.
+ * Orders writers by the number in their IDs, so that `segment-writer-2` sorts before
+ * `segment-writer-10`. IDs without a number come first, sorted as strings.
  */
 function compareWriters(a: Writer, b: Writer): number {
   return ordinal(a.id) - ordinal(b.id) || (a.id < b.id ? -1 : 1);

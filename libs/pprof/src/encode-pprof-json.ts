@@ -4,7 +4,7 @@ import type { Symbols } from "@hearth/symbols";
 
 import { type EncodePprofInput, PprofTables, type TypeAndUnit } from "./pprof-tables.ts";
 
-/** Encodes the same profile as `encodePprof`, but in protobuf's JSON format, as UTF-8. */
+/** Like `encodePprof`, but produces protobuf's JSON format, encoded as UTF-8. */
 export function encodePprofJson(input: EncodePprofInput): Uint8Array<ArrayBuffer> {
   return new PprofJsonEncoder(new PprofTables(input)).encode();
 }

@@ -6,9 +6,9 @@ import { type EncodePprofInput, PprofTables, type TypeAndUnit } from "./pprof-ta
 
 /**
  * Encodes samples of a single type as an uncompressed profile (`google.v1.Profile`). The output
- * contains only the symbols that the samples use, numbered from 1 in order of first use. Because
- * pprof readers expect every location to have a mapping, we supply an empty mapping where it is
- * missing.
+ * contains only the symbols that the samples use, numbered from 1 in order of first use. Readers of
+ * pprof files expect every location to have a mapping, so locations without one are given an empty
+ * mapping.
  */
 export function encodePprof(input: EncodePprofInput): Uint8Array<ArrayBuffer> {
   return new PprofEncoder(new PprofTables(input)).encode();

@@ -50,8 +50,8 @@ const BINARY: readonly Rule[] = [
   [/^\xfd7zXZ\0/, "data compressed with xz", RECOMPRESS],
   [/^BZh[1-9]/, "data compressed with bzip2", RECOMPRESS],
   [/^\xff\x06\0\0sNaPpY/, "data compressed with Snappy", RECOMPRESS],
-  // Unframed Snappy has no signature. We match its length prefix, followed by a Snappy literal that
-  // starts with the profile's first sample type.
+  // Unframed Snappy data has no magic bytes. Instead, we look for a length prefix followed by a
+  // Snappy literal that starts with the profile's first sample type.
   [
     /^[\x80-\xff]{0,3}[\0-\x7f](?:[^]|\xf0[^]|\xf4[^]{2})\n[\0-\x0f]\x08/,
     "data compressed with Snappy",
@@ -74,8 +74,8 @@ const BINARY: readonly Rule[] = [
   [/^(?:\x7fELF|[\xce\xcf]\xfa\xed\xfe|MZ\x90)/, "an executable", "send a profile of it instead"],
   [/^(?:\x89PNG|\xff\xd8\xff|GIF8|%PDF-)/, "an image or document", "send the profile it was made from"],
   [
-    // The header starts with the integers 0, 3 and 0. They may be 4 or 8 bytes wide, and in either
-    // byte order.
+    // A gperftools header starts with the integers 0, 3 and 0. These integers may be 4 or 8 bytes
+    // wide, and may use either byte order.
     /^(?:\0{8}\x03\0{15}|\0{15}\x03\0{8}|\0{4}\x03\0{7}|\0{7}\x03\0{4})/,
     "a CPU profile in the legacy gperftools format",
     LEGACY,

@@ -15,9 +15,9 @@ const SLACK_BYTES = 64;
 const MIN_MEMBER_BYTES = 18;
 
 /**
- * The maximum number of bytes by which a gzip stream may exceed the limit on its uncompressed size.
- * Incompressible data grows when it is gzipped, by five bytes per block plus a header that may
- * include a file name.
+ * A gzip stream may be this many bytes larger than the limit for uncompressed data. This allowance
+ * is needed because gzip makes incompressible data larger: it adds five bytes per block, plus a
+ * header that may include a file name.
  */
 export const MAX_GZIP_OVERHEAD_BYTES = 64 * 1024;
 

@@ -1,6 +1,6 @@
 import type { ExactColumn } from "@hearth/exact-integers";
 
-/** The value that is stored in place of a reference to a nonexistent ID. */
+/** The placeholder that we store when a profile refers to an ID that does not exist. */
 export const UNKNOWN = 0xff_ff_ff_ff;
 
 /**
@@ -50,7 +50,7 @@ export interface PprofStrings {
   readonly end: Uint32Array;
 }
 
-/** A type and its unit, as string indexes. */
+/** A value type, such as `cpu`, and its unit. Both are indexes into the string table. */
 export interface PprofValueType {
   readonly type: number;
   readonly unit: number;
@@ -140,8 +140,8 @@ export interface PprofLines {
   /** Each line's function, as an index into the function table. */
   readonly functionIndex: Uint32Array;
   /**
-   * The source line numbers, clamped to signed 32-bit integers. The array is unsigned, so apply `|
-   * 0` to recover the sign.
+   * The source line numbers, clamped to signed 32-bit integers. Because the array is unsigned, you
+   * must apply `| 0` to recover the sign.
    */
   readonly line: Uint32Array;
 }

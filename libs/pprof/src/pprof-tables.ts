@@ -25,7 +25,7 @@ export interface TypeAndUnit {
 /** Assigns consecutive numbers to a table's entries in the order they are first used. */
 class Numbering {
   readonly #numbers: Uint32Array;
-  /** The table indexes of the entries used so far, in the order they were numbered. */
+  /** The table indexes of the entries used so far, in order of first use. */
   readonly entries: number[] = [];
   readonly #first: number;
 
@@ -39,7 +39,8 @@ class Numbering {
   }
 
   /**
-   * Returns the number assigned to an entry, assigning the next free number if the entry is new.
+   * Returns the entry's number in the output table. An entry that has not been seen before gets the
+   * next free number.
    */
   numberOf(index: number): number {
     return this.#numbers[index]! || this.#add(index);
@@ -63,8 +64,9 @@ export class PprofTables {
   readonly functions: Numbering;
   readonly locations: Numbering;
   /**
-   * Maps strings that are not symbols, such as the sample type, to their indexes in the output's
-   * string table. They come right after the empty string and before all symbol strings.
+   * The output indexes of the strings that are not symbols, such as the name of the sample type. In
+   * the output's string table, these strings come right after the empty string and before all
+   * symbol strings.
    */
   readonly #texts = new Map<string, number>();
   readonly #strings: Numbering;
@@ -81,7 +83,10 @@ export class PprofTables {
     this.#numberSymbols(input);
   }
 
-  /** Returns the output index of a string that is not a symbol, such as the sample type. */
+  /**
+   * Returns the index of `text` in the output string table. Use this for strings that are not
+   * symbols, such as the name of the sample type.
+   */
   textNumber(text: string): number {
     return this.#texts.get(text) ?? 0;
   }

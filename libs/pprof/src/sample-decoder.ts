@@ -59,7 +59,7 @@ export class SampleDecoder {
     };
   }
 
-  /** Reads the sample that ends at `end`. */
+  /** Reads one sample, from the reader's current position up to the byte offset `end`. */
   read(end: number): void {
     const reader = this.#reader;
     reader.countEntry();

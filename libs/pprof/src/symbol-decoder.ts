@@ -31,7 +31,7 @@ export class MappingDecoder {
     return this.#id;
   }
 
-  /** Reads the mapping that ends at `end`. */
+  /** Reads one `Mapping` message, from the reader's current position up to the offset `end`. */
   read(end: number): void {
     const reader = this.#reader;
     reader.countEntry();
@@ -121,7 +121,7 @@ export class LocationDecoder {
     return this.#id;
   }
 
-  /** Reads the location that ends at `end`. */
+  /** Decodes one `Location` message, which ends at byte offset `end`. */
   read(end: number): void {
     const reader = this.#reader;
     reader.countEntry();
@@ -215,7 +215,7 @@ export class LocationDecoder {
   }
 }
 
-/** Decodes functions. */
+/** Decodes the `Function` messages in a pprof profile. */
 export class FunctionDecoder {
   readonly #reader: WireReader;
   readonly #id: Uint64Builder;
@@ -239,7 +239,7 @@ export class FunctionDecoder {
     return this.#id;
   }
 
-  /** Reads the function that ends at `end`. */
+  /** Decodes one `Function` message, which ends at byte offset `end`. */
   read(end: number): void {
     const reader = this.#reader;
     reader.countEntry();
@@ -286,9 +286,9 @@ export class FunctionDecoder {
   }
 
   /**
-   * Fills in the function IDs that old .NET agents omit, by giving each function the ID of the
-   * location at the same position. This is done only if no function has an ID and there are as many
-   * functions as locations.
+   * Fills in the function IDs that old .NET agents omit. Each function gets the ID of the location
+   * with the same index. We do this only if all function IDs are missing and the number of
+   * functions equals the number of locations.
    */
   repairIds(locationIds: IdColumn): void {
     const { low, high } = this.#id;

@@ -10,8 +10,8 @@ const MAX_OUTPUT_BYTES = 1 << 20;
 
 /**
  * Detects Brotli and raw deflate data. These formats have no magic number, so we try to decompress
- * the start of the input. We report a match if this succeeds and the output is at least as long as
- * the input.
+ * a prefix of the input. We report a match if decompression succeeds and the output is at least as
+ * long as that prefix.
  */
 export function unmarkedCompression(bytes: Uint8Array): string | undefined {
   const head = bytes.subarray(0, HEAD_BYTES);

@@ -56,7 +56,7 @@ function edit(bytes: Uint8Array, random: Random): Uint8Array {
   }
 }
 
-/** Random bytes. A third of them are 0xff, to produce long varints. */
+/** Returns random bytes. About a third of them are 0xff, in order to produce long varints. */
 function anyBytes(length: number, random: Random): Uint8Array {
   return Uint8Array.from({ length }, () => (below(random, 3) === 0 ? 0xff : below(random, 256)));
 }

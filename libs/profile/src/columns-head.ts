@@ -3,15 +3,18 @@ import { ColumnReader } from "./encode-profile-columns.ts";
 import { readFingerprints } from "./encode-series.ts";
 
 /**
- * The metadata at the start of encoded profile columns. It can be read without decoding the samples
- * or symbols.
+ * The metadata at the start of encoded profile columns. This header can be read without decoding
+ * the samples or symbols.
  */
 export interface ColumnsHead {
   /** Fingerprint of each series. */
   readonly fingerprints: readonly bigint[];
   /** Time of the first row in Unix milliseconds; undefined if there are no rows. */
   readonly timeMs: number | undefined;
-  /** The 16-byte profile ID of the first row. It is a view into the encoded bytes, not a copy. */
+  /**
+   * The 16-byte profile ID of the first row. The array is a view into the encoded bytes, not a
+   * copy.
+   */
   readonly profileId: Uint8Array;
 }
 
@@ -30,8 +33,8 @@ export function readColumnsHead(bytes: Uint8Array): ColumnsHead {
 }
 
 /**
- * Returns the profile IDs in encoded profile columns, 16 bytes per row. The result is a view into
- * `bytes`, so callers can modify the IDs in place.
+ * Extracts the profile IDs (16 bytes per row) from encoded profile columns. The result is a view
+ * into `bytes`, so callers can modify the IDs in place.
  *
  * @param bytes - the encoded columns. They must be 8-byte aligned, like the output of
  *   `encodeProfileColumns`.

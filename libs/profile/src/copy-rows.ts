@@ -68,8 +68,9 @@ export function copyRows(
 }
 
 /**
- * Copies samples one row at a time, translating their stack trace indexes to the merged symbols.
- * Each row's samples are sorted by stack trace, because a sorted column takes less space to store.
+ * Copies samples one row at a time, remapping their stack trace indexes to point into the merged
+ * symbols. Each row's samples are sorted by stack trace, because a sorted column takes less space
+ * to store.
  */
 class SampleCopy {
   readonly #count: number;
@@ -111,8 +112,8 @@ class SampleCopy {
   }
 
   /**
-   * Translates a row's stack trace indexes and stores them in `#numbers`. Returns whether they are
-   * already in ascending order.
+   * Translates a row's stack trace indexes and stores them in `#numbers`. Returns whether the
+   * translated indexes are in ascending order.
    */
   #renumber({ samples, stacktraces }: RowSource, first: number, end: number): boolean {
     if (this.#numbers.length < end - first) this.#numbers = this.#memory.uint32(2 * (end - first));

@@ -1,4 +1,4 @@
-/** The number of frames that every upload is allowed, no matter how small it is. */
+/** Every upload may contain this many frames, no matter how small the upload is. */
 const SMALL_FRAME_COUNT = 100_000;
 /**
  * The limit on the average number of frames per location, counting inlined calls. In real programs,

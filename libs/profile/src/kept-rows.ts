@@ -19,8 +19,8 @@ export class KeptRows {
   #timeMs: Float64Array;
   #timeRestNanos: Uint32Array;
   /**
-   * The profile IDs as 32-bit words. The words are read big-endian, so that comparing them gives
-   * the same order as comparing the IDs byte by byte.
+   * The profile IDs as 32-bit words. We read the words in big-endian order, so that comparing IDs
+   * word by word gives the same result as comparing them byte by byte.
    */
   #idWords: Uint32Array;
 

@@ -23,9 +23,9 @@ export interface ProfileContent {
 const OTHER_SEED = 0x9e37_79b9_7f4a_7c15n;
 
 /**
- * Derives a profile's ID from its content, so that the profile keeps the same ID when a client or
- * distributor retries it, or when it is replayed. The 16-byte ID is formatted as a version 8 UUID
- * (RFC 9562 §5.8).
+ * Derives a profile's ID from its content. The ID therefore stays the same when a client or
+ * distributor retries the push, or when the profile is replayed. The 16-byte ID is formatted as a
+ * version 8 UUID (RFC 9562 §5.8).
  */
 export function profileIdOf(content: ProfileContent): Uint8Array {
   const { tenant, labels, timeNanos, payload, uploadId } = content;

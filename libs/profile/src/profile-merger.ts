@@ -47,8 +47,8 @@ export class ProfileMerger {
    *
    * @param columns - validated columns, such as the result of `decodeProfileColumns`. Their rows
    *   and samples must not be modified before {@link build} is called.
-   * @param excluded - rows to leave out, if any. Series and symbols that no other row uses are left
-   *   out too.
+   * @param excluded - rows to leave out, if any. Series and symbols that are used only by these
+   *   rows are left out too.
    * @returns the indexes of the rows that were kept, in ascending order.
    */
   add(columns: ProfileColumns, excluded?: ExcludedRows): Uint32Array {
@@ -89,8 +89,9 @@ export class ProfileMerger {
   }
 
   /**
-   * Keeps the rows that are not excluded. A series is interned only when one of its rows is
-   * included, so fully excluded series do not appear in the result.
+   * Adds the rows that are not flagged in `isExcluded`, skipping duplicates. A series is interned
+   * only when one of its rows is added, so a series whose rows are all excluded does not appear in
+   * the result.
    */
   #keepIncluded({ series, rows }: ProfileColumns, { isExcluded }: ExcludedRows): Uint32Array {
     const seriesMap: (number | undefined)[] = [];

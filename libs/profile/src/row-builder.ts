@@ -40,8 +40,8 @@ export interface SampleGroup {
    */
   readonly values: readonly ExactColumn[];
   /**
-   * Each sample's 8-byte span ID, or all zeros if it has none. The column is undefined if no sample
-   * has a span ID.
+   * Each sample's 8-byte span ID, or all zeros for a sample that has no span. The column is
+   * undefined if no sample has a span ID.
    */
   readonly spanId: Uint8Array | undefined;
   /**
@@ -52,8 +52,8 @@ export interface SampleGroup {
 }
 
 /**
- * A row that `build` will create for one sample type in a sample group. `sampleCount` counts only
- * the samples with a positive value.
+ * A row that `build` is going to create. It covers one sample type in one sample group.
+ * `sampleCount` counts only the samples with a positive value.
  */
 interface PlannedRow {
   readonly head: ProfileHead;

@@ -1,6 +1,6 @@
 import { type Memory } from "@hearth/arena";
 
-/** Below this number of samples, insertion sort is used. */
+/** With fewer samples than this, we use insertion sort instead of radix sort. */
 const MIN_RADIX_SORT_COUNT = 24;
 const DIGIT_BITS = 8;
 const DIGITS = 1 << DIGIT_BITS;

@@ -13,7 +13,7 @@ import { seriesKey } from "./series-key.ts";
  * Each output row takes the earliest timestamp, the total duration and the largest period of its
  * input rows. Its profile ID is derived from the input IDs and doesn't depend on their order.
  *
- * @param parts - validated profiles from one service, such as the results of
+ * @param parts - validated profiles from one service, for example as returned by
  *   `decodeProfileColumns`.
  * @param withoutLabel - the name of a label to remove. Series that differ only in this label are
  *   combined.
@@ -38,7 +38,7 @@ export function sumRows(parts: readonly ProfileColumns[], withoutLabel: string):
   };
 }
 
-/** Removes a label from all series and combines series that become equal. */
+/** Removes a label from every series, and merges any series that end up with identical labels. */
 function removeLabel(all: readonly Series[], name: string): { series: Series[]; seriesOf: Uint32Array } {
   const series: Series[] = [];
   const indexes = new Map<string, number>();

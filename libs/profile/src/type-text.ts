@@ -1,7 +1,7 @@
 /**
- * The maximum length of the name or unit in a sample type or period type. These strings become part
- * of the profile type, which the metastore's index stores for every block. Known profilers use at
- * most about 40 bytes.
+ * The maximum length of the name or unit in a sample type or period type. We limit these strings
+ * because they become part of the profile type, which is stored in the metastore's index for every
+ * block. Known profilers use at most about 40 bytes.
  */
 const MAX_TYPE_TEXT_BYTES = 256;
 
@@ -19,7 +19,7 @@ export const MAX_PROFILE_TYPES_BYTES = 65_536;
  * Checks the length of a type name or unit.
  *
  * @param what - how to refer to the name or unit in the error message.
- * @returns an error message if it is too long, otherwise undefined.
+ * @returns an error message, or undefined if the length is within the limit.
  */
 export function excessiveTypeText(what: string, sizeBytes: number): string | undefined {
   if (sizeBytes <= MAX_TYPE_TEXT_BYTES) return undefined;

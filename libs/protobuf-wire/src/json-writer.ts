@@ -12,8 +12,8 @@ const BILLION = 1e9;
 const BILLION_DIGITS = 9;
 
 /**
- * Writes protobuf's JSON format into a growable buffer. Following that format, 64-bit integers are
- * written as strings, and fields with the value 0 are omitted. Field names must be plain ASCII.
+ * Writes protobuf's JSON format into a growable buffer. As the format specifies, 64-bit integers
+ * are written as strings, and fields with the value 0 are omitted. Field names must be plain ASCII.
  */
 export class JsonWriter {
   #bytes: Uint8Array<ArrayBuffer>;
@@ -87,8 +87,7 @@ export class JsonWriter {
   }
 
   /**
-   * Writes a 64-bit integer as a list element. If its absolute value is 2^53 or more, it must be
-   * passed as a bigint.
+   * Writes a 64-bit integer as a list element. Pass a bigint if the absolute value is 2^53 or more.
    */
   element(value: number | bigint): void {
     if (typeof value === "bigint" || value < 0) return this.#quoted(String(value));
@@ -195,7 +194,8 @@ export class JsonWriter {
 }
 
 /**
- * Writes an integer between 0 and 2^53 in quotes, and returns the position after the closing quote.
+ * Writes `value` as a quoted integer and returns the position after the closing quote. The value
+ * must be between 0 and 2^53.
  */
 function writeElement(bytes: Uint8Array, start: number, value: number): number {
   bytes[start] = QUOTE;
@@ -204,7 +204,7 @@ function writeElement(bytes: Uint8Array, start: number, value: number): number {
   return end + 1;
 }
 
-/** Writes a number and returns the end position. */
+/** Writes `value` in decimal at `start`, and returns the position after the last digit. */
 function writeNumber(bytes: Uint8Array, start: number, value: number): number {
   if (value < BILLION) return writeDigits(bytes, start, start + digitCount(value), value);
   const billions = Math.floor(value / BILLION);

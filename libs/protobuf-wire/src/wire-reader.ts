@@ -21,7 +21,10 @@ export interface WireReaderOptions {
    * limit based on the input size applies as well.
    */
   readonly maxEntryCount?: number;
-  /** The maximum total number of list elements, as counted by {@link WireReader.countListed}. */
+  /**
+   * The maximum total number of elements in repeated numeric fields, as counted by {@link
+   * WireReader.countListed}.
+   */
   readonly maxListedCount?: number;
 }
 
@@ -59,9 +62,9 @@ export class WireReader {
   }
 
   /**
-   * Counts one table entry, and throws if the input has too many. Without a limit, an input full of
-   * empty entries could take many times its own size in memory. We allow about one entry per four
-   * bytes of input, since real entries are at least that large.
+   * Counts one table entry, and throws if the input has too many entries. Without a limit, an input
+   * full of empty entries could take many times its own size in memory. We allow about one entry
+   * per four bytes of input, since a real entry takes at least four bytes.
    */
   countEntry(): void {
     if (++this.#entryCount > this.#maxEntryCount) throw this.malformed("it has too many entries");

@@ -28,7 +28,7 @@ export class WireWriter {
     this.wide(field, value >>> 0, value < 0 ? TWO_32 - 1 : 0);
   }
 
-  /** Writes a signed 64-bit number unless it is 0. */
+  /** Writes a signed 64-bit integer field. The field is omitted if the value is 0. */
   int64(field: number, value: bigint): void {
     const unsigned = BigInt.asUintN(64, value);
     this.wide(field, Number(unsigned & 0xff_ff_ff_ffn), Number(unsigned >> 32n));

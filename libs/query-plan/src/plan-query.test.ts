@@ -161,7 +161,8 @@ function readBytes(blocks: readonly BlockToRead[]): number {
 }
 
 /**
- * Returns the indexes of the leaves that would read a row with timestamp `timeMs` from block `id`.
+ * Returns the indexes of the leaves that would read a row if it were in block `id` and had the
+ * timestamp `timeMs`.
  */
 function leavesOf(leaves: readonly QueryLeaf<BlockToRead>[], id: string, timeMs: number): number[] {
   return leaves.flatMap(({ blocks, fromMs, beforeMs }, index) =>
@@ -170,8 +171,8 @@ function leavesOf(leaves: readonly QueryLeaf<BlockToRead>[], id: string, timeMs:
 }
 
 /**
- * Finds pairs of blocks that could hold copies of the same profile, but whose copies would be read
- * by different leaves. Such a plan would count the profile twice.
+ * Finds pairs of blocks that could each hold a copy of the same profile without any one leaf
+ * reading both copies. A plan with such a pair would count the profile twice.
  */
 function separatedRepeats(
   blocks: readonly BlockToRead[],

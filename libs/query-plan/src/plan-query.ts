@@ -16,19 +16,21 @@ export interface BlockToRead {
    */
   readonly minTimeMs: number;
   readonly maxTimeMs: number;
-  /** Number of bytes that the query needs from the block, according to its metadata. */
+  /** The number of bytes that the query needs from the block, according to the block's metadata. */
   readonly readBytes: number;
 }
 
 export interface PlanBounds {
   /**
-   * The target number of bytes for one leaf to read, at least 1. Leaves can be larger if many
-   * blocks overlap in time, or if the plan would otherwise exceed `maxLeaves`.
+   * The target number of bytes for each leaf to read, which must be at least 1. A leaf can exceed
+   * the target if many blocks overlap in time, or if the plan would otherwise have more than
+   * `maxLeaves` leaves.
    */
   readonly leafBytes: number;
   /**
-   * The fixed cost of opening a block, expressed as the number of bytes we could read in the same
-   * time. Adding it to each block's size keeps a leaf from getting too many tiny blocks.
+   * The fixed cost of opening a block, expressed as the number of bytes that we could read in the
+   * same amount of time. We add this cost to each block's size so that a leaf does not get too many
+   * tiny blocks.
    */
   readonly blockCostBytes: number;
   /** The maximum number of leaves in a plan. It must be at least 1. */
@@ -52,7 +54,7 @@ export interface QueryLeaf<B extends BlockToRead> {
 }
 
 export interface QueryPlan<B extends BlockToRead> {
-  /** Together, the leaves read every row of all blocks exactly once. */
+  /** The leaves of the plan. Together, they read every row of every block exactly once. */
   readonly leaves: readonly QueryLeaf<B>[];
   /**
    * The total number of bytes to read. Each block is counted once, even if several leaves read it.
@@ -63,15 +65,15 @@ export interface QueryPlan<B extends BlockToRead> {
 /**
  * Divides a query's blocks among leaves, each of which is executed by one backend.
  *
- * If a profile was pushed twice, a backend can drop the duplicate only if it reads both copies. The
- * copies have the same timestamp and are normally in the same shard, so all rows with the same
+ * If a profile was pushed twice, a backend has to read both copies in order to drop the duplicate.
+ * The copies have the same timestamp and are normally in the same shard, so all rows with the same
  * shard and timestamp must go to the same leaf. Overlapping blocks in a shard are therefore either
  * kept in one leaf or divided by time. A block that crosses a dividing point is read by both
  * neighboring leaves, but each leaf uses only the rows in its own time range.
  *
  * The copies can also be in different shards, if placement changed between the two pushes. To cover
- * this case, we treat shards that share a service as a single shard, unless that makes a leaf too
- * large (see {@link MAX_LINKED_GROWTH}).
+ * this case, shards that have a service in common are treated as a single shard, unless doing so
+ * makes a leaf too large (see {@link MAX_LINKED_GROWTH}).
  *
  * Blocks from the same shard are kept together where possible, because they have symbols in common.
  *
@@ -86,8 +88,8 @@ export function planQuery<B extends BlockToRead>(blocks: readonly B[], bounds: P
 }
 
 /**
- * Divides blocks among leaves without splitting them by time, so each block is read by exactly one
- * leaf. Use this for queries that are unaffected by duplicate profiles, such as label queries.
+ * Divides blocks among leaves without splitting any block by time, so each block is read by exactly
+ * one leaf. Use this when duplicate profiles cannot affect the result, as in label queries.
  *
  * @throws {ResourceExhaustedError} if the query would read more than `maxReadBytes`.
  */
@@ -151,9 +153,9 @@ interface Size {
 }
 
 /**
- * The factor by which a leaf may exceed its target size in order to keep linked shards (shards that
- * share a service) together. Beyond that, we plan each shard separately, because the service has
- * too much data for one thread to read.
+ * The factor by which a leaf may exceed its target size in order to keep linked shards together.
+ * Shards are linked if they hold data for the same service. If a leaf would be even larger, the
+ * service has too much data for one thread to read, so we plan each shard separately.
  */
 const MAX_LINKED_GROWTH = 4;
 

@@ -6,7 +6,7 @@ import { appendOwn, becomeFollower, type RaftState } from "./raft-state.ts";
 import { releaseReads } from "./reads.ts";
 import { broadcastAppend } from "./replication.ts";
 
-/** This module appends entries to the leader's log and decides when they are committed. */
+/** Appends an entry to the leader's log and sends it to the followers. */
 
 export function appendAsLeader(raft: RaftState, type: EntryType, payload: Uint8Array): LogEntry {
   const entry = appendOwn(raft, type, payload);
@@ -79,9 +79,9 @@ function noteUncommitted(raft: RaftState, { index, payload }: LogEntry): void {
 }
 
 /**
- * Subtracts newly committed entries from `uncommittedBytes`, which makes room for new proposals. We
- * take their sizes from `raft.uncommitted`, because the log may already have evicted the entries
- * from memory.
+ * Subtracts the sizes of newly committed entries from `uncommittedBytes`, making room for new
+ * proposals. We take the sizes from `raft.uncommitted`, because the log may already have evicted
+ * the entries from memory.
  */
 function noteCommitted(raft: RaftState): void {
   const open = raft.uncommitted.findIndex(({ index }) => index > raft.commit);

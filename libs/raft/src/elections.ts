@@ -10,8 +10,8 @@ import { becomeLeader } from "./leader.ts";
  */
 
 /**
- * Asks the other members whether they would vote for this node. Checking first avoids disrupting
- * the group with a new term for an election that this node cannot win.
+ * Asks the other members whether they would vote for this node. By asking first, a node that cannot
+ * win an election avoids starting a new term, which would disrupt the group.
  */
 export function startPreVote(raft: RaftState): void {
   raft.role = "pre-candidate";
@@ -33,9 +33,9 @@ export function startPreVote(raft: RaftState): void {
 }
 
 /**
- * Starts an election by entering the next term and voting for this node. We wait until the new term
- * and our vote are on disk before requesting votes or counting our own. Otherwise, the node could
- * restart, forget its vote, and vote again in the same term.
+ * Starts an election by entering the next term and voting for this node. The new term and the vote
+ * must be on disk before we request votes from peers or count our own vote. Otherwise, the node
+ * could restart, forget its vote, and vote again in the same term.
  */
 export function startElection(raft: RaftState, isTransfer: boolean): void {
   enterTerm(raft, raft.term + 1);
@@ -114,7 +114,8 @@ export function stepVote(raft: RaftState, request: Vote): void {
 
 export function stepPreVoteResponse(raft: RaftState, response: PreVoteResponse): void {
   if (raft.role !== "pre-candidate") return;
-  // Ignore a grant for a different term, since it is a late response to an earlier pre-vote.
+  // Ignore a pre-vote that was granted for any term other than the one we are proposing. It is a
+  // late response to an earlier request.
   if (response.isGranted && response.term !== raft.term + 1) return;
   recordVote(raft, response.from, response.isGranted);
 }

@@ -47,7 +47,7 @@ export type UnchainedEntry = Omit<LogEntry, "chain">;
 export type ChainFunction = (chainBefore: number, entry: UnchainedEntry) => number;
 
 /**
- * Returns an entry's size for the purpose of byte limits, which is its payload size plus a fixed
+ * Returns how many bytes an entry counts toward size limits: its payload size plus a fixed
  * overhead.
  */
 export function entrySizeBytes(entry: LogEntry): number {

@@ -3,17 +3,17 @@ import { firstStep, isJoint, type MembershipTarget } from "./membership.ts";
 import type { RaftState } from "./raft-state.ts";
 
 /**
- * Implements membership changes (Raft §6). Every change to the set of voters goes through a joint
- * configuration.
+ * The reason why a membership change was refused. Changes follow Raft §6, so every change to the
+ * set of voters goes through a joint configuration.
  */
 
 export type ChangeRefusal =
   | "not-leader"
-  /** The previous change has not finished. */
+  /** The previous membership change has not finished. */
   | "change-under-way"
   /**
    * The leader has not committed an entry in its term yet, so it may not know about an earlier
-   * change.
+   * membership change.
    */
   | "not-settled"
   | "transferring"

@@ -19,7 +19,7 @@ export interface Membership {
   readonly learners: readonly NodeId[];
 }
 
-/** The requested result of a membership change. */
+/** The voters and learners that the group should have after a membership change. */
 export interface MembershipTarget {
   readonly voters: readonly NodeId[];
   readonly learners: readonly NodeId[];

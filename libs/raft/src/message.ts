@@ -2,8 +2,9 @@ import type { LogEntry, LogPosition, NodeId } from "./entry.ts";
 import type { Membership } from "./membership.ts";
 
 /**
- * A message between Raft nodes. `term` is normally the sender's current term. In a pre-vote request
- * or a granted pre-vote response, it is the term of the proposed election instead.
+ * A message between Raft nodes. `term` is normally the sender's current term. In a pre-vote
+ * request, or a response that grants a pre-vote, `term` is the term of the proposed election
+ * instead.
  */
 export type Message =
   | PreVote
@@ -64,14 +65,14 @@ export interface Append extends Envelope {
   /** The leader's commit index. */
   readonly commit: number;
   /**
-   * The entries to append. A message without entries is used to check that the follower has `prev`,
-   * and to pass on the commit index.
+   * The entries to append. The leader may send an empty list to check that the follower has the
+   * entry at `prev`, and to pass on the commit index.
    */
   readonly entries: readonly LogEntry[];
   /**
-   * Set only if the entries to send are no longer in memory. In that case, `entries` is empty, and
-   * the driver must load the range `[prev.index + 1, rangeEnd)` from disk before it sends the
-   * message.
+   * The exclusive end of the range of entries to send, set only if those entries are no longer in
+   * memory. In that case, `entries` is empty, and the driver must load the range `[prev.index + 1,
+   * rangeEnd)` from disk before it sends the message.
    */
   readonly rangeEnd: number | undefined;
 }
@@ -96,7 +97,7 @@ export interface AppendResponse extends Envelope {
 }
 
 export interface AppendRejection {
-  /** `prev.index` of the rejected Append. */
+  /** The `prev.index` value from the Append message that was rejected. */
   readonly index: number;
   /** The highest index at which the follower's log could still match the leader's. */
   readonly hintIndex: number;
@@ -108,8 +109,9 @@ export interface Heartbeat extends Envelope {
   /** The leader's commit index, capped at the last index that the receiver has acknowledged. */
   readonly commit: number;
   /**
-   * The ID of the latest read round in this term. By echoing the ID, the follower confirms the
-   * sender's leadership for reads in that round and all earlier rounds.
+   * The ID of the latest heartbeat round for confirming reads in this term. The follower echoes the
+   * ID to acknowledge that the sender is still the leader. This acknowledgment counts for the reads
+   * in that round and all earlier rounds.
    */
   readonly readId: number;
 }
@@ -129,7 +131,7 @@ export interface HeartbeatResponse extends Envelope {
 export interface InstallSnapshot extends Envelope {
   readonly type: "install-snapshot";
   /**
-   * The metadata of the snapshot that the follower received. It is undefined on the leader's side.
+   * On a follower, the metadata of the received snapshot. On the leader, this field is undefined.
    */
   readonly snapshot: SnapshotMeta | undefined;
 }
@@ -151,8 +153,8 @@ export interface StaleTerm extends Envelope {
 export interface ReadIndex extends Envelope {
   readonly type: "read-index";
   /**
-   * The ID that the requesting node assigned to this read. It is unique among reads with the same
-   * `bootId`.
+   * The ID that the requesting node assigned to this read. The ID is unique among reads with the
+   * same `bootId`.
    */
   readonly readId: number;
   readonly bootId: number;

@@ -30,9 +30,12 @@ export class Progress {
   isPaused = false;
   /** Whether the peer has responded within the last `electionTicks`. */
   isActive = false;
-  /** Ticks since the last response. */
+  /** The number of ticks since the peer last responded. */
   #silentTicks = 0;
-  /** The latest read round in this term for which the peer has confirmed our leadership. */
+  /**
+   * The ID of the latest round of read heartbeats that the peer has answered in this term. By
+   * answering, the peer confirms that we are still the leader.
+   */
   readId = 0;
   /**
    * The highest boot ID that we have seen from this peer. A node's boot ID increases with every
@@ -52,8 +55,8 @@ export class Progress {
   }
 
   /**
-   * The match index to use when computing the commit index. It is 0 if the peer has lost
-   * acknowledged entries.
+   * The match index to use when computing the commit index, or 0 if the peer has lost entries that
+   * it had acknowledged.
    */
   get countedIndex(): number {
     return this.hasRegressed ? 0 : this.matchIndex;

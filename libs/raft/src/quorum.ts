@@ -2,8 +2,8 @@ import type { NodeId } from "./entry.ts";
 import type { Membership } from "./membership.ts";
 
 /**
- * A quorum is a majority of `voters` and, while the configuration is joint, also a majority of
- * `outgoing` (Raft §6).
+ * Quorum calculations. A quorum must include a majority of `voters`. In a joint configuration, it
+ * must also include a majority of `outgoing` (Raft §6).
  */
 
 export type VoteOutcome = "won" | "lost" | "open";
@@ -36,8 +36,9 @@ export function quorumIndex(membership: Membership, indexOf: (node: NodeId) => n
 }
 
 /**
- * Returns whether `has` is true for a majority of `nodes`. It returns true for an empty list, so
- * that the check on `outgoing` passes when the configuration is not joint.
+ * Returns whether `has` is true for a majority of `nodes`. An empty list counts as a majority,
+ * because the list of `outgoing` voters is empty outside a joint configuration and must not prevent
+ * a quorum.
  */
 function isMajority(nodes: readonly NodeId[], has: (node: NodeId) => boolean): boolean {
   let count = 0;

@@ -61,12 +61,12 @@ export interface PeerStatus {
 
 /**
  * A Raft node, implemented as a pure state machine. It does no I/O, and gets time and randomness
- * from its caller, the driver. The driver reports events by calling methods that return
- * immediately, and then calls {@link takeReady} to find out what to write, send and apply.
+ * from its caller, the driver. The driver reports events through non-blocking method calls, and
+ * then calls {@link takeReady} to find out what to write, send and apply.
  *
  * The algorithm follows Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm"
  * (2014). Pre-vote, reads and leadership transfer follow Ongaro's thesis (2014). See docs/raft.md
- * for the places where our rules are stricter.
+ * for the places where our rules are stricter than theirs.
  */
 export class RaftCore {
   readonly #raft: RaftState;
@@ -175,14 +175,14 @@ export class RaftCore {
     this.#raft.memberships.compactTo(index);
   }
 
-  /** Called when messages to `node` were lost. */
+  /** Reports that messages sent to `node` were lost. */
   peerUnreachable(node: NodeId): void {
     notePeerUnreachable(this.#raft, node);
   }
 
   /**
-   * Reports that the driver couldn't load the entries for an Append to `node`, because they had
-   * already been removed by log compaction.
+   * Reports that the entries for an Append to `node` could not be loaded, because log compaction
+   * had already removed them.
    */
   rangeGone(node: NodeId): void {
     noteRangeGone(this.#raft, node);
@@ -222,7 +222,7 @@ export class RaftCore {
     return statusOf(this.#raft);
   }
 
-  /** The latest configuration in the log, committed or not. */
+  /** The latest membership configuration in the log, whether or not it has been committed. */
   get membership(): Membership {
     return this.#raft.membership;
   }
@@ -249,7 +249,7 @@ export class RaftCore {
     return this.#raft.log.entries(from, to);
   }
 
-  /** The last index that is on disk. */
+  /** The index of the last log entry that has been persisted to disk. */
   get stableIndex(): number {
     return this.#raft.log.stableIndex;
   }
@@ -310,15 +310,15 @@ function stepHigherTerm(raft: RaftState, message: Message): void {
   if (message.type === "pre-vote-response" && message.isGranted) return;
   const elapsed = raft.role === "leader" ? 0 : raft.electionElapsedTicks;
   becomeFollower(raft, message.term, isLeaderMessage(message) ? message.from : undefined);
-  // Undo the timer reset in `becomeFollower`, because a vote request should reset the election
-  // timer only if we grant it. Otherwise, a candidate that cannot win could keep other nodes from
-  // starting an election.
+  // `becomeFollower` has reset the election timer, but a vote request should do that only if we
+  // grant the vote, so restore the timer here. Otherwise, a candidate that cannot win could keep
+  // other nodes from starting an election.
   if (message.type === "vote") raft.electionElapsedTicks = elapsed;
 }
 
 /**
- * Handles a message from an older term. If it comes from a former leader, we reply with the current
- * term.
+ * Handles a message whose term is older than ours. If the sender is a former leader, we reply with
+ * the current term.
  *
  * @returns true for vote and pre-vote requests, which the caller must still process despite their
  *   old term.

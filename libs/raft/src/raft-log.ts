@@ -21,12 +21,13 @@ interface Handed {
 
 /**
  * The in-memory view of the Raft log. It holds the term and chain checksum of every entry, caches
- * the newest entries in full, and tracks how much of the log is on disk. Invariant: `start.index <=
- * stableIndex <= handedIndex <= lastIndex`.
+ * the newest entries in full, and tracks how much of the log is on disk.
  *
  * An index is stable once its current entry has been written to disk. If an entry is replaced while
  * its write is still in progress, the index stays unstable until the replacement has been written
  * too.
+ *
+ * Invariant: `start.index <= stableIndex <= handedIndex <= lastIndex`.
  */
 export class RaftLog {
   readonly #limits: TailLimits;
@@ -48,8 +49,8 @@ export class RaftLog {
   #handedIndex: number;
   #handed: Handed[] = [];
   /**
-   * If set, the next write must first delete the entries after this position from disk. We set it
-   * when we truncate entries that were already handed to the driver for writing.
+   * If set, the next write must first delete all stored entries after this position. We set this
+   * field when we truncate entries that were already handed to the driver for writing.
    */
   #truncateAfter: LogPosition | undefined;
 
@@ -75,7 +76,7 @@ export class RaftLog {
     return this.position(this.lastIndex)!;
   }
 
-  /** The last index that is on disk. */
+  /** The index of the last entry that has been written to disk. */
   get stableIndex(): number {
     return this.#stableIndex;
   }
@@ -92,8 +93,8 @@ export class RaftLog {
   }
 
   /**
-   * Walks back from `index` over as many entries as the count and size limits allow, and returns
-   * the position just before those entries. Returns undefined if `index` is outside the log.
+   * Finds the longest run of entries that ends at `index` and fits within the count and size
+   * limits. Returns the position just before that run, or undefined if `index` is outside the log.
    */
   tailStart(index: number, { entryCount, sizeBytes }: TailLimits): LogPosition | undefined {
     if (this.#terms.at(index) === undefined) return undefined;
@@ -105,8 +106,8 @@ export class RaftLog {
   }
 
   /**
-   * Returns the last index at or before `from` whose term is at most `term`. See {@link
-   * TermTable.lastAtMost}.
+   * Returns the highest index, no greater than `from`, at which the entry's term is at most `term`.
+   * See {@link TermTable.lastAtMost}.
    */
   lastAtMost(term: number, from: number): number {
     return this.#terms.lastAtMost(term, from);
@@ -151,8 +152,8 @@ export class RaftLog {
 
   /**
    * Returns the log changes that the driver must write next: an optional truncation, followed by
-   * new entries. The entries become stable when `persisted` is called with this `seq` or a later
-   * one.
+   * new entries. The entries count as durable once `persisted` is called with a sequence number of
+   * at least `seq`.
    */
   handOut(seq: number): { truncateAfter: LogPosition | undefined; entries: LogEntry[] } {
     const truncateAfter = this.#truncateAfter;
@@ -174,8 +175,8 @@ export class RaftLog {
   }
 
   /**
-   * Advances `stableIndex` after the writes from every `Ready` up to and including `seq` have
-   * reached the disk.
+   * Advances `stableIndex` to reflect that every `Ready` up to and including number `seq` has been
+   * written to disk.
    */
   persisted(seq: number): void {
     while (this.#handed.length > 0 && this.#handed[0]!.seq <= seq) {
@@ -191,7 +192,7 @@ export class RaftLog {
     return from < first ? undefined : this.#cache.slice(from - first, to - first);
   }
 
-  /** Moves the start of the log to `index`. */
+  /** Discards the log entries up to and including `index`. */
   compactTo(index: number): void {
     if (index <= this.start.index) return;
     const count = index - this.start.index;
@@ -232,9 +233,9 @@ export class RaftLog {
   }
 
   /**
-   * Evicts the oldest entries when the cache exceeds its limits, but keeps any that are not on disk
-   * yet. We shrink the cache to three quarters of the limits in one go, because evicting entries
-   * one by one would shift the array every time.
+   * Evicts the oldest entries when the cache exceeds its limits. Entries that are not on disk yet
+   * are never evicted. We shrink the cache to three quarters of its limits in one go, because
+   * evicting entries one by one would shift the array every time.
    */
   #trimCache(): void {
     const { entryCount, sizeBytes } = this.#limits;

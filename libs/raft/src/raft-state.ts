@@ -65,7 +65,7 @@ export interface RaftStart {
    * entries that are recent enough to stay in the cache.
    */
   readonly entries: Iterable<LogEntry>;
-  /** The configuration at `start`. */
+  /** The group's membership as of the `start` position. */
   readonly membership: Membership;
   /**
    * The index of the last entry that the state machine has applied. All entries up to this index
@@ -116,8 +116,8 @@ export class RaftState {
   commit: number;
 
   /**
-   * The number of ticks since this node last heard from a leader or reset its election timer. On
-   * the leader, it is the number of ticks since it was elected.
+   * The number of ticks since this node last heard from a leader or reset its election timer. If
+   * this node is the leader, the count starts at its election.
    */
   electionElapsedTicks = 0;
   heartbeatElapsedTicks = 0;
@@ -140,13 +140,13 @@ export class RaftState {
   progress = new Map<NodeId, Progress>();
   readonly reads = new ReadQueue();
   transferTarget: NodeId | undefined;
-  /** Ticks since the transfer to `transferTarget` started. */
+  /** The number of ticks since the leadership transfer to `transferTarget` started. */
   transferElapsedTicks = 0;
   /**
    * The uncommitted entries from the current term, oldest first. Only the leader uses this list.
    */
   uncommitted: { readonly index: number; readonly sizeBytes: number }[] = [];
-  /** Total size of `uncommitted`. */
+  /** The total size of the entries in `uncommitted`. */
   uncommittedBytes = 0;
 
   /**
@@ -217,10 +217,11 @@ export class RaftState {
    * Whether this node is a voter, or has been removed by a membership entry that is not committed
    * yet.
    *
-   * A removed voter must still be able to campaign, because it may be the only node that has that
-   * entry. The other nodes may then need its vote, which it refuses because their logs are behind.
-   * To make progress, it has to become leader itself and replicate the entry (Raft thesis §4.2.2).
-   * It doesn't count its own vote in that election.
+   * A removed voter must still be able to campaign, because it may be the only node that has the
+   * membership entry. The other nodes may then need its vote to elect a leader, but it will not
+   * vote for them because their logs are behind its own. For the group to make progress, the
+   * removed voter has to become leader and replicate the entry (Raft thesis §4.2.2). It doesn't
+   * count its own vote in that election.
    */
   get isNeededAsVoter(): boolean {
     const { current, currentIndex } = this.memberships;
@@ -263,7 +264,7 @@ export function enterTerm(raft: RaftState, term: number): void {
 }
 
 /**
- * Restarts the election timer with a new random timeout. Randomizing it makes repeated split votes
+ * Restarts the election timer with a new random timeout. The randomness makes repeated split votes
  * unlikely (Raft §5.2).
  */
 export function resetElectionTimer(raft: RaftState): void {

@@ -59,9 +59,10 @@ export class ReadQueue {
   }
 
   /**
-   * Queues a read to be confirmed by the next round of heartbeats.
+   * Queues a read until the next round of heartbeats confirms our leadership.
    *
-   * @param index - the current commit index, which must be applied before the read is answered.
+   * @param index - the current commit index. The log must be applied up to this index before the
+   *   read is answered.
    */
   add(origin: ReadOrigin, index: number): void {
     this.#waiting.push({ origin, roundId: ++this.#roundId, index });
@@ -79,16 +80,16 @@ export class ReadQueue {
   }
 
   /**
-   * Records that heartbeats were sent. Every heartbeat carries the current round ID, so regular
-   * heartbeats also confirm waiting reads.
+   * Records that heartbeats were sent. Every heartbeat carries the current round ID, so even the
+   * periodic heartbeats serve to confirm pending reads.
    */
   noteSent(): void {
     this.#sentRoundId = this.#roundId;
   }
 
   /**
-   * Removes and returns the reads in all rounds up to `roundId`. Call this once a quorum has
-   * responded to that round.
+   * Removes and returns the reads in all heartbeat rounds up to and including `roundId`. Call this
+   * once a quorum has responded to that round.
    */
   confirm(roundId: number): ConfirmedRead[] {
     let count = 0;

@@ -5,8 +5,8 @@ import type { ReadOrigin } from "./read-queue.ts";
 import { sendHeartbeats } from "./replication.ts";
 
 /**
- * Implements linearizable reads, which see every write that was acknowledged before they started.
- * These reads don't add an entry to the log (Raft §8, thesis §6.4).
+ * Implements linearizable reads. Such a read sees every write that was acknowledged before the read
+ * started. It does not add an entry to the log (Raft §8, thesis §6.4).
  */
 
 export type ReadRefusal = "no-leader" | "too-many-reads";
@@ -27,8 +27,8 @@ export function startRead(raft: RaftState, readId: number): ReadRefusal | undefi
 }
 
 /**
- * Handles a read that a follower has forwarded. If the queue is full, we drop the request and rely
- * on the follower to retry.
+ * Handles a read request forwarded by a follower. If the read queue is full, we drop the request
+ * and rely on the follower to retry.
  */
 export function stepReadIndex(raft: RaftState, { from, bootId, readId }: ReadIndex): void {
   if (raft.role === "leader") queueRead(raft, { node: from, bootId, readId });
@@ -45,8 +45,9 @@ export function stepReadIndexResponse(raft: RaftState, response: ReadIndexRespon
 }
 
 /**
- * Resumes the reads that were waiting for the leader to commit an entry in its own term. From that
- * point on, the leader's commit index covers every write that has ever been acknowledged.
+ * Resumes the reads that were waiting for the leader to commit an entry in its own term. Once such
+ * an entry is committed, the leader's commit index covers every write that has ever been
+ * acknowledged.
  */
 export function releaseReads(raft: RaftState): void {
   raft.reads.releaseHeld(raft.commit);
@@ -54,8 +55,8 @@ export function releaseReads(raft: RaftState): void {
 }
 
 /**
- * Completes the reads whose heartbeat round a quorum has acknowledged, by passing the read index to
- * the node that started each read.
+ * Completes each pending read once a quorum has acknowledged its heartbeat round. The read index is
+ * passed to the node that started the read.
  */
 export function confirmReads(raft: RaftState): void {
   if (raft.reads.length === 0) return;

@@ -3,7 +3,7 @@ import type { Progress } from "./progress.ts";
 import type { RaftState } from "./raft-state.ts";
 
 /**
- * Implements the leader's side of log replication (Raft §5.3), which sends entries, heartbeats and
+ * Implements the leader's side of log replication (Raft §5.3): sending entries, heartbeats and
  * snapshots to followers.
  */
 
@@ -33,7 +33,7 @@ export function sendHeartbeats(raft: RaftState): void {
 }
 
 /**
- * Sends a peer the entries it is missing, up to the limit on in-flight Appends.
+ * Sends a peer the entries that it is missing, without exceeding the limit on in-flight Appends.
  *
  * @param evenEmpty - whether to send an empty Append if there are no entries to send.
  */

@@ -51,8 +51,8 @@ export function notePeerUnreachable(raft: RaftState, node: NodeId): void {
 }
 
 /**
- * Falls back to sending a snapshot to `node`. This is called when log compaction has removed the
- * entries for an Append before the driver could load them.
+ * Falls back to sending a snapshot to `node`. This is called when the entries for an Append cannot
+ * be loaded, because log compaction has already removed them.
  */
 export function noteRangeGone(raft: RaftState, node: NodeId): void {
   const progress = raft.progress.get(node);

@@ -69,7 +69,10 @@ export class TermTable {
     return end;
   }
 
-  /** Returns which run of equal terms contains log index `index`, as an offset into `#starts`. */
+  /**
+   * Finds the run of same-term entries that contains the log index `index`, and returns that run's
+   * position in `#starts`.
+   */
   #runOf(index: number): number {
     let run = this.#starts.length - 1;
     while (run > 0 && this.#starts[run]! > index) run--;

@@ -25,7 +25,10 @@ export function startTransfer(raft: RaftState, target: NodeId): TransferRefusal 
   return undefined;
 }
 
-/** Tells the transfer target to start an election if its log has caught up with ours. */
+/**
+ * Tells the target of a leadership transfer to start an election, provided that its log has caught
+ * up with ours.
+ */
 export function continueTransfer(raft: RaftState, node: NodeId, progress: Progress): void {
   if (raft.transferTarget !== node || progress.matchIndex !== raft.log.lastIndex) return;
   raft.immediate.push({ type: "timeout-now", from: raft.id, to: node, term: raft.term });

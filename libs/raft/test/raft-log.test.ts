@@ -39,8 +39,8 @@ class Pair {
   }
 
   /**
-   * Applies the pending write to the simulated disk. Returns true if the log and the model hand out
-   * the same entries, and the disk ends up with the whole log.
+   * Applies the log's pending write to the simulated disk. Returns true if the write contains the
+   * entries that the reference model expects, and the disk then holds the whole log.
    */
   handOut(): boolean {
     const { truncateAfter, entries } = this.log.handOut(++this.seq);
@@ -91,8 +91,8 @@ describe("RaftLog", () => {
     pair.handOut();
     pair.append(1);
     pair.persisted(1);
-    // Only entry 22 is not on disk yet, so the cache can now evict older entries. It shrinks to
-    // three entries, which is three quarters of its limit.
+    // Every entry except 22 is now on disk, so the cache is free to evict. It shrinks to three
+    // entries, which is three quarters of its limit.
     expect(pair.log.entries(20, 23)).toHaveLength(3);
     expect(pair.log.entries(19, 23)).toBeUndefined();
   });
@@ -134,8 +134,8 @@ describe("RaftLog", () => {
 });
 
 /**
- * Applies a random operation to both the log and the model. Returns false if the log handed out the
- * wrong entries for writing.
+ * Applies a random operation to both the log and the model. Returns false if the operation asked
+ * which entries to write to disk and the log returned the wrong entries.
  */
 function change(chance: Chance, pair: Pair): boolean {
   const { log } = pair;

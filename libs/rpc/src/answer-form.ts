@@ -10,17 +10,19 @@ import { type ContextKey, createContextKey } from "@connectrpc/connect";
 export type AnswerForm =
   /** The handler must return a normal message. */
   | { readonly type: "message" }
-  /** The response is sent in binary, so it may be an {@link encodedMessage}. */
+  /**
+   * The response is sent as binary protobuf, so the handler may return an {@link encodedMessage}.
+   */
   | { readonly type: "binary" }
   /**
-   * The response is sent as JSON. The handler may pass the UTF-8 encoded JSON to `write`, in which
-   * case the message that it returns is ignored.
+   * The response is sent as JSON. The handler may pass UTF-8 encoded JSON to `write`, in which case
+   * the handler's return value is ignored.
    */
   | { readonly type: "json"; readonly write: (json: Uint8Array) => void };
 
 /**
- * The context key for a call's {@link AnswerForm}. The server sets it when the handler may return
- * an already encoded response.
+ * The context key for a call's {@link AnswerForm}. The server sets this context value when the
+ * handler is allowed to return a pre-encoded response.
  */
 export const answerFormKey: ContextKey<AnswerForm> = createContextKey<AnswerForm>(
   { type: "message" },

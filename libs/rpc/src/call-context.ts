@@ -7,8 +7,8 @@ import { type ContextKey, createContextKey } from "@connectrpc/connect";
 export type Tenants = readonly string[];
 
 /**
- * The context key for a call's tenants, which `requestGate` reads from the request headers. The
- * list is empty for services that do not require a tenant.
+ * The context key under which `requestGate` stores the list of tenants from the request headers.
+ * The list is empty for services that do not require a tenant.
  */
 export const tenantsKey: ContextKey<Tenants> = createContextKey<Tenants>([], { description: "tenants" });
 

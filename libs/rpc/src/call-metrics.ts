@@ -15,7 +15,7 @@ import { toConnectError } from "./error-mapping.ts";
 import { methodPath } from "./service-registration.ts";
 
 /**
- * Metrics that cover every request a process serves, including both RPCs and plain HTTP routes on
+ * Metrics for all requests that a process serves. They cover both RPCs and plain HTTP routes, on
  * all listeners.
  */
 export interface RequestMetrics {
@@ -27,7 +27,8 @@ export interface RequestMetrics {
 }
 
 /**
- * Defines the metrics, with the names that dashboards expect. Call it once per process.
+ * Defines the request metrics under the names that dashboards expect. Call this function once per
+ * process.
  *
  * @throws if called twice.
  */
@@ -63,9 +64,9 @@ export function requestMetrics(registry: MetricRegistry): RequestMetrics {
 export const RPC_METHOD = "gRPC";
 
 /**
- * Returns an interceptor that records metrics for internal calls, by method and outcome. (The
- * server counts public calls as HTTP requests instead.) Install it before any interceptor that can
- * reject a call, so that rejected calls are counted too.
+ * Returns an interceptor that records metrics for internal calls, by method and outcome. Public
+ * calls are counted as HTTP requests instead. Install this interceptor before any that can reject a
+ * call, so that rejected calls are counted too.
  */
 export function callMetricsInterceptor(metrics: RequestMetrics, clock: Clock): Interceptor {
   return (next) => async (request) => {

@@ -7,10 +7,10 @@ import type {
 import { configureTextEncoding, getTextEncoding } from "@bufbuild/protobuf/wire";
 
 /**
- * Options for the JSON format that clients rely on. Responses use each field's `json_name`, write
- * 64-bit integers as strings and omit zero values. Requests may use either a field's JSON name or
- * its protobuf name. Unknown fields are ignored, because newer clients send fields that we do not
- * know.
+ * The options that produce the JSON format that clients expect. Responses use each field's
+ * `json_name`, write 64-bit integers as strings and omit zero values. Requests may use either a
+ * field's JSON name or its protobuf name. Unknown fields are ignored, because newer clients send
+ * fields that we do not recognize.
  */
 export const jsonOptions: Partial<JsonReadOptions & JsonWriteOptions> = {
   ignoreUnknownFields: true,

@@ -7,9 +7,9 @@ import {
 } from "@hearth/proto/hearth/segmentwriter/v1";
 
 /**
- * Encodes a request to another process. Pushes to segment writers make up nearly all internal
- * traffic, so they take a shortcut that copies their columns once, where `toBinary` would copy them
- * three times.
+ * Encodes a request that will be sent to another process. Nearly all internal traffic consists of
+ * pushes to segment writers, so we have a fast path for them. It copies the profile columns only
+ * once, whereas `toBinary` would copy them three times.
  */
 export function encodeRequest<Desc extends DescMessage>(
   schema: Desc,

@@ -1,7 +1,8 @@
 /**
- * All conversions between `DomainError` and protocol errors happen in this module. Code inside
- * Hearth throws and catches `DomainError`, whose code, message and retry delay are passed on to
- * clients. Any other error is a bug, and is reported to clients only as `internal error`.
+ * All conversions between `DomainError` and protocol errors happen in this module. Internally,
+ * Hearth throws and catches `DomainError`. The code, message and retry delay of such an error are
+ * passed on to clients. Any other error is a bug, and is reported to clients only as `internal
+ * error`.
  */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { codeToHttpStatus } from "@connectrpc/connect/protocol-connect";
@@ -51,8 +52,8 @@ export function isExpected(error: unknown): error is DomainError | ConnectError 
 }
 
 /**
- * Converts `error` to the `ConnectError` that is sent to the client, keeping the original error as
- * its cause.
+ * Converts `error` to the `ConnectError` that is sent to the client. The original error is kept as
+ * the `cause`.
  */
 export function toConnectError(error: unknown): ConnectError {
   if (error instanceof ConnectError) return error;

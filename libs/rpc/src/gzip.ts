@@ -21,9 +21,9 @@ const MAX_CHUNK_BYTES = 1 << 20;
  */
 const large = new Semaphore(2);
 /**
- * The limit on decompressed size that applies when the gzip trailer declares at most
- * `MAX_CHUNK_BYTES`. We can't use the declared size as the limit, because a stream may consist of
- * several gzip members, and the trailer gives only the size of the last member.
+ * The maximum decompressed size for a body whose gzip trailer declares a size of `MAX_CHUNK_BYTES`
+ * or less. We can't use the declared size as the limit, because a stream may consist of several
+ * gzip members, and the trailer gives only the size of the last member.
  */
 const MAX_UNSTATED_BYTES = 16 << 20;
 

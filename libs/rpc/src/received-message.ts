@@ -21,9 +21,9 @@ export const receivedMessageKey: ContextKey<ReceivedMessage | undefined> = creat
 >(undefined, { description: "received message" });
 
 /**
- * Returns an interceptor that swaps in the request message that the server has already decoded, if
- * there is one (see {@link receivedMessageKey}). It must run before any interceptor that reads the
- * message.
+ * Returns an interceptor that replaces the request's message with the message that the server has
+ * already decoded, if any (see {@link receivedMessageKey}). This interceptor must run before any
+ * other interceptor reads the message.
  */
 export function receivedMessageInterceptor(): Interceptor {
   return (next) => async (request) => {

@@ -1,9 +1,9 @@
 import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 
 /**
- * The type name of the error detail that tells clients when to retry. OTLP senders retry only if
- * this detail is present. We encode it by hand, because it is the only message we need from
- * `google.rpc`. Its layout is:
+ * The type name of the error detail that tells clients when to retry. OTLP senders retry a
+ * `RESOURCE_EXHAUSTED` error only if this detail is present. We encode the detail by hand, because
+ * it is the only message that we need from `google.rpc`. Its layout is:
  *
  *   { 1: Duration { 1: seconds, 2: nanos } }
  */

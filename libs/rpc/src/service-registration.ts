@@ -63,8 +63,8 @@ export function unimplementedServices(services: readonly DescService[]): Service
 }
 
 /**
- * Adds `registrations` to a Connect router. `readMaxBytes` is the request size limit for services
- * that do not set their own.
+ * Adds `registrations` to a Connect router. `readMaxBytes` is the maximum request size for services
+ * that do not set their own limit.
  */
 export function mountServices(
   router: ConnectRouter,

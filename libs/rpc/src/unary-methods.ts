@@ -10,8 +10,8 @@ export interface UnaryMethod {
 }
 
 /**
- * Returns the unary methods of `registrations`, keyed by URL path. `readMaxBytes` is the request
- * size limit for services that do not set their own.
+ * Returns the unary methods of `registrations`, keyed by URL path. `readMaxBytes` is the default
+ * request size limit, which each service may override.
  */
 export function unaryMethods(
   registrations: readonly ServiceRegistration[],

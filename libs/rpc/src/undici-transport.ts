@@ -47,11 +47,11 @@ export interface ClientTls {
    * trusted.
    */
   readonly ca: Uint8Array;
-  /** Certificate presented to the server. */
+  /** The client certificate to present to the server. */
   readonly cert: Uint8Array;
   /** Private key of `cert`. */
   readonly key: Uint8Array;
-  /** Name that the server's certificate must contain. Default: the host of the origin. */
+  /** The name that the server's certificate must contain. Defaults to the origin's host name. */
   readonly serverName?: string | undefined;
 }
 
@@ -60,12 +60,12 @@ export type ClosableTransport = Transport & AsyncDisposable;
 
 /**
  * Creates a transport that makes unary Connect calls (binary and uncompressed) over a pool of
- * HTTP/1.1 connections. It uses the same wire format as Connect's own transport but is much
- * cheaper, because Node transfers large messages several times faster over HTTP/1.1 than over
+ * HTTP/1.1 connections. It uses the same wire format as Connect's own transport but has much less
+ * overhead, because Node transfers large messages several times faster over HTTP/1.1 than over
  * HTTP/2.
  *
- * Failed calls reject with a `DomainError`. The code is `unavailable` if the server is unreachable
- * or disconnects. Disposing the transport waits for pending calls to finish.
+ * Failed calls reject with a `DomainError`. The error code is `unavailable` if the server is
+ * unreachable or disconnects. When the transport is disposed, it waits for pending calls to finish.
  */
 export function undiciTransport(settings: UndiciTransportSettings): ClosableTransport {
   const pool = new Pool(settings.origin, {
@@ -116,7 +116,10 @@ export function tlsOptions(tls: ClientTls | undefined) {
   return { ca, cert, key, ...identity, minVersion: "TLSv1.3" as const, rejectUnauthorized: true };
 }
 
-/** Argument type of `new Headers()`, which has no name in Node's types. */
+/**
+ * The argument type of `new Headers()`. We derive it here because Node's type definitions do not
+ * give it a name.
+ */
 type HeaderEntries = ConstructorParameters<typeof Headers>[0];
 
 interface Post {
@@ -159,7 +162,7 @@ function requestHeaders({ header, timeoutMs }: Post): Record<string, string> {
     ...traceHeaders(),
     "content-type": "application/proto",
     "connect-protocol-version": "1",
-    // The protocol allows at most ten digits.
+    // The Connect protocol limits the timeout to ten digits.
     "connect-timeout-ms": String(Math.min(9_999_999_999, Math.max(0, Math.ceil(timeoutMs)))),
   };
 }

@@ -31,7 +31,7 @@ export async function* mapAhead<T, U>(
 }
 
 /**
- * Prefetches up to `capacity` items from `source`, which keeps a slow source busy while the
+ * Prefetches up to `capacity` items from `source`, so that a slow source stays busy while the
  * consumer works. (In contrast, {@link mapAhead} pulls items only when its consumer asks for a
  * result.) If the source fails, the generator yields the buffered items and then throws the error.
  */
@@ -73,7 +73,7 @@ export async function* bufferAhead<T>(
 }
 
 /**
- * A condition variable with which the producer and the consumer in `bufferAhead` wake each other.
+ * A condition variable that the producer and the consumer in `bufferAhead` use to wake each other.
  */
 class Steps {
   #step = Promise.withResolvers<void>();

@@ -10,7 +10,7 @@ describe("systemClock.sleep", () => {
     const onEnd = jest.fn();
     const sleep = systemClock.sleep(60 * DAY_MS, stop.signal).then(onEnd);
     // If `sleep` passed the oversized delay straight to `setTimeout`, the timer would fire within a
-    // millisecond, so a short wait is enough to detect that.
+    // millisecond. A short wait is therefore enough to catch that bug.
     await systemClock.sleep(20);
     expect(onEnd).not.toHaveBeenCalled();
     stop.abort(new Error("enough"));

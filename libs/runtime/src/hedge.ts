@@ -9,8 +9,8 @@ export type Runner = "first" | "second";
 export interface HedgePolicy {
   readonly afterMs: number;
   /**
-   * Returns whether a second call may be started. It is consulted at most once, when `afterMs` has
-   * elapsed.
+   * Returns whether a second call may be started. This function is invoked at most once, when
+   * `afterMs` has elapsed.
    */
   readonly mayHedge: () => boolean;
 }

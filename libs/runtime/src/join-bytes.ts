@@ -6,7 +6,7 @@ import { scheduler } from "node:timers/promises";
  */
 const BYTES_PER_TURN = 4 * 2 ** 20;
 
-/** Bytes copied in the current turn. */
+/** The number of bytes copied in the current turn of the event loop. */
 let copiedBytes = 0;
 let nextTurn: Promise<void> | undefined;
 
@@ -37,7 +37,7 @@ export async function joinBytes(
 
 /**
  * Waits for the next turn of the event loop, then resets the count of copied bytes. We use
- * `scheduler.yield` to make sure that pending I/O is handled in between. A timer would not
+ * `scheduler.yield` to make sure that pending I/O is handled before we resume. A timer would not
  * guarantee that, because Node runs overdue timers before I/O.
  */
 function startOfNextTurn(): Promise<void> {

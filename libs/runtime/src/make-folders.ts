@@ -3,8 +3,8 @@ import { dirname } from "node:path";
 
 /**
  * Creates a directory and any missing parents. We avoid Node's recursive `mkdir`, because it hangs
- * when the system reports `ENOENT` even though the parent exists. That happens in `/proc` and under
- * some mount points.
+ * if the system reports `ENOENT` for a directory whose parent exists. That happens in `/proc` and
+ * under some mount points.
  *
  * @returns the topmost directory that was created, or undefined if the whole path already existed.
  * @throws the error from `mkdir`. A dangling symbolic link, such as a link to an unmounted disk, is

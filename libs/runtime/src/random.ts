@@ -1,10 +1,10 @@
 import { randomFillSync } from "node:crypto";
 
-/** Source of random numbers. Code takes it as a dependency, so that tests are repeatable. */
+/** A source of random numbers. It is passed in as a dependency so that tests can be repeatable. */
 export interface Random {
   /** Returns a number uniformly distributed in `[0, 1)`. */
   next(): number;
-  /** Fills `bytes` with random values and returns it. */
+  /** Fills `bytes` with random values and returns the same array. */
   fill(bytes: Uint8Array): Uint8Array;
 }
 

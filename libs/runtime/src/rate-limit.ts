@@ -1,6 +1,6 @@
 import type { Clock } from "./clock.ts";
 
-/** Limits the combined throughput of all callers that share it. */
+/** A rate limiter that caps the combined throughput of all its callers. */
 export class RateLimit {
   readonly #bytesPerMs: number;
   readonly #clock: Pick<Clock, "monotonicMs" | "sleep">;

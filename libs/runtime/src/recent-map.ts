@@ -16,8 +16,8 @@ export class RecentMap<K, V> {
   #youngWeight = 0;
 
   /**
-   * Creates a cache whose entries weigh at most `budget` in total. The budget may be exceeded if a
-   * single entry weighs more than half of it.
+   * Creates a cache whose entries weigh at most `budget` in total. The cache may exceed this limit
+   * if a single entry weighs more than `budget / 2`.
    */
   constructor(budget: number) {
     this.#halfBudget = budget / 2;
@@ -34,7 +34,8 @@ export class RecentMap<K, V> {
   }
 
   /**
-   * Adds or replaces an entry. `weight` must be greater than 0 and use the same unit as the budget.
+   * Adds or replaces an entry. `weight` must be greater than 0, and must be in the same unit as the
+   * map's budget.
    */
   set(key: K, value: V, weight: number): void {
     this.#old.delete(key);

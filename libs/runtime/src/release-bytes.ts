@@ -1,13 +1,16 @@
-/** Buffers up to this size may be shared, because Node pools them or reads sockets into them. */
+/**
+ * Buffers up to this size may be shared with other code, because Node uses such buffers for its
+ * allocation pool and for socket reads.
+ */
 const MAX_SHARED_BYTES = 64 * 1024;
 
 /**
- * Frees the buffer behind a large array immediately, after which every view of that buffer is
- * empty. V8 runs a full garbage collection for every 64 MB of buffers that accumulate, which would
- * otherwise happen every few hundred profiles.
+ * Immediately frees the buffer behind a large array, leaving every view of that buffer empty. V8
+ * runs a full garbage collection whenever 64 MB of buffers have accumulated. Unless we free buffers
+ * early, that happens every few hundred profiles.
  *
  * @param bytes - an array whose whole buffer belongs to the caller. As a precaution, nothing is
- *   freed if the array is small or covers less than half of its buffer.
+ *   freed if the array is small or covers at most half of its buffer.
  */
 export function releaseBytes({ buffer, length }: Uint8Array): void {
   if (length > MAX_SHARED_BYTES && 2 * length > buffer.byteLength && buffer instanceof ArrayBuffer)

@@ -7,8 +7,8 @@ import { abortReason } from "./abort.ts";
  */
 export class Semaphore {
   /**
-   * The callbacks that wake the waiting callers, in order of arrival. We use a set so that a caller
-   * whose signal aborts can be removed cheaply, even when thousands are waiting.
+   * The callbacks that wake the waiting callers, in order of arrival. Using a set makes it cheap to
+   * remove a caller when its signal is aborted, even if thousands of callers are waiting.
    */
   readonly #waiting = new Set<() => void>();
   #free: number;

@@ -5,7 +5,7 @@ import { Turns } from "./turns.ts";
 /**
  * Runs a computation made up of 20 parts, each of which takes `partMs`.
  *
- * @returns the numbers of the parts after which the computation yielded to the event loop.
+ * @returns the number of each part that was followed by a yield to the event loop.
  */
 async function partsWithTurn(partMs: number): Promise<number[]> {
   let nowMs = 0;

@@ -33,11 +33,11 @@ export class Turns {
   }
 
   /**
-   * Yields to the event loop if the computation has used up its time slice. Otherwise, the call is
-   * very cheap, so await it after every small unit of work.
+   * Yields to the event loop if the computation has used up its time slice. The call is very cheap
+   * when it does not yield, so await it after every small unit of work.
    *
-   * @param rest - a function that waits for the computation's in-flight work to finish. We await it
-   *   before yielding.
+   * @param rest - a function that waits for the computation's in-flight work to finish. We await
+   *   this function before yielding.
    */
   async pass(rest?: () => Promise<unknown>): Promise<void> {
     if (this.#clock.monotonicMs() - this.#startMs < this.#turnMs) return;

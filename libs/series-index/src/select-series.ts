@@ -34,12 +34,12 @@ function excludeByColumn(selected: Uint8Array, column: LabelColumn, matcher: Lab
   for (let i = 0; i < selected.length; i++) selected[i]! &= accepted[column.valueOf[i]!]!;
 }
 
-/** Returns the names of all labels that occur in the series. */
+/** Returns the names of all labels that occur in any of the given series. */
 export function labelNames(index: SeriesIndex, series: Uint32Array): string[] {
   return index.columns.filter(({ valueOf }) => series.some((i) => valueOf[i] !== 0)).map(({ name }) => name);
 }
 
-/** Returns the distinct values of one label in the series. */
+/** Returns the distinct values that the label `name` has across the given series. */
 export function labelValues(index: SeriesIndex, name: string, series: Uint32Array): string[] {
   const column = index.columns.find((candidate) => candidate.name === name);
   if (!column) return [];

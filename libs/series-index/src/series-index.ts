@@ -11,14 +11,14 @@ export interface SeriesIndex {
    * names were first seen.
    */
   readonly columns: readonly LabelColumn[];
-  /** xxHash64 of the labels of each series. */
+  /** The fingerprint of each series, which is the xxHash64 of its labels. */
   readonly fingerprints: BigUint64Array;
 }
 
-/** The values of one label in all series. */
+/** A column that holds each series' value for one label. */
 export interface LabelColumn {
   readonly name: string;
-  /** Distinct values, in the order of their first occurrence. */
+  /** The label's distinct values, in order of first occurrence. */
   readonly values: readonly string[];
   /**
    * For each series, the 1-based index of its value in `values`, or 0 if the series does not have

@@ -16,8 +16,8 @@ import { type AnswerForm, answerFormKey } from "@hearth/rpc";
 const BINARY = /^application\/(?:proto|grpc(?:-web)?(?:\+proto)?)$/iu;
 
 /**
- * Matches the Connect protocol's JSON content type. gRPC's JSON type is deliberately left out,
- * because gRPC prefixes each message with a header, so its body is not plain JSON.
+ * Matches the Connect protocol's JSON content type. We deliberately leave out gRPC's JSON type,
+ * because gRPC prefixes each message with a header, so the body is not plain JSON.
  */
 const PLAIN_JSON = /^application\/json(?:; ?charset=utf-?8)?$/iu;
 
@@ -25,9 +25,9 @@ const PLAIN_JSON = /^application\/json(?:; ?charset=utf-?8)?$/iu;
 const MIN_COMPRESSED_BYTES = 1024;
 
 /**
- * Wraps a handler so that the method's implementation can return an already encoded response (see
- * {@link answerFormKey}). If the implementation writes its own JSON, we send that JSON instead of
- * the message that it returns.
+ * Wraps a handler so that the method's implementation can return a pre-encoded response (see {@link
+ * answerFormKey}). If the implementation writes its own JSON, we send that JSON and ignore the
+ * returned message.
  */
 export function withAnswerForm(handler: UniversalHandler, compressions: Compression[]): UniversalHandler {
   const withForm = async (request: UniversalServerRequest): Promise<UniversalServerResponse> => {

@@ -1,7 +1,7 @@
 import { joinBytes } from "@hearth/runtime";
 
 /**
- * Parts smaller than this are copied into a shared buffer, because keeping each in its own array
+ * Parts smaller than this are copied into a shared buffer, because giving each part its own array
  * would add about 100 bytes of overhead per part.
  */
 const SMALL_PART_BYTES = 1024;

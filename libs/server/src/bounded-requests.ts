@@ -24,8 +24,8 @@ import { tooLarge } from "./read-body.ts";
 import { countBody } from "./request-memory.ts";
 
 /**
- * The context key for the HTTP request that carries a call. The server sets it so that the memory
- * used by the call's body can be charged to that request.
+ * The context key under which the server stores a call's underlying HTTP request. This allows the
+ * memory used by the call's body to be charged to that request.
  */
 export const incomingRequestKey: ContextKey<IncomingRequest | undefined> = createContextKey<
   IncomingRequest | undefined
@@ -45,9 +45,9 @@ export interface RequestBounds {
 }
 
 /**
- * Wraps a unary handler so that it rejects messages that would take too long to decode (see
+ * Wraps a unary handler to reject messages that would take too long to decode (see
  * `message-bounds.ts`). The check has to run before Connect decodes the message, so the wrapper
- * decompresses the body itself, off the main thread. If the message is large, the wrapper also
+ * does its own decompression, off the main thread. If the message is large, the wrapper also
  * decodes it and gives Connect an empty placeholder (see {@link receivedMessageKey}).
  */
 export function withBoundedRequests(handler: UniversalHandler, bounds: RequestBounds): UniversalHandler {
@@ -125,7 +125,7 @@ class BoundedCall {
     yield await withConnectErrors(async () => this.#open(await this.#receive(), this.#call.isGzip));
   }
 
-  /** Yields the message of a gRPC call, including its header. */
+  /** Yields the request message for a gRPC call, including the message header. */
   async *envelope(): AsyncGenerator<Uint8Array> {
     const received = await withConnectErrors(() => this.#receive());
     const content = received.subarray(ENVELOPE_BYTES);
@@ -168,7 +168,10 @@ class BoundedCall {
     if (incoming) countBody(incoming, bytes);
   }
 
-  /** Decompresses and checks a message, and returns the bytes that Connect should decode. */
+  /**
+   * Decompresses and checks a message. Returns the bytes to hand to Connect, which are just an
+   * empty placeholder if we have already decoded the message ourselves.
+   */
   async #open(received: Uint8Array, isGzip: boolean): Promise<Uint8Array> {
     const { readMaxBytes, maxFields, jsonToBinary } = this.#bounds;
     // Reserve the memory before decompressing. Otherwise, several concurrent requests could
@@ -207,8 +210,8 @@ function notOneMessage(received: Uint8Array): ConnectError {
 }
 
 /**
- * Runs `work` and converts any error to a `ConnectError`, because Connect hides the messages of all
- * other errors from the client.
+ * Runs `work` and converts any error to a `ConnectError`. Connect would otherwise hide the error's
+ * message from the client.
  */
 async function withConnectErrors<T>(work: () => Promise<T>): Promise<T> {
   try {

@@ -38,8 +38,8 @@ export interface BrowserRequest {
 }
 
 /**
- * Checks a request that would change data. Returns the reason for refusing it, or undefined if it
- * is allowed.
+ * Checks a request that would change data. Returns the reason for refusing the request, or
+ * undefined if the request is allowed.
  */
 export function browserProblem(
   { origin, fetchSite, host }: BrowserRequest,
@@ -64,8 +64,8 @@ export interface BrowserGuardOptions {
 }
 
 /**
- * Returns a handler that responds with 403 when a browser attempts a change that is not allowed.
- * The handler returns true if it has refused the request.
+ * Returns a handler that responds with 403 when an untrusted web page tries to change data through
+ * the user's browser. The handler returns true if it has refused the request.
  */
 export function browserGuard(
   options: BrowserGuardOptions,

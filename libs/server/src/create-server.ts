@@ -50,8 +50,8 @@ export interface ListenerSettings {
   readonly pathPrefix: string;
   readonly limits: ConnectionLimits;
   /**
-   * Additional host names through which a browser may send requests that change data. By default,
-   * only `localhost` and IP addresses are allowed.
+   * Additional host names that a browser may use for state-changing requests. By default, only
+   * `localhost` and IP addresses are allowed.
    */
   readonly trustedHosts?: readonly string[];
   /**
@@ -73,7 +73,7 @@ export interface ListenerSettings {
   readonly maxCallMs: number;
   /** How long the server waits for pending requests during shutdown before it aborts them. */
   readonly gracefulShutdownTimeoutMs: number;
-  /** Options of Node's `tls.createServer`. If absent, connections are not encrypted. */
+  /** The options to pass to Node's `tls.createServer`. If absent, connections are not encrypted. */
   readonly tls?: TlsOptions;
 }
 
@@ -199,9 +199,9 @@ export class HearthServer implements AsyncDisposable {
   }
 
   /**
-   * Stops listening, ends health watches, closes idle connections and waits for pending requests.
-   * Requests that are still running after `gracefulShutdownTimeoutMs` are aborted. It is safe to
-   * call this more than once.
+   * Stops listening, ends the health service's `Watch` streams, closes idle connections and waits
+   * for pending requests. Requests that are still running after `gracefulShutdownTimeoutMs` are
+   * aborted. It is safe to call this more than once.
    */
   [Symbol.asyncDispose](): Promise<void> {
     this.#closed ??= this.#close();
@@ -211,8 +211,8 @@ export class HearthServer implements AsyncDisposable {
   async #close(): Promise<void> {
     this.#closing.abort();
     this.#closeLoopback();
-    // Fastify only waits for connections that its own server accepted. With TLS, the TLS server
-    // accepts them instead, so we have to wait for that server separately.
+    // Fastify only waits for connections that its own server accepted. When TLS is enabled, a
+    // separate server accepts the connections, so we have to wait for that server ourselves.
     const tlsClosed = this.#tls?.listening ? once(this.#tls.close(), "close") : undefined;
     if (this.#tls) this.#server.closeIdleConnections();
     const drained = new AbortController();
@@ -241,8 +241,8 @@ function tlsInFrontOf(server: DualProtocolServer, options: TlsOptions): TlsServe
 /**
  * Creates the Fastify app that handles the requests received by `server`.
  *
- * @param handleDirectly - sees each request first. It returns true if it has handled the request,
- *   in which case Fastify is bypassed.
+ * @param handleDirectly - called for each request before Fastify sees it. If the callback returns
+ *   true, the request has been handled and Fastify is bypassed.
  */
 function createApp(
   server: DualProtocolServer,

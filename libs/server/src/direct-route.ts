@@ -36,10 +36,13 @@ export interface DirectRouteOptions {
    * listeners.
    */
   readonly maxMessageFields: number;
-  /** Reads the tenants from the request headers. It is undefined on internal listeners. */
+  /**
+   * The function that reads the tenant IDs from the request headers, or undefined on internal
+   * listeners.
+   */
   readonly resolveTenants: TenantResolver | undefined;
   /**
-   * The metrics and clock for counting calls as HTTP requests. It is undefined on internal
+   * The metrics and clock for counting calls as HTTP requests. This field is undefined on internal
    * listeners, which count calls as RPCs instead.
    */
   readonly counting: RequestCounting | undefined;

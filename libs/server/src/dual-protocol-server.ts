@@ -30,8 +30,8 @@ export interface ConnectionLimits {
    */
   readonly idleTimeoutMs: number;
   /**
-   * How long a request or response may go without transferring any data before its connection is
-   * closed.
+   * How long a request or response may go without transferring any data before we close the
+   * connection.
    */
   readonly stallTimeoutMs: number;
   /** The maximum number of concurrent streams per HTTP/2 connection. */
@@ -45,9 +45,9 @@ export interface ConnectionLimits {
 
 const MAX_HEADER_BYTES = 16 << 10;
 /**
- * Node warns about a leak when an event has more than 10 listeners. Responses need a higher
- * threshold, because request limits, metrics, tracing and Fastify all listen for their `close`
- * event.
+ * The maximum number of listeners per event on a response. By default, Node warns about a leak
+ * above 10 listeners. We need more, because request limits, metrics, tracing and Fastify all listen
+ * for the response's `close` event.
  */
 const MAX_RESPONSE_LISTENERS = 20;
 /**
@@ -98,8 +98,8 @@ export class DualProtocolServer extends Http1Server {
   }
 
   /**
-   * Stops listening, closes idle connections and sends GOAWAY to HTTP/2 clients. Pending requests
-   * continue.
+   * Stops listening, closes idle connections and sends GOAWAY to HTTP/2 clients. Requests that are
+   * in progress are allowed to finish.
    */
   override close(callback?: (error?: Error) => void): this {
     super.close(callback);
@@ -115,8 +115,9 @@ export class DualProtocolServer extends Http1Server {
 
   /** Closes all connections, aborting pending requests. */
   override closeAllConnections(): void {
-    // We close the connections ourselves, because Node only tracks them for a server that is
-    // listening. When TLS is enabled, a separate TLS server does the listening.
+    // We close the connections ourselves, because Node tracks a server's connections only if that
+    // server is listening. This server does not listen when TLS is enabled; a separate TLS server
+    // listens instead.
     this.#http1.destroy();
     this.#cutUndecided();
     for (const session of this.#sessions) session.destroy();
@@ -204,8 +205,9 @@ export class DualProtocolServer extends Http1Server {
 
   /**
    * Sets up the timeouts for an HTTP/2 stream. If the client takes too long to send the request or
-   * read the response, we close only this stream and keep the connection. Request data that arrives
-   * after the response is read and discarded, because unread data would keep the stream open.
+   * read the response, we close only this stream and keep the connection. Once the response has
+   * been sent, we read and discard any further request data, because unread data would keep the
+   * stream open.
    */
   #onStream(stream: ServerHttp2Stream): void {
     const cut = (): void => {
@@ -223,8 +225,9 @@ export class DualProtocolServer extends Http1Server {
       limit.signal.addEventListener("abort", cut);
       for (const event of ["end", "close"]) stream.once(event, () => limit[Symbol.dispose]());
     }
-    // Discard the rest of the request once the response has been sent. We first remove the `data`
-    // listener of Node's compatibility layer, because it would pause the stream again.
+    // Discard the rest of the request once the response has been sent. Node's HTTP/2 compatibility
+    // layer has a `data` listener that would pause the stream again, so we remove that listener
+    // first.
     stream.once("finish", () => stream.removeAllListeners("data").resume());
   }
 }

@@ -4,13 +4,13 @@ import { deadline, systemClock } from "@hearth/runtime";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
 
 /**
- * The service name used to check the health of the process and all its dependencies. It corresponds
- * to `/ready`.
+ * The service name that a health check uses to ask about the process and all its dependencies. Such
+ * a check is equivalent to `/ready`.
  */
 const WHOLE_PROCESS = "";
 /**
- * The service name used to check the health of the process without its dependencies. It corresponds
- * to `/ready?scope=process`.
+ * The service name for a health check that covers only the process itself and ignores its
+ * dependencies. This check corresponds to `/ready?scope=process`.
  */
 export const PROCESS_ONLY = "process";
 
@@ -38,10 +38,10 @@ export class HealthStatus {
   readonly #listeners = new Set<() => void>();
 
   /**
-   * Creates a tracker in which the process starts out as not serving.
+   * Creates a health tracker. The process initially has the status "not serving".
    *
-   * @param refresh - called before a known service's status is reported. It should determine the
-   *   current status and record it with {@link set}.
+   * @param refresh - called before the tracker reports the status of a known service. The callback
+   *   should determine the current status and record it with {@link set}.
    */
   constructor(refresh: (service: string) => Promise<void> = async () => {}) {
     this.#refresh = refresh;

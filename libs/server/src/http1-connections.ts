@@ -5,8 +5,8 @@ import type { Socket } from "node:net";
 const BUSY = -1;
 
 /**
- * During shutdown, a connection with no pending request is closed once the client has sent nothing
- * for this long.
+ * How long an idle connection stays open during shutdown. We close it once the client has sent
+ * nothing for this long.
  */
 const LINGER_MS = 200;
 
@@ -74,7 +74,8 @@ export class Http1Connections {
 
 /**
  * Closes a connection once the client has stopped sending. If we responded early, the client may
- * still be uploading its request, and closing immediately could make it lose the response.
+ * still be uploading its request, and could lose the response if we closed the connection
+ * immediately.
  */
 function closeWhenSilent(socket: Socket): void {
   socket.setTimeout(LINGER_MS, () => socket.destroy());

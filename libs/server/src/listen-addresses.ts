@@ -10,8 +10,8 @@ const LOOPBACK_IPV4 = "127.0.0.1";
 const LOOPBACK_IPV6 = "::1";
 
 /**
- * The error codes that binding to an IPv6 address produces when the machine or container does not
- * support IPv6.
+ * The error codes that we can get when we bind to an IPv6 address on a machine or container without
+ * IPv6 support.
  */
 const WITHOUT_IPV6: ReadonlySet<string | undefined> = new Set(["EAFNOSUPPORT", "EADDRNOTAVAIL", "EINVAL"]);
 

@@ -1,6 +1,6 @@
 import { FailedPreconditionError } from "@hearth/errors";
 
-/** Address and port of a listener, and the flags that set them. */
+/** A listener's address and port, along with the names of the flags that configure them. */
 export interface ListenPlace {
   readonly host: string;
   readonly port: number;

@@ -4,9 +4,10 @@ import { InvalidArgumentError } from "@hearth/errors";
 
 /**
  * The default maximum number of fields in a message. Messages are decoded on the main thread, so
- * decoding has to be quick, and its cost depends more on the number of fields than on the message
- * size. For example, a large embedded profile is just one `bytes` field and is cheap to decode. In
- * contrast, one megabyte can hold half a million empty messages, each of which becomes an object.
+ * decoding has to be quick. The decoding time depends more on the number of fields than on the
+ * message size. For example, a large embedded profile is just one `bytes` field and is cheap to
+ * decode. In contrast, one megabyte can hold half a million empty messages, each of which becomes
+ * an object.
  */
 export const DEFAULT_MAX_FIELDS = 50_000;
 
@@ -23,13 +24,13 @@ const MAX_JSON_BYTES = 2 ** 20;
 const MAX_DIGITS = 10_000;
 
 /**
- * We skip counting the fields of messages up to this size, because they cannot hold enough fields
- * to be slow to decode.
+ * If a message is no larger than this, we skip counting its fields. Such a small message cannot
+ * hold enough fields to make decoding slow.
  */
 export const SMALL_BYTES = 32 * 1024;
 
 /**
- * Checks that a binary message can be decoded quickly.
+ * Checks that a binary protobuf message has few enough fields to be decoded quickly.
  *
  * @throws {InvalidArgumentError} if the message has more than `maxFields` fields.
  */

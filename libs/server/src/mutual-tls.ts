@@ -7,7 +7,7 @@ import type { ClientTls } from "@hearth/rpc";
 
 /**
  * The paths of the files needed for mutual TLS. The client and the server each present a
- * certificate, which the other side accepts only if a configured CA issued it.
+ * certificate, and accept the other side's certificate only if it was issued by a configured CA.
  */
 export interface TlsPaths {
   /** PEM file with the trusted certificate authorities. */

@@ -1,8 +1,8 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 /**
- * Records the methods of each route, to distinguish a wrong method (405) from an unknown path
- * (404).
+ * Records which HTTP methods each route accepts, so that we can distinguish a wrong method (405)
+ * from an unknown path (404).
  */
 export class RouteTable {
   readonly #routes: { readonly segments: readonly string[]; readonly methods: readonly string[] }[] = [];
@@ -46,7 +46,7 @@ export function answerUnrouted(app: FastifyInstance): void {
   });
 }
 
-/** Responds with 405 and the allowed methods. */
+/** Responds with status 405 and lists the allowed methods. */
 export function methodNotAllowed(reply: FastifyReply, allowed: readonly string[]): FastifyReply {
   const methods = allowed.join(", ");
   reply.header("Allow", methods);
@@ -58,8 +58,8 @@ function notFound(reply: FastifyReply): FastifyReply {
 }
 
 /**
- * Sends a plain-text error. It is used for requests that are rejected before they reach a route or
- * RPC handler.
+ * Sends a plain-text error response for a request that is rejected before it reaches a route or RPC
+ * handler.
  */
 export function sendText(reply: FastifyReply, status: number, message: string): FastifyReply {
   return reply

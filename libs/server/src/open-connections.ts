@@ -10,14 +10,15 @@ interface ConnectionState {
 }
 
 /**
- * Tracks open connections and chooses one to close when there are too many. It starts with the
- * client address that has the most connections open, and looks for a candidate in this order:
+ * Tracks open connections and chooses one to close when there are too many. We prefer to close a
+ * connection from the client address that has the most connections open. Candidates are considered
+ * in this order:
  *
  * 1. Connections that have never sent a request.
  * 2. Idle connections.
  * 3. Connections that are still sending a request.
  *
- * Within each group, it picks the connection that has been in that state the longest. A connection
+ * Within each group, we pick the connection that has been in that state the longest. A connection
  * that is only waiting for our response is never closed.
  */
 export class OpenConnections {

@@ -17,13 +17,14 @@ type Parse = (bytes: Buffer) => void;
 const pipelines = new WeakMap<Socket, Pipeline>();
 
 /**
- * Makes an HTTP/1.1 connection process its requests one at a time. By default, Node starts every
- * request that it finds in the data it has read, and 64 KiB can hold thousands of requests. We
- * instead withhold each request from Node's parser until the previous request has been answered. As
- * a result, a client that pipelines requests or does not read its responses only slows itself down.
+ * Makes an HTTP/1.1 connection process its requests one at a time. By default, Node immediately
+ * starts handling every request that it has read, and 64 KiB of input can hold thousands of
+ * requests. To prevent this, we withhold each request from Node's parser until the previous request
+ * has been answered. A client can then slow down only itself by pipelining requests or by not
+ * reading the responses.
  *
- * @param socket - a connection accepted by a Node HTTP server that uses {@link PipelinedResponse}
- *   as its response class.
+ * @param socket - a connection accepted by a Node HTTP server. The server must use {@link
+ *   PipelinedResponse} as its response class.
  */
 export function answerOneByOne(socket: Socket): void {
   const parse = socket.listeners("data").at(-1) as Parse;
@@ -67,8 +68,8 @@ class Pipeline {
   }
 
   /**
-   * Feeds `bytes` to Node's parser, but not beyond the end of one request. Any remaining bytes are
-   * pushed back onto the socket to be read later.
+   * Feeds `bytes` to Node's HTTP parser, stopping at the end of the current request. Any remaining
+   * bytes are pushed back onto the socket to be read later.
    */
   read(bytes: Buffer): void {
     const socket = this.#socket;
@@ -90,7 +91,7 @@ class Pipeline {
     this.#current = request;
     this.#bodyBytesLeft = Number(request.headers["content-length"] ?? 0);
     response.once("close", () => {
-      // Yield to other connections before the next request.
+      // If another request is waiting on this connection, let other connections run first.
       if (this.#hasMore) setImmediate(() => this.#end());
       else this.#end();
     });

@@ -6,8 +6,8 @@ import { shorten, DomainError } from "@hearth/errors";
 import { errorCodes, type FastifyReply, type FastifyRequest } from "fastify";
 
 /**
- * Sends the error response of a plain HTTP route, which is a JSON object with the fields `code` and
- * `message`.
+ * Sends an error response for a plain HTTP route. The body is a JSON object with the fields `code`
+ * and `message`.
  */
 export function sendPlainError(
   reply: FastifyReply,
@@ -48,8 +48,8 @@ export function plainErrorHandler(
 }
 
 /**
- * Returns the response for a client error raised by Fastify itself, such as a body that is too
- * large, malformed or of an unsupported type. Returns undefined for any other error.
+ * Returns the response for a client error that Fastify itself raised, for example because the body
+ * is too large, is malformed or has an unsupported type. Returns undefined for any other error.
  */
 function refusalOf(
   error: unknown,
@@ -65,7 +65,9 @@ function refusalOf(
   };
 }
 
-/** Replaces Fastify's terse messages with messages that say what was wrong with the request. */
+/**
+ * Replaces Fastify's terse error messages with an explanation of what was wrong with the request.
+ */
 function explain(error: Error, { headers }: FastifyRequest): string {
   if (!(error instanceof errorCodes.FST_ERR_CTP_INVALID_MEDIA_TYPE)) return error.message;
   return (

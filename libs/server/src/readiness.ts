@@ -14,16 +14,17 @@ export interface ReadinessCheck {
 }
 
 /**
- * What a readiness check examines: the process itself, its storage, or the other processes that it
- * calls.
+ * What a readiness check examines: this process, its storage, or the other processes that it
+ * depends on.
  */
 export type Coverage = "process" | "storage" | "others";
 
 /**
  * Selects the readiness checks to run:
  *
- * - `all` runs every check, which shows whether a request would succeed right now.
- * - `own` skips the checks on other processes. Processes use this scope when they probe each other.
+ * - `all` runs every check, so the result shows whether a request would succeed right now.
+ * - `own` checks this process and its storage, but not other processes. Processes use this scope
+ *   when they probe each other.
  * - `process` checks only the process itself.
  */
 export type ReadinessScope = "all" | "own" | "process";
@@ -53,9 +54,9 @@ export class Readiness {
   #shuttingDown = false;
 
   /**
-   * Creates an evaluator for `checks`. The first check in the list that fails is reported as the
-   * reason why the process is not ready. To make that the root cause, list each check after its
-   * dependencies.
+   * Creates an evaluator for `checks`. If several checks fail, the earliest in the list is reported
+   * as the reason why the process is not ready. List each check after its dependencies, so that the
+   * reported reason is the root cause.
    */
   constructor(
     checks: readonly ReadinessCheck[],

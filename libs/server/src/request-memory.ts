@@ -14,8 +14,8 @@ const SMALL_TENANT_SHARE = 1 / 32;
 
 /**
  * Limits the total memory held by the bodies of client requests. (The size of an individual body is
- * limited elsewhere.) Both the received and the decompressed bytes count against the limit, from
- * their arrival until the response ends. A single tenant may use at most half of the limit.
+ * limited elsewhere.) Both the received and the decompressed bytes count against the limit until
+ * the response ends. A single tenant may use at most half of the limit.
  *
  * A request is never refused while it is the only request in memory, because a retry would have no
  * better chance of fitting.
@@ -36,8 +36,8 @@ export class RequestMemory {
   }
 
   /**
-   * Starts tracking a request, so that {@link countBody} charges its bytes against this limit. The
-   * bytes are released when the response closes.
+   * Starts tracking a request, so that {@link countBody} charges the request's bytes against the
+   * memory limit. The bytes are released when the response closes.
    */
   follow(request: IncomingMessage, response: ServerResponse): void {
     let counted = 0;

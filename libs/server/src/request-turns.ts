@@ -12,10 +12,10 @@ interface WaitingRequest {
 }
 
 /**
- * Starts requests a few at a time, so that a burst of thousands does not block the main thread.
- * Each combination of client address, tenant and path has its own queue, and the queues are served
- * round-robin. A flood of pushes from one tenant therefore cannot hold up health probes or other
- * tenants. A request is dropped if its client disconnects while it is queued.
+ * Starts requests a few at a time, so that a burst of thousands of requests does not block the main
+ * thread. Each combination of client address, tenant and path has its own queue, and the queues are
+ * served round-robin. A flood of pushes from one tenant therefore cannot hold up health probes or
+ * other tenants. A queued request is dropped if its client disconnects.
  */
 export class RequestTurns {
   /**
@@ -24,12 +24,15 @@ export class RequestTurns {
    */
   readonly #queues = new Map<string, WaitingRequest[]>();
   /**
-   * The number of requests started in the current turn of the event loop. Whenever it is above 0, a
-   * call to `#nextTurn` is already scheduled.
+   * The number of requests started in the current turn of the event loop. Whenever this count is
+   * above 0, a call to `#nextTurn` is already scheduled.
    */
   #startedCount = 0;
 
-  /** Calls `begin` now or in a later event loop turn. */
+  /**
+   * Starts a request by calling `begin`. If this turn of the event loop has already started the
+   * maximum number of requests, the call is queued for a later turn.
+   */
   add(request: IncomingMessage, response: ServerResponse, begin: () => void): void {
     if (this.#startedCount < STARTS_PER_TURN) {
       this.#begin(begin);

@@ -26,8 +26,8 @@ export interface RpcRoutesOptions {
   readonly services: readonly ServiceRegistration[];
   readonly interceptors: readonly Interceptor[];
   /**
-   * Reads the tenants from the request headers. It is undefined on internal listeners, where the
-   * tenants are part of each message.
+   * Reads the tenants from the request headers. Internal listeners have no resolver, because each
+   * of their messages names its own tenants.
    */
   readonly resolveTenants: TenantResolver | undefined;
   /** The maximum message size for services that do not set their own limit. */

@@ -41,9 +41,10 @@ export interface ShortCall {
 }
 
 /**
- * Handles a request for which {@link isShortCall} is true, bypassing the later stages of Fastify.
+ * Handles a request for which {@link isShortCall} is true, bypassing the rest of Fastify's request
+ * lifecycle.
  *
- * @param fail - called with an error that the handler has not converted to a response.
+ * @param fail - called if an error occurs and the handler does not convert it to a response.
  */
 export async function answerShortCall(
   handler: UniversalHandler,

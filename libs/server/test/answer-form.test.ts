@@ -18,9 +18,9 @@ const profile = create(ProfileSchema, { stringTable: ["", "größe"], comment: [
 const long = create(ProfileSchema, { stringTable: ["x".repeat(2000)] });
 
 /**
- * A test service that encodes its response in the form that the server asks for. It uses the
- * `dropFrames` field to tell the test which form that was: 0 for a message object, 1 for binary and
- * 2 for JSON.
+ * A test service that encodes its response in whichever form the server asks for. The response's
+ * `dropFrames` field tells the test which form was used: 0 for a message object, 1 for binary and 2
+ * for JSON.
  */
 const services = [
   implement(QuerierService, {

@@ -13,8 +13,8 @@ import { implement, type JsonToBinary, type ServiceRegistration } from "@hearth/
 import { startServer } from "./support/start-server.ts";
 
 /**
- * Creates a Push service that always fails with an error describing the request it received. We use
- * an error because the Push response has no fields that could carry this information.
+ * Creates a Push service that fails every call with an error that describes the request. We use an
+ * error because the Push response has no fields that could carry this information.
  */
 function pusher(jsonToBinary?: JsonToBinary): ServiceRegistration {
   const push = ({ series }: PushRequest): never => {

@@ -49,8 +49,8 @@ interface Answer {
 }
 
 /**
- * An otherwise harmless header that forces a call to go through Fastify and Connect instead of the
- * direct route.
+ * A header whose only purpose is to force a call through Fastify and Connect instead of the direct
+ * route.
  */
 const VIA_FASTIFY = { "content-encoding": "identity" };
 
@@ -122,9 +122,9 @@ describe("a binary push", () => {
 });
 
 /**
- * Reduces a response to the parts that the tests compare: the body if the call succeeded, or the
- * error code and message if it failed. We ignore messages that complain about the request body,
- * because Connect and the direct route word them differently.
+ * Reduces a response to the parts that the tests compare: the body of a successful call, or the
+ * error code and message of a failed call. We ignore error messages about the request body, because
+ * their wording differs between Connect and the direct route.
  */
 function shapeOf({ status, body }: Answer): unknown {
   if (status === 200) return body;

@@ -28,8 +28,9 @@ const start = (maxCallMs = 5_000): Promise<RunningServer> =>
   startServer({ services, resolveTenants: null, settings: { maxCallMs, readMaxBytes: 300_000 } });
 
 /**
- * The client transports to test, which must all produce the same results. Calls from the first
- * transport take the server's direct route, while the rest go through Fastify and Connect.
+ * The client transports to test, which must all produce the same results. The server handles calls
+ * from the first transport directly, whereas calls from the other transports go through Fastify and
+ * Connect.
  */
 const TRANSPORTS: readonly { name: string; make: (baseUrl: string) => Transport }[] = [
   {

@@ -11,8 +11,8 @@ import { implement, tenantsKey, unimplementedServices } from "@hearth/rpc";
 import { type RunningServer, startServer, type StartOptions } from "./support/start-server.ts";
 
 /**
- * Test services. The querier echoes each request, unless the first matcher is a keyword that
- * triggers an error.
+ * The RPC services used in these tests. The querier echoes each request, unless the first matcher
+ * is a keyword that triggers an error.
  */
 const services = [
   implement(QuerierService, {

@@ -28,8 +28,8 @@ export function checkSymbols(symbols: Symbols): void {
 }
 
 /**
- * Checks that no table is missing its reserved entry at index 0, and that all columns within a
- * table have the same length.
+ * Checks that every table has its reserved entry at index 0, and that all columns within a table
+ * have the same length.
  *
  * @throws {DataLossError} if a check fails.
  */

@@ -43,14 +43,14 @@ export interface FunctionColumns {
   readonly name: Uint32Array;
   readonly systemName: Uint32Array;
   readonly filename: Uint32Array;
-  /** The source line on which each function starts, limited to 32 bits. */
+  /** The source line on which each function starts. Line numbers are limited to 32 bits. */
   readonly startLine: Int32Array;
 }
 
 /**
- * The table of locations, which are positions in the profiled code. The source lines of location
- * `i` are entries `[firstLine[i], firstLine[i + 1])` of the line table, with the innermost inlined
- * call first.
+ * The table of locations. A location is a position in the profiled code. The source lines of
+ * location `i` are entries `[firstLine[i], firstLine[i + 1])` of the line table, with the innermost
+ * inlined call first.
  */
 export interface LocationColumns {
   /** The mapping of each location, as an index into the mapping table. */

@@ -4,14 +4,15 @@ import { finish, mix } from "./hash.ts";
 import { SlotTable } from "./slot-table.ts";
 
 /**
- * Functions from another set of symbols, to be looked up in or added to a {@link FunctionTable}.
+ * Functions that come from another set of symbols. A {@link FunctionTable} can look them up or add
+ * them to its own entries.
  */
 export interface ForeignFunctions {
   readonly functions: FunctionColumns;
   /**
    * Maps each string index in the source to the index of the same string in the target. A string
-   * that is missing from the target maps to an unused index, so looking up a function with that
-   * string finds nothing.
+   * that is missing from the target maps to an unused index, so any function lookup that involves
+   * the string finds no match.
    */
   readonly stringMap: Uint32Array;
 }
@@ -81,8 +82,8 @@ export class FunctionTable {
   }
 
   /**
-   * Adds the source function at `index` unless it is already present, and returns its index in this
-   * table. The function's strings must already be in the target's string table.
+   * Interns the function at `index` in `from`, and returns the function's index in this table. The
+   * caller must already have added the function's strings to the target string table.
    */
   intern(from: ForeignFunctions, index: number): number {
     const hash = hashOf(from, index);

@@ -32,7 +32,10 @@ export function mix(hash: number, value: number): number {
   return mixWithKey(KEY_LOW, KEY_HIGH, hash, value);
 }
 
-/** Like {@link mix}, but takes the key as arguments so that tests can try many keys. */
+/**
+ * Like {@link mix}, but takes the two halves of the hash key as arguments, so that tests can try
+ * many keys.
+ */
 export function mixWithKey(keyLow: number, keyHigh: number, hash: number, value: number): number {
   const sum = (hash + value) | 0;
   const product = Math.imul((sum & 0xffff) + keyLow, (sum >>> 16) + keyHigh);
@@ -56,8 +59,8 @@ export function finish(hash: number): number {
 /**
  * Returns a signed 32-bit hash of `bytes[start, end)`, reading four bytes at a time. If the length
  * is not a multiple of four, the final read overlaps the previous read. A separate loop for the
- * leftover bytes would double the running time, because the CPU cannot predict how often that loop
- * runs.
+ * leftover bytes would double the running time, because the CPU's branch predictor cannot guess the
+ * number of iterations.
  */
 export function hashView(bytes: DataView, start: number, end: number): number {
   const last = end - 4;

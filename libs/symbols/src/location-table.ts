@@ -12,13 +12,13 @@ export interface ForeignLocations {
   readonly lines: LineColumns;
   /**
    * Translates each mapping's index in the source to its index in the target. A mapping that is
-   * missing from the target gets an unused index, so looking up a location in that mapping finds
-   * nothing.
+   * missing from the target gets an unused index, so any location lookup that involves the mapping
+   * finds no match.
    */
   readonly mappingMap: Uint32Array;
   /**
-   * Translates each function's index in the source to its index in the target. A function that is
-   * missing from the target gets an unused index.
+   * Maps each function's index in the source to its index in the target. A function that is missing
+   * from the target maps to an index that no function in the target has.
    */
   readonly functionMap: Uint32Array;
 }
@@ -106,13 +106,17 @@ export class LocationTable {
 
   /**
    * Adds the source location at `index` unless it is already present, and returns its index in this
-   * table. The location's mapping and functions must already be in the target's tables.
+   * table. The location's mapping and functions must already have been added to their destination
+   * tables.
    */
   intern(from: ForeignLocations, index: number): number {
     return isPlain(from.locations, index) ? this.#internPlain(from, index) : this.#internOther(from, index);
   }
 
-  /** Returns the columns without copying them. They are valid until the next location is added. */
+  /**
+   * Returns the columns without copying them. The result is valid only until the next location is
+   * added.
+   */
   view(): { locations: LocationColumns; lines: LineColumns } {
     const count = this.#count;
     const lineCount = this.#firstLine[count]!;

@@ -10,8 +10,8 @@ export class PairInterner {
   second: Uint32Array;
   readonly #memory: Memory;
   /**
-   * The hash table, which is kept at most half full. Each slot consists of the two words `[second,
-   * id + 1]`. We add 1 to the pair's ID so that 0 can mark a free slot.
+   * The hash table, which is kept at most half full. Each slot holds two words: the pair's second
+   * element, and the pair's ID plus 1. We add 1 so that 0 can mark a free slot.
    */
   #slots: Uint32Array;
   #count = 0;

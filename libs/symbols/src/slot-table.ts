@@ -50,7 +50,7 @@ export class SlotTable {
 
   /**
    * Returns the first ID with this hash, or -1 if there is none. Hot loops use this method instead
-   * of {@link find} to avoid the callback.
+   * of {@link find} to avoid the cost of a callback.
    */
   firstWith(hash: number): number {
     return this.#probe(hash, hash << 1);
@@ -97,8 +97,8 @@ export class SlotTable {
 }
 
 /**
- * Stores `entry`, which is an ID plus 1, in the first free slot for its hash. The entry must not be
- * in the table yet.
+ * Stores `entry` in the first free slot for `hash`. An entry is encoded as `id + 1`, and must not
+ * be in the table yet.
  */
 export function placeSlot(slots: Int32Array, hash: number, entry: number): void {
   const mask = slots.length - 1;

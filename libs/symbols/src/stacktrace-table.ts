@@ -10,10 +10,10 @@ export class StacktraceTable {
   readonly #memory: Memory;
   readonly #pairs: PairInterner;
   /**
-   * A cache that lets us skip most hash lookups. For each location, it holds the ID of the last
-   * stack trace seen with that location as its leaf, or 0 if there is none yet. If that stack trace
-   * also has the parent we are looking for, it is a match. This is the usual case, because most
-   * locations occur in only a few stack traces.
+   * A cache that lets us skip most hash lookups. For each location, it holds the ID of the most
+   * recent stack trace that had this location as its leaf, or 0 if there is none yet. We have a
+   * cache hit if that stack trace also has the parent that we are looking for. Hits are common,
+   * because most locations occur in only a few stack traces.
    */
   #latest: Uint32Array;
 
@@ -63,7 +63,8 @@ export class StacktraceTable {
   }
 
   /**
-   * Returns the columns without copying them. They are valid until the next stack trace is added.
+   * Returns a view of the columns, without copying them. The view is valid until the next stack
+   * trace is added.
    */
   view(): StacktraceColumns {
     const count = this.#pairs.count;

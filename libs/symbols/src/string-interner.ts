@@ -20,8 +20,8 @@ export class StringInterner {
   #sourceView: DataView;
   #offsets: Uint32Array;
   /**
-   * The hash table, with the same layout as in `SlotTable`. Strings are looked up more often than
-   * any other symbol, so this class has its own faster lookup code.
+   * The hash table, which has the same layout as a `SlotTable`. This class implements its own
+   * optimized lookup, because strings are looked up more often than any other kind of symbol.
    */
   #slots: Int32Array;
   #count = 0;
@@ -42,7 +42,7 @@ export class StringInterner {
     return this.#count;
   }
 
-  /** Total size of the strings. */
+  /** The total size of all interned strings, in bytes. */
   get sizeBytes(): number {
     return this.#offsets[this.#count]!;
   }

@@ -20,8 +20,8 @@ function hasAddress(frame: string): boolean {
 }
 
 /**
- * Builds symbols for stack traces with frames such as `name` or `inlined+name`. Each distinct frame
- * becomes a location.
+ * Builds the symbols for the given stack traces. A frame is written as `name` or `inlined+name`,
+ * and each distinct frame becomes a location.
  */
 function symbolsOf(stacks: readonly Stack[]): { symbols: Symbols; stacktraces: number[] } {
   const strings = new StringInterner();

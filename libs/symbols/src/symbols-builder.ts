@@ -73,7 +73,10 @@ export class SymbolsBuilder {
     return { ...copyColumns(views), strings: this.strings.build() };
   }
 
-  /** Returns all merged symbols without copying them. They are valid until the next merge. */
+  /**
+   * Returns a view of all merged symbols, without copying them. The view is valid until the next
+   * merge.
+   */
   view(): Symbols {
     return {
       strings: this.strings.view(),

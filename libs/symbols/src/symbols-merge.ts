@@ -6,8 +6,8 @@ import type { MappingTable } from "./mapping-table.ts";
 import type { StringInterner } from "./string-interner.ts";
 
 /**
- * A sentinel index for entries that were not merged. No table grows large enough for it to be a
- * real index.
+ * A sentinel index for entries that were not merged. It cannot collide with a real index, because
+ * no table ever grows that large.
  */
 export const NOT_MERGED = 0xffffffff;
 
@@ -31,8 +31,8 @@ interface Wanted {
 /**
  * Merges one set of source symbols into the target tables, in two steps:
  *
- * 1. Look up the symbols that the target already has. For blocks of the same program, this covers
- *    nearly all symbols. We scan one source table at a time, because that is fastest.
+ * 1. Look up the symbols that the target already has. When the blocks come from the same program,
+ *    this step finds nearly all symbols. For speed, we scan one source table at a time.
  * 2. Add the missing symbols in the order in which the stack traces refer to them, so that adjacent
  *    frames end up next to each other in the tables.
  */
@@ -97,8 +97,9 @@ export class SymbolsMerge {
   }
 
   /**
-   * Looks up the wanted strings, functions and locations in the target tables, without adding them.
-   * Missing mappings are added right away, because there are so few of them.
+   * Looks up the wanted strings, functions and locations in the target tables, but does not add any
+   * that are missing. Mappings, in contrast, are added right away, because there are so few of
+   * them.
    */
   #find(wanted: Wanted): void {
     const { strings, functions, locations } = this.#from;
@@ -112,8 +113,8 @@ export class SymbolsMerge {
   }
 
   /**
-   * Adds the locations that the wanted stack traces need but the target lacks, along with their
-   * functions, mappings and strings.
+   * Adds any locations in the wanted stack traces that are missing from the target. Also adds the
+   * functions, mappings and strings that those locations refer to.
    */
   #addMissing(wanted: Uint8Array): void {
     const { location } = this.#from.stacktraces;
@@ -162,8 +163,8 @@ export class SymbolsMerge {
 }
 
 /**
- * Creates a map from source indexes to target indexes. Every entry starts out as {@link
- * NOT_MERGED}, except that index 0 maps to 0, because all tables reserve that index for the empty
+ * Creates a map from source indexes to target indexes, initially filled with {@link NOT_MERGED}.
+ * The exception is index 0, which maps to 0 because all tables reserve that index for the empty
  * entry.
  */
 export function unmapped(count: number, memory: Memory): Uint32Array {

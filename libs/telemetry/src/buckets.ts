@@ -3,11 +3,13 @@ export const buckets = {
   requestSeconds: [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100],
   messageBytes: [1, 2.5, 5, 10, 25, 50, 100, 250].map((mib) => mib * 2 ** 20),
   /**
-   * Buckets for the duration of uploads, block registration, parsing and calls to other services.
+   * Histogram buckets for timing uploads, block registration, parsing and calls to other services.
    */
   storeSeconds: exponentialBuckets({ min: 0.001, max: 10, count: 30 }),
   segmentWaitSeconds: linearBuckets({ start: 0.1, step: 0.1, count: 20 }),
-  /** Buckets for the duration of the metastore's state machine commands and snapshots. */
+  /**
+   * Histogram buckets for how long commands and snapshots take in the metastore's state machine.
+   */
   commandSeconds: exponentialBuckets({ min: 0.01, max: 20, count: 48 }),
   raftSeconds: [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
   jobSeconds: exponentialBuckets({ min: 1, max: 300, count: 16 }),

@@ -14,9 +14,9 @@ const MAX_CAUSES = 5;
 const RESERVED_KEYS: ReadonlySet<string> = new Set(["ts", "level", "component", "msg", "traceId"]);
 
 /**
- * Matches characters that are legal in JSON strings but unsafe in a log. These are terminal control
- * codes, which can move the cursor or change colors, and Unicode separators, which some viewers
- * display as line breaks.
+ * Matches characters that are legal in JSON strings but unsafe in a log: terminal control codes and
+ * Unicode separators. Control codes can move the cursor or change colors, and some viewers display
+ * the separators as line breaks.
  */
 // oxlint-disable-next-line no-control-regex -- control characters are the subject
 const UNSAFE_IN_JSON = /[\u007f-\u009f\u2028\u2029]/gu;

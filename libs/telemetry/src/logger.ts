@@ -22,8 +22,8 @@ export interface Logger {
   warn(message: string, fields?: LogFields): void;
   error(message: string, fields?: LogFields): void;
   /**
-   * Returns a child logger that adds `component` and `fields` to every event, along with the fields
-   * of this logger.
+   * Returns a child logger that inherits this logger's fields and also adds `component` and
+   * `fields` to every event.
    */
   child(component: string, fields?: LogFields): Logger;
 }

@@ -1,6 +1,8 @@
 import type { BoundedLabel } from "./bounded-label.ts";
 
-/** The methods of counters, gauges and histograms that take labels as their first argument. */
+/**
+ * The names of the counter, gauge and histogram methods that take labels as their first argument.
+ */
 const METHODS = ["inc", "dec", "set", "observe", "remove"] as const;
 
 type Call = (labels: Readonly<Record<string, string>>, ...rest: readonly unknown[]) => unknown;

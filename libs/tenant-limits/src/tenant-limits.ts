@@ -14,7 +14,7 @@ export interface LimitsSource {
   limitsFor(tenant: string): TenantLimits;
 }
 
-/** Returns a source that gives every tenant the same limits. */
+/** Returns a {@link LimitsSource} that gives every tenant the same limits. */
 export function fixedLimits(limits: TenantLimits): LimitsSource {
   return { limitsFor: () => limits };
 }
@@ -47,7 +47,7 @@ export class RuntimeLimits implements LimitsSource {
   #byTenant: ReadonlyMap<string, TenantLimits> = new Map();
   /** Overrides from the last successful reload. */
   #overrides: Overrides = new Map();
-  /** Paths of the files that were not empty at the last successful reload. */
+  /** The paths of the override files that were non-empty at the last successful reload. */
   #filled: ReadonlySet<string> = new Set();
 
   constructor(defaults: TenantLimits, settings: RuntimeConfigSettings, deps: RuntimeLimitsDeps) {

@@ -20,9 +20,10 @@ const packages = [
 ];
 
 /**
- * Builds a CPU profile that resembles one from a real Go program. It has two sample types, stacks
- * of 8 to 40 frames that share their roots, and function and file names of typical lengths. For
- * example, a profile with 540 samples has about 1,830 locations and is about 110 KB in size.
+ * Builds a CPU profile that resembles one from a real Go program. The profile has two sample types.
+ * Its stacks are 8 to 40 frames deep and share their roots, and its function and file names have
+ * typical lengths. For example, a profile with 540 samples has about 1,830 locations and is about
+ * 110 KB in size.
  */
 export function goCpuProfile({
   samples,

@@ -11,7 +11,7 @@ export interface BarRows {
   readonly rowStarts: Uint32Array;
   /**
    * The values of all bars, from left to right within each row. Every bar has the same number of
-   * values, whose meaning is defined by {@link FlameGraph} and {@link DiffFlameGraph}.
+   * values. See {@link FlameGraph} and {@link DiffFlameGraph} for what each value means.
    */
   readonly values: ExactColumn;
 }
@@ -38,8 +38,8 @@ export function placeAfter({ x, total }: Extents, bar: number, before: number): 
 }
 
 /**
- * Positions `bar` as the first child of the bar `below`. The child is offset from its parent's left
- * edge by the parent's self value.
+ * Positions `bar` as the first child of its parent, `below`. The child is offset from the parent's
+ * left edge by the parent's self value.
  */
 export function placeAbove({ x, self }: Extents, bar: number, below: number): void {
   addFrom(x, bar, x, below);
@@ -47,11 +47,11 @@ export function placeAbove({ x, self }: Extents, bar: number, below: number): vo
 }
 
 /**
- * Computes the gap between the end of the previous bar and the start of `bar`, and adds it to
+ * Computes the gap between the end of the previous bar and the start of `bar`, and adds that gap to
  * `values[to]`.
  *
- * @param before - the previous bar in the row. For the first bar in a row, pass `bar` itself, and
- *   the gap is measured from the left edge of the graph.
+ * @param before - the previous bar in the row. If `bar` is the first in its row, pass `bar` itself.
+ *   The gap is then measured from the left edge of the graph.
  */
 export function addDistance(
   values: ExactSums,

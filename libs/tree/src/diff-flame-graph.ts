@@ -200,8 +200,8 @@ class DiffDrawing {
   }
 
   /**
-   * Draws the children of the bar `below`. Each child that survives truncation gets its own bar,
-   * and the remaining children are folded into one final bar.
+   * Draws the children of the bar at index `below`. Each child that survives truncation gets its
+   * own bar, and the remaining children are folded into one final bar.
    */
   #drawAbove(below: number): void {
     const node = this.#node[below]!;

@@ -18,8 +18,9 @@ export interface FlameGraph extends BarRows {
 const VALUES = 4;
 
 /**
- * Lays out a tree as a flame graph. Children are placed in the row above their parent, offset from
- * its left edge by the parent's self value. Siblings are sorted by name, with the folded node last.
+ * Lays out a tree as a flame graph. Children are placed in the row above their parent, starting
+ * after a gap that represents the parent's self value. Siblings are sorted by name, except that the
+ * "other" node, which stands for truncated nodes, comes last.
  */
 export function flameGraph(tree: Tree): FlameGraph {
   const nodeCount = tree.parent.length;

@@ -12,7 +12,7 @@ const ROOT_BYTES = new TextEncoder().encode("total");
  * starts with the root's name, `total`, at index {@link ROOT_NAME}.
  */
 export class NameList {
-  /** The UTF-8 bytes of each name. They are views into the tree's name column, not copies. */
+  /** The UTF-8 bytes of each name. The arrays are views into the tree's name column, not copies. */
   readonly utf8: Uint8Array[] = [ROOT_BYTES];
   readonly #names: StringColumn;
   /**
@@ -28,9 +28,10 @@ export class NameList {
   }
 
   /**
-   * Returns the position of a name in the list, adding the name first if necessary. In the tree,
-   * the root and unnamed functions both have the empty name. Here the empty name gets an entry
-   * separate from the root's, so that an unnamed function is not displayed as `total`.
+   * Returns the position of a name in the list, adding the name first if necessary.
+   *
+   * The tree uses the empty name for both the root and unnamed functions. This list gives them
+   * separate entries, so that an unnamed function is not displayed with the root's name, `total`.
    */
   number(name: number): number {
     if (name === FOLDED) {

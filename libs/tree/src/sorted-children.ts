@@ -11,10 +11,13 @@ export interface SortedChildren {
   readonly children: Uint32Array;
 }
 
-/** Where a folded node sorts among its siblings: either last, or by its display name, `other`. */
+/**
+ * Where to place the folded node, which stands in for the nodes removed by truncation. It either
+ * comes last among its siblings or is sorted by its display name, `other`.
+ */
 export type FoldedPosition = "last" | "by-text";
 
-/** Returns the children of each node, sorted by the bytes of their names. */
+/** Returns the children of each node, sorted by name in byte order. */
 export function sortedChildren(
   nodes: { readonly names: StringColumn; readonly parent: Uint32Array; readonly name: Uint32Array },
   folded: FoldedPosition,

@@ -22,7 +22,7 @@ export interface TreeNodes {
 
 /**
  * Builds the sum of several call trees. Names are looked up by their bytes, and nodes by their
- * (parent, name) pair. Both are stored in typed arrays, so no JavaScript string or object is
+ * (parent, name) pair. Both tables are stored in typed arrays, so no JavaScript string or object is
  * allocated per name or node.
  */
 export class TreeBuilder {
@@ -55,8 +55,8 @@ export class TreeBuilder {
   }
 
   /**
-   * Adds `high · 2^52 + low` to a node's self value. Requires `0 <= low < 2^52`. Anything added to
-   * the root is ignored.
+   * Adds `high · 2^52 + low` to a node's self value. Requires `0 <= low < 2^52`. Values added to
+   * the root node are ignored.
    */
   addSelf(node: number, low: number, high = 0): void {
     this.#self.add(node, low, high);

@@ -41,8 +41,7 @@ export function encodeTree(tree: Tree): Uint8Array<ArrayBuffer> {
 /**
  * Writes the names that the tree's nodes refer to, in order of first use.
  *
- * @returns an array that maps each name's index in the tree to the number that encoded nodes must
- *   use to refer to that name.
+ * @returns an array that maps each name's index in the tree to its number in the encoded output.
  */
 function encodeNames({ names, name }: Tree, out: VarintWriter): Uint32Array {
   const written = new Uint32Array(nameCount(names));

@@ -26,9 +26,9 @@ export interface Tree {
 }
 
 /**
- * The name index that marks a folded node. When truncation removes some of a node's children, they
- * are replaced by a single folded node, which has no children of its own. It is displayed as {@link
- * FOLDED_TEXT}, but stays separate from any real function with that name.
+ * The name index that marks a folded node. When a tree is truncated, the children removed from a
+ * node are replaced by a single childless node, called a folded node. A folded node is displayed as
+ * {@link FOLDED_TEXT}, but stays separate from any real function with that name.
  */
 export const FOLDED = 0xffff_ffff;
 

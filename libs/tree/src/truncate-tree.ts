@@ -41,8 +41,8 @@ const NO_NODE = 0xffff_ffff;
 function foldBelow(tree: Tree, totals: ExactColumn, threshold: ExactValue): Tree {
   const nodeCount = tree.parent.length;
   const moved = new Uint32Array(nodeCount).fill(NO_NODE);
-  // Arrays of the original size are large enough, because each folded node replaces at least one
-  // original node.
+  // The truncated tree never has more nodes than the original, because each folded node replaces at
+  // least one original node. Arrays of the original size are therefore large enough.
   const cut: Cut = {
     parent: new Uint32Array(nodeCount),
     name: new Uint32Array(nodeCount),

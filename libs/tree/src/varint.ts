@@ -5,7 +5,10 @@ import { DataLossError } from "@hearth/errors";
 const TWO_POW_28 = 2 ** 28;
 const TWO_POW_24 = 2 ** 24;
 
-/** Writes unsigned little-endian base-128 varints, as in protobuf and Go, into a growing buffer. */
+/**
+ * Writes unsigned varints into a growable buffer. The encoding is little-endian base 128, as in
+ * protobuf and Go.
+ */
 export class VarintWriter {
   #bytes: Uint8Array = new Uint8Array(1024);
   #length = 0;

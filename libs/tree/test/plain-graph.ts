@@ -2,7 +2,7 @@ import { exactToBigInt } from "@hearth/exact-integers";
 
 import type { BarRows } from "../src/bars.ts";
 
-/** A flame graph with names as strings, and values grouped by row. */
+/** A simplified flame graph in which the names are strings and the values are grouped by row. */
 export type Plain<Graph extends BarRows> = Omit<Graph, keyof BarRows> & {
   readonly names: readonly string[];
   readonly levels: readonly (readonly bigint[])[];

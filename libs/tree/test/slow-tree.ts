@@ -82,8 +82,8 @@ export function slowTotals(selfs: Stacks): Stacks {
 }
 
 /**
- * Computes the expected self values after truncation. Nodes with the same total as the last kept
- * node are kept as well.
+ * Computes the expected self values after truncating a tree to `maxNodes` nodes. Nodes whose totals
+ * tie for last place are all kept.
  */
 export function slowTruncated(samples: readonly Sample[], maxNodes: number): Stacks {
   const selfs = slowSelfs(samples);

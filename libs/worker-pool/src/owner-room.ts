@@ -1,6 +1,6 @@
 /**
- * An owner with fewer tasks than this may still add tasks after an {@link OwnerRoom} has reached
- * its normal capacity.
+ * Once an {@link OwnerRoom} has reached its normal capacity, an owner may add a task only if it has
+ * fewer than this many tasks outstanding.
  */
 const FAIR_SHARE = 16;
 

@@ -5,13 +5,13 @@ import type { FromThread, ToThread } from "./call-messages.ts";
 import { decodeFailure, encodeFailure } from "./failure.ts";
 
 export interface StatefulThreadsOptions<Request> {
-  /** The entry file that each thread runs. It must call `serveCalls`. */
+  /** The entry file that each thread runs. The file must call `serveCalls`. */
   readonly entry: URL;
   /** The number of threads, which must be at least 1. */
   readonly threadCount: number;
   /**
-   * Creates the setup for a new thread. It is called every time a thread starts, including when a
-   * dead thread is replaced.
+   * Creates the startup data and request encoder for a new thread. This function is called every
+   * time a thread starts, including when a dead thread is replaced.
    */
   readonly setUp: () => ThreadSetup<Request>;
   /** Called when an error, such as running out of memory, kills a thread. */
@@ -56,14 +56,14 @@ export class StatefulThreads<Request, Output> implements AsyncDisposable {
   }
 
   /**
-   * Sends a request to one of the threads and returns its result.
+   * Sends a request to one of the threads and returns the result.
    *
    * @param affinity - a non-negative integer that selects the thread. Calls with the same affinity
    *   go to the same thread.
    * @throws the handler's error, or the abort reason if `signal` aborts. A `DomainError` keeps its
    *   code.
-   * @throws {UnavailableError} if the threads have been shut down, or the thread exits during the
-   *   call.
+   * @throws {UnavailableError} if the threads have been shut down, or if the selected thread exits
+   *   during the call.
    */
   async call(request: Request, affinity: number, signal: AbortSignal): Promise<Output> {
     signal.throwIfAborted();

@@ -3,7 +3,7 @@ import { OwnerTurns } from "./owner-turns.ts";
 /** A task that is running or waiting for a thread. */
 export interface ScheduledTask {
   /**
-   * Who the task is run for, such as a tenant. An empty string means shared work that has no single
+   * The owner of the task, such as a tenant, or an empty string for shared work that has no single
    * owner.
    */
   readonly owner: string;
@@ -12,8 +12,8 @@ export interface ScheduledTask {
 }
 
 /**
- * The spare thread becomes available only after all regular threads have been busy with their
- * current tasks for this long.
+ * How long all regular threads must have been busy with their current tasks before the spare thread
+ * may be used.
  */
 export const PATIENCE_MS = 250;
 
@@ -74,8 +74,8 @@ export class ThreadSchedule<T extends ScheduledTask> {
     for (const startMs of this.#running.values()) if (nowMs - startMs < PATIENCE_MS) return undefined;
     const busy = new Set(Array.from(this.#running.keys(), ({ owner }) => owner));
     const urgent = this.#urgent.take(busy);
-    // Exclude shared tasks (whose owner is `""`) from the spare thread unless they are urgent. A
-    // shared task may include work for an owner that already occupies a thread.
+    // Shared tasks (whose owner is `""`) may use the spare thread only if they are urgent. The
+    // reason is that a shared task may include work for an owner that already occupies a thread.
     return urgent ?? this.#ordinary.take(busy.add(""));
   }
 }

@@ -6,8 +6,9 @@ import { PATIENCE_MS, ThreadSchedule, type ScheduledTask } from "./thread-schedu
 
 export interface ThreadsSettings {
   /**
-   * The maximum number of regular threads, which must be at least 1. Threads are started on demand.
-   * One additional spare thread may run when long tasks keep other owners waiting.
+   * The maximum number of regular threads. It must be at least 1, and threads are started on
+   * demand. One spare thread may run in addition when long tasks would keep the tasks of other
+   * owners (such as other tenants) waiting.
    */
   readonly maxThreads: number;
   /**
@@ -23,7 +24,7 @@ export interface ThreadCall {
   readonly entryPath: string;
   readonly name: string;
   /**
-   * Who the task is run for, such as a tenant. Owners are served round-robin. An empty string means
+   * The owner of the task, such as a tenant. Owners are served round-robin. An empty string means
    * shared work that has no single owner.
    */
   readonly owner: string;
@@ -35,7 +36,7 @@ export interface ThreadCall {
    * queue.
    */
   readonly signal: AbortSignal;
-  /** Whether to terminate the task's thread if the signal aborts while the task is running. */
+  /** Whether to terminate the task's thread if the signal is aborted while the task is running. */
   readonly endsWhenAborted: boolean;
 }
 
@@ -69,8 +70,8 @@ export class Threads implements AsyncDisposable {
   }
 
   /**
-   * Gives priority to the tasks exported by `entryPath`, by treating all future calls to them as
-   * urgent.
+   * Marks the tasks exported by the module at `entryPath` as urgent, so that future calls to them
+   * take priority.
    */
   prefer(entryPath: string): void {
     this.#urgentEntries.add(entryPath);

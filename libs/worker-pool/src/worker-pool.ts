@@ -100,8 +100,8 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
   }
 
   /**
-   * Stops accepting tasks and waits for the outstanding tasks to finish. It does not wait for tasks
-   * whose callers have aborted.
+   * Stops accepting tasks and waits for the outstanding tasks to finish, except for those that
+   * their callers have aborted.
    */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;

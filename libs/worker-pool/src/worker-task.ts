@@ -18,7 +18,10 @@ export type Outcome<O> =
 /** A function that {@link WorkerPool.run} can call in a worker. */
 export type WorkerTask<I, O> = (input: I) => Promise<unknown> & { readonly output?: O };
 
-/** A result with buffers that are transferred instead of copied. */
+/**
+ * Wraps a task's result and lists the buffers that should be transferred to the main thread instead
+ * of copied.
+ */
 export class Transferring<O> {
   readonly value: O;
   readonly buffers: readonly ArrayBufferLike[];
@@ -57,7 +60,10 @@ export function workerTask<I, O>(
   };
 }
 
-/** Tells piscina to post `outcome` with a transfer list. */
+/**
+ * Wraps `outcome` so that the piscina thread pool transfers `buffers` to the main thread instead of
+ * copying them.
+ */
 function movable(outcome: Outcome<unknown>, buffers: readonly ArrayBufferLike[]): unknown {
   const transferable = { [transferableSymbol]: buffers, [valueSymbol]: outcome };
   return move(transferable);

@@ -10,7 +10,7 @@ const DIED = { code: Code.Unavailable, message: "died" };
 
 describe("StatefulThreads", () => {
   let threads: StatefulThreads<Command, unknown>;
-  /** The test's end of the message channel to each thread that was started. */
+  /** One message port for each started thread, through which the test talks to that thread. */
   let ports: MessagePort[];
   let crashes: string[];
   const call = (command: Command, signal = never) => threads.call(command, 0, signal);

@@ -33,11 +33,11 @@ import { decodeAnswer, encodePoll, reportSizeBytes } from "./rpc/poll-codec.ts";
 import type { JobRunner } from "./run/job-runner.ts";
 import { Sleeper } from "./sleeper.ts";
 
-/** The part of the metastore that a compaction worker needs. */
+/** The subset of the metastore API that a compaction worker uses. */
 export interface JobSource {
   /**
    * Reports on the worker's current jobs and asks for new jobs. Rejects with a `DomainError` if the
-   * call fails, or with the signal's reason if it is aborted.
+   * call fails, or with the abort reason if `signal` is aborted.
    */
   pollJobs(request: PollJobsRequest, signal: AbortSignal): Promise<PollJobsResponse>;
 }
@@ -207,8 +207,8 @@ export class CompactionWorker implements AsyncDisposable {
   }
 
   /**
-   * Sends a poll to the metastore. The timeout is capped at the time remaining on the leases, so
-   * that a hanging poll cannot keep us from stopping the jobs when their leases expire.
+   * Sends a poll to the metastore. We must stop the jobs as soon as their leases expire, even if
+   * the poll hangs, so the timeout is capped at the time remaining on the leases.
    */
   async #send(poll: Poll, sentMs: number): Promise<PollAnswer> {
     const leftMs = isRunning(this.#held) ? leaseEndMs(this.#history) - sentMs : Infinity;
@@ -249,8 +249,8 @@ export class CompactionWorker implements AsyncDisposable {
 
   /**
    * Counts and logs a job report that the metastore refused. If the report was for a successful
-   * compaction, that work was wasted, so we log a warning. Other refusals are logged at debug
-   * level, because they may just mean that the report was a duplicate.
+   * compaction, we log a warning, because the work was wasted. Other refusals are logged at debug
+   * level, since they may just mean that the report was a duplicate.
    */
   #noteRefusal({ claim, outcome, refusal }: Change["settled"][number]): void {
     if (refusal === undefined) return;

@@ -13,7 +13,9 @@ import { JobRunner } from "./run/job-runner.ts";
 import { OutputStore } from "./run/output-store.ts";
 
 export interface CompactionWorkerServiceDeps {
-  /** The bucket that holds the blocks. The caller is responsible for opening and closing it. */
+  /**
+   * The bucket that holds the blocks. The caller is responsible for opening and closing the store.
+   */
   readonly objectStore: ObjectStore;
   /** Gives worker threads read access to the same bucket as `objectStore`. */
   readonly bucket: BucketSource;
@@ -31,7 +33,9 @@ export interface CompactionWorkerServiceDeps {
   readonly onFatal: (problem: string) => void;
 }
 
-/** The service that runs a compaction worker inside a Hearth process. It serves no RPCs. */
+/**
+ * The service that runs a compaction worker inside a Hearth process. This service exposes no RPCs.
+ */
 export class CompactionWorkerService implements AsyncDisposable {
   readonly #logger: Logger;
   readonly #files: TempFolder;

@@ -1,4 +1,4 @@
-/** Tests a worker with a fake bucket and a fake metastore, one behavior at a time. */
+/** Tests a worker's behaviors one at a time, using a fake bucket and a fake metastore. */
 import { describe, expect, it } from "@jest/globals";
 import { UnavailableError, UnimplementedError } from "@hearth/errors";
 import { blockObjectKey } from "@hearth/object-store";

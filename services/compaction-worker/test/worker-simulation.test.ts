@@ -89,7 +89,7 @@ class Simulation {
     this.#workers.push(this.harness.startWorker());
   }
 
-  /** Checks that all rows can be read at this moment. */
+  /** Checks that every stored row can be read from the blocks that are currently in the index. */
   async #check(): Promise<void> {
     const found = new Set<string>();
     for (const block of this.harness.metastore.index.values()) {

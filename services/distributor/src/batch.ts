@@ -1,6 +1,6 @@
 /**
- * A set of profiles from one tenant and service, encoded as columns. A worker thread encodes them
- * with `encodeProfileColumns` from `@hearth/profile`, and the segment writer decodes them.
+ * A set of profiles from one tenant and service, encoded as columns. A worker thread encodes the
+ * profiles with `encodeProfileColumns` from `@hearth/profile`, and the segment writer decodes them.
  */
 export interface Batch {
   /** The value of the `service_name` label, which is the same for all series in the batch. */

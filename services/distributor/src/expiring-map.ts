@@ -1,7 +1,7 @@
 /**
- * A map whose entries expire. To avoid scanning for expired entries, it stores them in two
- * generations. Every `spanMs` (see {@link expire}), it drops the older generation and starts a new
- * one. An entry therefore lives for between `spanMs` and `2 * spanMs` after it was set.
+ * A map whose entries expire. To avoid scanning for expired entries, the map keeps its contents in
+ * two generations. Every `spanMs` (see {@link expire}), it drops the older generation and starts a
+ * new one. An entry's lifetime is therefore between `spanMs` and `2 * spanMs`.
  */
 export class ExpiringMap<K, V> {
   readonly #maxSize: number;
@@ -14,8 +14,8 @@ export class ExpiringMap<K, V> {
   /**
    * Creates an empty map.
    *
-   * @param maxSize - the maximum number of entries. Older entries are dropped early to stay within
-   *   this limit.
+   * @param maxSize - the maximum number of entries. To stay within this limit, the map may drop its
+   *   oldest entries before they expire.
    */
   constructor(maxSize = Infinity) {
     this.#maxSize = maxSize;
@@ -38,8 +38,9 @@ export class ExpiringMap<K, V> {
     const isLongOver = elapsedMs >= 2 * spanMs;
     this.#previous = isLongOver ? new Map() : this.#current;
     this.#current = new Map();
-    // This call may come well after the previous generation was due to end. Backdate the new
-    // generation to that time, so that the delay does not extend the lifetime of the entries.
+    // This call may come well after the scheduled end of the previous generation. Backdate the new
+    // generation to that scheduled end, so that a late call does not extend the lifetime of the
+    // entries.
     this.#startMs = isOver && !isLongOver ? this.#startMs + spanMs : nowMs;
   }
 

@@ -59,7 +59,10 @@ export class DistributorService implements AsyncDisposable {
   readonly #delay: ArtificialDelay;
   readonly #mirror: Mirror | undefined;
   readonly #stopping = new AbortController();
-  /** Resolves when the aggregator has sent all held batches. Set once shutdown has begun. */
+  /**
+   * A promise that resolves when the aggregator has sent all the batches it was holding. It is
+   * undefined until shutdown begins.
+   */
   #aggregatorClosed: Promise<void> | undefined;
 
   constructor(settings: DistributorSettings, deps: DistributorServiceDeps) {
@@ -120,7 +123,10 @@ export class DistributorService implements AsyncDisposable {
     app.addHook("preClose", async () => this.beginShutdown());
   }
 
-  /** Ends artificial delays and sends batches that are held for aggregation. */
+  /**
+   * Cuts short any artificial delays, and immediately sends the batches that are being held for
+   * aggregation.
+   */
   beginShutdown(): void {
     this.#stopping.abort();
     this.#aggregatorClosed ??= this.#aggregator[Symbol.asyncDispose]();

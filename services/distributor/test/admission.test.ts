@@ -1,6 +1,6 @@
 /**
- * Tests admission control: whether a request is accepted, given its size and the tenant's ingestion
- * rate and limits.
+ * Tests admission control, which accepts or rejects a request based on its size, the tenant's
+ * ingestion rate and the tenant's limits.
  */
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "@jest/globals";
@@ -109,8 +109,8 @@ describe("a request above the rate limit", () => {
 
 describe("the rate charged for a profile", () => {
   /**
-   * Concurrently pushes 100 profiles, each with the given labels and 30 sample types, and returns
-   * how many were admitted.
+   * Concurrently pushes 100 profiles, each with the given labels and 30 sample types. Returns the
+   * number of profiles that were admitted.
    */
   async function profilesAtOnce(labels: {
     readonly name: string;
@@ -136,7 +136,7 @@ describe("the rate charged for a profile", () => {
 
   it("grows with the text of its service name and profile types, since the index keeps them for each block", async () => {
     expect(await profilesAtOnce({ name: "process_cpu", service: "api" })).toBe(100);
-    // Each profile has 30 profile type names of 2,012 bytes each, and the rate limiter charges
+    // Each profile has 30 profile types, whose names are 2,012 bytes long. The rate limiter charges
     // eight tokens per byte for these names.
     expect(await profilesAtOnce({ name: "n".repeat(2000), service: "api" })).toBe(5);
     expect(await profilesAtOnce({ name: "process_cpu", service: "s".repeat(2000) })).toBeLessThan(100);

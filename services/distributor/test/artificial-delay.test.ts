@@ -31,8 +31,8 @@ const limits = { ingestionArtificialDelayMs: 10_000 };
 const settings = { pushTimeoutMs: 60_000 };
 
 /**
- * Returns whether `ms` is within 10% of the configured delay. The distributor adds that much jitter
- * to keep clients from synchronizing.
+ * Returns whether `ms` is within 10% of the configured delay. The tolerance allows for the jitter
+ * that the distributor adds to keep clients from synchronizing.
  */
 const isNearTarget = (ms: number): boolean => ms >= 9000 && ms <= 11_000;
 

@@ -1,7 +1,4 @@
-/**
- * Tests when identical pushes are counted as separate profiles and when they are treated as
- * retries.
- */
+/** Tests how the distributor decides whether identical pushes are separate profiles or retries. */
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 import { CanceledError, UnavailableError } from "@hearth/errors";
@@ -13,8 +10,8 @@ import { NOW_MS, pushedCpu, testBench, type Setup, type TestBench } from "./supp
 interface Sent {
   readonly client: AbortController;
   /**
-   * Controls the segment writer's response to the request. It is undefined if the request never
-   * reached a writer.
+   * Controls the segment writer's response to the request. This field is undefined if the request
+   * never reached a writer.
    */
   readonly stored: PromiseWithResolvers<PushResponse> | undefined;
   readonly done: Promise<unknown>;

@@ -26,9 +26,9 @@ export interface DiskMonitorDeps {
 const INTERVAL_MS = 5_000;
 
 /**
- * Monitors the disk until `stop` is aborted. It reports stuck writes, and suspends block
- * registration while the disk is not writable. When a suspension begins, it takes a snapshot so
- * that old log entries can be deleted to free up space.
+ * Monitors the disk until `stop` is aborted. The monitor reports stuck writes, and suspends block
+ * registration while the disk is not writable. At the start of a suspension, the monitor takes a
+ * snapshot so that old log entries can be deleted to free up space.
  */
 export async function monitorDiskUntil(deps: DiskMonitorDeps, stop: AbortSignal): Promise<void> {
   const { clock, findProblem, log, logger, onStuck, raftMetrics, snapshots } = deps;

@@ -11,7 +11,10 @@ import { SnapshotStore } from "./raft/replicated-log/snapshot-store.ts";
 const CLUSTER_NAME = "metastore";
 /** The subfolder of the Raft folder that holds the log's LevelDB database. */
 export const LOG_FOLDER = "log";
-/** The name of the folder that holds snapshots. {@link snapshotsDirOf} returns its parent. */
+/**
+ * The name of the folder that holds snapshots. The folder is located in the directory returned by
+ * {@link snapshotsDirOf}.
+ */
 export const SNAPSHOTS_FOLDER = "snapshots";
 
 export type NodeFolders = Pick<MetastoreSettings, "raftDir" | "snapshotsDir">;
@@ -36,8 +39,8 @@ export async function openNodeFiles(folders: NodeFolders, clock: Clock): Promise
 }
 
 /**
- * Returns the parent of the snapshots folder. By default it is the node's own Raft folder, so that
- * two metastores never mix their snapshots.
+ * Returns the folder that contains the snapshots folder. The default is the node's own Raft folder,
+ * so that two metastores never mix their snapshots.
  */
 export function snapshotsDirOf({ raftDir, snapshotsDir }: NodeFolders): string {
   return snapshotsDir || raftDir;
@@ -46,8 +49,9 @@ export function snapshotsDirOf({ raftDir, snapshotsDir }: NodeFolders): string {
 /**
  * Opens the LevelDB database that holds a node's log.
  *
- * @throws {KvLockedError} if another process has the log open. The message warns that choosing a
- *   different Raft folder is not enough, because two metastores would then share one bucket.
+ * @throws {KvLockedError} if another process has the log open. The error message explains that a
+ *   second server needs its own bucket as well as its own Raft folder, because two metastores
+ *   cannot share a bucket.
  */
 export async function openLog(raftDir: string): Promise<KvStore> {
   try {

@@ -79,16 +79,16 @@ export interface MetastoreServiceDeps {
   readonly retentionMsOf: (tenant: string) => number;
   readonly tierAgesMsOf: TierAges;
   /**
-   * Computes the rules that spread large datasets over several shards. If it is omitted, this node
-   * does not produce placement rules.
+   * Computes the placement rules that spread large datasets over several shards. If this dependency
+   * is omitted, the node produces no rules.
    */
   readonly placement?: AdaptivePlacement;
 }
 
 const MB = 1_000_000;
 /**
- * The maximum total size of the old log entries that are kept after a snapshot. This is usually
- * enough to keep every entry since the previous snapshot.
+ * The maximum total size of the log entries that we keep even though a snapshot already covers
+ * them. This is usually enough to keep every entry since the previous snapshot.
  */
 const TRAILING_BYTES = 2 * SNAPSHOT_BYTES;
 /**
@@ -276,7 +276,8 @@ export class MetastoreService implements AsyncDisposable {
   }
 
   /**
-   * Creates the components that use the replicated log, and the RPC services built on top of them.
+   * Creates the components that use the replicated log, and then builds the RPC services on top of
+   * those components.
    */
   #connect(group: RaftGroup<CommandResult>): Parts {
     const { log } = group;
@@ -374,9 +375,9 @@ export class MetastoreService implements AsyncDisposable {
     const backup = this.#backup;
     if (!backup) return;
     this.#tasks.spawn("snapshot copy", async (signal) => {
-      // Only take a backup if we own the bucket, because doing so also prunes old backups. Another
-      // metastore with the same name would use the same backup folder, and we must not delete its
-      // backups.
+      // Taking a backup also prunes old backups, so we take one only if we own the bucket. Another
+      // metastore with the same name would use the same backup folder, and we must not delete that
+      // metastore's backups.
       if (await ownership.confirm(signal)) await backup.backUp(signal);
     });
   }
@@ -446,8 +447,8 @@ async function tlsOf({ tlsCaPath: caPath, tlsCertPath: certPath, tlsKeyPath: key
 }
 
 /**
- * Returns the reason why a node in a multi-node group is not up to date, or undefined if it has
- * caught up.
+ * Returns the reason why this node is lagging behind its multi-node group, or undefined if the node
+ * has caught up.
  */
 function lagProblem(status: LogStatus, leader: string | undefined): string | undefined {
   if (status.role === "starting") return "the metastore is opening its files or waiting for its peers";

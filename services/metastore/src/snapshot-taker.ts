@@ -14,7 +14,7 @@ export interface SnapshotTakerDeps {
 
 export interface SnapshotSchedule {
   readonly snapshotIntervalMs: number;
-  /** A snapshot is due after this many log entries. */
+  /** A snapshot is due once this many log entries have accumulated since the last snapshot. */
   readonly snapshotThresholdEntries: number;
 }
 
@@ -24,7 +24,10 @@ export interface SnapshotSchedule {
  */
 export const SNAPSHOT_BYTES = 64 * 2 ** 20;
 
-/** Takes snapshots of this node's state, so that the log can drop the entries they cover. */
+/**
+ * Takes snapshots of this node's state, so that the log entries covered by a snapshot can be
+ * dropped.
+ */
 export class SnapshotTaker {
   readonly #deps: SnapshotTakerDeps;
 
@@ -33,8 +36,9 @@ export class SnapshotTaker {
   }
 
   /**
-   * Checks the log periodically until `stop` aborts. It takes a snapshot whenever enough entries
-   * have been applied since the last one, measured by either count or total size.
+   * Checks the log periodically until `stop` aborts, and takes snapshots as needed. A snapshot is
+   * due when the entries applied since the previous snapshot reach a threshold in either count or
+   * total size.
    */
   async takeUntil(schedule: SnapshotSchedule, stop: AbortSignal): Promise<void> {
     const { clock, log } = this.#deps;

@@ -27,11 +27,10 @@ export class StateReader {
   }
 
   /**
-   * Waits until the local state is up to date, then calls `answer` with the state and returns its
-   * result.
+   * Waits until the local state is up to date, then returns the result of `answer(state)`.
    *
-   * @param answer - computes the result. It must be synchronous, because the state can change as
-   *   soon as it returns.
+   * @param answer - computes the result. This callback must be synchronous, because the state can
+   *   change as soon as the callback returns.
    * @throws {UnavailableError} if this node cannot confirm that its state is current.
    */
   async read<T>(signal: AbortSignal, answer: (state: MetastoreState) => T): Promise<T> {

@@ -76,8 +76,8 @@ export class QueryBackendService implements AsyncDisposable {
     this.#running.enter(tenant);
     this.#metrics.runningLeaves.set(this.#running.count);
     try {
-      // Leaves from the same shard tend to use the same symbols. Route them to the same thread, so
-      // that the symbols are already in that thread's cache.
+      // Leaves from the same shard tend to use the same symbols. Route these leaves to the same
+      // thread, so that they find the symbols in that thread's cache.
       const affinity = request.blocks[0]?.shard ?? 0;
       const response = await this.#workers.invoke(request, affinity, signal);
       this.#metrics.fetchedBytes.inc(Number(response.usage?.fetchedBytes ?? 0n));

@@ -77,8 +77,8 @@ function callOf({ values, requestHeader, signal }: HandlerContext): QueryCall {
 
 /**
  * Adds any warnings to the response headers, and also to the trailers, where gRPC clients expect
- * them. We skip the trailer for the Connect protocol, which would just send it as a redundant
- * header.
+ * them. For the Connect protocol we set only the header, because Connect would send the trailer as
+ * a second, redundant header.
  */
 function warn(
   { protocolName, responseHeader, responseTrailer }: HandlerContext,

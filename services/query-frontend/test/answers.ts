@@ -7,7 +7,9 @@ import { encodeTree, TreeBuilder } from "@hearth/tree";
 
 import type { Report } from "./fakes.ts";
 
-/** Encodes a tree from lines such as `main;handle 5`. */
+/**
+ * Builds and encodes a tree. Each line gives a stack trace and its value, such as `main;handle 5`.
+ */
 export function encodedTree(...lines: readonly string[]): Uint8Array {
   const builder = new TreeBuilder();
   for (const line of lines) {
@@ -18,7 +20,7 @@ export function encodedTree(...lines: readonly string[]): Uint8Array {
   return encodeTree(builder.build());
 }
 
-/** A backend's report for a tree query. */
+/** Builds a backend's report for a tree query. */
 export function treeReport(...lines: readonly string[]): Report {
   return { case: "tree", value: { tree: encodedTree(...lines) } };
 }
@@ -36,7 +38,7 @@ export function encodedColumns(...lines: readonly string[]): Uint8Array {
   return encodeProfileColumns(profileColumns(...lines));
 }
 
-/** A backend's report for a time series query. */
+/** Builds a backend's report for a time series query. */
 export function timeSeriesReport(series: MessageInitShape<typeof TimeSeriesReportSchema>["series"]): Report {
   const report = create(TimeSeriesReportSchema, { series: series ?? [] });
   return { case: "timeSeries", value: toBinary(TimeSeriesReportSchema, report) };

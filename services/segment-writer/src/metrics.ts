@@ -8,8 +8,8 @@ export type Status = "success" | "error";
 const SEGMENT_BYTES = [1, 4, 16, 64, 256, 1024, 4096, 16_384, 65_536].map((kib) => kib * 1024);
 
 /**
- * Defines the segment writer's metrics. It is safe to label them by shard and tenant, because
- * placement sends only a few shards and tenants to each writer, which keeps cardinality low.
+ * Defines the segment writer's metrics. Each writer is assigned only a few shards and tenants, so
+ * the metrics can have shard and tenant labels without reaching a high cardinality.
  */
 export function segmentWriterMetrics(registry: MetricRegistry) {
   return registry.define({

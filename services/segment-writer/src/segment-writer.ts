@@ -42,8 +42,8 @@ export interface SegmentWriterDeps {
 }
 
 /**
- * Buffers pushes and stores them as segments. When the writer is closed, it first stores and
- * responds to every push it has accepted. See the top of this file for its invariants.
+ * Buffers pushes and stores them as segments. Before the writer closes, it stores every accepted
+ * push and sends the responses. The writer's invariants are listed at the top of this file.
  */
 export class SegmentWriter implements AsyncDisposable {
   readonly #settings: SegmentWriterSettings;

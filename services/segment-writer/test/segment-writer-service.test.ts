@@ -35,7 +35,7 @@ describe("SegmentWriterService", () => {
   beforeEach(async () => {
     bucket = new MemoryObjectStore({ clock: systemClock });
     index = new FakeIndex(systemClock);
-    // Use a long linger so that all concurrent pushes land in the same segment, even though the
+    // Set `lingerMs` high so that all concurrent pushes land in the same segment, even though the
     // first push is slowed down by JIT warm-up.
     const settings = { ...defaultsOf(segmentWriterSettings), buildThreads: 1, lingerMs: 500 };
     service = new SegmentWriterService(settings, {

@@ -77,8 +77,8 @@ export interface StartOptions {
   /** The configuration for exporting trace spans, or undefined if tracing is disabled. */
   readonly tracing: TracingPlan | undefined;
   /**
-   * Called just before the server binds its ports, so that a temporary listener that holds a port
-   * can be closed first.
+   * Called just before the server binds its ports. If a temporary listener is holding one of the
+   * ports, this callback can close that listener first.
    */
   readonly beforeListening?: () => Promise<void>;
 }
@@ -193,9 +193,9 @@ export class HearthProcess implements AsyncDisposable {
     this.#logger.info("stopping");
     const { shutdownDelayMs, shutdownDrainTimeoutMs } = this.#settings.process;
     await this.#context.clock.sleep(shutdownDelayMs);
-    // Drain the public port only in a multi-process deployment, because otherwise clients have no
-    // other instance to move to. The internal port never needs draining, since internal callers
-    // fail over to another process when they find it closed.
+    // Drain the public port only in a multi-process deployment. With a single process, clients have
+    // no other instance to move to. The internal port never needs draining, because its callers
+    // fail over to another process when the port is closed.
     if (this.#hasInternalListener) await this.#publicServer?.drain(shutdownDrainTimeoutMs);
     return 0;
   }
@@ -220,9 +220,9 @@ export class HearthProcess implements AsyncDisposable {
   }
 
   /**
-   * Recomputes the health status of `service`. The status of an individual service ignores remote
-   * dependencies. Processes check each other's health before making calls, so two processes that
-   * depend on each other could otherwise wait forever for the other to become healthy.
+   * Recomputes the health status of `service`. For an individual service, we ignore dependencies on
+   * other processes. Callers check a process's health before using it, so two processes that depend
+   * on each other would otherwise risk waiting for each other forever.
    */
   async #refreshHealth(service: string): Promise<void> {
     const scope = service === "" ? "all" : service === PROCESS_ONLY ? "process" : "own";
@@ -235,8 +235,8 @@ export class HearthProcess implements AsyncDisposable {
   }
 
   /**
-   * Whether this process needs an internal port for calls from other processes. The port is
-   * unnecessary only when the process runs every service and its metastore has no peers.
+   * Whether this process needs an internal port for calls from other processes. The port is needed
+   * unless the process runs every service and its metastore has no peers.
    */
   get #hasInternalListener(): boolean {
     return !this.#settings.process.target.includes("all") || this.#context.metastoreHasPeers;

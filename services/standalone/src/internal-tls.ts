@@ -3,8 +3,8 @@ import type { ClientTls } from "@hearth/rpc";
 import { readTlsFiles } from "@hearth/server";
 
 /**
- * The settings for mutual TLS between Hearth processes. Each process uses the same certificate as
- * both a client and a server.
+ * The settings for mutual TLS between Hearth processes. Each process uses a single certificate,
+ * whether it is acting as a client or as a server.
  */
 export const internalTlsSettings = defineSettings(
   "Mutual TLS between parts",

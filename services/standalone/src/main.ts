@@ -9,7 +9,8 @@ import { schemas } from "./settings.ts";
 
 /**
  * The extra time allowed during shutdown for storing accepted profiles, on top of the time allowed
- * for requests to finish. If shutdown takes any longer, the process is forced to exit.
+ * for requests to finish. If shutdown takes longer than both periods combined, the process is
+ * forced to exit.
  */
 const FLUSH_TIMEOUT_MS = 60_000;
 

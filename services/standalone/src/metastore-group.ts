@@ -17,8 +17,8 @@ export class MetastoreGroup implements AsyncDisposable {
   readonly #clock: Clock;
   readonly #peers = new Map<string, Connection>();
   /**
-   * Tracks the connections that are being closed because their nodes left the group. Each promise
-   * resolves once the connection's remaining calls have finished.
+   * One promise for each connection that we are closing because its node left the group. The
+   * promise resolves once the connection's remaining calls have finished.
    */
   readonly #closing = new Set<Promise<void>>();
 

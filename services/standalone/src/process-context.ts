@@ -48,8 +48,8 @@ export class ProcessContext {
   readonly registry: MetricRegistry;
   readonly requestMetrics: RequestMetrics;
   /**
-   * Owns every resource that this process has opened, including the parts themselves. Disposing the
-   * stack closes them in reverse order.
+   * Owns the parts of this process and every resource that the process has opened. Disposing this
+   * stack closes them all in reverse order.
    */
   readonly resources: AsyncDisposableStack = new AsyncDisposableStack();
   readonly tasks: TaskGroup;
@@ -76,7 +76,7 @@ export class ProcessContext {
     this.resources.defer(() => this.tasks.stop());
   }
 
-  /** The dependencies that nearly every part needs. */
+  /** The dependencies that nearly every service in the process needs. */
   get shared(): Pick<ProcessContext, "clock" | "random" | "registry" | "resolveTenants"> {
     const { clock, random, registry, resolveTenants } = this;
     return { clock, random, registry, resolveTenants };
@@ -92,9 +92,9 @@ export class ProcessContext {
   }
 
   /**
-   * Returns the worker thread pool shared by the distributor and the segment writer. If this
-   * process does not run both parts, returns an empty object. Every thread compiles and keeps its
-   * own copy of the code, so one pool is cheaper than two.
+   * Returns the worker thread pool shared by the distributor and the segment writer, or an empty
+   * object if this process does not run both parts. Sharing a pool is cheaper than having two,
+   * because every thread compiles and keeps its own copy of the code.
    *
    * Resources are closed in reverse order, so call this before starting a part that uses the pool.
    * Otherwise the pool would be closed while the part is still running.
@@ -113,14 +113,15 @@ export class ProcessContext {
   /**
    * Reads the tenant IDs from a request's headers.
    *
-   * @throws {UnauthenticatedError} if the tenant header is required, but missing or invalid.
+   * @throws {UnauthenticatedError} if a tenant header is required and the request has no valid one.
    */
   readonly resolveTenants = (header: Headers): readonly string[] =>
     tenantResolver(this.settings.process).forRead(header.get(TENANT_HEADER));
 
   /**
-   * Opens the object store and returns the source that worker threads should read from. This is the
-   * directory path for the filesystem backend, and the store itself for other backends.
+   * Opens the object store and returns the source that worker threads should read from. With the
+   * filesystem backend, the source is the directory path. With any other backend, it is the store
+   * itself.
    */
   async bucketForThreads(): Promise<BucketSource> {
     const { storage } = this.settings;
@@ -181,16 +182,16 @@ export class ProcessContext {
   }
 
   /**
-   * The group that the local metastore node belongs to. It is undefined unless this process has
-   * started a metastore that has peers.
+   * The Raft group that the local metastore node belongs to. It is undefined if this process has
+   * not started a metastore, or if the metastore has no peers.
    */
   get metastoreGroup(): MetastoreGroup | undefined {
     return this.#metastoreGroup;
   }
 
   /**
-   * Makes the RPC services of a running metastore available to the other parts. Call this before
-   * starting any part that uses the metastore.
+   * Makes a running metastore's RPC services available to the other parts of this process. Call
+   * this before starting any part that uses the metastore.
    */
   addMetastore(metastore: MetastoreService): void {
     this.services.push(...metastore.services);
@@ -204,8 +205,9 @@ export class ProcessContext {
    * Returns a transport for calling the `target` part. Calls stay in memory if this process runs
    * that part, and otherwise go over the network to `address`.
    *
-   * Calls to the metastore are routed to its leader. If this process runs a metastore node, we use
-   * that node's group and ignore `address`, which could point to a different installation.
+   * Calls to the metastore are routed to its leader. If this process runs a metastore node, we call
+   * that node's Raft group and ignore `address`, because the address could point to a different
+   * installation.
    */
   async transportTo(target: Target, address: string): Promise<Transport> {
     if (target === "metastore" && this.#metastoreGroup) return new GroupTransport(this.#metastoreGroup, this);

@@ -7,7 +7,7 @@ import { checkReadAccess, StorageError, type ObjectStore } from "@hearth/object-
 import type { ReadinessCheck } from "@hearth/server";
 
 /**
- * Readiness checks for the dependencies of a process: object storage and other processes. Each
+ * Readiness checks for a process's dependencies, namely object storage and other processes. Each
  * check costs one request or one small write.
  */
 
@@ -23,8 +23,8 @@ export function storageCheck(
   objectStore: Pick<ObjectStore, "checkAccess" | "head">,
   { path, use }: { readonly path: string; readonly use: "read" | "write" },
 ): ReadinessCheck {
-  // This signal is never aborted. Aborting a check would not free a thread that is stuck in a
-  // system call, and would only let the next check tie up a second thread.
+  // This signal is never aborted. If a check is stuck in a system call, aborting it would not free
+  // its thread. It would only allow the next check to start and tie up a second thread.
   const { signal } = new AbortController();
   const access =
     use === "write" ? () => objectStore.checkAccess(signal) : () => checkReadAccess(objectStore, signal);
@@ -44,9 +44,9 @@ export function storageCheck(
 }
 
 /**
- * Returns a readiness check that passes if the metastore has a leader that answers queries. A
- * leader rejects queries when a different metastore owns the bucket, so the check also fails in
- * that case.
+ * Returns a readiness check that passes if the metastore has a leader and the leader answers
+ * queries. The check therefore fails when a different metastore owns the bucket, because the leader
+ * then rejects all queries.
  *
  * @param transport - a transport that routes calls to the leader.
  */
@@ -67,9 +67,12 @@ export function metastoreCheck(transport: Transport, address: string): Readiness
 }
 
 export interface PartAddress {
-  /** The name used for the part in error messages, such as `query backend`. */
+  /** The name that error messages use for the part, such as `query backend`. */
   readonly name: string;
-  /** The RPC service to ask about in health checks. Every instance of the part must provide it. */
+  /**
+   * The RPC service whose health is checked. Every instance being checked must provide this
+   * service.
+   */
   readonly service: DescService;
   readonly address: string;
   /** The flag that configures `address`, for use in error messages. */
@@ -77,8 +80,8 @@ export interface PartAddress {
 }
 
 /**
- * Returns a readiness check that passes if at least one instance of a remote part is accepting
- * calls.
+ * Returns a readiness check for a service that runs in other processes. The check passes if at
+ * least one instance of the service is accepting calls.
  */
 export function partCheck(
   pool: { readonly members: readonly Connection[] },

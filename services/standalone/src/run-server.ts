@@ -16,9 +16,9 @@ type Outage = DiskError | StorageError;
  * Runs the server until it is asked to stop.
  *
  * If a disk is full, read-only or inaccessible, the server reports the problem and restarts once
- * the disk works again. The restart happens inside this process. It is as safe as restarting after
- * a crash, since nothing else has touched the files. If a remote bucket is unusable at startup, the
- * server waits for it in the same way.
+ * the disk works again. The restart happens inside this process, and is as safe as restarting after
+ * a crash, since nothing else has touched the files. Similarly, if a remote bucket is unusable at
+ * startup, the server waits until the bucket works.
  *
  * @returns the exit code.
  */
@@ -53,8 +53,8 @@ async function runOnce(hearth: HearthProcess, stop: AbortSignal): Promise<number
 }
 
 /**
- * A placeholder that listens on the public port while the server is unable to start. It responds to
- * health probes, users and agents with the reason for the outage.
+ * A placeholder that listens on the public port while the server is unable to start. It tells
+ * health probes, users and agents why the server is unavailable.
  */
 class OutageListener implements AsyncDisposable {
   readonly #settings: HearthSettings;
@@ -68,8 +68,8 @@ class OutageListener implements AsyncDisposable {
   }
 
   /**
-   * Records a failure and starts the listener if it is not running yet. The failure is also printed
-   * to standard error, unless it repeats the previous failure.
+   * Records a startup failure and starts the placeholder listener, unless the listener is already
+   * running. The failure is also printed to standard error if it differs from the previous failure.
    */
   async report(failure: Outage): Promise<void> {
     const { report } = failure;
@@ -102,8 +102,8 @@ class OutageListener implements AsyncDisposable {
   };
 
   #refuse(request: FastifyRequest, reply: FastifyReply): FastifyReply {
-    // Use `failure.message` here, because `failure.report` contains a path that clients do not need
-    // to see.
+    // We send `failure.message` rather than `failure.report`, because the report contains a path
+    // that clients do not need to see.
     const awaited = this.#failure instanceof StorageError ? "bucket" : "disk";
     const message = `the server is waiting for its ${awaited}: ${this.#failure?.message}`;
     void reply.header("Retry-After", String(RETRY_MS / 1000));

@@ -26,8 +26,8 @@ const catalog = buildCatalog({ source: sourceSettings, ...schemas });
 interface Place {
   readonly place: string;
   /**
-   * Returns the name that error messages use for the setting, or undefined if the setting cannot be
-   * configured from this source.
+   * Returns the setting's name as it appears in error messages, or undefined if the setting cannot
+   * be configured from this source.
    */
   readonly nameOf: (setting: Setting<unknown>) => string | undefined;
   readonly provide: (values: readonly (readonly [name: string, text: string])[]) => Partial<LoadInput>;

@@ -10,7 +10,7 @@ import { addressSettings } from "./address-settings.ts";
 import { internalTlsSettings } from "./internal-tls.ts";
 
 /**
- * The schemas of all server settings. A process accepts all of them, regardless of which parts it
+ * The schemas of all server settings. A process accepts every setting, regardless of which parts it
  * runs.
  */
 export const schemas = {

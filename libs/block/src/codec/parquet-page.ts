@@ -23,11 +23,11 @@ export function encodePage(values: ColumnValues, encoding: PageEncoding): Uint8A
 export const encodeIndexPage: (indexes: Uint32Array) => Uint8Array = encodeRuns;
 
 /**
- * Decodes a page.
+ * Decodes a Parquet page.
  *
- * @param content - decompressed content of the page.
- * @param dictionary - dictionary of the column, if it has one.
- * @param values - receives the values.
+ * @param content - the decompressed content of the page.
+ * @param dictionary - the column's dictionary, if it has one.
+ * @param values - the output array for the decoded values.
  * @throws {DataLossError | RangeError} if the content does not match `encoding` or is too short.
  */
 export function decodePage(

@@ -105,8 +105,8 @@ function readDictionary(content: Uint8Array, header: PageHeader, column: ColumnV
 }
 
 /**
- * Decodes a data page into `left`, the unfilled part of the column, and returns the number of
- * values decoded.
+ * Decodes a data page into `left`, which is the part of the column that has not been filled yet.
+ * Returns the number of values decoded.
  */
 function readValues(
   content: Uint8Array,

@@ -23,12 +23,12 @@ export interface ParquetColumn {
   readonly encoding: PageEncoding | "RLE_DICTIONARY" | "DICTIONARY_OR_SPLIT";
 }
 
-/** "PAR1", the first and the last four bytes of every Parquet file. */
+/** The magic number "PAR1", which begins and ends every Parquet file. */
 const MAGIC = 0x31524150;
 
 /**
- * Columns below this size are stored uncompressed: starting the compressor costs more than it
- * saves.
+ * Columns below this size are stored uncompressed, because the space saved would not justify the
+ * cost of starting the compressor.
  */
 const COMPRESS_FROM_BYTES = 1024;
 

@@ -2,8 +2,8 @@ import { packBits, unpackBits } from "./bit-packing.ts";
 import { readVarint, writeVarint } from "./page-varint.ts";
 
 /**
- * The number of values in a bit-packed group. This is also the minimum number of equal values that
- * are encoded as a run.
+ * The number of values in a bit-packed group. A value must also repeat at least this many times to
+ * be run-length encoded.
  */
 const GROUP = 8;
 

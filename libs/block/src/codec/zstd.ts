@@ -1,8 +1,8 @@
 import { constants, zstdCompressSync, zstdDecompressSync } from "node:zlib";
 
 /**
- * We use compression level 3 because it was the highest level that was still fast in our
- * measurements.
+ * We use Zstandard's default compression level, 3, because higher levels compressed too slowly when
+ * we measured them.
  */
 const PARAMETERS = { [constants.ZSTD_c_compressionLevel]: 3 };
 

@@ -26,9 +26,9 @@ const DEFAULT_MAX_READS = 8;
  */
 const ROLLUP_LEVEL = 2;
 /**
- * Datasets up to this stored size are merged in an arena, and larger datasets on the heap. An arena
- * keeps every temporary array until the dataset is finished, which would take too much memory for a
- * large dataset.
+ * A dataset is merged in an arena if its stored size is within this limit, and on the heap
+ * otherwise. An arena keeps every temporary array until the dataset is finished, which would take
+ * too much memory for a large dataset.
  */
 const ARENA_BYTES = 4 << 20;
 
@@ -87,7 +87,10 @@ export interface MergedBlock<Sink extends PartSink> {
   readonly sink: Sink;
 }
 
-/** Result of a merge, where `rowsIn = rowsOut + repeatedRows + deletedRows + summedRows`. */
+/**
+ * The result of a merge. The row counts satisfy `rowsIn = rowsOut + repeatedRows + deletedRows +
+ * summedRows`.
+ */
 export interface MergeResult<Sink extends PartSink> {
   /**
    * The output blocks, sorted by tenant. There is one block for each tenant that still has rows
@@ -96,14 +99,14 @@ export interface MergeResult<Sink extends PartSink> {
   readonly outputs: readonly MergedBlock<Sink>[];
   readonly rowsIn: number;
   readonly rowsOut: number;
-  /** Number of dropped duplicates. */
+  /** The number of duplicate rows that were dropped. */
   readonly repeatedRows: number;
   /**
    * The number of rows that deletions removed, by tenant. Tenants with no deleted rows have no
    * entry.
    */
   readonly deletedRows: ReadonlyMap<string, number>;
-  /** The number of rows that were eliminated by summing rows in the same time bucket. */
+  /** The number of rows eliminated by downsampling, which sums the rows in the same time bucket. */
   readonly summedRows: number;
   /** The total number of bytes read from the source blocks. */
   readonly bytesRead: number;
@@ -166,8 +169,9 @@ export class BlockMerge<Sink extends PartSink> {
       if (output) written.push(output);
     }
     if (this.#isFaulty) throw new FaultySourcesError([...this.#faults.values()].sort(byBlock));
-    // Write the metadata last, because each block records how many blocks the merge produced. That
-    // number is only known now, since a tenant gets no block if all of its rows were deleted.
+    // Write the metadata last, because each block records how many blocks the merge produced. We
+    // can't know that number in advance, since a tenant gets no block if all of its rows were
+    // deleted.
     return this.#result(written.map((output) => this.#finish(output, written.length)));
   }
 
@@ -289,7 +293,7 @@ export class BlockMerge<Sink extends PartSink> {
   }
 
   /**
-   * Records the block as faulty if `error` shows that it is missing or damaged. Any other error is
+   * Records the block as faulty if `error` indicates a missing or damaged block. Any other error is
    * rethrown.
    */
   #blame(block: string, error: unknown): undefined {

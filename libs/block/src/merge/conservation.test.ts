@@ -71,8 +71,8 @@ describe("ConservationLedger", () => {
 });
 
 /**
- * Sums the test rows per minute, lets `tamper` modify the result, and then has the ledger verify
- * it.
+ * Sums the test rows per minute and lets `tamper` modify the sums. Then asks the ledger to verify
+ * the modified result.
  */
 function balanceSums(tamper: (summed: ProfileColumns) => ProfileColumns): void {
   const merger = new ProfileMerger();
@@ -119,8 +119,8 @@ describe("ConservationLedger of sums", () => {
 });
 
 /**
- * Appends either two extra rows or one extra sample. Their values are 0, so the counts change but
- * the sums do not.
+ * Appends either two extra rows or one extra sample. The added values are 0, so the counts change
+ * but the sums do not.
  */
 function repeated({ rows: all, samples, ...rest }: ProfileColumns, what: "rows" | "samples"): ProfileColumns {
   const more = what === "rows" ? 2 : 0;

@@ -3,8 +3,8 @@ import { type ExactColumn, ExactSums, exactToBigInt, LARGEST } from "@hearth/exa
 import { type ProfileColumns, seriesKey } from "@hearth/profile";
 
 /**
- * The counts and sums for one series. Like all sums in Hearth, these saturate at the largest signed
- * 64-bit integer.
+ * The counts and sums for one series. As everywhere in Hearth, the sums saturate at the largest
+ * signed 64-bit integer.
  */
 interface Tally {
   rows: number;
@@ -29,10 +29,10 @@ export class ConservationLedger {
   #rowsKept = 0;
 
   /**
-   * Records the rows of a source.
+   * Records the rows from one of the merge's inputs.
    *
-   * @param kept - indexes of the rows that the merge keeps.
-   * @param deletedRows - number of rows that were left out because of deletions.
+   * @param kept - the indexes of the rows that the merge keeps.
+   * @param deletedRows - the number of rows that were left out because of deletions.
    */
   add(columns: ProfileColumns, kept: Uint32Array, deletedRows: number): void {
     this.#rowsIn += columns.rows.count - deletedRows;
@@ -60,8 +60,8 @@ export class ConservationLedger {
   }
 
   /**
-   * Checks that the output still matches the recorded input after its rows have been summed per
-   * time bucket.
+   * Checks that the output, whose rows have been summed per time bucket, still matches the recorded
+   * input.
    *
    * @throws {InvariantError} if summing changed the totals of a series, or increased its number of
    *   rows or samples.

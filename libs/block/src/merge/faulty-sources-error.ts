@@ -3,9 +3,7 @@ import { Code, DataLossError, DomainError, NotFoundError } from "@hearth/errors"
 /** A source block that cannot be merged. */
 export interface SourceFault {
   readonly block: string;
-  /**
-   * Whether the block's object does not exist (`missing`), or exists but is corrupt (`damaged`).
-   */
+  /** `missing` if the block's object does not exist, or `damaged` if it exists but is corrupt. */
   readonly kind: "missing" | "damaged";
   readonly reason: string;
 }
@@ -29,7 +27,8 @@ export class FaultySourcesError extends DomainError {
 
 /**
  * Classifies an error that occurred while reading a block. Returns a fault if the block is missing
- * or damaged, and undefined for any other error, which may be temporary or unrelated to the block.
+ * or damaged. Returns undefined for all other errors, because they may be temporary or unrelated to
+ * the block.
  */
 export function faultOf(block: string, error: unknown): SourceFault | undefined {
   if (error instanceof NotFoundError) return { block, kind: "missing", reason: error.message };

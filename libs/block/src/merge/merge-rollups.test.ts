@@ -86,8 +86,7 @@ describe("optional sections", () => {
     const [block] = await mergedUp([row(1), row(2)], 2);
     const wire = fromBinary(BlockMetaSchema, encodeBlockMeta(block!.meta));
     expect(wire.datasets[0]!.sections.map(({ kind }) => kind)).toEqual([1, 2, 3, 4, 5, 6]);
-    // Simulate an older reader, which does not know about the `optionalSections` field and ignores
-    // it.
+    // Simulate a reader that predates the `optionalSections` field and therefore ignores it.
     const older = blockMetaFromWire({
       ...wire,
       datasets: wire.datasets.map((dataset) => ({ ...dataset, optionalSections: [] })),

@@ -84,8 +84,9 @@ function checkRewrite(sorted: readonly BlockMeta[], outputLevel: number): void {
 }
 
 /**
- * Checks that the blocks can be merged into the requested level. A tier must be requested
- * explicitly with `outputLevel`, so an ordinary merge is rejected if the next level is a tier.
+ * Checks that the blocks can be merged into the requested level. Merging into a tier must be
+ * requested explicitly with `outputLevel`. An ordinary merge (`outputLevel` 0) is therefore
+ * rejected if its output would reach a tier's level.
  */
 function checkLevels(sorted: readonly BlockMeta[], outputLevel: number): void {
   const { level, tenant } = sorted[0]!;

@@ -22,7 +22,7 @@ export class PartReads {
   readonly #started: Promise<PartRead>[] = [];
 
   /**
-   * Starts prefetching the first parts immediately.
+   * Creates the reader and immediately starts prefetching the first source datasets in `parts`.
    *
    * @param options.maxReads - the number of datasets to read concurrently, at least 1.
    */

@@ -3,8 +3,8 @@ import { fetchStoredSections, type RangeReader, type StoredSection } from "../da
 import { DATASET_SECTIONS } from "../decode-dataset.ts";
 
 /**
- * The maximum size of a block whose datasets are all fetched in a single request. For such a small
- * block, downloading some unneeded bytes is cheaper than making one request per dataset.
+ * If a block is no larger than this, we fetch all of its datasets in a single request. For such a
+ * small block, downloading some unneeded bytes is cheaper than making one request per dataset.
  */
 const WHOLE_READ_BYTES = 1 << 20;
 

@@ -15,8 +15,8 @@ export interface StoredRows {
 }
 
 /**
- * Encodes the rows as a Parquet file. There is one row per profile and series, sorted by (series,
- * time, profile ID).
+ * Encodes the rows as a Parquet file. There is one row for each combination of profile and series.
+ * Rows are sorted by series, then by time, and then by profile ID.
  */
 export function encodeProfiles({ rows, sharing }: StoredRows): Uint8Array {
   const columns: ParquetColumn[] = [

@@ -16,8 +16,8 @@ export interface DatasetRollups {
 
 /**
  * Encodes the `rollup` section. It starts with a directory of the profile types, followed by the
- * marks (ID hashes) of the dataset's earliest and latest profiles. The stack traces and sums for
- * each profile type come last.
+ * hashed IDs of the dataset's earliest and latest profiles. The stack traces and sums for each
+ * profile type come last.
  */
 export function encodeRollups({ types, ends }: DatasetRollups, memory: Memory = heap): Uint8Array {
   const directory = new VarintWriter(memory);

@@ -22,14 +22,14 @@ export interface SampleSharing {
    */
   readonly like: Int32Array | undefined;
   /**
-   * A flag for each row, set to 1 if the row reuses an earlier row's values as well as its stack
-   * traces (see `like`). This is possible when both rows have the same values after dividing by
-   * their respective `unit`. The column is omitted if no flag is set.
+   * A flag for each row, set to 1 if the row reuses not only an earlier row's stack traces (see
+   * `like`) but also its values. This is possible if the two rows' values are equal once each row
+   * is divided by its own `unit`. The column is omitted if no flag is set.
    */
   readonly likeValues: Int32Array | undefined;
   /**
-   * The common factor that each row's values are divided by before they are stored. It is always at
-   * least 1, and the column is omitted if it is 1 for every row.
+   * The common factor of each row's values, which is always at least 1. The values are divided by
+   * this factor before they are stored. The column is omitted if the factor is 1 for every row.
    */
   readonly unit: Float64Array | undefined;
 }
@@ -121,8 +121,8 @@ export function storedSamples(
  * Restores samples from their stored form, in place.
  *
  * @returns the stack trace indexes, which overwrite the deltas in `stacktraceDelta`.
- * @throws {DataLossError} if a row refers to a row that does not exist or has a different number of
- *   samples.
+ * @throws {DataLossError} if a row shares its samples with another row, but that other row does not
+ *   exist or has a different number of samples.
  */
 export function expandSamples(
   { count, firstSample }: Pick<RowColumns, "count" | "firstSample">,
@@ -194,8 +194,8 @@ function greatestDivisor(values: Float64Array, { first, end }: SampleRange): num
   for (let i = first + 1; i < end && unit !== 1; i++) {
     const value = values[i]!;
     const quotient = value / unit;
-    // Check whether `unit` divides `value`. Floating-point division is safe here, because with
-    // integers below 2^52 a fractional quotient is never rounded to a whole number.
+    // Check whether `unit` divides `value`. Floating-point division is safe here: when both
+    // operands are integers below 2^52, a fractional quotient is never rounded to a whole number.
     if (quotient !== Math.floor(quotient)) unit = greatestCommonDivisor(value, unit);
   }
   return Math.max(1, unit);
@@ -261,7 +261,8 @@ function writeDeltas(to: Int32Array, stacktrace: Uint32Array, first: number, end
 }
 
 /**
- * Decodes the deltas written by {@link writeDeltas} in place. The additions wrap around at 2^32.
+ * Reverses the delta encoding of {@link writeDeltas}, modifying `numbers` in place. The additions
+ * wrap around at 2^32.
  */
 function sumDeltas(numbers: Uint32Array, first: number, end: number): void {
   for (let i = first, last = 0; i < end; i++) numbers[i] = last = (last + numbers[i]!) >>> 0;

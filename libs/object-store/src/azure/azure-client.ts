@@ -21,8 +21,8 @@ import { openContainer, type Container } from "./container.ts";
 const NAMES = { put: "Put Blob", get: "Get Blob", delete: "Delete Blob", list: "List Blobs" };
 
 /**
- * The page size for listings. It is smaller than for S3, because Azure returns many more properties
- * per object.
+ * The page size for listings. We use smaller pages than we do for S3, because Azure returns many
+ * more properties per object.
  */
 const BLOBS_PER_PAGE = 100;
 

@@ -8,7 +8,7 @@ import { FailedPreconditionError } from "@hearth/errors";
 
 export interface Container {
   readonly client: ContainerClient;
-  /** A description of the credentials that the client uses. It contains no secrets. */
+  /** A description of the client's credentials. The description contains no secrets. */
   readonly identity: string;
 }
 

@@ -20,8 +20,8 @@ export class BucketGoneError extends UnavailableError {
 }
 
 /**
- * Checks that the bucket itself still exists. Call this before reporting an object as missing,
- * because an unmounted disk looks like an empty folder, and callers would otherwise drop their
+ * Checks that the bucket itself still exists. Call this before reporting an object as missing. An
+ * unmounted disk looks like an empty folder, so without this check, callers would drop their
  * references to every object on that disk.
  *
  * We recognize a bucket by its staging folder. If that folder is gone but other files remain,
@@ -54,14 +54,15 @@ async function holdsFile(root: string): Promise<boolean> {
   return false;
 }
 
-/** Creates the staging folder, with permissions that keep other users on the machine out. */
+/** Creates the staging folder and makes it inaccessible to other users on the machine. */
 export async function makeStaging(root: string): Promise<void> {
   await mkdir(join(root, STAGING_FOLDER), { recursive: true, mode: 0o700 });
 }
 
 /**
- * Matches the folder names in a segment's path: a shard number or `anonymous`. We also check files
- * and symlinks with these names, because they could prevent the folder from being created.
+ * Matches the folder names in a segment's path: a shard number or `anonymous`. A file or symlink
+ * with such a name could prevent the folder from being created, so {@link expectWritable} checks
+ * every entry that matches.
  */
 const SEGMENT_FOLDER_NAME = /^(?:\d+|anonymous)$/u;
 

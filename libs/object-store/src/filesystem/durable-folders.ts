@@ -36,7 +36,10 @@ export class DurableFolders {
     this.#root = root;
   }
 
-  /** Creates the folder and its parents durably. `folder` must be below the root. */
+  /**
+   * Durably creates a folder and any missing parent folders. `folder` must be inside the root
+   * folder.
+   */
   ensure(folder: string): Promise<void> {
     if (folder === this.#root) return Promise.resolve();
     const known = this.#known.get(folder);
@@ -56,7 +59,7 @@ export class DurableFolders {
     for (let path = folder; path !== this.#root; path = dirname(path)) this.#known.delete(path);
   }
 
-  /** Makes all current entries of the folder durable. */
+  /** Syncs the folder to disk, so that all of its current directory entries survive a crash. */
   sync(folder: string): Promise<void> {
     const waiting = this.#waiting.get(folder);
     if (waiting) return waiting;
@@ -111,8 +114,8 @@ export async function syncFolder(folder: string): Promise<void> {
 }
 
 /**
- * Creates a folder if it does not exist yet. The caller must sync the parent either way, because
- * another process may have created the folder without syncing it yet.
+ * Creates a folder if it does not exist yet. The caller must sync the parent folder either way,
+ * because another process may have created the folder but not yet synced the parent.
  */
 async function createFolder(folder: string): Promise<void> {
   try {

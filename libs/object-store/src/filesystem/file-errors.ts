@@ -9,19 +9,19 @@ export function errnoOf(error: unknown): string | undefined {
   return typeof code === "string" ? code : undefined;
 }
 
-/** Converts an error from reading a key to a `DomainError`. */
+/** Converts a filesystem error that occurred while reading `key` into a `DomainError`. */
 export function readFailure(key: string, error: unknown): unknown {
   const errno = errnoOf(error);
   if (errno === "ENOENT" || errno === "ENOTDIR" || errno === "EISDIR") return new ObjectNotFoundError(key);
   return storageFailure(key, error);
 }
 
-/** Wraps a read error that affects only one object, while the rest of the bucket is working. */
+/** Wraps a read error that affects a single object rather than the whole bucket. */
 export function objectFailure(key: string, error: unknown): ObjectUnreadableError {
   return new ObjectUnreadableError(key, problemOf(error), { cause: error });
 }
 
-/** Converts an error from writing a key to a `DomainError`. */
+/** Converts the error from a failed write into a `DomainError`. */
 export function writeFailure(key: string, error: unknown): unknown {
   const errno = errnoOf(error);
   if (errno === "ENOTDIR" || errno === "EISDIR" || errno === "ENOTEMPTY") {
@@ -31,8 +31,8 @@ export function writeFailure(key: string, error: unknown): unknown {
 }
 
 /**
- * Converts a system error to an `UnavailableError`. The original message contains file paths, so we
- * keep it only in `cause`, which is not sent to clients.
+ * Converts a system error to an `UnavailableError`. The system error's message contains file paths,
+ * so we keep that error only in `cause`, which is not sent to clients.
  */
 function storageFailure(key: string, error: unknown): unknown {
   if (error instanceof DomainError || errnoOf(error) === undefined) return error;

@@ -35,14 +35,14 @@ import { isAbandoned, stagedFileName } from "./staged-file.ts";
 const PROBE_BYTES = 64 * 1024;
 
 /**
- * For reads longer than this, we check that the range fits within the file before allocating a
- * buffer.
+ * If a read is longer than this many bytes, we check that the range fits within the file before
+ * allocating a buffer.
  */
 const CHECKED_LENGTH = 1 << 20;
 
 /**
- * The number of folder levels below `segments` that `checkAccess` inspects. This covers the
- * long-lived `{shard}/anonymous` folders.
+ * How many folder levels `checkAccess` inspects below `segments`. Two levels are enough to reach
+ * the long-lived `{shard}/anonymous` folders.
  */
 const SEGMENT_FOLDER_DEPTH = 2;
 
@@ -60,7 +60,10 @@ export class FilesystemObjectStore implements ObjectStore, AsyncDisposable {
   readonly #staging: string;
   readonly #deps: FilesystemObjectStoreDeps;
   readonly #folders: DurableFolders;
-  /** The file operations that are still running, even if their callers have already aborted. */
+  /**
+   * The file operations that are still running, including operations that the caller has already
+   * aborted.
+   */
   readonly #pending = new Set<Promise<unknown>>();
 
   /**
@@ -179,8 +182,8 @@ export class FilesystemObjectStore implements ObjectStore, AsyncDisposable {
   }
 
   /**
-   * Moves a staged file to its final path. If the destination folder has been removed in the
-   * meantime, we recreate it and retry once.
+   * Moves a staged file to its final path. If the move fails because the destination folder has
+   * been removed, we recreate the folder and retry once.
    */
   async #publish(staged: string, path: string, key: string, options: PutOptions): Promise<void> {
     const move = options.ifNoneMatch === "*" ? moveUnlessTaken : rename;
@@ -232,14 +235,14 @@ export class FilesystemObjectStore implements ObjectStore, AsyncDisposable {
   }
 
   /**
-   * Returns whether a read error is limited to this object, such as wrong file permissions or a bad
-   * sector. We find out by checking whether a different operation on the bucket succeeds.
+   * Returns whether a read error affects only this object, as it would with wrong file permissions
+   * or a bad sector. We find out by checking whether a different operation on the bucket succeeds.
    */
   async #concernsOnlyObject(key: string, error: unknown): Promise<boolean> {
     const errno = errnoOf(error);
     const tryOthers = {
-      // `stat` needs access to all parent folders but not to the file itself. If it succeeds, only
-      // the file's own permissions are wrong.
+      // `stat` needs access to all parent folders but not to the file itself. So if `stat`
+      // succeeds, the permission problem is limited to this one file.
       EACCES: () => stat(join(this.#root, key)),
       EPERM: () => stat(join(this.#root, key)),
       EIO: () => this.#tryWriting(new AbortController().signal),
@@ -370,8 +373,8 @@ function ignoreMissing(error: unknown): undefined {
 }
 
 /**
- * Ignores the `rmdir` errors that mean the folder is not empty or is already gone, and rethrows all
- * other errors.
+ * Ignores an `rmdir` error if it means that the folder is not empty or is already gone. Any other
+ * error is rethrown.
  */
 function ignoreUsed(error: unknown): void {
   const errno = errnoOf(error);

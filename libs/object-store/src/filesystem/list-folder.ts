@@ -8,7 +8,9 @@ import type { ListEntry, ListOptions } from "../object-store.ts";
 import { expectBucket } from "./bucket-folder.ts";
 import { errnoOf, readFailure } from "./file-errors.ts";
 
-/** The parameters of a `list` call, which stay the same as it recurses through the folders. */
+/**
+ * The parameters of a `list` call. They stay the same throughout the recursive walk of the folders.
+ */
 export interface Listing {
   /** The absolute path of the bucket's root folder. */
   readonly root: string;

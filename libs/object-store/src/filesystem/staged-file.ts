@@ -1,8 +1,8 @@
 /**
- * Objects are first written to a temporary ("staged") file named `{host}.{pid}.{random}`. A crash
- * can leave such files behind, so on startup we remove those whose writer is no longer running.
- * Removing an active file by mistake loses no data, because its `put` then fails instead of being
- * acknowledged.
+ * Each object is first written to a temporary ("staged") file named `{host}.{pid}.{random}`. A
+ * crash can leave such files behind, so on startup we remove any staged file whose writer is no
+ * longer running. If we mistakenly remove a file that is still being written, no acknowledged data
+ * is lost, because the writer's `put` simply fails.
  */
 
 /**
@@ -20,9 +20,9 @@ export interface StagingObserver {
 }
 
 /**
- * A staged file older than this is considered abandoned, since no write takes anywhere near as
- * long. We need this rule for files from other hosts, where we cannot check whether the writer is
- * still running.
+ * A staged file older than this is considered abandoned, because no write takes nearly that long.
+ * We need this rule for files written by other hosts, since we cannot check whether a process on
+ * another host is still running.
  */
 const MAX_AGE_MS = 3_600_000;
 

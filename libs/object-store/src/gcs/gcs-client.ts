@@ -36,8 +36,8 @@ const SCOPE = "https://www.googleapis.com/auth/devstorage.read_write";
 type Request = Omit<HttpRequest, "origin" | "headers"> & { readonly headers?: HeaderMap };
 
 /**
- * The fields that we read from GCS JSON API responses. This one type covers object metadata,
- * listings and errors.
+ * The fields that we read from the responses of the GCS JSON API. This one type covers object
+ * metadata, listings and errors.
  */
 interface Resource {
   readonly kind?: string;

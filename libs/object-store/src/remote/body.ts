@@ -11,8 +11,9 @@ import { RequestError } from "./bucket-client.ts";
 
 const SLICE_BYTES = 1 << 20;
 /**
- * The largest body that we hash with Web Crypto. Web Crypto does the hashing in the thread pool,
- * but it first copies the input on the calling thread, so a larger body would block the event loop.
+ * The maximum size of a body that we hash with Web Crypto. Although Web Crypto hashes in the thread
+ * pool, it first copies the input on the calling thread. Copying a larger body would block the
+ * event loop.
  */
 const MAX_COPIED_BYTES = 16 << 20;
 
@@ -56,8 +57,8 @@ export async function readBody(body: AsyncIterable<Uint8Array>): Promise<Uint8Ar
  *
  * @param contentRange - the `Content-Range` header, which is missing if a proxy sent the whole
  *   object.
- * @throws {RequestError} if the response does not cover the range. The kind `too-short` means that
- *   the stored object is truncated. The kind `transient` means that only the response was
+ * @throws {RequestError} if the response does not cover the range. If the error's kind is
+ *   `too-short`, the stored object is truncated. If it is `transient`, only the response was
  *   incomplete, so the read can be retried.
  */
 export function rangeOfResponse(

@@ -19,7 +19,10 @@ export interface BucketClient extends AsyncDisposable {
    * before `startAfter`, so the caller has to sort and filter it.
    */
   list(request: PageRequest, signal: AbortSignal): Promise<Page>;
-  /** Describes an operation on the objects below `prefix`, for error messages. */
+  /**
+   * Returns a description, for use in error messages, of an operation on the objects under
+   * `prefix`.
+   */
   describe(operation: Operation, prefix: string): OperationFacts;
 }
 
@@ -27,9 +30,12 @@ export type Operation = "put" | "get" | "delete" | "list";
 
 /** Details about a storage operation, for use in error messages. They never contain secrets. */
 export interface OperationFacts {
-  /** The service's name for the operation, such as `PutObject`. */
+  /** The storage service's name for the operation, such as `PutObject`. */
   readonly name: string;
-  /** The permission that the operation requires, and the resource it must be granted on. */
+  /**
+   * The permission that the operation requires, including the resource on which the permission must
+   * be granted.
+   */
   readonly permission: string;
   readonly identity: string;
   readonly bucket: string;
@@ -64,7 +70,10 @@ export type FailureKind =
   | "exists"
   /** The requested range extends past the end of the object. */
   | "too-short"
-  /** This one object cannot be read, for example because it was archived. */
+  /**
+   * The requested object cannot be read, for example because it was archived. Other objects are not
+   * affected.
+   */
   | "unreadable"
   /** The failure is temporary, so retrying the request may succeed. */
   | "transient"

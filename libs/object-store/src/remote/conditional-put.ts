@@ -68,9 +68,9 @@ export class ConditionalPuts {
   #probe(signal: AbortSignal): Promise<boolean> {
     const overwrite = async ({ key }: ScratchObject): Promise<boolean> => {
       try {
-        // Use content that differs from the scratch object's. When a retried put finds identical
-        // content, it assumes that its first attempt succeeded, so we would wrongly conclude that
-        // the header was ignored.
+        // Write different bytes from those already in the scratch object. A retried put that finds
+        // identical content assumes that its first attempt succeeded. That would make us wrongly
+        // conclude that the `If-None-Match` header was ignored.
         await this.#bucket.put(key, SCRATCH_BYTES.subarray(1), { ifNoneMatch: "*" }, signal);
         return false;
       } catch (error) {

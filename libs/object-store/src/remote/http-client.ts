@@ -36,8 +36,8 @@ const LOOPBACK = /^(?:localhost|127\.[\d.]+|\[::1\])$/u;
 const IDLE_CONNECTION_MS = 15_000;
 
 /**
- * An HTTP client with a pool of connections to a storage service. It honors `HTTPS_PROXY`, unless
- * the endpoint is a loopback address.
+ * An HTTP client that keeps a pool of connections to a storage service. The client honors
+ * `HTTPS_PROXY`, unless the endpoint is a loopback address.
  */
 export class HttpClient implements AsyncDisposable {
   readonly #agent: Dispatcher;

@@ -32,7 +32,10 @@ export class RemoteObjectStore implements ObjectStore, AsyncDisposable {
   readonly #deps: RemoteDeps;
   readonly #bucket: RetryingBucket;
   readonly #conditionalPuts: ConditionalPuts;
-  /** Monotonic time of the last successful put. A failed put resets it. */
+  /**
+   * The time of the last successful put, on the monotonic clock. A failed put resets this field to
+   * `-Infinity`.
+   */
   #wroteAtMs = -Infinity;
 
   constructor(client: BucketClient, settings: RemoteSettings, { clock, random }: RemoteDeps) {

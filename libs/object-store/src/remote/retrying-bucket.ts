@@ -48,8 +48,9 @@ const MIB = 1 << 20;
 const TIMEOUT_MS_PER_MIB = 1_000;
 const HEDGE_MS_PER_MIB = 50;
 /**
- * When reading a whole object, we don't know its size in advance, so we base the timeout on this
- * size. It has to cover metastore backups, which are the largest objects that we read whole.
+ * The object size that we assume when computing the timeout for reading a whole object, since the
+ * real size is not known in advance. The value must be large enough for metastore backups, which
+ * are the largest objects that we read whole.
  */
 const WHOLE_OBJECT_BYTES = 256 * MIB;
 

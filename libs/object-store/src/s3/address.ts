@@ -3,7 +3,7 @@ import type { S3Settings } from "@hearth/config";
 import { encode } from "../remote/http-client.ts";
 
 export interface BucketAddress {
-  /** Scheme, host and port. */
+  /** The scheme, host and port that requests are sent to. */
   readonly origin: string;
   /** Value of the `Host` header. */
   readonly host: string;

@@ -8,8 +8,8 @@ import { RequestError } from "../remote/bucket-client.ts";
 import type { Credentials } from "./credentials.ts";
 
 /**
- * The AWS SDK tags credentials with the source they came from. This table maps each tag to the
- * description that we use in error messages.
+ * Maps the tags that the AWS SDK uses for credential sources to the descriptions that we show in
+ * error messages.
  */
 const SOURCES = [
   ["CREDENTIALS_ENV_VARS_STS_WEB_ID_TOKEN", () => `role ${process.env["AWS_ROLE_ARN"]}`],
@@ -66,7 +66,7 @@ async function fetchFromSdk(region: string): Promise<Credentials> {
 
 /**
  * Describes an access key for error messages. We show only the last four characters of the key ID,
- * in case someone has entered the secret key there by mistake.
+ * in case someone has entered the secret key as the ID by mistake.
  */
 function keyName(accessKeyId: string): string {
   return `access key …${accessKeyId.slice(-4)}`;

@@ -6,7 +6,7 @@ export interface Credentials {
   readonly sessionToken: string | undefined;
   /** When the credentials expire, or Infinity if they never do. */
   readonly expiresUnixMs: number;
-  /** A description of who the credentials belong to. It contains no secrets. */
+  /** Describes who the credentials belong to, without revealing any secrets. */
   readonly identity: string;
 }
 
@@ -60,7 +60,7 @@ export class CredentialCache {
     return current;
   }
 
-  /** Notes that the server did not accept `credentials`, so that new ones are fetched. */
+  /** Records that the server rejected `credentials`, so that we fetch new credentials. */
   reject(credentials: Credentials): void {
     if (credentials === this.#current) this.#rejected = credentials;
   }

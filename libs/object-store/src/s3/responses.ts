@@ -1,6 +1,6 @@
 /**
- * Parses S3 listings and error responses, and adds advice to errors that may be caused by wrong
- * settings.
+ * Parses S3 listings and error responses. If an error may be caused by a wrong setting, we add
+ * advice to the error message.
  */
 import { XMLParser } from "fast-xml-parser";
 
@@ -42,8 +42,8 @@ const NOT_S3 = "the response did not come from S3; check -storage.s3.endpoint an
 const WRONG_REGION = "check -storage.s3.region and -storage.s3.endpoint";
 
 /**
- * The S3 error codes that need special handling, either because their HTTP status would be
- * misclassified or because we have advice for the operator.
+ * The S3 error codes that need special handling, either because the HTTP status alone would lead us
+ * to misclassify the error, or because we have advice for the operator.
  */
 const KNOWN_CODES: ReadonlyMap<string, readonly [kind: FailureKind, advice?: string]> = new Map([
   ["NoSuchKey", ["missing"]],
@@ -91,7 +91,10 @@ export function decodePage(body: Uint8Array): Page {
   return { entries: [...objects, ...folders], nextToken: hasMore ? NextContinuationToken : undefined };
 }
 
-/** Parses the body of an S3 error response. Returns an empty document for any other body. */
+/**
+ * Parses the body of an S3 error response. Returns an empty document if the body is not an S3
+ * error.
+ */
 export function decodeError(body: Uint8Array): ErrorDocument {
   return parse(new TextDecoder().decode(body)).Error ?? {};
 }

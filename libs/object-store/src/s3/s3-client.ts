@@ -71,8 +71,8 @@ class S3Client implements BucketClient {
   /**
    * Returns an object's size and modification time. We GET the first byte instead of sending a HEAD
    * request, because HEAD responses have no error body. Without that body, we couldn't tell a
-   * missing object from a missing bucket, or an expired token from clock skew. Both requests cost
-   * the same.
+   * missing object from a missing bucket, or an expired token from clock skew. A GET costs the same
+   * as a HEAD.
    */
   async head(key: string, signal: AbortSignal): Promise<ObjectInfo> {
     const { body, headers } = await this.#getObject(key, { offset: 0, length: 1 }, signal).catch(

@@ -19,7 +19,7 @@ export function readKeyValue(reader: WireReader, end: number): OtlpAttribute {
   return { key, keyIndex, value };
 }
 
-/** Decodes the `KeyValueAndUnit` message that ends at `end`. The unit is dropped. */
+/** Decodes one `KeyValueAndUnit` message, which ends at byte offset `end`. The unit is dropped. */
 export function readKeyValueAndUnit(reader: WireReader, end: number): OtlpAttribute {
   let keyIndex = 0;
   let value: OtlpAttributeValue;

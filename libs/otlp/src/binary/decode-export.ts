@@ -26,8 +26,8 @@ import { detectSampleLayout } from "./sample-layout.ts";
  * only be detected once all tables have been read. The first pass reads the tables and records
  * where each sample is, and the second pass decodes the samples.
  *
- * @throws {InvalidArgumentError} if the message is invalid, has an older layout, or exceeds the
- *   limits.
+ * @throws {InvalidArgumentError} if the message is invalid, uses a layout from before OTLP 1.8, or
+ *   exceeds the limits.
  */
 export function decodeOtlpExport(bytes: Uint8Array, limits: OtlpLimits = DEFAULT_OTLP_LIMITS): OtlpExport {
   return new ExportDecoder(new WireReader(bytes, { subject: "otlp export", ...limits })).decode();

@@ -4,7 +4,9 @@ import type { SampleLayout } from "./sample-layout.ts";
 
 const TIMESTAMP_BYTES = 8;
 
-/** Decodes the `Sample` message that ends at `end`, in the given layout. */
+/**
+ * Decodes one `Sample` message using the given field layout. The message ends at byte offset `end`.
+ */
 export function readSample(
   reader: WireReader,
   end: number,

@@ -63,7 +63,7 @@ export class AttributeFilter {
     return !this.#excluded.has(key) && !this.#excludedPrefixes.some((prefix) => key.startsWith(prefix));
   }
 
-  /** Whether an attribute of a sample becomes a label. */
+  /** Returns whether the sample attribute with the given key becomes a label. */
   keepsOfSample(key: string): boolean {
     return (this.#onlyFromSamples?.has(key) ?? true) && this.keeps(key);
   }

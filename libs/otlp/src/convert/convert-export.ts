@@ -24,13 +24,13 @@ import { ScopeLabels } from "./scope-labels.ts";
 import { SymbolsConverter } from "./symbols-converter.ts";
 
 export interface ConvertOptions {
-  /** The timestamp to use for profiles that don't have their own. */
+  /** The default timestamp, used for profiles that do not specify a time. */
   readonly nowNanos: bigint;
   readonly limits: ConvertLimits;
   readonly attributes?: AttributePolicy;
   /**
-   * Relabels and validates a label set. Results are cached within each resource and scope. If this
-   * is omitted, label sets are left unchanged.
+   * Relabels and validates a label set. Results are cached separately for each OTLP resource and
+   * scope. If this function is omitted, label sets are left unchanged.
    */
   readonly prepareLabels?: PrepareLabels;
 }
@@ -48,10 +48,10 @@ const DEFAULT_DURATION_NANOS = 10_000_000_000;
 const INT64_LIMIT = 2n ** 63n;
 
 /**
- * Converts a decoded OTLP export to the intermediate form that `buildServices` turns into rows. The
- * export's dictionary becomes a symbol table that all profiles share. Each profile is split into
- * its metadata (the head) and one group of samples per label set. An invalid profile is rejected
- * without affecting the rest of the export.
+ * Converts a decoded OTLP export to an intermediate form, from which `buildServices` later builds
+ * the rows. The export's dictionary becomes a symbol table that all profiles share. Each profile is
+ * split into its metadata (the head) and one group of samples per label set. An invalid profile is
+ * rejected without affecting the rest of the export.
  */
 export function convertOtlpExport(exported: OtlpExport, options: ConvertOptions): ConvertedExport {
   return new ExportConverter(exported, options).convert();
@@ -136,9 +136,9 @@ class ExportConverter {
   /** Converts one profile, or returns `undefined` if it has no samples to store. */
   #convertProfile(profile: OtlpProfile, labels: ScopeLabels, index: number): ConvertedProfile | undefined {
     if (hasOnlyPayload(profile)) throw unreadPayload(profile);
-    // Skip a profile without samples, since there is nothing to store. Its `sample_type` field must
-    // still be present, but we don't validate the field, because some senders leave the type's name
-    // and unit empty.
+    // If a profile has no samples, skip it, since there is nothing to store. Its `sample_type`
+    // field must still be present. We don't validate the field's contents, though, because some
+    // senders leave the name and unit empty.
     const isEmpty = profile.firstSample === profile.endSample;
     if (isEmpty && profile.sampleType !== undefined) return undefined;
     const kind = this.#kinds.read(profile);

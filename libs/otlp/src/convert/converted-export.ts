@@ -3,7 +3,7 @@ import type { ProfileHead, SampleGroup } from "@hearth/profile";
 import type { Symbols } from "@hearth/symbols";
 import { OUT_OF_RANGE } from "../otlp-export.ts";
 
-/** The result of `convertOtlpExport`, which `buildServices` turns into rows. */
+/** The result of `convertOtlpExport`. Pass it to `buildServices` to turn it into rows. */
 export interface ConvertedExport {
   /** The converted profiles, in their original order. Rejected and empty profiles are left out. */
   readonly profiles: readonly ConvertedProfile[];
@@ -20,7 +20,7 @@ export interface ConvertedExport {
   readonly counts: ConvertCounts;
 }
 
-/** Counts for metrics and logs. */
+/** Statistics about the conversion of an export, for use in metrics and logs. */
 export interface ConvertCounts {
   readonly receivedProfiles: number;
   /** The number of profiles that were rejected. */
@@ -72,9 +72,9 @@ export interface ConvertedProfile {
   /** The labels of the first sample group, used to identify the profile in error messages. */
   readonly labels: Labels;
   /**
-   * The bytes from which `profileIdOf` derives the profile's ID. They cover the samples and the
-   * resource and scope attributes, and don't depend on the order of dictionary entries. If an
-   * export contains identical profiles, each still gets a different payload.
+   * The bytes from which `profileIdOf` derives the profile's ID. They cover the samples, the
+   * resource attributes and the scope attributes, and don't depend on the order of dictionary
+   * entries. Even identical profiles within one export get different payloads.
    */
   readonly payload: Uint8Array;
   /**
@@ -95,7 +95,7 @@ export interface ProfileRejection {
   readonly message: string;
 }
 
-/** The tenant's limits. 0 means no limit. */
+/** The tenant's limits for the conversion. A value of 0 means no limit. */
 export interface ConvertLimits {
   readonly maxSamplesPerProfile: number;
   readonly maxAttributesPerSample: number;

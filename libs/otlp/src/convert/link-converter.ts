@@ -31,13 +31,16 @@ export class LinkConverter {
     if (this.#numbers.length > 0) this.#numbers[0] = 0;
   }
 
-  /** Number of distinct links, including link 0. */
+  /**
+   * The number of distinct span links, including the placeholder at index 0 that means "no link".
+   */
   get count(): number {
     return this.#spanIds.length;
   }
 
   /**
-   * Maps an index in the export's link table to the link's number after deduplication.
+   * Maps an index in the export's link table to a link number. Identical links share the same
+   * number.
    *
    * @throws {RejectedProfile} if the index is out of range.
    */

@@ -36,11 +36,11 @@ const ALL_FLAGS = HAS_FUNCTIONS | HAS_FILENAMES | HAS_LINE_NUMBERS;
 /**
  * Converts the dictionary's locations and their lines. We don't want to lose a whole stack trace to
  * one invalid reference, so a location without a valid function is identified by its address or its
- * binary instead. If it has neither, it becomes an unknown frame.
+ * binary instead. A location that has neither becomes an unknown frame.
  *
  * A mapping gets the `HAS_FUNCTIONS` flag if every location in it has a function. The flags for
  * file names and line numbers work the same way. When `HAS_FUNCTIONS` is set, we drop the
- * locations' addresses, so that locations that differ only in address can be merged.
+ * locations' addresses, which lets us merge locations that differ only in address.
  *
  * @param functions - the dictionary's functions at their original indexes, followed by a
  *   placeholder function for unknown frames.
@@ -203,8 +203,8 @@ class LocationTable {
   build(): Pick<ConvertedLocations, "locations" | "lines"> {
     return {
       locations: {
-        // Shift the mapping indexes up by one. Mapping 0 must be empty in the output, but the
-        // dictionary's mapping 0 may have flags, so it moves to index 1.
+        // Shift the mapping indexes up by one. The output reserves index 0 for an empty mapping.
+        // The dictionary's mapping 0 may have flags set, so it has to move to index 1.
         mapping: this.#mapping.build().map((mapping, index) => (index === 0 ? 0 : mapping + 1)),
         addressLow: this.#addressLow.build(),
         addressHigh: this.#addressHigh.build(),

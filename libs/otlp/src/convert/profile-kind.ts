@@ -10,7 +10,8 @@ export interface ProfileKind {
   /** Whether the sample values are event counts that must be multiplied by the sampling period. */
   readonly isScaledByPeriod: boolean;
   /**
-   * Whether a sample may have several values without a timestamp for each, as in off-CPU profiles.
+   * Whether a sample may have several values without providing one timestamp per value. Only
+   * off-CPU profiles allow this.
    */
   readonly hasManyValues: boolean;
 }
@@ -46,7 +47,8 @@ const NAME_OF_TYPE: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Maps a period type to a profile name. It is used when the sample type is not in `NAME_OF_TYPE`.
+ * Maps a period type to a profile name. This is the fallback for profiles whose sample type is not
+ * in `NAME_OF_TYPE`.
  */
 const NAME_OF_PERIOD_TYPE: ReadonlyMap<string, string> = new Map([
   ["cpu", "process_cpu"],

@@ -4,8 +4,8 @@ import type { LinkConverter } from "./link-converter.ts";
 
 export interface PayloadParts {
   /**
-   * A hash of all resource and scope attributes. It tells resources apart even if they end up with
-   * the same labels.
+   * A hash of all resource and scope attributes. The hash distinguishes resources even if they end
+   * up with the same labels.
    */
   readonly scopeIdentity: Uint8Array;
   readonly groups: readonly GroupBuilder[];
@@ -19,9 +19,9 @@ const HASH_BYTES = 4;
 const LINK_BYTES = 24;
 
 /**
- * Encodes a profile's content as the bytes from which its ID is derived. The encoding avoids
- * dictionary indexes, because a sender may retry the profile in a different batch with a different
- * dictionary, and the ID must stay the same.
+ * Encodes a profile's content into the bytes from which the profile ID is derived. The ID must stay
+ * the same if a sender retries the profile in another batch with a different dictionary, so the
+ * encoding contains no dictionary indexes.
  */
 export function profilePayload({ scopeIdentity, groups, links, hashOf }: PayloadParts): Uint8Array {
   const count = groups.reduce((sum, { values }) => sum + values.length, 0);
@@ -50,8 +50,8 @@ function writeValue(view: DataView, at: number, value: number | bigint): void {
 }
 
 /**
- * Makes identical payloads within an export unique by writing a sequence number into their last
- * four bytes. Otherwise, identical profiles would get the same ID and be dropped as duplicates.
+ * Writes a sequence number into the last four bytes of each payload, so that identical profiles in
+ * an export can be told apart. Otherwise, they would get the same ID and be dropped as duplicates.
  */
 export class PayloadNumbering {
   readonly #counts = new Map<string, number>();

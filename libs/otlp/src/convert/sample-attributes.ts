@@ -10,8 +10,8 @@ export interface SampleSeries {
   /** The attributes that become labels, sorted by key and without duplicate keys. */
   readonly attributes: readonly TextAttribute[];
   /**
-   * The sample's `service.name` attribute, or an empty string if it has none. It overrides the
-   * resource's service name.
+   * The sample's `service.name` attribute, which overrides the resource's service name. This is an
+   * empty string if the sample has no such attribute.
    */
   readonly service: string;
 }

@@ -8,7 +8,8 @@ export interface ValueRules {
    */
   readonly scale: bigint;
   /**
-   * Whether a sample may have several values without a timestamp for each, as in off-CPU profiles.
+   * Whether a sample may have several values without having one timestamp per value. Off-CPU
+   * profiles contain such samples.
    */
   readonly hasManyValues: boolean;
 }

@@ -20,7 +20,10 @@ type Outcome =
   | { readonly type: "dropped" }
   | { readonly type: "refused"; readonly refusal: LabelRefusal };
 
-/** Maximum number of attributes that become labels, even if the tenant has no limit. */
+/**
+ * The maximum number of attributes that become labels. This cap applies even if the tenant has no
+ * label limit.
+ */
 const MAX_ATTRIBUTES = 1024;
 const UNKNOWN_SERVICE = "unknown_service";
 
@@ -46,8 +49,8 @@ export class ScopeLabels {
   readonly #outcomes = new Map<string, Map<SampleSeries, Outcome>>();
   readonly #byContent = new Map<string, Labels>();
   /**
-   * A hash of all attributes, including those that do not become labels. It distinguishes resources
-   * with equal labels.
+   * A hash of all attributes, including those that do not become labels. The hash lets us tell
+   * resources apart even if they have the same labels.
    */
   readonly identity: Uint8Array;
   #trimmedCount = 0;
@@ -125,7 +128,7 @@ export class ScopeLabels {
       else this.#trimmedCount++;
     };
     // Add the sample's attributes first, so that they are kept if we reach the label limit. They
-    // matter most, because they tell the series within a profile apart.
+    // matter most, because they distinguish the series within a profile.
     for (const { key, value } of attributes) add(key, this.#attributes.get(key) ?? value);
     for (const [key, value] of this.#attributes) add(key, value);
     this.#trimmedCount += this.#leftOutCount;
@@ -135,7 +138,7 @@ export class ScopeLabels {
   }
 }
 
-/** Resolves attributes, and drops those with invalid references. */
+/** Resolves the attributes, dropping any attribute that contains an invalid reference. */
 function resolveAll(attributes: readonly OtlpAttribute[], reader: AttributeReader): TextAttribute[] {
   return attributes.flatMap((attribute) => reader.resolve(attribute) ?? []);
 }

@@ -2,9 +2,9 @@ import type { StringColumn } from "@hearth/symbols";
 import type { OtlpStrings } from "../otlp-export.ts";
 
 /**
- * Copies the dictionary's strings into a column at their original indexes, and appends the strings
- * in `more`. String 0 is always empty. If a string is too long, we keep only its end, without
- * splitting a character.
+ * Copies the dictionary's strings into a column, preserving their indexes, and then appends the
+ * strings in `more`. String 0 is always empty. If a string is too long, we cut off its beginning at
+ * a character boundary.
  *
  * @param maxLengthBytes - the maximum length of a string, or 0 for no limit.
  */
@@ -38,7 +38,7 @@ export function convertStrings(
 function keptStart(bytes: Uint8Array, start: number, end: number, maxLengthBytes: number): number {
   if (maxLengthBytes === 0 || end - start <= maxLengthBytes) return start;
   let kept = end - maxLengthBytes;
-  // Skip the remaining bytes of a character that the cut has split.
+  // If the cut falls inside a multi-byte UTF-8 character, skip the rest of that character.
   while (kept < end && (bytes[kept]! & 0xc0) === 0x80) kept++;
   return kept;
 }

@@ -44,8 +44,8 @@ export class SymbolsConverter {
   /** Stack traces as pairs of (parent, location). Pair 0 is the root. */
   readonly #stacktraces: PairInterner;
   /**
-   * Maps each stack index in the dictionary to its stack trace number, or to `UNSEEN` if the stack
-   * hasn't been converted yet.
+   * Maps each stack in the OTLP dictionary to the index of the converted stack trace, or to
+   * `UNSEEN` if the stack hasn't been converted yet.
    */
   readonly #numbers: Uint32Array;
   #truncatedCount = 0;
@@ -232,9 +232,9 @@ class BuildIds {
 }
 
 /**
- * Converts the dictionary's mappings, moving mapping `i` to index `i + 1`. The shift is needed
- * because mapping 0 must be empty in the output, whereas we use the dictionary's mapping 0 to hold
- * the flags for locations without a mapping.
+ * Converts the dictionary's mappings, moving mapping `i` to index `i + 1`. The shift keeps index 0
+ * empty, as the output format requires. The dictionary's own mapping 0 is not empty, because we use
+ * it to hold the flags for locations that have no mapping.
  */
 function convertMappings(
   { mappings, strings }: OtlpDictionary,
@@ -257,7 +257,8 @@ function convertMappings(
   for (let i = 0; i < mappings.count; i++) {
     columns.filename[i + 1] = textIndex(strings, mappings.filename[i]!);
     columns.buildId[i + 1] = buildIds.ofMapping(i);
-    // A location needs its address only if it has no functions.
+    // Skip the address range of a symbolized mapping. Addresses are needed only for locations that
+    // have no functions.
     if (flags[i] !== 0) continue;
     columns.startLow[i + 1] = mappings.startLow[i]!;
     columns.startHigh[i + 1] = mappings.startHigh[i]!;

@@ -29,12 +29,12 @@ import {
 import { parseJson } from "./parse-json.ts";
 
 /**
- * Decodes a JSON export. It accepts both OTLP's JSON format (hex IDs, integer enums, unknown fields
+ * Decodes a JSON export. Accepts both OTLP's JSON format (hex IDs, integer enums, unknown fields
  * ignored) and plain protobuf JSON (base64 IDs). JSON identifies fields by name rather than by
  * number, so the same code handles every version since OTLP 1.8.
  *
- * @throws {InvalidArgumentError} if the message is invalid, has an older layout, or exceeds the
- *   limits.
+ * @throws {InvalidArgumentError} if the message is invalid, uses a layout from before OTLP 1.8, or
+ *   exceeds the limits.
  */
 export function decodeOtlpExportJson(
   input: string | Uint8Array,

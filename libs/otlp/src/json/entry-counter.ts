@@ -1,7 +1,7 @@
 import type { OtlpLimits } from "../otlp-export.ts";
 import { malformedJson } from "./json-values.ts";
 
-/** Enforces the size limits on an export while it is being decoded. */
+/** Enforces size limits while an export is being decoded. */
 export class EntryCounter {
   readonly #limits: OtlpLimits;
   #entryCount = 0;
@@ -17,8 +17,8 @@ export class EntryCounter {
   }
 
   /**
-   * Counts one element of an index list, such as a location in a stack, and throws if the export
-   * has too many.
+   * Counts one element of an index list, such as a location in a stack. Throws if the export has
+   * too many such elements in total.
    */
   countListed(): void {
     if (++this.#listedCount > this.#limits.maxListedCount) throw malformedJson("its lists are too long");

@@ -7,8 +7,8 @@ import { malformedJson } from "./json-values.ts";
 const LONG_NUMBER = /[:,[]\s*-?\d{16}/;
 
 /**
- * Parses JSON without losing digits: integers that a double cannot represent become strings, which
- * is also how protobuf writes 64-bit integers.
+ * Parses JSON without losing digits. An integer that a double cannot represent is returned as a
+ * string, which matches how protobuf's JSON format writes 64-bit integers.
  *
  * @throws {InvalidArgumentError} if the input is not JSON.
  */
@@ -24,7 +24,7 @@ export function parseJson(input: string | Uint8Array): unknown {
 
 /**
  * The maximum number of values in a JSON document. Limiting the body size is not enough, because a
- * value that is only a few bytes long takes much more memory once it is parsed.
+ * parsed value can take far more memory than its few bytes of JSON text.
  */
 const MAX_VALUES = 4_000_000;
 const [COMMA, BRACKET, BRACE] = Buffer.from(",[{");

@@ -11,8 +11,8 @@ interface Kept {
 }
 
 /**
- * A simple reference implementation that tests compare with `RaftLog`. It keeps all entries in an
- * array and uses linear searches.
+ * A simple reference implementation against which `RaftLog` is tested. This class keeps all entries
+ * in an array and uses linear searches.
  */
 export class NaiveLog {
   start: LogPosition;
@@ -31,7 +31,7 @@ export class NaiveLog {
     return this.start.index + this.#kept.length;
   }
 
-  /** The highest index up to which the log is on disk. */
+  /** The index of the last entry that is safely on disk, along with all entries before it. */
   get stableIndex(): number {
     const open = this.#kept.findIndex(({ seq }) => seq === undefined || seq > this.#persistedSeq);
     return open < 0 ? this.lastIndex : this.start.index + open;

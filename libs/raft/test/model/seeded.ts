@@ -27,7 +27,7 @@ export class Chance {
     return items[this.between(0, items.length - 1)]!;
   }
 
-  /** A random subset, in the original order. */
+  /** Returns a random subset of `items`, preserving their order. */
   some<T>(items: readonly T[], probability = 0.5): T[] {
     return items.filter(() => this.isTrue(probability));
   }

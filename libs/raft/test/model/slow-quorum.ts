@@ -12,8 +12,8 @@ export function setOf(nodes: Iterable<NodeId>): number {
 }
 
 /**
- * Returns whether the node set `has` contains a majority of `voters`. In a joint configuration, it
- * must also contain a majority of `outgoing`.
+ * Returns whether the nodes in the bit set `has` include a majority of `voters`. In a joint
+ * configuration, they must also include a majority of `outgoing`.
  */
 export function slowIsQuorum(membership: Membership, has: number): boolean {
   return hasMajorities(halvesOf(membership), has);
@@ -51,8 +51,8 @@ export function alwaysShareANode(a: Membership, b: Membership): boolean {
 }
 
 /**
- * Returns the voter sets that each need a majority. A joint configuration has two such sets, and
- * any other configuration has one.
+ * Returns the sets of voters in which a majority is required. A joint configuration has two such
+ * sets, and any other configuration has one.
  */
 function halvesOf({ voters, outgoing }: Membership): number[] {
   return outgoing.length === 0 ? [setOf(voters)] : [setOf(voters), setOf(outgoing)];

@@ -10,7 +10,7 @@ import { entryText, messageText, statusText } from "./words.ts";
 
 export interface ClusterPlan {
   readonly membership: Membership;
-  /** Nodes with an empty disk that are not members yet. */
+  /** The nodes that start with an empty disk and have not joined the group yet. */
   readonly joiners: readonly NodeId[];
   readonly settings: Partial<RaftSettings>;
   /**
@@ -47,8 +47,8 @@ export class Cluster {
     const members = membersOf(membership);
     for (const [at, id] of [...members, ...joiners].entries()) {
       const timeout = plan.timeouts[at] ?? settings.electionTicks + (at % settings.electionTicks);
-      // Compute the fixed "random" number that makes the core choose exactly this timeout. Adding
-      // 0.5 guards against rounding errors.
+      // The Raft core derives its election timeout from a random number. Compute the number that
+      // yields exactly the timeout we want. Adding 0.5 guards against rounding errors.
       const random = (timeout - settings.electionTicks + 0.5) / settings.electionTicks;
       this.#add(id, { settings, random, stored: members.includes(id) ? firstDisk(membership) : emptyDisk() });
     }
@@ -128,8 +128,9 @@ export class Cluster {
   }
 
   /**
-   * If an Append carries only an index range, loads its entries from the sender's disk. We can
-   * defer this until the message is delivered, because a leader never overwrites its own entries.
+   * If an Append carries only an index range, loads the corresponding entries from the sender's
+   * disk. It is safe to load them only at delivery time, because a leader never overwrites its own
+   * entries.
    */
   #load(message: Message): Message | undefined {
     if (message.type !== "append" || message.rangeEnd === undefined) return message;

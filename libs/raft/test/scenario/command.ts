@@ -57,7 +57,10 @@ export class Command {
     return (this.option(name) ?? "").split(",").filter(Boolean);
   }
 
-  /** Parses `a->b` in the first argument. Returns undefined if it is not a pair. */
+  /**
+   * Parses the first argument as a pair of nodes, written `a->b`. Returns undefined if the argument
+   * does not have that form.
+   */
   pair(): Pair | undefined {
     const [from, to] = (this.words[0] ?? "").split("->");
     return from !== undefined && to !== undefined ? { from, to } : undefined;

@@ -162,7 +162,7 @@ function putLog(cluster: Cluster, command: Command): void {
 
 /**
  * Runs the `propose` command. For example, `propose a hello times=3` proposes the payload "hello"
- * to node a three times.
+ * three times on node `a`.
  */
 function propose(cluster: Cluster, command: Command, print: Print): void {
   const payload = new TextEncoder().encode(command.word(1));
@@ -177,8 +177,8 @@ function propose(cluster: Cluster, command: Command, print: Print): void {
 }
 
 /**
- * Runs the `compact` command. For example, `compact a 5` makes node a store a snapshot at index 5
- * and discard its log up to that index.
+ * Runs the `compact` command. For example, `compact a 5` tells node `a` to store a snapshot at
+ * index 5 and discard its log up to that index.
  */
 function compact(cluster: Cluster, command: Command): void {
   const node = cluster.node(command.word(0));

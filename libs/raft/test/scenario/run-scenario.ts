@@ -28,7 +28,10 @@ export function runScenario(text: string): string {
   return `${output.join("\n")}\n`;
 }
 
-/** Returns a scenario's title, which is its first line and states the Raft rule being tested. */
+/**
+ * Returns the first line of a scenario, which states the Raft rule being tested and serves as the
+ * title.
+ */
 export function ruleOf(text: string): string {
   const [first = ""] = text.split("\n");
   invariant(first.startsWith("# "), "the first line of a scenario must be a rule after `# `");

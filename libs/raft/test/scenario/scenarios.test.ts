@@ -12,8 +12,8 @@ const scenarios = readdirSync(folder)
   .map((scenario) => ({ ...scenario, name: ruleOf(scenario.text) }));
 
 /**
- * Whether to overwrite the expected traces in the scenario files with the actual traces. Review the
- * diff before you commit it.
+ * Whether to update the scenario files, replacing the expected traces with the actual traces.
+ * Review the diff before you commit it.
  */
 const isUpdating = process.env["UPDATE_SCENARIOS"] === "1";
 

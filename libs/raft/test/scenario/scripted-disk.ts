@@ -41,7 +41,7 @@ export class ScriptedDisk {
     this.#waiting.push({ seq, write });
   }
 
-  /** Finishes the oldest `count` writes. */
+  /** Completes the `count` oldest pending writes. */
   sync(count: number): void {
     for (const { write } of this.#waiting.splice(0, count)) this.#apply(write);
   }
@@ -60,7 +60,10 @@ export class ScriptedDisk {
     this.#stored.entries.splice(-count);
   }
 
-  /** Loads the stored entries `[from, to)`. Returns undefined if they are not all there. */
+  /**
+   * Loads the stored entries in the range `[from, to)`. Returns undefined if any of them is
+   * missing.
+   */
   load(from: number, to: number): LogEntry[] | undefined {
     const { start, entries } = this.#stored;
     const loaded = entries.slice(Math.max(0, from - start.index - 1), to - start.index - 1);

@@ -22,8 +22,8 @@ export interface ScriptedNodeDeps {
 }
 
 /**
- * A node in a scenario, made up of a Raft core and its disk. It carries out each `Ready` from the
- * core in the required order, and prints a trace of what it does.
+ * A node in a scenario, made up of a Raft core and its disk. Whenever the core produces a `Ready`,
+ * the node performs the requested work in the required order and prints a trace of what it does.
  */
 export class ScriptedNode {
   readonly #deps: ScriptedNodeDeps;
@@ -105,7 +105,7 @@ export class ScriptedNode {
     this.act(() => undefined);
   }
 
-  /** Finishes the oldest `count` writes. */
+  /** Completes the `count` oldest pending disk writes. */
   persist(count: number): void {
     this.disk.sync(count);
     this.act(() => this.#release());
@@ -137,8 +137,8 @@ export class ScriptedNode {
   }
 
   /**
-   * Sends the held messages whose `Ready` has now been persisted. Writes finish in order, so every
-   * `Ready` before the oldest unfinished write is on disk.
+   * Sends the messages that were held back until their `Ready` was persisted. Writes finish in
+   * order, so every `Ready` before the oldest unfinished write is on disk.
    */
   #release(): void {
     const persistedSeq = (this.disk.oldestSeq ?? this.#lastSeq + 1) - 1;
@@ -155,15 +155,15 @@ export class ScriptedNode {
     this.#deps.print(`${sent.from} -> ${sent.to}: ${messageText(sent)}${isLost ? " (lost)" : ""}`);
   }
 
-  /** Adds the latest snapshot on disk to the message. */
+  /** Returns a copy of the message that carries the latest snapshot from this node's disk. */
   #withSnapshot(message: Extract<Message, { type: "install-snapshot" }>): Message {
     const { start: position, membership } = this.disk.stored;
     return { ...message, snapshot: { position, membership } };
   }
 
   /**
-   * Applies committed entries. They are loaded from the disk to verify that the node never applies
-   * an entry before storing it.
+   * Applies committed entries. We load them from the disk, which verifies that the node stored each
+   * entry before applying it.
    */
   #applyEntries({ from, to }: { from: number; to: number }): void {
     const entries = this.disk.load(from, to + 1);

@@ -70,7 +70,10 @@ export interface Poll {
 /** The metastore's answer to a poll. */
 export interface PollAnswer {
   readonly jobs: readonly Job[];
-  /** Offered jobs that could not be decoded. They are reported as failed. */
+  /**
+   * The jobs that the metastore offered but the worker could not decode. They are reported as
+   * failed.
+   */
   readonly unreadable: readonly { readonly claim: JobClaim; readonly reason: string }[];
   readonly revoked: readonly JobClaim[];
   readonly refusals: readonly { readonly claim: JobClaim; readonly reason: string }[];
@@ -106,8 +109,8 @@ export function noJobs(limits: WorkerLimits): HeldJobs {
 /**
  * Decides what to send in the next poll.
  *
- * @param isResting - true while the worker is backing off after a storage failure. The poll then
- *   asks for no new jobs.
+ * @param isResting - true while the worker is backing off after a storage failure. In that case,
+ *   the poll does not ask for new jobs.
  */
 export function planPoll(held: HeldJobs, isResting: boolean): Poll {
   const jobs = [...held.jobs.values()];
@@ -203,12 +206,12 @@ function takeOrLeave(
   change: { start: Job[]; stop: JobClaim[]; settled: Change["settled"][number][] },
 ): void {
   const known = jobs.get(job.claim.job);
-  // If the offer's token is no newer than the token we already hold, the offer is a duplicate or is
-  // stale, so ignore it.
+  // Ignore the offer unless its token is newer than the token that we already hold. Any other offer
+  // is stale or a duplicate.
   if (known !== undefined && job.claim.token <= known.claim.token) return;
   if (known !== undefined) revoke(jobs, known.claim, change);
-  // If the previous run of this job is still stopping, ignore the offer. The metastore will repeat
-  // it later.
+  // If the previous run of this job is still stopping, ignore the assignment. The metastore will
+  // send it again later.
   if (jobs.has(job.claim.job)) return;
   const sourceBytes = sourceBytesOf(job);
   if (held.isClosing || !fits(held, sourceBytes)) {
@@ -221,8 +224,8 @@ function takeOrLeave(
 }
 
 /**
- * Creates the entry for a job that ended without ever running. Its report is so small that we count
- * it as 0 bytes.
+ * Creates the entry for a job that ended without ever running. The report for such a job is so
+ * small that we count it as 0 bytes.
  */
 function ended(claim: JobClaim, outcome: JobOutcome): HeldJob {
   return { claim, sourceBytes: 0, stage: { type: "ended", outcome, sizeBytes: 0 } };

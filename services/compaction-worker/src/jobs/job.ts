@@ -26,8 +26,8 @@ export interface CompactionJob {
   /** The blocks to merge, sorted by ID. */
   readonly sources: readonly BlockMeta[];
   /**
-   * The deletions to apply during the merge. Its `isRewrite` field says whether the job only
-   * replaces a single block, without changing the block's level.
+   * The deletions to apply during the merge. `deletions.isRewrite` is true if the job just rewrites
+   * a single block, without changing the block's level.
    */
   readonly deletions: MergeDeletions;
   /**
@@ -65,8 +65,8 @@ export type JobOutcome =
   | { readonly type: "returned"; readonly why: ReturnReason; readonly detail?: string };
 
 /**
- * The reason why a worker returned a job to the metastore. `storage` means that this machine
- * currently cannot access the bucket or the disk that holds its temporary files.
+ * The reason why a worker returned a job to the metastore. `storage` means that the bucket or the
+ * disk for temporary files is currently inaccessible from this machine.
  */
 export type ReturnReason = "canceled" | "closing" | "no room" | "storage";
 

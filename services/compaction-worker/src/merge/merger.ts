@@ -12,8 +12,8 @@ export type Merged =
   /** Some source blocks are missing or damaged. */
   | { readonly type: "faults"; readonly faults: readonly SourceFault[] }
   /**
-   * The bucket or the disk for temporary files is unavailable. The job may succeed later or on
-   * another worker.
+   * Either the bucket or the local disk that holds temporary files is unavailable. The job may
+   * succeed later or on another worker.
    */
   | { readonly type: "unavailable"; readonly reason: string };
 

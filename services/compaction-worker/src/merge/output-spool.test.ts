@@ -30,8 +30,8 @@ describe("OutputSpool", () => {
     using spool = new OutputSpool(join(folder, "job"), 10);
     expect(textOf(write(spool.open(), "abc", "def"))).toBe("memory: abcdef");
     expect(textOf(write(spool.open(), "12", "34", "5", "6"))).toBe("file: 123456");
-    // The second output released its memory when it spilled to a file, so these four bytes still
-    // fit.
+    // The second output released its memory when it spilled to a file, so the next four bytes still
+    // fit in memory.
     expect(textOf(write(spool.open(), "ghij"))).toBe("memory: ghij");
     expect(textOf(write(spool.open(), "k", ""))).toBe("file: k");
     expect(readdirSync(join(folder, "job")).sort()).toEqual(["1.block", "3.block"]);

@@ -58,8 +58,8 @@ export class OutputSpool implements Disposable {
 
 interface SpoolSpace {
   /**
-   * Reserves memory from the spool's budget, or returns false if not enough is left. Pass a
-   * negative number to release memory.
+   * Reserves memory from the spool's budget. Returns false if the remaining budget is too small.
+   * Pass a negative number to release memory.
    */
   readonly tryReserve: (bytes: number) => boolean;
   readonly openFile: () => { readonly path: string; readonly handle: number };
@@ -100,7 +100,7 @@ export class SpooledOutput implements PartSink, Disposable {
     }
   }
 
-  /** Ends the output and returns its content. */
+  /** Finishes writing the output block and returns its content. */
   finish(): Content {
     if (this.#memory !== undefined) return { type: "memory", bytes: this.#memory.build() };
     this[Symbol.dispose]();

@@ -1,6 +1,7 @@
 /**
  * Manages this process's temporary files, inside a parent folder that may be shared with other
- * processes. If a process crashes, the next process to start on the same machine removes its files.
+ * processes. Files left behind by a crash are removed by the next process that starts on the same
+ * machine.
  */
 import { readdir, rm, stat } from "node:fs/promises";
 import { hostname } from "node:os";
@@ -11,7 +12,8 @@ import type { Random } from "@hearth/runtime";
 const PREFIX = "hearth-compaction";
 
 /**
- * This process's folder for temporary files. Disposing of it removes the folder and its contents.
+ * The folder for this process's temporary files. Disposing of this object removes the folder and
+ * its contents.
  */
 export class TempFolder implements AsyncDisposable {
   readonly #parent: string;
@@ -25,7 +27,7 @@ export class TempFolder implements AsyncDisposable {
     this.#path = join(parent, [PREFIX, hostname(), process.pid, suffix.toString("hex")].join("@"));
   }
 
-  /** Returns a path inside this process's folder, without creating it. */
+  /** Returns the path of a subfolder of this process's folder. The subfolder is not created. */
   folder(name: string): string {
     return join(this.#path, name);
   }

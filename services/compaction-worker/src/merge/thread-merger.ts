@@ -33,8 +33,8 @@ export class ThreadMerger implements Merger, AsyncDisposable {
   /**
    * Creates the merger and its thread pool.
    *
-   * @param files - the folder for temporary files. The caller must close it after closing the
-   *   merger.
+   * @param files - the folder for temporary files. The caller must close this folder after closing
+   *   the merger.
    */
   constructor(settings: ThreadMergerSettings, files: TempFolder) {
     const { maxThreads } = settings;

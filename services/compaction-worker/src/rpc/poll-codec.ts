@@ -132,8 +132,8 @@ function encodeOutcome(outcome: JobOutcome): MessageInitShape<typeof JobReportSc
 }
 
 /**
- * Trims a block's metadata for the metastore's index, which needs only the `deletionsApplied` field
- * of `origin`. The full origin remains available in the stored block.
+ * Trims a block's metadata before it is sent to the metastore. Of the fields in `origin`, the index
+ * needs only `deletionsApplied`. The full origin remains available in the stored block.
  */
 function indexEntryOf({ origin, ...meta }: BlockMeta): BlockMeta {
   const deletionsApplied = origin?.deletionsApplied;

@@ -24,10 +24,10 @@ export interface JobRunnerDeps extends CompactionDeps, ObjectRemovalDeps {
   readonly logger: Logger;
 }
 
-/** Value of the metric label `status`. */
+/** The possible values of the `status` label in the job metrics. */
 type Status = "success" | "failure" | "canceled" | "block_not_found";
 
-/** Runs compactions and object removals, with logs and metrics. */
+/** Runs compaction and object removal jobs, and records logs and metrics for each job. */
 export class JobRunner {
   readonly #settings: JobRunnerSettings;
   readonly #deps: JobRunnerDeps;

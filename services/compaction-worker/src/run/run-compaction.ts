@@ -10,10 +10,10 @@ export interface CompactionDeps {
 }
 
 /**
- * Merges the source blocks of a job and stores the output blocks. If a source block is missing or
- * damaged, or storage is unavailable, the problem is reported in the returned outcome.
+ * Merges the source blocks of a job and stores the output blocks. Missing or damaged source blocks
+ * and storage outages are reported in the returned outcome.
  *
- * @throws any other error, including the signal's reason if it is aborted.
+ * @throws any other error, including the abort reason if `signal` is aborted.
  */
 export function runCompaction(
   job: CompactionJob,

@@ -16,7 +16,7 @@ import type { JobSource } from "../../src/compaction-worker.ts";
 export interface PollFault {
   /** If set, the poll fails with this error before it reaches the metastore. */
   readonly error?: Error;
-  /** The metastore processes the poll, but the answer is lost. */
+  /** If true, the metastore processes the poll, but its response is lost. */
   readonly replyIsLost?: boolean;
   readonly delayMs?: number;
 }
@@ -45,7 +45,7 @@ export class FakeMetastore implements JobSource {
   readonly jobs = new Map<number, FakeJob>();
   readonly quarantined = new Set<string>();
   readonly requests: PollJobsRequest[] = [];
-  /** Reports that were accepted. */
+  /** The job reports that this fake metastore has accepted. */
   readonly taken: JobReport[] = [];
   readonly #clock: Clock;
   readonly #plan: (request: PollJobsRequest) => PollFault;
@@ -74,7 +74,10 @@ export class FakeMetastore implements JobSource {
     });
   }
 
-  /** Resolves when a report with this outcome is accepted. Call it before the report can arrive. */
+  /**
+   * Resolves when the metastore accepts a report with the given outcome. Call this method before
+   * the report can arrive.
+   */
   whenTaken(outcome: JobReport["outcome"]["case"]): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#waiting.push({ outcome, resolve });
@@ -87,7 +90,7 @@ export class FakeMetastore implements JobSource {
   }
 
   /**
-   * Assigns all unassigned jobs to a fictitious other worker, which holds them until their leases
+   * Assigns all unassigned jobs to an imaginary second worker, which holds them until their leases
    * expire.
    */
   giveAway(): void {

@@ -5,7 +5,7 @@ import { workerTask } from "@hearth/worker-pool";
 import { lowerThreadPriority } from "../../src/merge/low-priority.ts";
 
 /**
- * Lowers the thread's priority with each of the two nice values in turn, and returns the thread's
+ * Calls `lowerThreadPriority` with each of the two given niceness values, and returns the thread's
  * actual niceness after each call.
  */
 export const niceness = workerTask(([first, second]: readonly [number, number]) => {

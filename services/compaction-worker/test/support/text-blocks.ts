@@ -53,7 +53,10 @@ export function rowsOf(bytes: Uint8Array): Row[] {
   return JSON.parse(Buffer.from(bytes).toString()) as Row[];
 }
 
-/** Merges text blocks from a bucket. */
+/**
+ * A fake merger that reads and merges text blocks, which are simplified blocks that hold a JSON
+ * list of rows.
+ */
 export class TextMerger implements Merger {
   readonly #store: ObjectStore;
   /** A hook that each merge awaits before it finishes, which lets a test keep the merge running. */

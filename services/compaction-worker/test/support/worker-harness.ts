@@ -16,7 +16,7 @@ export interface HarnessOptions {
   readonly options?: Partial<CompactionWorkerOptions>;
   readonly storeFault?: (operation: ObjectOperation) => Fault;
   readonly pollFault?: (request: PollJobsRequest) => PollFault;
-  /** A hook that each merge awaits before it finishes, which lets a test keep the merge running. */
+  /** A hook that each merge awaits before finishing. Tests use it to keep a merge running. */
   readonly pause?: (job: CompactionJob, signal: AbortSignal) => Promise<void>;
 }
 

@@ -29,16 +29,16 @@ interface HeldBatches {
 }
 
 /**
- * The maximum total size of held batches, across all tenants. Once it is reached, further profiles
- * are sent without aggregation.
+ * The maximum total size of the batches held back for aggregation, across all tenants. Once this
+ * limit is reached, further profiles are sent without aggregation.
  */
 const MAX_HELD_BYTES = 64 * 2 ** 20;
 
 /**
- * Sums the batches of frequently pushed series before sending them to segment writers. If a batch
- * arrives within one aggregation period of the previous batch for the same series, we start holding
- * batches for that series. After one more period, we send their sum. All other batches are sent
- * immediately.
+ * Sums the batches of frequently pushed series, and sends the sums to the segment writers. When two
+ * batches for the same series arrive within one aggregation period, we start holding that series'
+ * batches. One period later, we send the sum of the held batches. Batches that are not held are
+ * sent immediately.
  *
  * Either way, the client gets its response only once its profiles are stored, unless the tenant has
  * `async_ingest` enabled.
@@ -57,8 +57,8 @@ export class Aggregator implements AsyncDisposable {
   }
 
   /**
-   * Sends each batch of a push immediately, or holds it for aggregation. The returned promise never
-   * rejects.
+   * Handles the batches of a push. Each batch is either sent immediately or held for aggregation.
+   * The returned promise never rejects.
    *
    * @param signal - aborts the immediate sends. It has no effect on held batches.
    * @returns the outcome of each batch, in order. For a held batch, the entry is a promise of its
@@ -106,8 +106,8 @@ export class Aggregator implements AsyncDisposable {
   }
 
   /**
-   * Holds a batch for aggregation and returns a promise of its outcome. If holding the batch would
-   * exceed `MAX_HELD_BYTES`, it is not held and the result is undefined.
+   * Holds a batch for aggregation and returns a promise of its outcome. Returns undefined without
+   * holding the batch if the total held would exceed `MAX_HELD_BYTES`.
    */
   #hold(tenant: string, batch: KeyedBatch, limits: TenantLimits): Promise<StoreOutcome> | undefined {
     const sizeBytes = batch.columns.length;

@@ -11,10 +11,7 @@ export interface KeyedBatch extends Batch {
    * Batches with the same key can be summed.
    */
   readonly key: string;
-  /**
-   * An ID made up of the profile ID and the service name. It stays the same when a client retries
-   * the push.
-   */
+  /** An ID that combines the profile ID and the service name. A retried push gets the same ID. */
   readonly id: string;
 }
 

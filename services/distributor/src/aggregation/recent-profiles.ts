@@ -10,7 +10,10 @@ const MAX_PROFILES = 50_000;
 
 /** An attempt to store a profile. */
 export interface Attempt {
-  /** `aggregated` if the profile was summed with others, otherwise `direct`. */
+  /**
+   * Whether the profile was sent on its own (`direct`) or summed with other profiles
+   * (`aggregated`).
+   */
   readonly type: "direct" | "aggregated";
   /** The eventual outcome of the attempt. The promise never rejects. */
   readonly outcome: Promise<StoreOutcome>;
@@ -21,12 +24,12 @@ interface Entry extends Attempt {
 }
 
 /**
- * Remembers recent attempts to store profiles, by profile ID, so that retries are not counted
+ * Remembers recent attempts to store profiles, keyed by profile ID, so that retries are not counted
  * twice. Storage normally detects duplicates by their ID, but an aggregated profile is stored under
- * a new ID. We therefore detect the retry here and give it the outcome of the first attempt.
+ * a new ID. We therefore detect retries here and answer them with the outcome of the first attempt.
  *
- * If a direct (unaggregated) attempt failed, the profile may have been stored anyway. Its retry
- * must also be sent directly, so that storage can recognize the ID. If an aggregated attempt
+ * If a direct (unaggregated) attempt failed, the profile may have been stored anyway. The retry
+ * must then be sent directly too, so that storage can recognize the ID. If an aggregated attempt
  * failed, we forget the attempt and treat the retry as a new profile.
  */
 export class RecentProfiles {

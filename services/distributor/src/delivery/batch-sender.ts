@@ -19,7 +19,7 @@ export interface BatchSenderDeps {
 
 /**
  * The maximum total size of batches that have been acknowledged but are still being sent in the
- * background. Once it is reached, further pushes are handled synchronously.
+ * background. Once this limit is reached, further pushes are handled synchronously.
  */
 const MAX_BACKGROUND_BYTES = 64 * 2 ** 20;
 
@@ -40,8 +40,8 @@ export class BatchSender implements AsyncDisposable {
   /**
    * Sends the batches to their segment writers. The returned promise never rejects.
    *
-   * @returns the outcome of each batch, in order. Batches sent in the background are reported as
-   *   stored.
+   * @returns the outcome of each batch, in order. A batch that is sent in the background is
+   *   reported as stored without waiting for the result.
    */
   async send(
     tenant: string,
@@ -61,8 +61,8 @@ export class BatchSender implements AsyncDisposable {
   }
 
   /**
-   * Starts sending the batches in the background. Returns false and sends nothing if that would
-   * exceed `MAX_BACKGROUND_BYTES`.
+   * Starts sending the batches in the background. If the data in flight would then exceed
+   * `MAX_BACKGROUND_BYTES`, this method sends nothing and returns false.
    */
   #sendInBackground(tenant: string, batches: readonly Batch[], limits: TenantLimits): boolean {
     const sizeBytes = sizeOf(batches);

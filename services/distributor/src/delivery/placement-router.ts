@@ -14,8 +14,8 @@ import type { Batch } from "../batch.ts";
 import type { KnownWriter, Router, ShardWriters } from "./writer-client.ts";
 
 /**
- * The maximum number of segment writers to consider for a batch. It is high enough that we should
- * find an available writer even when most of a large cluster is down.
+ * The maximum number of segment writers to consider for a batch. With this many candidates, we
+ * should find an available writer even when most of a large cluster is down.
  */
 const MAX_CANDIDATES = 24;
 

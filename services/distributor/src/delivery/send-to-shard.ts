@@ -20,7 +20,7 @@ export interface SendOptions {
   readonly clock: Pick<Clock, "monotonicMs" | "sleep">;
   /** The total time allowed for all attempts. */
   readonly timeLimitMs: number;
-  /** Called before each attempt with the address of the writer. */
+  /** Called with the writer's address before each attempt. */
   readonly onAttempt: (address: string) => void;
 }
 
@@ -48,8 +48,8 @@ export async function sendToShard(
 }
 
 /**
- * Converts a failure to store profiles into the error that the client receives. An internal timeout
- * is reported as `unavailable`, so that the client retries.
+ * Converts an error from storing profiles to the error that the client should receive. An internal
+ * timeout is reported as `unavailable`, so that the client retries.
  */
 export function storeError(error: unknown): Error {
   if (error instanceof DomainError && error.code === Code.DeadlineExceeded)
@@ -100,8 +100,8 @@ function isTransferred(batches: readonly Batch[]): boolean {
 }
 
 /**
- * The error codes that would recur on any other segment writer, so we do not fail over after
- * receiving them.
+ * The error codes for which we do not fail over, because any other segment writer would return the
+ * same error.
  */
 const FINAL_CODES: ReadonlySet<Code> = new Set([
   Code.InvalidArgument,

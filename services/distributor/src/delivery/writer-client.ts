@@ -5,7 +5,8 @@ import type { Batch } from "../batch.ts";
 /** An RPC client for a single segment writer. */
 export interface SegmentWriterClient {
   /**
-   * Stores batches. The call may take over their buffers, so do not read the columns afterwards.
+   * Stores the batches in `request`. The call may take ownership of their buffers, so do not read
+   * the batches' columns afterwards.
    */
   push(request: MessageInitShape<typeof PushRequestSchema>, signal: AbortSignal): Promise<PushResponse>;
 }

@@ -20,8 +20,9 @@ export interface WriteRouteDeps {
 }
 
 /**
- * The error for a request body that exceeds the size limit. No RPC code maps to HTTP status 413, so
- * the error carries an explicit `statusCode` for the server's error handler.
+ * The error for a request body that exceeds the size limit. None of the RPC error codes corresponds
+ * to HTTP status 413, so this error carries an explicit `statusCode` for the server's error
+ * handler.
  */
 export class BodyTooLargeError extends Error {
   override readonly name = "BodyTooLargeError";
@@ -45,8 +46,8 @@ export function readBodiesAsBytes(scope: FastifyInstance, deps: WriteRouteDeps):
 }
 
 /**
- * Rejects a request before its body is read if it has no valid tenant, or if its `Content-Length`
- * exceeds the tenant's limit.
+ * Rejects requests that have no valid tenant, or whose `Content-Length` exceeds the tenant's limit.
+ * The check runs before the body is read.
  */
 export function refuseByHeaders(scope: FastifyInstance, deps: WriteRouteDeps): void {
   scope.addHook("onRequest", async (request) => {

@@ -4,7 +4,7 @@ import { DomainError, InvalidArgumentError, shorten } from "@hearth/errors";
 import { type Clock, joinBytes, Turns } from "@hearth/runtime";
 import { UnreadableProfileError } from "../push/unreadable-profile-error.ts";
 
-/** The parts of a form that `/ingest` uses. */
+/** The form parts that `/ingest` uses. */
 export interface IngestForm {
   readonly profile: Uint8Array | undefined;
   readonly prevProfile: Uint8Array | undefined;
@@ -63,7 +63,10 @@ async function* slicesOf(body: Uint8Array, turns: Turns): AsyncIterable<Uint8Arr
   }
 }
 
-/** Resolves to the chunks of each file, keyed by the name of its part. */
+/**
+ * Collects the files in a multipart form. Resolves to a map from each part's name to its chunks of
+ * data.
+ */
 function collectFiles(parser: BusboyInstance): Promise<Map<string, Buffer[]>> {
   return new Promise((resolve, reject) => {
     const files = new Map<string, Buffer[]>();

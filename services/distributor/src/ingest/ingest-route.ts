@@ -138,7 +138,7 @@ function profileOf(
  */
 function hasGzipEncoding(contentEncoding: string | undefined): boolean {
   const encoding = (contentEncoding ?? "identity").trim().toLowerCase();
-  // The two names are synonyms (RFC 9110 §8.4.1.3).
+  // `x-gzip` is a synonym for `gzip` (RFC 9110 §8.4.1.3).
   if (encoding === "gzip" || encoding === "x-gzip") return true;
   if (encoding === "identity" || encoding === "") return false;
   throw new InvalidArgumentError(

@@ -38,12 +38,12 @@ export class ActiveItems {
    * admitted.
    *
    * @param limit - the maximum number of active items; 0 means no limit.
-   * @param items - returns the items, and is called only if there is a limit. We use strings rather
-   *   than numbers because JavaScript hashes numbers predictably, which would let a client force
-   *   hash collisions.
+   * @param items - returns the items, and is called only if there is a limit. Items are strings
+   *   because JavaScript hashes numbers predictably, so numeric items would let a client force hash
+   *   collisions.
    * @param admitRest - checks any remaining limits. If it returns an error, the items are not
    *   recorded.
-   * @returns the error to refuse the profile with, or undefined if the profile is admitted.
+   * @returns an error if the profile is refused, or undefined if it is admitted.
    */
   admit(
     tenant: string,

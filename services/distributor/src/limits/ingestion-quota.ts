@@ -26,10 +26,10 @@ export class IngestionQuota {
   }
 
   /**
-   * Checks a push against the tenant's overall quota.
+   * Checks a push against the tenant's overall quota. Once the quota has been reached, only a fixed
+   * number of pushes are admitted per sampling period.
    *
-   * @throws {ResourceExhaustedError} if the quota has been reached and no more pushes are allowed
-   *   in the current sampling period.
+   * @throws {ResourceExhaustedError} if the push is not admitted.
    */
   check(tenant: string, limit: IngestionLimit | null): void {
     if (!limit?.limit_reached || this.#admit(tenant, limit)) return;
@@ -38,8 +38,8 @@ export class IngestionQuota {
 
   /**
    * Returns two lists of usage groups. `throttled` contains the groups that have reached their
-   * quota. `exhausted` contains the throttled groups that have also used up the pushes allowed in
-   * the current sampling period.
+   * quota. Such groups are still allowed a fixed number of pushes per sampling period, and
+   * `exhausted` contains the groups that have used up this allowance too.
    */
   throttledGroups(
     tenant: string,
@@ -57,14 +57,13 @@ export class IngestionQuota {
    * Decides whether to admit a push for a usage group that has reached its quota. Such a group is
    * still allowed a fixed number of pushes per sampling period.
    *
-   * @returns undefined if the push is admitted, or otherwise the error to reject the group's
-   *   profiles with.
+   * @returns the error to report for the group's profiles, or undefined if the push is admitted.
    */
   admitGroup(tenant: string, limit: IngestionLimit, group: string): ResourceExhaustedError | undefined {
     return this.#admit(keyOf(tenant, group), limit) ? undefined : this.groupError(limit, group);
   }
 
-  /** Creates the error that tells a client that a usage group has reached its quota. */
+  /** Creates the error to return to a client when a usage group has reached its quota. */
   groupError(limit: IngestionLimit, group: string): ResourceExhaustedError {
     const allowed = formatMib(limit.usage_groups[group]?.period_limit_mb ?? 0);
     return this.#quotaError(limit, allowed, ` of usage group ${group}`);

@@ -10,9 +10,10 @@ const MIB = 2 ** 20;
  */
 const INDEX_COST = 8;
 /**
- * How far the charge for indexed text may overdraw a token bucket. The overdraft is large enough to
- * cover one profile's type names. Without it, a maximum-size profile could need more tokens than
- * the bucket holds, and would never be admitted.
+ * How far a token bucket may be overdrawn by the extra charge for indexed text (see `INDEX_COST`).
+ * The overdraft is large enough to cover the profile type names in one profile. Without an
+ * overdraft, a maximum-size profile could need more tokens than the bucket holds, and would never
+ * be admitted.
  */
 const MAX_DEBT_BYTES = INDEX_COST * MAX_PROFILE_TYPES_BYTES;
 /**
@@ -35,7 +36,7 @@ export interface Rate {
 interface Bucket {
   tokens: number;
   refilledMs: number;
-  /** The rate limit that applied to the tenant when this bucket was last used. */
+  /** The tenant's rate limit at the time this token bucket was last used. */
   rate: Rate;
 }
 
@@ -62,8 +63,8 @@ export class RateLimiter {
   }
 
   /**
-   * Takes tokens for a push of `sizeBytes`, plus a surcharge for the `indexedBytes` of text that it
-   * adds to the metastore's index.
+   * Takes tokens for a push of `sizeBytes` bytes. There is a surcharge for `indexedBytes`, the
+   * amount of text that the push adds to the metastore's index.
    *
    * @throws {ResourceExhaustedError} if the rate limit is exceeded, in which case no tokens are
    *   taken.
@@ -101,7 +102,8 @@ export class RateLimiter {
   }
 
   /**
-   * Evicts all full buckets. This loses no information, because a new bucket also starts out full.
+   * Evicts all token buckets that are full. This loses no information, because a new bucket also
+   * starts out full.
    */
   #removeFull(nowMs: number): void {
     for (const [tenant, bucket] of this.#buckets)
@@ -121,7 +123,8 @@ function burstBytes({ ingestionBurstSizeMb, maxProfileSizeBytes }: Rate): number
 /**
  * Creates the error for a push that exceeds the rate limit.
  *
- * @param push.indexBytes - the portion of `sizeBytes` that is charged for indexed text.
+ * @param push.indexBytes - the portion of `sizeBytes` that is charged for storing the names of
+ *   services and profile types in the index.
  * @param push.tokens - the number of tokens currently available.
  */
 function rateError(

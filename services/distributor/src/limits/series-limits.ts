@@ -5,9 +5,7 @@ import type { TenantLimits } from "@hearth/tenant-limits";
 import type { PreparedBatch } from "../worker/prepared-batch.ts";
 import { ActiveItems, type TooMany } from "./active-items.ts";
 
-/**
- * How long a client should wait before retrying a push that was rejected by one of these limits.
- */
+/** How long a client should wait before retrying a push that {@link SeriesLimits} rejected. */
 const RETRY_AFTER_MS = 60_000;
 
 /** Limits the active series, label names and profile types of each tenant. */

@@ -24,7 +24,7 @@ export function prepareLimitsOf(limits: TenantLimits): PrepareLimits {
   };
 }
 
-/** Returns the tenant's relabeling rules as plain data. Worker threads compile them. */
+/** Returns the tenant's relabeling rules as plain data, for the worker threads to compile. */
 export function relabelConfigOf(limits: TenantLimits): RelabelConfig {
   return {
     series: limits.relabelRules.map(toRule),

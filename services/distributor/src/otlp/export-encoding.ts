@@ -46,7 +46,7 @@ export function compressionOf(contentEncoding: string | undefined): ExportCompre
   }
 }
 
-/** Returns the content type of a response. */
+/** Returns the content type for a response in the given encoding. */
 export function mediaTypeOf(encoding: ExportEncoding): string {
   return encoding === "json" ? "application/json" : "application/x-protobuf";
 }

@@ -50,8 +50,8 @@ export async function registerOtlpRoutes(app: FastifyInstance, deps: WriteRouteD
 }
 
 /**
- * Adds a Fastify constraint that lets a route match only requests with a given encoding, as
- * detected by {@link encodingOf}. Routes without the constraint match any encoding.
+ * Adds a Fastify constraint for routing requests by their encoding, as detected by {@link
+ * encodingOf}. Routes without the constraint match any encoding.
  */
 function addEncodingConstraint(app: FastifyInstance): void {
   if (app.hasConstraintStrategy(ENCODING)) return;

@@ -12,11 +12,11 @@ import type {
 import { HAS_FUNCTIONS } from "./canonical-locations.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
-/** Selects the symbols to copy from a profile. */
+/** Specifies which of a profile's symbols to copy. */
 export interface UsedSymbols {
   /**
-   * For each new location number, the location's index in the original profile. Entry 0 is the
-   * empty location.
+   * Maps each renumbered location to its index in the original profile. Entry 0 is the empty
+   * location.
    */
   readonly locations: Uint32Array;
   /** One flag per location in the profile, set to 1 if the location's address should be dropped. */
@@ -25,12 +25,12 @@ export interface UsedSymbols {
 }
 
 /**
- * Copies the symbols that the stack traces refer to, renumbering them in order of first use.
- * Strings are copied as raw bytes.
+ * Copies the symbols that the stack traces refer to, and renumbers these symbols in order of first
+ * use. Strings are copied as raw bytes.
  *
- * If only some of a mapping's locations have function names, the mapping is split into two copies.
- * Symbolized locations use a copy without addresses, so that it is identical for every process that
- * runs the binary. The other locations use a copy that keeps its addresses and is marked as not
+ * If only some of a mapping's locations have function names, we make two copies of the mapping.
+ * Symbolized locations use a copy without addresses, which is identical for every process that runs
+ * the binary. The other locations use a copy that keeps its addresses and is marked as not
  * symbolized.
  *
  * The {@link Numbering} therefore has two entries for mapping `i`: entry `i` for the copy with
@@ -62,8 +62,8 @@ class Numbering {
   #count = 1;
 
   /**
-   * Creates a numbering for a table with `count` entries. The empty entry (entry 0) is always
-   * included, even if `count` is 0.
+   * Creates a mapping from old to new entry numbers for a table with `count` entries. Entry 0, the
+   * empty entry, is always included, even if `count` is 0.
    */
   constructor(count: number, memory: Memory) {
     this.#numbers = memory.uint32(count);
@@ -80,7 +80,7 @@ class Numbering {
   }
 
   /**
-   * The original index of each entry, in order of the assigned numbers. The view is only valid
+   * Maps each assigned number back to the entry's original index. The returned view is only valid
    * until another entry is numbered.
    */
   get entries(): Uint32Array {
@@ -136,8 +136,8 @@ function copyLines(
 
 function copyMappings(profile: WorkingProfile, mappings: Numbering, strings: Numbering): MappingColumns {
   const from = profile.pprof.mappings;
-  // Entries at or above `from.count` stand for mappings without addresses. They index past the end
-  // of the column, so their addresses default to 0.
+  // An entry at or above `from.count` stands for a copy of a mapping with its addresses removed.
+  // Such an entry points past the end of the column, so the lookup falls back to 0.
   const address = (column: Uint32Array | undefined): Uint32Array =>
     Uint32Array.from(mappings.entries, (entry) => column?.[entry] ?? 0);
   const copied = mappings.entries.map((entry) => entry % from.count);
@@ -195,7 +195,7 @@ function copyStrings(profile: WorkingProfile, strings: Numbering): StringColumn 
 interface Gathering {
   readonly entries: Uint32Array;
   readonly offsets: Uint32Array;
-  /** Byte range that contains all strings: `[first, end)`. */
+  /** The byte range `[first, end)` that contains all of the strings. */
   readonly first: number;
   readonly end: number;
 }
@@ -203,9 +203,10 @@ interface Gathering {
 /**
  * Packs the selected strings into one contiguous buffer.
  *
- * Copying each string from the source buffer would need a subarray view, which costs more than the
- * copy itself. Instead, we copy the whole source range into scratch space at the end of the result
- * buffer, and then move each string into place with `copyWithin`, which needs no view.
+ * Copying directly from the source buffer would require a subarray view for each string, and
+ * creating the view costs more than the copy itself. Instead, we copy the whole source range into
+ * scratch space at the end of the result buffer. We then move each string into place with
+ * `copyWithin`, which needs no view.
  */
 function gather(profile: WorkingProfile, { entries, offsets, first, end }: Gathering): Uint8Array {
   const total = offsets[entries.length]!;

@@ -22,8 +22,8 @@ export function checkTotals({ pprof }: WorkingProfile, types: readonly StoredTyp
 }
 
 /**
- * Sums the values at `first`, `first + step` and so on, skipping negative values. The result is
- * rounded to double precision.
+ * Sums the values at indexes `first`, `first + step` and so on, skipping negative values. The
+ * result is rounded to double precision.
  */
 function sumOfPositive({ low, high }: ExactColumn, first: number, step: number): number {
   let sum = 0;

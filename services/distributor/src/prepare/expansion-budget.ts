@@ -3,23 +3,23 @@ import type { Labels } from "@hearth/labels";
 import { ProfileRejectedError } from "./rejection.ts";
 
 /**
- * The budget that every upload gets, however small it is. This is enough for 16,000 label sets of
- * 800 bytes each, with two sample types.
+ * The minimum expansion budget, which even the smallest upload gets. It is enough for a profile
+ * with two sample types and 16,000 label sets of 800 bytes each.
  */
 const MIN_LIMIT_BYTES = 32 * 2 ** 20;
 const LIMIT_PER_UPLOADED_BYTE = 10;
 /** Approximate size of the labels that describe the profile type of a series. */
 const SERIES_OVERHEAD_BYTES = 200;
 /**
- * The fixed cost charged for each service. Every service becomes a dataset, and even a tiny dataset
- * takes milliseconds to build.
+ * The fixed cost charged for each service in an upload. Every service gets its own dataset, and
+ * even a tiny dataset takes milliseconds to build.
  */
 const SERVICE_OVERHEAD_BYTES = 8 * 1024;
 
 /**
  * Limits how much an upload can expand during a single preparation step. An upload contains each
- * string only once, but preparing it copies the labels into every series and the symbols into every
- * service. The methods throw {@link ProfileRejectedError} once the budget is exceeded.
+ * string only once, but during preparation we copy the labels into every series and the symbols
+ * into every service. The methods throw {@link ProfileRejectedError} once the budget is exceeded.
  */
 export class ExpansionBudget {
   #limitBytes: number;

@@ -4,8 +4,8 @@ const SHAPE = "[go.shape.";
 
 /**
  * Removes the type arguments that the Go compiler adds to the names of generic functions, as in
- * `Map[go.shape.int]`. They are meaningless to users, and make one function appear as many
- * different functions.
+ * `Map[go.shape.int]`. These arguments are meaningless to users, and make one function appear as
+ * many different functions.
  */
 export function removeGoShapes(profile: WorkingProfile): void {
   const all = asBuffer(profile.bytes);
@@ -21,8 +21,9 @@ export function removeGoShapes(profile: WorkingProfile): void {
 }
 
 /**
- * Returns whether any string contains a `go.shape` type argument. Few profiles have any, so one
- * search over the whole string table usually lets us skip the per-string work.
+ * Returns whether any string contains a `go.shape` type argument. Such arguments appear in few
+ * profiles, so a single search over the whole string table usually saves us from examining each
+ * string.
  */
 function hasShapes(profile: WorkingProfile, all: Buffer): boolean {
   const { first, end } = profile.stringBounds();

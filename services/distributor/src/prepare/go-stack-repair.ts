@@ -20,24 +20,28 @@ const WINDOW = 16;
 /** The maximum number of missing frames that can be recovered from a single match. */
 const MAX_SHIFT = 8;
 const MIN_DEPTH = WINDOW + MAX_SHIFT;
-/** The maximum number of successive matches to follow when repairing a stack. */
+/**
+ * A truncated stack is repaired by repeatedly extending it with frames from a matching stack. This
+ * is the maximum number of extensions per stack.
+ */
 const MAX_HOPS = 56;
 
 const HEAP_TYPES = new Set(["alloc_objects", "alloc_space", "inuse_objects", "inuse_space"]);
 
-/** Samples whose stacks have the same `MIN_DEPTH` frames nearest the root. */
+/** A group of samples whose stacks share the first `MIN_DEPTH` frames, counting from the root. */
 interface Group {
   readonly samples: number[];
   /**
-   * The offset in `stackLocations` at which the first sample's stack ends. Stacks are stored leaf
-   * first, so this is the root end.
+   * The end offset, in `stackLocations`, of the stack of the group's first sample. Stacks are
+   * stored leaf first, so the outermost frames come just before this offset.
    */
   readonly end: number;
 }
 
 /**
- * A group that can supply the frames missing from a truncated stack. The group's stacks contain the
- * same window of frames, followed by `shift` more frames toward the root.
+ * A group of samples that can supply the frames missing from a truncated stack. The group's stacks
+ * contain the truncated stack's outermost `WINDOW` frames, followed by `shift` more frames toward
+ * the root.
  */
 interface Source {
   readonly group: Group;
@@ -89,9 +93,9 @@ function groupByRoot({ stackLocations, stackStart, stackEnd, memory }: WorkingPr
 
 /**
  * Orders groups by their outermost frames. When two groups could supply the missing frames equally
- * well, this order breaks the tie, so the result does not depend on the order of the samples. We
- * compare location numbers least significant byte first, in order to pick the same group as
- * Pyroscope does.
+ * well, this order breaks the tie, so the result does not depend on the order of the samples. To
+ * pick the same group as Pyroscope does, we compare location numbers starting from the least
+ * significant byte.
  */
 function compareRoots(a: Group, b: Group, locations: Uint32Array): number {
   for (let fromRoot = MIN_DEPTH; fromRoot > 0; fromRoot--) {
@@ -108,8 +112,9 @@ function reverseBytes(word: number): number {
 }
 
 /**
- * Maps each window of frames to the group that has the most callers above that window, since that
- * group can supply the most missing frames.
+ * Builds a table that is keyed by windows of `WINDOW` consecutive frames. Each window maps to the
+ * group whose stacks continue furthest from that window toward the root, since that group can
+ * supply the most missing frames.
  */
 function findSources(
   groups: readonly Group[],
@@ -128,8 +133,8 @@ function findSources(
 
 /**
  * Returns the frames that are missing from a group's stacks, ordered from the truncation point to
- * the root. If the matches form a cycle, the program is recursive and we cannot tell the true
- * depth, so no frames are returned.
+ * the root. We collect them by following a chain of groups whose stacks overlap. If the chain forms
+ * a cycle, the program is recursive and we cannot tell the true depth, so no frames are returned.
  */
 function missingTail(group: Group, sources: FrameTable<Source>, locations: Uint32Array): readonly number[] {
   const tail: number[] = [];
@@ -145,8 +150,8 @@ function missingTail(group: Group, sources: FrameTable<Source>, locations: Uint3
 }
 
 /**
- * Returns the offset in `stackLocations` of a window of `WINDOW` frames in the group's stack. The
- * window ends `shift` frames short of the root.
+ * Returns where a window of the group's stack starts, as an offset into `stackLocations`. The
+ * window is `WINDOW` frames long and ends `shift` frames short of the root.
  */
 function windowStart({ end }: Group, shift: number): number {
   return end - WINDOW - shift;
@@ -161,7 +166,7 @@ class FrameTable<T> {
   readonly #locations: Uint32Array;
   readonly #length: number;
   readonly #slots: SlotTable;
-  /** For each entry in `values`, the offset in `#locations` at which its key starts. */
+  /** The offset in `#locations` at which each key starts, in the same order as `values`. */
   readonly #starts: number[] = [];
 
   constructor(locations: Uint32Array, length: number, memory: Memory) {
@@ -174,7 +179,10 @@ class FrameTable<T> {
     return this.values[this.#find(start, this.#hash(start))];
   }
 
-  /** Sets the value for the sequence that begins at `start`, replacing any existing value. */
+  /**
+   * Sets the value for the frame sequence that begins at offset `start`, replacing any existing
+   * value.
+   */
   set(start: number, value: T): void {
     const hash = this.#hash(start);
     const known = this.#find(start, hash);

@@ -67,8 +67,9 @@ export function applyIngestHints(profile: WorkingProfile, hints: IngestHints, ma
 function prefixFilenames(profile: WorkingProfile, spyName: string, maxSizeBytes: number): void {
   const { functions, lines }: PprofProfile = profile.pprof;
   const used = new Set(lines.functionIndex);
-  // The profile stores each file name once, but here we copy it into the name of every function in
-  // that file. We limit the total size, because a small profile could otherwise exhaust our memory.
+  // The profile stores each file name only once, but here we prepend the file name to every
+  // function name. We limit the total size of the new names, because a small profile could
+  // otherwise exhaust our memory.
   let sizeBytes = 0;
   for (let index = 1; index < functions.count; index++) {
     if (!used.has(index) || !isInRange(profile, functions.name[index]!, functions.filename[index]!)) continue;
@@ -99,8 +100,8 @@ function namesTooLarge(spyName: string, maxSizeBytes: number): ProfileRejectedEr
 }
 
 /**
- * Returns whether all of the string indexes are valid. An invalid index need not be reported here,
- * because validation rejects it later with an error that names the field.
+ * Returns whether all of the string indexes are valid. We don't report an invalid index here,
+ * because a later validation step rejects it and can name the offending field.
  */
 function isInRange(profile: WorkingProfile, ...indexes: readonly number[]): boolean {
   return indexes.every((index) => index < profile.stringCount);

@@ -6,7 +6,7 @@ import type { WorkingProfile } from "./working-profile.ts";
  * Some profilers omit function names, or refer to mappings, functions or locations that are not in
  * the profile. The sample values are still valid, so we keep these stacks and give each frame the
  * best name available: its function, file, address or binary, with {@link UNKNOWN_FRAME} as the
- * last resort. No frame is left unnamed, because a flame graph could not display it.
+ * last resort. Every frame needs a name, because a flame graph cannot display unnamed frames.
  */
 
 /** The placeholder name for a frame that we know nothing about. Linux `perf` uses the same name. */

@@ -75,16 +75,16 @@ export type Relabel = (labels: Labels) => Labels | undefined;
 export interface Relabeling {
   readonly series?: Relabel | undefined;
   /**
-   * The rules that decide which sample types are stored. They are applied to the series labels plus
-   * `__type__` and `__unit__`, and a sample type is discarded if the rules drop its label set.
+   * The rules that decide which sample types are stored. The rules are applied to the series labels
+   * plus `__type__` and `__unit__`. If they drop that label set, the sample type is discarded.
    */
   readonly sampleType?: Relabel | undefined;
 }
 
 /**
- * Returns the profile's client-assigned ID, which we use to recognize retries, or undefined if
- * there is none. An empty ID or an all-zero UUID counts as missing, because clients send these as
- * placeholders for every profile.
+ * Returns the profile's client-assigned ID, or undefined if it has none. We use this ID to
+ * recognize retries. An empty ID or an all-zero UUID counts as missing, because clients send these
+ * as placeholders for every profile.
  */
 export function uploadIdOf({ id = "" }: Pick<PushedProfile, "id">): string | undefined {
   return /[^0-]/.test(id) ? id : undefined;

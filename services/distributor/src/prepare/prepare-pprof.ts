@@ -42,7 +42,7 @@ import {
 } from "./validate-profile.ts";
 import { WorkingProfile } from "./working-profile.ts";
 
-/** Maximum size of a profile if its tenant has no limit. */
+/** The maximum profile size for tenants that have no size limit of their own. */
 const MAX_PROFILE_SIZE_BYTES = 256 << 20;
 
 export interface PrepareOptions {
@@ -52,7 +52,7 @@ export interface PrepareOptions {
    */
   readonly memory?: Memory;
   /**
-   * A callback that applies the tenant's usage group rules, called once per profile. It is
+   * A callback that is invoked once per profile to apply the tenant's usage group rules, or
    * undefined if the tenant has no usage groups.
    */
   readonly judge?: SeriesJudge | undefined;
@@ -65,8 +65,8 @@ export interface PrepareOptions {
  *
  * @returns the rows for each service, or the reason why the profile was rejected.
  * @remarks If a profile has several problems, the order of the checks determines which error the
- *   client sees. We validate labels first because that is cheap, unless relabeling rules might
- *   still fix them.
+ *   client sees. We normally validate the labels first, because that check is cheap. We postpone it
+ *   if relabeling rules might still fix the labels.
  */
 export function preparePprof(
   input: PrepareInput,

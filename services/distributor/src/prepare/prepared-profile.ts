@@ -46,7 +46,10 @@ export interface RejectedProfile {
   readonly type: "rejected";
   readonly reason: DiscardReason;
   readonly message: string;
-  /** Whether the body cannot be read as a profile at all, as opposed to violating a rule. */
+  /**
+   * True if the body could not be read as a profile at all. False if the profile was rejected for
+   * violating a rule.
+   */
   readonly isUnreadable: boolean;
   /** The size of the body after decompression, or 0 if it was not successfully decompressed. */
   readonly decompressedSizeBytes: number;
@@ -79,7 +82,10 @@ export interface PrepareCounts {
   readonly droppedSampleTypes: number;
   /** The number of sample labels that were ignored because their value is numeric. */
   readonly numericLabels: number;
-  /** The number of sample labels whose value was truncated, counted once per distinct label set. */
+  /**
+   * The number of sample labels whose value was truncated. A label counts once for each distinct
+   * label set that contains it.
+   */
   readonly truncatedLabels: number;
   /**
    * The number of sample labels that were removed for having an invalid name or exceeding the label

@@ -3,7 +3,7 @@ import { isAscii, isUtf8 } from "node:buffer";
 import { malformed } from "./validate-profile.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
-/** The maximum number of bytes of an invalid name to include in an error message. */
+/** An error message quotes at most this many bytes of an invalid name. */
 const SHOWN_BYTES = 32;
 
 /**

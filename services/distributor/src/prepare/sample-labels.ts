@@ -69,14 +69,14 @@ class SampleLabelReader {
   readonly #profile: WorkingProfile;
   readonly #setOf: Uint32Array;
   /**
-   * Caches the `Meaning` of each label key by its string index. An entry of 0 means that the key
-   * has not been looked up yet.
+   * A cache of each label key's `Meaning`, indexed by the key's position in the string table. An
+   * entry of 0 means that the key has not been looked up yet.
    */
   readonly #meanings: Uint8Array;
   readonly #sets = new SlotTable();
   /**
-   * The labels of all distinct sets, flattened into (key, value) pairs of string indexes. `#setEnd`
-   * holds the offset at which each set ends.
+   * All distinct label sets, flattened into (key, value) pairs of string indexes. `#setEnd` holds
+   * the offset at which each set ends.
    */
   readonly #pairs: number[] = [];
   readonly #setEnd: number[] = [];

@@ -3,7 +3,7 @@ import { storedTypeName, withLabels, type Labels } from "@hearth/labels";
 import type { Relabel } from "./prepare-input.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
-/** A sample type to store. */
+/** Describes a sample type whose values will be stored. */
 export interface StoredType {
   readonly type: string;
   readonly unit: string;
@@ -20,7 +20,8 @@ export interface StoredType {
  */
 export function renameSampleTypes(profile: WorkingProfile): void {
   const sampleTypes = profile.pprof.sampleTypes.map((sampleType) => {
-    // Leave an invalid index alone. Validation refuses it later and names the field.
+    // If the string index is out of range, leave the sample type unchanged. Validation will reject
+    // it later, with an error that names the field.
     if (sampleType.type >= profile.stringCount) return sampleType;
     const name = profile.text(sampleType.type);
     const renamed = storedTypeName(name);

@@ -3,7 +3,7 @@ import type { PprofProfile } from "@hearth/pprof";
 import type { StoredType } from "./sample-types.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
-/** Indexes of the samples to store. */
+/** The samples of a profile that were selected for storage. */
 export interface SelectedSamples {
   /** The indexes of the selected samples, in ascending order. */
   readonly samples: Uint32Array;
@@ -11,8 +11,8 @@ export interface SelectedSamples {
 }
 
 /**
- * Selects the samples that have a nonzero value for at least one stored sample type. Samples with
- * negative values are selected too, because they reduce the sum for their stack trace.
+ * Selects the samples that have a nonzero value for at least one of the sample types that we store.
+ * This includes samples with negative values, because they reduce the sum for their stack trace.
  */
 export function selectSamples(
   { memory, pprof: { samples, sampleTypes } }: WorkingProfile,

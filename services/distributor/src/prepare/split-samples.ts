@@ -51,7 +51,7 @@ interface OpenGroup {
   sampleCount: number;
 }
 
-/** Marks a label set dropped by relabeling rules. */
+/** A sentinel value that marks a label set as dropped by the relabeling rules. */
 const DROPPED = 0xff_ff_ff_ff;
 
 /**
@@ -95,8 +95,8 @@ function namesOf(labels: Labels, relabel: Relabel | undefined): ReadonlySet<stri
 /**
  * Truncates or removes sample labels to fit the tenant's limits.
  *
- * @param fixed - the names of the labels that did not come from a sample. These labels are left
- *   unchanged.
+ * @param fixed - the names of the labels to leave unchanged, because they did not come from a
+ *   sample.
  */
 export function fitSampleLabels(
   labels: Labels,
@@ -107,8 +107,8 @@ export function fitSampleLabels(
 }
 
 function joinLabels(labels: Labels, sampleLabels: readonly Label[]): Labels {
-  // When a name is repeated, `labelSet` keeps the first label, so the profile's labels take
-  // precedence.
+  // If a name appears twice, `labelSet` keeps the first occurrence. The profile's labels therefore
+  // take precedence over the sample's labels.
   return sampleLabels.length === 0 ? labels : labelSet([...labels, ...sampleLabels]);
 }
 
@@ -136,9 +136,9 @@ function collect(
 }
 
 /**
- * Validates and normalizes labels that came from a client or from relabeling rules. The labels are
- * sorted, and sanitized unless the tenant has disabled sanitization. Labels that would be
- * overwritten when the profile is stored are removed.
+ * Validates and normalizes labels that came from a client or from relabeling rules. We sort the
+ * labels and, unless the tenant has opted out, sanitize them. We also remove any labels that would
+ * be overwritten when the profile is stored.
  *
  * @param labels - the labels to check, which may be unsorted and contain duplicate names.
  * @throws {ProfileRejectedError} if a label violates a rule.

@@ -4,10 +4,12 @@ import { countsSamples, sampleTypeNames } from "./sample-types.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
 /**
- * Replaces a profile's samples with a single sample that holds their totals and has no stack trace
- * or labels. The totals exclude negative values, as well as samples that have the wrong number of
- * values. If {@link countsSamples} is true for the profile, a sample with any negative value is
- * excluded entirely.
+ * Replaces a profile's samples with a single sample that holds their totals. The new sample has no
+ * stack trace or labels.
+ *
+ * The totals exclude negative values, as well as samples that have the wrong number of values. If
+ * {@link countsSamples} is true for the profile, a sample with any negative value is excluded
+ * entirely.
  */
 export function stripSamples(profile: WorkingProfile): void {
   const { samples, sampleTypes } = profile.pprof;

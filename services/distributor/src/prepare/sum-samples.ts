@@ -5,7 +5,7 @@ import { finish, mix, SlotTable } from "@hearth/symbols";
 import type { StoredType } from "./sample-types.ts";
 import { SignedSums } from "./signed-sums.ts";
 
-/** The selected samples of a profile. */
+/** The samples that have been selected from a profile for summing. */
 export interface SummableSamples {
   /** For each selected sample, the index of its stack trace. */
   readonly stacktrace: Uint32Array;
@@ -18,8 +18,8 @@ export interface SummableSamples {
   readonly typeCount: number;
   readonly types: readonly StoredType[];
   /**
-   * If true, a negative sum for one sample type also discards the stack trace's sums for all other
-   * types. See `countsSamples`.
+   * Whether to discard all of a stack trace's sums if the sum for any one sample type is negative.
+   * See `countsSamples`.
    */
   readonly isAllOrNothing: boolean;
   readonly spanId: Uint8Array | undefined;
@@ -29,8 +29,8 @@ export interface SummableSamples {
 }
 
 /**
- * The summed samples of one label group. There is one sample for each combination of stack trace,
- * span ID and trace ID.
+ * The summed samples for one distinct label set. There is one sample for each combination of stack
+ * trace, span ID and trace ID.
  */
 export interface SummedSamples {
   readonly count: number;
@@ -51,8 +51,8 @@ export class SampleSummer {
   readonly #samples: SummableSamples;
   #negativeSums = 0;
   /**
-   * For each stack trace, its 1-based output slot in the current group, or 0 if it has no slot yet.
-   * This table is used only when the profile has no span or trace IDs.
+   * Maps each stack trace to its 1-based output slot in the current group, or to 0 if the stack
+   * trace has no slot yet. This table is used only when the profile has no span or trace IDs.
    */
   readonly #slotOfStacktrace: Uint32Array;
 
@@ -61,7 +61,7 @@ export class SampleSummer {
     this.#slotOfStacktrace = samples.memory.uint32(samples.stacktraceCount);
   }
 
-  /** Number of negative sums in all groups so far. */
+  /** The number of sums that came out negative, across all groups processed so far. */
   get negativeSums(): number {
     return this.#negativeSums;
   }

@@ -42,8 +42,9 @@ function maxLineCount({ count, firstLine }: PprofLocations): number {
 }
 
 /**
- * Returns the new start offset of a sample's stack after truncating it to at most `maxDepth`
- * frames. Stacks are stored leaf first, so advancing the start drops frames from the leaf end.
+ * Returns the offset at which a sample's stack starts once the stack has been truncated to
+ * `maxDepth` frames. Stacks are stored leaf first, so advancing the start drops frames from the
+ * leaf end.
  */
 function startOfKept(profile: WorkingProfile, sample: number, maxDepth: number): number {
   const { stackLocations, stackStart, stackEnd } = profile;

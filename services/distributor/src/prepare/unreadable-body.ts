@@ -5,7 +5,7 @@ import { recognizeForeignFormat } from "@hearth/pprof";
 const SHOWN_BYTES = 8;
 
 /**
- * Rejects a body that we recognize as being in a format other than pprof.
+ * Rejects a body if we can tell that it is in a format other than pprof.
  *
  * @throws {InvalidArgumentError} with a message that names the detected format.
  */

@@ -14,8 +14,8 @@ export class WorkingProfile {
    */
   readonly memory: Memory;
   /**
-   * The buffer that holds the strings, at the offsets given by `stringStart` and `stringEnd`. It
-   * grows as strings are added or replaced.
+   * The buffer that holds the strings. `stringStart` and `stringEnd` give the offsets of each
+   * string. The buffer grows as strings are added or replaced.
    */
   #bytes: Uint8Array;
   /** A `Buffer` view of `#bytes`, used to decode strings. */

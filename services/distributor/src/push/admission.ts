@@ -7,8 +7,9 @@ import type { ProfileCounters } from "./profile-counters.ts";
 
 const MIB = 2 ** 20;
 /**
- * The factor by which a push may grow during preparation without being charged extra. Any prepared
- * bytes beyond `FREE_GROWTH * push size + 1 MiB` count against the tenant's rate limit.
+ * The factor by which a push may grow during preparation at no extra cost to the tenant. If the
+ * prepared data exceeds `FREE_GROWTH * push size + 1 MiB`, the excess counts against the tenant's
+ * rate limit.
  */
 const FREE_GROWTH = 10;
 
@@ -62,11 +63,11 @@ export class Admission {
   }
 
   /**
-   * Charges a prepared push against the tenant's rate limit, and checks the combined size of its
-   * profiles against the request size limit.
+   * Charges a prepared push against the tenant's rate limit. Also checks the combined size of the
+   * push's profiles against the request size limit.
    *
-   * @param size.indexedBytes - the size of the service and profile type names. They are charged at
-   *   a higher rate than other data, because the metastore keeps them in memory.
+   * @param size.indexedBytes - the size of the service and profile type names. These bytes cost
+   *   more than other data, because the metastore keeps the names in memory.
    * @param size.preparedBytes - the size of the batches, in which labels and symbols may be
    *   repeated many times.
    * @throws the same errors as {@link checkEstimate}.

@@ -5,7 +5,7 @@ export interface ArtificialDelayDeps {
   readonly limits: LimitsSource;
   readonly clock: Clock;
   readonly random: Random;
-  /** Aborts when the server shuts down, which cuts all delays short. */
+  /** A signal that aborts when the server shuts down, cutting all delays short. */
   readonly stopping: AbortSignal;
 }
 
@@ -20,8 +20,8 @@ export interface DelayedResponse {
 }
 
 /**
- * Delays responses as configured per tenant. This slows down clients that send one request at a
- * time.
+ * Delays responses by the amount configured for each tenant. This slows down clients that send one
+ * request at a time.
  */
 export class ArtificialDelay {
   readonly #deps: ArtificialDelayDeps;
@@ -39,8 +39,8 @@ export class ArtificialDelay {
   }
 
   /**
-   * Waits for the remainder of the tenant's delay, and reports the wait in the `Server-Timing`
-   * header. Await this before sending a successful response.
+   * Waits for the remainder of the tenant's artificial delay, and reports the wait in the
+   * `Server-Timing` header. Await this before sending a successful response.
    */
   async wait({ tenant, startMs, signal, setHeader }: DelayedResponse): Promise<void> {
     const { limits, clock, random, stopping } = this.#deps;

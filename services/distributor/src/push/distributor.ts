@@ -232,9 +232,9 @@ export class Distributor {
   }
 
   /**
-   * Prepares the profiles in worker threads. The main thread builds the inputs and records the
-   * metrics separately for each task, because handling thousands of profiles in one go would block
-   * other requests.
+   * Prepares the profiles in worker threads, splitting the work into tasks. The main thread builds
+   * the inputs and records the metrics one task at a time, because handling thousands of profiles
+   * at once would block other requests.
    */
   async #prepare(push: Push, profiles: readonly PushedProfile[], signal: AbortSignal): Promise<Prepared[]> {
     const { clock, preparer } = this.#deps;
@@ -407,8 +407,8 @@ function isKnown(outcome: PendingOutcome): outcome is StoreOutcome {
 }
 
 /**
- * Truncates an oversized body to avoid copying all of it to a worker thread. We keep one byte more
- * than the limit allows (including gzip overhead), so the worker still rejects the body as too
+ * Truncates an oversized body to avoid copying all of it to a worker thread. The truncated body is
+ * still one byte over the limit, even allowing for gzip overhead, so the worker rejects it as too
  * large.
  */
 function truncateOversized(body: Uint8Array, { maxProfileSizeBytes }: PrepareInput["limits"]): Uint8Array {
@@ -438,8 +438,9 @@ function sizesOf(batches: readonly PreparedBatch[]): { indexedBytes: number; pre
 }
 
 /**
- * Returns the size of the service and profile type names, which the metastore's index stores for
- * each block. A name that appears in several batches is counted once.
+ * Returns the total size of the service names and profile type names in the batches. The
+ * metastore's index stores these names for each block. A name that appears in several batches is
+ * counted once.
  */
 function indexedBytesOf(batches: readonly PreparedBatch[]): number {
   const texts = new Set(batches.flatMap(({ serviceName, profileTypes }) => [serviceName, ...profileTypes]));

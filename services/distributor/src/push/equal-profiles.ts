@@ -37,7 +37,8 @@ const MAX_FAILED_REQUESTS = 10_000;
 const MAX_UPLOADS = 50_000;
 
 /**
- * To recognize a retry, we hash only this many bytes from the start and from the end of each body.
+ * The number of bytes that we hash at each end of a body in order to recognize retries. The rest of
+ * the body is not hashed.
  */
 const END_BYTES = 4096;
 /**
@@ -52,7 +53,7 @@ export interface PushContent {
   readonly profiles: readonly Pick<PushedProfile, "labels" | "body" | "id">[];
 }
 
-/** Records when a request started. A retry inherits the start of the original attempt. */
+/** Records when a request started. A retry inherits the start time of the original attempt. */
 interface Start {
   /**
    * The logical start time, taken from a counter that advances whenever any request starts or
@@ -63,12 +64,12 @@ interface Start {
 }
 
 /**
- * Assigns the final IDs to the profiles in `batches`. Identical profiles that are in flight at the
- * same time get different IDs.
+ * Assigns the final IDs to the profiles in `batches`. If identical profiles are being pushed at the
+ * same time, each gets a different ID.
  */
 export type NumberProfiles = (batches: readonly PreparedBatch[]) => void;
 
-/** The context that `EqualProfiles.track` passes to the callback that stores a push. */
+/** The context for storing a push. `EqualProfiles.track` passes it to the `store` callback. */
 export interface TrackedPush {
   readonly numberProfiles: NumberProfiles;
   /**
@@ -96,8 +97,8 @@ export class EqualProfiles {
   /** The start times of failed requests that have not been retried yet, keyed by content hash. */
   readonly #failed = new ExpiringMap<string, Start[]>(MAX_FAILED_REQUESTS);
   /**
-   * Maps the content hash of a request to the time when it was first received. Only requests whose
-   * profiles all have IDs are recorded.
+   * The time at which each request was first received, keyed by the request's content hash. A
+   * request is recorded only if all of its profiles have client-assigned IDs.
    */
   readonly #uploads = new ExpiringMap<string, bigint>(MAX_UPLOADS);
   /** A logical clock that advances whenever a request starts or succeeds. */
@@ -160,9 +161,9 @@ export class EqualProfiles {
   }
 
   /**
-   * Returns the time at which this request was first received, treating `nanos` as that time if the
-   * request is new. If any profile lacks a client-assigned ID, the request is not tracked here and
-   * we simply return `nanos`.
+   * Returns the time at which this request was first received. If the request is new, records and
+   * returns `nanos`. A request is tracked here only if all of its profiles have client-assigned
+   * IDs. For any other request, we simply return `nanos`.
    */
   #firstUploadNanos(content: PushContent, nanos: bigint): bigint {
     if (content.profiles.some((profile) => uploadIdOf(profile) === undefined)) return nanos;
@@ -195,7 +196,8 @@ function hashOf({ tenant, profiles }: PushContent): string {
   const hash = createHash("sha256").update(JSON.stringify([tenant, profiles.length]));
   for (const profile of profiles.slice(0, HASHED_PROFILES)) {
     const { labels, body } = profile;
-    // The labels are not hashed as JSON, because escaping can make them six times as long.
+    // We avoid serializing the labels as JSON for hashing, because JSON escaping can make them up
+    // to six times as long.
     const pairs = labels.map(({ name, value }) => `${name}\0${value}`);
     hash.update([uploadIdOf(profile), body.length, ...pairs].join("\0"));
     hash.update(body.subarray(0, END_BYTES)).update(body.subarray(-END_BYTES));

@@ -34,8 +34,8 @@ const DEFECTS = [
 type DefectCounts = Partial<Pick<PrepareCounts, (typeof DEFECTS)[number][1]>>;
 
 /**
- * Records metrics about received and discarded profiles. Where a metric label holds a
- * client-supplied name, the number of distinct values is capped.
+ * Records metrics about received and discarded profiles. If a metric label takes its values from
+ * clients, we cap the number of distinct values.
  */
 export class ProfileCounters {
   readonly #metrics: DistributorMetrics;
@@ -74,8 +74,8 @@ export class ProfileCounters {
   /**
    * Records the metrics for a successfully prepared profile.
    *
-   * @param pushed.elapsedSeconds - this profile's share of the time taken by its worker thread
-   *   task.
+   * @param pushed.elapsedSeconds - this profile's share of the time that the task took on the
+   *   worker thread.
    */
   prepared(
     tenant: string,

@@ -35,7 +35,7 @@ const anyEvent = fc.record({
   type: fc.constantFrom("take", "take", "answer", "fail"),
   /** Number of steps since the request started. */
   stepsAgo: fc.nat({ max: 5 }),
-  /** Selects which in-flight request is answered or fails. */
+  /** Selects the in-flight request that an `answer` or `fail` event applies to. */
   index: fc.nat({ max: 5 }),
 });
 

@@ -1,13 +1,13 @@
 /**
- * Hands out sequence numbers that tell identical profiles apart. Each number is held by at most one
- * request at a time.
+ * Hands out the sequence numbers that are used to distinguish otherwise identical profiles. Each
+ * number is held by at most one request at a time.
  */
 export class ProfileNumbers {
   #count = 0;
   readonly #failed: number[] = [];
   /**
-   * Numbers that successful requests have released, oldest first. Entries before index `#next` have
-   * already been handed out again.
+   * The sequence numbers released by successful requests, oldest first. Entries before index
+   * `#next` have already been reused.
    */
   readonly #answered: { readonly number: number; readonly step: number }[] = [];
   #next = 0;
@@ -34,9 +34,11 @@ export class ProfileNumbers {
   }
 
   /**
-   * Releases a number when its request ends, so that a retry can reuse it.
+   * Releases a request's sequence number when the request ends, so that a retry can reuse the
+   * number.
    *
-   * @param answeredStep - the step in which the request succeeded, or undefined if it failed.
+   * @param answeredStep - the logical time at which the request succeeded, or undefined if it
+   *   failed.
    */
   release(number: number, answeredStep: number | undefined): void {
     if (answeredStep === undefined) this.#failed.push(number);

@@ -47,8 +47,8 @@ export function requestError(outcomes: PushOutcomes, describe: (index: number) =
 
 /**
  * Chooses which of two failed profiles to report. A retryable error wins over a client error, so
- * that the client retries the push. This is safe, because resending the profiles that were already
- * stored does no harm.
+ * that the client retries the push. The retry also resends the profiles that were already stored,
+ * but that does no harm.
  */
 function moreImportant(outcomes: PushOutcomes, chosen: number | undefined, index: number): number {
   if (chosen === undefined) return index;

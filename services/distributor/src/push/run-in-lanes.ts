@@ -1,6 +1,6 @@
 /**
- * Processes items in order, running at most `laneCount` at a time. Each lane is a loop that picks
- * up the next item as soon as it is free, so items that are still waiting add no overhead.
+ * Processes items in order, running at most `laneCount` at a time. Each lane is a loop that
+ * finishes one item and then picks up the next, so items that are still waiting add no overhead.
  *
  * @returns the results, in the same order as the items.
  * @throws the first error that occurs. No further items are started after a failure.

@@ -3,19 +3,22 @@ import type { PushedProfile } from "../prepare/index.ts";
 import { estimateDecompressedBytes } from "./estimate-size.ts";
 
 /**
- * The target size of a task, large enough to justify the round trip to a worker thread. Smaller
- * profiles are combined into one task.
+ * The target size of a task, chosen to be large enough to justify the round trip to a worker
+ * thread. Profiles below this size are batched together.
  */
 const TASK_BYTES = 128 * 1024;
 const TASK_PROFILES = 64;
 /**
- * The typical compression ratio of a profile. Tasks are sized in compressed bytes, which would
- * understate the work for a highly compressed profile. We therefore count each profile as at least
- * its estimated decompressed size divided by this ratio.
+ * The typical compression ratio of a profile. We measure tasks in compressed bytes, but that
+ * understates the work for a highly compressed profile. We therefore also divide each profile's
+ * estimated decompressed size by this ratio, and use whichever size is larger.
  */
 const USUAL_RATIO = 8;
 
-/** Returns the maximum number of worker thread tasks that a single push may run concurrently. */
+/**
+ * Returns the maximum number of tasks that a single push may run concurrently on the worker
+ * threads.
+ */
 export function concurrencyOf({ pushMaxConcurrency }: TenantLimits): number {
   return pushMaxConcurrency > 0 ? pushMaxConcurrency : Infinity;
 }

@@ -6,7 +6,10 @@ import type { JudgedProfile } from "../worker/judge-export.ts";
 import type { UsageTask } from "../worker/usage-judge.ts";
 import type { Push } from "./admission.ts";
 
-/** Enforces the quotas of usage groups, and passes their rules to worker threads. */
+/**
+ * Enforces each usage group's quota, and supplies the usage rules that worker threads apply to a
+ * push.
+ */
 export class UsageGate {
   readonly #quota: IngestionQuota;
   readonly #random: Random;
@@ -36,9 +39,9 @@ export class UsageGate {
   }
 
   /**
-   * Creates a function that checks each profile in a push against the quotas of its usage groups,
-   * and returns an error if the profile must be rejected. The push is counted only once per usage
-   * group, no matter how many of its profiles belong to that group.
+   * Creates a function that checks the profiles in a push against their usage groups' quotas. That
+   * function returns an error if a profile must be rejected. The push is counted only once per
+   * usage group, no matter how many of its profiles belong to that group.
    */
   quotaCheckOf({ tenant, limits }: Push): (verdict: UsageVerdict | undefined) => Error | undefined {
     const { ingestionLimit } = limits;
@@ -62,9 +65,9 @@ export class UsageGate {
     const refused = new Map<number, ResourceExhaustedError>();
     for (const { index, verdict } of judged) {
       if (verdict.fate !== "refuse") {
-        // Count the push, but ignore the result of the check. This profile's rows have already been
-        // built and cannot be removed, so we admit it even if another push has used up the quota in
-        // the meantime.
+        // Count the push against the quota, but ignore the result of the check. This profile's rows
+        // have already been built and cannot be removed, so we admit the profile even if another
+        // push has used up the quota in the meantime.
         checkQuota(verdict);
         continue;
       }

@@ -14,20 +14,26 @@ export interface UsageRules {
   readonly groups: Readonly<Record<string, string>>;
   /**
    * The fraction of profiles to keep in each group, from 0 to 1 inclusive. The key is the group's
-   * expanded or configured name.
+   * name, either as configured or with its placeholders expanded.
    */
   readonly probabilities: Readonly<Record<string, number>>;
-  /** The names (expanded or configured) of the groups that have exceeded their quota. */
+  /**
+   * The names of the usage groups that have exceeded their quota. A name may appear either as
+   * configured or with its label placeholders expanded.
+   */
   readonly throttled: readonly string[];
-  /** The throttled groups for which every profile is currently refused. */
+  /**
+   * The throttled usage groups that have no allowance left, so that all of their profiles are
+   * currently refused.
+   */
   readonly exhausted: readonly string[];
-  /** Whether to still store a profile's totals when the profile is dropped by sampling. */
+  /** Whether to keep a profile's totals when sampling drops the rest of the profile. */
   readonly keepStripped: boolean;
 }
 
 /**
- * The label added to a profile when sampling keeps only its totals. Queries ignore such profiles
- * unless the tenant has opted to include them.
+ * The label that marks a profile as having been reduced to its totals by sampling. Queries ignore
+ * such profiles unless the tenant has opted to include them.
  */
 export const SAMPLED_LABEL: Readonly<Record<string, string>> = { __sampled__: "true" };
 
@@ -37,10 +43,10 @@ export interface UsageVerdict {
    * silently, `refuse` returns an error to the client.
    */
   readonly fate: "keep" | "strip" | "drop" | "refuse";
-  /** Expanded names of the groups that the series belongs to. */
+  /** The names of the usage groups that the series belongs to, with any placeholders filled in. */
   readonly groups: readonly string[];
   /**
-   * The over-quota groups that this series belongs to, named as they are in {@link
+   * The usage groups of this series that have reached their quota. The names match those in {@link
    * UsageRules.throttled}.
    */
   readonly throttledBy: readonly string[];
@@ -83,8 +89,8 @@ export class UsageJudge {
  * Returns the sampling probability for a series that belongs to `groups`. This is the lowest
  * probability configured for any of the groups, or 1 if none is configured.
  *
- * Groups with fixed names take precedence: groups with templated names are considered only if no
- * group with a fixed name has a probability.
+ * Groups with fixed names take precedence. We fall back to groups with templated names only if none
+ * of the fixed-name groups has a probability.
  *
  * @remarks The order of the groups does not matter.
  */

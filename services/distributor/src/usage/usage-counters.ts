@@ -3,7 +3,8 @@ import { TenantNames } from "../tenant-names.ts";
 
 /**
  * The maximum number of distinct usage groups that the metrics track per tenant. A tenant can
- * configure at most 50 groups, but a name with label placeholders can expand into many more.
+ * configure at most 50 groups, but a group name with label placeholders can expand into many
+ * different names.
  */
 const MAX_GROUPS = 100;
 /**
@@ -12,7 +13,7 @@ const MAX_GROUPS = 100;
  */
 const NO_GROUP = "other";
 
-/** Counts bytes by usage group. */
+/** Maintains the byte counters for each usage group. */
 export class UsageCounters {
   readonly #metrics: DistributorMetrics;
   readonly #names = new TenantNames(MAX_GROUPS, NO_GROUP);

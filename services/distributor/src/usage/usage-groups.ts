@@ -30,8 +30,8 @@ export class UsageGroups {
   /**
    * Parses the name template and the selector of each group.
    *
-   * @param selectors - the label selectors, keyed by group name. They have already been validated
-   *   as part of the tenant's limits.
+   * @param selectors - the label selectors, keyed by group name. The selectors have already been
+   *   validated as part of the tenant's limits.
    */
   constructor(selectors: Readonly<Record<string, string>>) {
     this.#rules = Object.entries(selectors).map(([configuredName, selector]) => ({

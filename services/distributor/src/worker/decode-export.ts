@@ -34,8 +34,8 @@ function beginsLikePprof(body: Uint8Array): boolean {
 }
 
 /**
- * Guesses the format of a body that failed to decode, and returns a hint for the error message.
- * Returns undefined if the body could simply be a corrupt export.
+ * Guesses the format of a body that could not be decoded, and returns a hint to include in the
+ * error message. Returns undefined if the body might just be a corrupt export.
  */
 function describe(body: Uint8Array, encoding: ExportEncoding): string | undefined {
   if (isGzip(body)) return "gzip data; set the header Content-Encoding to gzip";

@@ -19,17 +19,16 @@ export interface JudgedProfile {
 }
 
 export interface JudgedExport {
-  /** The profiles to store, without series that are dropped or refused. */
+  /** The profiles to store. Any dropped or refused series have been removed from them. */
   readonly profiles: readonly ConvertedProfile[];
   readonly judged: readonly JudgedProfile[];
 }
 
 /**
- * Applies the tenant's usage rules to the profiles in an OTLP export. Each service within a profile
- * is judged separately, using the labels of the service's first series.
+ * Applies the tenant's usage rules to the profiles in an OTLP export. The rules are evaluated
+ * separately for each service in a profile, using the labels of that service's first series.
  *
- * Note that relabeling has already been applied at this point, whereas pprof profiles are judged
- * before relabeling.
+ * Note that the rules run after relabeling here, whereas for pprof profiles they run before it.
  */
 export function judgeExport(profiles: readonly ConvertedProfile[], judge: SeriesJudge): JudgedExport {
   const judged: JudgedProfile[] = [];
@@ -53,7 +52,7 @@ export function judgeExport(profiles: readonly ConvertedProfile[], judge: Series
   return { profiles: kept, judged };
 }
 
-/** Reduces a series to its totals, without stack traces. */
+/** Drops the stack traces from a series, keeping only its totals. */
 function strip({ labels, count, values }: SampleGroup): SampleGroup {
   return {
     labels: withLabels(labels, SAMPLED_LABEL),

@@ -118,8 +118,8 @@ function checkSeries(profiles: readonly ConvertedProfile[], budget: ExpansionBud
 }
 
 /**
- * Encodes one batch per service. The services in an export share a single symbol table, so we copy
- * into each batch only the symbols that it uses.
+ * Encodes one batch per service. The services in an export share a single symbol table, so each
+ * batch gets a copy of just the symbols that it uses.
  */
 function encodeEach(
   services: readonly ServiceColumns[],

@@ -21,7 +21,7 @@ export interface RelabelConfig {
 const compiled = new Map<string, Relabeling>();
 const MAX_COMPILED = 1000;
 
-/** Compiles relabeling rules, or returns them from a cache. */
+/** Compiles the relabeling rules in `config`. The result is cached. */
 export function relabelingOf(config: RelabelConfig): Relabeling {
   const key = JSON.stringify(config);
   let relabeling = compiled.get(key);

@@ -4,7 +4,10 @@ import { UsageJudge, type SeriesJudge, type UsageRules } from "../usage/judge-se
 /** A tenant's usage group rules, as plain data that can be sent to a worker thread. */
 export interface UsageTask {
   readonly rules: UsageRules;
-  /** The seed for the random generator used in sampling. One number is drawn per judged profile. */
+  /**
+   * The seed for the random number generator that makes sampling decisions. We draw one number for
+   * each profile that we evaluate.
+   */
   readonly seed: number;
 }
 

@@ -12,7 +12,7 @@ const sketch: PprofSketch = {
   samples: [{ stack: ["leaf", "main"], values: [1] }],
 };
 const tiny = buildPprof(sketch);
-/** The end of the error message that is reported when a type's name or unit is too long. */
+/** The suffix of the error message for a type whose name or unit is too long. */
 const TOO_LONG = "bytes, but the limit is 256: move variable parts into labels";
 
 /** Returns a single-sample profile followed by the extra protobuf fields that `write` emits. */

@@ -43,7 +43,10 @@ describe("generic Go functions", () => {
 });
 
 describe("stacks truncated by the Go runtime", () => {
-  /** Returns the frames `<name><from>` to `<name><to - 1>`, leaf first. */
+  /**
+   * Returns a stack of numbered frames, leaf first. For example, `frames("f", 0, 3)` returns
+   * `["f0", "f1", "f2"]`.
+   */
   const frames = (name: string, from: number, to: number): string[] =>
     Array.from({ length: to - from }, (_, i) => `${name}${from + i}`);
   /** A stack of 40 frames. The runtime keeps only the 32 frames nearest the leaf. */
@@ -65,8 +68,8 @@ describe("stacks truncated by the Go runtime", () => {
       ["x", ...trunk.slice(9, 40)],
       ["y", ...trunk.slice(9, 40)],
     ];
-    // The truncated stack ends at f31. The two complete stacks share frames f16 to f31 with it, and
-    // also contain the eight missing frames between f31 and the root.
+    // The truncated stack ends at f31. Both complete stacks also contain f16 to f31, followed by
+    // the eight frames that the truncated stack is missing.
     expect(stacksOf(heap([truncated, ...whole]))).toEqual({
       stacks: [trunk.join(";"), ...whole.map((stack) => stack.join(";"))],
       repaired: 1,

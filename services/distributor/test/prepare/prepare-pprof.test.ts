@@ -120,8 +120,8 @@ describe("symbols of a profile", () => {
 });
 
 /**
- * Creates a profile with a single stack, which repeats one location `depth` times. The location has
- * `lines` lines, representing inlined calls.
+ * Creates a profile with a single stack, which repeats one location `depth` times. `lines` sets the
+ * number of line entries in that location, which represent inlined calls.
  */
 function inlined({ lines, depth }: { lines: number; depth: number }): Uint8Array {
   const out = new ProtoWriter();

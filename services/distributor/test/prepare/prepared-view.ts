@@ -71,7 +71,7 @@ export function rejection(body: Uint8Array, changes: InputChanges = {}, relabeli
   return outcome.type === "rejected" ? `${outcome.reason}: ${outcome.message}` : "accepted";
 }
 
-/** A stored row. */
+/** A readable view of a stored row, for use in assertions. */
 export interface RowView {
   /**
    * The row's labels as `name=value` pairs in stored order, omitting the labels that describe the

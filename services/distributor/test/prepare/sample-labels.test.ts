@@ -16,7 +16,7 @@ const bodyOf = (labels: SampleSketch["labels"] = {}): Uint8Array =>
     ],
   });
 
-/** Returns the labels that a sample adds to its series. */
+/** Prepares a profile and returns the sample labels that are stored for its `query` sample. */
 function storedLabels(body: Uint8Array, changes: InputChanges = {}): string {
   const rows = rowsOf(prepared(body, { limits, ...changes }));
   const values = rows.flatMap(({ samples }) => Object.values(samples));

@@ -31,8 +31,8 @@ export const NOW_NANOS = BigInt(NOW_MS) * 1_000_000n;
 export const { signal } = new AbortController();
 
 /**
- * A fake clock that tests advance manually. A `sleep` call ends when the clock reaches its deadline
- * or its signal is aborted.
+ * A fake clock that is advanced manually by the test. A `sleep` call ends when its deadline is
+ * reached or its signal is aborted.
  */
 export class ManualClock implements Clock {
   #elapsedMs = 0;
@@ -158,8 +158,8 @@ export interface TestBench {
   readonly clock: ManualClock;
   readonly events: readonly LogEvent[];
   /**
-   * Returns the current value of a metric, specified as `name{labels}` without the `pyroscope_`
-   * prefix.
+   * Returns the current value of a metric. Pass `series` in the form `name{labels}`, leaving out
+   * the `pyroscope_` prefix.
    */
   metric(series: string): Promise<number | undefined>;
 }

@@ -69,8 +69,8 @@ export class BlockIndex {
   }
 
   /**
-   * Returns the partition and row that hold a block, or undefined if the block is not registered.
-   * The row number remains valid only until the next time a block is removed.
+   * Returns the partition and row that hold a block's metadata, or undefined if the block is not
+   * registered. Removing any block may invalidate the row number.
    */
   locate(id: string): { readonly partition: Partition; readonly row: number } | undefined {
     if (!isUlid(id)) return undefined;
@@ -118,7 +118,7 @@ export class BlockIndex {
     });
   }
 
-  /** Returns the partitions with data in `range`, in order of creation time. */
+  /** Returns the partitions that have data in `range`, in order of creation time. */
   partitionsOverlapping(range: TimeRange): Partition[] {
     return this.partitions().flatMap(([, partition]) => (partition.overlaps(range) ? [partition] : []));
   }

@@ -1,6 +1,6 @@
 /**
- * The identity, location and size of a block. This is all that the compaction planner needs to know
- * about it.
+ * The ID, tenant, shard, level and size of a block. This is all that the compaction planner needs
+ * to know about the block.
  */
 export interface BlockPlace {
   readonly id: string;

@@ -13,8 +13,8 @@ import type { DatasetKind, Vocabulary } from "./vocabulary.ts";
  */
 
 /**
- * Records identify section kinds and codecs by their index in these lists, so new entries must only
- * be added at the end.
+ * A block record stores each section kind and codec as an index into these lists, so new entries
+ * must only be added at the end.
  */
 const SECTION_KINDS: readonly SectionKind[] = [
   "series",

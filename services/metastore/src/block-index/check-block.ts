@@ -18,9 +18,12 @@ const BLOCK_LIMITS = {
 const TENANT_PATTERN = /^[a-zA-Z0-9!\-_.*'()]{1,150}$/;
 
 /**
- * Validates a block for registration. Returns the reason for refusing the block, or undefined if it
- * is valid. In a valid block, every dataset and section lies within its parent's range, the tenant
- * name is safe to use in an object key, and all numbers are safe integers.
+ * Validates a block for registration. Returns the reason for refusing the block, or undefined if
+ * the block is valid. In a valid block:
+ *
+ * - every dataset and section lies within its parent's range;
+ * - the tenant name is safe to use in an object key;
+ * - all numbers are safe integers.
  *
  * We run this check before proposing a command, so that the writer gets an error. We run it again
  * when applying the command, because log entries are not trusted.

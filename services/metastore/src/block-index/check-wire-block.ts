@@ -7,7 +7,9 @@ export type CheckedBlock =
   | { readonly type: "valid"; readonly block: BlockMeta }
   | { readonly type: "refused"; readonly id: string; readonly reason: string };
 
-/** Decodes and checks a block. Never throws. */
+/**
+ * Decodes and validates a block's metadata. Problems are reported in the result rather than thrown.
+ */
 export function checkWireBlock(wire: WireBlockMeta): CheckedBlock {
   let block;
   try {
@@ -20,8 +22,8 @@ export function checkWireBlock(wire: WireBlockMeta): CheckedBlock {
 }
 
 /**
- * Truncates a block ID for use in a refusal. An invalid ID can be arbitrarily long, so we keep only
- * enough to identify the block.
+ * Truncates a block ID so that it can be included in a refusal. An invalid ID can be arbitrarily
+ * long, so we keep only enough characters to identify the block.
  */
 function shortId(id: string): string {
   return id.slice(0, 64).toWellFormed();

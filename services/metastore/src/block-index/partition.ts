@@ -21,7 +21,7 @@ export interface TimeRange {
   readonly endMs: number;
 }
 
-/** Rows and totals of one tenant in a partition. */
+/** One tenant's rows in a partition, along with totals such as the block count and size. */
 export interface TenantRows {
   readonly shards: Map<number, RowList>;
   blockCount: number;
@@ -35,7 +35,10 @@ export interface TenantRows {
    */
   minTimeMs: number;
   maxTimeMs: number;
-  /** Whether a block was removed since the time range was computed. */
+  /**
+   * Whether the time range may be out of date because a block was removed after the range was
+   * computed.
+   */
   areTimesStale: boolean;
   /** The time at which the tenant's most recent block was registered, in Unix milliseconds. */
   lastIngestMs: number;
@@ -45,8 +48,7 @@ export interface TenantRows {
 
 /**
  * A point-in-time view of a partition. Rows and vocabulary entries are append-only, so they do not
- * need to be copied. It is enough to record how many there were and which rows were marked as
- * removed.
+ * need to be copied. We only record their counts and which rows were marked as removed.
  */
 export interface PartitionCapture {
   readonly partition: Partition;
@@ -106,8 +108,8 @@ export class Partition {
   }
 
   /**
-   * A digest of the partition's rows and each tenant's last registration time. It does not cover
-   * the vocabulary, which has its own digest.
+   * A digest that covers the partition's rows and the time at which each tenant last had a block
+   * registered. The vocabulary is not included, because it has its own digest.
    */
   get digest(): HashWords {
     return this.#digest;
@@ -215,12 +217,12 @@ export class Partition {
     return this.#minTimes[row]! < range.endMs && this.#maxTimes[row]! >= range.startMs;
   }
 
-  /** Returns the time of the earliest data in a row, in Unix milliseconds. */
+  /** Returns the time of the earliest data in the block at `row`, in Unix milliseconds. */
   minTimeOf(row: number): number {
     return this.#minTimes[row]!;
   }
 
-  /** Returns the time of the latest data in a row, in Unix milliseconds. */
+  /** Returns the timestamp of the newest data in the block at `row`, in Unix milliseconds. */
   maxTimeOf(row: number): number {
     return this.#maxTimes[row]!;
   }
@@ -235,7 +237,7 @@ export class Partition {
     return this.#maxTimes[row]! < timeMs;
   }
 
-  /** Returns a map from each tenant in the row to the timestamp of that tenant's newest data. */
+  /** Returns the timestamp of each tenant's newest data in the block at `row`, keyed by tenant. */
   newestOf(row: number): Map<string, number> {
     const newest = new Map<string, number>();
     this.forEachDataset(row, (kind, numbers) => {
@@ -248,7 +250,7 @@ export class Partition {
 
   /**
    * Returns whether the datasets of the given kind lie inside, outside or partly inside `range`.
-   * The check uses the overall time range of these datasets rather than examining each one.
+   * The check uses their combined time range rather than examining each dataset.
    */
   kindPlace(kind: number, range: TimeRange): "inside" | "outside" | "partly" {
     const minTimeMs = this.#kindMinTimes[kind] ?? Infinity;

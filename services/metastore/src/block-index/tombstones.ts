@@ -8,8 +8,8 @@ import { placeOf, type BlockPlace } from "./block-place.ts";
  */
 export interface Tombstone extends BlockPlace {
   /**
-   * The log time at which a worker reported removing the object, or undefined if that has not
-   * happened yet.
+   * The log time at which a worker reported that it had removed the object, or undefined if no
+   * worker has done so yet.
    */
   readonly removedMs: number | undefined;
   /** The log time at which the block left the index. */
@@ -96,7 +96,7 @@ export class Tombstones {
     return ids;
   }
 
-  /** Whether {@link take} would return anything. */
+  /** Returns whether {@link take} would find any tombstones that are due for removal. */
   hasDue(beforeMs: number): boolean {
     for (const { sinceMs, isTaken } of this.#present.values()) {
       if (sinceMs > beforeMs) return false;
@@ -113,7 +113,10 @@ export class Tombstones {
     return !this.#presentOf(tenant, untilMs).next().done;
   }
 
-  /** Like {@link hasPresentOf}, but returns the number of matching objects. */
+  /**
+   * Counts the objects that are awaiting removal and may contain data for `tenant`. As in {@link
+   * hasPresentOf}, only blocks that left the index at or before `untilMs` are considered.
+   */
   countPresentOf(tenant: string, untilMs: number): number {
     return [...this.#presentOf(tenant, untilMs)].length;
   }
@@ -125,7 +128,7 @@ export class Tombstones {
     }
   }
 
-  /** Makes a tombstone available again after its removal job failed. */
+  /** Releases a tombstone after its removal job has failed, so that another job can take it. */
   release(id: string): void {
     this.#setTaken(id, false);
   }
@@ -141,9 +144,9 @@ export class Tombstones {
   /**
    * Drops the tombstones whose objects were removed at or before `beforeMs`.
    *
-   * We keep a tombstone if the timestamp in its block ID is later than `beforeMs`. Registration
-   * assumes that the object of such a recent block exists, so only the tombstone prevents the
-   * removed block from being registered again.
+   * However, we keep a tombstone if the timestamp in its block ID is later than `beforeMs`. When
+   * such a recent block is registered, the metastore assumes that its object exists. Without the
+   * tombstone, the removed block could therefore be registered again.
    */
   forgetRemoved(beforeMs: number): void {
     for (const tombstone of this.#removed.values()) {

@@ -14,8 +14,8 @@ export interface DatasetKind {
 
 /**
  * The raw contents of a vocabulary, in which entries refer to each other by index. A label set is a
- * list of string indexes, alternating between names and values. A kind lists the string indexes of
- * its tenant and service, followed by the indexes of its label sets.
+ * list of string indexes, alternating between names and values. A dataset kind is a list that holds
+ * the string indexes of its tenant and service, followed by the indexes of its label sets.
  */
 export interface VocabularyEntries {
   readonly strings: readonly string[];
@@ -23,7 +23,7 @@ export interface VocabularyEntries {
   readonly kinds: readonly (readonly number[])[];
 }
 
-/** Size of a vocabulary at one point in time. */
+/** The number of entries in each of a vocabulary's tables at one point in time. */
 export interface VocabularyExtent {
   readonly stringCount: number;
   readonly labelSetCount: number;
@@ -34,11 +34,11 @@ export interface VocabularyExtent {
  * Interns the strings, label sets and dataset kinds used by the blocks in a partition.
  *
  * New segments arrive twice a second and repeat the same tenants, services and profile types. To
- * save memory, each combination of tenant, service and label sets is stored once, as a *kind*, and
- * datasets refer to their kind by number.
+ * save memory, each combination of tenant, service and label sets is stored only once. We call such
+ * a combination a *kind*, and datasets refer to their kind by number.
  *
- * A vocabulary is append-only for the lifetime of its partition, so a snapshot can read it while
- * blocks are being added.
+ * A vocabulary is append-only for the lifetime of its partition, so it can safely be read for a
+ * snapshot while blocks are being added.
  */
 export class Vocabulary {
   readonly #digest = new DigestSum();
@@ -54,15 +54,15 @@ export class Vocabulary {
     this.#note(ELEMENT.labelSet, number, parts),
   );
   /**
-   * The interned kinds. Each lists the indexes of its tenant and service in `#strings`, followed by
-   * indexes into `#labelSets`.
+   * The interned dataset kinds. Each kind is a list of numbers. The first two are the tenant and
+   * the service, as indexes into `#strings`. The rest are indexes into `#labelSets`.
    */
   readonly #kinds = new Interned<readonly number[]>((parts, number) =>
     this.#note(ELEMENT.kind, number, parts),
   );
   readonly #resolvedSets: Labels[] = [];
   readonly #resolvedKinds: DatasetKind[] = [];
-  /** Kind numbers by tenant, then by service. */
+  /** The numbers assigned to dataset kinds, keyed by tenant and then by service. */
   readonly #kindsByService = new Map<string, Map<string, number[]>>();
 
   /** A digest of all vocabulary entries and the numbers assigned to them. */
@@ -93,8 +93,8 @@ export class Vocabulary {
 
   kindNumber(kind: DatasetKind): number {
     const alike = this.#kindsByService.get(kind.tenant)?.get(kind.service) ?? [];
-    // Fast path: the kind has usually been seen before. Comparing it with the service's known kinds
-    // is ten times cheaper than looking up each of its labels.
+    // Fast path: we have usually seen this dataset kind before. Comparing it with the service's
+    // known kinds is ten times cheaper than looking up each label.
     for (const number of alike) {
       const known = this.#resolvedKinds[number];
       if (known && haveSameLabels(known.labelSets, kind.labelSets)) return number;
@@ -166,7 +166,7 @@ export class Vocabulary {
 
   /**
    * Returns the entries that existed when `extent` was recorded. To rebuild a vocabulary from them,
-   * restore the strings first, then the label sets, and then the kinds.
+   * restore the strings first, then the label sets, and finally the dataset kinds.
    */
   entries(extent: VocabularyExtent): VocabularyEntries {
     return {
@@ -183,7 +183,7 @@ export class Vocabulary {
   /**
    * Restores a label set from a snapshot.
    *
-   * @throws {DataLossError} if it refers to an unknown string.
+   * @throws {DataLossError} if the label set refers to an unknown string.
    */
   restoreLabelSet(parts: readonly number[]): void {
     if (parts.length % 2 !== 0) throw new DataLossError("a label set has a name without a value");
@@ -193,7 +193,7 @@ export class Vocabulary {
   /**
    * Restores a dataset kind from a snapshot.
    *
-   * @throws {DataLossError} if it refers to an unknown string or label set.
+   * @throws {DataLossError} if the kind refers to an unknown string or label set.
    */
   restoreKind(parts: readonly number[]): void {
     this.#addKind(parts);

@@ -9,10 +9,10 @@ export interface ListedObject {
 
 /**
  * Lists every object under the block prefix and then under the segment prefix, including objects
- * with unrecognized keys. If the listing fails, it is retried from the last key returned.
+ * with unrecognized keys. If the listing fails, it resumes from the last key that was returned.
  *
- * @throws {UnavailableError} if the bucket is still failing once {@link OUTAGE_RETRIES} is
- *   exhausted.
+ * @throws {UnavailableError} if the listing still fails after all the retries that {@link
+ *   OUTAGE_RETRIES} allows.
  */
 export async function* listBlockObjects(
   deps: { readonly objectStore: Pick<ObjectStore, "list">; readonly clock: Clock; readonly random: Random },

@@ -10,8 +10,8 @@ function isRetryableOrTimeout(error: unknown): boolean {
 }
 
 /**
- * The retry policy for calls to the bucket or the metastore. It keeps trying for about two minutes,
- * which is long enough to ride out a restart.
+ * The retry policy for calls to the bucket or the metastore. Calls are retried for about two
+ * minutes, which is long enough to ride out a restart.
  */
 export const OUTAGE_RETRIES: RetryPolicy = {
   attempts: 120,

@@ -1,8 +1,8 @@
 import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/state-digest.ts";
 
 /**
- * A restriction on how a block may be compacted, recorded after a job that included the block has
- * failed.
+ * A restriction on how a block may be compacted. A note is recorded when a job that includes the
+ * block fails.
  */
 export type BlockNote =
   /**
@@ -57,7 +57,7 @@ export class BlockNotes {
   }
 }
 
-/** Hashes a note for the state digest. */
+/** Hashes a block's {@link BlockNote} for inclusion in the state digest. */
 export function hashNote(hash: ElementHash, id: string, note: BlockNote): HashWords {
   hash.begin(ELEMENT.blockNote).text(id).text(note.type);
   if (note.type === "quarantined") hash.text(note.reason).integer(note.sinceMs);

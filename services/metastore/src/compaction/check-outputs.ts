@@ -9,8 +9,8 @@ import type { DroppedRows } from "./poll.ts";
 export interface OutputTerms {
   readonly job: Pick<CompactionJob, "isRewrite" | "deletionsUpTo" | "outputLevel">;
   /**
-   * The tenants whose rows the job was allowed to delete, because they have a deletion that affects
-   * one of the source blocks.
+   * The tenants whose rows the job was allowed to delete. Each of these tenants has requested a
+   * deletion that affects a source block.
    */
   readonly deletingTenants: ReadonlySet<string>;
 }

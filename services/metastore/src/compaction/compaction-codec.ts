@@ -5,8 +5,8 @@ import type { Job } from "./job-table.ts";
 import type { Tombstone } from "../block-index/tombstones.ts";
 
 /**
- * Encodes jobs, notes and tombstones for snapshots. Decoders throw {@link DataLossError} if the
- * data is truncated or has an unknown type.
+ * Encodes and decodes the jobs, block notes and tombstones that are stored in snapshots. The
+ * decoders throw {@link DataLossError} if the data is truncated or has an unknown type tag.
  */
 
 /**
@@ -14,7 +14,7 @@ import type { Tombstone } from "../block-index/tombstones.ts";
  * deletion fields, and `tierCompaction` extends it further with the output level.
  */
 const JOB = { compaction: 1, removal: 2, compactionWithDeletions: 5, tierCompaction: 6 } as const;
-/** Bits of a tombstone's flags. */
+/** The bit masks for the flags of an encoded tombstone. */
 const TOMBSTONE = { isTaken: 1, isOrphan: 2 } as const;
 const NOTE = { solo: 1, quarantined: 2 } as const;
 

@@ -1,7 +1,7 @@
 /** The merge policy for one level: when its blocks are merged, and how many go into each job. */
 export interface LevelSettings {
   readonly maxBlocks: number;
-  /** Maximum total size of a job's sources. */
+  /** The maximum total size of a job's source blocks. */
   readonly maxBytes: number;
   /**
    * Once the oldest block in a queue reaches this age, a job is created even if there are too few
@@ -24,20 +24,20 @@ export interface CompactionSettings {
   /** The number of failures after which a job is split up in order to isolate the faulty block. */
   readonly maxFailures: number;
   /**
-   * How long to keep a source block's object after compaction has replaced the block, so that
-   * running queries can still read it.
+   * How long to keep a source block's object after compaction has replaced the block. The delay
+   * lets running queries finish reading the object.
    */
   readonly tombstoneDelayMs: number;
   /** Maximum number of objects per removal job. */
   readonly removalBatch: number;
   /**
-   * How long to wait after a deletion is requested before rewriting the affected blocks. A normal
-   * merge also drops deleted rows, so blocks that are merged in the meantime do not need a rewrite.
+   * The delay between a deletion request and the rewrite of the affected blocks. A normal merge
+   * also drops deleted rows, so blocks that are merged in the meantime do not need a rewrite.
    */
   readonly rewriteDelayMs: number;
   /**
-   * How long a block may wait for other blocks to merge with. After this time, it is compacted on
-   * its own. A value of 0 means that it waits indefinitely.
+   * How long a block may wait for other blocks to merge with. After this time, the block is
+   * compacted on its own. A value of 0 lets the block wait indefinitely.
    */
   readonly loneAgeMs: number;
   /**

@@ -37,8 +37,8 @@ export interface CompactionCapture {
   readonly lastNumber: number;
   readonly jobs: readonly Job[];
   /**
-   * The notes that mark blocks as quarantined or as needing to be compacted alone, sorted by block
-   * ID.
+   * The per-block notes, sorted by block ID. A note says that its block is quarantined or must be
+   * compacted alone.
    */
   readonly notes: readonly (readonly [id: string, note: BlockNote])[];
   readonly tombstones: readonly Tombstone[];
@@ -197,8 +197,8 @@ export class Compaction {
   }
 
   /**
-   * Queues a block for compaction while a snapshot is being restored. All blocks must be restored
-   * before any jobs or notes.
+   * Queues a block for compaction while a snapshot is being restored. Call this for every block
+   * before calling `restoreJob` or `restoreNote`.
    */
   restoreBlock(place: BlockPlace): void {
     this.waiting.add(place);
@@ -321,8 +321,8 @@ export class Compaction {
   }
 
   /**
-   * Returns whether a tier job has missed a deletion and must be redone. This happens if a new
-   * deletion affects one of the job's source blocks after the job was assigned. We cannot simply
+   * Returns whether a tier job has missed a deletion and must be redone. This happens if a deletion
+   * arrives after the job was assigned and affects one of the job's source blocks. We cannot simply
    * apply the deletion to the job's output, because rows cannot be separated once they have been
    * summed.
    */
@@ -340,7 +340,8 @@ export class Compaction {
   /**
    * Handles a failed job. If the worker identified faulty source blocks, they are quarantined.
    * Otherwise the job is retried until it has failed `maxFailures` times, and is then split so that
-   * each source is compacted on its own.
+   * each source is compacted on its own. If the job has only one source, that block is quarantined
+   * instead.
    */
   #fail(
     job: CompactionJob,
@@ -382,7 +383,7 @@ export class Compaction {
   /**
    * Renews the leases of the jobs that the worker still holds.
    *
-   * @returns the claims that are no longer valid.
+   * @returns the worker's claims on jobs that it no longer holds.
    */
   #renew({ worker, held, settings }: Poll, nowMs: number): JobClaim[] {
     const revoked: JobClaim[] = [];
@@ -425,8 +426,8 @@ export class Compaction {
   }
 
   /**
-   * Returns whether the block is in the index or has a tombstone. This includes blocks that were
-   * discarded as orphans.
+   * Returns whether the block is in the index or has a tombstone. A block that was discarded as an
+   * orphan also counts as known.
    */
   #isKnown(id: string): boolean {
     return this.tombstones.has(id) || this.#index.has(id);

@@ -2,9 +2,9 @@
  * Plans the jobs that merge blocks from past days into tiers. A block belongs to the UTC day that
  * contains its newest data.
  *
- * Once a day has passed a tier's cutoff, its blocks are grouped by tenant, shard and level, and
- * each group is packed into as few jobs as possible. Each job sums its sources into one block in
- * the coarsest eligible tier. If a day is not eligible for summing, its small blocks are instead
+ * Once a day is old enough for a tier, that day's blocks are grouped by tenant, shard and level,
+ * and each group is packed into as few jobs as possible. Each job sums its sources into one block
+ * in the coarsest eligible tier. If a day is not eligible for summing, its small blocks are instead
  * gathered into larger blocks, with their rows unchanged.
  *
  * Late-arriving data is summed by a separate job. The result is not merged with the blocks already
@@ -20,7 +20,7 @@ import type { Partition } from "../block-index/partition.ts";
 import { GATHERED_LEVEL, gatheredTogether, isGatherable } from "./gather-days.ts";
 import type { GatherRule, TierCutoff, TierPlan } from "./tier-plan.ts";
 
-/** The state from which jobs are planned. */
+/** The metastore state that is needed to plan tier jobs. */
 export interface TierView {
   readonly index: BlockIndex;
   readonly jobs: JobTable;

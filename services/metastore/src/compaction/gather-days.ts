@@ -12,7 +12,7 @@ import type { BlockIndex } from "../block-index/block-index.ts";
 import type { BlockPlace } from "../block-index/block-place.ts";
 import type { GatherRule, TierPlan } from "./tier-plan.ts";
 
-/** Level of gathered blocks. */
+/** The level of the tier that gathers a past day's blocks without summing their profiles. */
 export const GATHERED_LEVEL = TIERS.find(({ resolutionMs }) => resolutionMs === 0)!.level;
 
 /** Returns whether a block is eligible for gathering, based on its level, size and day. */
@@ -25,7 +25,8 @@ export function isGatherable(
 }
 
 /**
- * Splits blocks into groups, each of which will be gathered by one job.
+ * Splits blocks into groups. Each group becomes one gather job, which merges the blocks without
+ * changing their rows.
  *
  * @param blocks - blocks from a single tenant, shard and day, sorted by ID.
  */
@@ -39,8 +40,8 @@ export function* gatheredTogether(
   let taken: BlockPlace[] = [];
   let sizes = new DatasetSizes();
   for (const block of blocks) {
-    // Skip blocks that must be compacted alone because of an earlier failure, and blocks that are
-    // already large enough.
+    // Skip blocks that must be compacted alone because of an earlier failure. Also skip blocks that
+    // exceed the size limits on their own.
     if (notes.isSolo(block.id)) continue;
     const own = new DatasetSizes();
     for (const { service, sizeBytes } of index.get(block.id)?.datasets ?? []) own.add(service, sizeBytes);
@@ -79,8 +80,8 @@ class DatasetSizes {
   }
 
   /**
-   * Adds each service's size in `others` to its size here, and returns the largest sum. Neither
-   * object is modified.
+   * Returns how large the largest dataset would be if `others` were added to these sizes. Only the
+   * services in `others` are considered, and neither object is modified.
    */
   largestWith(others: DatasetSizes): number {
     let largest = 0;

@@ -40,8 +40,9 @@ export function checkCompaction(
   }
   for (const { id, level } of index.places()) {
     const found = places.get(id) ?? [];
-    // A block below `MAX_LEVEL` must be in exactly one place: a queue, a job or quarantine. Any
-    // other block must not be queued, but may be either in one job or in quarantine.
+    // A block below `MAX_LEVEL` must be in exactly one place: in a queue, in a job or in
+    // quarantine. A block at or above `MAX_LEVEL` must not be queued, and may be in at most one of
+    // the other places.
     if (level >= MAX_LEVEL ? found.length > 1 || found[0] === "waits" : found.length !== 1)
       problems.push(`${id} of level ${level} is in ${found.length} places: ${found.join(", ")}`);
     if (compaction.tombstones.has(id)) problems.push(`${id} is registered and has a tombstone`);
@@ -78,8 +79,8 @@ function jobProblems(job: CompactionJob, index: BlockIndex): string[] {
 }
 
 /**
- * Checks that the cached set of blocks affected by deletions matches the set recomputed from the
- * index.
+ * Recomputes from the index which blocks are affected by deletions, and checks that the cached set,
+ * `touched`, is the same.
  */
 function touchedProblems(index: BlockIndex, { scopes, touched }: Deletions): string[] {
   const problems: string[] = [];

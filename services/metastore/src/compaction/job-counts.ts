@@ -1,6 +1,6 @@
 /**
- * Counts the job events since the last metrics scrape, grouped by source block level. The counts
- * are local to each node and are not part of the replicated state.
+ * Counts the job events since the last metrics scrape, grouped by the level of the job's source
+ * blocks. The counts are local to each node and are not part of the replicated state.
  */
 export class JobCounts {
   #counts = new Map<string, number>();

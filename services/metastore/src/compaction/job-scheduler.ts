@@ -83,8 +83,8 @@ export class JobScheduler {
   }
 
   /**
-   * Assigns jobs to a worker until its capacity is used up. The order of priority is: existing
-   * unassigned jobs, new merges, rewrites, object removals, and finally tier jobs.
+   * Assigns jobs to a worker until the worker has no capacity left. Existing unassigned jobs come
+   * first, followed by new merges, rewrites, object removals, and finally tier jobs.
    */
   assignJobs(poll: Poll, nowMs: number): void {
     const { worker, settings, appliesDeletions, sumsRows } = poll;
@@ -137,8 +137,8 @@ export class JobScheduler {
   }
 
   /**
-   * Creates a job that rewrites a single block without its deleted rows. If the block is a segment,
-   * the job is treated as a normal merge and produces level 1 blocks.
+   * Creates a job that rewrites a single block to remove its deleted rows. If the block is a
+   * segment, the job is treated as a normal merge and produces level 1 blocks.
    */
   #beginRewrite(block: BlockPlace): CompactionJob {
     const { tenant, shard, level, sizeBytes } = block;

@@ -25,16 +25,18 @@ export interface CompactionJob extends Assignment {
   readonly blocks: readonly string[];
   readonly sizeBytes: number;
   /**
-   * Whether the job rewrites a single block to drop its deleted rows. The output of a rewrite stays
-   * at the same level as its source.
+   * Whether the job rewrites a single block to drop the deleted rows. The output block then has the
+   * same level as the source block.
    */
   readonly isRewrite: boolean;
   /**
-   * For a tier job, the level of the tier that it produces. This is 0 for an ordinary merge or a
-   * rewrite.
+   * The level of the tier that the job produces, or 0 if the job is an ordinary merge or a rewrite.
    */
   readonly outputLevel: number;
-  /** The job's current worker must apply all deletions up to and including this deletion number. */
+  /**
+   * The worker that currently holds the job must apply every deletion whose sequence number is less
+   * than or equal to this value.
+   */
   readonly deletionsUpTo: number;
 }
 
@@ -102,8 +104,8 @@ export class JobTable {
 }
 
 /**
- * Returns the level of a job's source blocks for use as a metric label, or an empty string for a
- * removal job.
+ * Returns the metric label for a job's level. The label is the level of the source blocks, or an
+ * empty string for a removal job.
  */
 export function levelOf(job: Job): string {
   return job.type === "compaction" ? String(job.level) : "";
@@ -115,8 +117,8 @@ export function isTierJob(job: Job): boolean {
 }
 
 /**
- * Names of job types in the state digest. They must never change, because nodes of different
- * versions compare digests.
+ * The names under which job types are hashed into the state digest. These names must never change,
+ * because nodes that run different versions compare their digests.
  */
 const HASHED_TYPE = { compaction: "compaction", removal: "deletion" } as const;
 

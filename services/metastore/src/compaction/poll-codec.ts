@@ -77,7 +77,8 @@ function settingsFromWire(wire: WireSettings): CompactionSettings | undefined {
     maxFailures: wire.maxFailures,
     tombstoneDelayMs: Number(wire.tombstoneDelayMs),
     removalBatch: wire.deletionBatch,
-    // Older leaders did not have the next three settings, so these fields are 0 in their commands.
+    // A leader running an older version of Hearth does not send the next three settings, so they
+    // decode as 0.
     rewriteDelayMs: Number(wire.rewriteDelayMs),
     deletionKeepMs: Number(wire.deletionKeepMs),
     loneAgeMs: Number(wire.loneAgeMs),

@@ -8,7 +8,8 @@ export interface Poll {
   /** The number of additional jobs that the worker can take on. */
   readonly jobCapacity: number;
   /**
-   * The worker's spare capacity in bytes. Each new job uses up the total size of its source blocks.
+   * The worker's spare capacity in bytes. Each new job reduces this capacity by the total size of
+   * the job's source blocks.
    */
   readonly byteCapacity: number;
   /** Jobs that the worker is still working on. Their leases are renewed. */
@@ -51,7 +52,7 @@ export interface DroppedRows {
 /** A source block that caused a job to fail. */
 export interface SourceFault {
   readonly block: string;
-  /** A description of the problem, which is shown to operators. */
+  /** A description of the problem, for display to operators. */
   readonly reason: string;
 }
 
@@ -62,10 +63,10 @@ export interface PollResult {
    * assignments or earlier assignments that the worker missed because a response was lost.
    */
   readonly assigned: readonly JobClaim[];
-  /** The jobs that the worker listed in its poll but no longer holds the lease for. */
+  /** The jobs that the worker listed in its poll even though it no longer holds their leases. */
   readonly revoked: readonly JobClaim[];
   /** The job reports that were refused, each with the reason. */
   readonly refusals: readonly { readonly claim: JobClaim; readonly reason: string }[];
-  /** The deletions whose data is now gone from the bucket, identified by deletion number. */
+  /** The sequence numbers of the deletions whose data is now gone from the bucket. */
   readonly deletionsDone: readonly number[];
 }

@@ -52,8 +52,8 @@ export function coveredBlocks(touched: TouchedBlocks): BlockPlace[] {
 function isDue({ place, sinceMs }: TouchedBlock, { notes, nowMs, rewriteDelayMs }: RewriteView): boolean {
   if (notes.isQuarantined(place.id) || nowMs - sinceMs < rewriteDelayMs) return false;
   // Also wait until the block itself is `rewriteDelayMs` old, so that a normal merge has a chance
-  // to pick it up first. A negative age means that the writer's clock was ahead, in which case we
-  // do not wait.
+  // to pick it up first. A negative age means that the block was written on a machine whose clock
+  // was ahead, in which case we do not wait.
   const ageMs = nowMs - ulidTimeMs(place.id);
   return ageMs < 0 || ageMs >= rewriteDelayMs;
 }

@@ -8,7 +8,7 @@ import {
 
 /**
  * Returns how old a tenant's data must be before it is summed into each tier. The ages are in
- * milliseconds and keyed by tier name, and a zero or missing entry disables the tier. They come
+ * milliseconds and are keyed by tier name. A zero or missing entry disables the tier. The ages come
  * from the tenant's limits, which may change at run time.
  */
 export type TierAges = (tenant: string) => Readonly<Record<string, number>>;
@@ -16,7 +16,7 @@ export type TierAges = (tenant: string) => Readonly<Record<string, number>>;
 /** Specifies which days of a tenant's data are old enough to be summed into a given tier. */
 export interface TierCutoff {
   readonly tenant: string;
-  /** Level of the tier. */
+  /** The compaction level of the tier. */
   readonly level: number;
   /**
    * The cutoff in Unix milliseconds. A day's data is ready to be summed if the day ended at or
@@ -26,7 +26,7 @@ export interface TierCutoff {
 }
 
 /**
- * Specifies which days to sum or gather into tiers, and the limits on the resulting jobs. The plan
+ * Specifies which days' blocks to merge into tiers, and sets limits on the resulting jobs. The plan
  * is included in the Raft command so that all nodes create the same jobs.
  */
 export interface TierPlan {
@@ -36,11 +36,14 @@ export interface TierPlan {
   /** The maximum number of source blocks per job. */
   readonly maxBlocks: number;
   /**
-   * The maximum total size of a job's source blocks. A block that exceeds this limit by itself gets
+   * The maximum total size of a job's source blocks. If a single block is larger than this, it gets
    * a job of its own.
    */
   readonly maxBytes: number;
-  /** The rule for gathering small blocks. If it is absent, no blocks are gathered. */
+  /**
+   * The rule for merging small blocks from past days into larger ones. If it is absent, no such
+   * merges are planned.
+   */
   readonly gather?: GatherRule;
 }
 
@@ -61,7 +64,7 @@ export interface GatherRule {
    * dataset.
    */
   readonly maxDatasetBytes: number;
-  /** Blocks larger than this size are not gathered. */
+  /** The maximum size of a source block. Larger blocks are left out of gather jobs. */
   readonly maxBlockBytes: number;
   /** The minimum number of source blocks per job. */
   readonly minBlocks: number;

@@ -16,15 +16,14 @@ export interface ReadyJob {
 export interface PlanView {
   readonly levels: readonly LevelSettings[];
   /**
-   * How long a block may wait for other blocks to merge with. After this time, it is compacted on
-   * its own. A value of 0 means that it waits indefinitely.
+   * How long a block may wait for a merge with other blocks. After this time, the block is
+   * compacted on its own. A value of 0 means that it waits indefinitely.
    */
   readonly loneAgeMs: number;
-  /** Log time in Unix milliseconds. */
+  /** The current log time (the timestamp of the last applied command), in Unix milliseconds. */
   readonly nowMs: number;
   /**
-   * Returns whether a block must be compacted on its own because an earlier job that included it
-   * failed.
+   * Returns whether a block must be compacted on its own because it was part of a job that failed.
    */
   isSolo(id: string): boolean;
 }

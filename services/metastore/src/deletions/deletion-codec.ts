@@ -5,8 +5,8 @@ import type { ByteReader, ByteWriter } from "../encoding/bytes.ts";
 import type { Deletion } from "./deletion.ts";
 
 /**
- * Encodes deletions for snapshots. The decoder throws {@link DataLossError} if the data is
- * truncated, or a matcher is invalid.
+ * This module encodes and decodes the deletions in a snapshot. The decoder throws {@link
+ * DataLossError} if the data is truncated or a matcher is invalid.
  */
 
 /**

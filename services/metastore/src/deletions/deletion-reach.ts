@@ -12,13 +12,13 @@ export interface DeletionReach {
    */
   readonly wholeBlocks: number;
   /**
-   * The number of blocks that would be rewritten, because the deletion may match only some of their
-   * rows.
+   * The number of blocks that would have to be rewritten, because some of their rows may survive
+   * the deletion.
    */
   readonly partialBlocks: number;
   /**
-   * An upper bound on the number of profiles that would be deleted. It counts every row in the
-   * affected datasets.
+   * An upper bound on the number of profiles that would be deleted, obtained by counting every row
+   * in the affected datasets.
    */
   readonly profiles: number;
   /** Stored size of the affected datasets. */

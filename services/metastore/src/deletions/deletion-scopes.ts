@@ -7,14 +7,14 @@ import type { Deletion } from "./deletion.ts";
 import type { DeletionTable } from "./deletion-table.ts";
 
 /**
- * Describes how a deletion affects datasets of one kind, meaning one combination of tenant, service
- * and label sets.
+ * Describes how a deletion affects the datasets of one kind. A kind is a combination of tenant,
+ * service and label sets.
  */
 export interface KindScope<D extends CompiledDeletion = Deletion> {
   readonly deletion: D;
   /**
-   * One flag for each of the kind's label sets, set to 1 if the deletion matches every series with
-   * those labels.
+   * One flag for each label set in the dataset kind. A flag is 1 if the deletion matches every
+   * series that has those labels.
    */
   readonly coveredSets: Uint8Array;
   /** Whether the deletion matches every series in datasets of this kind. */
@@ -24,8 +24,8 @@ export interface KindScope<D extends CompiledDeletion = Deletion> {
 /** How deletions affect a block. */
 export interface RowScope {
   /**
-   * The deletions that may match rows in the block and have not yet been applied to it, sorted by
-   * deletion number. The list is never empty.
+   * The deletions that may match some of the block's rows but have not been applied to the block
+   * yet. The list is sorted by deletion number and is never empty.
    */
   readonly deletions: readonly Deletion[];
   /**
@@ -35,7 +35,7 @@ export interface RowScope {
   readonly isCovered: boolean;
 }
 
-/** Time range of data in Unix milliseconds, both ends inclusive. */
+/** The time range that some data covers, in Unix milliseconds. Both ends are inclusive. */
 export interface DataTimes {
   readonly minTimeMs: number;
   readonly maxTimeMs: number;
@@ -46,7 +46,8 @@ const NONE: readonly KindScope[] = [];
 /**
  * Determines which deletions affect a dataset, using only the information in the index: the tenant,
  * service and profile types. Matchers on other labels are evaluated later, when the block is read.
- * Results are cached per dataset kind, because many blocks share the same kinds.
+ * Many blocks repeat the same combination of these values (a dataset kind), so results are cached
+ * per kind.
  */
 export class DeletionScopes {
   readonly #table: DeletionTable;
@@ -62,8 +63,8 @@ export class DeletionScopes {
   }
 
   /**
-   * Returns the active deletions that may match series in the given dataset kind, sorted by
-   * deletion number.
+   * Returns the active deletions that may affect datasets of the given kind, sorted by deletion
+   * number. A kind is one combination of tenant, service and label sets.
    */
   ofKind({ vocabulary }: Partition, kindNumber: number): readonly KindScope[] {
     if (this.#table.inForceCount === 0) return NONE;
@@ -80,8 +81,8 @@ export class DeletionScopes {
   ofRow(partition: Partition, row: number): RowScope | undefined {
     if (this.#table.inForceCount === 0) return undefined;
     const applied = partition.deletionsApplied(row);
-    // Deduplicate by deletion number rather than by object identity, because the scopes cached for
-    // different kinds can hold different versions of the same deletion.
+    // Deduplicate by deletion number rather than by object identity. Scopes are cached separately
+    // for each dataset kind, so they can hold different versions of the same deletion.
     const found = new Map<number, Deletion>();
     let isCovered = true;
     partition.forEachDataset(row, (kind, numbers) => {
@@ -102,8 +103,9 @@ export class DeletionScopes {
 }
 
 /**
- * Returns whether a deletion overlaps `times` and has not yet been applied to the block. `applied`
- * identifies the last deletion that was applied to the block.
+ * Returns whether a deletion overlaps `times` and has not yet been applied to the block.
+ *
+ * @param applied - the number of the last deletion that was applied to the block.
  */
 export function touches({ deletion }: KindScope, times: DataTimes, applied: number): boolean {
   return deletion.number > applied && times.minTimeMs < deletion.endMs && times.maxTimeMs >= deletion.startMs;
@@ -115,8 +117,9 @@ export function isInside(times: DataTimes, { startMs, endMs }: Deletion): boolea
 }
 
 /**
- * Determines how a deletion affects a dataset kind, or returns undefined if the deletion matches
- * none of the kind's series. The kind and the deletion must belong to the same tenant.
+ * Determines how a deletion affects the datasets of one kind (datasets with the same tenant,
+ * service and label sets). Returns undefined if the deletion matches none of their series. The
+ * datasets and the deletion must belong to the same tenant.
  */
 export function kindScope<D extends CompiledDeletion>(
   { labelSets, service }: DatasetKind,

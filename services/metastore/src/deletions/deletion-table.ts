@@ -58,7 +58,7 @@ export class DeletionTable {
     return this.#inForce.get(number) ?? this.#ended.get(number);
   }
 
-  /** Finds the deletion created by an earlier attempt of the same request. */
+  /** Finds the deletion that was created by an earlier request with the same request ID. */
   findRequest(tenant: string, requestId: string): Deletion | undefined {
     if (requestId === "") return undefined;
     for (const deletion of this.all()) {
@@ -76,8 +76,8 @@ export class DeletionTable {
   }
 
   /**
-   * Adds or replaces a deletion. A deletion may be marked as ended only if it was previously in
-   * force.
+   * Adds a deletion, or replaces a deletion that is still in force. A deletion that has already
+   * ended must not be replaced.
    */
   set(deletion: Deletion): void {
     const { number, tenant } = deletion;

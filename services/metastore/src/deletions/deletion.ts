@@ -5,12 +5,13 @@ import { ELEMENT, type ElementHash, type HashWords } from "../encoding/state-dig
 
 /**
  * A requested deletion and its progress. All times are in Unix milliseconds. `startMs` and `endMs`
- * refer to profile timestamps, and the other times are log times.
+ * refer to profile timestamps, while the other times are command timestamps from the metastore's
+ * log.
  */
 export interface Deletion extends CompiledDeletion {
   /**
-   * The ID used to recognize retries of the request. It is either 16 bytes stored as a Latin-1
-   * string, or empty.
+   * The ID used to recognize retries of the request, or an empty string if there is none. The ID's
+   * 16 bytes are stored as a Latin-1 string.
    */
   readonly requestId: string;
   readonly requestedMs: number;
@@ -55,7 +56,10 @@ export const DELETION_LIMITS = {
    * lower limit.
    */
   inForce: 1_000,
-  /** The maximum number of ended deletions kept for auditing, across all tenants. */
+  /**
+   * The maximum number of past deletions, across all tenants, that are kept for auditing after they
+   * have ended.
+   */
   ended: 10_000,
 } as const;
 

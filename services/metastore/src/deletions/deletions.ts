@@ -10,7 +10,10 @@ import { TouchedBlocks } from "./touched-blocks.ts";
 /** Result of a deletion request. */
 export type RequestOutcome =
   | { readonly type: "deletion-requested"; readonly number: number }
-  /** The tenant has too many deletions; nothing was changed. */
+  /**
+   * The request was refused because the tenant already has too many deletions. The state is
+   * unchanged.
+   */
   | { readonly type: "deletion-refused"; readonly reason: string }
   | { readonly type: "rejected"; readonly reason: string };
 
@@ -63,8 +66,8 @@ export class Deletions {
     }
     const { matchers, startMs, requestedBy, reason: why } = request;
     // After an index rebuild, blocks can refer to earlier deletions that are missing from the
-    // table. Basing the new deletion number on the log time ensures that it is higher than any of
-    // those earlier numbers.
+    // table. We derive the new deletion's number from the log time, so that it is higher than the
+    // numbers of those deletions too.
     const number = Math.max(this.table.lastNumber + 1, nowMs);
     const range = { number, tenant, matchers, startMs, endMs };
     const audit = { requestId, requestedMs: nowMs, requestedBy, reason: why };
@@ -95,8 +98,8 @@ export class Deletions {
   }
 
   /**
-   * Returns the deletions that affect the given blocks, sorted by deletion number. Deletions
-   * numbered above `upTo` are left out.
+   * Returns the deletions that affect the given blocks, sorted by sequence number. Deletions whose
+   * number is greater than `upTo` are omitted.
    */
   ofBlocks(ids: readonly string[], upTo: number): Deletion[] {
     const numbers = new Set(ids.flatMap((id) => this.touched.get(id)?.deletions ?? []));
@@ -110,8 +113,8 @@ export class Deletions {
    * Updates the progress of every deletion that is in force.
    *
    * @param keepMs - how long a deletion stays in force after the matching data has been removed.
-   * @returns the deletions that have just completed, identified by deletion number. A deletion
-   *   completes when its data is gone from the bucket.
+   * @returns the sequence numbers of the deletions that have just completed. A deletion completes
+   *   when its data is gone from the bucket.
    */
   advance(tombstones: Tombstones, { nowMs, keepMs }: { nowMs: number; keepMs: number }): number[] {
     const gone: number[] = [];
@@ -126,8 +129,8 @@ export class Deletions {
 
   /**
    * Whether {@link advance} may soon have progress to record. This is the case when a deletion no
-   * longer affects any registered block, but its data has not yet been confirmed gone from the
-   * bucket.
+   * longer affects any registered block, but we have not yet confirmed that the deleted data is
+   * gone from the bucket.
    */
   get isMoving(): boolean {
     for (const { number, goneMs } of this.table.inForce()) {
@@ -158,8 +161,8 @@ export class Deletions {
 
   /**
    * Marks a deletion as unfinished again because a block with matching data has arrived late. We
-   * cannot leave this to {@link advance}: by the time it runs, the block may already have left the
-   * index, and we would not notice that the block's object is still in the bucket.
+   * cannot leave this to {@link advance}, because the block may have left the index by the time
+   * that method runs. We would then miss the fact that the block's object is still in the bucket.
    */
   #reopen(number: number): void {
     const deletion = this.table.get(number);
@@ -182,7 +185,7 @@ export class Deletions {
     return nowMs - goneMs >= keepMs ? { ...deletion, endedMs: nowMs } : deletion;
   }
 
-  /** Scans a tenant's blocks and records those that are affected by a deletion. */
+  /** Scans a tenant's blocks to find and record the blocks that are affected by a deletion. */
   #findTouched(tenant: string): void {
     for (const [, partition] of this.#index.partitions()) {
       const shards = partition.tenants.get(tenant)?.shards.values() ?? [];

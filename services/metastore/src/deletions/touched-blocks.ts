@@ -9,7 +9,7 @@ export interface TouchedBlock {
    * empty.
    */
   readonly deletions: readonly number[];
-  /** The time at which the earliest deletion affecting this block was requested. */
+  /** The request time of the oldest deletion that affects this block. */
   readonly sinceMs: number;
   /** Whether the block contains only deleted rows. */
   readonly isCovered: boolean;
@@ -42,7 +42,7 @@ export class TouchedBlocks {
     return this.#blocks.get(id);
   }
 
-  /** Returns all affected blocks, in no particular order. */
+  /** Returns all blocks that are affected by a deletion, in no particular order. */
   all(): IterableIterator<TouchedBlock> {
     return this.#blocks.values();
   }

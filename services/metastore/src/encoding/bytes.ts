@@ -1,8 +1,9 @@
 import { DataLossError } from "@hearth/errors";
 
 /**
- * Compact binary encoding for numbers and strings, used for blocks in the index and in snapshots.
- * Numbers are integers, `0 <= n < 2^53`, encoded as LEB128 (seven bits per byte, low bits first).
+ * Writes numbers and strings in the compact binary encoding that the index and snapshots use for
+ * block metadata. Numbers must be integers with `0 <= n < 2^53`, and are encoded as LEB128 (seven
+ * bits per byte, low bits first).
  */
 export class ByteWriter {
   #bytes: Uint8Array;

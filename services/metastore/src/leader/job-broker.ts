@@ -26,8 +26,8 @@ export interface JobBrokerDeps {
   /** Used to check that this metastore owns the bucket. If it does not, no jobs are handed out. */
   readonly ownership: Pick<BucketOwnership, "confirm" | "isForeign">;
   /**
-   * Called when deletions complete, meaning that their data is gone from the bucket. `numbers`
-   * identifies the completed deletions.
+   * Called with the sequence numbers of the deletions that have just completed. A deletion is
+   * complete when its data is gone from the bucket.
    */
   readonly onDeletionsDone: (numbers: readonly number[]) => void;
 }
@@ -111,8 +111,8 @@ export class JobBroker {
 }
 
 /**
- * Builds a response that refuses all of a worker's reports and revokes all of its jobs, so that it
- * stops removing objects from the bucket.
+ * Builds a response that refuses all of a worker's reports and revokes all of its jobs. This makes
+ * the worker stop removing objects from the bucket.
  */
 function revokeAll({ held, reports }: PollJobsRequest): Omit<WorkOrder, "leaseMs"> {
   const reason = "the bucket belongs to another metastore";

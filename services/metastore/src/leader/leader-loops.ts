@@ -30,8 +30,8 @@ export interface LeaderLoopDeps {
 }
 
 /**
- * Starts the leader's background loops. Every node runs the loops so that a new leader can take
- * over immediately, but they stay idle unless the node is the leader.
+ * Starts the leader's background loops. Every node runs these loops, so that a new leader can take
+ * over immediately. The loops stay idle while the node is not the leader.
  */
 export function startLeaderLoops(tasks: TaskGroup, deps: LeaderLoopDeps, settings: MetastoreSettings): void {
   const { metrics, stateMachine } = deps;

@@ -33,13 +33,13 @@ export interface TierLoopDeps extends TierDeps {
  */
 export const TIER_SETTLE_MS = 3 * 60 * 60 * 1_000;
 /**
- * The limits for tier jobs. `maxJobs` caps how many can exist at once, because every job adds to
- * the size of the replicated state.
+ * The limits for tier jobs. `maxJobs` caps the number of jobs that can exist at once, because every
+ * job adds to the size of the replicated state.
  */
 const PLAN_LIMITS = { maxJobs: 100, maxBlocks: 200, maxBytes: 128 * 1024 * 1024 };
 /**
- * How far back the planner looks for days to gather. Without this limit, every planning run would
- * have to re-examine all older blocks.
+ * How far back the planner looks for days whose small blocks can be gathered into larger ones.
+ * Without this limit, every planning run would have to re-examine the blocks from all past days.
  */
 const GATHER_WITHIN_MS = 2 * DAY_MS;
 const GATHER_LIMITS = { maxBlockBytes: 16 * 1024 * 1024, minBlocks: 4 };
@@ -70,9 +70,10 @@ export function tierCutoffsOf(
 }
 
 /**
- * Returns the rule for gathering blocks from recent days, or undefined if gathering is disabled.
+ * Returns the rule for gathering each recent day's blocks into larger blocks, or undefined if
+ * gathering is disabled.
  *
- * @param limits - the size limits for gathering. Setting `maxDatasetBytes` to 0 disables it.
+ * @param limits - the size limits for gathering. A `maxDatasetBytes` of 0 disables gathering.
  */
 export function gatherRuleOf(
   { nowMs, settleMs }: { nowMs: number; settleMs: number },
@@ -84,11 +85,11 @@ export function gatherRuleOf(
 }
 
 /**
- * Creates tier jobs for the days that are ready to be summed or gathered. This must be called on
- * the leader.
+ * Creates tier jobs for the days whose blocks are ready to be summed or gathered into larger
+ * blocks. This must be called on the leader.
  *
- * @throws {UnavailableError} if the proposal could not be confirmed, so the jobs may or may not
- *   exist. The next call creates any that are missing.
+ * @throws {UnavailableError} if the proposal could not be confirmed. In that case, the jobs may or
+ *   may not exist, and the next call creates any that are missing.
  */
 export async function planTiers(deps: TierDeps, signal: AbortSignal): Promise<TiersPlanned> {
   const { proposer, state, tierAgesMsOf, gatherDatasetBytes } = deps;

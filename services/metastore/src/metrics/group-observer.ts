@@ -58,8 +58,8 @@ export function observeLog(deps: GroupObserverDeps): LogObserver {
 }
 
 /**
- * Records the outcome of a state comparison between nodes in the metrics, and logs an error if
- * their states differ.
+ * Updates the metrics after the nodes' states have been compared, and logs an error if the states
+ * differ.
  */
 export function reportVerdict(
   { index, verdict, digests }: VerdictReport,

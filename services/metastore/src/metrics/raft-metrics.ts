@@ -24,7 +24,7 @@ export class RaftMetrics {
   readonly transportObserver: TransportObserver;
   #leader: string | undefined;
   #role: RaftStatus["role"] = "follower";
-  /** Whether the current write has already been counted as late. */
+  /** Whether the current log write has already been counted in the write timeout metric. */
   #isLateCounted = false;
 
   constructor(metrics: MetastoreMetrics, registry: MetricRegistry) {
@@ -102,8 +102,8 @@ export class RaftMetrics {
   }
 
   /**
-   * Increments the write timeout counter if the pending write is late. This is called periodically,
-   * but counts each write only once.
+   * Increments the write timeout counter if the oldest pending write has been running for
+   * `LATE_WRITE_MS` or longer. This is called periodically, but counts each write only once.
    *
    * @param elapsedMs - how long the oldest pending write has been running, or 0 if there is none.
    */
@@ -116,8 +116,8 @@ export class RaftMetrics {
   }
 
   /**
-   * Called when a write finishes. Counts the write as a timeout if it was late and {@link
-   * checkWrite} has not already counted it.
+   * Called when a write finishes. A write that took `LATE_WRITE_MS` or longer is counted as a
+   * timeout, unless {@link checkWrite} has already counted it.
    */
   noteWritten(elapsedMs: number): void {
     this.checkWrite(elapsedMs);

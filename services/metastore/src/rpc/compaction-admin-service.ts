@@ -39,8 +39,8 @@ export interface CompactionAdminDeps {
 /** The maximum number of block IDs per request. */
 const MAX_IDS = 10_000;
 /**
- * The number of objects that one `findMissingBlocks` call looks up. This many lookups take a few
- * seconds against a remote bucket.
+ * The number of objects to look up in each `findMissingBlocks` call. With a remote bucket, a call
+ * of this size takes a few seconds.
  */
 const LOOKUPS_PER_PAGE = 1_000;
 const CONCURRENT_LOOKUPS = 16;

@@ -18,8 +18,8 @@ import { MAX_COMMAND_BYTES } from "../state/command-codec.ts";
 import type { JobBroker, WorkOrder } from "../leader/job-broker.ts";
 
 /**
- * The maximum request size. It is based on the command size limit, because a request is turned into
- * a log command of about the same size.
+ * The maximum request size. Each request becomes a log command of about the same size, so this
+ * limit is derived from the maximum command size.
  */
 const READ_MAX_BYTES = MAX_COMMAND_BYTES + 1024;
 

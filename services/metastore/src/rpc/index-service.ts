@@ -20,8 +20,8 @@ import type { Reader } from "../state-reader.ts";
 /** The maximum number of block IDs in a `getBlocks` request. */
 const MAX_IDS = 10_000;
 /**
- * The maximum request size. It is based on the command size limit, because a request is turned into
- * a log command of about the same size.
+ * The maximum request size. Each request becomes a log command of about the same size, so this
+ * limit is derived from the maximum command size.
  */
 const READ_MAX_BYTES = MAX_COMMAND_BYTES + 1024;
 
@@ -58,8 +58,8 @@ async function addBlocks(
   signal: AbortSignal,
 ): Promise<AddBlocksResponse> {
   const { lossProblem } = ownership;
-  // `lossProblem` means that anything written to the bucket right now would be lost, for example
-  // because its disk is not mounted. We refuse each block rather than failing the whole call. If
+  // If `lossProblem` is set, anything written to the bucket right now would be lost, for example
+  // because the disk is not mounted. We refuse each block rather than failing the whole call. If
   // the call failed, the segment writer would store a dead letter in the same bucket and report
   // success to the client.
   const refusals = lossProblem

@@ -44,8 +44,8 @@ const KEPT_DATASETS = 8_000;
 export function metadataQueryService(deps: {
   reader: Reader;
   /**
-   * Returns whether block registration is suspended. While it is, new blocks wait in the bucket as
-   * dead letters.
+   * Returns whether block registration is suspended. During a suspension, new blocks wait in the
+   * bucket as dead letters.
    */
   newBlocksWait: () => boolean;
 }): ServiceRegistration {

@@ -6,8 +6,8 @@ import type { Clock } from "@hearth/runtime";
 import { notLeader } from "../raft/node/not-leader.ts";
 
 /**
- * Implements `PlacementService`, which tells distributors which datasets need to be spread over
- * several shards.
+ * Implements `PlacementService`. Distributors call it to learn which datasets need to be spread
+ * over several shards.
  */
 export function placementService(deps: {
   placement: AdaptivePlacement;
@@ -24,7 +24,7 @@ export function placementService(deps: {
 }
 
 /**
- * Tells adaptive placement how large the datasets in newly registered segments are. Only the
+ * Reports the size of each dataset in newly registered segments to adaptive placement. Only the
  * samples section is counted. Symbols are duplicated in every shard, so including them would make a
  * dataset appear to grow each time it was given another shard.
  */

@@ -4,8 +4,8 @@ import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/sta
 export const REMEMBERED_RESULTS = 10_000;
 
 /**
- * A command result that is stored so that a retry gets the same response. Only block registrations
- * need this, because all other commands are safe to repeat.
+ * A command result that we store in order to give a retry the same response. Only block
+ * registrations need this, because all other commands are safe to repeat.
  */
 export type RememberedResult = Extract<CommandResult, { readonly type: "blocks-added" | "rejected" }>;
 
@@ -29,7 +29,7 @@ export interface AppliedResult {
  * that arrives after eviction is applied again, so commands must still be idempotent.
  */
 export class AppliedResults {
-  /** The results, keyed by request ID, in the order their commands were applied. */
+  /** The results, keyed by request ID, in the order in which their commands were applied. */
   readonly #byRequest = new Map<string, AppliedResult>();
   readonly #digest = new DigestSum();
   readonly #hash = new ElementHash();

@@ -33,9 +33,12 @@ import { checkWireBlock, type CheckedBlock } from "../block-index/check-wire-blo
  * for refusing or quarantining a block.
  */
 export const STATE_VERSION = 5;
-/** Oldest command version that this code can encode; {@link STATE_VERSION} is the newest. */
+/** The oldest command version that this build can encode. The newest is {@link STATE_VERSION}. */
 export const OLDEST_COMMAND_VERSION = 1;
-/** The first command version that supports polling for compaction jobs and expiring blocks. */
+/**
+ * The first command version in which workers can poll for compaction jobs and blocks can be
+ * expired.
+ */
 export const COMPACTION_VERSION = 2;
 /** The first command version that supports recording orphaned objects. */
 export const ORPHANS_VERSION = 3;
@@ -43,21 +46,19 @@ export const ORPHANS_VERSION = 3;
 export const RELEASE_VERSION = 3;
 /**
  * The first command version that preserves a block's optional sections. Older versions do not
- * recognize the field.
+ * recognize the field that lists these sections.
  */
 export const OPTIONAL_SECTIONS_VERSION = 3;
 /** The first command version that supports user-requested deletions. */
 export const DELETION_VERSION = 3;
 /**
- * The first command version that supports compacting old data into tiers, and compacting a block
- * that has no other blocks to merge with.
+ * The first command version that supports compacting old data into tiers. This version also allows
+ * a block to be compacted on its own when there is nothing to merge it with.
  */
 export const TIERS_VERSION = 4;
 /** The first command version that supports dropping lost blocks from the index. */
 export const GIVE_UP_VERSION = 5;
-/**
- * The first command version that supports claiming ownership of the bucket with an owner record.
- */
+/** The first command version in which a metastore can claim ownership of its bucket. */
 export const OWNER_VERSION = 5;
 export const REQUEST_ID_BYTES = 16;
 /**
@@ -119,11 +120,11 @@ export type DecodedCommand =
       readonly requestId: string;
       readonly bodyCrc: number;
       /**
-       * The IDs of the blocks to release from quarantine or drop from the index. An empty list
-       * releases all quarantined blocks.
+       * The IDs of the blocks to release from quarantine or drop from the index. When releasing, an
+       * empty list selects all quarantined blocks.
        */
       readonly ids: readonly string[];
-      /** Whether the blocks are removed from the index instead of being released. */
+      /** Whether to remove the blocks from the index instead of releasing them from quarantine. */
       readonly givesUp: boolean;
     }
   | {
@@ -167,7 +168,7 @@ export function encodeAddBlocks(blocks: readonly WireBlockMeta[], envelope: Comm
   return encodeCommand({ case: "addBlocks", value }, envelope);
 }
 
-/** Encodes a compaction worker's poll for jobs as a command. */
+/** Encodes the command that handles a compaction worker's `PollJobs` request. */
 export function encodePollJobs(
   request: PollJobsRequest,
   settings: CompactionSettings,
@@ -185,7 +186,8 @@ export function encodePollJobs(
 }
 
 /**
- * Returns the settings with unsupported features turned off, based on the given command version.
+ * Returns the settings to use with the given command version. Features that the version does not
+ * support are turned off.
  */
 export function settingsInVersion(settings: CompactionSettings, version: number): CompactionSettings {
   return version < TIERS_VERSION ? { ...settings, loneAgeMs: 0 } : settings;
@@ -244,7 +246,7 @@ export function encodeNoteOrphans(notes: OrphanNotes, envelope: CommandEnvelope)
   return encodeCommand({ case: "noteOrphans", value }, envelope);
 }
 
-/** Encodes a user-requested deletion. */
+/** Encodes the command for a deletion that a user has requested. */
 export function encodeRequestDeletion(request: DeletionRequest, envelope: CommandEnvelope): Uint8Array {
   invariant(
     envelope.version >= DELETION_VERSION,
@@ -263,7 +265,7 @@ export function encodePlanTiers(plan: TierPlan, envelope: CommandEnvelope): Uint
   return encodeCommand({ case: "planTiers", value: tierPlanToWire(plan) }, envelope);
 }
 
-/** Encodes a command that records the owner ID with which this metastore claims its bucket. */
+/** Encodes a command that records this metastore's owner ID, which it uses to claim the bucket. */
 export function encodeClaimBucket(claim: OwnerClaim, envelope: CommandEnvelope): Uint8Array {
   invariant(
     envelope.version >= OWNER_VERSION,
@@ -366,9 +368,9 @@ function dropOptionalSections({ body }: Command): void {
 }
 
 /**
- * Clears the fields of a poll command that were introduced in {@link TIERS_VERSION}. A worker may
- * send these fields before all metastore nodes have been upgraded. Older nodes do not decode them,
- * so newer nodes must ignore them too.
+ * Clears the poll command fields that were introduced in {@link TIERS_VERSION}. A worker may send
+ * these fields before all metastore nodes have been upgraded. Nodes that have not been upgraded
+ * ignore the fields, so upgraded nodes must do the same to keep their states identical.
  */
 function dropSums({ body }: Command): void {
   if (body.case !== "pollJobs") return;
@@ -388,9 +390,9 @@ function blocksOf(body: Command["body"]): readonly WireBlockMeta[] {
 }
 
 /**
- * Returns the CRC-32 of everything except the envelope.
+ * Returns the CRC-32 of a command's body, leaving out the envelope fields.
  *
- * @throws when the bytes are not a valid message.
+ * @throws if the bytes are not a valid message.
  */
 function crcOfBody(bytes: Uint8Array): number {
   const reader = new BinaryReader(bytes);

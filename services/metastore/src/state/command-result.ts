@@ -21,8 +21,8 @@ export type CommandResult =
   /** The command is invalid; nothing was changed. */
   | { readonly type: "rejected"; readonly reason: string }
   /**
-   * The command requires a newer state machine. Nothing was changed, and this node must not apply
-   * any later command.
+   * The command requires a newer state machine version than this node supports. Nothing was
+   * changed, and this node must not apply any later command.
    */
   | { readonly type: "unsupported"; readonly version: number };
 

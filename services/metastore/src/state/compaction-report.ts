@@ -73,8 +73,8 @@ export interface TenantReport {
    */
   readonly expiry: { readonly beginsMs: number; readonly endsMs: number } | undefined;
   /**
-   * The reports for the tenant's summed tiers, ordered by level. A tier is included if it is
-   * enabled for the tenant or holds any of its data.
+   * A report for each tier that stores summed data, ordered by level. A tier is included only if it
+   * is enabled for the tenant or holds any of the tenant's data.
    */
   readonly tiers: readonly TierReport[];
 }

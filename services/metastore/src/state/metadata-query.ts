@@ -18,8 +18,8 @@ export interface MetadataQuery extends TimeRange {
   readonly tenants: readonly string[];
   /**
    * The label conditions, all of which must match. If the index does not store a label for a
-   * dataset, the metastore skips the conditions on that label. They are evaluated later, when the
-   * block is read.
+   * dataset, the metastore skips the conditions on that label. The skipped conditions are evaluated
+   * later, when the block is read.
    */
   readonly predicates: readonly LabelPredicate[];
 }
@@ -74,8 +74,8 @@ export function queryMetadata(
 export interface LabelAnswer {
   readonly labelSets: readonly Labels[];
   /**
-   * True if some of the label sets were found only in partially deleted datasets. Those label sets
-   * may not have any rows left.
+   * True if some of the label sets were found only in partially deleted datasets. It is then
+   * possible that all rows with those label sets have been deleted.
    */
   readonly mayBeDeleted: boolean;
 }
@@ -124,8 +124,8 @@ interface KindMatch {
   /** The dataset kind, with only the label sets that match the query. */
   readonly kind: DatasetKind;
   /**
-   * The positions of the matching label sets within the kind's full list of label sets, or
-   * undefined if all of them match.
+   * The indexes of the matching label sets among all label sets of the dataset kind, or undefined
+   * if every label set matches.
    */
   readonly sets: readonly number[] | undefined;
   /**
@@ -143,8 +143,8 @@ class KindMatcher {
   readonly #tenants: ReadonlySet<string>;
   readonly #predicates: readonly LabelPredicate[];
   /**
-   * The cached results, indexed by kind number. An element is null if the kind does not match, and
-   * undefined if it has not been checked yet.
+   * The cached match result for each dataset kind, indexed by the kind's number. An element is null
+   * if the kind does not match the query, and undefined if the kind has not been checked yet.
    */
   readonly #decided: (KindMatch | null | undefined)[] = [];
 
@@ -183,11 +183,15 @@ class KindMatcher {
 /** Describes which of a block's datasets a query needs to read. */
 interface DatasetSelection {
   /**
-   * A string that lists the position of each matching dataset, followed by its {@link
-   * KindMatch.narrowing}. It is empty if no dataset matches.
+   * The selection, encoded as a string. For each matching dataset, it holds the dataset's position
+   * and which label sets matched (see {@link KindMatch.narrowing}). The string is empty if no
+   * dataset matches.
    */
   readonly selection: string;
-  /** Positions of datasets that match but are completely deleted; undefined when there are none. */
+  /**
+   * The positions of the datasets that match the query but have been completely deleted, or
+   * undefined if there are none.
+   */
   readonly hidden: ReadonlySet<number> | undefined;
   /** The deletions that may affect rows in the selected datasets. */
   readonly deletions: readonly Deletion[];
@@ -231,8 +235,9 @@ function overlaps(times: { minTimeMs: number; maxTimeMs: number }, range: TimeRa
 }
 
 /**
- * Returns the index rows of the blocks that overlap the query's time range and hold data for any of
- * its tenants. The result has no duplicates, and each shard's rows are sorted by block ID.
+ * Returns the index rows for the blocks that overlap the query's time range and hold data for any
+ * of the queried tenants. The result has no duplicates, and each shard's rows are sorted by block
+ * ID.
  */
 function rowsOf(partition: Partition, query: MetadataQuery): { shard: number; row: number }[] {
   const lists = new Map<number, RowList[]>();
@@ -262,7 +267,7 @@ function overlappingRows(partition: Partition, lists: readonly RowList[], range:
 
 /**
  * A label set found in the query's time range. `isSure` is false if deletions may have removed all
- * of its rows.
+ * rows that have these labels.
  */
 interface FoundLabels {
   readonly labels: Labels;
@@ -272,8 +277,8 @@ interface FoundLabels {
 /**
  * Finds the matching label sets that have data in the query's time range. Usually it is enough to
  * check the overall time range of each dataset kind. Individual blocks are scanned only if a kind
- * lies partly outside the query's range or is affected by deletions. The scan stops once it has
- * found data for every label set in question.
+ * lies partly outside the query's range or is affected by deletions. The scan stops as soon as it
+ * has found data for all the remaining label sets.
  */
 function labelSetsInRange(partition: Partition, scopes: DeletionScopes, query: MetadataQuery): FoundLabels[] {
   const matcher = new KindMatcher(partition, query);

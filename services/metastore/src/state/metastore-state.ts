@@ -27,8 +27,8 @@ export interface StateCapture {
 export interface StateParts {
   readonly index: BlockIndex;
   /**
-   * The compaction state. Both this and `deletions` must have been created with the same `index`
-   * instance as above.
+   * The compaction state. `compaction` and `deletions` must both have been created with the `index`
+   * instance above.
    */
   readonly compaction: Compaction;
   readonly deletions: Deletions;
@@ -65,7 +65,7 @@ export class MetastoreState {
     this.#ownerClaim = from.ownerClaim ?? NO_CLAIM;
   }
 
-  /** This metastore's claim to the bucket, which contains its owner ID. */
+  /** This metastore's claim to own the bucket. The claim contains the metastore's owner ID. */
   get ownerClaim(): OwnerClaim {
     return this.#ownerClaim;
   }
@@ -127,8 +127,8 @@ export class MetastoreState {
    * The old metastore may have registered more blocks after this state was saved. We restart orphan
    * tracking so that those blocks are not mistaken for orphans.
    *
-   * The old metastore may also still be running. To stop it from writing to the bucket, the new
-   * metastore takes the bucket over under a new owner ID.
+   * The old metastore may also still be running. To keep it from writing to the bucket, we have the
+   * new metastore claim the bucket under a new owner ID.
    */
   becomeSuccessor(): void {
     this.compaction.orphans.end();
@@ -136,8 +136,8 @@ export class MetastoreState {
   }
 
   /**
-   * Returns a digest of all the state that goes into a snapshot, so equal states have equal
-   * digests. Computing it is cheap, taking only a few hash operations per partition.
+   * Returns a digest of all the state that goes into a snapshot. Equal states have equal digests.
+   * The digest is cheap to compute, taking only a few hash operations per partition.
    */
   digest(): string {
     const sum = new DigestSum();

@@ -4,8 +4,8 @@ import { ELEMENT, type ElementHash } from "../encoding/state-digest.ts";
 /**
  * Holds the ID that identifies a metastore as the owner of its bucket. The claim is part of the
  * replicated state, so all nodes in a group share it. The leader commits the ID to the log before
- * writing it to the bucket. If it crashes between the two steps, the next leader will use the same
- * ID.
+ * writing it to the bucket. If the leader crashes between the two steps, its successor will use the
+ * same ID.
  */
 export interface OwnerClaim {
   /**
@@ -22,14 +22,16 @@ export const OWNER_ID = /^[0-9a-f]{32}$/u;
 export const NO_CLAIM: OwnerClaim = { ownerId: "", takesOver: false };
 
 /**
- * The initial claim of a metastore that starts from a copy of another metastore's state. The old
- * metastore may still be running, so the new one must choose its own ID and take over the bucket.
+ * The initial ownership claim for a metastore that starts from a copy of another metastore's state.
+ * The old metastore may still be running, so the new metastore must choose its own ID and take over
+ * the bucket.
  */
 export const INHERITED_CLAIM: OwnerClaim = { ownerId: "", takesOver: true };
 
 /**
- * Returns the claim that is in force after applying `next`. Two successive leaders may each propose
- * a different ID, so we keep the first ID and ignore later claims that would change it.
+ * Returns the ownership claim that is in force after applying `next`. Two successive leaders may
+ * each propose a different owner ID, so we keep the first ID and ignore later claims that would
+ * change it.
  */
 export function applyClaim(before: OwnerClaim, next: OwnerClaim): OwnerClaim {
   return before.ownerId === "" || before.ownerId === next.ownerId ? next : before;

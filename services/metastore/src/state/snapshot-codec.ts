@@ -44,8 +44,8 @@ const FRAME = {
   rows: 8,
   end: 9,
   /**
-   * Holds the last number allocated to a job or lease token. This frame is omitted if no job has
-   * ever been created and there are no tombstones.
+   * Holds the last number that was allocated as a job number or a lease token. This frame is
+   * omitted if no job has ever been created and there are no tombstones.
    */
   compaction: 10,
   jobs: 11,
@@ -82,7 +82,7 @@ export function* encodeState(capture: StateCapture): Generator<Uint8Array, void,
   yield* frames(FRAME.end, [frameCount], (count, out) => out.integer(count));
 }
 
-/** Returns the SHA-256 of the state in hex. */
+/** Returns the hex-encoded SHA-256 hash of the state. */
 export function hashOfState(capture: StateCapture): string {
   const hash = createHash("sha256");
   for (const frame of encodeState(capture)) hash.update(frame);
@@ -230,9 +230,9 @@ function* encodeDeletions({ lastNumber, deletions }: DeletionsCapture): Generato
 }
 
 /**
- * Encodes the compaction state. These frames must come after the frames that hold the blocks. The
- * decoder first puts every block into a compaction queue, and removes a block from its queue when
- * it later reads a job or note that refers to it.
+ * Encodes the compaction state. These frames must come after the frames that hold the blocks,
+ * because the decoder starts by putting every block into a compaction queue. It then dequeues the
+ * blocks that a job or note refers to.
  */
 function* encodeCompaction({
   lastNumber,

@@ -25,7 +25,7 @@ interface Sketch {
 
 /**
  * Builds an index from `blocks` and returns the tier jobs that are due. Each block has a
- * single-letter name, and block IDs increase in the order the blocks are listed.
+ * single-letter name, and the blocks are given ascending IDs in the order listed.
  */
 function dueOf(
   blocks: Readonly<Record<string, Sketch>>,

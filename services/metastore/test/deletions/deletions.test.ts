@@ -325,9 +325,8 @@ describe("a deletion", () => {
     const [claim] = run.poll().assigned;
     run.finish(claim!, [], { acme: 3 });
     run.poll();
-    // Register late data for two services. The deletion must apply to both: to "shop", whose
-    // matching deletions were cached before the rewrite finished, and to "till", which has not been
-    // seen before.
+    // Register late data for two services. The deletion must apply to both of them. For "shop", the
+    // matching deletions were cached before the rewrite finished, whereas "till" is a new service.
     const both = segment(from(0, 10), from(0, 10, { service: "till", offset: 400 }));
     run.register(both);
     expect(run.state.deletions.touched.get(both.id)!.deletions).toEqual([number]);

@@ -12,7 +12,7 @@ interface Operation {
   readonly value: number;
   readonly requestId: number;
   readonly invocation: Invocation;
-  /** The highest term of any running node when the operation started. */
+  /** The highest term among the running nodes at the time the operation started. */
   readonly term: number;
   attempt: number;
 }
@@ -25,7 +25,7 @@ export class Clients {
   readonly #cluster: Cluster;
   #nextRequestId = 1;
   #hasEnded = false;
-  /** For each client, the ID of the node it believes to be the leader. */
+  /** For each client, the ID of the node that the client believes to be the leader. */
   readonly #beliefs: (string | undefined)[];
   #open = 0;
   answered = 0;
@@ -150,8 +150,8 @@ export class Clients {
 
   /**
    * Picks the node for a client's next request. Nine times out of ten, this is the node that the
-   * client believes to be the leader. We pick a random running node the rest of the time, and
-   * whenever the presumed leader is unknown or down.
+   * client believes to be the leader. Otherwise, or if the presumed leader is unknown or down, we
+   * pick a random running node.
    */
   #target(client: number): Member | undefined {
     const { streams, running } = this.#cluster;

@@ -45,9 +45,9 @@ export class Dice {
 }
 
 /**
- * Independent random streams for the different parts of the simulation. With a single shared
- * stream, turning off a fault in one part would shift the random numbers drawn by all the other
- * parts.
+ * Independent streams of random numbers for the different parts of the simulation. If all parts
+ * shared one stream, turning off a fault in one part would change the numbers that the other parts
+ * draw.
  */
 export interface Streams {
   readonly net: Dice;

@@ -110,8 +110,8 @@ export class Faults {
   }
 
   /**
-   * Destroys acknowledged data on the victim's disk, but only if a majority of the voters would
-   * still have intact disks.
+   * Destroys acknowledged data on the victim's disk. Does nothing unless a majority of the voters
+   * would still have intact disks afterwards.
    */
   #harm(victim: Member, kind: "wipe" | "rot" | "lying-sync" | "rot-hard-state"): void {
     if (!this.#mayHarm(victim)) return;

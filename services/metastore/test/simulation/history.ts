@@ -17,8 +17,8 @@ export interface Invocation {
  */
 export class History {
   /**
-   * For each key, every value ever written to it, along with the position of the command that wrote
-   * the value.
+   * The write history of each key. It lists every value that was written, along with the position
+   * of the command that wrote it.
    */
   readonly #values = new Map<number, { position: number; value: number }[]>();
   readonly #positions = new Map<number, number>();

@@ -182,8 +182,8 @@ export class Invariants {
         const { matchIndex } = message;
         const own = position(matchIndex);
         // A snapshot file alone does not make the entry durable, because the node might not use
-        // that snapshot after a restart. The entry only counts as covered once the log has been
-        // compacted past it.
+        // that snapshot after a restart. We therefore treat the entry as covered by a snapshot only
+        // once the log on disk has been compacted past the entry.
         const isCovered = matchIndex <= (disk.start?.index ?? 0);
         const isWitnessed = isCovered || (hard?.witness.index ?? 0) >= matchIndex;
         // Skip the check if this is a delayed response to an earlier leader, and the acknowledged
@@ -219,9 +219,9 @@ export class Invariants {
   }
 
   /**
-   * Checks that a snapshot matches the committed state at its index (invariant I11). {@link
-   * compacts} checks the other half of this invariant: entries must stay in the log until a
-   * snapshot covers them.
+   * Checks that a snapshot matches the committed state at the snapshot's index (invariant I11). The
+   * {@link compacts} method checks the other half of this invariant: entries must stay in the log
+   * until a snapshot covers them.
    */
   snapshot(node: string, position: LogPosition, hash: number): void {
     const known = this.#committed[position.index];

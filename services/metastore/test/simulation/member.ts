@@ -304,8 +304,8 @@ export class Member {
   }
 
   /**
-   * Runs a disk operation's completion callback, then checks that the entries the node considers
-   * durable really are on disk (invariant I10).
+   * Runs a disk operation's completion callback, then checks invariant I10: every entry that the
+   * node considers durable must really be on disk.
    */
   #writeDone(done: () => void): void {
     done();
@@ -337,8 +337,8 @@ export class Member {
 
   /**
    * Checks that removing these entries from the log does not lose committed data (invariant I5). An
-   * entry can become committed after this node has already decided to remove it, so we allow the
-   * removal as long as a quorum of the other nodes has the entry.
+   * entry can become committed after this node has already decided to remove it. We therefore allow
+   * the removal as long as enough other nodes hold the entry to form a quorum.
    */
   #checkRemoved(remove: { readonly from: number; readonly to: number }): void {
     const { node } = this;

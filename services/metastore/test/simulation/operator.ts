@@ -114,7 +114,7 @@ export class Operator {
     });
   }
 
-  /** Whether all voters are up and no change is pending. */
+  /** Whether all voters are up and no membership change is pending. */
   get isDone(): boolean {
     const membership = this.#cluster.leader?.node?.membership;
     if (this.isBusy || !membership || isJoint(membership)) return false;
@@ -163,8 +163,8 @@ export class Operator {
 
   #isLost(id: string): boolean {
     const member = this.#cluster.member(id);
-    // Retired nodes count as lost too. A later leader can revive an abandoned membership change,
-    // which puts a retired node back into the group.
+    // Count retired nodes as lost too. They can reappear in the group if a later leader revives an
+    // abandoned membership change.
     return this.#wiped.has(id) || this.#retired.has(id) || member?.state === "corrupt";
   }
 
@@ -217,8 +217,8 @@ export class Operator {
     if (!node || !node.isMembershipCommitted || isJoint(node.membership)) return;
     const { voters, learners } = node.membership;
     if (voters.includes(fresh)) {
-      // The replacement had already been promoted to voter before it failed, so treat this change
-      // as complete. The node will later be replaced like any other lost voter.
+      // The replacement node failed after it was promoted to voter, so treat this membership change
+      // as complete. The failed node will later be replaced like any other lost voter.
       this.#retire(old);
       this.#replacement = undefined;
     } else if (learners.includes(fresh)) {

@@ -7,8 +7,8 @@ import type { SourceEdit } from "./source-edit.ts";
 
 /**
  * Injects a deliberate bug by patching source files as they are imported. This module must be
- * loaded before any other. `--bug` gives the name of the bug, and `--list` gives the path of the
- * module that defines it.
+ * loaded before any other. `--bug` names the bug to inject, and `--list` is the path of the module
+ * that defines the bugs.
  */
 const { values } = parseArgs({
   options: {

@@ -1,9 +1,9 @@
 import type { SourceEdit } from "./source-edit.ts";
 
 /**
- * A deliberate bug that the simulator must be able to detect, expressed as a find-and-replace edit
- * to a source file. The edit fails unless the search text occurs exactly once, so we notice when
- * the code has changed and the edit needs updating.
+ * A deliberate bug that the simulator must be able to detect. The bug is expressed as a
+ * find-and-replace edit to a source file. The edit fails unless the search text occurs exactly
+ * once, so that we notice when a code change has made the edit outdated.
  */
 export interface PlantedBug extends SourceEdit {
   readonly name: string;
@@ -243,7 +243,9 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   },
 ];
 
-/** The source edits for a bug, or undefined if the name is unknown. */
+/**
+ * Returns the source code edits that introduce the named bug, or undefined if there is no such bug.
+ */
 export function editsOf(name: string): readonly SourceEdit[] | undefined {
   const bug = PLANTED_BUGS.find((candidate) => candidate.name === name);
   return bug && [bug];

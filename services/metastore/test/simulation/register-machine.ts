@@ -44,7 +44,7 @@ export class RegisterMachine implements StateMachine<RegisterResult> {
     return this.#values.get(key) ?? 0;
   }
 
-  /** Number of applied commands, not counting retries. */
+  /** The number of commands applied so far, not counting retries. */
   get count(): number {
     return this.#count;
   }

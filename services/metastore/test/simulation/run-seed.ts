@@ -23,7 +23,7 @@ export interface SeedOptions {
   readonly events: number;
   /** Overrides the simulation parameters, which are otherwise derived from the seed. */
   readonly swarm?: Swarm;
-  /** Whether to keep the latest trace lines. */
+  /** Whether to record a trace of the run. Only the most recent lines are kept. */
   readonly isTraced?: boolean;
 }
 

@@ -113,7 +113,10 @@ async function runPlanted(): Promise<void> {
   process.exitCode = unseen > 0 ? 1 : 0;
 }
 
-/** Runs single nodes with the real file formats on disks that crash, tear writes and fail. */
+/**
+ * Runs single-node simulations that use the real file formats. The simulated disks inject crashes,
+ * torn writes and I/O errors.
+ */
 async function runSchedules(first: number, count: number): Promise<void> {
   const outcome: ScheduleOutcome = noSchedules();
   const startMs = systemClock.monotonicMs();

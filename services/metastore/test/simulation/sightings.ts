@@ -4,7 +4,7 @@
  */
 export class Sightings<Sight extends string> {
   readonly counts = new Map<string, number>();
-  /** The minimum number of times each event must occur per 1,000 seeds. */
+  /** The minimum number of times that each event must occur per 1,000 simulation runs. */
   readonly #wanted: Readonly<Record<Sight, number>>;
 
   constructor(wanted: Readonly<Record<Sight, number>>) {
@@ -19,7 +19,10 @@ export class Sightings<Sight extends string> {
     for (const [sight, count] of other.counts) this.counts.set(sight, (this.counts.get(sight) ?? 0) + count);
   }
 
-  /** The actual and required count of each event after `seedCount` runs. */
+  /**
+   * Returns how often each event occurred, and how often it is required to occur in `seedCount`
+   * runs.
+   */
   table(seedCount: number): { sight: string; have: number; want: number }[] {
     return Object.entries<number>(this.#wanted).map(([sight, perThousand]) => ({
       sight,

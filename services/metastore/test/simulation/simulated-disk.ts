@@ -13,12 +13,12 @@ export interface StoredSnapshot extends SnapshotFacts {
   readonly machine: RegisterMachine;
 }
 
-/** One page of the hard-state file, or undefined if it is damaged. */
+/** One page of the hard state file, or undefined if the page is damaged. */
 type Page = { readonly sequence: number; readonly facts: HardFacts } | undefined;
 
 interface Operation {
   readonly apply: () => void;
-  /** Applies the part of the write that survives if a crash interrupts it. */
+  /** Simulates a torn write by applying only the part of the write that survives a crash. */
   readonly tear?: () => void;
   readonly done: Done;
 }
@@ -37,7 +37,7 @@ export interface Recovered {
   readonly snapshot: StoredSnapshot;
   readonly start: LogPosition;
   readonly entries: readonly LogEntry[];
-  /** Whether recovery truncated a damaged, unacknowledged tail from the log. */
+  /** Whether recovery removed damaged, unacknowledged entries from the end of the log. */
   readonly wasTorn: boolean;
 }
 
@@ -66,7 +66,7 @@ export class SimulatedDisk implements NodeDisk {
   #pendingHard: Operation | undefined;
   #freeAtMs = 0;
   #hardFreeAtMs = 0;
-  /** The hard state currently being written, which a crash may leave partially written. */
+  /** The hard state that is currently being written. A crash may leave this write incomplete. */
   #torn: HardFacts | undefined;
   #generation = 0;
   /** Simulates a stalled disk by delaying new writes until this time. */
@@ -178,8 +178,8 @@ export class SimulatedDisk implements NodeDisk {
   }
 
   /**
-   * Returns whether the entry at `index` is durable, either because a snapshot covers it or because
-   * the log has it with the given chained checksum.
+   * Returns whether the entry at `index` is durable. It is durable if a snapshot covers it, or if
+   * the log has an entry with the given chain checksum at that index.
    */
   holds(index: number, chain: number): boolean {
     return index <= (this.#snapshots[0]?.position.index ?? 0) || this.hasEntry(index, chain);
@@ -297,8 +297,8 @@ export class SimulatedDisk implements NodeDisk {
   }
 
   /**
-   * Whether any acknowledged data is missing from the disk. This inspects every entry without using
-   * `planRecovery`, so that it can serve as an independent check on the recovery logic.
+   * Whether any acknowledged data is missing from the disk. We inspect every entry directly instead
+   * of calling `planRecovery`, so that the result is an independent check on the recovery logic.
    */
   get isDamaged(): boolean {
     const facts = this.hardFacts;
@@ -318,8 +318,8 @@ export class SimulatedDisk implements NodeDisk {
   }
 
   /**
-   * Simulates recovery at startup. It passes the disk's contents to the real `planRecovery`, and
-   * repairs the files according to the resulting plan.
+   * Simulates recovery at startup by passing the disk's contents to the real `planRecovery` and
+   * then repairing the files according to the resulting plan.
    */
   recover(nodeName: string): DiskRecovery {
     let refused: DiskRecovery | undefined;
@@ -426,9 +426,9 @@ export class SimulatedDisk implements NodeDisk {
   }
 
   /**
-   * Simulates a torn log write. One entry in the batch is lost while the rest survive, which has
-   * been observed with LevelDB. If the batch also removes entries, the entire batch is lost
-   * instead.
+   * Simulates a torn log write, in which one entry in the batch is lost while the rest survive.
+   * This behavior has been observed with LevelDB. If the batch also removes entries, the entire
+   * batch is lost instead.
    */
   #tear({ start, remove, entries }: LogChange): void {
     if (start || remove || entries.length === 0) return;
@@ -447,9 +447,10 @@ export class SimulatedDisk implements NodeDisk {
   }
 
   /**
-   * Writes the hard state to the older of the two page pairs.
+   * Writes the hard state. The disk has two pairs of pages for it, and we write one copy to each
+   * page of the older pair.
    *
-   * @param isWhole - for each of the two pages, whether its write completes.
+   * @param isWhole - whether the write completes, for each of the two pages.
    * @param areTorn - if true, an incomplete write destroys the page. Otherwise the page keeps its
    *   old contents.
    */

@@ -22,7 +22,10 @@ export const clockOfBlocks: Clock = {
 export const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 export const MEMORY = "memory:inuse_space:bytes:space:bytes";
 
-/** Creates a ULID with the given timestamp. The same arguments always produce the same ID. */
+/**
+ * Creates a ULID with the given timestamp. The rest of the ID is drawn from `random`, so a seeded
+ * generator gives reproducible IDs.
+ */
 export function ulidAt(timeMs: number, random: Random): string {
   const clock = { nowMs: () => timeMs, nowNanos: () => 0n, monotonicMs: () => 0, sleep: async () => {} };
   return new UlidFactory({ clock, random }).next();

@@ -35,7 +35,7 @@ interface Job {
 export interface HistoryRules {
   /**
    * Whether objects are removed in the order in which they were replaced. If false, a source block
-   * can stay in the bucket long after the blocks compacted from it have been removed.
+   * can stay in the bucket long after its compaction outputs have been removed.
    */
   readonly deletesInOrder: boolean;
   /**
@@ -114,8 +114,8 @@ export class BucketHistory {
     ];
     const queue = queues[this.#roll(Math.max(1, queues.length))];
     if (!queue) return;
-    // Allow jobs with just one source, so that some blocks climb through the levels far enough to
-    // reach the tiers.
+    // Allow jobs with just one source block, so that some blocks are compacted often enough to
+    // reach the tier levels.
     const sources = queue.toSorted((a, b) => (a.id < b.id ? -1 : 1)).slice(0, 1 + this.#roll(4));
     this.#jobs.push({ sources, outputLevel: sources[0]!.level + 1 });
   }
@@ -162,7 +162,7 @@ export class BucketHistory {
     for (const id of this.#deletable.splice(at, 1)) this.objects.delete(id);
   }
 
-  /** Returns a number from 0 to `sides` - 1. */
+  /** Returns an integer in `[0, sides)`. */
   #roll(sides: number): number {
     return (this.#dice[this.#at++] ?? 0) % sides;
   }

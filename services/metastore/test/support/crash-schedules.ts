@@ -1,7 +1,10 @@
 import { seededRandom, type Random } from "@hearth/runtime";
 import { SimulatedNode, turns } from "./simulated-node.ts";
 
-/** Counts of rare events, so that tests can check that each kind occurred. */
+/**
+ * Counts the rare events in a run, so that tests can verify that each kind of event actually
+ * occurred.
+ */
 export interface ScheduleOutcome {
   lives: number;
   acknowledged: number;
@@ -68,7 +71,10 @@ interface LifeFacts {
   readonly outcome: ScheduleOutcome;
 }
 
-/** Starts the node, after first crashing it partway through startup a random number of times. */
+/**
+ * Starts the node. Before the final, successful start, the node is crashed during startup a random
+ * number of times.
+ */
 async function startWithCrashes(
   node: SimulatedNode,
   random: Random,

@@ -33,13 +33,17 @@ import { deletionRequest } from "./deletions.ts";
  */
 export class DeletingState {
   state = new MetastoreState();
-  /** The timestamp given to each command. It starts one day after the data in the test blocks. */
+  /**
+   * The timestamp given to each command. Its initial value is one day later than the data in the
+   * test blocks.
+   */
   nowMs = START_MS + 24 * 3_600_000;
   readonly settings: CompactionSettings;
 
   constructor(settings: Partial<CompactionSettings> = {}) {
-    // With the default settings, a day-old block is compacted even if there is nothing to merge it
-    // with. We turn that off because the extra jobs would interfere with the tests.
+    // With the default settings, a day-old block is compacted on its own if it has no other blocks
+    // to merge with. We disable this behavior because the extra jobs would interfere with the
+    // tests.
     this.settings = { ...defaultCompactionSettings, loneAgeMs: 0, ...settings };
   }
 

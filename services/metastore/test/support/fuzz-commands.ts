@@ -12,7 +12,8 @@ export interface FuzzOutcome {
 }
 
 /**
- * We apply every Nth command twice, to check that repeating a command leaves the state unchanged.
+ * How often the fuzzer repeats a command to check that repetition leaves the state unchanged. A
+ * value of N means that every Nth command is applied twice.
  */
 const COMPARE_EVERY = 50;
 

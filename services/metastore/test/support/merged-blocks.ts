@@ -3,8 +3,8 @@ import { ulidTimeMs, type Random } from "@hearth/runtime";
 import { ulidAt } from "./blocks.ts";
 
 /**
- * Returns the block metadata that a compaction worker would produce by merging `sources`. Each
- * tenant gets one block at the next level, which holds all of that tenant's rows.
+ * Returns the block metadata that a compaction worker would produce by merging `sources`. All of a
+ * tenant's rows go into one block at the next level.
  */
 export function mergedBlocks(sources: readonly BlockMeta[], random: Random): BlockMeta[] {
   const byTenant = new Map<string, DatasetMeta[]>();

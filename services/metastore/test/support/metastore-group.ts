@@ -175,7 +175,7 @@ export async function until(condition: () => Promise<boolean>): Promise<void> {
   while (!(await condition())) await systemClock.sleep(LOOK_MS);
 }
 
-/** Returns the names of the voters according to the given node. */
+/** Asks the given node for the names of the group's voters. */
 export async function votersOf({ admin }: GroupMember): Promise<string[]> {
   const { node } = await admin.nodeInfo({});
   return (node?.peers ?? [])

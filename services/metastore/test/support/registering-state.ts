@@ -37,9 +37,9 @@ export class RegisteringState {
   readonly state = new MetastoreState();
   readonly calls: AddBlocksRequest[] = [];
   /**
-   * A hook for injecting failures, called before each request with the request's zero-based index.
-   * Return `error` to fail the request. If `replyIsLost` is also set, the request takes effect
-   * before it fails.
+   * A hook for injecting failures. It is called before each request and receives the request's
+   * zero-based index. Return `error` to fail the request. If `replyIsLost` is also set, the request
+   * takes effect before it fails.
    */
   failure: (call: number) => { error?: Error; replyIsLost?: boolean } = () => ({});
   #stamp = 1_000_000_000_000_000_000n;
@@ -62,7 +62,10 @@ export class RegisteringState {
   }
 }
 
-/** Simulates writers registering `objects` one by one, in reverse order, and returns the state. */
+/**
+ * Registers `objects` one by one in reverse order, simulating segment writers. Returns the
+ * resulting metastore state.
+ */
 export function registeredByWriters(objects: readonly BlockObject[]): MetastoreState {
   const index = new RegisteringState();
   for (const { meta } of objects.toReversed()) index.add([blockMetaToWire(meta)], new Uint8Array());

@@ -18,8 +18,8 @@ export const TRAILING_BYTES = 1_000;
 export const CHECKPOINT_ENTRIES = 3;
 
 /**
- * A Raft node on simulated disks, which can inject crashes, torn writes, I/O errors and corruption.
- * The disks keep their contents when the node restarts.
+ * A Raft node that runs on simulated disks. Tests can use the disks to inject crashes, torn writes,
+ * I/O errors and corruption. The disks keep their contents when the node restarts.
  */
 export class SimulatedNode {
   readonly kv: FaultyKvDisk;

@@ -10,8 +10,8 @@ import type { MetastoreState, StateCapture } from "../../src/state/metastore-sta
 import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../../src/encoding/state-digest.ts";
 
 /**
- * A slow reference implementation of the state digest. It hashes every element in a snapshot of the
- * state from scratch and adds up the hashes.
+ * A slow reference implementation of the state digest. It takes a snapshot of the state, hashes
+ * every element from scratch, and adds up the hashes.
  */
 export function slowDigest(state: MetastoreState): string {
   const { partitions, results, lastStampNanos, compaction, deletions, ownerClaim } = state.capture();

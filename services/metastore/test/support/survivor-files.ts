@@ -79,7 +79,10 @@ function commandsUpTo(index: number): string[] {
     .map(({ payload }) => new TextDecoder().decode(payload));
 }
 
-/** A fixture that writes the files of one stopped node from a three-node group to a real disk. */
+/**
+ * A fixture that creates the files of a stopped node on a real disk. The node belongs to a
+ * three-node group.
+ */
 export class SurvivorFiles implements AsyncDisposable {
   readonly root: string;
   readonly folders: NodeFolders;

@@ -20,12 +20,12 @@ import type { SharedTree } from "./shared-tree.ts";
 import { StackSum } from "./stack-sum.ts";
 import { TimeSeriesSum } from "./time-series-query.ts";
 
-/** The parts of a dataset that a query reads in addition to its series. */
+/** Specifies which parts of a dataset a query needs to read, besides the series. */
 export interface Needs {
   readonly rows?: boolean;
   /**
-   * Whether the query can use rollups, the precomputed sums for each profile type, instead of
-   * reading rows.
+   * Whether the query can use rollups (precomputed sums for each profile type) instead of reading
+   * rows.
    */
   readonly rollups?: boolean;
   /**
@@ -34,8 +34,8 @@ export interface Needs {
    */
   readonly nodesIn?: SharedTree;
   /**
-   * The shared symbol table that the dataset's stack traces should be mapped into. It is set only
-   * if the query sums values per stack trace.
+   * The shared symbol table that the dataset's stack traces should be mapped into. This field is
+   * set only if the query sums values per stack trace.
    */
   readonly stacktracesIn?: SharedSymbols;
   /** Whether the query needs the dataset's own call tree in order to filter by call site. */
@@ -47,7 +47,7 @@ export interface Needs {
  * query needs it.
  */
 export interface Selection {
-  /** Position of the block in the request. */
+  /** The position of the dataset's block in the request. */
   readonly block: number;
   readonly index: SeriesIndex;
   /** The indexes of the matching series, in ascending order. */

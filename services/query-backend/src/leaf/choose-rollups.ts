@@ -13,10 +13,10 @@ interface TimeRange {
 }
 
 /**
- * Decides for which datasets the query can read rollups instead of rows. A profile that was stored
- * twice must be counted only once, but a duplicate cannot be removed from a precomputed sum. We
- * therefore use a dataset's rollups only if none of its profiles also appear in another dataset in
- * the leaf.
+ * Decides, for each dataset, whether the query can read rollups instead of rows. A profile that was
+ * stored twice must be counted only once, but a duplicate cannot be removed from a precomputed sum.
+ * We therefore use a dataset's rollups only if none of its profiles also appear in another dataset
+ * in the leaf.
  *
  * To detect duplicates, we compare short hashes of the profiles, called marks. All copies of a
  * profile have the same tenant, service, series, timestamp and mark. Rollups store the marks of a
@@ -51,7 +51,7 @@ export async function chooseRollups(
 
 /**
  * Returns true if we can be sure that the other datasets hold no duplicates of the profiles in
- * `source`. Duplicates in series that do not match the query may be ignored.
+ * `source`. The check may disregard series that do not match the query.
  */
 async function sharesNoProfile(
   source: DatasetSource,
@@ -111,8 +111,9 @@ function covers({ startMs, endMs }: MarkedProfiles, { minTimeMs, maxTimeMs }: Ti
 }
 
 /**
- * Computes the marks (profile hashes) of the dataset's rows in a time range. If the dataset has no
- * matching series, the query ignores all of its rows, so the result is empty.
+ * Computes a mark (a short hash of the profile ID) for each of the dataset's rows in the given time
+ * range. The result is empty if no series matches, because the query then ignores the whole
+ * dataset.
  */
 async function rowMarks(
   source: DatasetSource,

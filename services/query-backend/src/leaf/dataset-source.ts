@@ -30,9 +30,9 @@ import type { SharedTree } from "./shared-tree.ts";
  */
 export class DatasetSource {
   readonly meta: DatasetMeta;
-  /** Position of the dataset's block in the request. */
+  /** The index of this dataset's block in the request's list of blocks. */
   readonly blockPosition: number;
-  /** Position of the dataset in the block. */
+  /** The dataset's index within its block. */
   readonly position: number;
   readonly #block: BlockMeta;
   readonly #reader: RunReader;
@@ -126,8 +126,8 @@ export class DatasetSource {
   }
 
   /**
-   * Returns the dataset's own call tree. Only queries that filter by call site need it; other
-   * queries should use {@link nodes}.
+   * Returns the dataset's own call tree. The tree is needed only for queries that filter by call
+   * site. Other queries should use {@link nodes}.
    */
   async tree(signal: AbortSignal): Promise<CallTree> {
     return this.#part("tree", ["names", "tree"], treeOf, signal);
@@ -176,7 +176,7 @@ export class DatasetSource {
 
   /**
    * Reads one part of the dataset. If the data appears to be damaged, we fetch it once more
-   * directly from object storage, because only our copy may be corrupt.
+   * directly from object storage, in case our copy is corrupt but the stored object is intact.
    */
   async #readPart<T>(key: string, read: (reader: RangeReader) => Promise<T>): Promise<T> {
     try {

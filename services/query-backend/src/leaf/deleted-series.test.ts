@@ -120,7 +120,7 @@ function isDeleted({ labels, timeMs }: RowSketch, deletions: readonly DataDeleti
 
 /**
  * A placeholder row. To get the expected result for "no data", we build a block from this row and
- * then delete everything in it.
+ * then delete everything in that block.
  */
 const NOTHING = fc.sample(anyRow, { numRuns: 1, seed: 1 })[0]!;
 

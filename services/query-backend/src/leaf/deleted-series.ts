@@ -50,7 +50,7 @@ export async function visibleSeries(
   return left.filter((one) => isVisible.has(one));
 }
 
-/** Returns the rows that are not deleted. */
+/** Returns the rows in `selected` that have not been deleted. */
 export function visibleRows(rows: RowColumns, selected: Uint32Array, spans: DeletedSpans): Uint32Array {
   return selected.filter((row) => !spans.isDeleted(rows.series[row]!, rows.timeMs[row]!));
 }

@@ -18,7 +18,7 @@ export class DistinctByBlock {
   /**
    * Records that `strings` occur in a block.
    *
-   * @throws {InvalidArgumentError} if the distinct strings become too large in total.
+   * @throws {InvalidArgumentError} if the total size of the distinct strings exceeds the limit.
    */
   add(block: number, strings: readonly string[]): void {
     const ofBlock = this.#blocks[block]!;

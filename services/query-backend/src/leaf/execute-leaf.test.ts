@@ -408,8 +408,8 @@ function stringsByBlock(report: LeafReport): string[][] {
 type LabelValues = Extract<LeafReport, { type: "labelValues" }>;
 
 /**
- * Makes rows with the same series, timestamp and ID exact copies of each other, as they would be if
- * a client had retried a push.
+ * Finds rows that have the same series, timestamp and ID, and turns them into exact copies of each
+ * other, as if a client had retried a push.
  */
 function sameRowsSameSamples(blocks: readonly (readonly RowSketch[])[]): RowSketch[][] {
   const first = new Map<string, RowSketch>();

@@ -28,7 +28,7 @@ export interface LeafDeps {
   readonly readAhead: number;
   /**
    * Lets the leaf yield to other work on this thread. A leaf may contain thousands of small
-   * datasets, so without yielding it would hold up other leaves and cancellation messages.
+   * datasets, so if it never yielded, other leaves and cancellation messages would be kept waiting.
    */
   readonly turns: Pick<Turns, "pass">;
 }
@@ -96,7 +96,7 @@ export async function executeLeaf(
   };
 }
 
-/** Tracks the reads that are in flight, so that the leaf can wait for them to settle. */
+/** Tracks in-flight reads so that the leaf can wait for them to settle. */
 class PendingReads {
   readonly #pending = new Set<Promise<unknown>>();
 
@@ -172,8 +172,8 @@ async function read(
 }
 
 /**
- * Combines the needs of all queries in a leaf. Every query uses the same shared tables, so we can
- * take each table from the first query that asks for it.
+ * Combines the data requirements of all queries in a leaf. The queries all share the same tables,
+ * so we can take each table from the first query that asks for it.
  */
 function combinedNeeds(all: readonly Needs[]): Needs {
   const nodesIn = all.find((needs) => needs.nodesIn)?.nodesIn;

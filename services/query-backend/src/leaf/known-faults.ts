@@ -1,7 +1,10 @@
 import type { DataLossError, NotFoundError } from "@hearth/errors";
 import { type Clock, RecentMap } from "@hearth/runtime";
 
-/** The reason why part of a block cannot be read: it is damaged, or its object is missing. */
+/**
+ * The reason why part of a block cannot be read: either the data is damaged or the block's object
+ * is missing.
+ */
 export type Fault = DataLossError | NotFoundError;
 
 /**
@@ -24,10 +27,10 @@ export class KnownFaults {
   }
 
   /**
-   * Returns the fault recorded for `key`, or undefined if there is none or it has expired.
+   * Returns the fault recorded for `key`, or undefined if there is none or the record has expired.
    *
-   * @param key - the cache key of a dataset part, or a block ID to check whether the block's whole
-   *   object is missing.
+   * @param key - the cache key for a part of a dataset. To check whether a block's entire object is
+   *   missing, pass the block ID instead.
    */
   get(key: string): Fault | undefined {
     const known = this.#faults.get(key);

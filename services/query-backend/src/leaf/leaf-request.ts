@@ -3,8 +3,8 @@ import type { CompiledDeletion } from "@hearth/deletions";
 import type { LabelMatcher } from "@hearth/series-index";
 
 /**
- * A request to execute one leaf of a query plan. It may contain several queries, which all run over
- * the same rows.
+ * A request to execute one leaf of a query plan. The request may contain several queries, which all
+ * run over the same rows.
  */
 export interface LeafRequest {
   /**
@@ -14,7 +14,8 @@ export interface LeafRequest {
   readonly tenants: readonly string[];
   /**
    * The time range to query, in Unix milliseconds, with both ends inclusive. Rows have nanosecond
-   * timestamps; give `endMs` a fractional part to include every row within the final millisecond.
+   * timestamps, so an integer `endMs` covers only the very start of the final millisecond. To
+   * include that whole millisecond, give `endMs` a fractional part.
    */
   readonly startMs: number;
   readonly endMs: number;
@@ -56,8 +57,8 @@ export type LeafQuery =
 export interface TimeSeriesQuery {
   readonly type: "timeSeries";
   /**
-   * The time that the buckets are aligned to. Bucket `k` covers times up to and including `originMs
-   * + k · stepMs`.
+   * The origin to which the time buckets are aligned. Bucket `k` ends at `originMs + k · stepMs`,
+   * inclusive.
    */
   readonly originMs: number;
   readonly stepMs: number;
@@ -122,8 +123,8 @@ export interface TimeSeries {
   /** The labels that identify this series, in the same order as the query's `groupBy`. */
   readonly labels: LabelSet;
   /**
-   * `buckets`, `sums` and `counts` are parallel arrays, sorted by bucket. Bucket `buckets[i]` has
-   * `counts[i]` profiles, whose values add up to `sums[i]`.
+   * The points of the series, stored as three parallel arrays and sorted by time bucket. Time
+   * bucket `buckets[i]` has `counts[i]` profiles, whose values add up to `sums[i]`.
    */
   readonly buckets: readonly number[];
   readonly sums: readonly number[];

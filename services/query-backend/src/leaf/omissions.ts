@@ -4,8 +4,8 @@ import type { KnownFaults } from "./known-faults.ts";
 import type { LeafRequest, Omission } from "./leaf-request.ts";
 
 /**
- * Collects the datasets that could not be read. If the request does not allow a dataset to be
- * skipped, the leaf fails instead.
+ * Collects the datasets that were skipped because they could not be read. If the request does not
+ * allow a dataset to be skipped, the leaf fails instead.
  */
 export class Omissions {
   readonly #all: Omission[] = [];

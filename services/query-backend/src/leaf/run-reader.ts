@@ -11,19 +11,25 @@ export interface Run {
 }
 
 /**
- * The largest gap allowed between two sections in a run. Sections that are further apart are
- * fetched in separate requests.
+ * The largest gap between two sections that can still be fetched in one request. Sections that are
+ * further apart are fetched separately.
  */
 const MAX_GAP_BYTES = 64 * 1024;
 /**
- * The maximum size of a run that combines several sections. A run that holds just one section may
- * be larger.
+ * The maximum size of a run (a byte range fetched in one request) that combines several sections. A
+ * run that holds just one section may be larger.
  */
 const MAX_RUN_BYTES = 512 * 1024;
-/** The maximum amount of memory that a leaf may use to buffer runs, across all of its blocks. */
+/**
+ * The maximum amount of memory that a leaf may use to buffer fetched byte ranges (see {@link Run}).
+ * All of the leaf's blocks share this limit.
+ */
 const MAX_LEAF_RUN_BYTES = 16 * 1024 * 1024;
 
-/** Tracks how much memory a leaf has left for buffering runs. */
+/**
+ * Tracks how much memory a query leaf has left for buffering the byte ranges that it fetches (see
+ * {@link Run}).
+ */
 export class RunBudget {
   #leftBytes: number;
 
@@ -31,7 +37,10 @@ export class RunBudget {
     this.#leftBytes = leftBytes;
   }
 
-  /** Reserves `bytes` from the budget. Returns false and reserves nothing if not enough is left. */
+  /**
+   * Reserves `bytes` from the budget. If the remaining budget is too small, returns false and
+   * reserves nothing.
+   */
   take(bytes: number): boolean {
     if (bytes > this.#leftBytes) return false;
     this.#leftBytes -= bytes;
@@ -86,12 +95,12 @@ export class RunReader implements RangeReader {
     this.#budget = budget;
   }
 
-  /** Bytes requested from the object so far. */
+  /** The number of bytes requested from object storage so far. */
   get fetchedBytes(): number {
     return this.#fetchedBytes;
   }
 
-  /** A reader that bypasses the buffered runs and always fetches from object storage. */
+  /** A reader that bypasses the buffers and always fetches from object storage. */
   readonly direct: RangeReader = { read: (offset, length, signal) => this.#fetch(offset, length, signal) };
 
   async read(offset: number, length: number, signal: AbortSignal): Promise<Uint8Array> {
@@ -103,7 +112,7 @@ export class RunReader implements RangeReader {
       this.#held.get(run) ??
       (await this.#loads.get(run, (loadSignal) => this.#hold(run, loadSignal), signal));
     // Return a copy rather than a view. The decoded data may end up in the cache, where a view
-    // would keep the whole run's buffer alive.
+    // would keep the entire fetched buffer alive.
     return bytes
       ? new Uint8Array(bytes.subarray(offset - run.offset, offset - run.offset + length))
       : this.#fetch(offset, length, signal);

@@ -4,8 +4,8 @@ import { finish, mix, SlotTable } from "@hearth/symbols";
 
 /**
  * Returns the indexes of the rows that belong to the given series and fall between `startMs` and
- * `endMs`, inclusive. The end is exact: a row that is even one nanosecond after `endMs` is
- * excluded.
+ * `endMs`, inclusive. Timestamps are not rounded to milliseconds, so a row that is even one
+ * nanosecond after `endMs` is excluded.
  */
 export function selectRows(
   rows: RowColumns,

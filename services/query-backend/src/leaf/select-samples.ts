@@ -44,8 +44,8 @@ export function nodesBelowCallSite(tree: CallTree, callSite: readonly string[]):
   const wanted = callSite.map((name) => new TextEncoder().encode(name));
   const { parent, name, names } = tree;
   /**
-   * For each node, the number of names in `callSite` that its path has matched so far, or -1 if the
-   * path has diverged from the call site.
+   * For each node, how many names in `callSite` match the path from the root to that node, or -1 if
+   * the path has diverged from the call site.
    */
   const matched = new Int32Array(parent.length);
   const below = new Uint8Array(parent.length);

@@ -10,8 +10,8 @@ import type { SampleSums } from "./sample-sums.ts";
  */
 export class SharedSymbols {
   /**
-   * Identifies this table in cache keys, because stack trace indexes are valid only for the table
-   * that assigned them.
+   * A number that identifies this table in cache keys. The keys must include it because a stack
+   * trace index is valid only in the table that assigned it.
    */
   readonly id: number;
   readonly #builder = new SymbolsBuilder();
@@ -41,7 +41,7 @@ export class SharedSymbols {
 
   /**
    * Encodes `sums` as profile columns with a single row. The output contains only the stack traces
-   * with a nonzero sum and the symbols they use.
+   * whose sum is nonzero, along with the symbols that they use.
    *
    * @param sums - the sum for each stack trace in this table.
    */

@@ -12,7 +12,10 @@ export class SharedTables {
   #tree: SharedTree = new SharedTree(this.#nextId++);
   #symbols: SharedSymbols = new SharedSymbols(this.#nextId++);
 
-  /** Creates the tables, each of which is replaced once it grows beyond `limitBytes`. */
+  /**
+   * Creates the shared tables. When a table grows beyond `limitBytes`, it is replaced with an empty
+   * table.
+   */
   constructor(limitBytes: number) {
     this.#limitBytes = limitBytes;
   }

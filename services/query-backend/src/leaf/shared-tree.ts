@@ -53,7 +53,8 @@ export class SharedTree {
   }
 
   /**
-   * Encodes a tree that contains only the nodes with a value in `sums` and their ancestors.
+   * Encodes the subset of this tree that `sums` needs: the nodes that have a value, plus their
+   * ancestors.
    *
    * @param sums - the sum for each node in this tree.
    */

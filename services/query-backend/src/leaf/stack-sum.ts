@@ -10,7 +10,10 @@ interface SharedTable {
   encode(sums: SampleSums): Uint8Array;
 }
 
-/** Sums the samples that a query selects, keeping one total for each entry in a shared table. */
+/**
+ * Sums the samples that a query selects. It keeps one total for each call tree node or stack trace
+ * in a {@link SharedTable}.
+ */
 export class StackSum {
   readonly #table: SharedTable;
   readonly #selector: SampleSelector;

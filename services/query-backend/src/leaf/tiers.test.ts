@@ -52,8 +52,8 @@ interface Day {
 }
 
 /**
- * Builds two source blocks that have one row in common and compacts them into `tier`. Returns both
- * the source blocks and the compacted blocks.
+ * Builds two source blocks with one row in common, and compacts the blocks into `tier`. Returns
+ * both the source blocks and the compacted blocks.
  */
 async function summedDay([first, second]: readonly (readonly RowSketch[])[], tier: Tier): Promise<Day> {
   const parts = [first!, [...second!, first![0]!]];

@@ -112,8 +112,8 @@ function sumOf({ buckets }: Group): number {
 }
 
 /**
- * Returns a function that computes a row's value. The value is normally the row's total, but if the
- * query has a call site, only the samples at or below the call site are counted.
+ * Returns a function that computes a row's value. The value is normally the row's total. If the
+ * query specifies a call site, only the samples at or below that call site are counted.
  */
 function rowValues(
   { rows, stacks }: TimeSeriesDataset,

@@ -18,10 +18,8 @@ export function wantsWholeRows({ spanIds, traceIds, profileIds, callSite }: Samp
 }
 
 /**
- * Returns the dataset's rollups for the selected profile types, if the query can use them instead
- * of reading the rows.
- *
- * @returns undefined if the rows must be read.
+ * Returns the dataset's rollups for the selected profile types. Returns undefined if the query
+ * cannot use rollups and has to read the rows instead.
  */
 export async function usableRollups(
   source: DatasetSource,
@@ -57,9 +55,9 @@ function isWithin(dataset: DatasetMeta, { startMs, endMs }: Pick<LeafRequest, "s
 }
 
 /**
- * Returns the profile types of the selected `series`, or undefined if any of those types is only
- * partly selected. A rollup sums all series of a type, so it cannot answer a query that selects
- * only some of them.
+ * Returns the profile types of the selected `series`, or undefined if the selection leaves out any
+ * series of those types. A rollup sums all series of a type, so it cannot answer a query that
+ * selects only some of them.
  */
 export function wholeTypes(index: SeriesIndex, series: Uint32Array): string[] | undefined {
   const column = index.columns.find(({ name }) => name === PROFILE_TYPE_LABEL);

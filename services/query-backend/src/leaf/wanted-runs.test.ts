@@ -94,8 +94,8 @@ describe("sections", () => {
   it.each<{ name: string; request: Partial<LeafRequest>; requests: number }>([
     { name: "for a flame graph", request: {}, requests: 1 },
     { name: "for labels", request: { queries: [{ type: "labelNames" }] }, requests: 1 },
-    // One request is enough here. The read that covers both datasets' series sections also covers
-    // the rest of the first dataset, which is stored between them.
+    // One request is enough here. The rest of the first dataset is stored between the series
+    // sections of the two datasets, so it is fetched along with those sections.
     { name: "for pods in the first dataset", request: { matchers: [labelIs("pod", "a")] }, requests: 1 },
   ])("are fetched together with those of other datasets $name", async ({ request, requests }) => {
     expect((await runQueries([block], request)).requestCount).toBe(requests);

@@ -35,8 +35,8 @@ export function leafRequestFromWire(wire: InvokeRequest): LeafRequest {
   return {
     tenants: wire.tenants,
     startMs: Number(wire.startTimeMs),
-    // A fractional `endMs` tells the leaf to include every row within the final millisecond, so we
-    // add 0.5 when `wholeEndMs` is set.
+    // If `wholeEndMs` is set, the query must include every row within the final millisecond. We
+    // signal this to the leaf by giving `endMs` a fractional part.
     endMs: Number(wire.endTimeMs) + (wire.wholeEndMs ? 0.5 : 0),
     matchers: createMatchers(wire.matchers.map(conditionFromWire), MatchingLimit.workerThread),
     queries: wire.queries.map(queryFromWire),

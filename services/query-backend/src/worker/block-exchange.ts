@@ -31,7 +31,8 @@ export class BlockSender {
   #next = 0;
   #knownDatasets = 0;
   /**
-   * The number assigned to each block that has been sent, keyed by block ID and dataset offsets.
+   * The numbers assigned to the blocks that have been sent to the worker thread. Each key consists
+   * of a block's ID and its dataset offsets.
    */
   #byName = new Map<string, number>();
   /**
@@ -116,8 +117,8 @@ export class BlockReceiver {
 }
 
 /**
- * Returns a key that identifies a block together with the selected subset of its datasets. The key
- * ignores label sets, because a leaf does not use them.
+ * Returns a key that identifies a block and its selected datasets. The key ignores label sets,
+ * because they are not needed to execute a leaf.
  */
 function nameOf({ id, datasets }: WireBlockMeta): string {
   return `${id}/${datasets.map(({ offset }) => offset).join()}`;

@@ -15,13 +15,13 @@ interface WaitingLeaf {
  * submitted. Only one tenant runs at a time, and it is limited to a single leaf while other tenants
  * are waiting.
  *
- * Taking turns keeps small queries fast. Even a small leaf makes many reads, and if all leaves ran
- * concurrently, it would have to queue behind the other tenants' work after every read.
+ * Taking turns keeps small queries fast. Even a small leaf makes many reads. If all leaves ran
+ * concurrently, a small leaf would have to queue behind other tenants' work after every read.
  */
 export class LeafTurns {
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #waiting = new OwnerTurns<WaitingLeaf>();
-  /** Tenant whose leaves are running. */
+  /** The tenant whose query leaves are currently running. */
   #owner = "";
   /** The number of running leaves. Whenever this is 0, the wait queue is empty too. */
   #running = 0;

@@ -36,8 +36,8 @@ const known = new BlockReceiver();
 
 serveCalls(async ({ request, blocks: packed }: EncodedLeaf, signal) => {
   const wire = fromBinary(InvokeRequestSchema, request);
-  // Unpack before the first `await`. The next leaf may arrive during the wait, and it may rely on
-  // these blocks already being cached.
+  // Unpack the blocks before the first `await`. The next leaf may arrive while we are waiting, and
+  // may expect these blocks to be in the cache already.
   const blocks = known.unpack({ ...packed, unknown: wire.blocks });
   const leaf = leafRequestFromWire({ ...wire, blocks: [] });
   const answer = await leafTurns.run(

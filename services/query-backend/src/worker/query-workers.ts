@@ -23,7 +23,9 @@ export interface QueryWorkersSettings extends Omit<QueryWorkerSettings, "bucket"
  */
 const MAX_KNOWN_DATASETS = 50_000;
 
-/** Runs leaves in worker threads, each of which has its own share of the cache. */
+/**
+ * Executes the leaves of query plans on worker threads. Each thread has its own share of the cache.
+ */
 export class QueryWorkers implements AsyncDisposable {
   readonly #threads: StatefulThreads<InvokeRequest, Uint8Array>;
 
@@ -80,8 +82,8 @@ function setUpThread({
 /**
  * Encodes a request for a worker thread, leaving out block metadata that the thread already has.
  *
- * @throws if the request cannot be encoded. In that case we also reset `sender`, because it has
- *   marked metadata as sent that will never reach the thread.
+ * @throws if the request cannot be encoded. In that case we also reset `sender`, which would
+ *   otherwise assume that the thread had received this request's metadata.
  */
 function encodeLeaf(request: InvokeRequest, sender: BlockSender): EncodedLeaf {
   const { unknown, ...blocks } = sender.pack(request.blocks);

@@ -83,7 +83,7 @@ export interface Answer {
 /**
  * Executes a leaf against in-memory blocks and records which sections it reads.
  *
- * @param options.hidden - whether to remove the rollups from the metadata, which forces the queries
+ * @param options.hidden - if true, the rollups are removed from the metadata, so the queries have
  *   to read rows.
  * @param options.cache - the section cache to use. By default, nothing is cached.
  */

@@ -14,8 +14,8 @@ const HOUR_MS = 3_600_000;
 const stringTable = ["", "acme", "shop", "zoo", "till"];
 const ofAcme = { tenant: 1, name: 2 };
 /**
- * The block's full metadata, as stored in the metastore. `seen` below is the version that a query
- * receives, which lists only the querying tenant's datasets.
+ * The block's full metadata, as stored in the metastore. A query instead receives `seen` (below),
+ * which lists only the querying tenant's datasets.
  */
 const whole = create(BlockMetaSchema, { id: "A", stringTable, datasets: [ofAcme, { tenant: 3, name: 4 }] });
 const seen: BlockMeta = { ...whole, datasets: whole.datasets.slice(0, 1) };

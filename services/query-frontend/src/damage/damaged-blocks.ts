@@ -23,13 +23,13 @@ export interface DamagedBlocksDeps {
 }
 
 /**
- * How long a block stays on the list after a query last found it damaged. After this time, we
+ * How long a damaged block stays on the list after a query last reported it. After this time, we
  * assume that the block has been restored, has expired or is no longer being queried.
  */
 const FORGOTTEN_AFTER_MS = 60 * 60_000;
 /**
- * The maximum number of blocks on the list. If this many blocks are damaged, something is wrong
- * with the bucket as a whole.
+ * The maximum number of damaged blocks that we track. If this many blocks are damaged, something is
+ * wrong with the bucket as a whole.
  */
 const MAX_BLOCKS = 1_000;
 

@@ -53,8 +53,8 @@ export function profileDeletionService(metastore: DeletionClient): ServiceRegist
       return { deletion: deletionOf(found) };
     },
   });
-  // Reject unknown fields. If we silently ignored a misnamed field such as `dryrun` or `from`, we
-  // would delete more than the caller intended.
+  // Reject unknown fields. If we silently ignored a misnamed field (such as `dryrun` for `dryRun`,
+  // or `from` for `start`), we would delete more than the caller intended.
   return { ...registration, refusesUnknownFields: true, readMaxBytes: MAX_REQUEST_BYTES };
 }
 

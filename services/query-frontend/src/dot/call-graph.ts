@@ -27,7 +27,7 @@ export interface Frame {
 
 export interface CallNode {
   readonly frame: Frame;
-  /** Readable text that identifies the node. */
+  /** A human-readable key that identifies the node. */
   readonly key: string;
   /** Sum of the samples whose leaf is this node. */
   flat: number;
@@ -160,7 +160,8 @@ class CallGraphBuilder {
 }
 
 /**
- * Adds the weight of a call to its edge, unless the current sample has already been counted there.
+ * Adds a call's weight to the edge from `caller` to `callee`. Each sample is counted at most once
+ * per edge.
  */
 function addCall(
   { caller, callee }: Pick<CallEdge, "caller" | "callee">,

@@ -9,9 +9,9 @@ const GO_VERSION = /^(.*?)\/v(?:[2-9]|[1-9]\d+)([./].*)$/su;
 const SHORT_FORMS: readonly RegExp[] = [
   // Go: drop the package path.
   /^(?:[\w\-.]+\/)+([^.]+\..+)/u,
-  // Java: keep class and method, drop package and arguments.
+  // For Java names, keep the class and method, and drop the package and arguments.
   /^(?:[a-z]\w*\.)*([A-Z][\w$]*\.(?:<init>|[a-z][\w$]*(?:\$\d+)?))(?:\(|$)/u,
-  // C++: keep class and method, drop namespaces.
+  // For C++ names, keep the class and method, and drop the namespaces.
   /^(?:[_a-zA-Z]\w*::)+(_*[A-Z]\w*::~?[_a-zA-Z]\w*(?:<.*>)?)/u,
 ];
 

@@ -1,4 +1,4 @@
-/** A display unit, along with the factors for converting other units to it. */
+/** A unit in which values are displayed, along with the conversion factors from other units. */
 interface Scale {
   readonly shown: string;
   readonly factors: ReadonlyMap<string, number>;

@@ -23,9 +23,9 @@ function report(query: LabelQuery, contents: Contents, ids: readonly string[]) {
 }
 
 /**
- * Makes the fake backend answer label queries from `contentsOf`.
+ * Makes the fake backend answer label queries with the data that `contentsOf` returns.
  *
- * @returns a list that records which block IDs each backend request asks for.
+ * @returns a list that records the block IDs in each backend request.
  */
 function serve(test: TestFrontend, contentsOf: (query: LabelQuery) => Contents): string[][] {
   const reads: string[][] = [];

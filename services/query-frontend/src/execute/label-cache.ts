@@ -25,8 +25,8 @@ export type LabelQuery =
   | { readonly case: "labelValues"; readonly value: { readonly name: string } };
 
 /**
- * If a label report has too many names or values to cache, returns those strings. Otherwise returns
- * undefined.
+ * Returns a report's label names or values if there are too many of them to cache. Otherwise,
+ * returns undefined.
  */
 export function uncacheableLabels({ report }: Report): string[] | undefined {
   if (report.case !== "labelNames" && report.case !== "labelValues") return undefined;
@@ -50,7 +50,7 @@ export class LabelCache {
 }
 
 /**
- * The label names or values found in one block, stored as indexes into the string table in
+ * The label names or values found in one block. Each entry is an index into the string table of
  * `CachedLabels`.
  */
 type BlockLabels = Uint32Array;

@@ -54,12 +54,12 @@ export function omittedBlocks(
 const SELECTED_BY: ReadonlySet<string> = new Set([SERVICE_NAME_LABEL, PROFILE_TYPE_LABEL]);
 
 /**
- * Recovers the service names of unreadable datasets from the block metadata, so that a query that
- * lists services can still return a complete result.
+ * Looks in the block metadata for the service names of unreadable datasets. This lets a query for
+ * the list of services return a complete result despite the damage.
  *
  * @returns undefined if the metadata cannot answer the query. That is the case if the query does
- *   not list services, if it filters on a label outside {@link SELECTED_BY}, or if a deletion
- *   applies to any of the blocks.
+ *   not list services, if it filters on a label that is not in {@link SELECTED_BY}, or if a
+ *   deletion applies to any of the blocks.
  */
 export function omittedServices(
   query: LabelQuery,

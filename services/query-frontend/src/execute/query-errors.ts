@@ -16,8 +16,8 @@ export function isMissingObject(error: unknown): boolean {
 }
 
 /**
- * Awaits a call to another service. If the call fails with an `Unavailable` error, adds the
- * service's name to the message to show which service is down.
+ * Awaits a call to another service. If the call fails with an `Unavailable` error, we add the
+ * service's name to the error message to show which service is down.
  */
 export async function withServiceName<T>(part: string, work: Promise<T>): Promise<T> {
   try {
@@ -42,9 +42,9 @@ function reasonOf(thrown: unknown, signal: AbortSignal): unknown {
 }
 
 /**
- * Converts an internal error to the error that is returned to the caller. Error codes from the
- * metastore and the backends are preserved, so that the caller can decide whether to retry.
- * Cancellations and timeouts are given the exact messages that clients recognize.
+ * Converts an internal error to the error that the caller receives. We preserve error codes from
+ * the metastore and the backends, so that the caller can decide whether to retry. For cancellations
+ * and timeouts, we use the exact messages that clients recognize.
  *
  * @param signal - the abort signal of the operation that failed.
  */

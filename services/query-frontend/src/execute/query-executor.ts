@@ -241,8 +241,8 @@ export class QueryExecutor {
   }
 
   /**
-   * Records omitted blocks for the operator. Also warns the caller, unless the answer is complete
-   * without them.
+   * Records the blocks that the query had to omit, so that the operator can investigate. Also warns
+   * the caller, unless the result is complete even without those blocks.
    */
   async #reportOmissions(
     blocks: readonly OmittedBlock[],

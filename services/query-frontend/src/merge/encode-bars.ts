@@ -24,8 +24,8 @@ const TWO_32 = 2 ** 32;
 const HIGH_SHIFT = 2 ** 20;
 
 /**
- * The message's int64 fields, such as `total` and `maxSelf`, as name-value pairs in field number
- * order.
+ * The message's int64 fields, such as `total` and `maxSelf`, as name-value pairs ordered by field
+ * number.
  */
 export type Sums = readonly (readonly [name: string, value: bigint])[];
 

@@ -38,7 +38,7 @@ export interface Timelines {
   readonly groups: Readonly<Record<string, Timeline>> | null;
 }
 
-/** Returns the response of `/pyroscope/render`. */
+/** Builds the response for `/pyroscope/render`. */
 export function singleFlamebearer(type: ProfileType, graph: FlameGraph, timelines: Timelines): Flamebearer {
   return { ...common(type, "single", graph), ...timelines, heatmap: null };
 }

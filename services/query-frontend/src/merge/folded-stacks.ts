@@ -2,8 +2,8 @@ import type { StringColumn, Symbols } from "@hearth/symbols";
 import { FOLDED_TEXT } from "@hearth/tree";
 
 /**
- * Returns a copy of `symbols` with one new stack trace for each entry in `cut`. The new stack trace
- * is the original followed by a placeholder frame named `other`, which represents the frames
+ * Returns a copy of `symbols` with one new stack trace for each entry in `cut`. Each new stack
+ * trace extends the original with a placeholder frame named `other`, which represents the frames
  * removed by truncation.
  *
  * @param cut - the stack traces to extend. The stack trace created from `cut[i]` gets the index

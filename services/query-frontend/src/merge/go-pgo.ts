@@ -70,8 +70,8 @@ function joinCallees(sum: ProfileSum): ProfileSum {
 }
 
 /**
- * Transfers the values in `sum` to their new stack traces, adding together values that end up on
- * the same stack trace.
+ * Moves the values in `sum` to their new stack traces. Values that end up on the same stack trace
+ * are added together.
  *
  * @param own - the new index for each stack trace returned by `valuedStacktraces(sum)`.
  */

@@ -8,13 +8,13 @@ import { labelsOf, distinctLabelSets } from "./label-sets.ts";
 import type { EncodedAnswer } from "./encoded-answer.ts";
 import type { MessageFormat } from "./message-format.ts";
 
-/** Label sets as reported by backends, encoded as `SeriesReport`. */
+/** The label sets reported by the query backends. Each element is an encoded `SeriesReport`. */
 export type EncodedLabelSets = readonly Uint8Array[];
 
 export interface LabelSetOptions {
   /**
-   * Whether to drop labels that do not have a classic Prometheus name, for clients that do not
-   * accept UTF-8 label names.
+   * Whether to drop labels whose names are not valid under the classic Prometheus rules. This is
+   * set for clients that do not accept UTF-8 label names.
    */
   readonly onlyClassicNames: boolean;
   /** Whether to drop series that have none of the requested labels. */
@@ -25,7 +25,10 @@ export interface LabelSetOptions {
   readonly withTypeParts: boolean;
 }
 
-/** Merges label sets into an encoded `querier.v1.SeriesResponse` with distinct, sorted sets. */
+/**
+ * Merges, deduplicates and sorts the reported label sets, and encodes them as a
+ * `querier.v1.SeriesResponse`.
+ */
 export function encodeLabelSetsAnswer(
   reports: EncodedLabelSets,
   options: LabelSetOptions,

@@ -27,7 +27,7 @@ export interface PprofOptions {
   readonly format: MessageFormat;
 }
 
-/** The profile columns reported by the backends, together with the options for merging them. */
+/** The profile columns that the backends reported, together with the merge options. */
 export interface PprofParts {
   readonly columns: readonly Uint8Array[];
   readonly options: Omit<PprofOptions, "format">;

@@ -124,8 +124,8 @@ export function taskParts(task: MergeTask): readonly Uint8Array[] {
 }
 
 /**
- * The cost that {@link taskCost} charges for each string to be sorted, expressed as the equivalent
- * number of bytes of flame graph input.
+ * The cost of sorting one string, as estimated by {@link taskCost}. Costs are measured in bytes, so
+ * sorting a string counts the same as processing this many bytes of flame graph input.
  */
 const STRING_BYTES = 32;
 

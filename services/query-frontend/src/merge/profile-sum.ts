@@ -12,8 +12,8 @@ export interface ProfileSum {
 /**
  * Merges the profile columns reported by the backends, summing the values for each stack trace.
  *
- * Profile viewers add up all the values, so we clamp them if their total would overflow a signed
- * 64-bit integer. `isCut` is true if any value was clamped.
+ * Profile viewers compute the total of all values. If that total would overflow a signed 64-bit
+ * integer, we clamp the values and set `isCut` in the result.
  */
 export function sumProfiles(encoded: readonly Uint8Array[]): ProfileSum & { readonly isCut: boolean } {
   const { symbols, values } = sumColumns(encoded);

@@ -9,7 +9,7 @@ import type { EncodedAnswer } from "./encoded-answer.ts";
 import { type EncodedTimeSeries, mergeReports } from "./series-answer.ts";
 import type { MergedSeries, TimeSeriesOptions } from "./time-series.ts";
 
-/** Partial answers and options for a `/pyroscope/render` response. */
+/** The backends' partial results and the options needed to build a `/pyroscope/render` response. */
 export interface RenderParts {
   readonly profileType: ProfileType;
   readonly trees: EncodedTrees;

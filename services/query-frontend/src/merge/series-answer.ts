@@ -25,8 +25,8 @@ export interface TimeSeriesParts {
 /**
  * Decodes and merges the backends' time series reports.
  *
- * @returns the series, sorted by descending total. `isCut` is true if any point may include a
- *   profile whose total was clamped to prevent overflow.
+ * @returns the series, sorted by descending total, and an `isCut` flag. The flag is true if any
+ *   point may include a value that was clamped to prevent overflow.
  */
 export function mergeReports(
   reports: EncodedTimeSeries,
@@ -70,8 +70,8 @@ function wireExemplar({ timeMs, profileId, value, labels }: MergedExemplar) {
   return {
     timestamp: BigInt(timeMs),
     profileId: uuid(profileId),
-    // The largest int64 rounds up to 2^63 as a double, which no longer fits in an int64, so we
-    // clamp when converting back.
+    // Clamp the value when converting it back to an integer. As a double, the largest int64 rounds
+    // up to 2^63, which would overflow an int64.
     value: value < Number(LARGEST) ? BigInt(Math.round(value)) : LARGEST,
     labels: [...labels],
   };

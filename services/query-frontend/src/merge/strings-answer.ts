@@ -7,8 +7,8 @@ import type { MessageFormat } from "./message-format.ts";
 
 export interface StringsOptions {
   /**
-   * Whether to drop strings that are not classic Prometheus label names, for clients that do not
-   * accept UTF-8 names. Set this only when the strings are label names.
+   * Whether to drop strings that are not classic Prometheus label names. This option exists for
+   * clients that do not accept UTF-8 names, and must be set only when the strings are label names.
    */
   readonly onlyClassicNames: boolean;
 }

@@ -14,8 +14,8 @@ export interface TimeSeriesOptions {
   /** The maximum number of series to return, or 0 for no limit. */
   readonly limit: number;
   /**
-   * The names of the labels to group by. These labels appear on each series and are left out of its
-   * exemplars.
+   * The names of the labels to group by. These labels appear on each series, and are not repeated
+   * on the series' exemplars.
    */
   readonly groupBy: readonly string[];
 }

@@ -42,7 +42,7 @@ const STEPS: readonly (readonly [upTo: number, stepSeconds: number])[] = [
 
 /** Defines the evenly spaced timestamps at which a timeline has values. */
 export interface TimelineGrid {
-  /** The requested time range, with both ends rounded down to a multiple of the step. */
+  /** The requested time range, with both ends rounded down to a multiple of `stepMs`. */
   readonly range: TimeRange;
   /**
    * The end time that the client requested, before rounding. It can be up to one step later than
@@ -67,13 +67,13 @@ export function timelineGrid({ startMs, endMs }: TimeRange): TimelineGrid {
 }
 
 /**
- * Sums the series into a single timeline, filling gaps with zeros. Each point's timestamp is
- * rounded down to a grid slot. The points in a series are at least one step apart, so no two of
- * them land in the same slot.
+ * Sums the series into a single timeline that has one slot per step. Empty slots are filled with
+ * zeros. Each point's timestamp is rounded down to the start of a slot. The points in a series are
+ * at least one step apart, so no two of them land in the same slot.
  *
  * If the requested range ends partway through a step, we extend the timeline to include the newest
- * values. If it ends exactly on a step boundary, we drop the point at that boundary, as Pyroscope
- * does.
+ * values. If the range ends exactly on a step boundary, we drop the point at that boundary, as
+ * Pyroscope does.
  */
 export function timeline(series: readonly MergedSeries[], { range, stepMs, endMs }: TimelineGrid): Timeline {
   const samples = Array.from<number>({ length: (range.endMs - range.startMs) / stepMs }).fill(0);

@@ -5,7 +5,7 @@ import { isAtLeast, kthLargest, treeTotals } from "@hearth/tree";
 import { withFoldedStacks } from "./folded-stacks.ts";
 import { type ProfileSum, valuedStacktraces } from "./profile-sum.ts";
 
-/** Samples of the merged profile with their symbols. */
+/** The samples of the merged profile, together with their symbols. */
 export interface ProfileSamples {
   readonly symbols: Symbols;
   /** The stack trace of each sample. No two samples have the same stack trace. */

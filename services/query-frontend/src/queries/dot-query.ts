@@ -7,14 +7,15 @@ import { fetchColumns, type PprofQuery } from "./pprof-query.ts";
 const DEFAULT_NODES = 100;
 
 /**
- * The most nodes that a client may request. Larger graphs are unreadable, and they are slow to
- * build because removing redundant edges takes quadratic time.
+ * The maximum number of nodes that a client may request. Larger graphs are unreadable, and they are
+ * slow to build because removing redundant edges takes quadratic time.
  */
 const MAX_NODES = 1000;
 
 /**
- * The minimum node limit for the merged profile. We usually keep more nodes in the profile than the
- * graph will show, so that there are enough candidates when we choose which nodes to draw.
+ * The lowest node limit that we apply to the merged profile. We usually keep more nodes in the
+ * profile than the graph will show, so that there are enough candidates when we choose which nodes
+ * to draw.
  */
 const MIN_SOURCE_NODES = 512;
 

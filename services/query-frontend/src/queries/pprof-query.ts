@@ -26,8 +26,8 @@ export interface PprofQuery {
 }
 
 /**
- * Returns all matching profiles as one encoded pprof profile. Excludes profiles whose stacks were
- * stripped by sampling.
+ * Fetches all matching profiles and merges them into one encoded pprof profile. Profiles whose
+ * stack traces were stripped by the tenant's sampling rules are excluded.
  */
 export async function fetchPprof(
   frontend: QueryFrontend,

@@ -13,7 +13,7 @@ import { parseRenderTime } from "./relative-time.ts";
 import { MAX_GROUPS, timelineGrid } from "../merge/timeline.ts";
 
 /**
- * The maximum number of groups that each backend reports. We ask for ten times as many as we
+ * The maximum number of groups that each backend reports. We ask for ten times as many groups as we
  * display, because a group can be small on one backend and still be among the largest overall.
  */
 const MAX_REPORTED = 10 * MAX_GROUPS;
@@ -76,9 +76,9 @@ export async function renderDot(
 }
 
 /**
- * Parses the start and end of a query. A missing time means now.
+ * Parses the start and end times of a query. If either is missing, it defaults to the current time.
  *
- * @throws {InvalidArgumentError} if a parameter is not a time.
+ * @throws {InvalidArgumentError} if a parameter is not a valid time.
  */
 export function timesOf(
   parameters: URLSearchParams,

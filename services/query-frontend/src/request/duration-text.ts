@@ -6,7 +6,10 @@ const UNITS: readonly (readonly [unit: string, sizeMs: number])[] = [
   ["ms", 1],
 ];
 
-/** Formats a duration such as `7d`, `1d12h` or `1m30s`. Settings accept the same format. */
+/**
+ * Formats a duration as text, such as `7d`, `1d12h` or `1m30s`. Duration settings use the same
+ * format.
+ */
 export function durationText(durationMs: number): string {
   let rest = durationMs;
   let text = "";

@@ -11,9 +11,12 @@ export interface QueryLimits {
    * The node limit for flame graphs when the request does not specify one, or 0 to keep all nodes.
    */
   readonly maxFlamegraphNodesDefault: number;
-  /** Maximum number of nodes that a query may request. */
+  /** The maximum number of flame graph nodes that a query may request. */
   readonly maxFlamegraphNodesMax: number;
-  /** Whether the two limits above also apply to pprof profiles. */
+  /**
+   * Whether `maxFlamegraphNodesDefault` and `maxFlamegraphNodesMax` also apply to queries that
+   * return a pprof profile.
+   */
   readonly maxFlamegraphNodesOnSelectMergeProfile: boolean;
   /** Whether time series include profiles whose stacks were stripped by sampling. */
   readonly includeStrippedProfiles: boolean;

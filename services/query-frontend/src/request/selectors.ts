@@ -24,8 +24,8 @@ const METRIC_NAME_LABEL = "__name__";
 const EXAMPLE_QUERY = 'process_cpu:cpu:nanoseconds:cpu:nanoseconds{service_name="my-service"}';
 
 /**
- * The maximum number of selectors in one request. Selectors are combined with AND, so a legitimate
- * query has no need for more.
+ * The maximum number of selectors in one request. A series must match all of the selectors, so a
+ * legitimate query never needs this many.
  */
 const MAX_SELECTORS = 100;
 
@@ -74,8 +74,9 @@ export function profileSelectionOfQuery(query: string, parameter = "query"): Pro
 
 /**
  * Parses the selectors of a label query into a single list of matchers, all of which must match.
- * Dashboards send selectors of the form `<profile type ID>{}`. If a selector's metric name is a
- * valid profile type ID, we therefore match on the profile type instead.
+ *
+ * Dashboards send selectors of the form `<profile type ID>{}`. To support them, we treat a
+ * selector's metric name as a profile type whenever it is a valid profile type ID.
  *
  * @param failure - the prefix for error messages.
  */

@@ -38,8 +38,8 @@ export async function diff(
 }
 
 /**
- * Fetches the trees for one side of the diff. They are not truncated, because a node that is small
- * on one side may be large on the other.
+ * Fetches the trees for one side of the diff. The trees are not truncated, because a node that is
+ * small on one side may be large on the other.
  *
  * If this side's time range is older than the lookback limit, `query` is undefined and the result
  * is empty.

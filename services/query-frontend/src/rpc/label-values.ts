@@ -9,8 +9,8 @@ import { queriedRange } from "../request/time-range.ts";
 import { writtenAnswer } from "./written-answer.ts";
 
 /**
- * Returns the values that a label has in the matching series. The result is empty if the whole
- * range is older than the tenant's lookback limit.
+ * Returns the values that a label has in the matching series. The result is empty if the query's
+ * entire time range is older than the tenant's lookback limit.
  */
 export async function labelValues(
   frontend: QueryFrontend,

@@ -59,7 +59,7 @@ function checkShape({ step, limit = 0n, start, end }: SelectHeatmapRequest): voi
     throw new InvalidArgumentError(`step must be >= 1ms, got ${step.toFixed(6)}`);
   }
   if (limit < 0n) throw new InvalidArgumentError(`limit must be non-negative, got ${limit}`);
-  // If a time is missing, `queriedRange` reports the error.
+  // Skip this check if the start or end time is missing, because `queriedRange` reports that error.
   const isGiven = start !== 0n && end !== 0n;
   if (isGiven && start >= end) {
     throw new InvalidArgumentError(`start time must be before end time, got start=${start} end=${end}`);

@@ -14,7 +14,7 @@ import { writtenAnswer } from "./written-answer.ts";
 
 /**
  * Returns time series in which each point is the sum or the average of the profiles in one step.
- * The values are not rates: clients divide by the step themselves.
+ * The values are not rates. To get a rate, the client must divide by the step duration.
  */
 export async function selectSeries(
   frontend: QueryFrontend,

@@ -36,8 +36,8 @@ interface SeriesLabels {
 }
 
 /**
- * The two combinations of label names that can be served from metadata alone. The names are sorted
- * and joined so that they can be compared with a request as a single string.
+ * A request can be answered from metadata alone if it asks for one of these two lists of label
+ * names. Each list is sorted and joined, so that checking a request takes only a string comparison.
  */
 const SERVICE_LIST = [PROFILE_TYPE_LABEL, SERVICE_NAME_LABEL].join();
 const SERVICE_LIST_WITH_PARTS = [
@@ -73,7 +73,8 @@ async function fromSeries(
   const reports = await fetchSeries(frontend, { range, matchers, labelNames: shown }, call);
   const options = {
     onlyClassicNames: !call.acceptsUtf8LabelNames,
-    // If some names were filtered out above, drop any series that is left with no labels.
+    // If we filtered out any of the requested label names, drop the series that end up with no
+    // labels.
     onlyLabelled: shown.length < labelNames.length,
     withTypeParts: false,
   };

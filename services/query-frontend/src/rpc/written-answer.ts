@@ -8,11 +8,11 @@ import type { QueryCall } from "../query-frontend.ts";
 
 /**
  * Produces a response in the encoding that the client expects. `fetch` encodes the message,
- * possibly on a worker thread. Where the transport allows it, those bytes are sent to the client
- * without being decoded again.
+ * possibly on a worker thread. If the transport allows it, the encoded bytes are sent straight to
+ * the client without being decoded.
  *
- * @param wrapper - the JSON text to put before and after the message, if it is nested inside a
- *   larger response.
+ * @param wrapper - the JSON text to put before and after the message when the message is nested
+ *   inside a larger response.
  * @returns the response message, which may be just a placeholder for the encoded bytes. See
  *   `AnswerForm`.
  */

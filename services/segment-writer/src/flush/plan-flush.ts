@@ -13,8 +13,8 @@
  */
 
 /**
- * The longest that a flush waits for the previous segment to finish building, as a multiple of the
- * segment duration.
+ * The maximum time that a flush waits for the previous segment to be built, expressed as a multiple
+ * of the segment duration.
  */
 const MAX_BUILD_WAITS = 4;
 

@@ -11,8 +11,8 @@ export class Shard {
   #lastClosedAtMs: number | undefined;
   #buildingCount = 0;
   /**
-   * When the pending flush timer will fire. We track this to avoid setting two timers for the same
-   * time.
+   * The time at which the pending flush timer will fire. We track it to avoid setting a duplicate
+   * timer.
    */
   alarmAtMs: number | undefined;
 

@@ -17,8 +17,8 @@ import type { Push } from "../segment/open-segment.ts";
 const TENANT_PATTERN = /^[A-Za-z0-9!_.*'()-]{1,150}$/;
 
 /**
- * Handles `SegmentWriterService/Push`. The call does not return until the segment containing the
- * push has been stored, or storing it has failed.
+ * Handles `SegmentWriterService/Push`. The call waits until the segment that contains the push has
+ * either been stored or failed to be stored.
  */
 export async function push(
   writer: SegmentWriter,

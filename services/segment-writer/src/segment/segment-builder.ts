@@ -8,7 +8,7 @@ export interface SegmentBuilder {
   build(input: SegmentInput, signal: AbortSignal): Promise<BuiltSegment>;
 }
 
-/** Builds segments in worker threads, since this takes most of the writer's CPU time. */
+/** Builds segments in worker threads, because building them takes most of the writer's CPU time. */
 export class WorkerSegmentBuilder implements SegmentBuilder, AsyncDisposable {
   readonly #pool: WorkerPool<typeof tasks>;
 
@@ -31,8 +31,8 @@ export class WorkerSegmentBuilder implements SegmentBuilder, AsyncDisposable {
 }
 
 /**
- * Returns the owner key for a segment build. The worker pool shares its threads fairly among
- * owners.
+ * Returns the owner under which a segment build is queued in the worker pool. The pool shares its
+ * threads fairly among owners.
  *
  * If one tenant accounts for more than half of the segment's bytes, the build is attributed to that
  * tenant, so that its large segments do not delay other tenants' segments. We add a prefix to the
@@ -84,7 +84,8 @@ export function transferableDatasets(datasets: readonly SegmentDataset[]): Trans
 }
 
 /**
- * If the batch occupies its entire buffer, adds that buffer to the transfer list, `buffers`.
+ * Adds the batch's underlying buffer to the transfer list `buffers`, provided that the batch fills
+ * the whole buffer.
  *
  * @returns false if the batch has to be copied instead.
  */

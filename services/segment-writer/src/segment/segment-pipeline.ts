@@ -38,7 +38,10 @@ export interface UnstoredSegment extends BuiltSegment {
   readonly location: BlockLocation;
 }
 
-/** Builds, uploads and registers segments; see the top of this file. */
+/**
+ * Builds segments, uploads them to the bucket and registers them with the metastore. See the top of
+ * this file for details.
+ */
 export class SegmentPipeline {
   readonly #settings: { readonly metadataDlqEnabled: boolean };
   readonly #deps: SegmentPipelineDeps;

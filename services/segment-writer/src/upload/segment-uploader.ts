@@ -22,8 +22,8 @@ export interface SegmentUploaderDeps {
 }
 
 /**
- * Returns a description of an upload error that is safe to show to the client. For unexpected
- * errors, we hide the details and refer the client to the server's log.
+ * Describes an upload error in a way that is safe to show to the client. For unexpected errors, we
+ * hide the details and refer the client to the server's log.
  */
 function reasonOf(error: unknown): string {
   const failure = diskErrorOf(error, "");

@@ -39,8 +39,8 @@ export class TextSegmentBuilder implements SegmentBuilder {
   readonly inputs: SegmentInput[] = [];
   readonly #clock: Clock;
   /**
-   * Called for each build. Returns how many milliseconds the build should take, or an error to fail
-   * it with.
+   * Called for each build. Returns either the build's duration in milliseconds or an error that
+   * makes the build fail.
    */
   readonly #plan: () => number | Error;
 

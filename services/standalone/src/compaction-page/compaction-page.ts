@@ -17,8 +17,8 @@ import { bytesText, spanText, timeText } from "../html/fact-text.ts";
 import { renderPage } from "../html/page-frame.ts";
 
 /**
- * Maps each downsampled compaction level to its resolution, which is the interval that profiles are
- * summed over.
+ * The resolution of each downsampled compaction level. The resolution is the interval over which
+ * profiles are summed.
  */
 const RESOLUTIONS: ReadonlyMap<number, string> = new Map([
   [5, "5m"],

@@ -75,7 +75,7 @@ export async function registerCompactionRoutes(
 }
 
 /**
- * Runs the handler `answer`. If a metastore call fails or is rejected, sends the error to the
+ * Calls the `answer` handler. If a metastore call fails or is rejected, sends the error to the
  * client as HTML or JSON.
  */
 async function orRefuse(

@@ -5,7 +5,7 @@ import { sendJson, sendPage, wantsJson } from "../html/page-responses.ts";
 import { damageReport, renderDamagedBlocks } from "./damaged-blocks-page.ts";
 
 /**
- * Serves the page about damaged blocks.
+ * Registers the route for the page that lists damaged blocks.
  *
  * @param list - returns the damaged blocks found by this process's queries.
  */

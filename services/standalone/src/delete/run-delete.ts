@@ -71,7 +71,7 @@ async function waitUntilGone(number: bigint, deps: RunDeleteDeps, signal: AbortS
   }
 }
 
-/** Formats a summary of how much data a deletion affects or, in a dry run, would affect. */
+/** Formats a summary of how much data a deletion affects (or would affect, in a dry run). */
 export function reachLine(
   { wholeBlocks, partialBlocks, profiles, sizeBytes }: Reach,
   isDryRun: boolean,

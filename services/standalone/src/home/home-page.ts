@@ -6,7 +6,7 @@ import { renderProfileTypes } from "./profile-type-list.ts";
 export interface HomeModel {
   readonly version: string;
   readonly ready: boolean;
-  /** Why the server is not ready. */
+  /** The reason why the server is not ready, or undefined if it is ready. */
   readonly reason: string | undefined;
   /** Server address as the browser sees it, such as `http://localhost:4040`. */
   readonly address: string;

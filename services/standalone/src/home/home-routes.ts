@@ -54,16 +54,17 @@ function tenantsOf({ headers }: FastifyRequest, multitenancyEnabled: boolean): r
   return header === undefined ? [] : parseTenants(String(header));
 }
 
-/** Server address as the browser sees it, including the path prefix. */
+/** Returns the server's address as the browser sees it, including the path prefix. */
 function addressOf(request: FastifyRequest): string {
   const [path = ""] = request.url.split("?", 1);
   return `${request.protocol}://${request.host}${path.replace(/\/+$/, "")}`;
 }
 
 /**
- * Returns the URL to redirect to if `url` lacks a trailing slash, or undefined if no redirect is
- * needed. The home page uses relative links, which break under a path prefix unless the URL ends in
- * a slash. The redirect is relative too, because a proxy may have added a prefix of its own.
+ * If `url` lacks a trailing slash, returns a redirect target that adds the slash. Returns undefined
+ * if no redirect is needed. The home page uses relative links, which break under a path prefix
+ * unless the URL ends in a slash. The redirect is relative too, because a proxy may have added a
+ * prefix of its own.
  */
 export function redirectToSlash(url: string): string | undefined {
   const [path = ""] = url.split("?", 1);

@@ -41,8 +41,8 @@ export interface GroupView {
 }
 
 /**
- * The voting status shown for a node that is running but is not a member of the group, either
- * because it was removed or because it was never added.
+ * The voting status shown for a running node that is not a member of the group. Such a node was
+ * either removed or never added.
  */
 export const NO_SUFFRAGE = "none";
 

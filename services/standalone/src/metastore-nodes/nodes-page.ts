@@ -5,7 +5,10 @@ import { renderPage } from "../html/page-frame.ts";
 
 const HEADINGS = ["Server", "State", "Term", "Leader", "Commit", "Applied", "Last", "Version", ""];
 
-/** Renders `/metastore-nodes`: the state of each node, and forms to change the group. */
+/**
+ * Renders the `/metastore-nodes` page, which shows the state of each node and provides forms for
+ * changing the Raft group.
+ */
 export function renderNodesPage(view: GroupView): string {
   const rows = view.nodes.map((node) => nodeRow(node, view)).join("\n");
   const missing = view.missing.map((serverId) => missingRow(serverId, view)).join("\n");

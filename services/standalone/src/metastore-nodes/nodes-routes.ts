@@ -17,8 +17,8 @@ export interface NodesRoutesDeps {
 }
 
 /**
- * The timeout for a request that changes the group. It must cover a membership change, which takes
- * up to five seconds, or a leadership transfer, which takes up to two.
+ * The timeout for a request that changes the group. It must be long enough for a membership change
+ * (up to five seconds) or a leadership transfer (up to two seconds).
  */
 const CHANGE_TIMEOUT_MS = 10_000;
 const READ_TIMEOUT_MS = 5_000;
@@ -66,7 +66,10 @@ async function fetchGroup({ nodes }: NodesRoutesDeps): Promise<GroupView> {
   return groupView(await fetchNodes(nodes.targets()));
 }
 
-/** Sends the change to the current leader. The change continues even if the browser disconnects. */
+/**
+ * Sends the operator's action to the current leader. The action is carried out even if the browser
+ * disconnects.
+ */
 async function applyAction(deps: NodesRoutesDeps, action: NodeAction): Promise<void> {
   const { leader } = await fetchGroup(deps);
   const target = deps.nodes.targets().find(({ address }) => address === leader?.address);

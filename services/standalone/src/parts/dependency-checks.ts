@@ -17,8 +17,9 @@ async function storageChecks(context: ProcessContext): Promise<ReadinessCheck[]>
 }
 
 /**
- * Returns a check that the metastore is reachable. Returns no checks if this process never calls
- * the metastore, or if it runs a single-node metastore, which provides its own checks.
+ * Returns a readiness check that tests whether the metastore is reachable. The list is empty if
+ * this process never calls the metastore. It is also empty if this process runs a single-node
+ * metastore, which provides its own checks.
  */
 async function metastoreChecks(context: ProcessContext): Promise<ReadinessCheck[]> {
   const callers = ["segment-writer", "compaction-worker", "query-frontend"] as const;

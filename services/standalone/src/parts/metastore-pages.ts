@@ -6,7 +6,7 @@ import type { ProcessContext } from "../process-context.ts";
 
 /**
  * Returns the routes of the operator pages for metastore nodes, compaction and retention. If this
- * process runs a metastore, it must be started before this function is called.
+ * process runs a metastore, start the metastore before calling this function.
  */
 export async function metastorePages(context: ProcessContext): Promise<readonly Routes[]> {
   const metastore = await context.transportTo("metastore", context.settings.addresses.metastore);

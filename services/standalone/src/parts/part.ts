@@ -1,7 +1,10 @@
 import type { ServiceRegistration } from "@hearth/rpc";
 import type { ReadinessCheck, Routes } from "@hearth/server";
 
-/** Services, routes and readiness checks that a started part adds to its process. */
+/**
+ * The RPC services, HTTP routes and readiness checks that a running part contributes to its
+ * process.
+ */
 export interface Part {
   readonly publicServices: readonly ServiceRegistration[];
   readonly routes: readonly Routes[];

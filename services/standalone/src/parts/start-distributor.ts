@@ -22,8 +22,8 @@ const SEGMENT_WRITER = {
 };
 
 /**
- * Starts the distributor. If this process runs a segment writer, the distributor sends profiles to
- * it. Otherwise, it uses the segment writers at `-segment-writer.address`.
+ * Starts the distributor. Profiles are sent to this process's own segment writer if there is one,
+ * and otherwise to the segment writers at `-segment-writer.address`.
  */
 export async function startDistributor(context: ProcessContext, limits: LimitsSource): Promise<Part> {
   const address = context.settings.addresses.segmentWriter;

@@ -10,8 +10,8 @@ import { version } from "../version.ts";
 import { internalPart, type Part } from "./part.ts";
 
 /**
- * The functions in this file start the internal parts of Hearth, which clients never call directly.
- * Each function adds its part's RPC services to `context.services`.
+ * The functions in this file start Hearth's internal parts, which clients never call directly. Each
+ * function adds its part's RPC services to `context.services`.
  */
 
 /**

@@ -6,8 +6,8 @@ import { schemas } from "../settings.ts";
 
 /**
  * The settings of `rebuild-index`. The command accepts every server setting, so it can be run with
- * the same flags and configuration file as the server. Only two defaults differ: the metastore
- * address and the log level.
+ * the same flags and configuration file as the server. Only two defaults differ from the server's:
+ * the metastore address and the log level.
  */
 export const rebuildSchemas = {
   ...schemas,

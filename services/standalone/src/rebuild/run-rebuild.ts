@@ -84,9 +84,9 @@ async function expectBucket(path: string): Promise<void> {
 }
 
 /**
- * How long to wait for the metastore that previously owned the bucket to notice that it has been
- * replaced. Until then it keeps accepting new blocks, which the rebuild would miss if it listed the
- * bucket too early.
+ * How long we give the bucket's previous owner to notice the change of ownership. Until that
+ * metastore notices, it keeps accepting new blocks. The rebuild would miss those blocks if it
+ * listed the bucket too early.
  */
 const OWNER_CHANGE_MS = 5_000;
 
@@ -140,8 +140,8 @@ async function startOwnMetastore(
 }
 
 /**
- * Returns the settings with the Raft bind address cleared. A single-node metastore then does not
- * listen for peers, so no other node can reach it during the rebuild.
+ * Returns a copy of the settings without a Raft bind address. This stops a single-node metastore
+ * from listening for peers, so that no other node can reach it during the rebuild.
  */
 function withoutPeerPort(settings: HearthSettings): HearthSettings {
   return { ...settings, metastore: { ...settings.metastore, bindAddress: "" } };

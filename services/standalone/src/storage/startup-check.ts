@@ -5,8 +5,8 @@ import { failureText } from "../failure-text.ts";
 
 /**
  * Verifies access to the bucket before the process becomes ready, so that a rollout with wrong
- * credentials stops at the first pod. A failure to delete objects is only logged, because wasted
- * space is no reason to reject profiles.
+ * credentials stops at the first pod. If deleting objects fails, we only log the error. Undeleted
+ * objects merely waste space, which is no reason to reject profiles.
  *
  * @throws the first error reported by the object store.
  */
@@ -16,8 +16,8 @@ export async function checkAtStartup(
   deps: { readonly clock: Clock; readonly random: Random; readonly logger: Logger },
   signal: AbortSignal,
 ): Promise<void> {
-  // Check read access first, so that an unreadable bucket fails before we write to it. Otherwise,
-  // every startup attempt could leave a test object behind.
+  // Check read access first, so that we never write to a bucket that we cannot read. Otherwise,
+  // every failed startup attempt could leave a test object behind.
   await checkReadAccess(store, signal);
   if (use === "read") return;
   const failures: unknown[] = [];

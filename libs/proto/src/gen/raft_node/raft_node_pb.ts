@@ -16,8 +16,8 @@ export const file_raft_node_raft_node: GenFile = /*@__PURE__*/
   fileDesc("ChlyYWZ0X25vZGUvcmFmdF9ub2RlLnByb3RvEglyYWZ0X25vZGUiJwoIUmFmdE5vZGUSCgoCaWQYASABKAkSDwoHYWRkcmVzcxgCIAEoCSISChBSZWFkSW5kZXhSZXF1ZXN0IjcKEVJlYWRJbmRleFJlc3BvbnNlEhQKDGNvbW1pdF9pbmRleBgBIAEoBBIMCgR0ZXJtGAIgASgEIhEKD05vZGVJbmZvUmVxdWVzdCI1ChBOb2RlSW5mb1Jlc3BvbnNlEiEKBG5vZGUYASABKAsyEy5yYWZ0X25vZGUuTm9kZUluZm8i9wMKCE5vZGVJbmZvEhEKCXNlcnZlcl9pZBgBIAEoCRIaChJhZHZlcnRpc2VkX2FkZHJlc3MYAiABKAkSDQoFc3RhdGUYAyABKAkSEQoJbGVhZGVyX2lkGAQgASgJEhQKDGNvbW1pdF9pbmRleBgFIAEoBBIVCg1hcHBsaWVkX2luZGV4GAYgASgEEhIKCmxhc3RfaW5kZXgYByABKAQSKAoFc3RhdHMYCCABKAsyGS5yYWZ0X25vZGUuTm9kZUluZm8uU3RhdHMSJwoFcGVlcnMYCSADKAsyGC5yYWZ0X25vZGUuTm9kZUluZm8uUGVlchIbChNjb25maWd1cmF0aW9uX2luZGV4GAogASgEEhQKDGN1cnJlbnRfdGVybRgLIAEoBBIVCg1idWlsZF92ZXJzaW9uGAwgASgJEhYKDmJ1aWxkX3JldmlzaW9uGA0gASgJEh0KFXN1cHBvcnRlZF9mc21fdmVyc2lvbhgOIAEoDRIaChJhY3RpdmVfZnNtX3ZlcnNpb24YDyABKA0aJAoFU3RhdHMSDAoEbmFtZRgBIAMoCRINCgV2YWx1ZRgCIAMoCRpDCgRQZWVyEhEKCXNlcnZlcl9pZBgBIAEoCRIWCg5zZXJ2ZXJfYWRkcmVzcxgCIAEoCRIQCghzdWZmcmFnZRgDIAEoCSI8ChFSZW1vdmVOb2RlUmVxdWVzdBIRCglzZXJ2ZXJfaWQYASABKAkSFAoMY3VycmVudF90ZXJtGAIgASgEIhQKElJlbW92ZU5vZGVSZXNwb25zZSI5Cg5BZGROb2RlUmVxdWVzdBIRCglzZXJ2ZXJfaWQYASABKAkSFAoMY3VycmVudF90ZXJtGAIgASgEIhEKD0FkZE5vZGVSZXNwb25zZSI+ChNEZW1vdGVMZWFkZXJSZXF1ZXN0EhEKCXNlcnZlcl9pZBgBIAEoCRIUCgxjdXJyZW50X3Rlcm0YAiABKAQiFgoURGVtb3RlTGVhZGVyUmVzcG9uc2UiQQoWUHJvbW90ZVRvTGVhZGVyUmVxdWVzdBIRCglzZXJ2ZXJfaWQYASABKAkSFAoMY3VycmVudF90ZXJtGAIgASgEIhkKF1Byb21vdGVUb0xlYWRlclJlc3BvbnNlIhQKElNuYXBzaG90Tm93UmVxdWVzdCItChNTbmFwc2hvdE5vd1Jlc3BvbnNlEhYKDnNuYXBzaG90X2luZGV4GAEgASgEIlcKFFJlcGxhY2VNZW1iZXJSZXF1ZXN0EhEKCXNlcnZlcl9pZBgBIAEoCRIWCg5yZXBsYWNlbWVudF9pZBgCIAEoCRIUCgxjdXJyZW50X3Rlcm0YAyABKAQiFwoVUmVwbGFjZU1lbWJlclJlc3BvbnNlMogFCg9SYWZ0Tm9kZVNlcnZpY2USSAoJUmVhZEluZGV4EhsucmFmdF9ub2RlLlJlYWRJbmRleFJlcXVlc3QaHC5yYWZ0X25vZGUuUmVhZEluZGV4UmVzcG9uc2UiABJFCghOb2RlSW5mbxIaLnJhZnRfbm9kZS5Ob2RlSW5mb1JlcXVlc3QaGy5yYWZ0X25vZGUuTm9kZUluZm9SZXNwb25zZSIAEksKClJlbW92ZU5vZGUSHC5yYWZ0X25vZGUuUmVtb3ZlTm9kZVJlcXVlc3QaHS5yYWZ0X25vZGUuUmVtb3ZlTm9kZVJlc3BvbnNlIgASQgoHQWRkTm9kZRIZLnJhZnRfbm9kZS5BZGROb2RlUmVxdWVzdBoaLnJhZnRfbm9kZS5BZGROb2RlUmVzcG9uc2UiABJRCgxEZW1vdGVMZWFkZXISHi5yYWZ0X25vZGUuRGVtb3RlTGVhZGVyUmVxdWVzdBofLnJhZnRfbm9kZS5EZW1vdGVMZWFkZXJSZXNwb25zZSIAEloKD1Byb21vdGVUb0xlYWRlchIhLnJhZnRfbm9kZS5Qcm9tb3RlVG9MZWFkZXJSZXF1ZXN0GiIucmFmdF9ub2RlLlByb21vdGVUb0xlYWRlclJlc3BvbnNlIgASTgoLU25hcHNob3ROb3cSHS5yYWZ0X25vZGUuU25hcHNob3ROb3dSZXF1ZXN0Gh4ucmFmdF9ub2RlLlNuYXBzaG90Tm93UmVzcG9uc2UiABJUCg1SZXBsYWNlTWVtYmVyEh8ucmFmdF9ub2RlLlJlcGxhY2VNZW1iZXJSZXF1ZXN0GiAucmFmdF9ub2RlLlJlcGxhY2VNZW1iZXJSZXNwb25zZSIAYgZwcm90bzM");
 
 /**
- * An error detail that tells the caller which node is the leader. It is empty if no leader is
- * known.
+ * An error detail that tells the caller which node is the leader. The fields are empty if no leader
+ * is known.
  *
  * @generated from message raft_node.RaftNode
  */
@@ -60,8 +60,8 @@ export const ReadIndexRequestSchema: GenMessage<ReadIndexRequest> = /*@__PURE__*
  */
 export type ReadIndexResponse = Message<"raft_node.ReadIndexResponse"> & {
   /**
-   * The responding node has applied the log up to this index, which includes everything that was
-   * acknowledged before the call.
+   * The index up to which the responding node has applied the log. Every write that was
+   * acknowledged before this call is at or below this index.
    *
    * @generated from field: uint64 commit_index = 1;
    */
@@ -130,8 +130,8 @@ export type NodeInfo = Message<"raft_node.NodeInfo"> & {
   advertisedAddress: string;
 
   /**
-   * The node's state: Leader, Candidate, Follower or Shutdown. Two further states, Corrupt and
-   * Failed, are Hearth only.
+   * The node's state: Leader, Candidate, Follower or Shutdown. Hearth adds two states of its own,
+   * Corrupt and Failed.
    *
    * @generated from field: string state = 3;
    */
@@ -145,8 +145,8 @@ export type NodeInfo = Message<"raft_node.NodeInfo"> & {
   leaderId: string;
 
   /**
-   * The node's progress through the log. The three indexes always satisfy `applied_index <=
-   * commit_index <= last_index`.
+   * The node's progress through the log. The following always holds: `applied_index <= commit_index
+   * <= last_index`.
    *
    * @generated from field: uint64 commit_index = 5;
    */
@@ -175,7 +175,8 @@ export type NodeInfo = Message<"raft_node.NodeInfo"> & {
   peers: NodeInfo_Peer[];
 
   /**
-   * The index of the log entry that defines the membership in `peers`, or 0 if it is unknown.
+   * The index of the log entry that defines the membership in `peers`, or 0 if the index is
+   * unknown.
    *
    * @generated from field: uint64 configuration_index = 10;
    */
@@ -197,8 +198,8 @@ export type NodeInfo = Message<"raft_node.NodeInfo"> & {
   buildRevision: string;
 
   /**
-   * The supported version is the newest command version that this node can apply. The active
-   * version is the version that it uses when writing commands.
+   * `supported_fsm_version` is the newest command version that this node can apply.
+   * `active_fsm_version` is the version that the node uses when writing commands.
    *
    * @generated from field: uint32 supported_fsm_version = 14;
    */
@@ -257,7 +258,7 @@ export type NodeInfo_Peer = Message<"raft_node.NodeInfo.Peer"> & {
 
   /**
    * The peer's voting status, either Voter or Nonvoter. Hearth never reports Staging (a nonvoter
-   * awaiting promotion). It does not need the distinction, because every learner becomes a voter
+   * awaiting promotion). A separate status is unnecessary, because every nonvoter is promoted
    * once it has caught up.
    *
    * @generated from field: string suffrage = 3;
@@ -527,7 +528,7 @@ export const RaftNodeService: GenService<{
     output: typeof RemoveNodeResponseSchema;
   },
   /**
-   * Adds a server as a learner. It becomes a voter once it has caught up.
+   * Adds a server as a learner. The server is promoted to voter once it has caught up with the log.
    *
    * @generated from rpc raft_node.RaftNodeService.AddNode
    */
@@ -558,7 +559,7 @@ export const RaftNodeService: GenService<{
   },
   /**
    * Takes a snapshot of this node's state and discards the log entries that the snapshot covers.
-   * Hearth only.
+   * This method is a Hearth extension.
    *
    * @generated from rpc raft_node.RaftNodeService.SnapshotNow
    */
@@ -569,7 +570,7 @@ export const RaftNodeService: GenService<{
   },
   /**
    * Replaces one server with another in a single membership change, so the number of voters stays
-   * the same. Hearth only.
+   * the same. This method is a Hearth extension.
    *
    * @generated from rpc raft_node.RaftNodeService.ReplaceMember
    */

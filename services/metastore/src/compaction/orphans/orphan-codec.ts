@@ -2,8 +2,8 @@ import type { ByteReader, ByteWriter } from "../../encoding/bytes.ts";
 import type { Candidate } from "./orphan-watch.ts";
 
 /**
- * Encodes orphan candidates for snapshots. The decoder throws `DataLossError` if the data is
- * truncated.
+ * Encodes an orphan candidate for a snapshot. The corresponding decoder throws `DataLossError` if
+ * the data is truncated.
  */
 
 export function encodeCandidate(candidate: Candidate, out: ByteWriter): void {

@@ -13,7 +13,7 @@ export interface OrphanNotes {
    * level, so segments are listed as level 0 and all other blocks as level 1.
    */
   readonly objects: readonly BlockPlace[];
-  /** Log time at the start of the sweep. */
+  /** The time at which the sweep started, according to the timestamps in the replicated log. */
   readonly sweepStartMs: number;
   /** Whether this command completes the sweep. */
   readonly isLast: boolean;
@@ -23,15 +23,15 @@ export interface OrphanNotes {
    */
   readonly graceMs: number;
   /**
-   * Whether we may also remove objects that were created before the metastore started watching for
-   * orphans.
+   * Whether old objects may be removed too. An object counts as old if it was created before the
+   * metastore had been watching for orphans for a full grace period.
    */
   readonly includesOld: boolean;
 }
 
 /** Result of a `NoteOrphans` command. */
 export interface OrphansNoted {
-  /** The number of objects seen for the first time. */
+  /** The number of unregistered objects that were seen for the first time. */
   readonly noted: number;
   /** The number of objects that this command scheduled for removal. */
   readonly removed: number;

@@ -3,7 +3,10 @@ import { placeOf, type BlockPlace } from "../../block-index/block-place.ts";
 import { DigestSum, ELEMENT, ElementHash } from "../../encoding/state-digest.ts";
 import type { OrphanNotes, OrphansNoted } from "./orphan-notes.ts";
 
-/** An unregistered object that may be an orphan. All times are log times in Unix milliseconds. */
+/**
+ * An unregistered object that may be an orphan. All times are in Unix milliseconds, and come from
+ * the timestamps in the replicated log.
+ */
 export interface Candidate extends BlockPlace {
   /** When a sweep first found the object. */
   readonly firstMs: number;
@@ -21,11 +24,11 @@ export interface WatchCapture {
 /** The index operations that {@link OrphanWatch} needs. */
 export interface WatchedIndex {
   /**
-   * Returns whether the block is in the index or has a tombstone. This includes blocks that were
-   * discarded as orphans.
+   * Returns whether the block is in the index or has a tombstone. Blocks that were discarded as
+   * orphans also count as known.
    */
   isKnown(id: string): boolean;
-  /** Schedules the removal of an object. Its block can never be registered afterwards. */
+  /** Schedules a block's object for removal. After this, the block can never be registered. */
   remove(place: BlockPlace): void;
 }
 
@@ -37,24 +40,24 @@ export const MAX_CANDIDATES = 10_000;
 
 /**
  * The longest gap between consecutive commands that we consider normal. Gaps are usually much
- * shorter, because workers poll continuously and the leader appends at least one poll per minute to
- * the log.
+ * shorter, because workers poll continuously and the leader records a poll in the log at least once
+ * a minute.
  *
  * A longer gap means that the metastore was down, that its files were restored from an older copy,
- * or that a new leader has a different clock. After such a gap, we have to assume that the index
- * may be missing registrations.
+ * or that a new leader's clock disagrees with the previous leader's. After such a gap, we have to
+ * assume that the index may be missing registrations.
  */
 export const MAX_STEP_MS = 10 * 60_000;
 
 /**
- * Tracks unregistered objects in the bucket. An object can be removed once a grace period has
- * passed since a sweep first found it. By then its writer is no longer trying to register it,
- * because the clients have long since received an error or given up.
+ * Tracks unregistered objects in the bucket. When a sweep first finds such an object, a grace
+ * period starts, after which the object can be removed. By then its writer is no longer trying to
+ * register it, because the clients have long since received an error or given up.
  *
- * By default, we keep objects that were created before the watch began, because the index may have
+ * By default, we keep objects that were created before tracking began, because the index may have
  * lost their registrations. To allow for clock skew, we also keep objects created within one grace
- * period after the watch began. (An object's creation time comes from its ID, and the writer's
- * clock may have been ahead.)
+ * period after tracking began. (An object's creation time comes from its ID, and the writer's clock
+ * may have been ahead.)
  */
 export class OrphanWatch {
   readonly #candidates = new Map<string, Candidate>();
@@ -63,8 +66,8 @@ export class OrphanWatch {
   #sinceMs: number | undefined;
 
   /**
-   * The log time at which the watch began, or undefined before the first sweep. The index is known
-   * to contain every registration made since this time.
+   * The log time at which orphan tracking began, or undefined before the first sweep. The index is
+   * known to contain every registration made since this time.
    */
   get sinceMs(): number | undefined {
     return this.#sinceMs;
@@ -83,7 +86,7 @@ export class OrphanWatch {
     return this.#candidates.values();
   }
 
-  /** Applies the findings of a sweep. */
+  /** Applies the findings of a sweep, which is a scan of the bucket for orphans. */
   note(notes: OrphanNotes, index: WatchedIndex, nowMs: number): OrphansNoted {
     this.#sinceMs ??= nowMs;
     const keptBeforeMs = notes.includesOld ? 0 : this.#sinceMs + notes.graceMs;
@@ -107,8 +110,8 @@ export class OrphanWatch {
   }
 
   /**
-   * Restarts the watch if the log time has jumped by more than {@link MAX_STEP_MS}. Call this
-   * whenever the log time advances.
+   * Restarts orphan detection from scratch if the log time has jumped by more than {@link
+   * MAX_STEP_MS}. Call this whenever the log time advances.
    */
   step(fromMs: number, toMs: number): void {
     if (this.#sinceMs === undefined || toMs - fromMs <= MAX_STEP_MS) return;
@@ -116,13 +119,15 @@ export class OrphanWatch {
     this.#sinceMs = toMs;
   }
 
-  /** Stops the watch and drops all candidates. The next sweep starts a new watch. */
+  /**
+   * Stops watching for orphans and forgets all candidates. The next sweep starts over from scratch.
+   */
   end(): void {
     this.#sinceMs = undefined;
     for (const id of this.#candidates.keys()) this.forget(id);
   }
 
-  /** Removes the candidate with the given ID, if there is one. */
+  /** Stops tracking the suspected orphan with the given ID, if there is one. */
   forget(id: string): void {
     const candidate = this.#candidates.get(id);
     if (!candidate) return;
@@ -152,8 +157,8 @@ export class OrphanWatch {
   }
 
   /**
-   * Starts tracking an object as a candidate. Returns 1 if it was added, or 0 if there are already
-   * too many candidates.
+   * Starts tracking an object as a possible orphan. Returns 1 if the object was added, or 0 if
+   * there are already too many candidates.
    */
   #begin(object: BlockPlace, nowMs: number): number {
     if (this.#candidates.size >= MAX_CANDIDATES) return 0;

@@ -133,8 +133,9 @@ export function isSettled(
 }
 
 /**
- * Moves a refused dead letter aside for an operator to inspect. The letter is copied before the
- * original is deleted, so a crash between the two steps just causes the move to be repeated.
+ * Sets aside a dead letter that the metastore refused, so that an operator can inspect it. We copy
+ * the letter before deleting the original, so a crash between the two steps just causes the move to
+ * be repeated.
  */
 async function putAside(
   { objectStore, metrics, logger }: DeadLetterDeps,

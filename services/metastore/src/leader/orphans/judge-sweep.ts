@@ -7,8 +7,8 @@ import type { BlockMeta } from "@hearth/block";
 const MAX_BELIEVED = 100;
 
 /**
- * Returns whether a sweep found so many unregistered objects that the index has probably lost track
- * of valid blocks. In that case, none of the objects can safely be removed.
+ * Returns whether a sweep found suspiciously many unregistered objects. If so, the index has
+ * probably lost track of valid blocks, and none of the objects can safely be removed.
  *
  * @param sweep.objectCount - the total number of block objects in the bucket.
  */
@@ -27,8 +27,8 @@ export function hasTooManyUnknown(
  * - `orphan`: at least one source is no longer registered, so the job can never complete.
  * - `unreadable`: the sources cannot be determined, so the object is left alone.
  *
- * @param isRegistered - looks up a block in the index. It must reflect every registration made
- *   before the object was found.
+ * @param isRegistered - looks up a block in the index. The lookup must reflect every registration
+ *   that was made before the object was found.
  */
 export function judgeOutput(
   origin: BlockMeta["origin"],

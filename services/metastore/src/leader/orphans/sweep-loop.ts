@@ -48,9 +48,9 @@ export async function sweepUntil(
 
 /**
  * Warns about unregistered blocks that were created before the metastore started watching for
- * orphans. We warn whenever a sweep finds more of them than the previous sweep did. If the
- * metastore's files were restored from an older copy, this warning is the only sign that queries
- * are missing profiles.
+ * orphans. We warn whenever a sweep finds more such blocks than the previous sweep did. If the
+ * metastore's files were restored from an outdated copy, this warning is the only sign that
+ * profiles are missing from query results.
  */
 function warnOfOld(blockCount: number, logger: Logger): void {
   logger.warn(

@@ -34,7 +34,7 @@ export interface SweepSettings {
   readonly orphanIncludesOld: boolean;
 }
 
-/** Result of a sweep. */
+/** The result of sweeping the bucket for orphaned objects. */
 export type SweepOutcome =
   | ({
       readonly type: "complete";
@@ -63,14 +63,14 @@ const BATCH = 500;
 const CONCURRENT_READS = 8;
 
 /**
- * Compares the bucket with the index and records any unregistered objects in the Raft log. This
- * must be called on the leader.
+ * Compares the bucket with the index, and writes a list of the unregistered objects to the Raft
+ * log. This must be called on the leader.
  *
  * To avoid mistaking a live block for an orphan, we list the blocks first, then list the dead
  * letters, and read the index last. A dead letter is deleted only after its block is registered, so
  * if we miss the letter, we find the block in the index. Likewise, if we list the output of a
  * running job, the job's source blocks are already in the index when we read it. Blocks that are
- * registered even later are filtered out when the command is applied.
+ * registered after we read the index are filtered out when the command is applied.
  *
  * @throws {UnavailableError} if the bucket or the log fails. Some objects may already have been
  *   recorded by then.
@@ -140,9 +140,9 @@ async function dropLetters(
 }
 
 /**
- * Picks out the orphans among the unregistered objects, leaving out compaction outputs that a job
- * may still register. Candidates from an earlier sweep are not read again, because they have
- * already passed this check and its result cannot change.
+ * Determines which of the unregistered objects are orphans. A compaction output is not an orphan as
+ * long as a job may still register it. Candidates from an earlier sweep are not read again, because
+ * they have already passed this check and the result cannot change.
  */
 async function judge(
   deps: SweepDeps,

@@ -23,10 +23,10 @@ const SAMPLES_OF_PARTITION = 4;
 /**
  * Determines whether the bucket's contents match this metastore's index.
  *
- * To avoid listing the bucket, we first check whether it contains any of a few blocks sampled from
- * the index. If it does not, we list the bucket and check whether the first block we find is in our
- * index. The listing skips blocks that have a dead letter, because segment writers may have stored
- * them before any metastore was running.
+ * To avoid listing the bucket, we first sample a few blocks from the index and look for their
+ * objects. If none of the objects exists, we list the bucket and check whether the first block we
+ * find is in our index. The listing skips blocks that have a dead letter, because segment writers
+ * may have stored those blocks before any metastore was running.
  *
  * @throws if the bucket returns a transient error.
  */
@@ -46,7 +46,7 @@ export async function bucketContent(
 }
 
 /**
- * Picks a sample of blocks from the index. It starts with the newest partitions, whose blocks are
+ * Picks a sample of blocks from the index. We start with the newest partitions, whose blocks are
  * the least likely to have expired.
  */
 function sampleOf(index: BlockIndex): BlockLocation[] {

@@ -62,8 +62,8 @@ const RETRY_MS = 500;
  */
 const LOOK_AT_FOREIGN_MS = 10_000;
 /**
- * The maximum number of times the owner record is read during one ownership check. We re-read the
- * record after every write, because another metastore may have written it first.
+ * The maximum number of times we read the owner record during one ownership check. We re-read the
+ * record after every attempt to write it, because another metastore may have won the race.
  */
 const MAX_LOOKS = 4;
 
@@ -85,7 +85,10 @@ export class BucketOwnership {
     this.#deps = deps;
   }
 
-  /** The reason why this metastore must not use the bucket, or undefined if it is the owner. */
+  /**
+   * The reason why this metastore must not use the bucket, or undefined if this metastore owns the
+   * bucket.
+   */
   get problem(): string | undefined {
     const verdict = this.#verdict;
     switch (verdict.type) {
@@ -106,8 +109,8 @@ export class BucketOwnership {
   }
 
   /**
-   * The reason why profiles written to the bucket now would be lost, or undefined if writing is
-   * safe.
+   * The reason why profiles would be lost if they were written to the bucket now, or undefined if
+   * writing is safe.
    *
    * Writing is safe even if another metastore owns the bucket, because that metastore will register
    * the profiles later. It is not safe if the bucket's disk is unmounted: the profiles would land
@@ -222,16 +225,17 @@ export class BucketOwnership {
   }
 
   /**
-   * Executes an ownership plan and returns the resulting verdict. Returns undefined if it updated
-   * the claim or the owner record, in which case the caller must check ownership again.
+   * Executes an ownership plan and returns the resulting verdict. If the claim or the owner record
+   * was updated, returns undefined, and the caller must check ownership again.
    */
   async #carryOut(plan: OwnershipPlan, found: FoundOwner, signal: AbortSignal): Promise<Verdict | undefined> {
     if (plan.type === "keep") return { type: "owner" };
     if (plan.type === "refuse") return { type: "foreign", reason: plan.reason, isLost: plan.isLost === true };
     const { isLeader, proposer } = this.#deps;
     if (!isLeader() || proposer.commandVersion < OWNER_VERSION) {
-      // Only the leader can claim the bucket, and only once all nodes support ownership. In the
-      // meantime, we may use a bucket that has no owner record.
+      // Only the leader can claim the bucket, and only once all nodes support bucket ownership.
+      // Until then, we act as the owner if the bucket has no owner record or the record is already
+      // ours.
       return found.type === "absent" || plan.type === "settle"
         ? { type: "owner" }
         : { type: "unknown", reason: "the leader of the metastore is taking the bucket over" };

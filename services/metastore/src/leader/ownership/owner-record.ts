@@ -2,8 +2,8 @@ import { METASTORE_OWNER_KEY, ObjectNotFoundError, type ObjectStore } from "@hea
 import { OWNER_ID } from "../../state/owner-claim.ts";
 
 /**
- * A record stored in the bucket to identify which metastore owns it. Ownership depends only on
- * `ownerId`. The other fields help operators track down the owner.
+ * A record that identifies which metastore owns a bucket. It is stored in the bucket itself.
+ * Ownership depends only on `ownerId`; the other fields help operators track down the owner.
  */
 export interface OwnerRecord {
   readonly ownerId: string;
@@ -20,8 +20,8 @@ export type FoundOwner =
   | { readonly type: "signed"; readonly record: OwnerRecord };
 
 /**
- * String fields read from an owner record are truncated to this length for display. The values that
- * a metastore writes are always shorter.
+ * Strings from an owner record are truncated to this length for display. The strings that a
+ * metastore writes never reach this limit.
  */
 const MAX_TEXT = 100;
 

@@ -29,10 +29,10 @@ export type OwnershipPlan =
  * Decides who owns the bucket.
  *
  * The owner record may be missing, or may have been damaged by a power failure or a full disk. In
- * that case, a metastore may claim the bucket only if the blocks stored there match its index. This
- * lets installations that predate owner records keep their bucket, while locking out a metastore
- * that has lost its index. An empty bucket goes to the first metastore with an empty index that
- * claims it.
+ * that case, a metastore may claim the bucket only if the blocks stored there match its index. As a
+ * result, an installation that predates owner records keeps its bucket, but a metastore that has
+ * lost its index is locked out. An empty bucket can be claimed by any metastore whose index is also
+ * empty, and the first claim wins.
  *
  * @param content - inspects the bucket's blocks. It is called only if the bucket has no owner and
  *   no takeover is in progress.

@@ -29,8 +29,8 @@ const TRUSTED_AGE_MS = 60 * 60 * 1_000;
 const LOOKUPS = 16;
 
 /**
- * Returns whether a block is old enough that we must check for its object in the bucket before
- * registering it.
+ * Returns whether a block is older than {@link TRUSTED_AGE_MS}. Before registering such a block, we
+ * must check that its object is still in the bucket.
  *
  * @param now.logMs - the current log time. It matters because tombstones expire by log time, which
  *   can be hours ahead of the wall clock.
@@ -49,9 +49,9 @@ export interface Registration {
    */
   readonly requestId: Uint8Array;
   /**
-   * Whether the caller has read the blocks' objects within the last few minutes. If so, we skip the
-   * check that the objects exist. This is safe because an object removed since then still has a
-   * tombstone.
+   * Whether the caller has read the blocks' objects within the last few minutes. If so, we do not
+   * check that the objects exist. This is safe because any object that was removed in the meantime
+   * would still have a tombstone in the metastore.
    */
   readonly objectsWereRead: boolean;
 }

@@ -52,8 +52,8 @@ export class CommandProposer {
   /**
    * Returns whether all nodes can apply commands of the given version.
    *
-   * @throws {NotLeaderError} instead of returning false if this node is a follower, because
-   *   followers do not know their peers' versions.
+   * @throws {NotLeaderError} if the result would be false and this node is a follower. A follower
+   *   cannot be sure of that result, because it does not know its peers' versions.
    */
   supports(version: number): boolean {
     if (this.commandVersion >= version) return true;

@@ -87,7 +87,7 @@ export class DeletionRegistry {
   /**
    * Logs the completion of deletions.
    *
-   * @param numbers - deletions whose data is now gone from the bucket.
+   * @param numbers - the sequence numbers of the deletions whose data is now gone from the bucket.
    */
   noteDone(numbers: readonly number[]): void {
     for (const number of numbers) {

@@ -1,6 +1,9 @@
 import type { Clock } from "@hearth/runtime";
 
-/** The largest forward jump of the wall clock that we accept between two consecutive timestamps. */
+/**
+ * The largest forward jump of the wall clock that command timestamps follow immediately. After a
+ * larger jump, they catch up gradually.
+ */
 const MAX_AHEAD_NANOS = 5n * 60n * 1_000_000_000n;
 
 export interface StampInput {
@@ -28,8 +31,8 @@ const CATCH_UP = 2n;
  * always later than the previous timestamp.
  *
  * If the wall clock jumps forward by more than {@link MAX_AHEAD_NANOS}, timestamps catch up
- * gradually. Following the jump immediately would expire all leases, and could expire data too
- * early.
+ * gradually. If they jumped along with the clock, all leases would expire at once, and data could
+ * expire too early.
  */
 export function nextStamp(input: StampInput): { stampNanos: bigint; isClamped: boolean } {
   const earliest = input.lastStampNanos + 1n;

@@ -14,7 +14,7 @@ const recordSchema = z.record(z.string(), z.object({ cutoffMs: z.number(), heldM
  * Reads the saved retention cutoffs from the bucket. Returns undefined if the record is missing or
  * cannot be parsed.
  *
- * @throws if the bucket returns a transient error.
+ * @throws if the read fails for any other reason.
  */
 export async function readCutoffs(
   objectStore: Pick<ObjectStore, "get">,

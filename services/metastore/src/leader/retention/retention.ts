@@ -93,7 +93,7 @@ export class Retention {
     const lookMs = clock.monotonicMs();
     const elapsedMs = lookMs - (this.#lastLookMs ?? lookMs);
     // Use the earlier of log time and wall-clock time. Log time can be in the future if a previous
-    // leader's clock was wrong, which would expire data too early.
+    // leader's clock was wrong, so relying on log time alone could expire data too early.
     const nowMs = Math.min(stateMachine.state.lastStampMs, clock.nowMs());
     const tenants = stateMachine.state.index.tenants();
     const wanted = wantedCutoffs(tenants, { nowMs, graceMs: this.#graceMs, retentionMsOf });

@@ -5,14 +5,14 @@
  */
 const HELD_MS = 24 * 60 * 60_000;
 /**
- * The largest jump in a cutoff that is accepted without delay. Small jumps are normal, for example
- * after the server has been down briefly.
+ * How far a retention cutoff may jump forward and still take effect immediately. Small jumps are
+ * normal, for example after the server has been down briefly.
  */
 const MAX_LEAP_MS = 60 * 60_000;
 
 /**
- * A tenant's effective retention cutoff. Large forward jumps in the cutoff are delayed, so this
- * also tracks how long a jump has been pending.
+ * A tenant's effective retention cutoff. When the cutoff would jump far ahead, we delay the jump,
+ * so this record also tracks how long the jump has been pending.
  */
 export interface SteadyCutoff {
   /**
@@ -21,8 +21,8 @@ export interface SteadyCutoff {
    */
   readonly cutoffMs: number;
   /**
-   * How long a jump to a much later cutoff has been delayed so far, or 0 if no jump is pending.
-   * Metastore downtime does not count toward this duration.
+   * How long we have been holding back a large forward jump of the cutoff, or 0 if no jump is
+   * pending. Metastore downtime does not count toward this duration.
    */
   readonly heldMs: number;
 }
@@ -32,12 +32,12 @@ export type SteadyCutoffs = ReadonlyMap<string, SteadyCutoff>;
 
 /**
  * Moves each tenant's retention cutoff forward. A cutoff normally advances in step with the elapsed
- * time. If it would jump much further, because the retention period was shortened or the clock
- * jumped, the jump is delayed for a day.
+ * time. However, shortening the retention period or changing the clock can make a cutoff jump far
+ * ahead. We delay such a jump for a day.
  *
  * @param wanted - the cutoff for each tenant that has data, computed from the current settings and
  *   clock. A value of 0 means that nothing expires.
- * @param before - the result of the previous run. A tenant that is missing from it gets its wanted
+ * @param before - the result of the previous run. A tenant that has no entry here gets its `wanted`
  *   cutoff immediately.
  * @param elapsedMs - the monotonic time since the previous run, or 0 on this process's first run.
  */

@@ -42,8 +42,8 @@ export function planAddition(facts: LeaderFacts, serverId: string): ChangePlan {
   if (newer !== undefined) {
     return refused("precondition", `a later incarnation has replaced this server: server_id=${newer}`);
   }
-  // An existing learner with the same name has never voted, so we can drop it right away. A voter
-  // with the same name stays in the group until the new server has caught up.
+  // If a learner has the same name as the new server, drop the learner right away, since it has
+  // never voted. A voter with that name stays in the group until the new server has caught up.
   const learners = membership.learners.filter((node) => !sameName.includes(node));
   return { type: "change", target: { voters: membership.voters, learners: [...learners, server.id] } };
 }
@@ -70,8 +70,9 @@ export function planRemoval(facts: LeaderFacts, serverId: string): ChangePlan {
  * Plans the replacement of one server by another in a single step, so that the number of voters
  * does not change.
  *
- * @param request.replacementId - the new server, which must already be a member and be caught up.
- *   It may have been added by an operator or have joined on its own.
+ * @param request.replacementId - the new server, which must already be a member and have caught up
+ *   with the leader. It does not matter whether an operator added the server or it joined on its
+ *   own.
  */
 export function planReplacement(
   facts: LeaderFacts,

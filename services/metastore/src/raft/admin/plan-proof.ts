@@ -2,12 +2,13 @@ import type { ChangePlan } from "./plan-change.ts";
 import type { LeaderFacts } from "./plan.ts";
 
 /**
- * Plans a no-op membership entry that checks which voters are alive before the real change is made.
+ * Plans a no-op membership entry, which the leader uses to find out which voters are alive before
+ * it changes the membership.
  *
- * The leader takes a second or two to notice that a voter is down. In that time, it could switch to
- * a configuration that has no quorum without the dead voter, and the group might never recover. The
- * leader therefore writes a no-op entry first. Any voter that acknowledges the entry is known to be
- * alive and to have a working disk.
+ * The leader takes a second or two to notice that a voter is down. In that time, the leader could
+ * switch to a configuration that needs the dead voter for a quorum, and the group might never
+ * recover. The leader therefore writes a no-op entry first. Any voter that acknowledges the entry
+ * is known to be alive and to have a working disk.
  *
  * @param plan - the intended change.
  * @returns the plan for the no-op entry, or `done` if `plan` leaves the voters unchanged.

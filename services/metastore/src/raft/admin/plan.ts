@@ -48,7 +48,10 @@ export function parseServer(text: string): ServerName | Refusal {
   return refused("invalid", `expected a server id like name/incarnation, or just its name: got=${text}`);
 }
 
-/** Finds the member that `text` refers to. */
+/**
+ * Finds a member by its node ID or name. Returns a refusal unless `text` identifies exactly one
+ * member.
+ */
 export function findServer(members: readonly NodeId[], text: string): NodeId | Refusal {
   const server = parseServer(text);
   if (server.type === "refused") return server;
@@ -75,8 +78,8 @@ export function isLive({ self, peers }: LeaderFacts, node: NodeId): boolean {
 }
 
 /**
- * Returns a refusal if switching to `voters` would leave the group without a live quorum, either
- * during the change or after it.
+ * Returns a refusal if changing the voter set to `voters` would leave too few live nodes for a
+ * quorum, either during the change or after it.
  */
 export function majorityRefusal(facts: LeaderFacts, voters: readonly NodeId[]): Refusal | undefined {
   const joint: Membership = { voters, outgoing: facts.membership.voters, learners: [] };

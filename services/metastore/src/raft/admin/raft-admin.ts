@@ -84,16 +84,16 @@ const POLL_MS = 10;
 
 /**
  * Executes admin requests on the leader. The functions in the `plan-…` files decide whether a
- * request is allowed, and this class starts the change and waits for the result.
+ * request is allowed. This class then starts the change and waits for the result.
  *
  * Methods that change the group can throw:
  *
  * - `NotLeaderError` if this node is not the leader.
  * - {@link NotFoundError} if the named server is not a member.
- * - {@link FailedPreconditionError} if the caller's term does not match the node's, another step is
- *   required first, or too few servers are responding.
- * - {@link UnavailableError} if this node has failed, another change is in progress, or the request
- *   timed out.
+ * - {@link FailedPreconditionError} if the caller's term does not match the node's, if another step
+ *   is required first, or if too few servers are responding.
+ * - {@link UnavailableError} if this node has failed, if another change is in progress, or if the
+ *   request timed out.
  */
 export class RaftAdmin {
   readonly #deps: RaftAdminDeps;
@@ -208,8 +208,8 @@ export class RaftAdmin {
   }
 
   /**
-   * Runs `attempt` and throws if it returns a refusal. Refusals that may be temporary are first
-   * retried for up to {@link RETRY_FOR_MS}.
+   * Runs `attempt` and throws if it returns a refusal. If the refusal may be temporary, we keep
+   * retrying for up to {@link RETRY_FOR_MS} before throwing.
    */
   async #attempt<T extends { readonly type: string }>(
     currentTerm: bigint,

@@ -24,9 +24,9 @@ export class CheckClient {
   }
 
   /**
-   * Asks a node for its state version and its digest at a checkpoint. Returns undefined if there is
-   * no usable response, which happens when the request times out, the node has stopped, or the node
-   * runs an older release.
+   * Asks a node for its state version and its digest at a checkpoint. Returns undefined if the
+   * request times out, if the node has stopped, or if the node runs a release that is too old to
+   * support the request.
    */
   async requestState(
     node: NodeId,

@@ -20,7 +20,7 @@ import { handleStateRequest, type CheckedLog, type StateRequest } from "./state-
 
 export interface CheckServiceDeps {
   readonly log: CheckedLog;
-  /** Version of this program's state machine. */
+  /** The version of the state machine in this build. */
   readonly stateVersion: number;
   readonly observer: TransportObserver;
 }

@@ -1,6 +1,6 @@
 /**
- * The range of command versions that this build can write. It can also apply every older version,
- * because the log may still contain older commands.
+ * The range of command versions that this build can write. The build can also apply commands whose
+ * version is below this range, because the log may still contain such commands.
  */
 export interface CommandVersions {
   /** The oldest command version that this build can write. */
@@ -11,8 +11,8 @@ export interface CommandVersions {
 
 /**
  * Chooses the command version that the leader writes. This is the newest version that all members
- * can apply, but never lower than `oldest`. If a member does not even support `oldest`, it halts at
- * the first command it cannot apply.
+ * can apply, but never lower than `oldest`. A member that does not even support `oldest` will halt
+ * at the first command that it cannot apply.
  *
  * @param others - the newest version supported by each of the other members, including learners. An
  *   entry is undefined if that member's version is unknown.

@@ -4,8 +4,8 @@ export type StateVerdict =
   /** A quorum of voters reported a digest for the checkpoint, and all reported digests match. */
   | { readonly type: "equal" }
   /**
-   * A quorum agrees on `digest`. `nodes` is the sorted list of nodes that reported a different
-   * digest.
+   * A quorum agrees on `digest`, but some nodes reported a different digest. Those nodes are listed
+   * in `nodes`, in sorted order.
    */
   | { readonly type: "diverged"; readonly digest: string; readonly nodes: readonly NodeId[] }
   /**
@@ -13,15 +13,15 @@ export type StateVerdict =
    * correct.
    */
   | { readonly type: "undecided" }
-  /** Too few nodes reported a digest for the checkpoint to reach a verdict. */
+  /** No verdict is possible, because too few nodes reported a digest for the checkpoint. */
   | { readonly type: "unknown" };
 
 /**
  * Compares the nodes' digests at a checkpoint to find out whether any node's state has diverged.
  *
- * A digest is accepted as correct only if a quorum of all voters agrees on it. A majority of the
- * nodes that responded is not enough, because we could end up stopping a healthy node. Learners are
- * checked too, but do not count toward the quorum.
+ * A digest is accepted as correct only if a quorum of all voters agrees on it. If we counted only
+ * the nodes that responded, diverged nodes could outvote a healthy node and make it stop. Learners
+ * are checked too, but do not count toward the quorum.
  *
  * @param digests - the digest from each node that has the checkpoint, including the leader.
  */

@@ -45,8 +45,8 @@ interface Leadership {
 
 /**
  * Lets the leader run two checks on the other members, outside of the Raft protocol. During an
- * upgrade, it asks which command versions each member supports. At each checkpoint, it compares the
- * members' state digests with its own.
+ * upgrade, the leader asks which command versions each member supports. At each checkpoint, it
+ * compares the members' state digests with its own.
  *
  * Call {@link look} periodically. When a call finds a new checkpoint, the comparison is deferred to
  * the next call, so that the other members have time to reach the checkpoint too.
@@ -71,9 +71,9 @@ export class MemberCheck {
   }
 
   /**
-   * Runs one round of checks. During an upgrade, it asks the members which command versions they
-   * support. If there is a new checkpoint, it also compares digests and stops any node that
-   * disagrees with the quorum, including the leader itself.
+   * Runs one round of checks. During an upgrade, we ask the members which command versions they
+   * support. If there is a new checkpoint, we also compare the members' state digests. Any node
+   * that disagrees with the quorum is stopped, even if it is the leader.
    *
    * @throws a disk error if this node has diverged and cannot record the fact on disk.
    */
@@ -86,7 +86,7 @@ export class MemberCheck {
       return;
     }
     // Keep polling until every member has reported the newest version. We also poll members that
-    // have already upgraded, because they may have been rolled back since.
+    // have already upgraded, because an upgrade can be rolled back.
     const isUpgrading = lead.others.some((node) => (this.#newestOf.get(node) ?? 0) < versions.newest);
     if (!due && !isUpgrading) return;
     if (due) this.#comparedIndex = due.index;
@@ -96,8 +96,8 @@ export class MemberCheck {
   }
 
   /**
-   * The version to use for new commands. It is chosen so that every member in the latest
-   * configuration can apply them.
+   * The version to use for new commands. We choose a version that is supported by every member in
+   * the latest configuration.
    */
   get commandVersion(): number {
     const { log, versions } = this.#deps;
@@ -177,8 +177,8 @@ export class MemberCheck {
     onVerdict({ index, verdict, digests });
     if (verdict.type !== "diverged") return;
     const agreed = { stateVersion, index, agreedDigest: verdict.digest };
-    // Send the agreed digest to each diverged node, which makes it stop. If a node is unreachable
-    // now, we will detect its divergence again at the next checkpoint.
+    // Send the agreed digest to each diverged node, so that the node sees the mismatch and stops.
+    // If a node is unreachable now, we will detect its divergence again at the next checkpoint.
     const stopping = verdict.nodes.map((node) =>
       node === self ? handleStateRequest(log, stateVersion, agreed) : requestState(node, agreed, signal),
     );

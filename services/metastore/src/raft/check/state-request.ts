@@ -8,9 +8,9 @@ export interface CheckedLog extends Pick<RaftReplicatedLog<unknown>, "identity" 
 
 /** A request for the state digest at a checkpoint. */
 export interface StateRequest {
-  /** State machine version of the sender. Digests of different versions cannot be compared. */
+  /** The sender's state machine version. Digests from different versions cannot be compared. */
   readonly stateVersion: number;
-  /** Index of the checkpoint, or 0 to ask only for the version. */
+  /** The log index of the checkpoint, or 0 to ask only for the receiver's state machine version. */
   readonly index: number;
   /**
    * The digest that a quorum agreed on for this checkpoint, or undefined if it is not known yet.
@@ -30,8 +30,8 @@ export interface StateResponse {
 
 /**
  * Returns this node's digest at the requested checkpoint. If the request shows that a quorum agreed
- * on a different digest, the node first halts and marks its files so that it cannot be restarted
- * from them.
+ * on a different digest, the node first halts and marks its files as diverged. The mark prevents a
+ * restart from those files.
  *
  * @throws a disk error if the mark cannot be written. The node is halted either way.
  */

@@ -2,8 +2,9 @@ import { DiskError, diskErrorOf } from "@hearth/errors";
 import type { Directory, DiskSpace } from "./directory.ts";
 
 /**
- * Proposals are refused when free disk space drops below this amount, or below 5% on disks smaller
- * than 10 GiB. We keep this reserve because even compacting the log needs some free space.
+ * The minimum free disk space, below which proposals are refused. On disks smaller than 10 GiB, the
+ * minimum is 5% of the disk instead. We keep this reserve because even compacting the log needs
+ * some free space.
  */
 const MIN_FREE_BYTES = 512 * 1024 * 1024;
 const MIN_FREE_SHARE = 0.05;
@@ -11,9 +12,9 @@ const MIN_FREE_SHARE = 0.05;
 /** A write that takes longer than this will probably never finish. */
 const STUCK_WRITE_MS = 30_000;
 /**
- * The number of consecutive checks that must find a write overdue before we treat it as stuck. A
- * single check could be a false alarm: right after a suspended process resumes, a finished write
- * can still appear to be pending.
+ * A write is considered stuck once this many consecutive checks have found it overdue. A single
+ * check could be a false alarm: right after a suspended process resumes, a finished write can still
+ * appear to be pending.
  */
 const STUCK_LOOKS = 3;
 
@@ -22,10 +23,11 @@ export class StuckWrites {
   #looks = 0;
 
   /**
-   * Checks the current write and returns true if it is stuck, in which case the process must be
-   * restarted. Call this every few seconds.
+   * Returns true if the current write is stuck, in which case the process must be restarted. Call
+   * this every few seconds.
    *
-   * @param elapsedMs - how long the current write has been running, or 0 if there is none.
+   * @param elapsedMs - how long the current write has been running, or 0 if no write is in
+   *   progress.
    */
   look(elapsedMs: number): boolean {
     this.#looks = elapsedMs > STUCK_WRITE_MS ? this.#looks + 1 : 0;
@@ -53,8 +55,8 @@ export interface DiskLook {
    */
   readonly ownFile: string;
   /**
-   * Whether to write a test file as well. This is the only way to detect quotas and read-only file
-   * systems.
+   * Whether the check should also write a test file. Only a write can detect an exhausted disk
+   * quota or a read-only file system.
    */
   readonly tries: boolean;
 }

@@ -8,8 +8,8 @@ import type { MembershipClient } from "./membership-client.ts";
 
 const RETRY_MS = 300;
 /**
- * The number of attempts between log messages while waiting for peers. This works out to about one
- * message every 10 seconds.
+ * While waiting for peers, we log a message each time this many attempts have been made. This works
+ * out to about one message every 10 seconds.
  */
 const LOG_EVERY = 33;
 

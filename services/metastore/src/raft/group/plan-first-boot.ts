@@ -51,8 +51,8 @@ export function planFirstBoot(peers: ReadonlyMap<string, PeerState>, isNamed: bo
 
 /**
  * Returns whether a new node may take part in elections. The node must wait until every peer has
- * created its initial state, because an election would make the cluster look established to a peer
- * that is still starting.
+ * created its initial state. Otherwise, a peer that is still starting would see that an election
+ * has taken place and mistake the new cluster for an established one.
  */
 export function mayTakePart(peers: ReadonlyMap<string, PeerState>): boolean {
   return [...peers.values()].every(({ type }) => type === "begun" || type === "member");

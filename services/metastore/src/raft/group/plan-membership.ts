@@ -15,10 +15,10 @@ export const MAX_PROMOTION_LAG = 1_024;
 
 export interface MembershipFacts {
   readonly membership: Membership;
-  /** Whether the latest configuration is committed. */
+  /** Whether the latest membership configuration has been committed. */
   readonly isCommitted: boolean;
   readonly commit: number;
-  /** Last index of the leader's log. */
+  /** The index of the last entry in the leader's log. */
   readonly lastIndex: number;
   readonly peers: readonly PeerStatus[];
 }
@@ -30,8 +30,8 @@ export function incarnationOf(node: NodeId): number {
 
 /**
  * Plans the automatic promotion of a learner that has caught up. If an earlier incarnation of the
- * same node is still a voter, it is removed in the same joint-consensus change. Returns undefined
- * if no learner can be promoted yet.
+ * same node is still a voter, that incarnation is removed in the same joint-consensus change.
+ * Returns undefined if no learner can be promoted yet.
  */
 export function planPromotion(facts: MembershipFacts): MembershipTarget | undefined {
   const { membership, isCommitted } = facts;
@@ -54,7 +54,7 @@ export type JoinPlan =
 /**
  * Plans how a new or wiped node joins the group. The node is added as a learner under a fresh
  * incarnation number, so that votes and acknowledgements from before the wipe are never attributed
- * to it.
+ * to the new incarnation.
  *
  * @param name - the node's name.
  * @param nodeId - the ID that the node was assigned earlier, if any.
@@ -70,7 +70,8 @@ export function planJoin(
   // The incarnation number is the index of the log entry that adds the node. This guarantees that
   // no earlier member had the same ID, not even one that left long ago.
   const fresh = `${name}/${lastIndex + 1}`;
-  // An existing learner with the same name has never voted, so we can drop it right away.
+  // If the group already has a learner with this name, we can drop it right away, because a learner
+  // has never voted.
   const learners = membership.learners.filter((node) => nameOf(node) !== name);
   return {
     type: "add",

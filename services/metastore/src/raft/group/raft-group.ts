@@ -57,7 +57,7 @@ export interface RaftGroupDeps<Result> extends StorageDeps {
   readonly transportObserver: TransportObserver;
   /**
    * Returns the metastore's own RPC services, which are also served on the Raft port so that other
-   * nodes can call them. This is called when the port is opened.
+   * nodes can call them. This function runs when the port is opened.
    */
   readonly services: () => readonly ServiceRegistration[];
   /** Called with the verdict each time the nodes' states have been compared. */
@@ -128,8 +128,8 @@ export class RaftGroup<Result> implements AsyncDisposable {
   }
 
   /**
-   * Opens the node's files and starts participating in the group. The first time a node starts,
-   * this waits for its peers to respond, if it has any.
+   * Opens the node's files and starts participating in the group. If the node has peers and is
+   * starting for the first time, this method waits for the peers to respond.
    *
    * @throws {KvLockedError} if another process is using the files.
    * @throws if a disk operation fails or `signal` is aborted.
@@ -209,9 +209,9 @@ export class RaftGroup<Result> implements AsyncDisposable {
   }
 
   /**
-   * Returns a proxy for the Raft transport service. The real service needs the node's identity,
-   * which is not yet known when the port opens, so the proxy rejects calls until the service
-   * exists.
+   * Returns a proxy for the Raft transport service. The real service cannot be created until the
+   * node's identity is known, which happens after the port opens. Until then, the proxy rejects all
+   * calls.
    */
   #lateTransportService(): ServiceRegistration {
     type Handler = (request: unknown, context: unknown) => unknown;
@@ -276,8 +276,8 @@ export class RaftGroup<Result> implements AsyncDisposable {
   }
 
   /**
-   * Moves a fully received snapshot into the snapshot store and notifies the Raft node, which
-   * decides whether to install it.
+   * Moves a fully received snapshot into the snapshot store and notifies the Raft node. The node
+   * then decides whether to install the snapshot.
    */
   async #takeSnapshot(from: string, term: number, fileName: string): Promise<boolean> {
     const { position, membership, identity } = await this.#deps.snapshots.receive(fileName);

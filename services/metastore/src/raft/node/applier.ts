@@ -51,8 +51,8 @@ export interface Checkpoint {
 const SLICE_MS = 10;
 const ENTRIES_AT_ONCE = 256;
 /**
- * The number of recent checkpoints to keep. The leader may ask for a checkpoint that is up to 10
- * seconds old, and this number covers that period even under heavy load.
+ * The number of recent checkpoints (state digests) to keep. The leader may ask for a checkpoint
+ * that is up to 10 seconds old, so we keep enough to cover 10 seconds even under heavy load.
  */
 export const KEPT_CHECKPOINTS = 16;
 
@@ -105,7 +105,7 @@ export class Applier<Result> {
     this.#apply();
   }
 
-  /** Calls `done` when the entry at `index` has been applied. */
+  /** Calls `waiter.done` once the entry at `index` has been applied. */
   awaitEntry(index: number, waiter: Waiter<Result>): void {
     this.#waiters.get(index)?.done({ type: "unknown", reason: "another entry replaced it" });
     this.#waiters.set(index, waiter);
@@ -124,7 +124,7 @@ export class Applier<Result> {
     for (const { done } of waiters) done({ type: "unknown", reason });
   }
 
-  /** Pauses applying entries while a snapshot is being installed. */
+  /** Stops applying entries until a snapshot has been installed. */
   pause(): void {
     this.#isPaused = true;
     this.#generation++;
@@ -198,8 +198,8 @@ export class Applier<Result> {
   }
 
   #applyOne(entry: LogEntry): boolean {
-    // Check that the entry is intact and follows the last applied entry. This matters for entries
-    // read from disk, and it is cheap enough to do for cached entries too.
+    // Check that the entry is intact and follows the last applied entry. The check matters for
+    // entries that were read from disk, but is cheap enough to run on cached entries too.
     if (!follows(entry, this.#applied)) {
       this.#stopCorrupt(entry.index);
       return false;

@@ -86,7 +86,7 @@ export class FileDisk implements NodeDisk, AsyncDisposable {
 
   /**
    * Aborts any snapshot that is being written, waits for pending operations to finish, and closes
-   * the files. If a pending operation starts another one, this waits for that operation too.
+   * the files. If a pending operation starts a new operation, we wait for the new operation too.
    */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop.abort(new Error("the metastore is shutting down"));

@@ -37,7 +37,10 @@ export interface NodeDisk {
   restoreSnapshot(index: number, done: Done): void;
 }
 
-/** The term, vote and witness from a {@link HardState}, without the node's identity. */
+/**
+ * A {@link HardState} without the node's identity. This leaves the term, the vote and the position
+ * of the last acknowledged entry.
+ */
 export type HardFacts = Omit<HardState, "identity">;
 
 export interface SnapshotFacts {

@@ -40,7 +40,7 @@ export interface RaftNodeDeps<Result> {
   readonly trailingEntries: number;
   readonly trailingBytes?: number | undefined;
   /**
-   * The number of log entries between checkpoints, which must be the same on all nodes. Defaults to
+   * The number of log entries between checkpoints. All nodes must use the same value. Defaults to
    * {@link CHECKPOINT_ENTRIES}.
    */
   readonly checkpointEntries?: number | undefined;
@@ -97,8 +97,8 @@ export class RaftNode<Result> {
   #isDraining = false;
   #hasStopped = false;
   /**
-   * Outgoing messages that are held back until the `Ready` that produced them has been persisted,
-   * oldest first.
+   * The outgoing messages that are being held back, oldest first. A message is released once the
+   * `Ready` that produced it has been persisted.
    */
   #held: { readonly seq: number; readonly messages: readonly Message[] }[] = [];
   /**
@@ -208,7 +208,10 @@ export class RaftNode<Result> {
     this.#input(() => this.#core.peerUnreachable(node));
   }
 
-  /** Writes a snapshot of the current state, then removes the log entries that it covers. */
+  /**
+   * Writes a snapshot of the current state. The log entries that the snapshot covers are then
+   * removed, except for the configured number of trailing entries.
+   */
   takeSnapshot(done: (error?: unknown) => void): void {
     const position = this.#applier.applied;
     // Do not take a snapshot while another is being installed. The state machine may already hold
@@ -408,7 +411,7 @@ export class RaftNode<Result> {
     for (const readId of this.#reads.keys()) this.#endRead(readId, reason);
   }
 
-  /** Reports the status if it has changed. */
+  /** Notifies the `onStatus` listener if the node's status has changed. */
   #publish(status: RaftStatus): void {
     const before = this.#status;
     const { membership } = this.#core;
@@ -450,7 +453,10 @@ export class RaftNode<Result> {
     return this.#core.membershipIndex;
   }
 
-  /** Whether this node is a member, as far as it knows. */
+  /**
+   * Whether this node is a member of the group, according to the latest membership that it has
+   * seen.
+   */
   get isMember(): boolean {
     return isMember(this.#core.membership, this.#deps.raft.nodeId);
   }

@@ -83,11 +83,11 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
   #role: LogRole = "starting";
   #problem: string | undefined;
   /**
-   * Whether the node halted because of a disk error rather than corruption. In that case its state
-   * is still valid, but it cannot accept any changes.
+   * Whether the node halted because of a disk error rather than corruption. After a disk error, the
+   * node's state is still valid, but the node cannot accept any changes.
    */
   #isCutOffFromDisk = false;
-  /** The reason why proposals are temporarily refused, or undefined if there is no such hold. */
+  /** The reason why proposals are temporarily on hold, or undefined if they are not on hold. */
   #hold: string | undefined;
   #bytesSinceSnapshot = 0;
   /** Called when the node's status changes or when the log fails permanently. */
@@ -99,9 +99,9 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
   }
 
   /**
-   * Reads the node's files and starts the node. In a single-node group, the node is the leader and
-   * has applied its whole log by the time this resolves. If the files are damaged, the role is set
-   * to `corrupt` and no error is thrown.
+   * Reads the node's files and starts the node. By the time the promise resolves, a node without
+   * peers has become leader and applied its whole log. If the files are damaged, the node's role is
+   * set to `corrupt` and no error is thrown.
    *
    * @throws {KvLockedError} if another process is using the files.
    * @throws if a disk operation fails.
@@ -115,7 +115,7 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
     try {
       await this.#run(storage);
     } catch (error) {
-      // Close the files so that they are not still locked on the next attempt to start.
+      // Close the files to release their locks before the next startup attempt.
       await storage.hardStateFile[Symbol.asyncDispose]();
       await storage.log[Symbol.asyncDispose]();
       throw error;
@@ -192,7 +192,7 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
 
   /**
    * Advances the clock of the Raft core. Call this at a fixed interval. A node without peers does
-   * not need it.
+   * not need to be ticked.
    */
   tick(): void {
     if (this.#problem === undefined && this.#role !== "stopped") this.#node?.tick();
@@ -351,8 +351,8 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
   }
 
   /**
-   * Elects this node as the leader of a single-node group. It then waits until the first entry of
-   * the new term has been applied, which implies that all earlier entries have been applied too.
+   * Elects this node as the leader of a single-node group, and waits until the first entry of the
+   * new term has been applied. At that point, all earlier entries have been applied too.
    */
   async #leadAlone(): Promise<void> {
     const node = this.#node;

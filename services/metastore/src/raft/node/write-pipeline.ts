@@ -29,9 +29,9 @@ interface Batch {
 }
 
 /**
- * Writes a node's changes to disk in the order that crash recovery relies on. The *witness* is the
- * position of the last acknowledged entry, which is stored in the hard state. Each batch goes
- * through these steps:
+ * Writes a node's changes to disk in the order that crash recovery relies on. The hard state
+ * includes the position of the last acknowledged entry, and we call this position the *witness*.
+ * Each batch goes through these steps:
  *
  * 1. If the batch truncates entries at or before the witness, move the witness back.
  * 2. Apply the truncation and append the new entries in one atomic log write.
@@ -42,8 +42,8 @@ interface Batch {
  * without a timer). Step 3 of one batch can overlap with step 2 of the next.
  *
  * When a snapshot replaces the log, step 1 moves the witness to the snapshot's position. The
- * snapshot is already on disk and verified, so after a crash the node can restart from it no matter
- * what is left of the log.
+ * snapshot is already on disk and verified, so after a crash the node can restart from the snapshot
+ * no matter what is left of the log.
  */
 export class WritePipeline {
   readonly #disk: Pick<NodeDisk, "writeLog" | "writeHardState" | "restoreSnapshot">;
@@ -91,8 +91,8 @@ export class WritePipeline {
   }
 
   /**
-   * The time (from `nowMs`) at which the oldest pending write started, or undefined if there is
-   * none.
+   * The time at which the oldest pending write started, as reported by `nowMs`, or undefined if no
+   * write is pending.
    */
   get oldestStartMs(): number | undefined {
     return this.#oldest?.startMs;
@@ -103,8 +103,8 @@ export class WritePipeline {
   }
 
   /**
-   * Queues the write from the `Ready` with sequence number `seq`. A `Ready` that has nothing to
-   * write is still reported as persisted, once all earlier writes have finished.
+   * Queues the disk write for the `Ready` whose sequence number is `seq`. A `Ready` that has
+   * nothing to write is still reported as persisted, once all earlier writes have finished.
    */
   add(seq: number, write: ReadyWrite | undefined): void {
     if (this.#hasFailed) return;
@@ -142,8 +142,8 @@ export class WritePipeline {
   }
 
   /**
-   * Starts writing a batch. If the batch truncates acknowledged entries or installs a snapshot, the
-   * witness is updated before the log is changed.
+   * Starts writing a batch. If the batch truncates acknowledged entries or installs a snapshot, we
+   * update the witness (the last acknowledged log position) before changing the log.
    */
   #begin(batch: Batch): void {
     const { snapshot, truncateAfter } = batch;
@@ -153,8 +153,8 @@ export class WritePipeline {
       return;
     }
     if (this.#isHardBusy) {
-      // The previous batch is still writing its witness. Wait for that write to finish so that it
-      // cannot overwrite ours.
+      // The previous batch is still writing its witness (the position of the last acknowledged
+      // entry). Wait for that write to finish, so that it cannot overwrite this batch's witness.
       this.#whenHardIsFree = () => this.#begin(batch);
       return;
     }
@@ -201,8 +201,8 @@ export class WritePipeline {
   }
 
   /**
-   * Completes a batch by writing the hard state (witness, term and vote). The next batch can start
-   * its log write in the meantime.
+   * Completes a batch by writing the hard state: the term, the vote and the witness (the last
+   * acknowledged log position). Meanwhile, the next batch can start writing to the log.
    */
   #finish(batch: Batch): void {
     this.#current = undefined;
@@ -252,8 +252,8 @@ export class WritePipeline {
 }
 
 /**
- * Merges a later write into a pending batch. If the write truncates entries that are still in the
- * batch, they are dropped without ever reaching the disk.
+ * Merges a later write into a pending batch. If the write truncates the log, any truncated entries
+ * that are still in the batch are dropped without ever reaching the disk.
  */
 function merge(batch: Batch, write: ReadyWrite): void {
   batch.hard = write.hard ?? batch.hard;

@@ -1,9 +1,9 @@
 import type { Directory } from "../disk/directory.ts";
 
 /**
- * The marker file that is written next to the hard state when a node's state diverges from the rest
- * of its group. The node's snapshots may contain the bad state, so the node refuses to start until
- * its folders have been emptied.
+ * The name of the marker file that is written next to the hard state when a node's state diverges
+ * from the rest of its group. A marked node refuses to start until its folders have been emptied,
+ * because its snapshots may contain the bad state.
  */
 const FILE = "state-diverged";
 const TEMPORARY_FILE = `${FILE}.tmp`;

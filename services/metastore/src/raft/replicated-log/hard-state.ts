@@ -19,15 +19,15 @@ export interface HardState {
   readonly term: number;
   /** The ID of the node that this node voted for in `term`, or undefined if it has not voted. */
   readonly vote: string | undefined;
-  /** Position of the last acknowledged entry. Its term is not stored. */
+  /** The position of the last entry that this node acknowledged. The entry's term is not stored. */
   readonly witness: Omit<LogPosition, "term">;
 }
 
 export const HARD_STATE_FILE = "hard-state";
 /**
- * The temporary name of the new hard state file while a group is being recovered after losing its
- * majority. The file exists only while the node's folders are being replaced, and its presence
- * prevents the node from starting. See `lost-majority/swap.ts`.
+ * The temporary name given to the new hard state file during recovery from a lost majority. The
+ * file exists only while the node's folders are being replaced, and its presence prevents the node
+ * from starting. See `lost-majority/swap.ts`.
  */
 export const RECOVERING_HARD_STATE_FILE = "hard-state.recovering";
 export const PAGE_BYTES = 4096;
@@ -43,7 +43,10 @@ export class HardStateFile implements AsyncDisposable {
     this.#sequence = sequence;
   }
 
-  /** Reads the file if it exists. Returns `damaged` if no page is intact. */
+  /**
+   * Opens and reads the hard state file. Returns `absent` if the file does not exist, or `damaged`
+   * if none of its pages is intact.
+   */
   static async open(
     directory: Directory,
     name = HARD_STATE_FILE,

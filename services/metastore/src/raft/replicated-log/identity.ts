@@ -45,8 +45,8 @@ export function isSameIdentity(a: Identity, b: Identity): boolean {
 }
 
 /**
- * Returns the position at which every node's log starts. The state is empty at this position, so no
- * snapshot file is needed for it.
+ * Returns the position at which every node's log starts. The state machine is still empty at this
+ * position, so no snapshot file is needed.
  */
 export function bootstrapPosition(identity: Identity): LogPosition {
   return { index: 1, term: 1, chain: crc32(identity.clusterId) };

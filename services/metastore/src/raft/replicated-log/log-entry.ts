@@ -8,10 +8,10 @@ import {
 } from "@hearth/raft";
 
 /**
- * Encodes and verifies log entries. Each entry carries a chain value, which is a CRC-32 over its
- * own content and the previous entry's chain value. The chain value therefore acts as a checksum of
- * the whole log up to that entry, and lets us detect corruption, gaps and entries from a different
- * log.
+ * Encodes and verifies log entries. Each entry carries a chain value, which is a CRC-32 over the
+ * entry's content and the previous chain value. The chain value therefore acts as a checksum of the
+ * whole log up to that entry. It lets us detect corruption, gaps, and entries that belong to a
+ * different log.
  */
 
 const VERSION = 1;

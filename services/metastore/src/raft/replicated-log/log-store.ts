@@ -22,7 +22,7 @@ const ENTRY_PREFIX = 0x6c;
 /** The maximum number of keys to delete in one LevelDB batch. */
 const DELETE_BATCH = 1_000;
 const READ_BATCH = 256;
-/** The approximate maximum total size of the entries returned by one range read. */
+/** A soft limit on the total size of the entries that one range read returns. */
 const RANGE_BYTES = 4 * 1024 * 1024;
 
 /** Result of reading a stored value. */
@@ -34,7 +34,7 @@ export type Stored<T> =
 export interface LogChange {
   /** If set, the whole log is replaced with an empty log that starts after this position. */
   readonly start: LogPosition | undefined;
-  /** Entries `[from, to]` to remove before adding new ones. */
+  /** The inclusive range of entries to remove before the new entries are added. */
   readonly remove: { readonly from: number; readonly to: number } | undefined;
   readonly entries: readonly LogEntry[];
 }
@@ -50,7 +50,7 @@ export class LogStore implements AsyncDisposable {
     return unseal(await this.#kv.get(IDENTITY_KEY), decodeIdentity);
   }
 
-  /** The position before the first entry. */
+  /** Reads the log position that immediately precedes the first stored entry. */
   async start(): Promise<Stored<LogPosition>> {
     return unseal(await this.#kv.get(START_KEY), decodePosition);
   }
@@ -88,7 +88,7 @@ export class LogStore implements AsyncDisposable {
     return undefined;
   }
 
-  /** Applies one atomic change; see {@link LogChange}. */
+  /** Atomically applies a {@link LogChange} to the stored log. */
   async change({ start, remove, entries }: LogChange): Promise<void> {
     const writes: KvWrite[] = [];
     if (start) {
@@ -103,8 +103,8 @@ export class LogStore implements AsyncDisposable {
   }
 
   /**
-   * Writes the log's metadata: the identity of the node that owns it, and the position before its
-   * first entry.
+   * Writes the log's metadata, which consists of this node's identity and the position just before
+   * the first log entry.
    */
   async writeHead(identity: Identity, start: LogPosition): Promise<void> {
     await this.#kv.commit([
@@ -114,9 +114,9 @@ export class LogStore implements AsyncDisposable {
   }
 
   /**
-   * Removes all entries up to and including `start`. The new start position is written first, so a
-   * crash can leave stale entries behind. {@link removeBefore} cleans them up the next time the
-   * node boots.
+   * Removes all entries up to and including `start`. The new start position is written before the
+   * entries are deleted, so a crash can leave stale entries behind. {@link removeBefore} cleans
+   * them up the next time the node boots.
    */
   async compactTo(start: LogPosition): Promise<void> {
     await this.#kv.commit([
@@ -172,7 +172,7 @@ function decodePosition(bytes: ByteReader): LogPosition {
   return { index: bytes.integer(), term: bytes.integer(), chain: bytes.uint32() };
 }
 
-/** Prepends a checksum to the content. */
+/** Returns the bytes that `write` produces, prefixed with their checksum. */
 function seal(write: (out: ByteWriter) => void): Uint8Array {
   const content = new ByteWriter();
   write(content);

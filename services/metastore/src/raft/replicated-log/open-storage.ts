@@ -111,8 +111,8 @@ export interface ExaminedStorage {
   /** The open hard state file, or undefined if the hard state is missing or damaged. */
   readonly hardStateFile: HardStateFile | undefined;
   /**
-   * The identity in the hard state. If there is no valid hard state, this is the identity that the
-   * node would have as an initial member.
+   * The identity stored in the hard state. If there is no valid hard state, this is the identity
+   * that the node would have as a founding member of the cluster.
    */
   readonly identity: Identity;
   /** The position of the snapshot that was loaded into the state machine. */
@@ -129,8 +129,8 @@ export interface ExaminedStorage {
 export type ExaminationOutcome = ExaminedStorage | { readonly type: "unreadable"; readonly cause: unknown };
 
 /**
- * Performs the read-only first half of {@link openStorage}, which opens and reads the files and
- * plans the recovery. Note that LevelDB may still reorganize its own files when it is opened.
+ * Opens and reads the node's files, and plans the recovery. This is the read-only first half of
+ * {@link openStorage}, although LevelDB may still reorganize its own files when it is opened.
  *
  * @throws {KvLockedError} if another process has the log open.
  * @throws if a disk operation fails.
@@ -150,8 +150,8 @@ export async function examineStorage(
   await using opened = new AsyncDisposableStack();
   const log = opened.use(new LogStore(kv));
   // Check for an unfinished recovery only after opening the log, to avoid racing with a recovery
-  // that is still running. The recovery holds the log's lock until it has created this file. So if
-  // we were able to open the log, we are sure to see the file.
+  // that is still running. A recovery holds the log's lock until it has created
+  // `RECOVERING_HARD_STATE_FILE`, so once we have opened the log, we cannot miss that file.
   const hasUnfinishedRecovery = (await deps.directory.list()).includes(RECOVERING_HARD_STATE_FILE);
   const found = await HardStateFile.open(deps.directory, deps.hardStateName ?? HARD_STATE_FILE);
   const identity = found.type === "valid" ? found.value.state.identity : firstIdentity(identityOf(cluster));
@@ -214,10 +214,10 @@ async function planFrom(
  * Returns the membership to start with, after checking that the configured initial peers have not
  * changed.
  *
- * The voter list comes from the settings until a snapshot or a log entry records it. A founding
- * node that was restarted with a different peer list could therefore form a separate majority. We
- * detect a changed list by checking it against the cluster ID, which is a hash of the founding
- * nodes' names.
+ * Until the voter list has been recorded in a snapshot or a log entry, it comes from the settings.
+ * Restarting a founding node with a different peer list could therefore create a second, separate
+ * majority. We detect a changed list by checking it against the cluster ID, which is a hash of the
+ * founding nodes' names.
  */
 async function checkedMembership(examined: ExaminedStorage, cluster: ClusterSettings): Promise<Membership> {
   const { plan, identity, log, membership } = examined;
@@ -236,8 +236,8 @@ async function checkedMembership(examined: ExaminedStorage, cluster: ClusterSett
 
 /**
  * Works out which of the configured peers founded the group, since the settings may also list nodes
- * that were added later. It looks for a subset of the peers that hashes to the cluster ID. We need
- * the exact founders because the first membership change in the log builds on that initial
+ * that were added later. We look for a subset of the peers that hashes to the cluster ID. We need
+ * the exact founders because the first membership change in the log builds on the initial
  * membership.
  */
 function foundingMembership({ clusterId }: Identity, cluster: ClusterSettings): Membership | undefined {
@@ -329,7 +329,7 @@ interface Candidate {
 }
 
 /**
- * Yields each possible starting point for recovery after loading it into the state machine. Intact
+ * Loads each possible starting point for recovery into the state machine, and yields it. Intact
  * snapshots come first, from newest to oldest, followed by the empty state.
  *
  * The newest snapshot is not always usable. If it was received from a leader but never installed,

@@ -6,8 +6,8 @@ import type { HardState } from "./hard-state.ts";
 import type { Stored } from "./log-store.ts";
 
 /**
- * Decides what a node does with the files that it finds at startup. If an acknowledged entry may be
- * missing, the node refuses to start, because its answers could be wrong.
+ * This module decides what a node does with the files that it finds at startup. If an acknowledged
+ * entry may be missing, the node refuses to start rather than risk giving wrong answers.
  */
 
 export interface RecoveryFindings {
@@ -19,9 +19,9 @@ export interface RecoveryFindings {
    */
   readonly hasUnfinishedRecovery: boolean;
   readonly hardState: Stored<HardState>;
-  /** Whether this node's state was found to differ from that of the group. */
+  /** Whether this node's state was found to have diverged from the rest of the Raft group. */
   readonly hasDiverged: boolean;
-  /** Identities found in intact snapshots. */
+  /** The node identities that are recorded in the intact snapshots. */
   readonly snapshotIdentities: readonly Identity[];
   /** Whether any snapshot files exist, intact or not. */
   readonly hasSnapshotFiles: boolean;
@@ -40,7 +40,10 @@ export interface LogFindings {
 
 /** Describes how much of the log is intact before and after a snapshot. */
 export interface ChainFindings {
-  /** The last position in the run of intact, consecutive entries that follows the snapshot. */
+  /**
+   * The position of the last entry that can be reached from the snapshot without hitting a missing
+   * or damaged entry.
+   */
   readonly end: LogPosition;
   /**
    * The chain value (running checksum) of the last acknowledged entry, as found in the log. It is
@@ -76,8 +79,9 @@ export type RecoveryPlan =
     };
 
 /**
- * Decides whether a node can start from the files it found, and how to repair them. The rules are
- * checked in order, and the first match wins; see the recovery table in docs/metastore.md.
+ * Decides whether a node can start from the files on its disk, and how to repair those files. The
+ * rules are checked in order, and the first match wins; see the recovery table in
+ * docs/metastore.md.
  */
 export function planRecovery(findings: RecoveryFindings): RecoveryPlan {
   const { hardState, log, snapshot } = findings;
@@ -124,8 +128,8 @@ export class ChainFollower {
   }
 
   /**
-   * Checks the next entry. Returns false once the chain after the snapshot is broken, since there
-   * is no point in reading any further.
+   * Checks the next log entry. Returns false if an entry after the snapshot is missing or damaged,
+   * since there is then no point in reading any further.
    */
   add(index: number, entry: LogEntry | undefined): boolean {
     this.#hasEntries = true;
@@ -152,7 +156,10 @@ export class ChainFollower {
 }
 
 export interface ChainOrigin {
-  /** The position before the first entry, or undefined if it cannot be read. */
+  /**
+   * The position just before the log's first entry, or undefined if the stored position cannot be
+   * read.
+   */
   readonly start: LogPosition | undefined;
   readonly snapshot: LogPosition;
   readonly witnessIndex: number;

@@ -17,8 +17,8 @@ export interface ReplicatedLog<Result> {
   propose(command: Uint8Array, signal: AbortSignal): Promise<Result>;
   /**
    * Waits until the local state machine has applied every command that any node acknowledged before
-   * this call. A read of the state is then linearizable, provided it happens in the same event loop
-   * turn.
+   * this call. Reading the state is then linearizable, provided that the read happens in the same
+   * turn of the event loop.
    *
    * @returns the last applied index.
    * @throws {UnavailableError} if this node cannot confirm that its state is current.
@@ -35,8 +35,8 @@ export type LogRole =
   | "candidate"
   | "leader"
   /**
-   * This node's files are damaged, or its state has diverged from the other nodes. It refuses reads
-   * and writes until an operator steps in.
+   * This node's files are damaged, or its state has diverged from the rest of the group. The node
+   * refuses reads and writes until an operator steps in.
    */
   | "corrupt"
   /**
@@ -55,8 +55,8 @@ export interface LogStatus {
   readonly firstIndex: number;
   readonly lastIndex: number;
   /**
-   * The index of the last committed entry. It always satisfies `appliedIndex <= commitIndex <=
-   * lastIndex`.
+   * The index of the last committed entry. It is always between `appliedIndex` and `lastIndex`,
+   * inclusive.
    */
   readonly commitIndex: number;
   readonly appliedIndex: number;
@@ -77,13 +77,13 @@ export interface StateMachine<Result> {
    */
   digest(): string;
   /**
-   * Captures the current state as a sequence of snapshot frames. The caller may iterate over the
-   * frames later, because they are unaffected by subsequent changes to the state.
+   * Captures the current state as a sequence of snapshot frames. Subsequent state changes do not
+   * affect the frames, so the caller may iterate over them later.
    */
   capture(): Iterable<Uint8Array>;
   /**
-   * Begins restoring from a snapshot. The caller feeds the snapshot's frames to the returned
-   * object, which replaces the whole state once it has received them all.
+   * Begins restoring from a snapshot. The caller adds the snapshot's frames to the returned object,
+   * and then calls `finish` to replace the whole state.
    */
   restore(): StateRestore;
 }
@@ -105,5 +105,5 @@ export interface StateRestore {
 
 export type Outcome<Result> =
   | { readonly type: "applied"; readonly result: Result }
-  /** The command requires a newer program version, so this node must stop before applying it. */
+  /** The command requires a newer version of Hearth, so this node must stop without applying it. */
   | { readonly type: "unsupported"; readonly reason: string };

@@ -8,7 +8,7 @@ import { decodeIdentity, encodeIdentity, type Identity } from "./identity.ts";
 import type { LogPosition, Membership } from "@hearth/raft";
 
 /**
- * Reads and writes snapshot files. A file consists of the magic bytes, one chunk for the header,
+ * The header of a snapshot file. The file consists of the magic bytes, one chunk for this header,
  * one chunk for each frame of the state, and a footer:
  *
  *     chunk:  stored length (4 bytes), CRC-32 of the stored bytes (4 bytes), stored bytes
@@ -210,7 +210,7 @@ class SequentialWriter {
     this.offset += bytes.length;
   }
 
-  /** SHA-256 of everything written so far. */
+  /** Returns the SHA-256 hash of everything written so far. */
   digest(): Uint8Array {
     return this.#hash.copy().digest();
   }

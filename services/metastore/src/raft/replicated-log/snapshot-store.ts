@@ -52,7 +52,7 @@ export class SnapshotStore {
   /**
    * Reads and verifies a snapshot; see {@link readSnapshot}.
    *
-   * @throws {DataLossError} if it is damaged or missing.
+   * @throws {DataLossError} if the snapshot is damaged or missing.
    */
   async read(index: number, onFrame: (frame: Uint8Array) => void): Promise<SnapshotHeader> {
     const header = await this.#readFile(fileName(index), onFrame);

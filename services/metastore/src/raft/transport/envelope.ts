@@ -29,8 +29,8 @@ export function envelopeTo(receiver: NodeId, { clusterId, recoveryEpoch, nodeId 
 /**
  * Checks that a request was meant for this node. Error messages do not reveal this node's identity.
  *
- * @returns the sender.
- * @throws {ForeignEnvelopeError} if it was meant for another cluster, epoch or node.
+ * @returns the sender's node ID.
+ * @throws {ForeignEnvelopeError} if the request was meant for another cluster, epoch or node.
  * @throws {InvalidFrameError} if the envelope is incomplete or invalid.
  */
 export function checkEnvelope(envelope: Envelope | undefined, self: Identity): NodeId {

@@ -13,9 +13,9 @@ export const MAX_FRAME_MESSAGES = 1_024;
  * for the command's envelope.
  */
 export const MAX_PAYLOAD_BYTES = 9 * 1024 * 1024;
-/** Upper bound for the size of a message without its entries. */
+/** An upper bound on the size of a message, not counting its log entries. */
 export const MESSAGE_HEAD_BYTES = 96;
-/** Upper bound for the size of an encoded frame without its entries. */
+/** An upper bound on the encoded size of a frame, not counting its entries. */
 export const FRAME_HEAD_BYTES = 4 * 1024;
 /** The maximum size of a snapshot chunk. */
 export const MAX_CHUNK_BYTES = 1024 * 1024;
@@ -26,8 +26,8 @@ export const MAX_CHUNK_BYTES = 1024 * 1024;
 export const MAX_REQUEST_BYTES = MAX_PAYLOAD_BYTES + 64 * 1024;
 
 /**
- * Returns how many bytes a message counts toward the frame size limit. This estimate is never
- * smaller than the message's encoded size.
+ * Returns the size of a message for the purposes of the frame size limit. This is an estimate, but
+ * it is never smaller than the message's encoded size.
  */
 export function messageSizeBytes(message: Message): number {
   if (message.type !== "append") return MESSAGE_HEAD_BYTES;

@@ -16,7 +16,7 @@ export class FrameStream implements AsyncDisposable {
   /** The envelope to attach to the first frame. It is cleared once that frame has been sent. */
   #envelope: EnvelopeInit | undefined;
   /**
-   * Resolves when the peer acknowledges the frame in flight, and rejects if the stream ends first.
+   * Resolves when the peer acknowledges the in-flight frame, and rejects if the stream ends first.
    */
   #unanswered: PromiseWithResolvers<void> | undefined;
   #isOver = false;

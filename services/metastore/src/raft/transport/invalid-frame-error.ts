@@ -1,8 +1,8 @@
 import { InvalidArgumentError } from "@hearth/errors";
 
 /**
- * Thrown when another node sends an invalid request, which means that the sender is faulty or runs
- * an incompatible version. The entire request is rejected.
+ * Thrown when another node sends an invalid request. Such a request indicates that the sender is
+ * faulty or runs an incompatible version, and is rejected in its entirety.
  */
 export class InvalidFrameError extends InvalidArgumentError {
   /** Path of the invalid field, such as `messages[3].append.prev.term`. */

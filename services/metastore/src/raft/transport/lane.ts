@@ -13,7 +13,9 @@ export interface LaneDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly observer: TransportObserver;
-  /** Delivers one frame to the peer. It must reject promptly if `signal` aborts. */
+  /**
+   * Delivers one frame to the peer. The returned promise must reject promptly if `signal` aborts.
+   */
   readonly deliver: (frame: Uint8Array, signal: AbortSignal) => Promise<void>;
   readonly onUnreachable: (node: NodeId) => void;
 }
@@ -125,7 +127,7 @@ export class Lane implements AsyncDisposable {
     try {
       await this.#deps.clock.sleep(ms, this.#closing.signal);
     } catch {
-      // The lane was closed.
+      // The sleep was aborted because the lane was closed, which is not an error.
     }
   }
 

@@ -2,7 +2,10 @@ import { MAX_FRAME_BYTES, MAX_FRAME_MESSAGES, messageSizeBytes } from "./frame-l
 import type { FrameMessage } from "./frame-message.ts";
 import type { QueueLimits } from "./transport-settings.ts";
 
-/** A FIFO queue of messages to one peer, limited by count and bytes. */
+/**
+ * A FIFO queue of messages for one peer, with limits on the number of messages and their total
+ * size.
+ */
 export class MessageQueue {
   readonly #limits: QueueLimits;
   #waiting: { readonly message: FrameMessage; readonly sizeBytes: number }[] = [];

@@ -12,8 +12,8 @@ export interface PeerDeps extends Omit<LaneDeps, "deliver"> {
 }
 
 /**
- * Manages the outgoing traffic to another node. Each peer has one lane for control messages, one
- * lane for log replication, and at most one snapshot transfer in progress.
+ * Manages the outgoing traffic to another node. Control messages and log replication each have
+ * their own stream, called a lane. At most one snapshot transfer to the peer can be in progress.
  */
 export class Peer implements AsyncDisposable {
   readonly node: NodeId;
@@ -48,9 +48,9 @@ export class Peer implements AsyncDisposable {
   }
 
   /**
-   * Runs the snapshot transfer `work`, and marks this peer as receiving a snapshot until it
-   * finishes. Only one transfer may run at a time. `work` must return promptly once its signal
-   * aborts.
+   * Runs `work`, which transfers a snapshot, and marks this peer as receiving a snapshot for the
+   * duration of the transfer. Only one transfer may run at a time. `work` must return promptly once
+   * its signal aborts.
    */
   whileReceivingSnapshot(work: (closing: AbortSignal) => Promise<boolean>): Promise<boolean> {
     this.#snapshot = work(this.#closing.signal).finally(() => {
@@ -60,8 +60,8 @@ export class Peer implements AsyncDisposable {
   }
 
   /**
-   * Aborts any snapshot transfer and closes both lanes and their connections. It is safe to call
-   * this more than once.
+   * Aborts any snapshot transfer, and closes the control and append lanes along with their
+   * connections. It is safe to call this more than once.
    */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closing.abort();

@@ -17,16 +17,16 @@ export interface RaftTransportDeps {
   readonly random: Random;
   readonly observer: TransportObserver;
   /**
-   * Called when messages to a node have been lost. It is never called synchronously from {@link
-   * RaftTransport.send}.
+   * Called when messages to a node have been lost. {@link RaftTransport.send} never invokes this
+   * callback synchronously.
    */
   readonly onUnreachable: (node: NodeId) => void;
   /**
-   * Returns the address of a node as an origin, such as `https://10.0.0.1:9099`, or undefined if
-   * unknown. By default, a node's name is its address, `host:port`.
+   * Returns a node's address as a URL origin, such as `https://10.0.0.1:9099`, or undefined if the
+   * address is unknown. By default, the node's name (`host:port`) is used as its address.
    */
   readonly resolve?: (node: NodeId) => string | undefined;
-  /** Certificates for mutual authentication. Without them, connections are not encrypted. */
+  /** The certificates for mutual TLS. If they are omitted, connections are not encrypted. */
   readonly tls?: ClientTls;
 }
 
@@ -59,9 +59,9 @@ export class RaftTransport implements AsyncDisposable {
   }
 
   /**
-   * Queues a message for delivery, or drops it if it cannot be queued. This method never blocks,
-   * throws, or calls `onUnreachable` synchronously. It drops `install-snapshot` messages, so use
-   * {@link sendSnapshot} for those.
+   * Queues a message for delivery, or drops the message if it cannot be queued. This method never
+   * blocks or throws, and it never calls `onUnreachable` synchronously. Use {@link sendSnapshot}
+   * for `install-snapshot` messages, because this method drops them.
    */
   send(message: Message): void {
     if (message.type === "install-snapshot") return this.#drop(message.to, "not-sendable");

@@ -19,8 +19,8 @@ export class SnapshotConnection implements AsyncDisposable {
   }
 
   /**
-   * Sends one chunk. Returns the state of the transfer and the number of bytes the peer has
-   * received so far.
+   * Sends one chunk of a snapshot. Returns the state of the transfer and the number of bytes that
+   * the peer has received so far.
    */
   async installSnapshot(
     chunk: { term: number; id: SnapshotId; offset: number; bytes: Uint8Array },

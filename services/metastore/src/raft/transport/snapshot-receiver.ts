@@ -130,8 +130,9 @@ export class SnapshotReceiver implements AsyncDisposable {
     if (finished && isSameSnapshot(finished.id, chunk.id)) {
       const offset = chunk.id.sizeBytes;
       if (finished.isInstalled) return { state: "installed", offset };
-      // This snapshot failed verification. If the sender is polling for the result at the end of
-      // the file, report the failure. Otherwise, let it send the snapshot again from the beginning.
+      // This snapshot failed verification. If the chunk's offset is at the end of the file, the
+      // sender is polling for the result, so report the failure. Otherwise, let the sender start
+      // the transfer again from the beginning.
       if (chunk.offset === offset) return { state: "refused", offset };
     }
     const current = this.#unfinished;

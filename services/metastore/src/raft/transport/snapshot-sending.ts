@@ -7,7 +7,7 @@ import type { RaftTransportSettings } from "./transport-settings.ts";
 
 /** A local snapshot file, and the term of the leader that sends it. */
 export interface OutgoingSnapshot extends SnapshotId {
-  /** The current term of this node, which is the leader. */
+  /** The current term of the leader that is sending the snapshot. */
   readonly term: number;
   /** Reads bytes `[offset, offset + length)` of the file. */
   readonly readAt: (offset: number, length: number) => Promise<Uint8Array>;
@@ -75,7 +75,7 @@ async function callOnce(
 
 /**
  * How many times the receiver may lose its partial file before we give up on the transfer. Repeated
- * losses mean that its disk is broken or that it keeps crashing.
+ * losses mean that the receiver has a broken disk or keeps crashing.
  */
 const MAX_RESTARTS = 3;
 

@@ -2,7 +2,7 @@ import type { DomainError } from "@hearth/errors";
 import type { NodeId } from "@hearth/raft";
 
 /**
- * Receives events about the traffic between nodes, for metrics. Its methods must return
+ * Observes the traffic between nodes in order to record metrics. All methods must return
  * immediately.
  */
 export interface TransportObserver {

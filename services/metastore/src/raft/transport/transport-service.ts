@@ -67,7 +67,7 @@ export function raftTransportService(deps: RaftTransportServiceDeps): ServiceReg
   );
 }
 
-/** Accepts frames one by one and acknowledges each. */
+/** Receives frames one at a time, and yields an acknowledgment for each frame. */
 async function* takeFrames(
   requests: AsyncIterable<DeliverRequest>,
   deps: RaftTransportServiceDeps,
@@ -80,10 +80,10 @@ async function* takeFrames(
 }
 
 /**
- * Validates a frame, passes its messages to `onMessage`, and returns the node that sent it.
+ * Validates a frame, passes its messages to `onMessage`, and returns the sender's node ID.
  *
- * @param sender - the stream's sender, if already known. For the first frame of a stream it is
- *   undefined, and the sender is read from the envelope.
+ * @param sender - the stream's sender. For the first frame of a stream, pass undefined to have the
+ *   sender read from the envelope.
  */
 function takeFrame(
   { envelope, frame }: DeliverRequest,

@@ -1,10 +1,12 @@
-/** Settings of the transport. All numbers are positive. */
+/** The settings for the Raft transport. All numeric values must be positive. */
 export interface RaftTransportSettings {
-  /** Time limit for the response to a frame or a snapshot chunk. */
+  /** How long to wait for a response after sending a frame or a snapshot chunk. */
   readonly transportTimeoutMs: {
     readonly control: number;
     readonly append: number;
-    /** The timeout for each chunk of a snapshot, rather than for the whole transfer. */
+    /**
+     * The timeout for sending one chunk of a snapshot. It does not limit the transfer as a whole.
+     */
     readonly snapshot: number;
   };
   readonly connectTimeoutMs: number;
@@ -15,8 +17,9 @@ export interface RaftTransportSettings {
   readonly controlQueue: QueueLimits;
   readonly appendQueue: QueueLimits;
   /**
-   * The delay after a failure is random, between 0 and `min(maxBackoffMs, minBackoffMs · 2^n)`,
-   * where `n` is the number of consecutive earlier failures.
+   * The parameters of the exponential backoff. After a failure, we wait for a random time between 0
+   * and `min(maxBackoffMs, minBackoffMs · 2^n)`, where `n` is the number of consecutive failures
+   * before this one.
    */
   readonly minBackoffMs: number;
   readonly maxBackoffMs: number;

@@ -59,9 +59,9 @@ export interface EntryContext {
  * @throws {InvalidFrameError} if an entry is invalid.
  */
 export function decodeEntries(field: string, bytes: Uint8Array, context: EntryContext): LogEntry[] {
-  // Data from a socket arrives as a Buffer, but consumers of the payloads expect a plain
-  // Uint8Array, so we wrap it in one. The difference matters because `slice` copies a Uint8Array
-  // but not a Buffer.
+  // Socket data arrives as a Buffer, so we wrap it in the plain Uint8Array that consumers of the
+  // payloads expect. The difference matters because `slice` returns a copy for a Uint8Array, but
+  // only a view for a Buffer.
   const reader = new ByteReader(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength));
   const entries: LogEntry[] = [];
   let before = context.prev;

@@ -64,8 +64,8 @@ function readFrame(bytes: Uint8Array): Frame {
 }
 
 /**
- * Counts the messages in a frame without decoding them. We check the count before decoding, because
- * an empty message takes only two bytes on the wire but much more memory once it is decoded.
+ * Counts the messages in a frame without decoding them. The count must be checked first, because an
+ * empty message is only two bytes on the wire but uses far more memory once decoded.
  */
 function countMessages(bytes: Uint8Array): number {
   const reader = new WireReader(bytes, { subject: "frame" });

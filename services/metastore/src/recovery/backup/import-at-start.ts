@@ -6,8 +6,8 @@ import { bucketSource, folderSource, type ImportSource } from "./import-source.t
 
 export interface ImportSettings {
   /**
-   * The directory to import a snapshot from, or an empty string if unset. It cannot be combined
-   * with `snapshotsImportKey`.
+   * The directory to import a snapshot from, or an empty string if none is configured. This setting
+   * cannot be combined with `snapshotsImportKey`.
    */
   readonly snapshotsImportDir: string;
   readonly snapshotsImportKey: string;

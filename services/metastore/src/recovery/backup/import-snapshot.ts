@@ -11,7 +11,7 @@ import { planImport, type ImportPlan } from "./plan-import.ts";
 
 export interface ImportDeps extends Pick<StorageDeps, "directory" | "openKv" | "snapshots"> {
   /**
-   * A scratch state machine into which the snapshot is decoded for validation. It must not be the
+   * A scratch state machine, used only to check that the snapshot can be decoded. Do not pass the
    * instance that serves queries.
    */
   readonly stateMachine: StateMachine<unknown>;
@@ -29,8 +29,8 @@ const DIGEST_BYTES = 32;
  * metastore's files.
  *
  * The whole snapshot is verified and decoded before anything is written. The metastore never starts
- * from a partial import. After an interruption, it is either still empty or refuses to start until
- * the import is run again.
+ * from a partial import. If the import is interrupted, the metastore either remains empty or
+ * refuses to start until the import is run again.
  *
  * @throws {FailedPreconditionError} if the metastore is not empty, or there is no valid snapshot.
  * @throws {KvLockedError} if another process is using the files.

@@ -16,7 +16,7 @@ import type { ClusterSettings } from "../../raft/replicated-log/open-storage.ts"
 export interface ImportFindings {
   readonly cluster: ClusterSettings;
   readonly snapshot: {
-    /** SHA-256 from the footer of the file, in hex. */
+    /** The SHA-256 digest stored in the snapshot file's footer, in hex. */
     readonly digest: string;
     readonly position: LogPosition;
   };
@@ -55,8 +55,8 @@ export function planImport(findings: ImportFindings): ImportPlan {
       break;
   }
   if (!findings.logIsEmpty) return refuse("the metastore is not empty: it has a log");
-  // An interrupted import may have left behind a snapshot with the index we are importing, so only
-  // snapshots with a different index count as existing data.
+  // An interrupted import may have left behind a copy of this very snapshot. We therefore count a
+  // snapshot as existing data only if it has a different log index.
   const { index, term, chain } = snapshot.position;
   if (findings.snapshotIndexes.some((other) => other !== index)) {
     return refuse("the metastore is not empty: it has snapshots");

@@ -6,9 +6,9 @@ export interface StoredCopy {
 }
 
 /**
- * Chooses which snapshot backups to remove so that only the `retain` most recent backups are left.
- * Backups are ordered by upload time rather than by log index, because the index restarts at 1 when
- * a cluster is recreated under the same name.
+ * Chooses which snapshot backups to remove, keeping only the most recent ones. `retain` is the
+ * number of backups to keep. Backups are ordered by upload time rather than by log index, because
+ * the index restarts at 1 when a cluster is recreated under the same name.
  *
  * @param copies - the objects in the cluster's backup folder. Objects that are not backups are
  *   ignored.

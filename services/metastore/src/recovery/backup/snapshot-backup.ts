@@ -57,9 +57,9 @@ interface Snapshot {
 }
 
 /**
- * Backs up the newest snapshot to the bucket, so that the state survives the loss of the nodes'
- * disks. The snapshot is verified before it is uploaded. The metastore can run without backups, so
- * errors are never thrown. They are reported to the observer and returned in the outcome instead.
+ * Verifies the newest snapshot and backs it up to the bucket, so that the state survives the loss
+ * of the nodes' disks. The metastore can run without backups, so a failed backup does not throw.
+ * Instead, the error is reported to the observer and returned in the outcome.
  */
 export class SnapshotBackup {
   readonly #deps: SnapshotBackupDeps;

@@ -17,7 +17,10 @@ import { asideName, BUILT_HARD_STATE_FILE, BUILT_SNAPSHOTS_FOLDER, type Folders 
 
 export interface BuildDeps {
   readonly folders: Folders<Directory>;
-  /** Opens the named directory alongside the snapshot directory, creating it if necessary. */
+  /**
+   * Opens the directory called `name`, creating it if necessary. It is a sibling of the snapshot
+   * directory.
+   */
   readonly openSnapshots: (name: string) => Promise<Directory>;
   readonly newStateMachine: () => StateMachine<unknown>;
   readonly clock: Clock;

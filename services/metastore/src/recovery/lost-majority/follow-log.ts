@@ -20,8 +20,7 @@ export interface FollowDeps {
 }
 
 /**
- * Applies all log entries after `from` up to and including `end`, whether or not they were
- * committed.
+ * Applies the log entries in the range `(from, end]`, whether or not they were committed.
  *
  * @returns the membership from the last membership entry, or undefined if there was no such entry.
  * @throws {FailedPreconditionError} if an entry requires a newer version of Hearth.

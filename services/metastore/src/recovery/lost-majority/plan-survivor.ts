@@ -16,7 +16,7 @@ import type { RecoveryPlan } from "../../raft/replicated-log/recovery.ts";
 export interface SurvivorFindings {
   readonly cluster: ClusterSettings;
   readonly hardState: HardState;
-  /** Log index of the snapshot that the log continues from. */
+  /** The index of the last log entry that the node's snapshot covers. */
   readonly snapshotIndex: number;
   /** Position of the last log entry. */
   readonly end: LogPosition;
@@ -28,8 +28,8 @@ export interface SurvivorFindings {
    */
   readonly isMembershipOfSettings: boolean;
   /**
-   * Leftover files from an earlier recovery. They block this recovery, because moving the old state
-   * aside would overwrite them.
+   * Files left over from an earlier recovery. They block this recovery, which would overwrite them
+   * when it moves the old state aside.
    */
   readonly inTheWay: readonly string[];
 }

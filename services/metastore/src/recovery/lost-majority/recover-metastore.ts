@@ -16,8 +16,8 @@ export interface RecoverMetastoreDeps {
 }
 
 /**
- * Recovers a Raft group that has permanently lost its majority (see `recoverNode`). The settings
- * give the directories of the surviving node, whose server must be stopped first.
+ * Recovers a Raft group that has permanently lost its majority (see `recoverNode`). `settings`
+ * specifies the surviving node's directories. That node must be stopped first.
  *
  * @param acceptDataLoss - if false, performs a dry run that only reports what the recovery would
  *   do.

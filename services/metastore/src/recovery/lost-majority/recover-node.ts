@@ -43,11 +43,11 @@ export interface RecoverNodeSettings extends BuildSettings {
 }
 
 export type RecoveryOutcome =
-  /** The result of a dry run, which describes what the recovery would do. */
+  /** The result of a dry run. It describes what the recovery would do. */
   | { readonly type: "planned"; readonly survivor: Survivor }
   /**
-   * A dry run found that an earlier recovery was interrupted after the point of no return and still
-   * has to be finished.
+   * The result of a dry run that found an unfinished recovery. That recovery was interrupted after
+   * the point of no return, so it has to be completed.
    */
   | { readonly type: "unfinished"; readonly recovered: HardState }
   | { readonly type: "recovered"; readonly recovered: HardState; readonly survivor: Survivor | undefined };

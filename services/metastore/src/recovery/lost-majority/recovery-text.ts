@@ -6,7 +6,10 @@ import type { Survivor } from "./plan-survivor.ts";
 import type { RecoveryOutcome, RecoveryStep } from "./recover-node.ts";
 import { asideName } from "./swap.ts";
 
-/** Formats the messages shown to the operator during a recovery. Each line ends with a newline. */
+/**
+ * Returns the progress message that the operator sees for a recovery step. The message ends with a
+ * newline.
+ */
 
 export function stepText(step: RecoveryStep): string {
   switch (step.type) {

@@ -31,7 +31,7 @@ export const BUILT_SNAPSHOTS_FOLDER = "snapshots.recovering";
 export interface Folders<T> {
   /** The directory that contains the hard state and the log. */
   readonly raft: T;
-  /** Parent of the snapshots folder. */
+  /** The directory that contains the snapshots folder. */
   readonly snapshots: T;
 }
 
@@ -55,8 +55,8 @@ export function asideName(name: string, epoch: number): string {
 
 /**
  * Returns the names of existing files that the swap would overwrite. A node never enters the same
- * epoch twice, so such files must be left over from recovering a different node in the same
- * directories.
+ * epoch twice, so such files can only exist if a different node was previously recovered in the
+ * same directories.
  */
 export function namesInTheWay({ raft, snapshots }: FolderNames, epoch: number): string[] {
   const log = asideName(LOG_FOLDER, epoch);
@@ -71,14 +71,15 @@ export function namesInTheWay({ raft, snapshots }: FolderNames, epoch: number): 
 export function planSwap({ raft, snapshots }: FolderNames, epoch: number): Rename[] {
   const renames: Rename[] = [];
   const oldLog = asideName(LOG_FOLDER, epoch);
-  // Move the old log aside, unless an earlier attempt already did. In that case, a failed startup
-  // may have created a new log here, but it is empty and can stay.
+  // Move the old log aside, unless an earlier recovery attempt has already moved it. A failed
+  // startup since that attempt may have created a new log, but the new log is empty and can stay.
   if (raft.includes(LOG_FOLDER) && !raft.includes(oldLog)) {
     renames.push({ folder: "raft", from: LOG_FOLDER, to: oldLog });
   }
   // If the staging directory still exists, the new snapshot has yet to be moved into place. First
-  // move the old snapshots aside, unless an earlier attempt already did. In that case, a failed
-  // startup may have created a new snapshot directory here, but it is empty and safe to replace.
+  // move the old snapshots aside, unless an earlier attempt already did so. A failed startup after
+  // such an attempt may have recreated the snapshot directory, but that directory is empty and safe
+  // to replace.
   if (snapshots.includes(BUILT_SNAPSHOTS_FOLDER)) {
     const oldSnapshots = asideName(SNAPSHOTS_FOLDER, epoch);
     if (snapshots.includes(SNAPSHOTS_FOLDER) && !snapshots.includes(oldSnapshots)) {

@@ -24,13 +24,13 @@ export interface BlockRegistrationDeps {
 
 /**
  * Registers blocks with the metastore in batches, sending one batch while the next is being filled.
- * Callers must read a block's object immediately before adding the block, because each request
- * assures the metastore that the objects were just read.
+ * Each request tells the metastore that we have just read the blocks' objects, so callers must add
+ * a block right after reading its object.
  */
 export class BlockRegistration {
   readonly #deps: BlockRegistrationDeps;
   readonly #batcher: Batcher<ReadBlock>;
-  /** Settles when the request for the batch in flight has finished. */
+  /** A promise that settles when the current batch's registration request has finished. */
   #sending: Promise<void> = Promise.resolve();
 
   constructor(limits: BatchLimits, deps: BlockRegistrationDeps) {
@@ -58,7 +58,7 @@ export class BlockRegistration {
     await Promise.allSettled([this.#sending]);
   }
 
-  /** Sends a batch after the previous one has finished. */
+  /** Waits for the previous batch to finish, and then starts sending `batch` in the background. */
   async #sendBehind(batch: readonly ReadBlock[] | undefined, signal: AbortSignal): Promise<void> {
     if (!batch) return;
     await this.#sending;

@@ -37,7 +37,7 @@ export interface InventoryPlan {
   orphaned: number;
   /**
    * The blocks whose rows may end up in the index more than once. Unlike the other fields, this
-   * also covers blocks that are already registered.
+   * list can include blocks that are already registered.
    */
   doubtful: InventoryEntry[];
 }
@@ -78,8 +78,8 @@ export class BucketInventory {
   }
 
   /**
-   * Records the metadata of a block produced by compaction (level 1 or higher). Until this is
-   * called, the planner does not know which source blocks it replaces.
+   * Records the metadata of a block produced by compaction (level 1 or higher). The planner needs
+   * this metadata to know which source blocks were replaced.
    */
   noteMerged({ key, id }: InventoryEntry, { shard, level, tenant, minTimeMs, origin }: BlockMeta): void {
     const packed = origin && packOrigin(origin);
@@ -94,17 +94,18 @@ export class BucketInventory {
   }
 
   /**
-   * Works out which blocks still need to be registered. Marking an entry as `left-out` can change
-   * the result, because that block no longer supersedes its sources.
+   * Works out which blocks still need to be registered. The result can change after a block is
+   * marked as `left-out`, because such a block no longer supersedes its sources.
    *
-   * @throws the signal's reason if it aborts.
+   * @throws the abort reason if `signal` aborts.
    */
   async plan(clock: Pick<Clock, "sleep">, signal: AbortSignal): Promise<InventoryPlan> {
     const plan: InventoryPlan = { toRegister: [], superseded: 0, orphaned: 0, doubtful: [] };
     const there = this.#entries.filter(({ state }) => state !== "left-out");
     for (const entries of Map.groupBy(there, ({ shard }) => shard).values()) {
       this.#planShard(entries, plan);
-      // Planning a large bucket takes minutes, so yield to the event loop between shards.
+      // Planning the rebuild can take minutes for a large bucket, so yield to the event loop
+      // between shards.
       await clock.sleep(0, signal);
     }
     return plan;
@@ -117,8 +118,8 @@ export class BucketInventory {
     });
     for (const entry of entries) {
       const isRedundant = superseded.has(entry.id) || orphaned.has(entry.id);
-      // A block that was registered under an earlier plan may now turn out to be redundant. Its
-      // rows are then in the index twice, so we report it as doubtful too.
+      // A block that we registered in an earlier planning round may now turn out to be redundant.
+      // Its rows are then in the index twice, so we add the block to the `doubtful` list.
       if (doubtful.has(entry.id) || (isRedundant && entry.state === "registered")) plan.doubtful.push(entry);
       if (entry.state !== "open") continue;
       if (superseded.has(entry.id)) plan.superseded++;

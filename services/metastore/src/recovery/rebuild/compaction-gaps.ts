@@ -10,21 +10,25 @@ type TimeRange = readonly [number, number];
  * built from. If one of those blocks still exists and we register it, its rows end up in the index
  * twice. The timestamps in block IDs let us narrow down which existing blocks are at risk:
  *
- * - **Blocks at a lower level than the missing block.** The missing block's data starts no earlier
- *   than the block it was merged into, and ends at the timestamp in its own ID. An existing block
- *   is at risk only if it, or one of its sources, has a timestamp in that range.
+ * - **Blocks at a lower level than the missing block.** The missing block's data lies in a known
+ *   time range. The range starts at `minTimeMs` of the block that replaced it, and ends at the
+ *   timestamp in the missing block's ID. An existing block is at risk only if it, or one of its
+ *   sources, has a timestamp in that range.
  * - **Blocks at the same level as the missing block.** Two such blocks can share a source only if a
- *   job, or part of a job, was run twice. In that case, the timestamp of one block matches the
- *   timestamp of a source of the other.
+ *   job, or part of a job, was run twice. In that case, one of the two blocks has the same
+ *   timestamp as one of the other block's sources.
  */
 export class CompactionGaps {
   /**
-   * The time ranges that the missing blocks' rows may fall in, indexed by level and then by tenant.
+   * The time ranges that may contain rows from the missing blocks, keyed by level and then by
+   * tenant.
    */
   readonly #ranges = new Map<number, Map<string, TimeRange[]>>();
   /** The union of all time ranges in `#ranges`, across levels and tenants. */
   #allRanges: TimeRange[] = [];
-  /** The timestamps in the missing blocks' IDs, indexed by level and then by tenant. */
+  /**
+   * The timestamps encoded in the IDs of the missing blocks, indexed by level and then by tenant.
+   */
   readonly #times = new Map<number, Map<string, Set<number>>>();
 
   /**
@@ -34,8 +38,8 @@ export class CompactionGaps {
    * @param level - the compaction level of those sources.
    */
   add(block: MergedBlock, missing: readonly string[], level: number): void {
-    // Missing segments can be ignored. A segment is not built from other blocks, so it cannot
-    // contain their rows.
+    // Ignore missing segments (level 0). Segments are not produced by merging, so they cannot
+    // contain rows from other blocks.
     if (level < 1 || missing.length === 0) return;
     const times = missing.map(ulidTimeMs);
     entryOf(this.#ranges, level, block.tenant, () => []).push([
@@ -90,7 +94,7 @@ function entryOf<T>(map: Map<number, Map<string, T>>, level: number, tenant: str
   return entry;
 }
 
-/** Combines ranges that touch or overlap, and sorts them. */
+/** Merges ranges that touch or overlap, and returns the result in sorted order. */
 function united(ranges: readonly TimeRange[]): TimeRange[] {
   const out: TimeRange[] = [];
   for (const [from, to] of ranges.toSorted((a, b) => a[0] - b[0])) {

@@ -5,8 +5,8 @@ import { settleSourceLevels, sourceLevelsOf, type UnsettledGroup } from "./sourc
  * Groups a shard's compaction outputs by the job that produced them. Returns the groups indexed by
  * the level of their sources.
  *
- * An output is skipped if one of its listed sources has an impossible level, such as a level higher
- * than its own. Trusting such metadata could make two blocks supersede each other.
+ * An output is skipped if it lists a source with an impossible level, such as a level above the
+ * output's. Trusting such metadata could make two blocks supersede each other.
  *
  * @param levelOf - returns the level of a block, or undefined if the block is not in the bucket.
  */

@@ -1,13 +1,12 @@
 /**
  * Removes outdated blocks from an index that was restored from a backup. Such an index still lists
- * blocks that were compacted or deleted after the backup was taken. If they stayed in the index
- * alongside their replacements, queries would either count their rows twice or warn about missing
- * objects forever.
+ * blocks that were compacted or deleted after the backup was taken. If these blocks stayed in the
+ * index, queries would either count rows twice or warn about missing objects forever.
  *
- * Dropping a block from the index also deletes its object. We do not rely on the rebuild's own
- * findings for this, because the rebuild may have been pointed at the wrong bucket. A block counts
- * as replaced only if the index confirms that it has the replacements. It counts as missing only if
- * the metastore itself cannot find the object.
+ * Dropping a block from the index also deletes its object, so we must be sure that the block is
+ * outdated. The rebuild's own findings are not enough, because the rebuild may have been pointed at
+ * the wrong bucket. A block counts as replaced only if its replacements are confirmed to be in the
+ * index. A block counts as missing only if the metastore itself cannot find the object.
  */
 import type { Client } from "@connectrpc/connect";
 import type { CompactionAdminService, IndexService } from "@hearth/proto/hearth/metastore/v1";
@@ -48,17 +47,18 @@ export async function removeOutdated(
 }
 
 async function findReplaced(deps: Deps, inventory: BucketInventory, signal: AbortSignal): Promise<string[]> {
-  // Confirm that each compaction output we registered is really in the index. If the metastore has
-  // previously given up on a block, it reports success without adding the block.
+  // Confirm that the compaction outputs that we registered are really in the index. If the
+  // metastore has previously written a block off as lost, registration reports success without
+  // adding the block.
   for (const entries of batchesOf(inventory.inState("registered").filter(({ isSegment }) => !isSegment))) {
     const lookUp = () => deps.restored.getBlocks({ ids: entries.map(({ id }) => id) }, { signal });
     const { blocks } = await retry(lookUp, OUTAGE_RETRIES, deps, signal);
     for (const entry of entries) if (!blocks.some(({ id }) => id === entry.id)) entry.state = "left-out";
   }
-  // A block that the plan wants to register holds rows that are still needed, so we protect it by
-  // marking it `left-out`. We repeat this until the plan has nothing left to register. The blocks
-  // that remain `open` are then safe to remove, because all of their rows are in blocks that the
-  // index has confirmed.
+  // If the plan wants to register a block, that block holds rows that are still needed. We mark
+  // such blocks as `left-out` to protect them from removal, and plan again until there is nothing
+  // left to register. The blocks that are still `open` at that point are safe to remove, because
+  // all of their rows are also in blocks that we know are in the index.
   for (;;) {
     const { toRegister } = await inventory.plan(deps.clock, signal);
     if (toRegister.length === 0) return inventory.inState("open").map(({ id }) => id);

@@ -13,31 +13,32 @@ export interface MergedBlock {
   /** The timestamp of the earliest profile in the block. */
   readonly minTimeMs: number;
   /**
-   * Describes how the block was produced. It is undefined if the block does not record its sources.
+   * Information about how the block was produced, or undefined if the block does not record its
+   * sources.
    */
   readonly origin: PackedOrigin | undefined;
 }
 
 /**
- * A compact representation of a block's origin. Size matters because the rebuild holds the origins
- * of all blocks in memory. Joining twenty source IDs into a single string halves the memory they
- * use.
+ * A compact representation of a block's origin. Size matters because the rebuild keeps every
+ * block's origin in memory. For a block with twenty sources, joining the source IDs into a single
+ * string halves their memory use.
  */
 export interface PackedOrigin {
   /** The IDs of the source blocks, sorted and concatenated without separators. */
   readonly sources: string;
   readonly outputCount: number;
   /**
-   * If the block was rewritten to drop deleted rows, this is the sequence number of the last
-   * deletion applied to it. A rewritten block has the same level as its source, but a higher
-   * deletion number. The value is 0 for a block produced by a merge.
+   * If the block is the result of a rewrite that dropped deleted rows, this is the number of the
+   * last deletion applied. If the block is the result of a merge, this is 0. A rewritten block has
+   * the same level as its source, but a higher deletion number.
    */
   readonly rewrite: number;
 }
 
 /** The outputs of one compaction job that are present in the bucket. */
 export interface OutputGroup {
-  /** Level of the outputs. */
+  /** The compaction level of the job's output blocks. */
   readonly level: number;
   /**
    * The level of the source blocks. For a merge, this is one level below the outputs. For a
@@ -45,14 +46,14 @@ export interface OutputGroup {
    * level or the level of a finer tier.
    */
   readonly sourceLevel: number;
-  /** Sources that exist in the bucket. */
+  /** The IDs of the source blocks that still exist in the bucket. */
   readonly present: readonly string[];
-  /** Sources that no longer exist. */
+  /** The IDs of the source blocks that are no longer in the bucket. */
   readonly missing: readonly string[];
   /**
    * The job's output blocks. The list is never empty, and normally has one block per tenant. A
-   * tenant has more only if a different version of Hearth reran the job and encoded the same rows
-   * differently.
+   * tenant has several blocks only if another version of Hearth reran the job and encoded the same
+   * rows differently.
    */
   readonly outputs: readonly MergedBlock[];
   /** See {@link PackedOrigin.rewrite}. */

@@ -56,11 +56,11 @@ import { groupOutputs } from "./group-outputs.ts";
 import { type MergedBlock, type OutputGroup } from "./output-group.ts";
 
 export interface BucketBlocks {
-  /** Blocks of level 0. */
+  /** The segments (level 0 blocks) in the bucket. */
   readonly segments: readonly { readonly id: string; readonly shard: number }[];
   /**
-   * The blocks at level 1 and above, with no duplicate IDs. Callers must omit unreadable blocks,
-   * because an unreadable block must not supersede its sources.
+   * The blocks at level 1 and above. Each ID may appear only once. Callers must omit unreadable
+   * blocks, because an unreadable block must not supersede its sources.
    */
   readonly merged: readonly MergedBlock[];
 }
@@ -70,9 +70,13 @@ export interface BucketBlocks {
  * that is neither superseded nor orphaned.
  */
 export interface SupersessionPlan {
-  /** The blocks to skip because they were merged into other blocks that will be registered. */
+  /**
+   * The blocks to skip, because compaction has merged them into other blocks that we will register.
+   */
   readonly superseded: ReadonlySet<string>;
-  /** Outputs that must not be registered, since other blocks hold the same rows. */
+  /**
+   * The compaction outputs that must not be registered, because other blocks hold the same rows.
+   */
   readonly orphaned: ReadonlySet<string>;
   /**
    * The blocks whose rows may end up in the index more than once. This can include blocks that have
@@ -100,7 +104,10 @@ export function planSupersession({ segments, merged }: BucketBlocks): Supersessi
   return plan;
 }
 
-/** Tracks which source blocks at one level have already been claimed by an accepted group. */
+/**
+ * Tracks which source blocks at one level are already covered by the compaction outputs that the
+ * plan has accepted.
+ */
 interface Claims {
   readonly byAny: Set<string>;
   readonly byComplete: Set<string>;
@@ -114,7 +121,7 @@ class ShardPlanner {
   readonly #doubtful: Set<string>;
   readonly #levels: ReadonlyMap<string, number>;
   readonly #gaps = new CompactionGaps();
-  /** Sources of the groups accepted so far. */
+  /** The IDs of the source blocks of all output groups that have been accepted so far. */
   readonly #compacted = new Set<string>();
 
   constructor(
@@ -145,8 +152,8 @@ class ShardPlanner {
   }
 
   /**
-   * Plans a set of groups whose sources are all at the same level. Merges are handled first,
-   * followed by rewrites from newest to oldest.
+   * Decides which of these groups of compaction outputs to register. Their source blocks must all
+   * be at the same level. Merges are handled first, followed by rewrites from newest to oldest.
    */
   #planSources(groups: readonly OutputGroup[]): void {
     const claims: Claims = { byAny: new Set(), byComplete: new Set() };
@@ -176,8 +183,9 @@ class ShardPlanner {
   }
 
   /**
-   * Returns whether a group can be skipped. This is the case if none of its outputs was compacted
-   * further and all of its data appears to exist in other blocks.
+   * Returns whether a group of compaction outputs can be left unregistered. This is the case if
+   * none of the outputs was compacted further, and all of their data appears to exist in other
+   * blocks.
    */
   #isRedundant(group: OutputGroup, claims: Claims): boolean {
     return !this.#isCompacted(group) && group.missing.every((id) => claims.byComplete.has(id));
@@ -227,7 +235,7 @@ function sourcesOf({ present, missing }: OutputGroup): readonly string[] {
   return [...present, ...missing];
 }
 
-/** Returns the sources that occur in more than one group. */
+/** Returns the source blocks that are listed by more than one output group. */
 function repeatedSources(groups: readonly OutputGroup[]): ReadonlySet<string> {
   const seen = new Set<string>();
   const repeated = new Set<string>();

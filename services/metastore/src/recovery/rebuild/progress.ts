@@ -22,8 +22,8 @@ export interface RebuildCounts {
    */
   readonly superseded: number;
   /**
-   * The number of compaction outputs skipped because their job never finished and other blocks hold
-   * the same rows.
+   * The number of compaction outputs that were skipped because their job never finished and other
+   * blocks hold the same rows.
    */
   readonly orphaned: number;
   /**

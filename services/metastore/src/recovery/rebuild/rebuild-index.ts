@@ -16,7 +16,7 @@ export interface RebuildDeps {
    */
   readonly index: BlockRegistrationDeps["index"];
   /**
-   * The client used to remove outdated blocks after the rebuild. Provide it only if the index was
+   * The client that removes outdated blocks after the rebuild. Set this field only if the index was
    * restored from a backup.
    */
   readonly restored?: RestoredIndex;
@@ -26,7 +26,7 @@ export interface RebuildDeps {
 }
 
 export interface RebuildObserver {
-  /** Called for each object that should be registered, but cannot be. */
+  /** Called for each object that belongs in the index but cannot be registered. */
   onRefusal(refusal: Refusal): void;
   /**
    * Called at the end of the rebuild for each object whose rows may be in the index more than once.
@@ -54,8 +54,8 @@ export const defaultRebuildSettings: RebuildSettings = {
 };
 
 /**
- * How far the bucket listing may run ahead of the metadata reads, in blocks. Segments do not count
- * toward this limit.
+ * The maximum number of blocks that may be listed but still waiting for their metadata to be read.
+ * Segments do not count toward this limit.
  */
 const LISTED_AHEAD = 100_000;
 
@@ -100,8 +100,8 @@ class Rebuild {
   readonly #registration: BlockRegistration;
   readonly #inventory = new BucketInventory();
   /**
-   * The entries that are waiting for the metastore's response to their registration, indexed by
-   * object key.
+   * The entries that we have sent to the metastore for registration and that are still awaiting a
+   * response, indexed by object key.
    */
   readonly #sent = new Map<string, InventoryEntry>();
   readonly #startMs: number;
@@ -152,8 +152,8 @@ class Rebuild {
   }
 
   /**
-   * Lists the bucket and reads the metadata of every block above level 0, to learn which sources it
-   * was compacted from.
+   * Lists the bucket and reads the metadata of every block above level 0, to learn which sources
+   * each block was compacted from.
    */
   async #readMerged(signal: AbortSignal): Promise<void> {
     const merged = bufferAhead(this.#listMerged(signal), LISTED_AHEAD);

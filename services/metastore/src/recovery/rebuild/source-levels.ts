@@ -1,7 +1,10 @@
 import { MAX_LEVEL } from "../../compaction/compaction-settings.ts";
 import type { OutputGroup } from "./output-group.ts";
 
-/** A group whose source level may be unknown because all its sources are gone. */
+/**
+ * An {@link OutputGroup} whose source level may still be unknown. The level can be unknown when
+ * none of the group's source blocks remain in the bucket.
+ */
 export type UnsettledGroup = Omit<OutputGroup, "sourceLevel"> & {
   readonly sourceLevel: number | undefined;
 };
@@ -23,10 +26,11 @@ export function sourceLevelsOf({
  * Fills in the source level of groups whose sources are all missing from the bucket.
  *
  * A tier block does not record whether it was built from regular blocks or from a finer tier. We
- * therefore copy the level from another group that has a source in common with it. The two groups
- * need the same source level, or the planner would never compare them. If there is no such group,
- * we assume the level just below the outputs. A wrong guess can cause needless warnings about
- * duplicate rows.
+ * therefore look for another group that shares a source block, and copy that group's source level.
+ * This matters because the planner only compares groups that have the same source level.
+ *
+ * If no other group shares a source, we assume that the sources were one level below the outputs. A
+ * wrong guess can cause needless warnings about duplicate rows.
  */
 export function settleSourceLevels(groups: readonly UnsettledGroup[]): OutputGroup[] {
   const known = new Map<string, number>();

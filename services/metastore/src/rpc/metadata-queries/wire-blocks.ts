@@ -14,8 +14,9 @@ export class WireBlocks {
   readonly #kept: RecentMap<string, WireBlockMeta>;
   /**
    * Assigns each partition object a unique number for use in cache keys. Restoring or rebuilding a
-   * partition changes its row numbers, which makes its cache entries stale. It also creates a new
-   * partition object, so the keys change and the stale entries are never hit.
+   * partition changes its row numbers, which makes its cache entries stale. However, both
+   * operations create a new partition object, so the keys change and the stale entries are never
+   * hit.
    */
   readonly #partitions = new WeakMap<Partition, number>();
   #partitionCount = 0;

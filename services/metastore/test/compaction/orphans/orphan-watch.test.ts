@@ -38,7 +38,10 @@ class Bench {
     this.sweep([]);
   }
 
-  /** Advances the log time in small steps, as regular polls from workers would in production. */
+  /**
+   * Advances the log time in small steps, imitating the regular worker polls that advance it in
+   * production.
+   */
   wait(ms: number): void {
     const endMs = this.nowMs + ms;
     while (this.nowMs < endMs) {
@@ -103,8 +106,8 @@ class Bench {
 }
 
 /**
- * Creates a harness and advances its clock by the grace period. Blocks created after that are
- * recent enough for orphan tracking to cover them.
+ * Creates a test harness and advances its clock past the first grace period. This is necessary
+ * because sweeps ignore objects that were created during that period.
  */
 function oldBench(): Bench {
   const bench = new Bench();

@@ -44,8 +44,8 @@ class Fixture {
   objectStore: Pick<ObjectStore, "list" | "getRange"> = this.bucket;
 
   /**
-   * Creates a fixture in which orphan tracking has been running for a full grace period, so that
-   * newly created blocks can be treated as orphans.
+   * Creates a fixture in which orphan tracking has already been running for a full grace period.
+   * Blocks that the test creates from then on are eligible to be treated as orphans.
    */
   static async old(): Promise<Fixture> {
     const fixture = new Fixture();

@@ -14,7 +14,7 @@ describe("three nodes, one with a wrong state", () => {
 
   const roleOf = ({ group }: SmallNode): string => group.log.status().role;
 
-  /** Keeps proposing commands until the node's divergence is detected and it stops. */
+  /** Keeps proposing commands until the divergence is detected and the node stops. */
   async function untilEnded(node: SmallNode): Promise<void> {
     while (roleOf(node) !== "corrupt") await groups.addTo(1);
   }

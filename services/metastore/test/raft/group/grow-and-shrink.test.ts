@@ -29,7 +29,7 @@ const POLL_MS = 10;
 const TIMEOUT_MS = 90_000;
 
 /**
- * Registers blocks one at a time in the background until it is stopped. Each block is sent to
+ * A background task that registers blocks one at a time until it is stopped. Each block is sent to
  * whichever member accepts it.
  */
 class Registering {
@@ -75,9 +75,9 @@ class Registering {
 }
 
 /**
- * Checks that a follower redirects calls to the leader when they require a minimum command version.
- * Only the leader knows which versions the members run, so a follower must not reject such calls as
- * unsupported.
+ * Makes calls that require a minimum command version, and checks that a follower redirects them to
+ * the leader. Only the leader knows which versions the members run, so a follower must not reject
+ * such calls as unsupported.
  */
 async function expectReferralToLeader({ metastore }: GroupMember): Promise<void> {
   const transport = inProcessTransport(metastore.services, []);

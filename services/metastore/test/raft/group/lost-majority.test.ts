@@ -98,8 +98,8 @@ async function isLeading(member: GroupMember): Promise<boolean> {
 }
 
 /**
- * Returns how many requests this node has refused because they were addressed to an earlier epoch
- * of its cluster.
+ * Returns the number of requests that this node has refused for being addressed to an earlier epoch
+ * of the cluster.
  */
 async function foreignRequests({ registry }: GroupMember): Promise<number> {
   const { body } = await registry.expose();
@@ -129,9 +129,9 @@ describe("a group of three that permanently lost two nodes", () => {
     async () => {
       const members = await Promise.all(trio.names.map((name) => trio.start(name)));
       await until(async () => (await Promise.all(members.map(isLeading))).includes(true));
-      // Wait until the group has claimed the bucket before registering any blocks. Once the index
-      // has blocks, the metastore recognizes its bucket by finding their objects in it, and this
-      // test never stores those objects.
+      // Wait until the group has claimed the bucket before registering any blocks. Otherwise, the
+      // metastore would check that it has the right bucket by looking for the objects of the
+      // registered blocks, and this test never stores those objects.
       await until(() => hasOwner(trio.bucket));
       const leader = members[(await Promise.all(members.map(isLeading))).indexOf(true)]!;
       const [survivor, wiped] = members.filter((member) => member !== leader);
@@ -157,8 +157,8 @@ describe("a group of three that permanently lost two nodes", () => {
       expect((await infoOf(old)).leaderId).toBe("");
       blocks.push(...(await register(alone, 5)));
 
-      // A wiped node can now reach both the survivor and the stale node. It must join the
-      // survivor's group.
+      // A wiped node can now reach both the survivor and the stale node. Check that the wiped node
+      // joins the survivor's group.
       await trio.wipe(wiped!.name);
       const joined = await trio.start(wiped!.name);
       await until(async () => (await votersOf(alone)).includes(joined.name));

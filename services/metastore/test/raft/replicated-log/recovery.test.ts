@@ -36,8 +36,8 @@ interface Disk {
   readonly log?: "empty";
   readonly logIdentity?: Stored<Identity>;
   /**
-   * The stored start position of the log (the index just before its first entry), or "damaged" if
-   * it is unreadable.
+   * The stored start position of the log (the index just before the first entry), or "damaged" if
+   * the position is unreadable.
    */
   readonly start?: number | "damaged";
   /** The indexes of the log entries that are on disk. */

@@ -214,7 +214,10 @@ describe("an Append that exceeds a frame", () => {
   });
 });
 
-/** Returns the index that precedes the message's entries, and the index of its last entry. */
+/**
+ * Returns the range of an Append message as a pair: the index just before its first entry, and the
+ * index of its last entry.
+ */
 function rangeOf(message: FrameMessage): unknown {
   return message.type === "append" && [message.prev.index, message.entries.at(-1)?.index];
 }

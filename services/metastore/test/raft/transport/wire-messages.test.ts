@@ -238,8 +238,8 @@ describe("decoding random bytes", () => {
 });
 
 /**
- * Replaces a message's entry payloads with their checksums, because comparing megabytes of data in
- * an assertion is slow.
+ * Replaces each entry payload in a message with its checksum, because comparing megabytes of data
+ * in an assertion is slow.
  */
 function summaryOf(message: FrameMessage): unknown {
   if (message.type !== "append") return message;

@@ -287,8 +287,8 @@ async function recoverUntil(own: SurvivorFiles, kill: Kill): Promise<boolean> {
 }
 
 /**
- * Returns dependencies that simulate a process kill just before the old log is renamed. At that
- * point the new state has been marked as valid, but the old files are all still in place.
+ * Returns dependencies that simulate killing the process just before the old log is renamed. At
+ * that point the new state has been marked as valid, but the old files are all still in place.
  */
 function killedAtLogRename(deps: RecoverNodeDeps): RecoverNodeDeps {
   const { raft } = deps.folders;
@@ -298,8 +298,9 @@ function killedAtLogRename(deps: RecoverNodeDeps): RecoverNodeDeps {
 }
 
 /**
- * Opens the node's storage and returns which state was found: "old", "new" or "neither". If the
- * node refuses to start, returns the reason instead.
+ * Opens the node's storage and returns which state it holds: "old" (from before the recovery),
+ * "new" (from after the recovery) or "neither". If the node refuses to start, returns the reason
+ * instead.
  */
 async function startAfter(own: SurvivorFiles): Promise<string> {
   const { storage, machine } = await own.open();

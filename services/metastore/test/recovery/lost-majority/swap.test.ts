@@ -97,7 +97,10 @@ class Disks {
     this.snapshots.crash();
   }
 
-  /** Returns which state a node would find if it started now. */
+  /**
+   * Returns what a node would find on disk if it started now: the old files, an unfinished swap or
+   * the new files.
+   */
   state(): "old" | "unfinished" | "new" {
     if (this.raft.names().includes("hard-state.recovering")) return "unfinished";
     return this.text(this.raft, "hard-state") === "old" ? "old" : "new";

@@ -76,7 +76,7 @@ class CompactedBucket {
     return Array.from(this.written.state.index.places(), ({ id }) => this.#objects.get(id)!.meta);
   }
 
-  /** The objects of the blocks that compaction has replaced, oldest first. */
+  /** The objects whose blocks have been replaced by compaction, oldest first. */
   get replaced(): BlockObject[] {
     const there = [...this.#objects.values()];
     return there.filter(({ meta }) => this.written.state.compaction.tombstones.has(meta.id));

@@ -149,8 +149,8 @@ describe("a rebuild of an index that is older than the last compaction", () => {
   }
 
   /**
-   * Runs a rebuild against the restored index, and returns the IDs of the blocks that are
-   * registered afterwards.
+   * Runs a rebuild against the restored index, and returns the IDs of all blocks in the resulting
+   * index.
    */
   async function rebuild(
     restored: Awaited<ReturnType<typeof outdatedIndex>>,

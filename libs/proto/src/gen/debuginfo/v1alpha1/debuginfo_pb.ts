@@ -2,9 +2,10 @@
 // @generated from file debuginfo/v1alpha1/debuginfo.proto (package debuginfo.v1alpha1, syntax proto3)
 /* eslint-disable */
 
-// An API for uploading executables with debug information, which is used to resolve native
-// addresses to function names. A client first calls ShouldInitiateUpload, then sends the file, and
-// finally calls UploadFinished. The file is sent as the raw body of this request:
+// The API for uploading executables that contain debug information. The debug information is used
+// to resolve native addresses to function names. A client first calls ShouldInitiateUpload, then
+// sends the file, and finally calls UploadFinished. The file is sent as the raw body of this
+// request:
 //
 //   POST /debuginfo.v1alpha1.DebuginfoService/Upload/{gnu_build_id}
 

@@ -108,7 +108,8 @@ export const PushResponseSchema: GenMessage<PushResponse> = /*@__PURE__*/
   messageDesc(file_push_v1_push, 3);
 
 /**
- * Accepts profiles. An acknowledged profile is stored and can be queried.
+ * Accepts profiles from clients. Once a push has been acknowledged, its profiles are stored and can
+ * be queried.
  *
  * @generated from service push.v1.PusherService
  */

@@ -24,7 +24,8 @@ export const file_querier_v1_querier: GenFile = /*@__PURE__*/
  */
 export type ProfileTypesRequest = Message<"querier.v1.ProfileTypesRequest"> & {
   /**
-   * If `start` and `end` are both 0, the range is the last hour.
+   * The time range to query, in Unix milliseconds. If `start` and `end` are both 0, the range
+   * defaults to the last hour.
    *
    * @generated from field: int64 start = 1;
    */
@@ -72,7 +73,7 @@ export type SeriesRequest = Message<"querier.v1.SeriesRequest"> & {
   matchers: string[];
 
   /**
-   * The names of the labels to return. An empty list returns all labels.
+   * The names of the labels to return. If the list is empty, all labels are returned.
    *
    * @generated from field: repeated string label_names = 2;
    */
@@ -125,7 +126,7 @@ export type SelectMergeStacktracesRequest = Message<"querier.v1.SelectMergeStack
   profileTypeID: string;
 
   /**
-   * Selects the series to query by their labels. Use `{}` to select every series.
+   * A label selector that chooses which series to query. Use `{}` to select every series.
    *
    * @generated from field: string label_selector = 2;
    */
@@ -167,7 +168,8 @@ export type SelectMergeStacktracesRequest = Message<"querier.v1.SelectMergeStack
   profileIdSelector: string[];
 
   /**
-   * Runs the query in the background. The client polls for the result by request ID.
+   * Asks the server to run the query in the background, so that the client can poll for the result
+   * by request ID. Hearth ignores this field and runs the query normally.
    *
    * @generated from field: optional querier.v1.AsyncQueryRequest async = 9;
    */
@@ -281,8 +283,8 @@ export type FlameGraph = Message<"querier.v1.FlameGraph"> & {
   levels: Level[];
 
   /**
-   * The overall total, and the largest self value of any bar. Both are in the unit of the profile
-   * type.
+   * The flame graph's total value, and the largest self value of any bar. Both are measured in the
+   * profile type's unit.
    *
    * @generated from field: int64 total = 3;
    */
@@ -535,8 +537,8 @@ export type SelectSeriesRequest = Message<"querier.v1.SelectSeriesRequest"> & {
   groupBy: string[];
 
   /**
-   * Width of a bucket in seconds, at least 0.001. Buckets end at `start`, `start + step`, and so
-   * on.
+   * The width of each time bucket in seconds. It must be at least 0.001. Buckets end at `start`,
+   * `start + step`, and so on.
    *
    * @generated from field: double step = 6;
    */
@@ -741,14 +743,14 @@ export type FlameGraphDiff = Message<"querier.v1.FlameGraphDiff"> & {
   maxSelf: bigint;
 
   /**
-   * Total of the left side.
+   * The total value on the left side of the diff.
    *
    * @generated from field: int64 leftTicks = 5;
    */
   leftTicks: bigint;
 
   /**
-   * Total of the right side.
+   * The total value of the right side of the diff.
    *
    * @generated from field: int64 rightTicks = 6;
    */
@@ -918,8 +920,8 @@ export const ProfileFormat = {
   FLAMEGRAPH: 1,
 
   /**
-   * The tree in a binary format. Nodes appear in pre-order, each as name length, name, self value
-   * and child count. All numbers are varints.
+   * The tree in a binary format. Nodes appear in pre-order, and each node consists of its name
+   * length, name, self value and child count. All numbers are varints.
    *
    * @generated from enum value: PROFILE_FORMAT_TREE = 2;
    */
@@ -1014,7 +1016,7 @@ export const AsyncQueryStatusSchema: GenEnum<AsyncQueryStatus> = /*@__PURE__*/
   enumDesc(file_querier_v1_querier, 2);
 
 /**
- * Selects what each point of the heatmap represents. It must be specified.
+ * Selects what each point of the heatmap represents. Every request must specify a type.
  *
  * @generated from enum querier.v1.HeatmapQueryType
  */
@@ -1040,7 +1042,7 @@ export const HeatmapQueryType = {
 } as const;
 
 /**
- * Selects what each point of the heatmap represents. It must be specified.
+ * Selects what each point of the heatmap represents. Every request must specify a type.
  *
  * @generated from enum querier.v1.HeatmapQueryType
  */
@@ -1132,7 +1134,7 @@ export const QuerierService: GenService<{
     output: typeof ProfileSchema;
   },
   /**
-   * Returns the totals of matching profiles as time series.
+   * Returns time series that show the total values of the matching profiles.
    *
    * @generated from rpc querier.v1.QuerierService.SelectSeries
    */

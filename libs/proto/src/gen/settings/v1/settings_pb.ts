@@ -226,7 +226,8 @@ export type RecordingRule = Message<"settings.v1.RecordingRule"> & {
   generation: bigint;
 
   /**
-   * Sums only the samples that contain a given function. If unset, whole profiles are summed.
+   * Restricts the metric to samples whose stack trace contains a given function. If unset, all
+   * samples are summed.
    *
    * @generated from field: optional settings.v1.StacktraceFilter stacktrace_filter = 8;
    */
@@ -353,7 +354,8 @@ export type UpsertRecordingRuleRequest = Message<"settings.v1.UpsertRecordingRul
   externalLabels: LabelPair[];
 
   /**
-   * The generation of the rule that the client last read, used to detect conflicting changes.
+   * The rule's generation at the time the client last read it. This value is used to detect
+   * conflicting changes.
    *
    * @generated from field: int64 generation = 6;
    */
@@ -424,7 +426,7 @@ export const DeleteRecordingRuleResponseSchema: GenMessage<DeleteRecordingRuleRe
  */
 export const MetricType = {
   /**
-   * The value of the function including its callees.
+   * The function's total value, which includes its callees.
    *
    * @generated from enum value: TOTAL = 0;
    */
@@ -443,7 +445,7 @@ export const MetricTypeSchema: GenEnum<MetricType> = /*@__PURE__*/
   enumDesc(file_settings_v1_settings, 0);
 
 /**
- * Stores named values for each tenant. A request must name a single tenant.
+ * Stores named values for each tenant. Each request must specify exactly one tenant.
  *
  * @generated from service settings.v1.SettingsService
  */

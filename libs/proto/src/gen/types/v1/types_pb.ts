@@ -199,8 +199,8 @@ export const PointSchema: GenMessage<Point> = /*@__PURE__*/
   messageDesc(file_types_v1_types, 5);
 
 /**
- * A stored profile or span that serves as an example of the data behind a time series point or a
- * heatmap cell.
+ * A stored profile or span that serves as an example. It shows some of the data behind a point in a
+ * time series or a cell in a heatmap.
  *
  * @generated from message types.v1.Exemplar
  */
@@ -308,8 +308,8 @@ export const GetProfileStatsResponseSchema: GenMessage<GetProfileStatsResponse> 
  */
 export type GoPGO = Message<"types.v1.GoPGO"> & {
   /**
-   * The number of locations to keep in each stack trace, counted from the leaf. A value of 0 keeps
-   * all locations.
+   * The number of locations to keep in each stack trace, starting from the leaf frame. A value of 0
+   * keeps all locations.
    *
    * @generated from field: uint32 keep_locations = 1;
    */
@@ -592,7 +592,7 @@ export const ExemplarTypeSchema: GenEnum<ExemplarType> = /*@__PURE__*/
   enumDesc(file_types_v1_types, 0);
 
 /**
- * Determines how the values in one bucket are combined.
+ * Determines how the values in one time bucket are combined.
  *
  * @generated from enum types.v1.TimeSeriesAggregationType
  */
@@ -609,7 +609,7 @@ export const TimeSeriesAggregationType = {
 } as const;
 
 /**
- * Determines how the values in one bucket are combined.
+ * Determines how the values in one time bucket are combined.
  *
  * @generated from enum types.v1.TimeSeriesAggregationType
  */

@@ -73,7 +73,8 @@ export const GithubLoginRequestSchema: GenMessage<GithubLoginRequest> = /*@__PUR
  */
 export type GithubLoginResponse = Message<"vcs.v1.GithubLoginResponse"> & {
   /**
-   * The complete `Set-Cookie` header value for the session. It is provided for older clients.
+   * The complete `Set-Cookie` header value for the session. This field is kept for backward
+   * compatibility.
    *
    * @generated from field: string cookie = 1;
    */
@@ -412,7 +413,7 @@ export const VCSService: GenService<{
     output: typeof GithubLoginResponseSchema;
   },
   /**
-   * Exchanges the session in the cookie for a fresh one.
+   * Refreshes the GitHub session that is stored in the caller's cookie.
    *
    * @generated from rpc vcs.v1.VCSService.GithubRefresh
    */

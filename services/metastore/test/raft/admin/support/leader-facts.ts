@@ -3,8 +3,8 @@ import type { Membership, NodeId, PeerStatus } from "@hearth/raft";
 import type { LeaderFacts } from "../../../../src/raft/admin/plan.ts";
 
 /**
- * Builds the leader's view of a group in which `a/0` leads `b/0` and `c/0`. By default, all nodes
- * are responsive and up to date.
+ * Builds the leader's view of a three-node group, with `a/0` as the leader and `b/0` and `c/0` as
+ * followers. By default, all nodes are responsive and up to date.
  */
 export function leaderFacts(
   changes: Partial<Membership> & {

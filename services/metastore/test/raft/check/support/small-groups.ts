@@ -25,13 +25,13 @@ export const CHECKPOINT_ENTRIES = 10;
 
 /**
  * A state machine that keeps a running sum. Each command is two bytes: a command version and the
- * number to add. Applying a command returns its version.
+ * number to add. The result of applying a command is the command's version.
  */
 export class AddingMachine implements StateMachine<number> {
   sum = 0;
   /**
-   * If true, the machine adds an extra 1 for every command, so that its state diverges from the
-   * other nodes.
+   * If true, this state machine adds an extra 1 for every command, so that the node diverges from
+   * the rest of the group.
    */
   isWrong = false;
   readonly #version: number;
@@ -73,8 +73,8 @@ export interface SmallNode {
 }
 
 /**
- * Runs Raft nodes with a simple state machine, using real disks and sockets. The nodes compare
- * their states many times per second.
+ * Runs Raft nodes that use real disks and sockets but a simple test state machine. The nodes
+ * compare their states many times per second.
  */
 export class SmallGroups implements AsyncDisposable {
   readonly #folder: string;

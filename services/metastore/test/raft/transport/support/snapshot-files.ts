@@ -26,7 +26,7 @@ export function headerOf(index: number, chain = 77): SnapshotHeader {
   };
 }
 
-/** Creates a snapshot that holds `sizeBytes` bytes of state, and opens it for sending. */
+/** Creates a snapshot with `sizeBytes` bytes of state, and opens the snapshot file for sending. */
 export async function snapshotOf(
   options: { index?: number; chain?: number; sizeBytes?: number; term?: number } = {},
 ): Promise<OutgoingSnapshot> {

@@ -104,8 +104,8 @@ export const Health: GenService<{
     output: typeof HealthCheckResponseSchema;
   },
   /**
-   * Streams the current status and every change until the caller cancels. An unknown service is
-   * reported as SERVICE_UNKNOWN until it appears.
+   * Sends the current status, and then streams every status change until the caller cancels. As
+   * long as the server does not know the service, the status is SERVICE_UNKNOWN.
    *
    * @generated from rpc grpc.health.v1.Health.Watch
    */

@@ -99,8 +99,8 @@ export type BlockMeta = Message<"hearth.block.v1.BlockMeta"> & {
   stringTable: string[];
 
   /**
-   * Describes the merge that produced the block. It is not set for segments. In the metastore's
-   * copy of the metadata, only `origin.deletions_applied` is filled in.
+   * Describes the merge that produced the block. This field is not set for segments. In the
+   * metastore's copy of the metadata, only `origin.deletions_applied` is filled in.
    *
    * @generated from field: hearth.block.v1.Origin origin = 12;
    */
@@ -115,7 +115,7 @@ export const BlockMetaSchema: GenMessage<BlockMeta> = /*@__PURE__*/
   messageDesc(file_hearth_block_v1_block, 0);
 
 /**
- * The merge that produced a block.
+ * Describes the merge that produced a block.
  *
  * @generated from message hearth.block.v1.Origin
  */
@@ -253,7 +253,7 @@ export const DatasetSchema: GenMessage<Dataset> = /*@__PURE__*/
   messageDesc(file_hearth_block_v1_block, 2);
 
 /**
- * A contiguous part of a dataset with its own codec and checksum.
+ * A contiguous part of a dataset. Each section has its own codec and checksum.
  *
  * @generated from message hearth.block.v1.Section
  */

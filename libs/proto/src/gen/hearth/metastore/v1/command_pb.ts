@@ -350,9 +350,9 @@ export type GatherDays = Message<"hearth.metastore.v1.GatherDays"> & {
   beforeMs: bigint;
 
   /**
-   * The maximum amount of stored data that a job may merge for any one service. We limit it because
-   * a query has to read the service's whole dataset in the output block, even when it needs only
-   * part of the day.
+   * The maximum amount of stored data that a job may merge for any one service. The limit exists
+   * because a query must read the service's whole dataset from the output block, even if the query
+   * covers only part of the day.
    *
    * @generated from field: uint64 max_dataset_bytes = 3;
    */
@@ -584,7 +584,7 @@ export const UnknownObjectSchema: GenMessage<UnknownObject> = /*@__PURE__*/
   messageDesc(file_hearth_metastore_v1_command, 13);
 
 /**
- * Deletes a tenant's rows that match the given labels and time range.
+ * Deletes the rows that belong to a tenant and match the given labels and time range.
  *
  * @generated from message hearth.metastore.v1.RequestDeletionCommand
  */
@@ -600,8 +600,8 @@ export type RequestDeletionCommand = Message<"hearth.metastore.v1.RequestDeletio
   matchers: LabelMatcher[];
 
   /**
-   * The time range to delete, in Unix milliseconds, with an exclusive end. Profiles with a
-   * timestamp later than the time of the request are never deleted.
+   * The time range to delete, in Unix milliseconds. The end is exclusive. A profile is never
+   * deleted if its timestamp is later than the time of the request.
    *
    * @generated from field: int64 start_time_ms = 3;
    */

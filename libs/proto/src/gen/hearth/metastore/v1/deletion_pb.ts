@@ -246,8 +246,8 @@ export type DeletionStatus = Message<"hearth.metastore.v1.DeletionStatus"> & {
   clearedMs: bigint;
 
   /**
-   * When the last object containing deleted rows was removed from the bucket, or 0 if that has not
-   * happened yet.
+   * The time at which the last object containing deleted rows was removed from the bucket, or 0 if
+   * that has not happened yet.
    *
    * @generated from field: int64 gone_ms = 10;
    */

@@ -37,8 +37,8 @@ export const GetCompactionReportRequestSchema: GenMessage<GetCompactionReportReq
  */
 export type GetCompactionReportResponse = Message<"hearth.metastore.v1.GetCompactionReportResponse"> & {
   /**
-   * The timestamp of the last applied command. The metastore uses it as the current time for all
-   * planning.
+   * The timestamp of the last applied command. The metastore treats this timestamp as the current
+   * time for all planning.
    *
    * @generated from field: int64 log_time_ms = 1;
    */
@@ -268,7 +268,7 @@ export const QuarantinedBlockSchema: GenMessage<QuarantinedBlock> = /*@__PURE__*
 export type TombstoneReport = Message<"hearth.metastore.v1.TombstoneReport"> & {
   /**
    * The number and total size of the objects that are waiting to be removed from the bucket.
-   * `oldest_since_ms` is the earliest time at which any of them left the index.
+   * `oldest_since_ms` is the time at which the longest-waiting object was dropped from the index.
    *
    * @generated from field: uint32 stored_count = 1;
    */
@@ -336,8 +336,8 @@ export type TenantReport = Message<"hearth.metastore.v1.TenantReport"> & {
   retentionMs: bigint;
 
   /**
-   * The times at which the oldest and the newest of the tenant's stored data will expire. Both are
-   * 0 if the data is kept forever.
+   * The times at which the tenant's oldest and newest data will expire. Both are 0 if the data is
+   * kept forever.
    *
    * @generated from field: int64 expiry_begins_ms = 7;
    */
@@ -415,8 +415,9 @@ export type ReleaseBlocksRequest = Message<"hearth.metastore.v1.ReleaseBlocksReq
   blocks: string[];
 
   /**
-   * If true, the listed blocks are removed from the index instead of being released, and any data
-   * in them that is still readable is lost. In this case, `blocks` must not be empty.
+   * If true, the listed blocks are removed from the index instead of being released from
+   * quarantine. All their data is lost, even if some of it is still readable. When this is set,
+   * `blocks` must not be empty.
    *
    * @generated from field: bool give_up = 2;
    */
@@ -493,7 +494,7 @@ export const FindMissingBlocksResponseSchema: GenMessage<FindMissingBlocksRespon
 
 /**
  * Identifies one assignment of a job to a worker. The token increases every time the job is
- * assigned, and the metastore refuses claims with an outdated token.
+ * assigned, and the metastore refuses any claim whose token is outdated.
  *
  * @generated from message hearth.metastore.v1.JobClaim
  */
@@ -784,7 +785,7 @@ export type PollJobsResponse = Message<"hearth.metastore.v1.PollJobsResponse"> &
   deletions: DeletionJob[];
 
   /**
-   * Claims that are no longer valid. The worker should stop these jobs.
+   * The worker's job claims that are no longer valid. The worker should stop running these jobs.
    *
    * @generated from field: repeated hearth.metastore.v1.JobClaim revoked = 3;
    */
@@ -868,14 +869,14 @@ export type CompactionJob = Message<"hearth.metastore.v1.CompactionJob"> & {
   sources: BlockMeta[];
 
   /**
-   * The deletions to apply. The worker drops all rows that they match.
+   * The deletions to apply. The worker drops every row that matches any of them.
    *
    * @generated from field: repeated hearth.metastore.v1.DataDeletion deletions = 5;
    */
   deletions: DataDeletion[];
 
   /**
-   * The value that the worker must store in `Origin.deletions_applied` of each output block.
+   * The value that the worker must store in each output block's `Origin.deletions_applied` field.
    *
    * @generated from field: uint64 deletions_applied = 6;
    */
@@ -1250,8 +1251,8 @@ export const QueryMetadataRequestSchema: GenMessage<QueryMetadataRequest> = /*@_
  */
 export type QueryMetadataResponse = Message<"hearth.metastore.v1.QueryMetadataResponse"> & {
   /**
-   * The matching blocks, sorted by shard and then by ID. Datasets whose rows have all been deleted
-   * are omitted.
+   * The matching blocks, sorted by shard and then by ID. A dataset is omitted if all of its rows
+   * have been deleted.
    *
    * @generated from field: repeated hearth.block.v1.BlockMeta blocks = 1;
    */
@@ -1722,8 +1723,8 @@ export const TenantService: GenService<{
  */
 export const CompactionService: GenService<{
   /**
-   * Lets a worker report its running and finished jobs and receive new jobs. Workers call this
-   * every few seconds, and whenever they finish a job.
+   * Reports a worker's running and finished jobs, and returns new jobs for it to run. Workers call
+   * this every few seconds, and whenever they finish a job.
    *
    * @generated from rpc hearth.metastore.v1.CompactionService.PollJobs
    */
@@ -1742,8 +1743,8 @@ export const CompactionService: GenService<{
  */
 export const CompactionAdminService: GenService<{
   /**
-   * Returns a report on the blocks awaiting compaction, the current jobs, quarantined blocks and
-   * retention.
+   * Returns a report that covers the current jobs, quarantined blocks, retention, and the blocks
+   * awaiting compaction.
    *
    * @generated from rpc hearth.metastore.v1.CompactionAdminService.GetCompactionReport
    */

@@ -70,18 +70,18 @@ export type InvokeRequest = Message<"hearth.query.v1.InvokeRequest"> & {
   blockDeletions: BlockDeletions[];
 
   /**
-   * Whether to include profiles that fall less than a millisecond after `end_time_ms`. The caller
-   * sets this when it has split the time range and the next part starts at `end_time_ms + 1`, so
-   * that no profile falls into the gap.
+   * Whether to include profiles whose timestamps are less than a millisecond past `end_time_ms`.
+   * The caller sets this when it has split the time range and the next part starts at `end_time_ms
+   * + 1`. Otherwise, profiles could fall into the gap between the two parts.
    *
    * @generated from field: bool whole_end_ms = 9;
    */
   wholeEndMs: boolean;
 
   /**
-   * The kinds of unreadable data that the backend may omit from the reports. Any other unreadable
-   * data fails the call. Older query frontends do not set this field, so nothing may be omitted for
-   * them.
+   * The kinds of unreadable data that the backend may omit from the reports. If any other data is
+   * unreadable, the call fails. Older query frontends leave this field unset, which means that
+   * nothing may be omitted.
    *
    * @generated from field: hearth.query.v1.AllowedOmissions allowed_omissions = 10;
    */
@@ -228,7 +228,7 @@ export type TimeSeriesQuery = Message<"hearth.query.v1.TimeSeriesQuery"> & {
   exemplars: boolean;
 
   /**
-   * The time at which bucket 0 ends, in Unix milliseconds.
+   * The end of time bucket 0, in Unix milliseconds.
    *
    * @generated from field: int64 origin_ms = 5;
    */
@@ -764,9 +764,9 @@ export const AllowedOmissions = {
   DAMAGED: 1,
 
   /**
-   * The backend may omit damaged datasets as well as blocks whose object is missing. The caller
-   * uses this as a last resort, when it has retried with fresh metadata and an object is still
-   * missing.
+   * The backend may omit damaged datasets as well as blocks whose objects are missing. The caller
+   * uses this option as a last resort, if an object is still missing after a retry with fresh
+   * metadata.
    *
    * @generated from enum value: ALLOWED_OMISSIONS_DAMAGED_OR_MISSING = 2;
    */
@@ -789,9 +789,9 @@ export const AllowedOmissionsSchema: GenEnum<AllowedOmissions> = /*@__PURE__*/
  */
 export const QueryBackendService: GenService<{
   /**
-   * Executes one leaf of a query plan, which is the share of the work assigned to one backend. It
-   * runs every query in the request over the given datasets. Each profile is counted once, even if
-   * it was stored twice.
+   * Executes one leaf of a query plan. A leaf is the share of the work assigned to one backend. The
+   * backend runs each of the request's queries over the given datasets. Each profile is counted
+   * once, even if it was stored twice.
    *
    * @generated from rpc hearth.query.v1.QueryBackendService.Invoke
    */

@@ -24,7 +24,7 @@ export type CompareStateRequest = Message<"hearth.raft.v1.CompareStateRequest"> 
   envelope?: Envelope | undefined;
 
   /**
-   * State machine version of the sender; see `CompareStateResponse.state_version`.
+   * The version of the sender's state machine. See `CompareStateResponse.state_version`.
    *
    * @generated from field: uint32 state_version = 2;
    */
@@ -38,9 +38,9 @@ export type CompareStateRequest = Message<"hearth.raft.v1.CompareStateRequest"> 
   index: bigint;
 
   /**
-   * The state digest that a quorum agrees on at `index` (at most 64 characters), or an empty string
-   * if it is not known yet. If the receiver runs the same version but has a different digest, it
-   * considers itself corrupt and stops.
+   * The state digest that a quorum agrees on at `index`, or an empty string if no such digest is
+   * known yet. A digest has at most 64 characters. If the receiver runs the same version as the
+   * sender but has a different digest, the receiver considers itself corrupt and stops.
    *
    * @generated from field: string agreed_digest = 4;
    */
@@ -59,16 +59,17 @@ export const CompareStateRequestSchema: GenMessage<CompareStateRequest> = /*@__P
  */
 export type CompareStateResponse = Message<"hearth.raft.v1.CompareStateResponse"> & {
   /**
-   * The newest command version that the node can apply. It also supports all older versions.
-   * Digests are only comparable between nodes that have the same version.
+   * The newest command version that the node can apply. The node supports every version up to this
+   * one. Digests are only comparable between nodes that report the same version.
    *
    * @generated from field: uint32 state_version = 1;
    */
   stateVersion: number;
 
   /**
-   * The digest of the node's state after applying the entry at `index` (at most 64 characters). It
-   * is empty if the node does not have that checkpoint or runs a different version than the sender.
+   * The digest of the node's state after applying the entry at `index`. The digest is at most 64
+   * characters long. It is empty if the node has no checkpoint at that index, or runs a different
+   * version than the caller.
    *
    * @generated from field: string digest = 2;
    */

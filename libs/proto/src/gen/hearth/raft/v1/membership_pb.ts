@@ -42,7 +42,7 @@ export type GetStatusResponse = Message<"hearth.raft.v1.GetStatusResponse"> & {
   clusterId: string;
 
   /**
-   * The node's ID in the form `name/incarnation`, or an empty string if the state is EMPTY.
+   * The node's ID in the form `name/incarnation`, or an empty string if the node's state is EMPTY.
    *
    * @generated from field: string node_id = 3;
    */
@@ -75,7 +75,7 @@ export const GetStatusResponseSchema: GenMessage<GetStatusResponse> = /*@__PURE_
  */
 export type JoinRequest = Message<"hearth.raft.v1.JoinRequest"> & {
   /**
-   * The node's name, without an incarnation.
+   * The node's name, without its incarnation number.
    *
    * @generated from field: string name = 1;
    */
@@ -143,8 +143,8 @@ export const NodeState = {
   EMPTY: 1,
 
   /**
-   * The node has the initial state of a new cluster and has never voted. It is still in its first
-   * term.
+   * The node has the initial state of a new cluster, is still in its first term, and has never
+   * voted.
    *
    * @generated from enum value: NODE_STATE_BEGUN = 2;
    */
@@ -184,8 +184,8 @@ export const NodeStateSchema: GenEnum<NodeState> = /*@__PURE__*/
  */
 export const RaftMembershipService: GenService<{
   /**
-   * Returns the node's state and the cluster it belongs to. A node can answer even if its disk is
-   * empty.
+   * Returns the node's state and the cluster that the node belongs to. A node can answer even if
+   * its disk is empty.
    *
    * @generated from rpc hearth.raft.v1.RaftMembershipService.GetStatus
    */
@@ -195,8 +195,8 @@ export const RaftMembershipService: GenService<{
     output: typeof GetStatusResponseSchema;
   },
   /**
-   * Adds a node with an empty disk to the group. Only the leader can do this. Other nodes respond
-   * with an `unavailable` error that identifies the leader.
+   * Adds a node to the group when that node is starting with an empty disk. Only the leader can do
+   * this. Other nodes respond with an `unavailable` error that identifies the leader.
    *
    * @generated from rpc hearth.raft.v1.RaftMembershipService.Join
    */

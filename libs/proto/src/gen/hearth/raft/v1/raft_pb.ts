@@ -17,8 +17,8 @@ export const file_hearth_raft_v1_raft: GenFile = /*@__PURE__*/
   fileDesc("ChloZWFydGgvcmFmdC92MS9yYWZ0LnByb3RvEg5oZWFydGgucmFmdC52MSJYCghFbnZlbG9wZRISCgpjbHVzdGVyX2lkGAEgASgJEhYKDnJlY292ZXJ5X2Vwb2NoGAIgASgEEg4KBnNlbmRlchgDIAEoCRIQCghyZWNlaXZlchgEIAEoCSJLCg5EZWxpdmVyUmVxdWVzdBIqCghlbnZlbG9wZRgBIAEoCzIYLmhlYXJ0aC5yYWZ0LnYxLkVudmVsb3BlEg0KBWZyYW1lGAIgASgMIhEKD0RlbGl2ZXJSZXNwb25zZSI2CgVGcmFtZRItCghtZXNzYWdlcxgBIAMoCzIbLmhlYXJ0aC5yYWZ0LnYxLlJhZnRNZXNzYWdlIpgFCgtSYWZ0TWVzc2FnZRIMCgR0ZXJtGAEgASgEEisKCHByZV92b3RlGAIgASgLMhcuaGVhcnRoLnJhZnQudjEuUHJlVm90ZUgAEjwKEXByZV92b3RlX3Jlc3BvbnNlGAMgASgLMh8uaGVhcnRoLnJhZnQudjEuUHJlVm90ZVJlc3BvbnNlSAASJAoEdm90ZRgEIAEoCzIULmhlYXJ0aC5yYWZ0LnYxLlZvdGVIABI1Cg12b3RlX3Jlc3BvbnNlGAUgASgLMhwuaGVhcnRoLnJhZnQudjEuVm90ZVJlc3BvbnNlSAASKAoGYXBwZW5kGAYgASgLMhYuaGVhcnRoLnJhZnQudjEuQXBwZW5kSAASOQoPYXBwZW5kX3Jlc3BvbnNlGAcgASgLMh4uaGVhcnRoLnJhZnQudjEuQXBwZW5kUmVzcG9uc2VIABIuCgloZWFydGJlYXQYCCABKAsyGS5oZWFydGgucmFmdC52MS5IZWFydGJlYXRIABI/ChJoZWFydGJlYXRfcmVzcG9uc2UYCSABKAsyIS5oZWFydGgucmFmdC52MS5IZWFydGJlYXRSZXNwb25zZUgAEi8KCnN0YWxlX3Rlcm0YCiABKAsyGS5oZWFydGgucmFmdC52MS5TdGFsZVRlcm1IABIvCgpyZWFkX2luZGV4GAsgASgLMhkuaGVhcnRoLnJhZnQudjEuUmVhZEluZGV4SAASQAoTcmVhZF9pbmRleF9yZXNwb25zZRgMIAEoCzIhLmhlYXJ0aC5yYWZ0LnYxLlJlYWRJbmRleFJlc3BvbnNlSAASMQoLdGltZW91dF9ub3cYDSABKAsyGi5oZWFydGgucmFmdC52MS5UaW1lb3V0Tm93SABCBgoEYm9keSIwCgdQcmVWb3RlEhIKCmxhc3RfaW5kZXgYASABKAQSEQoJbGFzdF90ZXJtGAIgASgEIiUKD1ByZVZvdGVSZXNwb25zZRISCgppc19ncmFudGVkGAEgASgIIkIKBFZvdGUSEgoKbGFzdF9pbmRleBgBIAEoBBIRCglsYXN0X3Rlcm0YAiABKAQSEwoLaXNfdHJhbnNmZXIYAyABKAgiIgoMVm90ZVJlc3BvbnNlEhIKCmlzX2dyYW50ZWQYASABKAgiNgoIUG9zaXRpb24SDQoFaW5kZXgYASABKAQSDAoEdGVybRgCIAEoBBINCgVjaGFpbhgDIAEoByJRCgZBcHBlbmQSJgoEcHJldhgBIAEoCzIYLmhlYXJ0aC5yYWZ0LnYxLlBvc2l0aW9uEg4KBmNvbW1pdBgCIAEoBBIPCgdlbnRyaWVzGAMgASgMIn4KDkFwcGVuZFJlc3BvbnNlEjIKCXJlamVjdGlvbhgBIAEoCzIfLmhlYXJ0aC5yYWZ0LnYxLkFwcGVuZFJlamVjdGlvbhITCgttYXRjaF9pbmRleBgCIAEoBBISCgpsYXN0X2luZGV4GAMgASgEEg8KB2Jvb3RfaWQYBCABKAQiRwoPQXBwZW5kUmVqZWN0aW9uEg0KBWluZGV4GAEgASgEEhIKCmhpbnRfaW5kZXgYAiABKAQSEQoJaGludF90ZXJtGAMgASgEIiwKCUhlYXJ0YmVhdBIOCgZjb21taXQYASABKAQSDwoHcmVhZF9pZBgCIAEoBCJJChFIZWFydGJlYXRSZXNwb25zZRIPCgdyZWFkX2lkGAEgASgEEhIKCmxhc3RfaW5kZXgYAiABKAQSDwoHYm9vdF9pZBgDIAEoBCILCglTdGFsZVRlcm0iLQoJUmVhZEluZGV4Eg8KB3JlYWRfaWQYASABKAQSDwoHYm9vdF9pZBgCIAEoBCJEChFSZWFkSW5kZXhSZXNwb25zZRIPCgdyZWFkX2lkGAEgASgEEg8KB2Jvb3RfaWQYAiABKAQSDQoFaW5kZXgYAyABKAQiDAoKVGltZW91dE5vdyJcCgpTbmFwc2hvdElkEioKCHBvc2l0aW9uGAEgASgLMhguaGVhcnRoLnJhZnQudjEuUG9zaXRpb24SEgoKc2l6ZV9ieXRlcxgCIAEoBBIOCgZkaWdlc3QYAyABKAwinwEKFkluc3RhbGxTbmFwc2hvdFJlcXVlc3QSKgoIZW52ZWxvcGUYASABKAsyGC5oZWFydGgucmFmdC52MS5FbnZlbG9wZRIMCgR0ZXJtGAIgASgEEiwKCHNuYXBzaG90GAMgASgLMhouaGVhcnRoLnJhZnQudjEuU25hcHNob3RJZBIOCgZvZmZzZXQYBCABKAQSDQoFY2h1bmsYBSABKAwiVwoXSW5zdGFsbFNuYXBzaG90UmVzcG9uc2USLAoFc3RhdGUYASABKA4yHS5oZWFydGgucmFmdC52MS5TbmFwc2hvdFN0YXRlEg4KBm9mZnNldBgCIAEoBCqlAQoNU25hcHNob3RTdGF0ZRIeChpTTkFQU0hPVF9TVEFURV9VTlNQRUNJRklFRBAAEhwKGFNOQVBTSE9UX1NUQVRFX1JFQ0VJVklORxABEhwKGFNOQVBTSE9UX1NUQVRFX1ZFUklGWUlORxACEhwKGFNOQVBTSE9UX1NUQVRFX0lOU1RBTExFRBADEhoKFlNOQVBTSE9UX1NUQVRFX1JFRlVTRUQQBDLOAQoUUmFmdFRyYW5zcG9ydFNlcnZpY2USUAoHRGVsaXZlchIeLmhlYXJ0aC5yYWZ0LnYxLkRlbGl2ZXJSZXF1ZXN0Gh8uaGVhcnRoLnJhZnQudjEuRGVsaXZlclJlc3BvbnNlIgAoATABEmQKD0luc3RhbGxTbmFwc2hvdBImLmhlYXJ0aC5yYWZ0LnYxLkluc3RhbGxTbmFwc2hvdFJlcXVlc3QaJy5oZWFydGgucmFmdC52MS5JbnN0YWxsU25hcHNob3RSZXNwb25zZSIAYgZwcm90bzM");
 
 /**
- * Identifies sender and receiver. Requests meant for another cluster, epoch or node are refused
- * with `permission_denied`.
+ * Identifies the sender and the receiver of a request. A node refuses the request with
+ * `permission_denied` if it is meant for another cluster, epoch or node.
  *
  * @generated from message hearth.raft.v1.Envelope
  */
@@ -344,8 +344,8 @@ export const PositionSchema: GenMessage<Position> = /*@__PURE__*/
  */
 export type Append = Message<"hearth.raft.v1.Append"> & {
   /**
-   * The log position immediately before the first entry in `entries`. Its term must not exceed the
-   * message's term.
+   * The log position immediately before the first entry in `entries`. The term of this position
+   * must not exceed the term of the message.
    *
    * @generated from field: hearth.raft.v1.Position prev = 1;
    */
@@ -408,7 +408,8 @@ export type AppendResponse = Message<"hearth.raft.v1.AppendResponse"> & {
   lastIndex: bigint;
 
   /**
-   * Distinguishes restarts of the responding node. The value increases every time the node starts.
+   * A number that increases every time the responding node starts, so that restarts can be
+   * detected.
    *
    * @generated from field: uint64 boot_id = 4;
    */
@@ -427,7 +428,7 @@ export const AppendResponseSchema: GenMessage<AppendResponse> = /*@__PURE__*/
  */
 export type AppendRejection = Message<"hearth.raft.v1.AppendRejection"> & {
   /**
-   * `prev.index` of the rejected Append.
+   * The `prev.index` value of the rejected Append.
    *
    * @generated from field: uint64 index = 1;
    */
@@ -465,8 +466,8 @@ export type Heartbeat = Message<"hearth.raft.v1.Heartbeat"> & {
 
   /**
    * The ID of the latest batch of reads that the leader has started in this term. The follower
-   * echoes the ID in its response, which confirms the sender's leadership for that batch and all
-   * earlier batches.
+   * echoes the ID in its response. By doing so, it confirms that it still recognizes this leader,
+   * for that batch and all earlier batches.
    *
    * @generated from field: uint64 read_id = 2;
    */
@@ -559,7 +560,7 @@ export type ReadIndexResponse = Message<"hearth.raft.v1.ReadIndexResponse"> & {
   bootId: bigint;
 
   /**
-   * The index that must be applied before the read can be answered.
+   * The read can be answered once the log has been applied up to this index.
    *
    * @generated from field: uint64 index = 3;
    */
@@ -675,7 +676,7 @@ export type InstallSnapshotResponse = Message<"hearth.raft.v1.InstallSnapshotRes
   state: SnapshotState;
 
   /**
-   * Number of bytes received so far, which is where the next chunk must start.
+   * The number of bytes received so far. The next chunk must start at this offset.
    *
    * @generated from field: uint64 offset = 2;
    */

@@ -7,7 +7,7 @@ import type { Logger } from "@hearth/telemetry";
 import { Connection } from "./connection.ts";
 import { HealthCheckedTransport } from "./health-checked-transport.ts";
 import { type Resolvers, resolveTarget } from "./resolve.ts";
-import type { Address, Target } from "./target.ts";
+import { describeTarget, type Address, type Target } from "./target.ts";
 import { UnavailabilityTracker } from "./unavailability.ts";
 
 export interface PoolSettings {
@@ -165,7 +165,7 @@ export class ServicePool implements Transport, AsyncDisposable {
     } catch (error) {
       if (!this.#hasLookupFailed)
         this.#deps.logger.warn("cannot resolve the address of a service; retrying", {
-          target: this.#target,
+          target: describeTarget(this.#target),
           error,
         });
       this.#hasLookupFailed = true;
@@ -181,7 +181,7 @@ export class ServicePool implements Transport, AsyncDisposable {
     if (addresses.length === before.size && addresses.every(({ id }) => before.has(id))) return;
     if (this.#target.type !== "static")
       this.#deps.logger.info("the processes of a service have changed", {
-        target: this.#target,
+        target: describeTarget(this.#target),
         count: addresses.length,
       });
     this.#members = addresses.map((address) => before.get(address.id) ?? this.#connect(address));

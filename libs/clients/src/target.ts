@@ -28,6 +28,12 @@ export type Target =
    */
   | { readonly type: "srv"; readonly name: string; readonly resolvesHosts: boolean };
 
+/** Returns the DNS name or the addresses of a target, for use in log messages. */
+export function describeTarget(target: Target): string {
+  if (target.type === "static") return target.addresses.map(({ id }) => id).join();
+  return target.type === "dns" ? `${target.host}:${target.port}` : target.name;
+}
+
 /**
  * Parses a service address from the configuration. See docs/operate-cluster.md for the supported
  * formats.

@@ -1,4 +1,5 @@
 import { Code, type ConnectError, type Interceptor } from "@connectrpc/connect";
+import { CanceledError } from "@hearth/errors";
 import { activeTraceId, type Logger } from "@hearth/telemetry";
 
 import { abortReason, isAbort } from "./abort-reason.ts";
@@ -17,7 +18,9 @@ export function errorInterceptor(logger: Logger): Interceptor {
   return (next) => async (request) => {
     const mapped = (error: unknown): ConnectError => mapAndLog(logger, request, error);
     try {
-      const response = await next(request);
+      const response = await next(
+        request.stream ? { ...request, message: mapErrors(request.message, asDisconnect) } : request,
+      );
       return response.stream ? { ...response, message: mapErrors(response.message, mapped) } : response;
     } catch (error) {
       throw mapped(error);
@@ -27,13 +30,21 @@ export function errorInterceptor(logger: Logger): Interceptor {
 
 async function* mapErrors<T>(
   messages: AsyncIterable<T>,
-  mapped: (error: unknown) => ConnectError,
+  mapped: (error: unknown) => unknown,
 ): AsyncIterable<T> {
   try {
     yield* messages;
   } catch (error) {
     throw mapped(error);
   }
+}
+
+/**
+ * Converts an error from reading a request stream. Connect reports invalid messages with its own
+ * error type, so any other error means that the client has gone away.
+ */
+function asDisconnect(error: unknown): unknown {
+  return isExpected(error) ? error : new CanceledError("the client disconnected", { cause: error });
 }
 
 function mapAndLog(logger: Logger, request: Call, thrown: unknown): ConnectError {

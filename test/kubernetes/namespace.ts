@@ -2,7 +2,8 @@ import { systemClock } from "@hearth/runtime";
 
 import { runProgram } from "../support/commands.ts";
 
-const POLL_MS = 1_000;
+/** Each poll starts kubectl, which competes with the pods for CPU on a one-node cluster. */
+const POLL_MS = 2_000;
 const PATIENCE_MS = 600_000;
 
 export interface Pod {

@@ -53,8 +53,8 @@ export class Ledger {
   /** The IDs of all segments that have ever been registered. */
   readonly registered = new Set<string>();
   /**
-   * Tracks where each tenant's data from each segment is now. Maps `segment/tenant` to the ID of
-   * the registered block that currently holds the data.
+   * Compaction moves a segment's data into other blocks. This maps `segment/tenant` to the ID of
+   * the registered block that now holds that tenant's share of the segment.
    */
   readonly #homes = new Map<string, string>();
   readonly #segments = new Map<string, BlockObject>();

@@ -90,8 +90,8 @@ function askQuorum(raft: RaftState): void {
 }
 
 /**
- * Returns the highest read round that a quorum has confirmed. The leader implicitly confirms every
- * round.
+ * Returns the highest heartbeat round that a quorum has confirmed. The leader implicitly confirms
+ * every round.
  */
 function confirmedRound(raft: RaftState): number {
   const confirmed = (least: number): boolean =>

@@ -10,16 +10,16 @@ interface ConnectionState {
 }
 
 /**
- * Tracks open connections and chooses one to close when there are too many. We prefer to close a
- * connection from the client address that has the most connections open. Candidates are considered
- * in this order:
+ * Tracks open connections and chooses one to close when there are too many. We start with the
+ * client address that has the most connections, and choose among its connections in this order:
  *
  * 1. Connections that have never sent a request.
  * 2. Idle connections.
  * 3. Connections that are still sending a request.
  *
- * Within each group, we pick the connection that has been in that state the longest. A connection
- * that is only waiting for our response is never closed.
+ * If several are in the same state, we pick the one that entered it first. If that address has no
+ * candidate, we apply the same rules to all other connections. A connection that is only waiting
+ * for our response is never closed.
  */
 export class OpenConnections {
   readonly #states = new Map<Connection, ConnectionState>();

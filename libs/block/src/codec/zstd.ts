@@ -1,9 +1,6 @@
 import { constants, zstdCompressSync, zstdDecompressSync } from "node:zlib";
 
-/**
- * We use Zstandard's default compression level, 3, because higher levels compressed too slowly when
- * we measured them.
- */
+/** Level 3 is Zstandard's default trade-off between speed and size. */
 const PARAMETERS = { [constants.ZSTD_c_compressionLevel]: 3 };
 
 /**

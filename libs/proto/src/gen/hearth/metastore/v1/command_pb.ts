@@ -503,7 +503,8 @@ export type NoteOrphansCommand = Message<"hearth.metastore.v1.NoteOrphansCommand
   graceMs: bigint;
 
   /**
-   * Whether to also remove orphans that were created before the metastore began tracking orphans.
+   * Whether to also remove old orphans. An orphan is old if it was created before the metastore had
+   * been tracking orphans for `grace_ms`.
    *
    * @generated from field: bool includes_old = 5;
    */

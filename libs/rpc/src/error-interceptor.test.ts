@@ -17,7 +17,7 @@ it("does not log a server error when a client drops its request stream", async (
     message: new Readable().destroy(),
   } as unknown as StreamRequest;
   const handle = errorInterceptor({ error } as unknown as Logger)(async ({ message }) => {
-    await Array.fromAsync(message as AsyncIterable<unknown>);
+    await Readable.from(message as AsyncIterable<unknown>).toArray();
     throw new Error("the stream ended normally");
   });
 

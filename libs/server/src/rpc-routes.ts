@@ -1,10 +1,16 @@
 import { base64Decode } from "@bufbuild/protobuf/wire";
-import { type ContextValues, createContextValues, type Interceptor } from "@connectrpc/connect";
+import {
+  type HandlerContext,
+  type ContextValues,
+  createContextValues,
+  type Interceptor,
+} from "@connectrpc/connect";
 import { fastifyConnectPlugin } from "@connectrpc/connect-fastify";
 import type { UniversalHandler } from "@connectrpc/connect/protocol";
 import { shorten } from "@hearth/errors";
 import {
   binaryOptions,
+  CALL_IS_OVER,
   gzipCompression,
   jsonOptions,
   mountServices,
@@ -45,6 +51,7 @@ export interface RpcRoutesOptions {
 export function rpcRoutes(options: RpcRoutesOptions): (app: FastifyInstance) => Promise<void> {
   return async (app) => {
     const handlers = new Map<string, UniversalHandler>();
+    const gate = requestGate(options.resolveTenants);
     const compressions = options.compress ? [gzipCompression] : [];
     app.addHook("onRequest", (request, reply, done) => {
       const handler = handlers.get(request.routeOptions.url ?? "");
@@ -72,9 +79,21 @@ export function rpcRoutes(options: RpcRoutesOptions): (app: FastifyInstance) => 
       acceptCompression: compressions,
       jsonOptions,
       binaryOptions,
-      requestGate: requestGate(options.resolveTenants),
+      requestGate(context) {
+        useSharedAbortReason(context);
+        gate(context);
+      },
     });
   };
+}
+
+/**
+ * Connect aborts each finished call without giving a reason, so Node creates an exception with a
+ * stack trace. Supplying a shared reason instead saves about 4% of the CPU time of a small query.
+ */
+function useSharedAbortReason(context: HandlerContext & { abort?: (reason?: unknown) => void }): void {
+  const { abort } = context;
+  if (abort) context.abort = (reason = CALL_IS_OVER) => abort(reason);
 }
 
 function contextOf({ id, raw }: FastifyRequest): ContextValues {

@@ -1,8 +1,8 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import manifest from "../../package.json" with { type: "json" };
 import { cleanEnvironment } from "./clean-environment.ts";
 import { freePorts } from "./free-ports.ts";
 import { waitUntil } from "./wait-until.ts";
@@ -39,6 +39,9 @@ export interface ServerOptions {
 }
 
 const ROOT = join(import.meta.dirname, "..", "..");
+const manifest = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as {
+  scripts: { start: string };
+};
 const START_ARGUMENTS = [
   ...manifest.scripts.start.split(" ").filter((word) => word.startsWith("--")),
   join(ROOT, "scripts", "start.mjs"),

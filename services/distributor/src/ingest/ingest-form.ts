@@ -41,8 +41,10 @@ export async function parseForm(
   const source = Readable.from(slicesOf(body, new Turns(clock)));
   try {
     const limits = { parts: MAX_PARTS, headerPairs: 64 };
-    const parser = new Busboy({ headers: { "content-type": contentType }, limits });
-    const files = await collectFiles(source.pipe(parser));
+    // The body is already in memory, so we turn off backpressure, which can stall the parser.
+    const buffering = { highWaterMark: body.length + SLICE_BYTES, fileHwm: body.length + SLICE_BYTES };
+    const parser = new Busboy({ headers: { "content-type": contentType }, limits, ...buffering });
+    const files = await collectFiles(source, parser);
     return {
       profile: await contentOf(files.get("profile")),
       prevProfile: await contentOf(files.get("prev_profile")),
@@ -67,9 +69,10 @@ async function* slicesOf(body: Uint8Array, turns: Turns): AsyncIterable<Uint8Arr
  * Collects the files in a multipart form. Resolves to a map from each part's name to its chunks of
  * data.
  */
-function collectFiles(parser: BusboyInstance): Promise<Map<string, Buffer[]>> {
+function collectFiles(source: Readable, parser: BusboyInstance): Promise<Map<string, Buffer[]>> {
   return new Promise((resolve, reject) => {
     const files = new Map<string, Buffer[]>();
+    let isFinished = false;
     parser.on("file", (name, file) => {
       if (files.has(name)) reject(repeatedPart(name));
       const chunks: Buffer[] = [];
@@ -79,7 +82,18 @@ function collectFiles(parser: BusboyInstance): Promise<Map<string, Buffer[]>> {
     parser.on("partsLimit", () =>
       reject(new Error(`it has more than ${MAX_PARTS} parts; send one profile per request`)),
     );
-    parser.on("error", reject).on("finish", () => resolve(files));
+    parser.on("error", reject).on("finish", () => {
+      isFinished = true;
+      resolve(files);
+    });
+    // The parser does no I/O. If it has not finished by the next turn of the event loop, it never
+    // will.
+    source.once("end", () =>
+      setImmediate(() => {
+        if (!isFinished) reject(new Error("a part is incomplete"));
+      }),
+    );
+    source.pipe(parser);
   });
 }
 

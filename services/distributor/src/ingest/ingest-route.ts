@@ -84,7 +84,7 @@ async function readProfile(
   request: FastifyRequest,
   parameters: IngestParameters,
   limits: { readonly bodyBytes: number; readonly formBytes: number },
-  clock: IngestRouteDeps["clock"],
+  clock: Clock,
 ): Promise<Upload | undefined> {
   const contentType = request.headers["content-type"] ?? "";
   const format = detectFormat(parameters.format, contentType);

@@ -1,23 +1,6 @@
 import type { SourceEdit } from "../../services/metastore/test/simulation/source-edit.ts";
-
-/**
- * A bug that is deliberately introduced to prove that the simulation detects it. Each bug consists
- * of a few small edits, usually to production code.
- */
-export interface PlantedBug {
-  readonly name: string;
-  readonly edits: readonly SourceEdit[];
-}
-
-const COMPACTION = "services/metastore/src/compaction";
-const DELETIONS = "services/metastore/src/deletions";
-const ORPHANS = "services/metastore/src/compaction/orphans";
-const BLOCK_INDEX = "services/metastore/src/block-index";
-
-const bug = (name: string, file: string, find: string, replace: string): PlantedBug => ({
-  name,
-  edits: [{ file, find, replace }],
-});
+import { BLOCK_INDEX, bug, COMPACTION, ORPHANS, type PlantedBug } from "./bug.ts";
+import { DELETION_BUGS } from "./planted-deletion-bugs.ts";
 
 export const PLANTED_BUGS: readonly PlantedBug[] = [
   bug(
@@ -209,107 +192,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     "return refusal === undefined || refusal === OBJECT_GONE || refusal === GIVEN_UP;",
     "return refusal !== OBJECT_GONE;",
   ),
-  bug(
-    "late data not deleted",
-    `${DELETIONS}/deletions.ts`,
-    "    if (!scope) return;\n",
-    "    if (!scope || partition.deletionsApplied(row) === 0) return;\n",
-  ),
-  bug(
-    "late data does not reopen a deletion",
-    `${DELETIONS}/deletions.ts`,
-    "    for (const { number } of scope.deletions) this.#reopen(number);\n",
-    "",
-  ),
-  {
-    name: "queries show deleted late data",
-    edits: [
-      {
-        file: "services/metastore/src/state/metadata-query.ts",
-        find: "const scope = isDeletable && times ? datasetScope(scopes, at, kind, times) : undefined;",
-        replace:
-          "const scope = isDeletable && times && partition.deletionsApplied(row) > 0 ? datasetScope(scopes, at, kind, times) : undefined;",
-      },
-    ],
-  },
-  bug(
-    "output of an old job treated as clean",
-    `${COMPACTION}/compaction.ts`,
-    "for (const output of valid) this.addBlock(output, 0);",
-    "const origin = { sources: [], outputCount: 0, deletionsApplied: this.#deletions.table.lastNumber };\n    for (const output of valid) this.addBlock({ ...output, origin }, 0);",
-  ),
-  bug(
-    "reassigned job keeps its old deletions",
-    "services/metastore/src/leader/job-broker.ts",
-    "deletions: deletions.ofBlocks(job.blocks, job.deletionsUpTo),",
-    "deletions: deletions.ofBlocks(job.blocks, job.number === job.token - 1 ? job.deletionsUpTo : 0),",
-  ),
-  bug(
-    "only the first matcher of a deletion applied",
-    "libs/deletions/src/data-deletion.ts",
-    "return matchers.every((matcher) => matcher.matches(labelValue(labels, matcher.name)));",
-    "return matchers.slice(0, 1).every((matcher) => matcher.matches(labelValue(labels, matcher.name)));",
-  ),
-  bug(
-    "deletion covers data before its start",
-    "libs/deletions/src/deleted-spans.ts",
-    "return low > first && timeMs < this.#ends[low - 1]! ? low - 1 : -1;",
-    "return timeMs < (this.#ends[Math.max(first, low - 1)] ?? 0) ? Math.max(first, low - 1) : -1;",
-  ),
-  bug(
-    "partly deleted block removed",
-    `${DELETIONS}/deletion-scopes.ts`,
-    "touching.some((scope) => scope.isWhole && isInside(times!, scope.deletion));",
-    "touching.some((scope) => scope.isWhole);",
-  ),
-  bug(
-    "partly deleted dataset hidden",
-    `${DELETIONS}/visible-data.ts`,
-    "    if (!isInside(times, deletion)) continue;\n",
-    "",
-  ),
-  bug(
-    "matcher on an unindexed label covers everything",
-    `${DELETIONS}/deletion-scopes.ts`,
-    'if (!known.includes(matcher.name)) verdict = "some";',
-    "if (!known.includes(matcher.name)) continue;",
-  ),
-  bug(
-    "blocks of the highest level not rewritten",
-    `${COMPACTION}/rewrites.ts`,
-    "if (isDue(block, view) && !busy.has(block.place.id)) due.push(block.place);",
-    "if (isDue(block, view) && !busy.has(block.place.id) && block.place.level < 3) due.push(block.place);",
-  ),
-  bug(
-    "block rewritten by two jobs",
-    `${COMPACTION}/rewrites.ts`,
-    "if (isDue(block, view) && !busy.has(block.place.id)) due.push(block.place);",
-    "if (isDue(block, view) && (block.place.level === 3 || !busy.has(block.place.id))) due.push(block.place);",
-  ),
-  bug(
-    "deletion done before the objects are gone",
-    `${DELETIONS}/deletions.ts`,
-    "return tombstones.hasPresentOf(tenant, clearedMs) ? deletion : { ...deletion, goneMs: nowMs };",
-    "return { ...deletion, goneMs: nowMs };",
-  ),
-  bug(
-    "restored deletion affects no blocks",
-    "services/metastore/src/state/snapshot-codec.ts",
-    "    this.#deletions.finishRestore();\n",
-    "",
-  ),
-  bug(
-    "restored job has no deletions",
-    `${COMPACTION}/compaction-codec.ts`,
-    "const deletionsUpTo = isPlain ? 0 : bytes.integer();",
-    "const deletionsUpTo = isPlain ? 0 : bytes.integer() * 0;",
-  ),
-  bug(
-    "output id independent of applied deletions",
-    "libs/block/src/merge/merged-block-id.ts",
-    "const applied = deletionsApplied > 0 ? [deletionsApplied] : [];",
-    "const applied = deletionsApplied > 0 ? [] : [];",
-  ),
+  ...DELETION_BUGS,
   bug(
     "grace period by the node's clock",
     `${ORPHANS}/orphan-watch.ts`,

@@ -14,7 +14,7 @@ import {
 export const SATURATED = 0xff_ff_ff_ff;
 
 export interface WireReaderOptions {
-  /** What to call the input in error messages. Defaults to `profile`. */
+  /** Error messages use this name for the input. It defaults to `profile`. */
   readonly subject?: string;
   /**
    * The maximum number of table entries, as counted by {@link WireReader.countEntry}. A built-in

@@ -14,7 +14,7 @@ export interface ReadinessCheck {
 }
 
 /**
- * What a readiness check examines: this process, its storage, or the other processes that it
+ * A readiness check examines this process, its storage, or the other processes that it
  * depends on.
  */
 export type Coverage = "process" | "storage" | "others";

@@ -40,6 +40,7 @@ export function prepareProfiles(
 ): EncodedOutcome[] {
   const relabeling = relabelingOf(relabel);
   const judge = usage && judgeOf(usage);
+  // The distributor checks the whole push. This budget stops a single task before it fills memory.
   const budget = new ExpansionBudget();
   return inputs.map((input) => {
     arena.reset();

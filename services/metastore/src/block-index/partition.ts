@@ -9,6 +9,7 @@ import {
   encodeRecord,
   skipRecordHead,
 } from "./block-record.ts";
+import { type KindPlace, KindStatistics } from "./kind-statistics.ts";
 import { RecordStore } from "./record-store.ts";
 import { RowList } from "./row-list.ts";
 import { DigestSum, ELEMENT, ElementHash, type HashWords } from "../encoding/state-digest.ts";
@@ -89,14 +90,7 @@ export class Partition {
   #deletionsApplied = new Float64Array(INITIAL_ROWS);
   #isRemoved = new Uint8Array(INITIAL_ROWS);
   #removedCount = 0;
-  /**
-   * Statistics for each dataset kind, indexed by kind number: how many datasets of the kind
-   * currently exist, and the time range they span (both ends inclusive). The range does not shrink
-   * when datasets are removed.
-   */
-  readonly #kindCounts: number[] = [];
-  readonly #kindMinTimes: number[] = [];
-  readonly #kindMaxTimes: number[] = [];
+  readonly #kinds = new KindStatistics();
 
   readonly #compareRows = (a: number, b: number): number => this.compareRows(a, b);
   readonly #soughtId = new Uint32Array(ULID_WORDS);
@@ -252,12 +246,8 @@ export class Partition {
    * Returns whether the datasets of the given kind lie inside, outside or partly inside `range`.
    * The check uses their combined time range rather than examining each dataset.
    */
-  kindPlace(kind: number, range: TimeRange): "inside" | "outside" | "partly" {
-    const minTimeMs = this.#kindMinTimes[kind] ?? Infinity;
-    const maxTimeMs = this.#kindMaxTimes[kind] ?? -Infinity;
-    if ((this.#kindCounts[kind] ?? 0) === 0) return "outside";
-    if (minTimeMs >= range.endMs || maxTimeMs < range.startMs) return "outside";
-    return minTimeMs >= range.startMs && maxTimeMs < range.endMs ? "inside" : "partly";
+  kindPlace(kind: number, range: TimeRange): KindPlace {
+    return this.#kinds.place(kind, range);
   }
 
   /** Compares two rows by their block IDs. */
@@ -385,9 +375,7 @@ export class Partition {
     const tenants: TenantRows[] = [];
     this.forEachDataset(row, (kind, numbers) => {
       const times = this.datasetTimes(row, numbers);
-      this.#kindMinTimes[kind] = Math.min(this.#kindMinTimes[kind] ?? Infinity, times.minTimeMs);
-      this.#kindMaxTimes[kind] = Math.max(this.#kindMaxTimes[kind] ?? -Infinity, times.maxTimeMs);
-      this.#kindCounts[kind] = (this.#kindCounts[kind] ?? 0) + 1;
+      this.#kinds.add(kind, times);
       numbers.integer();
       const rows = this.#rowsOf(this.vocabulary.kind(kind).tenant);
       rows.minTimeMs = Math.min(rows.minTimeMs, times.minTimeMs);
@@ -415,7 +403,7 @@ export class Partition {
     const head = decodeRecordHead(new ByteReader(this.#records.record(row)), this.vocabulary);
     const tenants = new Set<TenantRows>();
     this.forEachDataset(row, (kind, numbers) => {
-      this.#kindCounts[kind]!--;
+      this.#kinds.remove(kind);
       this.datasetTimes(row, numbers);
       numbers.integer();
       const rows = this.#rowsOf(this.vocabulary.kind(kind).tenant);

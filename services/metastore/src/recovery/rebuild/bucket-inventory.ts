@@ -14,7 +14,7 @@ export interface InventoryEntry extends ListedObject {
   readonly shard: number;
   readonly isSegment: boolean;
   /**
-   * What the rebuild has done with the block so far.
+   * This field tracks the block's progress through the rebuild.
    *
    * - `open`: the block has not been registered yet.
    * - `registered`: the metastore has accepted the block.

@@ -9,6 +9,7 @@ export const LAYERS = {
     "block",
     "deletions",
     "exact-integers",
+    "formats",
     "labels",
     "otlp",
     "placement",

@@ -1,0 +1,17 @@
+import { InvalidArgumentError } from "@hearth/errors";
+
+/**
+ * Thrown when a file cannot be read. Parsers create messages that start with the format's name and
+ * say where the problem is.
+ */
+export class FormatError extends InvalidArgumentError {}
+
+/** The maximum number of entries in any one table. This bounds the memory that a parser uses. */
+export const MAX_TABLE_ENTRIES = 1 << 23;
+
+/** Creates the error for a table that has reached {@link MAX_TABLE_ENTRIES}. */
+export function tooMany(entries: string): FormatError {
+  return new FormatError(
+    `profile has too many ${entries}: limit=${MAX_TABLE_ENTRIES} (not configurable); record for a shorter time`,
+  );
+}

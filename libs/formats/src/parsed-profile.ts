@@ -1,0 +1,58 @@
+import type { CallTree } from "./call-tree.ts";
+
+/** A profile that was read from a file. One file may contain several. */
+export interface ParsedProfile {
+  readonly kind: ProfileKind;
+  /** Labels that apply to all samples. */
+  readonly labels: LabelSet;
+  /** The start time, if the file records wall-clock time. */
+  readonly startUnixNanos?: bigint;
+  readonly durationNanos?: number;
+  /** The stacks that the samples refer to. Several profiles may share one tree. */
+  readonly tree: CallTree;
+  /** The label sets that the samples refer to. Entry 0 is empty. Omitted if there are no others. */
+  readonly labelSets?: readonly LabelSet[];
+  readonly samples: Samples;
+}
+
+/** Describes the quantity that a profile measures. */
+export interface ProfileKind {
+  /** The profile's `__name__` label, such as `process_cpu`. */
+  readonly name: string;
+  readonly sampleTypes: readonly SampleType[];
+  readonly periodType?: ValueType;
+  /** The sampling interval, in the unit of `periodType`. */
+  readonly period?: number;
+}
+
+export interface ValueType {
+  readonly type: string;
+  readonly unit: string;
+}
+
+export interface SampleType extends ValueType {
+  /** Multiply a sample's value by this factor to convert it to `unit`. Defaults to 1. */
+  readonly scale?: number;
+}
+
+export type LabelSet = readonly { readonly name: string; readonly value: string }[];
+
+/** Samples in columns. No two samples have the same stack, label set and time. */
+export interface Samples {
+  readonly count: number;
+  /** Each sample's node in the call tree. */
+  readonly stack: Uint32Array;
+  readonly labelSet: Uint32Array;
+  /** Each sample's approximate time since the start of the profile, or 0 if unknown. */
+  readonly offsetMs: Uint32Array;
+  /** One column per sample type. Values are in the file's own unit, and may be fractional. */
+  readonly values: readonly Float64Array[];
+}
+
+/** Options that all parsers accept. */
+export interface ParseOptions {
+  /** The sampling rate stated by the sender. If it is 0, samples are counts rather than time. */
+  readonly sampleRateHz?: number | undefined;
+  /** Called for each defect that does not prevent reading the rest of the file. */
+  readonly warn?: ((message: string) => void) | undefined;
+}

@@ -1,0 +1,53 @@
+import { grown } from "@hearth/arena";
+import { PairInterner } from "@hearth/symbols";
+import { MAX_TABLE_ENTRIES, tooMany } from "./format-error.ts";
+import type { Samples } from "./parsed-profile.ts";
+
+/** Collects samples, summing those with the same stack, label set and time. */
+export class SamplesBuilder {
+  /** Pairs of (label set, time offset). */
+  readonly #contexts = new PairInterner();
+  /** Pairs of (context, stack). */
+  readonly #samples = new PairInterner();
+  readonly #values: Float64Array[];
+
+  constructor(sampleTypeCount = 1) {
+    this.#values = Array.from({ length: sampleTypeCount }, () => new Float64Array(0));
+    this.#contexts.intern(0, 0);
+  }
+
+  get count(): number {
+    return this.#samples.count;
+  }
+
+  /**
+   * Returns the index of a sample, creating the sample if it is new.
+   *
+   * @throws {FormatError} if there are too many samples.
+   */
+  sample(stack: number, labelSet = 0, offsetMs = 0): number {
+    if (this.count >= MAX_TABLE_ENTRIES) throw tooMany("distinct samples");
+    const context = (labelSet | offsetMs) === 0 ? 0 : this.#contexts.intern(labelSet, offsetMs);
+    const sample = this.#samples.intern(context, stack);
+    if (sample === this.#values[0]!.length)
+      for (const [type, column] of this.#values.entries()) this.#values[type] = grown(column, sample + 1);
+    return sample;
+  }
+
+  /** Adds `value` to a sample's total for one sample type. */
+  add(sample: number, value: number, sampleType = 0): void {
+    this.#values[sampleType]![sample]! += value;
+  }
+
+  build(): Samples {
+    const { count, first, second } = this.#samples;
+    const contexts = first.subarray(0, count);
+    return {
+      count,
+      stack: second.subarray(0, count),
+      labelSet: contexts.map((context) => this.#contexts.first[context]!),
+      offsetMs: contexts.map((context) => this.#contexts.second[context]!),
+      values: this.#values.map((column) => column.subarray(0, count)),
+    };
+  }
+}

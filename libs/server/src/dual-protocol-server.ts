@@ -15,6 +15,7 @@ import { Http1Connections } from "./http1-connections.ts";
 import { sniffProtocol } from "./http2-preface.ts";
 import { OpenConnections } from "./open-connections.ts";
 import { answerOneByOne, PipelinedResponse } from "./pipelined-requests.ts";
+import { hasOwnReadTimeout } from "./read-timeout.ts";
 
 export interface ConnectionLimits {
   /**
@@ -95,6 +96,18 @@ export class DualProtocolServer extends Http1Server {
     this.removeAllListeners("connection");
     this.on("connection", (socket: Socket) => this.#onConnection(socket));
     this.on("request", (request, response) => this.#onRequest(request, response));
+  }
+
+  /**
+   * Node has only one request timeout for all HTTP/1.1 requests, and leaves it to the listeners of
+   * `clientError` to close the connection. We withhold that event if the request has its own limit.
+   */
+  override emit(event: string, ...args: unknown[]): boolean {
+    if (event === "clientError") {
+      const [error, socket] = args as [NodeJS.ErrnoException, Socket];
+      if (error.code === "ERR_HTTP_REQUEST_TIMEOUT" && hasOwnReadTimeout(socket)) return true;
+    }
+    return super.emit(event, ...args);
   }
 
   /**
@@ -211,6 +224,7 @@ export class DualProtocolServer extends Http1Server {
    */
   #onStream(stream: ServerHttp2Stream): void {
     const cut = (): void => {
+      if (hasOwnReadTimeout(stream)) return;
       stream.close(constants.NGHTTP2_CANCEL);
       stream.destroy();
     };

@@ -13,4 +13,5 @@ export { readTlsFiles, serverTls, type ServerTls, type TlsPaths } from "./mutual
 export { operationsRoutes, type ConfigPages, type OperationsDeps } from "./operations-routes.ts";
 export { plainErrorHandler, sendPlainError } from "./plain-errors.ts";
 export { readBody } from "./read-body.ts";
+export { replaceReadTimeout } from "./read-timeout.ts";
 export { Readiness, type CheckResult, type ReadinessCheck, type ReadinessScope } from "./readiness.ts";

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { connect as connectHttp2, constants } from "node:http2";
-import { connect as connectTcp } from "node:net";
+import { connect as connectTcp, type AddressInfo } from "node:net";
+import type { Duplex } from "node:stream";
 
 import { ConnectError, createClient } from "@connectrpc/connect";
 import { createGrpcTransport } from "@connectrpc/connect-node";
@@ -8,8 +9,9 @@ import { describe, expect, it } from "@jest/globals";
 
 import { QuerierService } from "@hearth/proto/querier/v1";
 import { implement } from "@hearth/rpc";
+import { systemClock } from "@hearth/runtime";
 
-import { defaultLimits } from "../src/index.ts";
+import { defaultLimits, DualProtocolServer, replaceReadTimeout } from "../src/index.ts";
 import { startServer } from "./support/start-server.ts";
 
 const headers = { "x-scope-orgid": "acme" };
@@ -141,5 +143,46 @@ describe("slow clients", () => {
     await once(stream, "close");
     expect(stream.rstCode).not.toBe(0);
     session.close();
+  });
+});
+
+describe("a request with its own read timeout", () => {
+  const viaHttp1 = (port: number, path: string) => {
+    const socket = connectTcp(port, "127.0.0.1");
+    socket.write(`POST ${path} HTTP/1.1\r\nHost: a\r\nContent-Length: 9\r\n\r\n`);
+    return socket;
+  };
+  const viaHttp2 = (port: number, path: string) =>
+    connectHttp2(`http://127.0.0.1:${port}`)
+      .on("error", () => undefined)
+      .request({ ...POST, ":path": path });
+
+  it.each([
+    { name: "HTTP/1.1", send: viaHttp1 },
+    { name: "HTTP/2", send: viaHttp2 },
+  ])("outlasts a later request, until its own limit: $name", async ({ send }) => {
+    const server = new DualProtocolServer({ ...defaultLimits, requestTimeoutMs: 20 });
+    Object.assign(server, { connectionsCheckingInterval: 10, headersTimeout: 0, requestTimeout: 0 });
+    const limit = Promise.withResolvers<void>();
+    const clock = { ...systemClock, sleep: () => limit.promise };
+    server.once("request", (request) => replaceReadTimeout(request, 1, clock));
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const untilCut = (path: string) =>
+      new Promise((resolve) => {
+        const client: Duplex = send((server.address() as AddressInfo).port, path);
+        client
+          .on("error", () => undefined)
+          .on("close", resolve)
+          .resume();
+      });
+    const ownIsCut = untilCut("/own");
+    const [{ socket }] = (await once(server, "request")) as [{ socket: Duplex }];
+    // On a busy machine, an earlier limit could expire before the first request has been parsed.
+    server.requestTimeout = 20;
+    await untilCut("/ordinary");
+    expect(socket.destroyed).toBe(false);
+    limit.resolve();
+    await ownIsCut;
+    server.close().closeAllConnections();
   });
 });

@@ -1,6 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { S3TestServer } from "@hearth/testing";
 
+import { Tenant } from "../deletion/deletion-client.ts";
+import { LIST_BINARIES, pushNative, uploadDebugInfo } from "../support/native-binaries.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { waitUntil } from "../support/wait-until.ts";
 import { Cluster, metricOf, mutualTlsFlags } from "./cluster.ts";
@@ -50,6 +52,21 @@ describe("separate processes with mutual TLS", () => {
     "return the expected responses for the core golden cases",
     async () => {
       expect(await replayCoreCases(urlOf)).toEqual([]);
+    },
+    TIMEOUT_MS,
+  );
+
+  it(
+    "share debug information through the bucket",
+    async () => {
+      const client = { url: urlOf("/debuginfo.v1alpha1.DebuginfoService/Upload/abcd"), tenant: "ebpf" };
+      const timeMs = Date.UTC(2026, 2, 2);
+      await uploadDebugInfo(client, "abcd");
+      await pushNative(client, { filename: "shop", buildId: "abcd", timeMs });
+      const reader = new Tenant(urlOf(`/${LIST_BINARIES}`), "ebpf");
+      expect(
+        await reader.call(LIST_BINARIES, { serviceName: "native", start: timeMs, end: timeMs }),
+      ).toMatchObject({ binaries: [{ buildId: "abcd", debugInfo: "DEBUG_INFO_STATE_UPLOADED" }] });
     },
     TIMEOUT_MS,
   );

@@ -1,6 +1,7 @@
-import { writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
+import { pushNative, uploadDebugInfo } from "../support/native-binaries.ts";
 import { goldenFlags, ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { waitUntil } from "../support/wait-until.ts";
@@ -54,6 +55,7 @@ describe("deleted profiles", () => {
       "-compaction-worker.start-delay=0s",
       "-compaction-worker.job-poll-interval=200ms",
       "-metastore.deletion-rewrite-delay=1s",
+      "-metastore.index.cleanup-interval=1s",
       "-log.level=info",
     ];
     server = await ServerProcess.start({ dir: folder.path, flags });
@@ -156,6 +158,11 @@ describe("deleted profiles", () => {
   it(
     "include all data of a deleted tenant",
     async () => {
+      for (const tenant of ["acme", "other"]) await uploadDebugInfo({ url: server.url, tenant }, "abcd");
+      await pushNative(
+        { url: server.url, tenant: "other" },
+        { filename: "a", buildId: "abcd", timeMs: ORIGIN_MS },
+      );
       const { deletion } = await acme.delete({ reason: "the customer has left" }, "DeleteTenant");
       expect(await acme.hasData()).toBe(false);
       expect(await acme.seen("till", range)).toEqual(seen());
@@ -164,6 +171,11 @@ describe("deleted profiles", () => {
       const stored = await storedData(join(folder.path, "bucket"));
       expect([...stored.series, ...stored.functions].filter((text) => text.startsWith("acme/"))).toEqual([]);
       expect(await other.seen("shop", range)).toEqual(seen("good", "secret"));
+      const exists = (key: string): boolean => existsSync(join(folder.path, "bucket", "debug-info", key));
+      await waitUntil(async () => !exists("acme/abcd") && exists("other/abcd/used"), {
+        timeoutMs: GONE_TIMEOUT_MS,
+        what: () => "only the other tenant has debug information, which is marked as used",
+      });
     },
     TEST_TIMEOUT_MS,
   );

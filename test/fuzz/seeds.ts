@@ -15,6 +15,7 @@ import { FeatureFlagsService } from "@hearth/proto/capabilities/v1";
 import { DebuginfoService } from "@hearth/proto/debuginfo/v1alpha1";
 import { IndexService, MetadataQueryService, TenantService } from "@hearth/proto/hearth/metastore/v1";
 import { QueryBackendService } from "@hearth/proto/hearth/query/v1";
+import { BinariesService } from "@hearth/proto/hearth/v1";
 import { SegmentWriterService } from "@hearth/proto/hearth/segmentwriter/v1";
 import { ProfilesService } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 import { PusherService } from "@hearth/proto/push/v1";
@@ -55,6 +56,7 @@ const MAX_BODY_BYTES = 60_000;
 
 const SERVICES: readonly DescService[] = [
   AdHocProfileService,
+  BinariesService,
   DebuginfoService,
   FeatureFlagsService,
   ProfilesService,

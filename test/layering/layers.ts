@@ -25,6 +25,7 @@ export const LAYERS = {
   io: [
     "clients",
     "config",
+    "debug-info",
     "kv-store",
     "object-store",
     "rpc",

@@ -2,6 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { Tenant, TYPE } from "../deletion/deletion-client.ts";
+import { ADDRESS, LIST_BINARIES, pushNative, uploadDebugInfo } from "../support/native-binaries.ts";
 import { goldenFlags, ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { waitUntil } from "../support/wait-until.ts";
@@ -27,6 +28,7 @@ const QUICK = `metastore:
 `;
 const OVERRIDES = `overrides:
   acme: { compaction_downsample_5m_after: 1d }
+  ebpf: { compaction_downsample_5m_after: 1d }
   archive: { compaction_downsample_5m_after: 1d, compaction_downsample_1h_after: 2d }
 `;
 /**
@@ -38,6 +40,19 @@ const MINUTE_MS = 60_000;
 const DAY = { start: ORIGIN_MS - 600 * MINUTE_MS, end: ORIGIN_MS + 840 * MINUTE_MS };
 /** The timestamps of each pod's profiles, in minutes after `ORIGIN_MS`. */
 const TAKEN: Readonly<Record<string, readonly number[]>> = { a: [0, 1, 4, 7, 61], b: [1] };
+
+const BINARIES = [
+  { filename: "/bin/shop", buildId: "aa11", timeMs: ORIGIN_MS },
+  { filename: "/bin/shop", buildId: "bb22", timeMs: ORIGIN_MS },
+  { filename: "<jit>", buildId: "", timeMs: ORIGIN_MS + 30 * MINUTE_MS },
+  { filename: "/lib/named.so", buildId: "cc33", timeMs: ORIGIN_MS, name: "work" },
+];
+
+interface Pprof {
+  readonly stringTable: readonly string[];
+  readonly mapping: readonly { id: string; buildId?: string; memoryStart?: string }[];
+  readonly location: readonly { mappingId: string; address?: string; line?: unknown }[];
+}
 
 interface Report {
   readonly tenants: readonly {
@@ -57,7 +72,7 @@ describe("days that are due for a tier", () => {
     writeFileSync(config, QUICK);
     writeFileSync(overrides, OVERRIDES);
     const flags = [...goldenFlags, `-config.file=${config}`, `-runtime-config.file=${overrides}`];
-    await pushAll([...flags, WITHOUT_WORKER]);
+    await pushAll([...flags, WITHOUT_WORKER, "-distributor.push.timeout=60s"]);
     server = await ServerProcess.start({
       dir: folder.path,
       flags: [
@@ -78,6 +93,9 @@ describe("days that are due for a tier", () => {
 
   async function pushAll(flags: readonly string[]): Promise<void> {
     await using writing = await ServerProcess.start({ dir: folder.path, flags });
+    const ebpf = { url: writing.url, tenant: "ebpf" };
+    await uploadDebugInfo(ebpf, "aa11");
+    await Promise.all(BINARIES.map((binary) => pushNative(ebpf, binary)));
     for (const name of ["acme", "archive", "other"]) {
       for (const [pod, minutes] of Object.entries(TAKEN)) {
         for (const minute of minutes)
@@ -122,6 +140,45 @@ describe("days that are due for a tier", () => {
       });
       // The six original profiles have been summed into one point per pod and interval.
       expect(JSON.stringify(series).match(/"timestamp"/gu)).toHaveLength(points);
+    },
+    SUMMED_TIMEOUT_MS + 30_000,
+  );
+
+  it(
+    "keep the addresses and build IDs of unnamed frames",
+    async () => {
+      await waitUntil(async () => String(await tiersOf("ebpf")) === "5", {
+        timeoutMs: SUMMED_TIMEOUT_MS,
+        what: () => `ebpf is summed\n${server.logs}`,
+      });
+      const ebpf = new Tenant(server.url, "ebpf");
+      const query = { ...DAY, profileTypeID: TYPE, labelSelector: "{}" };
+      const pprof = (await ebpf.call("querier.v1.QuerierService/SelectMergeProfile", query)) as Pprof;
+      const frames = pprof.location
+        .filter(({ line }) => line === undefined)
+        .map(({ mappingId, address }) => {
+          const { buildId = "0", memoryStart } = pprof.mapping.find(({ id }) => id === mappingId)!;
+          return `${pprof.stringTable[Number(buildId)]} ${memoryStart} ${address}`;
+        });
+      expect(frames.sort()).toEqual(["", "aa11", "bb22"].map((id) => `${id} 4194304 ${ADDRESS}`));
+
+      expect(await ebpf.call(LIST_BINARIES, { ...DAY, serviceName: "native" })).toEqual({
+        totalCount: 3,
+        binaries: [
+          { fileName: "/bin/shop", buildId: "aa11", debugInfo: "DEBUG_INFO_STATE_UPLOADED" },
+          { fileName: "/bin/shop", buildId: "bb22", debugInfo: "DEBUG_INFO_STATE_MISSING" },
+          { fileName: "<jit>", debugInfo: "DEBUG_INFO_STATE_NO_BUILD_ID" },
+        ],
+      });
+      const later = { ...DAY, start: ORIGIN_MS + 10 * MINUTE_MS, serviceName: "native" };
+      expect(await ebpf.call(LIST_BINARIES, later)).toMatchObject({ totalCount: 1 });
+      expect(await new Tenant(server.url, "other").call(LIST_BINARIES, later)).toEqual({});
+      const page = await fetch(`${server.url}/service?name=native&until=${DAY.end}`, {
+        headers: { "x-scope-orgid": "ebpf" },
+      });
+      const html = await page.text();
+      expect(html).toMatch(/3 binaries without symbols.*aa11.*bb22/su);
+      expect(html).not.toContain("<jit>");
     },
     SUMMED_TIMEOUT_MS + 30_000,
   );

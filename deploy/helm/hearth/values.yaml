@@ -305,8 +305,8 @@ ingress:
   pathType: ImplementationSpecific
   # Labels for both Ingresses.
   labels: {}
-  # Annotations for both Ingresses. The default lifts the limit of 1 MB that ingress-nginx puts on pushes.
-  annotations: { nginx.ingress.kubernetes.io/proxy-body-size: 256m }
+  # Annotations for both Ingresses. The default lifts the limit of 1 MB that ingress-nginx puts on pushes and debug information.
+  annotations: { nginx.ingress.kubernetes.io/proxy-body-size: 1g }
   # Further annotations for the gRPC Ingress, which tell the controller to use HTTP/2 toward Hearth.
   grpcAnnotations: { nginx.ingress.kubernetes.io/backend-protocol: GRPC }
 

@@ -98,7 +98,7 @@ const IGNORED: readonly CompatRule[] = [
     reason: "because the feature is not available yet",
     flags: [
       "storage.{swift,cos}.*",
-      "{symbolizer,valdation.symbolizer,debug-info,tenant-settings,recording-rules}.*",
+      "{symbolizer,valdation.symbolizer,tenant-settings,recording-rules}.*",
       "compaction-worker.metrics-exporter.*",
       "embedded-grafana.*",
       "adaptive-placement.{export-*,placement-rules-*,stats-*}",

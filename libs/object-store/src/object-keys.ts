@@ -10,6 +10,7 @@
  *     metastore/snapshots/{cluster}/{index}-{term}.bin  metastore backups
  *     metastore/owner.json                              identifies the metastore that owns the bucket
  *     metastore/retention.json                          the retention cutoff last applied to each tenant
+ *     debug-info/{tenant}/{build ID}/…                  uploaded files; see @hearth/debug-info
  *     checks/{ulid}                                     temporary objects written by access checks
  */
 import { InvalidArgumentError } from "@hearth/errors";
@@ -26,6 +27,7 @@ const MAX_SHARD = 0xffff_ffff;
 
 export const SEGMENTS_PREFIX = "segments/";
 export const BLOCKS_PREFIX = "blocks/";
+export const DEBUG_INFO_PREFIX = "debug-info/";
 export const DEAD_LETTERS_PREFIX = "dlq/";
 export const REFUSED_LETTERS_PREFIX = "dlq-refused/";
 export const METASTORE_SNAPSHOTS_PREFIX = "metastore/snapshots/";
@@ -175,4 +177,41 @@ function parseShard(text: string): number | undefined {
 
 export function accessCheckKey(ulid: string): string {
   return `checks/${ulid}`;
+}
+
+/** Identifies the debug information of one binary. */
+export interface BuildLocation {
+  readonly tenant: string;
+  /** A build ID in the form that {@link normalizeBuildId} returns. */
+  readonly buildId: string;
+}
+
+/** Returns a GNU build ID in lower case, or undefined if `text` is not a GNU build ID. */
+export function normalizeBuildId(text: string): string | undefined {
+  return /^[0-9a-fA-F]{2,40}$/.test(text) ? text.toLowerCase() : undefined;
+}
+
+/** Returns the prefix of all debug information of a tenant. */
+export function debugInfoPrefix(tenant: string): string {
+  return `${DEBUG_INFO_PREFIX}${checkTenant(tenant)}/`;
+}
+
+/** Returns the prefix of the objects that hold the debug information of one binary. */
+export function debugInfoFolder({ tenant, buildId }: BuildLocation): string {
+  if (normalizeBuildId(buildId) !== buildId) throw new InvalidArgumentError("invalid build ID");
+  return `${debugInfoPrefix(tenant)}${buildId}/`;
+}
+
+/** Returns the tenant whose debug information is below `prefix`, if any. */
+export function parseDebugInfoPrefix(prefix: string): string | undefined {
+  const [, tenant = ""] = prefix.split("/");
+  return prefix.startsWith(DEBUG_INFO_PREFIX) && isTenant(tenant) ? tenant : undefined;
+}
+
+/** Parses a {@link debugInfoFolder} or a key within it. Returns undefined for any other key. */
+export function parseDebugInfoKey(key: string): (BuildLocation & { readonly name: string }) | undefined {
+  const tenant = parseDebugInfoPrefix(key);
+  const [buildId = "", name, ...rest] = key.split("/").slice(2);
+  if (tenant === undefined || name === undefined || rest.length > 0) return undefined;
+  return normalizeBuildId(buildId) === buildId ? { tenant, buildId, name } : undefined;
 }

@@ -15,3 +15,4 @@ export { SlotTable } from "./slot-table.ts";
 export { StringInterner } from "./string-interner.ts";
 export { stringAt } from "./string-at.ts";
 export { SymbolsBuilder } from "./symbols-builder.ts";
+export { unsymbolizedMappings } from "./unsymbolized-mappings.ts";

@@ -299,6 +299,20 @@ const placement = {
     default: "dynamic",
     doc: "How series are distributed over the shards of a dataset: dynamic, fingerprint or round-robin.",
   }),
+  debugInfoRateMb: setting.float({
+    flag: "debug-info.upload-rate-mb",
+    yaml: "limits.debug_info_upload_rate_mb",
+    default: 16,
+    min: 0,
+    doc: "Rate limit for a tenant's debug information on each distributor, in MiB per second. 0: no limit.",
+  }),
+  debugInfoBurstSizeMb: setting.float({
+    flag: "debug-info.upload-burst-size-mb",
+    yaml: "limits.debug_info_upload_burst_size_mb",
+    default: 2048,
+    min: 1,
+    doc: "Amount of debug information that a tenant may upload at once, in MiB. A larger file is accepted, but delays the next upload.",
+  }),
   retentionPeriodMs: setting.durationMs({
     flag: "retention-period",
     yaml: "limits.retention_period",

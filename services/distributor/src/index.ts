@@ -1,4 +1,6 @@
 export { decodingThreads, distributorSettings, type DistributorSettings } from "./config.ts";
+export { debugInfoSettings } from "./debug-info/config.ts";
+export { DebugInfoReceiver } from "./debug-info/service.ts";
 export { adaptationLimitsOf, PlacementRouter } from "./delivery/placement-router.ts";
 export { followRulesUntil } from "./delivery/placement-rules.ts";
 export type { KnownWriter, Router, SegmentWriterClient, ShardWriters } from "./delivery/writer-client.ts";

@@ -24,6 +24,8 @@ import { PoolPreparer } from "./worker/preparer.ts";
 
 export interface DistributorServiceDeps {
   readonly router: Router;
+  /** Called with the binaries that have unnamed frames in accepted profiles. */
+  readonly onBinaries?: ((tenant: string, buildIds: readonly string[]) => void) | undefined;
   readonly limits: LimitsSource;
   readonly clock: Clock;
   readonly random: Random;
@@ -82,7 +84,7 @@ export class DistributorService implements AsyncDisposable {
     this.#preparer = preparer;
     this.#sender = sender;
     this.#aggregator = aggregator;
-    this.#distributor = new Distributor(settings, parts);
+    this.#distributor = new Distributor(settings, { ...parts, onBinaries: deps.onBinaries });
     this.#mirror = settings.mirrorUrl === "" ? undefined : new Mirror(settings, { clock, logger, metrics });
     this.#delay = new ArtificialDelay({ ...deps, stopping: this.#stopping.signal });
   }

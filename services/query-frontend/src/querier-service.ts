@@ -1,4 +1,5 @@
 import type { HandlerContext, ServiceImpl } from "@connectrpc/connect";
+import { BinariesService } from "@hearth/proto/hearth/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import {
   allowUtf8LabelNames,
@@ -15,6 +16,7 @@ import { diff } from "./rpc/diff.ts";
 import { getProfileStats } from "./rpc/get-profile-stats.ts";
 import { labelNames } from "./rpc/label-names.ts";
 import { labelValues } from "./rpc/label-values.ts";
+import { listUnsymbolizedBinaries, type BinariesFrontend } from "./rpc/list-unsymbolized-binaries.ts";
 import { profileTypes } from "./rpc/profile-types.ts";
 import { selectHeatmap } from "./rpc/select-heatmap.ts";
 import { selectMergeProfile } from "./rpc/select-merge-profile.ts";
@@ -35,6 +37,19 @@ const READ_MAX_BYTES = 2 * 2 ** 20;
  */
 export function querierService(frontend: QueryFrontend): ServiceRegistration {
   return implement(QuerierService, implementation(frontend), { readMaxBytes: READ_MAX_BYTES });
+}
+
+/** Creates the RPC service that lists binaries without symbols. */
+export function binariesService(frontend: BinariesFrontend): ServiceRegistration {
+  const methods: ServiceImpl<typeof BinariesService> = {
+    async listUnsymbolizedBinaries(request, context) {
+      const call = callOf(context);
+      const response = await listUnsymbolizedBinaries(frontend, request, call);
+      warn(context, call.warnings);
+      return response;
+    },
+  };
+  return implement(BinariesService, methods, { readMaxBytes: READ_MAX_BYTES });
 }
 
 function implementation(frontend: QueryFrontend): ServiceImpl<typeof QuerierService> {

@@ -1,8 +1,10 @@
+import type { ListUnsymbolizedBinariesResponse } from "@hearth/proto/hearth/v1";
 import type { ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import type { FastifyInstance } from "fastify";
 
+import { AnswerWarnings } from "./answer-warnings.ts";
 import type { QueryFrontendSettings } from "./config.ts";
 import { type DamagedBlock, DamagedBlocks } from "./damage/damaged-blocks.ts";
 import type { DeletionClient } from "./deletions/deletion-client.ts";
@@ -11,15 +13,25 @@ import type { BackendClient, MetadataClient } from "./clients.ts";
 import { QueryExecutor } from "./execute/query-executor.ts";
 import { Merger } from "./merge/merger.ts";
 import { queryFrontendMetrics } from "./metrics.ts";
-import { querierService } from "./querier-service.ts";
-import type { QueryFrontend } from "./query-frontend.ts";
+import { binariesService, querierService } from "./querier-service.ts";
 import { registerRenderRoutes, type RenderRoutesDeps } from "./render/routes.ts";
 import type { QueryLimits } from "./request/query-limits.ts";
+import {
+  listUnsymbolizedBinaries,
+  type BinariesFrontend,
+  type BinariesRequest,
+} from "./rpc/list-unsymbolized-binaries.ts";
+
+export interface BinariesAnswer extends ListUnsymbolizedBinariesResponse {
+  /** Explains why the answer may be incomplete. */
+  readonly warning: string | undefined;
+}
 
 export interface QueryFrontendServiceDeps {
   readonly metadata: MetadataClient;
   readonly deletions: DeletionClient;
   readonly backend: BackendClient;
+  readonly hasDebugInfo: BinariesFrontend["hasDebugInfo"];
   /** Returns the limits for a query that spans the given tenants. */
   readonly limitsFor: (tenants: readonly string[]) => QueryLimits;
   readonly resolveTenants: RenderRoutesDeps["resolveTenants"];
@@ -39,7 +51,7 @@ export const BLOCK_COST_BYTES = 2 ** 20;
  * its merge threads.
  */
 export class QueryFrontendService implements AsyncDisposable {
-  readonly #frontend: QueryFrontend;
+  readonly #frontend: BinariesFrontend;
   readonly #resolveTenants: RenderRoutesDeps["resolveTenants"];
   readonly #merger: Merger;
   readonly #deletions: DeletionClient;
@@ -58,6 +70,7 @@ export class QueryFrontendService implements AsyncDisposable {
       executor: new QueryExecutor(plan, measured),
       merger: this.#merger,
       metadata: deps.metadata,
+      hasDebugInfo: deps.hasDebugInfo,
       limitsFor: deps.limitsFor,
       clock: deps.clock,
       settings,
@@ -66,7 +79,7 @@ export class QueryFrontendService implements AsyncDisposable {
 
   /** The RPC services that provide the query API over Connect and gRPC. */
   get services(): readonly ServiceRegistration[] {
-    return [querierService(this.#frontend)];
+    return [querierService(this.#frontend), binariesService(this.#frontend)];
   }
 
   /** The RPC services for operators. They provide the profile deletion API. */
@@ -77,6 +90,17 @@ export class QueryFrontendService implements AsyncDisposable {
   /** Returns the blocks that queries have recently failed to read, for display to operators. */
   damagedBlocks(): readonly DamagedBlock[] {
     return this.#damagedBlocks.list();
+  }
+
+  /** Answers `ListUnsymbolizedBinaries` for the pages of this process. */
+  async unsymbolizedBinaries(
+    tenants: readonly string[],
+    request: BinariesRequest,
+    signal: AbortSignal,
+  ): Promise<BinariesAnswer> {
+    const warnings = new AnswerWarnings();
+    const response = await listUnsymbolizedBinaries(this.#frontend, request, { tenants, signal, warnings });
+    return { ...response, warning: warnings.header };
   }
 
   /** Adds the HTTP query API for older clients. */

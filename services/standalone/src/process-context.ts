@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import type { Transport } from "@connectrpc/connect";
 import { defaultPoolSettings, GroupTransport, parseTarget, ServicePool } from "@hearth/clients";
 import { targetsOf, type Target } from "@hearth/config";
+import { DebugInfoStore } from "@hearth/debug-info";
 import { decodingThreads } from "@hearth/distributor";
 import { hasPeers, type MetastoreService } from "@hearth/metastore";
 import {
@@ -57,6 +58,9 @@ export class ProcessContext {
    * The internal RPC services that this process provides, in the order in which they were started.
    */
   readonly services: ServiceRegistration[] = [];
+  readonly debugInfo: DebugInfoStore = new DebugInfoStore(this);
+  /** Owns the object store, so that it outlives all parts even if it is opened after them. */
+  readonly #storage = new AsyncDisposableStack();
   readonly #pools = new Map<string, ServicePool>();
   #ingestThreads: Threads | undefined;
   #objectStore: Promise<ObjectStore> | undefined;
@@ -74,6 +78,7 @@ export class ProcessContext {
     this.tasks = new TaskGroup((name, error) => onFailure(`task ${name} failed: ${String(error)}`, error));
     this.resources.defer(() => logger.flush());
     this.resources.defer(() => this.tasks.stop());
+    this.resources.use(this.#storage);
   }
 
   /** The dependencies that nearly every service in the process needs. */
@@ -135,7 +140,10 @@ export class ProcessContext {
    * parts that use it.
    */
   openObjectStore(): Promise<ObjectStore> {
-    this.#objectStore ??= this.#openObjectStore();
+    this.#objectStore ??= this.#openObjectStore().catch((error: unknown) => {
+      this.#objectStore = undefined;
+      throw error;
+    });
     return this.#objectStore;
   }
 
@@ -147,11 +155,13 @@ export class ProcessContext {
    */
   async #openObjectStore(): Promise<ObjectStore> {
     const { storage } = this.settings;
-    const store = this.resources.use(await openObjectStore(storage, this, this.tasks.signal));
+    const store = this.#storage.use(await openObjectStore(storage, this, this.tasks.signal));
     const writes = this.runs("segment-writer") || this.runs("compaction-worker") || this.runs("metastore");
-    if (storage.backend !== "filesystem")
-      await checkAtStartup(store, writes ? "write" : "read", this, this.tasks.signal);
-    else if (storage.s3BucketName || storage.gcsBucketName || storage.azureContainerName)
+    if (storage.backend !== "filesystem") {
+      // The remaining parts need the bucket only for debug information, and open it on demand.
+      if (writes || this.runs("query-backend"))
+        await checkAtStartup(store, writes ? "write" : "read", this, this.tasks.signal);
+    } else if (storage.s3BucketName || storage.gcsBucketName || storage.azureContainerName)
       this.logger.warn("a bucket is configured, but profiles go to a local directory; set -storage.backend");
     return new InstrumentedObjectStore(store, {
       bucket: storage.backend,

@@ -1,6 +1,6 @@
 import { sharedSchemas, type AllSettings } from "@hearth/config";
 import { compactionWorkerSettings } from "@hearth/compaction-worker";
-import { distributorSettings } from "@hearth/distributor";
+import { debugInfoSettings, distributorSettings } from "@hearth/distributor";
 import { metastoreSettings } from "@hearth/metastore";
 import { queryBackendSettings } from "@hearth/query-backend";
 import { queryFrontendSettings } from "@hearth/query-frontend";
@@ -18,6 +18,7 @@ export const schemas = {
   addresses: addressSettings,
   internalTls: internalTlsSettings,
   distributor: distributorSettings,
+  debugInfo: debugInfoSettings,
   segmentWriter: segmentWriterSettings,
   metastore: metastoreSettings,
   compactionWorker: compactionWorkerSettings,

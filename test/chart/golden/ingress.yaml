@@ -1349,7 +1349,7 @@ metadata:
     app.kubernetes.io/version: 0.1.0
   annotations:
     cert-manager.io/cluster-issuer: public
-    nginx.ingress.kubernetes.io/proxy-body-size: 256m
+    nginx.ingress.kubernetes.io/proxy-body-size: 1g
 spec:
   ingressClassName: nginx
   tls:
@@ -1386,7 +1386,7 @@ metadata:
     app.kubernetes.io/version: 0.1.0
   annotations:
     nginx.ingress.kubernetes.io/backend-protocol: GRPC
-    nginx.ingress.kubernetes.io/proxy-body-size: 256m
+    nginx.ingress.kubernetes.io/proxy-body-size: 1g
 spec:
   ingressClassName: nginx
   tls:
@@ -1407,6 +1407,9 @@ spec:
             pathType: ImplementationSpecific
             backend: { service: { name: hearth-distributor, port: { number: 4040 } } }
           - path: /querier.v1.QuerierService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
+          - path: /hearth.v1.BinariesService
             pathType: ImplementationSpecific
             backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
           - path: /capabilities.v1.FeatureFlagsService

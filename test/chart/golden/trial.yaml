@@ -250,7 +250,7 @@ metadata:
     app.kubernetes.io/name: hearth
     app.kubernetes.io/version: 0.1.0
   annotations:
-    nginx.ingress.kubernetes.io/proxy-body-size: 256m
+    nginx.ingress.kubernetes.io/proxy-body-size: 1g
 spec:
   rules:
     - host: ""
@@ -282,7 +282,7 @@ metadata:
     app.kubernetes.io/version: 0.1.0
   annotations:
     nginx.ingress.kubernetes.io/backend-protocol: GRPC
-    nginx.ingress.kubernetes.io/proxy-body-size: 256m
+    nginx.ingress.kubernetes.io/proxy-body-size: 1g
 spec:
   rules:
     - host: ""
@@ -298,6 +298,9 @@ spec:
             pathType: Prefix
             backend: { service: { name: hearth, port: { number: 4040 } } }
           - path: /querier.v1.QuerierService
+            pathType: Prefix
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /hearth.v1.BinariesService
             pathType: Prefix
             backend: { service: { name: hearth, port: { number: 4040 } } }
           - path: /capabilities.v1.FeatureFlagsService

@@ -88,6 +88,13 @@ export class RateLimiter {
     if (rate.ingestionRateMb > 0) this.#refilled(tenant, rate).tokens -= sizeBytes;
   }
 
+  /** Returns how long it takes until the tenant's bucket is no longer overdrawn. */
+  debtMs(tenant: string, rate: Rate): number {
+    if (rate.ingestionRateMb === 0) return 0;
+    const debtBytes = Math.max(0, -this.#refilled(tenant, rate).tokens);
+    return Math.ceil((debtBytes / (rate.ingestionRateMb * MIB)) * 1000);
+  }
+
   #refilled(tenant: string, rate: Rate): Bucket {
     const nowMs = this.#clock.monotonicMs();
     let bucket = this.#buckets.get(tenant);

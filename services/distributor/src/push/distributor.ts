@@ -37,6 +37,8 @@ export interface DistributorDeps {
   readonly preparer: Preparer;
   readonly sender: BatchSender;
   readonly aggregator: Aggregator;
+  /** Called with the binaries that have unnamed frames in accepted profiles. */
+  readonly onBinaries?: ((tenant: string, buildIds: readonly string[]) => void) | undefined;
   readonly limits: LimitsSource;
   readonly clock: Clock;
   readonly random: Random;
@@ -339,6 +341,7 @@ export class Distributor {
     signal: AbortSignal,
   ): Promise<PendingOutcome[]> {
     const { aggregator, sender } = this.#deps;
+    for (const { encoded } of accepted) this.#noteBinaries(tenant, encoded.batches);
     const stored: PendingOutcome[] = isAggregated(limits)
       ? await aggregator.send(
           tenant,
@@ -359,6 +362,10 @@ export class Distributor {
     return outcomes;
   }
 
+  #noteBinaries(tenant: string, batches: readonly PreparedBatch[]): void {
+    for (const { buildIds } of batches) if (buildIds.length > 0) this.#deps.onBinaries?.(tenant, buildIds);
+  }
+
   /**
    * Checks an export's batches against the series limits, and sends the batches that pass.
    *
@@ -370,6 +377,7 @@ export class Distributor {
     const limitErrors = batches.map((batch) => this.#seriesLimits.admit(tenant, limits, [batch]));
     const accepted = batches.filter((_, index) => !limitErrors[index]);
     const refused = batches.filter((_, index) => limitErrors[index]);
+    this.#noteBinaries(tenant, accepted);
     const stored = await this.#deps.sender.send(tenant, accepted, limits, signal);
     this.#counters.refusedBatches("series_limit", tenant, refused);
     const error = [...stored, ...limitErrors].find((outcome) => outcome !== undefined);

@@ -1,5 +1,6 @@
 import { labelValue } from "@hearth/labels";
 import { encodeProfileColumns, type ProfileColumns } from "@hearth/profile";
+import { stringAt, unsymbolizedMappings, type Symbols } from "@hearth/symbols";
 import type { Batch } from "../batch.ts";
 
 /**
@@ -15,8 +16,14 @@ export interface PreparedBatch extends Batch {
    * `MAX_PROFILE_TYPES_BYTES`.
    */
   readonly profileTypes: readonly string[];
+  /** The build IDs of the binaries that have unnamed frames. */
+  readonly buildIds: readonly string[];
   readonly columns: Uint8Array<ArrayBuffer>;
 }
+
+/** These limits keep a crafted profile from burdening the main thread with build IDs. */
+const MAX_BUILD_IDS = 256;
+const MAX_BUILD_ID_BYTES = 40;
 
 /** Encodes the columns of each service. Services without rows are left out. */
 export function encodeBatches(
@@ -30,8 +37,21 @@ export function encodeBatches(
       rowCount: profile.rows.count,
       labelNames: [...new Set(profile.series.flatMap(({ labels }) => labels.map(({ name }) => name)))],
       profileTypes: [...new Set(profile.series.map(({ labels }) => labelValue(labels, "__profile_type__")))],
+      buildIds: unsymbolizedBuildIds(profile.symbols),
       columns: encodeProfileColumns(profile),
     }));
+}
+
+function unsymbolizedBuildIds(symbols: Symbols): string[] {
+  const { mappings, strings } = symbols;
+  const buildIds = new Set<string>();
+  for (const mapping of unsymbolizedMappings(symbols)) {
+    const index = mappings.buildId[mapping]!;
+    const sizeBytes = strings.offsets[index + 1]! - strings.offsets[index]!;
+    if (sizeBytes > 0 && sizeBytes <= MAX_BUILD_ID_BYTES) buildIds.add(stringAt(strings, index));
+    if (buildIds.size === MAX_BUILD_IDS) break;
+  }
+  return [...buildIds];
 }
 
 /**

@@ -10,6 +10,7 @@ import { recoverDeadLettersUntil } from "./dead-letters/recover-dead-letters.ts"
 import { sweepUntil } from "./orphans/sweep-loop.ts";
 import type { BlockRegistry } from "./proposals/block-registry.ts";
 import type { CommandProposer } from "./proposals/command-proposer.ts";
+import { expireDebugInfoUntil, type DebugInfoRetentionDeps } from "./retention/debug-info-retention.ts";
 import { expireBlocksUntil } from "./retention/retention.ts";
 import { planTiersUntil } from "./tier-planner.ts";
 
@@ -42,6 +43,12 @@ export function startLeaderLoops(tasks: TaskGroup, deps: LeaderLoopDeps, setting
   }
   const onExpired = (blockCount: number): void => metrics.expiredBlocks.inc(blockCount);
   tasks.spawn("retention", (stop) => expireBlocksUntil({ ...deps, onExpired }, settings, stop));
+  const debugInfo: DebugInfoRetentionDeps = {
+    ...deps,
+    deletionsOf: (tenant) => state().deletions.table.ofTenant(tenant),
+    onRemoved: (reason, sizeBytes) => metrics.removedDebugInfo.inc({ reason }, sizeBytes),
+  };
+  tasks.spawn("debug information", (stop) => expireDebugInfoUntil(debugInfo, settings, stop));
   const tiers = { ...deps, state, gatherDatasetBytes };
   tasks.spawn("tiers", (stop) => planTiersUntil(tiers, cleanupIntervalMs, stop));
   if (orphanSweepIntervalMs > 0) {

@@ -202,6 +202,11 @@ export function metastoreMetrics(registry: MetricRegistry) {
       "metastore_index_expired_blocks_total",
       "Blocks removed from the index because all their data exceeded the retention period.",
     ),
+    removedDebugInfo: counter(
+      "debuginfo_removed_bytes_total",
+      "Debug information removed from the bucket because it expired, its tenant was deleted, or its upload was abandoned.",
+      ["reason"],
+    ),
     orphanCandidates: gauge(
       "metastore_index_orphan_candidates",
       "Unknown objects in the bucket that are still within the grace period.",

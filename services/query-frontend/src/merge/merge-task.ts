@@ -3,6 +3,7 @@ import { assertNever } from "@hearth/errors";
 import { ProfileSchema } from "@hearth/proto/google/v1";
 
 import { profileToDot } from "../dot/dot-text.ts";
+import { encodeBinariesAnswer } from "./binaries-answer.ts";
 import { drawDiff, drawFlameGraph, encodeMergedTree, type EncodedTrees } from "./flame-graphs.ts";
 import type { EncodedAnswer } from "./encoded-answer.ts";
 import { encodeLabelSetsAnswer, type EncodedLabelSets, type LabelSetOptions } from "./label-sets-answer.ts";
@@ -61,6 +62,7 @@ export type MergeTask =
       readonly options: StringsOptions;
       readonly format: MessageFormat;
     }
+  | { readonly type: "binaries"; readonly columns: readonly Uint8Array[] }
   | { readonly type: "render"; readonly parts: RenderParts }
   | { readonly type: "render-diff"; readonly parts: RenderDiffParts };
 
@@ -89,6 +91,8 @@ export function runMergeTask(task: MergeTask): EncodedAnswer {
       return encodeLabelSetsAnswer(task.reports, task.options, task.format);
     case "strings":
       return encodeStringsAnswer(task.strings, task.options, task.format);
+    case "binaries":
+      return encodeBinariesAnswer(task.columns);
     case "render":
       return encodeRender(task.parts);
     case "render-diff":
@@ -108,6 +112,7 @@ export function taskParts(task: MergeTask): readonly Uint8Array[] {
       return [...task.left, ...task.right];
     case "pprof":
     case "dot":
+    case "binaries":
       return task.columns;
     case "time-series":
     case "label-sets":

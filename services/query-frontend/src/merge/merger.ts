@@ -114,6 +114,11 @@ export class Merger implements AsyncDisposable {
     return this.#run({ type: "dot", columns, options, maxNodes }, call);
   }
 
+  /** Lists the binaries with unnamed frames as an encoded `ListUnsymbolizedBinariesResponse`. */
+  async binaries(columns: readonly Uint8Array[], call: MergeCall): Promise<Uint8Array<ArrayBuffer>> {
+    return this.#run({ type: "binaries", columns }, call);
+  }
+
   /** Merges the time series into an encoded `querier.v1.SelectSeriesResponse`. */
   async timeSeries(
     { reports, options }: TimeSeriesParts,

@@ -1,6 +1,6 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 
-import type { SampleSelectorSchema } from "@hearth/proto/hearth/query/v1";
+import type { Report, SampleSelectorSchema } from "@hearth/proto/hearth/query/v1";
 import type { GoPGO } from "@hearth/proto/types/v1";
 
 import { PPROF_SECTIONS } from "../execute/planned-blocks.ts";
@@ -52,11 +52,16 @@ export async function fetchColumns(
     { case: "pprof", value: { selector: goPgo ? { ...selector, callSite: [] } : selector } },
     call,
   );
-  const columns = reports.flatMap(({ report }) =>
-    report.case === "pprof" && report.value.columns.length > 0 ? [report.value.columns] : [],
-  );
+  const columns = columnsOf(reports);
   const header = pprofHeader(profileType, range);
   return { columns, options: { header, maxNodes, goPgo: goPgo && plainPgo(goPgo) } };
+}
+
+/** Returns the encoded profile columns of the reports that matched any series. */
+export function columnsOf(reports: readonly Report[]): Uint8Array[] {
+  return reports.flatMap(({ report }) =>
+    report.case === "pprof" && report.value.columns.length > 0 ? [report.value.columns] : [],
+  );
 }
 
 /**

@@ -50,7 +50,11 @@ describe("home page", () => {
       model: { ...EMPTY, ready: false, reason: "metastore: recovering", tenants: [] },
       shows: "Unknown until the server is ready",
     },
-    { name: "shows services", model: FILLED, shows: '<th scope="row">shop</th>' },
+    {
+      name: "shows services",
+      model: FILLED,
+      shows: '<th scope="row"><a href="service?name=shop">shop</a></th>',
+    },
     {
       name: "shows profile types",
       model: FILLED,

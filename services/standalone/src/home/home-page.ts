@@ -1,5 +1,6 @@
 import { escapeHtml } from "../html/escape-html.ts";
 import { BASE_STYLE } from "../html/base-style.ts";
+import { serviceLink } from "../service-page/service-page.ts";
 import { OPERATOR_LINKS } from "./operator-links.ts";
 import { renderProfileTypes } from "./profile-type-list.ts";
 
@@ -99,7 +100,7 @@ function renderServices(tenant: HomeTenant): string {
     .slice(0, MAX_SERVICES)
     .map(
       ({ name, profileTypes }) =>
-        `<tr><th scope="row">${escapeHtml(name)}</th><td>${renderProfileTypes(name, profileTypes, tenant)}</td></tr>`,
+        `<tr><th scope="row">${serviceLink(name)}</th><td>${renderProfileTypes(name, profileTypes, tenant)}</td></tr>`,
     );
   const hidden = tenant.services.length - rows.length;
   return `<table><thead><tr><th>Service</th><th>Profile types</th></tr></thead><tbody>${rows.join("")}</tbody></table>

@@ -5,7 +5,13 @@ import {
   type SegmentWriterMember,
   type ServicePool,
 } from "@hearth/clients";
-import { DistributorService, followRulesUntil, PlacementRouter, type KnownWriter } from "@hearth/distributor";
+import {
+  DebugInfoReceiver,
+  DistributorService,
+  followRulesUntil,
+  PlacementRouter,
+  type KnownWriter,
+} from "@hearth/distributor";
 import type { PlacementRule } from "@hearth/placement";
 import { PlacementService } from "@hearth/proto/hearth/metastore/v1";
 import { SegmentWriterService } from "@hearth/proto/hearth/segmentwriter/v1";
@@ -31,18 +37,26 @@ export async function startDistributor(context: ProcessContext, limits: LimitsSo
   const knownWriters = pool ? remoteWriters(pool) : ownWriter(context);
   const router = new PlacementRouter(knownWriters, { limits });
   if (pool) await followRules(context, router, pool);
+  const debugInfo = new DebugInfoReceiver(context.settings.debugInfo, {
+    ...context.shared,
+    limits,
+    store: context.debugInfo,
+    logger: context.logger.child("debug-info"),
+  });
+  context.resources.use(debugInfo);
   const distributor = new DistributorService(context.settings.distributor, {
     ...context.shared,
     ...context.ingestThreads(),
     limits,
     router,
+    onBinaries: (tenant, buildIds) => debugInfo.noteBinaries(tenant, buildIds),
     logger: context.logger.child("distributor"),
   });
   context.resources.use(distributor);
   return {
     ...internalPart(),
-    publicServices: distributor.services,
-    routes: [(app) => distributor.registerRoutes(app)],
+    publicServices: [...distributor.services, ...debugInfo.services],
+    routes: [(app) => distributor.registerRoutes(app), (app) => debugInfo.registerRoutes(app)],
     checks: pool ? [partCheck(pool, { ...SEGMENT_WRITER, address })] : [],
   };
 }

@@ -8,6 +8,7 @@ import { registerHomeRoutes } from "../home/home-routes.ts";
 import { metastorePages } from "./metastore-pages.ts";
 import type { ProcessContext } from "../process-context.ts";
 import { partCheck } from "../readiness-checks.ts";
+import { registerServiceRoute } from "../service-page/service-route.ts";
 import { version } from "../version.ts";
 import type { Part } from "./part.ts";
 
@@ -41,6 +42,7 @@ export async function startQueryFrontend(
       listDeletions: (request, signal) => metastore.deletions.listDeletions(request, { signal }),
     },
     backend: { invoke: (request, signal) => backend.invoke(request, { signal }) },
+    hasDebugInfo: (build, signal) => context.debugInfo.has(build, signal),
     limitsFor: (tenants) => combineQueryLimits(tenants.map((tenant) => limits.limitsFor(tenant))),
     logger: context.logger.child("query-frontend"),
   });
@@ -55,7 +57,11 @@ export async function startQueryFrontend(
   };
   return {
     publicServices: frontend.services,
-    routes: [(app) => frontend.registerRoutes(app), (app) => registerHomeRoutes(app, home)],
+    routes: [
+      (app) => frontend.registerRoutes(app),
+      (app) => registerHomeRoutes(app, home),
+      (app) => registerServiceRoute(app, { ...context.shared, frontend, limits }),
+    ],
     operatorServices: frontend.operatorServices,
     operatorRoutes: [
       (app) => registerDamagedBlocksRoute(app, () => frontend.damagedBlocks()),

@@ -1,0 +1,163 @@
+import { DataLossError } from "@hearth/errors";
+import {
+  debugInfoFolder,
+  ObjectNotFoundError,
+  type BuildLocation,
+  type ObjectInfo,
+  type ObjectStore,
+  type PutOptions,
+} from "@hearth/object-store";
+import { z } from "zod";
+
+import { checkElfStart, type ElfSource } from "./elf.ts";
+
+/** The record of an upload that has not been finished. */
+export const PENDING = "pending.json";
+/** The record of the finished upload. It is created once and never replaced. */
+export const FINISHED = "finished.json";
+/** An object whose modification time tells when the binary was last seen. */
+export const USED = "used";
+
+/** The size of every part except the last. This is part of the storage format. */
+export const PART_BYTES = 4 << 20;
+
+const recordSchema = z.object({
+  file: z.object({
+    name: z.string(),
+    goBuildId: z.string(),
+    otelFileId: z.string(),
+    type: z.literal([1, 2]),
+  }),
+  startedUnixMs: z.int(),
+  finishedUnixMs: z.int().optional(),
+  /** How many attempts have failed, and whether the latest one did. */
+  failureCount: z.int(),
+  hasFailed: z.boolean(),
+  /** This is set once all parts are stored and the file has passed validation. */
+  content: z.object({ uploadId: z.ulid(), sizeBytes: z.int() }).optional(),
+});
+
+export type UploadRecord = z.infer<typeof recordSchema>;
+export type Content = NonNullable<UploadRecord["content"]>;
+
+/** An object whose name is relative to its build's folder. */
+export interface FolderEntry extends ObjectInfo {
+  readonly name: string;
+}
+
+/** Returns the ID of the upload that wrote a part, or undefined if the object is not a part. */
+export function uploadOf({ name }: FolderEntry): string | undefined {
+  return /^(\w{26})\.\d+$/u.exec(name)?.[1];
+}
+
+/** Gives one operation access to the objects of one tenant and build ID. */
+export class BuildFolder {
+  readonly #bucket: ObjectStore;
+  readonly #prefix: string;
+  readonly #signal: AbortSignal;
+
+  constructor(bucket: ObjectStore, build: BuildLocation, signal: AbortSignal) {
+    this.#bucket = bucket;
+    this.#prefix = debugInfoFolder(build);
+    this.#signal = signal;
+  }
+
+  async entries(): Promise<FolderEntry[]> {
+    const entries = await Array.fromAsync(this.#bucket.list(this.#prefix, {}, this.#signal));
+    return entries
+      .filter((entry) => entry.type === "object")
+      .map((entry) => ({ ...entry, name: entry.key.slice(this.#prefix.length) }));
+  }
+
+  async has(name: string): Promise<boolean> {
+    return (await this.#bucket.head(this.#prefix + name, this.#signal).catch(ignoreMissing)) !== undefined;
+  }
+
+  /** @throws {DataLossError} if the record exists but cannot be parsed. */
+  async read(name: string): Promise<UploadRecord | undefined> {
+    const key = this.#prefix + name;
+    const bytes = await this.#bucket.get(key, this.#signal).catch(ignoreMissing);
+    try {
+      return bytes && recordSchema.parse(JSON.parse(Buffer.from(bytes).toString()));
+    } catch (cause) {
+      throw new DataLossError(
+        `damaged record of debug information: key=${key}; remove it with DeleteDebuginfo`,
+        { cause },
+      );
+    }
+  }
+
+  write(name: string, record: UploadRecord, options: PutOptions = {}): Promise<void> {
+    return this.#bucket.put(this.#prefix + name, Buffer.from(JSON.stringify(record)), options, this.#signal);
+  }
+
+  touch(name: string): Promise<void> {
+    return this.#bucket.put(this.#prefix + name, new Uint8Array(0), {}, this.#signal);
+  }
+
+  /** Removes records before parts, so that a crash never leaves a record without its content. */
+  async remove(entries: readonly { readonly name: string }[]): Promise<void> {
+    const names = entries.map(({ name }) => name);
+    const records = [PENDING, FINISHED].filter((name) => names.includes(name));
+    for (const name of new Set([...records, ...names]))
+      await this.#bucket.delete(this.#prefix + name, this.#signal);
+  }
+
+  async partsOf(uploadId: string): Promise<FolderEntry[]> {
+    return (await this.entries()).filter((entry) => uploadOf(entry) === uploadId);
+  }
+
+  /** Stores `body` while holding only one part in memory. Nothing is stored unless it is ELF. */
+  async writeParts(uploadId: string, body: AsyncIterable<Uint8Array>): Promise<Content> {
+    let sizeBytes = 0;
+    for await (const part of splitIntoParts(body)) {
+      if (sizeBytes === 0) checkElfStart(part);
+      await this.#bucket.put(this.#partKey(uploadId, sizeBytes), part, {}, this.#signal);
+      sizeBytes += part.length;
+    }
+    return { uploadId, sizeBytes };
+  }
+
+  /** Presents the parts of an upload as one file. */
+  open({ uploadId, sizeBytes }: Content): ElfSource {
+    const read = async (start: number, length: number): Promise<Buffer> => {
+      const bytes = Buffer.alloc(length);
+      for (let filled = 0; filled < length;) {
+        const offset = (start + filled) % PART_BYTES;
+        const range = { offset, length: Math.min(length - filled, PART_BYTES - offset) };
+        bytes.set(
+          await this.#bucket.getRange(this.#partKey(uploadId, start + filled), range, this.#signal),
+          filled,
+        );
+        filled += range.length;
+      }
+      return bytes;
+    };
+    return { sizeBytes, read };
+  }
+
+  /** The part number is padded so that parts are listed in order. */
+  #partKey(uploadId: string, offset: number): string {
+    return `${this.#prefix}${uploadId}.${String(Math.floor(offset / PART_BYTES)).padStart(6, "0")}`;
+  }
+}
+
+/** All parts share one buffer, so each is valid only until the next one is requested. */
+async function* splitIntoParts(body: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
+  const part = Buffer.allocUnsafeSlow(PART_BYTES);
+  let filled = 0;
+  for await (const chunk of body) {
+    for (let at = 0; at < chunk.length;) {
+      const piece = chunk.subarray(at, at + PART_BYTES - filled);
+      part.set(piece, filled);
+      at += piece.length;
+      filled = (filled + piece.length) % PART_BYTES;
+      if (filled === 0) yield part;
+    }
+  }
+  if (filled > 0) yield part.subarray(0, filled);
+}
+
+function ignoreMissing(error: unknown): undefined {
+  if (!(error instanceof ObjectNotFoundError)) throw error;
+}

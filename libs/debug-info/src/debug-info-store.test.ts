@@ -1,0 +1,179 @@
+import { describe, expect, it } from "@jest/globals";
+import { Code, InvalidArgumentError, UnavailableError } from "@hearth/errors";
+import { FaultyObjectStore, MemoryObjectStore, type ObjectStore } from "@hearth/object-store";
+import { seededRandom } from "@hearth/runtime";
+import { buildElf, ManualClock } from "@hearth/testing";
+
+import { PART_BYTES } from "./build-folder.ts";
+import { DebugInfoStore, MAX_UPLOAD_MS } from "./debug-info-store.ts";
+import { checkElf } from "./elf.ts";
+import { sweepTenant, type SweepRules } from "./sweep.ts";
+
+const { signal } = new AbortController();
+const build = { tenant: "acme", buildId: "0123abcd" };
+const offer = { file: { name: "shop", goBuildId: "", otelFileId: "", type: 1 }, staleMs: 60_000 } as const;
+const ELF = buildElf(build);
+const TWO_DAYS_MS = 2 * 86_400_000;
+
+async function* chunks(bytes: Buffer): AsyncGenerator<Buffer> {
+  for (let at = 0; at < bytes.length; at += 100_003) yield bytes.subarray(at, at + 100_003);
+}
+
+async function upload(store: DebugInfoStore, file = ELF): Promise<void> {
+  if ((await store.claim(build, offer, signal)) !== "granted") return;
+  await store.receive(build, chunks(file), signal);
+  await store.finish(build, signal);
+}
+
+function setUp() {
+  const clock = new ManualClock();
+  const random = seededRandom(1);
+  const bucket = new MemoryObjectStore({ clock });
+  const open = (through: ObjectStore = bucket) =>
+    new DebugInfoStore({ clock, random, openObjectStore: async () => through });
+  const keys = async () =>
+    (await Array.fromAsync(bucket.list("", {}, signal))).flatMap((entry) =>
+      "key" in entry ? entry.key : [],
+    );
+  const content = async () => {
+    const parts = (await keys()).filter((key) => /\d$/u.test(key));
+    return Buffer.concat(await Promise.all(parts.map((key) => bucket.get(key, signal))));
+  };
+  const sweep = (rules: Partial<SweepRules> = {}) =>
+    Array.fromAsync(
+      sweepTenant(
+        bucket,
+        "acme",
+        { nowMs: clock.nowMs(), usedBeforeMs: 0, deletedBeforeMs: 0, ...rules },
+        signal,
+      ),
+    );
+  return { clock, bucket, open, store: open(), keys, content, sweep };
+}
+
+function check(file: Buffer, buildId = build.buildId): Promise<void> {
+  return checkElf(
+    { sizeBytes: file.length, read: async (at, length) => file.subarray(at, at + length) },
+    buildId,
+  );
+}
+
+describe("checkElf", () => {
+  const shapes = [false, true].flatMap((is32Bit) =>
+    [false, true].flatMap((isBigEndian) =>
+      [false, true].map((hasNoSections) => ({ is32Bit, isBigEndian, hasNoSections })),
+    ),
+  );
+
+  it.each(shapes)("compares the build ID and the size of %j", async (shape) => {
+    const file = buildElf({ ...build, ...shape });
+    await check(file);
+    await check(buildElf(shape));
+    await expect(check(file, "ffff")).rejects.toThrow("expected=ffff found=0123abcd");
+    await expect(check(file.subarray(0, -1))).rejects.toThrow("truncated");
+  });
+
+  it("throws only typed errors, whichever byte is changed and wherever the file ends", async () => {
+    const files = [...ELF.keys()].flatMap((at) => [
+      ELF.subarray(0, at),
+      ...[0, 1, 255].map((byte) => Buffer.from(ELF).fill(byte, at, at + 1)),
+    ]);
+    const errors = await Promise.all(files.map((file) => check(file).catch((error: unknown) => error)));
+    expect(errors.filter((error) => error !== undefined && !(error instanceof InvalidArgumentError))).toEqual(
+      [],
+    );
+  });
+});
+
+describe("DebugInfoStore", () => {
+  it("stores a file for one tenant, even if its note spans two parts", async () => {
+    const { store, content, keys } = setUp();
+    const file = buildElf({ ...build, noteOffset: PART_BYTES - 18 });
+    await upload(store, file);
+    expect((await content()).equals(file)).toBe(true);
+    expect(await store.claim(build, offer, signal)).toBe("exists");
+    expect(await store.has({ ...build, tenant: "other" }, signal)).toBe(false);
+    await store.delete(build, signal);
+    expect(await keys()).toEqual([]);
+  });
+
+  it("grants one of several simultaneous claims, and another once that is stale", async () => {
+    const { open, clock } = setUp();
+    const claims = await Promise.all([1, 2, 3].map(() => open().claim(build, offer, signal)));
+    expect(claims.sort()).toEqual(["granted", "in_progress", "in_progress"]);
+    await clock.advance(offer.staleMs);
+    expect(await open().claim(build, offer, signal)).toBe("granted");
+  });
+
+  it("keeps nothing of a rejected file, and allows three attempts without waiting", async () => {
+    const { store, content } = setUp();
+    for (let i = 0; i < 3; i++)
+      await expect(upload(store, buildElf({ buildId: "ffff" }))).rejects.toThrow("different build ID");
+    expect(await content()).toHaveLength(0);
+    expect(await store.claim(build, offer, signal)).toBe("in_progress");
+    await expect(store.finish(build, signal)).rejects.toMatchObject({ code: Code.FailedPrecondition });
+  });
+
+  it("keeps exactly one of two simultaneous uploads", async () => {
+    const { store, open, clock, sweep, content } = setUp();
+    await store.claim(build, offer, signal);
+    const files = [ELF, buildElf({ ...build, noteOffset: 256 })];
+    await Promise.all(files.map((file) => open().receive(build, chunks(file), signal)));
+    await store.finish(build, signal);
+    await clock.advance(TWO_DAYS_MS);
+    await sweep();
+    const kept = await content();
+    expect(files).toContainEqual(kept);
+    expect(await Array.fromAsync(store.list("acme", signal))).toMatchObject([
+      { content: { sizeBytes: kept.length } },
+    ]);
+  });
+
+  it("recovers from a crash before any request to the bucket", async () => {
+    for (let crashAt = 0, hasCrashed = true; hasCrashed; crashAt++) {
+      const { store, open, bucket, clock, sweep, content, keys } = setUp();
+      const error = new UnavailableError("crashed");
+      const dying = open(
+        new FaultyObjectStore(bucket, { clock, plan: ({ index }) => (index < crashAt ? {} : { error }) }),
+      );
+      hasCrashed = await upload(dying)
+        .then(() => dying.delete(build, signal))
+        .then(
+          () => false,
+          (thrown) => thrown === error,
+        );
+      await clock.advance(offer.staleMs);
+      await upload(store);
+      await clock.advance(TWO_DAYS_MS);
+      await sweep();
+      expect(await content()).toEqual(ELF);
+      expect(await keys()).toHaveLength(2);
+    }
+  });
+
+  it("refuses to finish an abandoned upload well before the sweep removes it", async () => {
+    const { store, clock, sweep, keys } = setUp();
+    await store.claim(build, offer, signal);
+    await store.receive(build, chunks(ELF), signal);
+    await clock.advance(MAX_UPLOAD_MS);
+    await expect(store.finish(build, signal)).rejects.toMatchObject({ code: Code.NotFound });
+    expect(await sweep()).toEqual([]);
+    await clock.advance(TWO_DAYS_MS);
+    expect(await sweep()).toMatchObject([{ reason: "abandoned" }]);
+    expect(await keys()).toEqual([]);
+  });
+
+  it.each([
+    { reason: "expired", rule: "usedBeforeMs", keptForMs: 1000 },
+    { reason: "deleted", rule: "deletedBeforeMs", keptForMs: 0 },
+  ])("removes $reason files by $rule", async ({ reason, rule, keptForMs }) => {
+    const { store, clock, sweep, keys } = setUp();
+    const limitMs = clock.nowMs() + keptForMs;
+    await upload(store);
+    await clock.advance(1000);
+    await store.markUsed(build, signal);
+    expect(await sweep({ [rule]: limitMs })).toEqual([]);
+    expect(await sweep({ [rule]: limitMs + 1 })).toMatchObject([{ reason }]);
+    expect(await keys()).toEqual([]);
+  });
+});

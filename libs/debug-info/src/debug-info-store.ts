@@ -1,0 +1,183 @@
+import { FailedPreconditionError, NotFoundError } from "@hearth/errors";
+import {
+  debugInfoPrefix,
+  ObjectExistsError,
+  parseDebugInfoKey,
+  type BuildLocation,
+  type ObjectStore,
+} from "@hearth/object-store";
+import { deadline, mapAhead, UlidFactory, type Clock, type Random } from "@hearth/runtime";
+
+import { BuildFolder, FINISHED, PENDING, USED, type UploadRecord } from "./build-folder.ts";
+import { checkElf } from "./elf.ts";
+
+/** An upload must be finished within this time, so that the sweep can safely remove older parts. */
+export const MAX_UPLOAD_MS = 12 * 3_600_000;
+/**
+ * After this many failures, a new attempt has to wait until the upload is stale. A person can
+ * correct a mistake at once, but an agent does not send the same bad file over and over.
+ */
+const MAX_QUICK_ATTEMPTS = 3;
+const CLEANUP_TIMEOUT_MS = 5_000;
+const CONCURRENT_READS = 32;
+
+export type Claim = "granted" | "in_progress" | "exists";
+
+export interface DebugInfoStoreDeps {
+  /** Opens the bucket on first use, since most installations never receive debug information. */
+  readonly openObjectStore: () => Promise<ObjectStore>;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+/**
+ * Stores debug information by tenant and build ID. All state is in the bucket, so each step of an
+ * upload (`claim`, `receive`, `finish`) may run in a different process.
+ */
+export class DebugInfoStore {
+  readonly #deps: DebugInfoStoreDeps;
+  readonly #ulids: UlidFactory;
+
+  constructor(deps: DebugInfoStoreDeps) {
+    this.#deps = deps;
+    this.#ulids = new UlidFactory(deps);
+  }
+
+  /** Decides whether the caller should upload a file, and if so, tells other callers to wait. */
+  async claim(
+    build: BuildLocation,
+    { file, staleMs }: { readonly file: UploadRecord["file"]; readonly staleMs: number },
+    signal: AbortSignal,
+  ): Promise<Claim> {
+    const folder = await this.#folder(build, signal);
+    // Read in this order, because `finish` creates its record before it removes the pending one.
+    const pending = await folder.read(PENDING);
+    if (await folder.has(FINISHED)) return "exists";
+    const nowMs = this.#deps.clock.nowMs();
+    const failureCount = pending?.failureCount ?? 0;
+    const mayRetry = pending?.hasFailed === true && failureCount < MAX_QUICK_ATTEMPTS;
+    if (pending && !mayRetry && nowMs - pending.startedUnixMs < Math.min(staleMs, MAX_UPLOAD_MS))
+      return "in_progress";
+    const record = { file, startedUnixMs: nowMs, failureCount, hasFailed: false };
+    try {
+      await folder.write(PENDING, record, pending ? {} : { ifNoneMatch: "*" });
+      return "granted";
+    } catch (error) {
+      if (error instanceof ObjectExistsError) return "in_progress";
+      throw error;
+    }
+  }
+
+  /**
+   * Stores and validates the file of a claimed build ID.
+   *
+   * @throws {FailedPreconditionError} if no upload is pending.
+   * @throws {InvalidArgumentError} if the body is not the ELF file with this build ID.
+   */
+  async receive(build: BuildLocation, body: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
+    const folder = await this.#folder(build, signal);
+    if (!(await this.#pending(folder, build))) throw new FailedPreconditionError(notPending(build));
+    const uploadId = this.#ulids.next();
+    let record: UploadRecord;
+    try {
+      const content = await folder.writeParts(uploadId, body);
+      await checkElf(folder.open(content), build.buildId);
+      // Somebody may have finished or deleted the upload in the meantime.
+      const pending = await this.#pending(folder, build);
+      if (!pending) throw new FailedPreconditionError(notPending(build));
+      record = { ...pending, content, hasFailed: false };
+    } catch (error) {
+      // The caller needs the original error. If cleaning up fails too, the sweep does it later.
+      await this.#discard(build, uploadId).catch(() => undefined);
+      throw error;
+    }
+    // A write that reports a failure may still have happened, so the parts must stay from here on.
+    await folder.write(PENDING, record);
+  }
+
+  /**
+   * Makes the received file permanent.
+   *
+   * @throws {NotFoundError} if no upload is pending.
+   * @throws {FailedPreconditionError} if no file was received, or the upload is already finished.
+   */
+  async finish(build: BuildLocation, signal: AbortSignal): Promise<void> {
+    const folder = await this.#folder(build, signal);
+    const pending = await this.#pending(folder, build);
+    if (!pending) throw new NotFoundError(notPending(build));
+    const parts = pending.content ? await folder.partsOf(pending.content.uploadId) : [];
+    if (parts.reduce((sum, part) => sum + part.sizeBytes, 0) !== pending.content?.sizeBytes) {
+      throw new FailedPreconditionError(
+        `no valid file was received; send it to /debuginfo.v1alpha1.DebuginfoService/Upload/${build.buildId} first`,
+      );
+    }
+    try {
+      await folder.write(
+        FINISHED,
+        { ...pending, finishedUnixMs: this.#deps.clock.nowMs() },
+        { ifNoneMatch: "*" },
+      );
+    } catch (error) {
+      if (!(error instanceof ObjectExistsError)) throw error;
+    }
+    await folder.remove([{ name: PENDING }]);
+  }
+
+  /** Returns whether an upload has been finished for the build ID. */
+  async has(build: BuildLocation, signal: AbortSignal): Promise<boolean> {
+    return (await this.#folder(build, signal)).has(FINISHED);
+  }
+
+  /** Restarts the retention period of a file. Does nothing if the file does not exist. */
+  async markUsed(build: BuildLocation, signal: AbortSignal): Promise<void> {
+    const folder = await this.#folder(build, signal);
+    if (await folder.has(FINISHED)) await folder.touch(USED);
+  }
+
+  /** Yields a tenant's finished and pending uploads, sorted by build ID. */
+  async *list(tenant: string, signal: AbortSignal): AsyncGenerator<UploadRecord & BuildLocation> {
+    const bucket = await this.#deps.openObjectStore();
+    const folders = bucket.list(debugInfoPrefix(tenant), { delimiter: "/" }, signal);
+    const uploads = mapAhead(folders, CONCURRENT_READS, async (entry) => {
+      const build = entry.type === "prefix" ? parseDebugInfoKey(entry.prefix) : undefined;
+      if (!build) return undefined;
+      const folder = new BuildFolder(bucket, build, signal);
+      const record = (await folder.read(FINISHED)) ?? (await folder.read(PENDING));
+      return record && { ...record, tenant, buildId: build.buildId };
+    });
+    for await (const upload of uploads) if (upload) yield upload;
+  }
+
+  async delete(build: BuildLocation, signal: AbortSignal): Promise<void> {
+    const folder = await this.#folder(build, signal);
+    await folder.remove(await folder.entries());
+  }
+
+  async #pending(folder: BuildFolder, { buildId }: BuildLocation): Promise<UploadRecord | undefined> {
+    const pending = await folder.read(PENDING);
+    if (await folder.has(FINISHED)) {
+      throw new FailedPreconditionError(
+        `the upload is already finished: gnu_build_id=${buildId}; to replace the file, call DeleteDebuginfo first`,
+      );
+    }
+    return pending && this.#deps.clock.nowMs() - pending.startedUnixMs < MAX_UPLOAD_MS ? pending : undefined;
+  }
+
+  /** Cleans up with a deadline of its own, because the request may have been aborted. */
+  async #discard(build: BuildLocation, uploadId: string): Promise<void> {
+    using limit = deadline(CLEANUP_TIMEOUT_MS, this.#deps.clock);
+    const folder = await this.#folder(build, limit.signal);
+    const pending = await folder.read(PENDING);
+    if (pending && !pending.content)
+      await folder.write(PENDING, { ...pending, hasFailed: true, failureCount: pending.failureCount + 1 });
+    await folder.remove(await folder.partsOf(uploadId));
+  }
+
+  async #folder(build: BuildLocation, signal: AbortSignal): Promise<BuildFolder> {
+    return new BuildFolder(await this.#deps.openObjectStore(), build, signal);
+  }
+}
+
+function notPending({ buildId }: BuildLocation): string {
+  return `no upload is pending: gnu_build_id=${buildId}; call ShouldInitiateUpload first`;
+}

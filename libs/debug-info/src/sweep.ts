@@ -1,0 +1,126 @@
+import { DataLossError } from "@hearth/errors";
+import {
+  DEBUG_INFO_PREFIX,
+  debugInfoPrefix,
+  parseDebugInfoKey,
+  parseDebugInfoPrefix,
+  type ObjectStore,
+} from "@hearth/object-store";
+
+import { BuildFolder, FINISHED, PENDING, uploadOf, USED, type FolderEntry } from "./build-folder.ts";
+import { MAX_UPLOAD_MS } from "./debug-info-store.ts";
+
+/** The margin beyond `MAX_UPLOAD_MS` allows for clocks that disagree. */
+const ABANDONED_MS = 2 * MAX_UPLOAD_MS;
+const DAY_MS = 86_400_000;
+
+/** All times are in Unix milliseconds. */
+export interface SweepRules {
+  readonly nowMs: number;
+  /** Files that were last used before this time have expired. */
+  readonly usedBeforeMs: number;
+  /** Files that were uploaded before this time were deleted along with their tenant. */
+  readonly deletedBeforeMs: number;
+}
+
+export interface Removal {
+  readonly reason: "deleted" | "expired" | "abandoned";
+  readonly entries: readonly FolderEntry[];
+}
+
+/**
+ * Returns how often a file in use has to be marked as used. Its last use can therefore be this
+ * much later than its mark.
+ */
+export function usePrecisionMs(retentionMs: number): number {
+  return Math.min(DAY_MS, retentionMs / 4 || DAY_MS);
+}
+
+export async function tenantsWithDebugInfo(bucket: ObjectStore, signal: AbortSignal): Promise<string[]> {
+  const entries = await Array.fromAsync(bucket.list(DEBUG_INFO_PREFIX, { delimiter: "/" }, signal));
+  return entries.flatMap((entry) =>
+    entry.type === "prefix" ? (parseDebugInfoPrefix(entry.prefix) ?? []) : [],
+  );
+}
+
+/**
+ * Removes what a tenant no longer needs, and yields each removal. A file that stays costs no
+ * request beyond its share of the listing.
+ */
+export async function* sweepTenant(
+  bucket: ObjectStore,
+  tenant: string,
+  rules: SweepRules,
+  signal: AbortSignal,
+): AsyncGenerator<Removal> {
+  for await (const { buildId, entries } of listFolders(bucket, tenant, signal)) {
+    const folder = new BuildFolder(bucket, { tenant, buildId }, signal);
+    if ((await planRemoval(folder, entries, rules)).entries.length === 0) continue;
+    // The listing may be minutes old by now, and the file may have been used or replaced since.
+    const removal = await planRemoval(folder, await folder.entries(), rules);
+    await folder.remove(removal.entries);
+    yield removal;
+  }
+}
+
+async function planRemoval(
+  folder: BuildFolder,
+  entries: readonly FolderEntry[],
+  rules: SweepRules,
+): Promise<Removal> {
+  const timeOf = (name: string): number | undefined =>
+    entries.find((entry) => entry.name === name)?.modifiedUnixMs;
+  const olderThan = (unixMs: number): FolderEntry[] =>
+    entries.filter((entry) => entry.modifiedUnixMs < unixMs);
+  const finishedMs = timeOf(FINISHED);
+  const old = olderThan(rules.nowMs - ABANDONED_MS);
+  if (finishedMs === undefined) {
+    const deleted = olderThan(rules.deletedBeforeMs);
+    return deleted.length > old.length
+      ? { reason: "deleted", entries: deleted }
+      : { reason: "abandoned", entries: old };
+  }
+  if (finishedMs < rules.deletedBeforeMs) return { reason: "deleted", entries };
+  if (Math.max(finishedMs, timeOf(USED) ?? 0) < rules.usedBeforeMs) return { reason: "expired", entries };
+  const uploads = new Set(entries.flatMap((entry) => uploadOf(entry) ?? []));
+  // A deletion that races with the end of an upload can leave a record without parts.
+  if (uploads.size === 0) return { reason: "abandoned", entries: old };
+  const winner = uploads.size > 1 ? await finishedUpload(folder) : undefined;
+  const hasLost = (entry: FolderEntry): boolean =>
+    winner !== undefined && (uploadOf(entry) ?? winner) !== winner;
+  return { reason: "abandoned", entries: old.filter((entry) => entry.name === PENDING || hasLost(entry)) };
+}
+
+/** Returns undefined for a damaged record, which must not hold up the rest of the sweep. */
+async function finishedUpload(folder: BuildFolder): Promise<string | undefined> {
+  try {
+    return (await folder.read(FINISHED))?.content?.uploadId;
+  } catch (error) {
+    if (error instanceof DataLossError) return undefined;
+    throw error;
+  }
+}
+
+interface ListedFolder {
+  readonly buildId: string;
+  readonly entries: FolderEntry[];
+}
+
+async function* listFolders(
+  bucket: ObjectStore,
+  tenant: string,
+  signal: AbortSignal,
+): AsyncGenerator<ListedFolder> {
+  let folder: ListedFolder | undefined;
+  for await (const entry of bucket.list(debugInfoPrefix(tenant), {}, signal)) {
+    if (entry.type !== "object") continue;
+    const key = parseDebugInfoKey(entry.key);
+    if (!key) continue;
+    if (folder?.buildId !== key.buildId) {
+      if (folder) yield folder;
+      folder = { buildId: key.buildId, entries: [] };
+    }
+    folder.entries.push({ ...entry, name: key.name });
+  }
+  if (folder) yield folder;
+}

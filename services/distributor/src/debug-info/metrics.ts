@@ -1,0 +1,23 @@
+import { counter, gauge, type MetricRegistry } from "@hearth/telemetry";
+
+export type DebugInfoMetrics = ReturnType<typeof debugInfoMetrics>;
+
+export function debugInfoMetrics(registry: MetricRegistry) {
+  return registry.define({
+    offers: counter(
+      "debuginfo_offers_total",
+      "Files that clients offered to upload, by the answer they got.",
+      ["outcome"],
+    ),
+    uploads: counter("debuginfo_uploads_total", "Uploads of debug information, by outcome.", ["outcome"]),
+    receivedBytes: counter(
+      "debuginfo_received_bytes_total",
+      "Bytes of debug information received, including those of rejected files.",
+    ),
+    running: gauge("debuginfo_uploads_current", "Files that are being received."),
+    markFailures: counter(
+      "debuginfo_mark_failures_total",
+      "Failures to record in the bucket that a binary is still in use.",
+    ),
+  });
+}

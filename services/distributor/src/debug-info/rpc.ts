@@ -1,0 +1,138 @@
+import { create, toBinary, toJsonString, type MessageInitShape } from "@bufbuild/protobuf";
+import { timestampFromMs } from "@bufbuild/protobuf/wkt";
+import type { HandlerContext } from "@connectrpc/connect";
+import type { Claim } from "@hearth/debug-info";
+import { InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
+import {
+  DebuginfoService,
+  FileMetadata_Type,
+  ObjectMetadata_State,
+  type FileMetadata,
+  ListDebuginfoResponseSchema,
+  ObjectMetadataSchema,
+  type ListDebuginfoResponse,
+} from "@hearth/proto/debuginfo/v1alpha1";
+import { answerFormKey, encodedMessage, implement, tenantsKey, type ServiceRegistration } from "@hearth/rpc";
+import { onlyTenant } from "../push/only-tenant.ts";
+import { buildOf, REQUEST_COST_BYTES, type Uploads } from "./uploads.ts";
+
+type Answer = Claim | "disabled" | "no_build_id";
+
+/**
+ * Two of these texts are part of the protocol. Alloy asks again later only if it gets exactly the
+ * text of `in_progress`, and profilecli fails only if it gets exactly the text of `disabled`.
+ */
+const REASONS: Readonly<Record<Answer, string>> = {
+  in_progress:
+    "A previous upload is still in-progress and not stale yet (only stale uploads can be retried).",
+  disabled: "DebugInfo upload disabled",
+  granted: "The server does not have this file yet.",
+  exists: "The file already exists.",
+  no_build_id: "Files without a GNU build ID are not stored.",
+};
+
+const FILE_TYPES = [FileMetadata_Type.EXECUTABLE_FULL, FileMetadata_Type.EXECUTABLE_NO_TEXT];
+const READ_MAX_BYTES = 64 << 10;
+/** Names and secondary IDs are only informative, so longer ones are shortened. */
+const MAX_TEXT_LENGTH = 256;
+
+export function debuginfoRpc(uploads: Uploads): ServiceRegistration {
+  const { store, metrics } = uploads;
+  return implement(
+    DebuginfoService,
+    {
+      async shouldInitiateUpload({ file }, context) {
+        const outcome = await answerOffer(uploads, file, context).catch((error: unknown) => {
+          if (error instanceof ResourceExhaustedError) metrics.offers.inc({ outcome: "limited" });
+          throw error;
+        });
+        metrics.offers.inc({ outcome });
+        return { shouldInitiateUpload: outcome === "granted", reason: REASONS[outcome] };
+      },
+      async uploadFinished(request, context) {
+        await store.finish(buildOf(tenantOf(context), request), context.signal);
+        return {};
+      },
+      listDebuginfo: (_, context) => encodeList(uploads, context),
+      async deleteDebuginfo(request, context) {
+        await store.delete(buildOf(tenantOf(context), request), context.signal);
+        return {};
+      },
+    },
+    { readMaxBytes: READ_MAX_BYTES },
+  );
+}
+
+async function answerOffer(
+  { settings, store, limits, inUse }: Uploads,
+  offered: FileMetadata | undefined,
+  context: HandlerContext,
+): Promise<Answer> {
+  const tenant = tenantOf(context);
+  if (!settings.enabled) return "disabled";
+  if (!offered) throw new InvalidArgumentError("file is required, with its gnu_build_id and type");
+  if (offered.gnuBuildId === "") return "no_build_id";
+  const build = buildOf(tenant, offered);
+  const file = describeFile(offered);
+  // A limit has to be an error rather than a "no", after which Alloy would never ask again.
+  limits.check(tenant);
+  const staleMs = settings.uploadStaleMs + settings.uploadTimeoutMs;
+  const claim = await store.claim(build, { file, staleMs }, context.signal);
+  if (claim === "granted") limits.charge(tenant, REQUEST_COST_BYTES);
+  if (claim === "exists") inUse.note(tenant, [build.buildId]);
+  return claim;
+}
+
+function describeFile({ name, goBuildId, otelFileId, type: given }: FileMetadata) {
+  const type = FILE_TYPES.find((known) => known === given);
+  if (type === undefined) {
+    throw new InvalidArgumentError(
+      `invalid file.type ${given}: expected TYPE_EXECUTABLE_FULL (1) or TYPE_EXECUTABLE_NO_TEXT (2)`,
+    );
+  }
+  return { name: tail(name), goBuildId: tail(goBuildId), otelFileId: tail(otelFileId), type };
+}
+
+function tail(text: string): string {
+  return text.slice(-MAX_TEXT_LENGTH).toWellFormed();
+}
+
+/** Encodes each file as it arrives, because a long list encoded at once would block the thread. */
+async function encodeList(uploads: Uploads, context: HandlerContext): Promise<ListDebuginfoResponse> {
+  const schema = ListDebuginfoResponseSchema;
+  const form = context.values.get(answerFormKey);
+  const files = listFiles(uploads, context);
+  if (form.type === "message") return create(schema, { object: await Array.fromAsync(files) });
+  if (form.type === "binary") {
+    const encoded = await Array.fromAsync(files, (file) =>
+      toBinary(schema, create(schema, { object: [file] })),
+    );
+    return encodedMessage(schema, Buffer.concat(encoded));
+  }
+  const texts = await Array.fromAsync(files, (file) =>
+    toJsonString(ObjectMetadataSchema, create(ObjectMetadataSchema, file)),
+  );
+  if (texts.length > 0) form.write(Buffer.from(`{"object":[${texts.join(",")}]}`));
+  return create(schema);
+}
+
+async function* listFiles(
+  { store }: Uploads,
+  context: HandlerContext,
+): AsyncGenerator<MessageInitShape<typeof ObjectMetadataSchema>> {
+  for await (const upload of store.list(tenantOf(context), context.signal)) {
+    yield {
+      file: { ...upload.file, gnuBuildId: upload.buildId },
+      startedAt: timestampFromMs(upload.startedUnixMs),
+      ...(upload.finishedUnixMs !== undefined && {
+        state: ObjectMetadata_State.UPLOADED,
+        finishedAt: timestampFromMs(upload.finishedUnixMs),
+        sizeBytes: BigInt(upload.content?.sizeBytes ?? 0),
+      }),
+    };
+  }
+}
+
+function tenantOf({ values }: HandlerContext): string {
+  return onlyTenant(values.get(tenantsKey));
+}

@@ -1,0 +1,48 @@
+import type { ServiceRegistration } from "@hearth/rpc";
+import type { MetricRegistry } from "@hearth/telemetry";
+import type { FastifyInstance } from "fastify";
+import { onlyTenant } from "../push/only-tenant.ts";
+import { BinariesInUse, type BinariesInUseDeps } from "./binaries-in-use.ts";
+import type { DebugInfoSettings } from "./config.ts";
+import { debugInfoMetrics } from "./metrics.ts";
+import { debuginfoRpc } from "./rpc.ts";
+import { UploadLimits } from "./upload-limits.ts";
+import { registerUploadRoute } from "./upload-route.ts";
+import type { Uploads } from "./uploads.ts";
+
+export interface DebugInfoReceiverDeps extends Omit<BinariesInUseDeps, "metrics"> {
+  readonly registry: MetricRegistry;
+  readonly resolveTenants: (header: Headers) => readonly string[];
+}
+
+/** Serves `debuginfo.v1alpha1`, through which clients upload and manage debug information. */
+export class DebugInfoReceiver implements AsyncDisposable {
+  readonly #uploads: Uploads;
+
+  constructor(settings: DebugInfoSettings, deps: DebugInfoReceiverDeps) {
+    const { store, clock, registry } = deps;
+    const metrics = debugInfoMetrics(registry);
+    const limits = new UploadLimits(settings.maxConcurrentUploads, deps);
+    const inUse = new BinariesInUse({ ...deps, metrics });
+    const resolveTenant = (header: Headers): string => onlyTenant(deps.resolveTenants(header));
+    registry.onScrape(() => metrics.running.set(limits.runningCount));
+    this.#uploads = { settings, store, limits, inUse, metrics, clock, resolveTenant };
+  }
+
+  get services(): readonly ServiceRegistration[] {
+    return [debuginfoRpc(this.#uploads)];
+  }
+
+  registerRoutes(app: FastifyInstance): void {
+    registerUploadRoute(app, this.#uploads);
+  }
+
+  /** Records that new profiles need the debug information of these binaries. */
+  noteBinaries(tenant: string, buildIds: readonly string[]): void {
+    if (this.#uploads.settings.enabled) this.#uploads.inUse.note(tenant, buildIds);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#uploads.inUse[Symbol.asyncDispose]();
+  }
+}

@@ -1,0 +1,64 @@
+import { ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
+import type { Clock } from "@hearth/runtime";
+import type { LimitsSource } from "@hearth/tenant-limits";
+import { RateLimiter, type Rate } from "../limits/rate-limiter.ts";
+
+/**
+ * Limits the rate and concurrency of uploads. Clients rarely announce a file's size, so an upload
+ * may start whenever its tenant is not in debt, and is charged as it arrives.
+ */
+export class UploadLimits {
+  readonly #maxConcurrent: number;
+  readonly #limits: LimitsSource;
+  readonly #rates: RateLimiter;
+  /** The tenant of each running upload. */
+  readonly #running: string[] = [];
+
+  constructor(maxConcurrent: number, deps: { readonly limits: LimitsSource; readonly clock: Clock }) {
+    this.#maxConcurrent = maxConcurrent;
+    this.#limits = deps.limits;
+    this.#rates = new RateLimiter(deps);
+  }
+
+  get runningCount(): number {
+    return this.#running.length;
+  }
+
+  /** @throws {ResourceExhaustedError} if the tenant may not start an upload now. */
+  check(tenant: string): void {
+    const ownCount = this.#running.filter((other) => other === tenant).length;
+    if (this.runningCount >= this.#maxConcurrent || ownCount >= this.#maxConcurrent / 2) {
+      throw new ResourceExhaustedError(
+        `too many uploads at once: the limit is ${this.#maxConcurrent}, and half of that per tenant; retry, or raise -debug-info.max-concurrent-uploads`,
+        { retryAfterMs: RETRY_AFTER_MS },
+      );
+    }
+    const rate = this.#rateOf(tenant);
+    const retryAfterMs = this.#rates.debtMs(tenant, rate);
+    if (retryAfterMs === 0) return;
+    throw new ResourceExhaustedError(
+      `tenant ${tenant} exceeded its upload rate of ${rate.ingestionRateMb} MiB per second; retry in ${Math.ceil(retryAfterMs / 1000)} s, or raise -debug-info.upload-rate-mb`,
+      { retryAfterMs },
+    );
+  }
+
+  /** Like {@link check}, but also occupies a slot until the result is disposed of. */
+  admit(tenant: string): Disposable {
+    this.check(tenant);
+    this.#running.push(tenant);
+    return { [Symbol.dispose]: () => this.#running.splice(this.#running.indexOf(tenant), 1) };
+  }
+
+  charge(tenant: string, sizeBytes: number): void {
+    this.#rates.overdraw(tenant, sizeBytes, this.#rateOf(tenant));
+  }
+
+  #rateOf(tenant: string): Rate {
+    const { debugInfoRateMb, debugInfoBurstSizeMb } = this.#limits.limitsFor(tenant);
+    return {
+      ingestionRateMb: debugInfoRateMb,
+      ingestionBurstSizeMb: debugInfoBurstSizeMb,
+      maxProfileSizeBytes: 0,
+    };
+  }
+}

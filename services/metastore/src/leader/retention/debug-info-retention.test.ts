@@ -1,0 +1,61 @@
+import { describe, expect, it } from "@jest/globals";
+import { FaultyObjectStore, MemoryObjectStore } from "@hearth/object-store";
+import { noopLogger } from "@hearth/telemetry";
+import { ManualClock } from "@hearth/testing";
+import { writeCutoffs } from "./cutoff-record.ts";
+import { expireDebugInfoUntil } from "./debug-info-retention.ts";
+
+const HOUR_MS = 3_600_000;
+const NOW_MS = new ManualClock().nowMs();
+const ALL = { matchers: [], startMs: 0, endMs: NOW_MS + 2, requestedMs: NOW_MS + 1 };
+
+describe("ten hours after an upload, debug information is", () => {
+  it.each([
+    { name: "kept forever by default", removed: [] },
+    { name: "removed after its retention period", retentionHours: 4, removed: ["expired"], sweeps: 10 },
+    { name: "kept while its last use is uncertain", retentionHours: 9, removed: [], sweeps: 4 },
+    { name: "kept while the cutoff is held back", retentionHours: 4, isHeld: true, removed: [], sweeps: 10 },
+    { name: "removed with its tenant", deletion: ALL, removed: ["deleted"] },
+    {
+      name: "kept if only old profiles are deleted",
+      deletion: { ...ALL, requestedMs: NOW_MS + 9 },
+      removed: [],
+    },
+    { name: "left alone by a follower", deletion: ALL, isLeader: false, removed: [], sweeps: 0 },
+  ])(
+    "$name",
+    async ({ retentionHours = 0, isHeld = false, isLeader = true, deletion, removed, sweeps = 1 }) => {
+      const clock = new ManualClock();
+      const stop = new AbortController();
+      const bucket = new MemoryObjectStore({ clock });
+      for (const name of ["ab/finished.json", `ab/${"0".repeat(26)}.000000`, "foreign"])
+        await bucket.put(`debug-info/acme/${name}`, new Uint8Array(1), {}, stop.signal);
+      if (isHeld) await writeCutoffs(bucket, new Map([["acme", { cutoffMs: 0, heldMs: 1 }]]), stop.signal);
+      const keys: string[] = [];
+      const plan = ({ key }: { key: string }) => {
+        keys.push(key);
+        return {};
+      };
+      const reasons = new Set<string>();
+      const deps = {
+        objectStore: new FaultyObjectStore(bucket, { clock, plan }),
+        clock,
+        logger: noopLogger,
+        retentionMsOf: () => retentionHours * HOUR_MS,
+        deletionsOf: () => (deletion ? [deletion] : []),
+        mayCleanUp: async () => isLeader,
+        onRemoved: (reason: string) => reasons.add(reason),
+      };
+      const running = expireDebugInfoUntil(
+        deps,
+        { cleanupIntervalMs: HOUR_MS, cleanupGraceMs: 0 },
+        stop.signal,
+      );
+      await clock.advance(10 * HOUR_MS);
+      stop.abort();
+      await Promise.allSettled([running]);
+      expect([...reasons]).toEqual(removed);
+      expect(keys.filter((key) => key === "debug-info/acme/")).toHaveLength(sweeps);
+    },
+  );
+});

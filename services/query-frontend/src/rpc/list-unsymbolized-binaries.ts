@@ -1,0 +1,78 @@
+import { create, fromBinary } from "@bufbuild/protobuf";
+import { InvalidArgumentError } from "@hearth/errors";
+import { normalizeBuildId, type BuildLocation } from "@hearth/object-store";
+import { MatchType } from "@hearth/proto/hearth/metastore/v1";
+import {
+  DebugInfoState,
+  ListUnsymbolizedBinariesResponseSchema,
+  type ListUnsymbolizedBinariesResponse,
+  type UnsymbolizedBinary,
+} from "@hearth/proto/hearth/v1";
+import { mapAhead, throwIfAborted } from "@hearth/runtime";
+
+import { PPROF_SECTIONS } from "../execute/planned-blocks.ts";
+import type { MergeCall } from "../merge/merger.ts";
+import { columnsOf } from "../queries/pprof-query.ts";
+import type { QueryFrontend } from "../query-frontend.ts";
+import { NOT_STRIPPED, SERVICE_NAME_LABEL } from "../request/selectors.ts";
+import { lastHour, queriedRange, type RequestedTimes } from "../request/time-range.ts";
+
+export interface BinariesFrontend extends QueryFrontend {
+  readonly hasDebugInfo: (build: BuildLocation, signal: AbortSignal) => Promise<boolean>;
+}
+
+export interface BinariesRequest extends RequestedTimes {
+  readonly serviceName: string;
+}
+
+const CONCURRENT_LOOKUPS = 16;
+
+/**
+ * Lists the binaries with unnamed frames in a service's profiles. We merge the samples instead of
+ * only reading symbol tables, which also cover deleted profiles and those outside the time range.
+ */
+export async function listUnsymbolizedBinaries(
+  frontend: BinariesFrontend,
+  request: BinariesRequest,
+  call: MergeCall,
+): Promise<ListUnsymbolizedBinariesResponse> {
+  const { tenants } = call;
+  if (tenants.length !== 1) throw new InvalidArgumentError(`expected 1 tenant, got ${tenants.length}`);
+  if (request.serviceName === "") throw new InvalidArgumentError("the name of the service is required");
+  const nowMs = frontend.clock.nowMs();
+  const times = request.start === 0n && request.end === 0n ? lastHour(nowMs) : request;
+  const range = queriedRange(times, frontend.limitsFor(tenants), nowMs);
+  if (!range) return create(ListUnsymbolizedBinariesResponseSchema);
+  const matchers = [
+    { name: SERVICE_NAME_LABEL, value: request.serviceName, type: MatchType.EQUAL },
+    NOT_STRIPPED,
+  ];
+  const scope = { tenants, range, matchers, sections: PPROF_SECTIONS };
+  const reports = await frontend.executor.run(scope, { case: "pprof", value: { selector: {} } }, call);
+  const encoded = await frontend.merger.binaries(columnsOf(reports), call);
+  const response = fromBinary(ListUnsymbolizedBinariesResponseSchema, encoded);
+  return { ...response, binaries: await withStates(frontend, response.binaries, call) };
+}
+
+/** Query frontends may lack access to the bucket, and the list is useful without the states. */
+async function withStates(
+  { hasDebugInfo }: BinariesFrontend,
+  binaries: UnsymbolizedBinary[],
+  { tenants: [tenant = ""], signal, warnings }: MergeCall,
+): Promise<UnsymbolizedBinary[]> {
+  const withState = async (binary: UnsymbolizedBinary): Promise<UnsymbolizedBinary> => {
+    const buildId = normalizeBuildId(binary.buildId);
+    if (buildId === undefined) return { ...binary, debugInfo: DebugInfoState.NO_BUILD_ID };
+    const isUploaded = await hasDebugInfo({ tenant, buildId }, signal);
+    return { ...binary, buildId, debugInfo: isUploaded ? DebugInfoState.UPLOADED : DebugInfoState.MISSING };
+  };
+  try {
+    return await Array.fromAsync(mapAhead(binaries, CONCURRENT_LOOKUPS, withState));
+  } catch {
+    throwIfAborted(signal);
+    warnings.add(
+      "cannot tell which debug information was uploaded: the query frontend cannot read the bucket",
+    );
+    return binaries;
+  }
+}

@@ -15,6 +15,8 @@ export interface ForeignFormat {
    * An instruction that tells the user how to fix the problem, such as "convert it to pprof first".
    */
   readonly remedy: string;
+  /** True if the input is text or JSON of a kind that we cannot identify. */
+  readonly isGeneric?: boolean;
 }
 
 type Rule = readonly [pattern: RegExp, name: string, remedy: string];
@@ -31,7 +33,7 @@ const QUOTED_CHARACTERS = 60;
 export const OTLP_EXPORT = "an OpenTelemetry export";
 
 const RECOMPRESS = "send the profile uncompressed, or compressed with gzip";
-const UNPACK = "unpack it and send the pprof profile inside";
+const UNPACK = "unpack it and send the profile inside";
 const CONVERT = "convert it to pprof first";
 const KEEP_BYTES = "read and send the profile as bytes, not as text";
 const NO_DEBUG = "request the profile without the debug parameter";
@@ -63,9 +65,9 @@ const BINARY: readonly Rule[] = [
   [/^7z\xbc\xaf\x27\x1c/, "a 7z archive", UNPACK],
   [/^PK(?:\x03\x04|\x05\x06)/, "a ZIP archive", UNPACK],
   [/^[^]{257}ustar/, "a tar archive", UNPACK],
-  [/^FLR\0/, "a Java Flight Recorder (JFR) recording", CONVERT],
+  [/^FLR\0/, "a Java Flight Recorder (JFR) recording", ingestAs("jfr")],
   [/^JAVA PROFILE /, "a Java heap dump (HPROF)", "send a pprof profile instead"],
-  [/^(?:PERFILE2|2ELIFREP)/, "a perf.data file from Linux perf", "convert it with perf_to_profile"],
+  [/^(?:PERFILE2|2ELIFREP)/, "a perf.data file from Linux perf", "send the output of 'perf script' to /ingest"],
   [/^go 1\.\d+ trace\0/, "a Go execution trace", "send the profile from /debug/pprof/profile instead"],
   [/^Nettrace/, "a .NET .nettrace file", CONVERT],
   [/^\x80[\x02-\x05]/, "a Python pickle", CONVERT],
@@ -78,7 +80,7 @@ const BINARY: readonly Rule[] = [
     // wide, and may use either byte order.
     /^(?:\0{8}\x03\0{15}|\0{15}\x03\0{8}|\0{4}\x03\0{7}|\0{7}\x03\0{4})/,
     "a CPU profile in the legacy gperftools format",
-    LEGACY,
+    ingestAs("gperftools"),
   ],
   [
     /^\n[\x80-\xff]{0,4}[\0-\x7f]\n[^]*\n\x08__name__/,
@@ -96,11 +98,11 @@ const BINARY: readonly Rule[] = [
 ];
 
 const JSON_TEXT: readonly Rule[] = [
-  [/speedscope/, "a speedscope profile in JSON", CONVERT],
+  [/speedscope/, "a speedscope profile in JSON", ingestAs("speedscope")],
   [
     /"(?:callFrame|timeDeltas|callUID|hitCount)"/,
     "a V8 profile in JSON (.cpuprofile, .heapprofile)",
-    CONVERT,
+    ingestAs("cpuprofile or format=heapprofile"),
   ],
   [/"traceEvents"/, "a Chrome trace in JSON", CONVERT],
   [
@@ -114,8 +116,9 @@ const JSON_TEXT: readonly Rule[] = [
     "send it to /push.v1.PusherService/Push with the content type application/json",
   ],
   [/^\{\s*"(?:error|errors|message|code|status)"/, "an error message in JSON", CHECK_SOURCE],
-  [/^/, "JSON", "send the profile in pprof format"],
 ];
+
+const OTHER_JSON: ForeignFormat = { name: "JSON", remedy: "send the profile in pprof format", isGeneric: true };
 
 const TEXT: readonly Rule[] = [
   [/^[\w./-]+ profile: +(?:total )?\d+/, "a text profile (debug=1)", NO_DEBUG],
@@ -136,14 +139,14 @@ const TEXT: readonly Rule[] = [
   [
     /^(?:# =+\r?\n# captured on|(?:#[^\n]*\n\s*)*\S.*\s\d+\.\d{6,9}: )/,
     "the output of 'perf script'",
-    "convert perf.data with perf_to_profile",
+    ingestAs("perf"),
   ],
   [
     /^(?:File|Build ID|Type|PeriodType|Showing nodes|digraph)\b[^]*(?:\nType:|\nPeriod:|flat%|\{)/,
     "a pprof report",
     "save the profile itself with 'pprof -proto'",
   ],
-  [/^(?:#[^\n]*\n\s*)*(?:[^\n]*\S[ \t][\d,]+\r?\n)*[^\n]*\S[ \t][\d,]+\s*$/, "folded stacks", CONVERT],
+  [/^(?:#[^\n]*\n\s*)*(?:[^\n]*\S[ \t][\d,]+\r?\n)*[^\n]*\S[ \t][\d,]+\s*$/, "folded stacks", ingestAs("folded")],
 ];
 
 /**
@@ -157,6 +160,10 @@ export function recognizeForeignFormat(bytes: Uint8Array): ForeignFormat | undef
   );
 }
 
+function ingestAs(format: string): string {
+  return `send it to /ingest with format=${format}`;
+}
+
 function recognizeCompressed(bytes: Uint8Array): ForeignFormat | undefined {
   const compression = unmarkedCompression(bytes);
   return compression === undefined
@@ -166,7 +173,7 @@ function recognizeCompressed(bytes: Uint8Array): ForeignFormat | undefined {
 
 function recognizeText(text: string | undefined): ForeignFormat | undefined {
   if (text === undefined) return undefined;
-  if (/^(?:\{|\[\s*[[{"\d])/.test(text)) return recognize(JSON_TEXT, text);
+  if (/^(?:\{|\[\s*[[{"\d])/.test(text)) return recognize(JSON_TEXT, text) ?? OTHER_JSON;
   // If we have only the start of the input, drop the last line, because it may be incomplete.
   const lines = text.length < HEAD_BYTES ? text : text.slice(0, text.lastIndexOf("\n") + 1) || text;
   const [firstLine = ""] = text.split(/\r?\n/, 1);
@@ -176,6 +183,7 @@ function recognizeText(text: string | undefined): ForeignFormat | undefined {
     recognize(TEXT, lines) ?? {
       name: `text that begins with ${JSON.stringify(quoted)}`,
       remedy: `send the profile in pprof format; if this is an error message, ${CHECK_SOURCE}`,
+      isGeneric: true,
     }
   );
 }

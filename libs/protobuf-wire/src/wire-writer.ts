@@ -16,6 +16,10 @@ export class WireWriter {
     this.#bytes = new Uint8Array(capacity);
   }
 
+  get sizeBytes(): number {
+    return this.#position;
+  }
+
   /**
    * Writes an unsigned integer field, or nothing if the value is 0. The value must be below 2^53.
    */

@@ -53,6 +53,16 @@ export class PairInterner {
     return id;
   }
 
+  /** Returns the ID of the pair, or -1 if it has not been added. */
+  find(first: number, second: number): number {
+    const slots = this.#slots;
+    const mask = slots.length - 1;
+    for (let at = (pairHash(first, second) << 1) & mask; ; at = (at + 2) & mask) {
+      const id = slots[at + 1]! - 1;
+      if (id < 0 || (slots[at] === second && this.first[id] === first)) return id;
+    }
+  }
+
   #grow(): void {
     const slots = this.#memory.uint32(this.#slots.length * 2);
     const mask = slots.length - 1;

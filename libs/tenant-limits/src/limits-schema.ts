@@ -182,6 +182,12 @@ const validation = {
     default: 4_194_304,
     doc: "Maximum size of a profile after decompression. 0: no limit.",
   }),
+  maxRecordingSizeBytes: setting.sizeBytes({
+    flag: "validation.max-recording-size-bytes",
+    yaml: "limits.max_recording_size_bytes",
+    default: 268_435_456,
+    doc: "Maximum size after decompression of a file sent to /ingest in a format other than pprof, such as JFR. Its profiles are split to fit the other limits. At most 1 GiB, which is also what 0 means.",
+  }),
   maxProfileStacktraceSamples: setting.int({
     flag: "validation.max-profile-stacktrace-samples",
     yaml: "limits.max_profile_stacktrace_samples",

@@ -7,6 +7,8 @@ import { UnreadableProfileError } from "../push/unreadable-profile-error.ts";
 /** The form parts that `/ingest` uses. */
 export interface IngestForm {
   readonly profile: Uint8Array | undefined;
+  readonly jfr: Uint8Array | undefined;
+  readonly labels: Uint8Array | undefined;
   readonly prevProfile: Uint8Array | undefined;
   readonly sampleTypeConfig: Uint8Array | undefined;
 }
@@ -47,6 +49,8 @@ export async function parseForm(
     const files = await collectFiles(source, parser);
     return {
       profile: await contentOf(files.get("profile")),
+      jfr: await contentOf(files.get("jfr")),
+      labels: await contentOf(files.get("labels")),
       prevProfile: await contentOf(files.get("prev_profile")),
       sampleTypeConfig: await contentOf(files.get("sample_type_config")),
     };

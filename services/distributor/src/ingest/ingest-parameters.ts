@@ -1,43 +1,50 @@
-import { SESSION_LABEL, type Label } from "@hearth/labels";
+import { shorten } from "@hearth/errors";
+import type { IngestFormat, UploadDescription } from "../recording/pushed-recording.ts";
 import { parseApplicationName } from "./application-name.ts";
+import { statedFormat } from "./formats.ts";
 import { parseTimeParameter } from "./time-parameter.ts";
+
+/** At any higher rate, a sample would represent less than a nanosecond. */
+const MAX_SAMPLE_RATE_HZ = 1e9;
 
 /** Query parameters of `/ingest`. */
 export interface IngestParameters {
-  readonly labels: readonly Label[];
-  readonly fromNanos: bigint;
-  readonly untilNanos: bigint;
-  readonly format: string;
-  readonly spyName: string;
+  readonly description: UploadDescription;
+  readonly format: IngestFormat | undefined;
+  /** Lists invalid parameters that we ignore, because clients rely on Pyroscope ignoring them. */
+  readonly warnings: readonly string[];
 }
 
 /**
  * Parses the query parameters of an `/ingest` request. If a parameter is repeated, its first value
  * is used.
  *
- * @throws {InvalidArgumentError} if a parameter is invalid.
+ * @throws {InvalidArgumentError} if the name or a time is invalid.
  */
-export function parseIngestParameters(query: URLSearchParams, nowNanos: bigint): IngestParameters {
-  const { service, tags } = parseApplicationName(query.get("name") ?? "");
-  const spyName = query.get("spyName") || "unknown";
+export function parseIngestParameters(query: URLSearchParams, contentType: string, nowNanos: bigint): IngestParameters {
+  const text = (name: string): string => query.get(name) ?? "";
+  const time = (name: string): bigint | undefined =>
+    text(name) === "" ? undefined : parseTimeParameter(name, text(name), nowNanos);
+  const format = statedFormat(text("format"), contentType);
+  const sampleRateHz = parseRate(text("sampleRate"));
+  const ignored = Object.entries({ format, sampleRate: sampleRateHz }).filter(
+    ([name, value]) => value === undefined && text(name) !== "",
+  );
   return {
-    labels: seriesLabels(service, tags, spyName),
-    fromNanos: parseTimeParameter("from", query.get("from") ?? "", nowNanos),
-    untilNanos: parseTimeParameter("until", query.get("until") ?? "", nowNanos),
-    format: query.get("format") ?? "",
-    spyName,
+    description: {
+      ...parseApplicationName(text("name")),
+      spyName: text("spyName") || "unknown",
+      fromNanos: time("from"),
+      untilNanos: time("until"),
+      sampleRateHz,
+      units: text("units"),
+      aggregationType: text("aggregationType"),
+    },
+    format,
+    warnings: ignored.map(([name]) => `ignored the invalid parameter ${name}=${shorten(text(name))}`),
   };
 }
 
-/**
- * Returns the labels of the series. Tags that start with two underscores are reserved for the
- * server and are dropped, except for the session ID.
- */
-function seriesLabels(service: string, tags: readonly Label[], spyName: string): Label[] {
-  const own = tags.filter(({ name }) => !name.startsWith("__") || name === SESSION_LABEL);
-  const labels = new Map(own.map(({ name, value }) => [name, value]));
-  if (!labels.get("service_name")) labels.set("service_name", service);
-  labels.set("__delta__", "false");
-  labels.set("pyroscope_spy", spyName);
-  return Array.from(labels, ([name, value]) => ({ name, value })).filter(({ value }) => value !== "");
+function parseRate(text: string): number | undefined {
+  return /^\d+(?:\.\d{1,6})?$/.test(text) && Number(text) <= MAX_SAMPLE_RATE_HZ ? Number(text) : undefined;
 }

@@ -116,7 +116,8 @@ function tokensAt(nowMs: number, { tokens, refilledMs, rate }: Bucket): number {
   return Math.min(burstBytes(rate), tokens + refill);
 }
 
-function burstBytes({ ingestionBurstSizeMb, maxProfileSizeBytes }: Rate): number {
+/** Returns the capacity of a tenant's token bucket. */
+export function burstBytes({ ingestionBurstSizeMb, maxProfileSizeBytes }: Rate): number {
   return Math.max(ingestionBurstSizeMb * MIB, maxProfileSizeBytes);
 }
 
@@ -137,7 +138,8 @@ function rateError(
   const retryAfterMs = Math.max(1, Math.ceil((missing / (rate.ingestionRateMb * MIB)) * 1000));
   return new ResourceExhaustedError(
     `push rate limit (ingestion_rate_mb: ${rate.ingestionRateMb} MiB per second, ingestion_burst_size_mb: ` +
-      `${(burstBytes(rate) / MIB).toFixed(1)} MiB) of tenant ${tenant} exceeded while adding ${(sizeBytes / MIB).toFixed(3)} MiB` +
+      `${(burstBytes(rate) / MIB).toFixed(1)} MiB) of tenant ${tenant} exceeded ` +
+ (sizeBytes > 0 ? `while adding ${(sizeBytes / MIB).toFixed(3)} MiB` : "by earlier uploads") +
       (indexBytes > 0
         ? `, including ${(indexBytes / MIB).toFixed(3)} MiB for names of services and profile types, which count eight times; move variable parts of names into labels, `
         : "; ") +

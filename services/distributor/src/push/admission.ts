@@ -2,7 +2,7 @@ import { InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
 import type { TenantLimits } from "@hearth/tenant-limits";
 import type { IngestionQuota } from "../limits/ingestion-quota.ts";
-import { RateLimiter } from "../limits/rate-limiter.ts";
+import { burstBytes, RateLimiter } from "../limits/rate-limiter.ts";
 import type { ProfileCounters } from "./profile-counters.ts";
 
 const MIB = 2 ** 20;
@@ -23,6 +23,18 @@ export interface Push {
    * profiles. A retry keeps the time of the original attempt.
    */
   readonly receivedNanos: bigint;
+}
+
+export interface PushSize {
+  /** The decompressed size of the profiles and their labels. */
+  readonly sizeBytes: number;
+  /**
+   * The size of the service and profile type names. These bytes cost more than other data, because
+   * the metastore keeps the names in memory.
+   */
+  readonly indexedBytes: number;
+  /** The size of the batches, in which labels and symbols may be repeated many times. */
+  readonly preparedBytes: number;
 }
 
 /**
@@ -66,13 +78,9 @@ export class Admission {
    * Charges a prepared push against the tenant's rate limit. Also checks the combined size of the
    * push's profiles against the request size limit.
    *
-   * @param size.indexedBytes - the size of the service and profile type names. These bytes cost
-   *   more than other data, because the metastore keeps the names in memory.
-   * @param size.preparedBytes - the size of the batches, in which labels and symbols may be
-   *   repeated many times.
    * @throws the same errors as {@link checkEstimate}.
    */
-  charge(push: Push, size: { sizeBytes: number; indexedBytes: number; preparedBytes: number }): void {
+  charge(push: Push, size: PushSize): void {
     const { sizeBytes, indexedBytes, preparedBytes } = size;
     this.#checkSize(push, sizeBytes);
     const { tenant, limits } = push;
@@ -81,6 +89,22 @@ export class Admission {
     );
     const excessBytes = preparedBytes - FREE_GROWTH * sizeBytes - MIB;
     if (excessBytes > 0) this.#rates.overdraw(tenant, excessBytes, limits);
+  }
+
+  /**
+   * Charges a prepared recording against the tenant's rate limit. Normally, it costs as much as the
+   * profiles extracted from it. A recording that exceeds the burst size could never pass that way,
+   * so we admit it unless the tenant is already in debt, and then charge its full size.
+   *
+   * @param recordingBytes - the decompressed size of the recording.
+   * @throws the same errors as {@link checkEstimate}.
+   */
+  chargeRecording(push: Push, recordingBytes: number, profiles: PushSize): void {
+    const { tenant, limits } = push;
+    const sizeBytes = Math.max(recordingBytes, profiles.sizeBytes);
+    if (sizeBytes <= burstBytes(limits)) return this.charge(push, profiles);
+    this.#countRefusal("rate_limited", push, sizeBytes, () => this.#rates.take(tenant, 0, limits, profiles.indexedBytes));
+    this.#rates.overdraw(tenant, Math.max(sizeBytes, profiles.preparedBytes), limits);
   }
 
   #checkSize({ tenant, limits, profileCount }: Push, sizeBytes: number): void {

@@ -5,6 +5,7 @@ import {
   RETRY_AFTER_MS,
   UnavailableError,
 } from "@hearth/errors";
+import type { Label } from "@hearth/labels";
 import { MAX_GZIP_OVERHEAD_BYTES } from "@hearth/pprof";
 import { childController, deadline, untilAborted, type Clock, type Random } from "@hearth/runtime";
 import type { LimitsSource } from "@hearth/tenant-limits";
@@ -18,19 +19,20 @@ import { SeriesLimits } from "../limits/series-limits.ts";
 import { prepareLimitsOf, relabelConfigOf } from "../limits/tenant-rules.ts";
 import type { DistributorMetrics } from "../metrics.ts";
 import { ExpansionBudget } from "../prepare/expansion-budget.ts";
-import { uploadIdOf, type PrepareInput, type PushedProfile, type RejectedProfile } from "../prepare/index.ts";
+import { uploadIdOf, type PrepareInput, type PushedProfile } from "../prepare/index.ts";
+import { seriesLabels, type PushedRecording } from "../recording/pushed-recording.ts";
 import type { EncodedExport, PushedExport } from "../worker/prepare-export.ts";
 import type { EncodedOutcome, EncodedProfile } from "../worker/prepare-profiles.ts";
 import type { PreparedBatch } from "../worker/prepared-batch.ts";
 import type { Preparer } from "../worker/preparer.ts";
 import { Admission, type Push } from "./admission.ts";
-import { EqualProfiles, type TrackedPush } from "./equal-profiles.ts";
-import { estimateDecompressedBytes } from "./estimate-size.ts";
+import { EqualProfiles, type NumberProfiles, type TrackedPush } from "./equal-profiles.ts";
+import { estimateDecompressedBytes } from "../estimate-size.ts";
+import { preparedOf, pushSizeOf, sizesOf, splitIntoRounds, sum, type Prepared, type PreparedRecording } from "./prepared.ts";
 import { ProfileCounters } from "./profile-counters.ts";
-import type { ExportOutcome, PushOutcomes } from "./push-outcome.ts";
+import type { ExportOutcome, PushOutcomes, RecordingOutcome } from "./push-outcome.ts";
 import { runInLanes } from "./run-in-lanes.ts";
 import { concurrencyOf, splitIntoTasks } from "./split-tasks.ts";
-import { UnreadableProfileError } from "./unreadable-profile-error.ts";
 import { UsageGate } from "./usage-gate.ts";
 
 export interface DistributorDeps {
@@ -43,17 +45,11 @@ export interface DistributorDeps {
   readonly metrics: DistributorMetrics;
 }
 
-interface Prepared {
-  readonly outcome: EncodedOutcome;
-  /** The error for the client, if the profile was rejected. */
-  readonly error: Error | undefined;
-}
-
 /** A prepared profile that is within all limits. */
 interface Accepted {
   /** The index of the profile within the push. */
   readonly index: number;
-  readonly profile: PushedProfile;
+  readonly profile: Prepared["profile"];
   readonly encoded: EncodedProfile;
 }
 
@@ -64,6 +60,8 @@ interface Accepted {
 type PendingOutcome = StoreOutcome | Promise<StoreOutcome>;
 
 const MIB = 2 ** 20;
+/** The time that is added to the push timeout for parsing a large recording. */
+const PARSING_MS_PER_MIB = 250;
 
 /**
  * Admits pushed profiles, prepares them in worker threads and sends their batches to segment
@@ -141,24 +139,46 @@ export class Distributor {
     });
     const outcomes = await this.#withTimeLimit(signal, async (limited) => {
       const prepared = await this.#prepare(push, profiles, limited);
-      this.#admission.charge(push, {
-        sizeBytes: sum(prepared, decompressedSizeBytes) + sum(profiles, labelBytes),
-        ...sizesOf(prepared.flatMap(({ outcome }) => (outcome.type === "rejected" ? [] : outcome.batches))),
-      });
-      const errors = this.#applyLimits(push, prepared);
-      const accepted = prepared.flatMap(({ outcome }, index): Accepted[] =>
-        outcome.type === "rejected" || errors[index]
-          ? []
-          : [{ index, profile: profiles[index]!, encoded: outcome }],
-      );
-      for (const { profile, encoded } of accepted)
-        if (uploadIdOf(profile) === undefined) numberProfiles(encoded.batches);
-      return this.#send(push, accepted, errors, limited);
+      this.#admission.charge(push, pushSizeOf(prepared));
+      return this.#deliver(push, prepared, numberProfiles, limited);
     });
-    // The push timeout does not apply to batches that are held for aggregation, so we wait for them
-    // outside `#withTimeLimit`.
-    if (outcomes.every(isKnown)) return outcomes;
-    return untilAborted(Promise.all(outcomes.map(async (outcome) => outcome)), signal);
+    return settled(outcomes, signal);
+  }
+
+  /**
+   * Stores the profiles in a recording. If the recording is invalid, nothing is stored and the
+   * result has a single outcome.
+   *
+   * @throws {ResourceExhaustedError} if the tenant is over its quota or rate limit.
+   */
+  async pushRecording(tenant: string, pushed: PushedRecording, signal: AbortSignal): Promise<RecordingOutcome> {
+    const content = { tenant, profiles: [{ labels: seriesLabels(pushed.description), body: pushed.body }] };
+    return this.#equalProfiles.track(content, signal, {
+      store: (tracked) => this.#storeRecording(tenant, pushed, tracked, signal),
+      isStored: ({ outcomes }) => outcomes.every((error) => error === undefined),
+    });
+  }
+
+  async #storeRecording(
+    tenant: string,
+    pushed: PushedRecording,
+    { numberProfiles, receivedNanos }: TrackedPush,
+    signal: AbortSignal,
+  ): Promise<RecordingOutcome> {
+    const push = this.#startPush(tenant, 1, receivedNanos);
+    // A recording's size says little about its cost, so we only check that the tenant is not in debt.
+    this.#admission.checkEstimate(push, { receivedBytes: pushed.body.length, estimatedBytes: 0 });
+    const parsingMs = Math.floor(estimateDecompressedBytes(pushed.body) / MIB) * PARSING_MS_PER_MIB;
+    const { prepared, sizeBytes, warnings } = await this.#withTimeLimit(
+      signal,
+      (limited) => this.#prepareRecording(push, pushed, limited),
+      parsingMs,
+    );
+    this.#admission.chargeRecording(push, sizeBytes, pushSizeOf(prepared));
+    const outcomes: PendingOutcome[] = [];
+    for (const round of splitIntoRounds(prepared))
+      outcomes.push(...(await this.#withTimeLimit(signal, (limited) => this.#deliver(push, round, numberProfiles, limited))));
+    return { outcomes: await settled(outcomes, signal), warnings };
   }
 
   /**
@@ -205,8 +225,8 @@ export class Distributor {
    * Runs `work` under the push timeout. A timeout is reported as `unavailable`, so that the client
    * retries.
    */
-  async #withTimeLimit<T>(signal: AbortSignal, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    using timeout = deadline(this.#timeoutMs, this.#deps.clock, signal);
+  async #withTimeLimit<T>(signal: AbortSignal, work: (signal: AbortSignal) => Promise<T>, extraMs = 0): Promise<T> {
+    using timeout = deadline(this.#timeoutMs + extraMs, this.#deps.clock, signal);
     try {
       return await work(timeout.signal);
     } catch (error) {
@@ -253,10 +273,11 @@ export class Distributor {
       const outcomes = await preparer.prepareProfiles({ inputs, relabel, usage }, stop.signal);
       const elapsedSeconds = (clock.monotonicMs() - startMs) / 1000 / task.length;
       return outcomes.map((outcome, index) => {
-        this.#countPrepared(push.tenant, task[index]!, outcome, elapsedSeconds);
+        const { labels, body } = task[index]!;
+this.#countPrepared(push.tenant, outcome, { labels, sizeBytes: body.length, elapsedSeconds });
         if (outcome.type === "prepared")
           budget.addProfile(outcome.counts.decompressedSizeBytes, outcome.batches);
-        return { outcome, error: outcome.type === "rejected" ? rejectionError(outcome) : undefined };
+        return preparedOf(task[index]!, outcome);
       });
     };
     try {
@@ -267,17 +288,39 @@ export class Distributor {
     }
   }
 
+  async #prepareRecording(push: Push, pushed: PushedRecording, signal: AbortSignal): Promise<PreparedRecording> {
+    const { clock, preparer } = this.#deps;
+    const startMs = clock.monotonicMs();
+    const { profiles, ...recording } = await preparer.prepareRecording(
+      {
+        ...pushed,
+        ...this.#prepareRulesOf(push),
+        relabel: relabelConfigOf(push.limits),
+        usage: this.#usage.taskOf(push),
+        maxSizeBytes: push.limits.maxRecordingSizeBytes,
+        maxProfiles: this.#maxProfiles,
+      },
+      signal,
+    );
+    const elapsedSeconds = (clock.monotonicMs() - startMs) / 1000 / profiles.length;
+    const sizeBytes = pushed.body.length / profiles.length;
+    const prepared = profiles.map(({ labels, outcome }) => {
+      this.#countPrepared(push.tenant, outcome, { labels, sizeBytes, elapsedSeconds });
+      return preparedOf({ labels }, outcome);
+    });
+    return { ...recording, prepared };
+  }
+
   #countPrepared(
     tenant: string,
-    { labels, body }: PushedProfile,
     outcome: EncodedOutcome,
-    elapsedSeconds: number,
+    pushed: { labels: readonly Label[]; sizeBytes: number; elapsedSeconds: number },
   ): void {
     if (outcome.type === "prepared") {
-      this.#counters.prepared(tenant, outcome, { labels, sizeBytes: body.length, elapsedSeconds });
+      this.#counters.prepared(tenant, outcome, pushed);
       return;
     }
-    const sizeBytes = outcome.decompressedSizeBytes || body.length;
+    const sizeBytes = outcome.decompressedSizeBytes || pushed.sizeBytes;
     this.#counters.discardedProfile(outcome.reason, tenant, sizeBytes, outcome.usage);
   }
 
@@ -302,6 +345,17 @@ export class Distributor {
     }
     this.#counters.judged(tenant, prepared.judged, prepared.decompressedSizeBytes);
     return prepared;
+  }
+
+  /** Sends the prepared profiles that are within the tenant's limits. */
+  #deliver(push: Push, prepared: readonly Prepared[], numberProfiles: NumberProfiles, signal: AbortSignal): Promise<PendingOutcome[]> {
+    const errors = this.#applyLimits(push, prepared);
+    const accepted = prepared.flatMap(({ profile, outcome }, index): Accepted[] =>
+      outcome.type === "rejected" || errors[index] ? [] : [{ index, profile, encoded: outcome }],
+    );
+    for (const { profile, encoded } of accepted)
+      if (uploadIdOf(profile) === undefined) numberProfiles(encoded.batches);
+    return this.#send(push, accepted, errors, signal);
   }
 
   /**
@@ -402,6 +456,12 @@ function firstError(a: PendingOutcome, b: PendingOutcome): PendingOutcome {
   return a instanceof Promise ? a.then(async (error) => error ?? (await b)) : a;
 }
 
+/** Waits for batches that are held for aggregation. The push timeout does not apply to them. */
+function settled(outcomes: readonly PendingOutcome[], signal: AbortSignal): PushOutcomes | Promise<PushOutcomes> {
+  if (outcomes.every(isKnown)) return outcomes;
+  return untilAborted(Promise.all(outcomes.map(async (outcome) => outcome)), signal);
+}
+
 function isKnown(outcome: PendingOutcome): outcome is StoreOutcome {
   return !(outcome instanceof Promise);
 }
@@ -422,35 +482,3 @@ function tooManyProfiles(count: number, limit: number): InvalidArgumentError {
   );
 }
 
-function decompressedSizeBytes({ outcome }: Prepared): number {
-  return outcome.type === "rejected" ? outcome.decompressedSizeBytes : outcome.counts.decompressedSizeBytes;
-}
-
-function labelBytes({ labels }: PushedProfile): number {
-  return sum(labels, ({ name, value }) => Buffer.byteLength(name) + Buffer.byteLength(value));
-}
-
-function sizesOf(batches: readonly PreparedBatch[]): { indexedBytes: number; preparedBytes: number } {
-  return {
-    indexedBytes: indexedBytesOf(batches),
-    preparedBytes: sum(batches, ({ columns }) => columns.length),
-  };
-}
-
-/**
- * Returns the total size of the service names and profile type names in the batches. The
- * metastore's index stores these names for each block. A name that appears in several batches is
- * counted once.
- */
-function indexedBytesOf(batches: readonly PreparedBatch[]): number {
-  const texts = new Set(batches.flatMap(({ serviceName, profileTypes }) => [serviceName, ...profileTypes]));
-  return sum([...texts], (text) => Buffer.byteLength(text));
-}
-
-function rejectionError({ isUnreadable, message }: RejectedProfile): Error {
-  return isUnreadable ? new UnreadableProfileError(message) : new InvalidArgumentError(message);
-}
-
-function sum<T>(items: readonly T[], sizeOf: (item: T) => number): number {
-  return items.reduce((total, item) => total + sizeOf(item), 0);
-}

@@ -24,6 +24,12 @@ export interface ExportOutcome {
  */
 export type PushOutcomes = readonly StoreOutcome[];
 
+export interface RecordingOutcome {
+  readonly outcomes: PushOutcomes;
+  /** Describes the parts of the recording that were skipped. */
+  readonly warnings: readonly string[];
+}
+
 /**
  * Combines the per-profile errors of a push into a single error for the client. A push can succeed
  * partially, so the message says how many profiles failed.

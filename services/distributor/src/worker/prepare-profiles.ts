@@ -34,15 +34,20 @@ export type EncodedOutcome = EncodedProfile | RejectedProfile;
  * @throws {InvalidArgumentError} if the prepared profiles exceed their shared {@link
  *   ExpansionBudget}.
  */
-export function prepareProfiles(
-  { inputs, relabel, usage }: PrepareTask,
-  arena: Arena = new Arena(),
-): EncodedOutcome[] {
+export function prepareProfiles(task: PrepareTask, arena: Arena = new Arena()): EncodedOutcome[] {
+  return task.inputs.map(profilePreparer(task, arena));
+}
+
+/** Returns a function that prepares a task's profiles one at a time. */
+export function profilePreparer(
+  { relabel, usage }: Omit<PrepareTask, "inputs">,
+  arena: Arena,
+): (input: PrepareInput) => EncodedOutcome {
   const relabeling = relabelingOf(relabel);
   const judge = usage && judgeOf(usage);
   // The distributor checks the whole push. This budget stops a single task before it fills memory.
   const budget = new ExpansionBudget();
-  return inputs.map((input) => {
+  return (input) => {
     arena.reset();
     const outcome = preparePprof(input, relabeling, { memory: arena, judge });
     if (outcome.type === "rejected") return outcome;
@@ -50,5 +55,5 @@ export function prepareProfiles(
     const batches = encodeBatches(services);
     budget.addProfile(profile.counts.decompressedSizeBytes, batches);
     return { ...profile, batches };
-  });
+  };
 }

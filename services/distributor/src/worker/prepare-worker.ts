@@ -3,6 +3,7 @@ import { Arena } from "@hearth/arena";
 import { transferring, workerTask } from "@hearth/worker-pool";
 import { prepareExport, type ExportTask } from "./prepare-export.ts";
 import { prepareProfiles, type PrepareTask } from "./prepare-profiles.ts";
+import { prepareRecording, type RecordingTask } from "./prepare-recording.ts";
 import { buffersOf } from "./prepared-batch.ts";
 import { pushRequestToBinary } from "./push-request.ts";
 import { sumProfiles } from "./sum-profiles.ts";
@@ -13,6 +14,12 @@ export const profiles = workerTask((task: PrepareTask) => {
   const outcomes = prepareProfiles(task, arena);
   const batches = outcomes.flatMap((outcome) => (outcome.type === "prepared" ? outcome.batches : []));
   return transferring(outcomes, buffersOf(batches));
+});
+
+export const recording = workerTask((task: RecordingTask) => {
+  const encoded = prepareRecording(task, arena);
+  const batches = encoded.profiles.flatMap(({ outcome }) => (outcome.type === "prepared" ? outcome.batches : []));
+  return transferring(encoded, buffersOf(batches));
 });
 
 export const otlpExport = workerTask((task: ExportTask) => {

@@ -1,13 +1,19 @@
 import { joinBytes } from "@hearth/runtime";
 import { WorkerPool, type Threads } from "@hearth/worker-pool";
+import { estimateDecompressedBytes } from "../estimate-size.ts";
 import type { EncodedExport, ExportTask } from "./prepare-export.ts";
 import type { EncodedOutcome, PrepareTask } from "./prepare-profiles.ts";
+import type { EncodedRecording, RecordingTask } from "./prepare-recording.ts";
 import type * as tasks from "./prepare-worker.ts";
+
+const LARGE_RECORDING_BYTES = 8 << 20;
 
 /** Prepares pushed profiles and exports. */
 export interface Preparer {
   /** Prepares the task's pprof profiles and returns their outcomes in input order. */
   prepareProfiles(task: PrepareTask, signal: AbortSignal): Promise<EncodedOutcome[]>;
+  /** Parses a recording and prepares the profiles in it. */
+  prepareRecording(task: RecordingTask, signal: AbortSignal): Promise<EncodedRecording>;
   /**
    * Decodes an OTLP export and encodes its profiles as one batch per service.
    *
@@ -36,6 +42,16 @@ export class PoolPreparer implements Preparer, AsyncDisposable {
     const inputs = task.inputs.map((input, index) => ({ ...input, body: bodies[index]! }));
     const transfer = inputs.map(({ body }) => body.buffer);
     return this.#pool.run("profiles", { ...task, inputs }, transfer, signal, tenantOf(task));
+  }
+
+  async prepareRecording(task: RecordingTask, signal: AbortSignal): Promise<EncodedRecording> {
+    const body = await transferableCopy(task.body);
+    const agentLabels = task.agentLabels && (await transferableCopy(task.agentLabels));
+    const transfer = agentLabels ? [body.buffer, agentLabels.buffer] : [body.buffer];
+    // A large recording occupies a thread for seconds. Giving it a separate owner lets the tenant's
+    // agents use the spare thread in the meantime.
+    const owner = estimateDecompressedBytes(body) > LARGE_RECORDING_BYTES ? `${task.tenant}/large` : task.tenant;
+    return this.#pool.run("recording", { ...task, body, agentLabels }, transfer, signal, owner);
   }
 
   async prepareExport(task: ExportTask, signal: AbortSignal): Promise<EncodedExport> {

@@ -21,6 +21,7 @@ import { Distributor } from "../../src/push/distributor.ts";
 import type { PushedProfile } from "../../src/prepare/index.ts";
 import { prepareExport } from "../../src/worker/prepare-export.ts";
 import { prepareProfiles } from "../../src/worker/prepare-profiles.ts";
+import { prepareRecording } from "../../src/worker/prepare-recording.ts";
 import { sumProfiles } from "../../src/worker/sum-profiles.ts";
 import type { Preparer } from "../../src/worker/preparer.ts";
 
@@ -134,6 +135,7 @@ export function fakeRouter(
 
 const inlinePreparer: Preparer = {
   prepareProfiles: async (task) => prepareProfiles(task),
+  prepareRecording: async (task) => prepareRecording(task),
   prepareExport: async (task) => prepareExport(task),
   sumProfiles: async (parts) => sumProfiles(parts),
 };

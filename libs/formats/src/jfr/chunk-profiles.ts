@@ -1,0 +1,69 @@
+import { CallTree } from "../call-tree.ts";
+import { FormatError } from "../format-error.ts";
+import type { LabelSet, ParsedProfile, ProfileKind } from "../parsed-profile.ts";
+import { SamplesBuilder } from "../samples-builder.ts";
+import type { Chunk } from "./chunks.ts";
+import type { EventRule } from "./event-rules.ts";
+
+/**
+ * Event times are rounded to this many slices, along which a large profile can be split. A stack
+ * takes memory in every slice in which it occurs.
+ */
+const SLICE_COUNT = 8;
+const MAX_SLICE_MS = 86_400_000;
+const MAX_PROFILES = 200;
+
+interface Entry {
+  readonly kind: ProfileKind;
+  readonly labels: LabelSet;
+  readonly samples: SamplesBuilder;
+}
+
+/** Collects the profiles from one chunk, or from several consecutive chunks. */
+export class ChunkProfiles {
+  readonly tree = new CallTree();
+  readonly #startUnixNanos: bigint;
+  readonly #durationNanos: number;
+  readonly #entries = new Map<string, Entry>();
+
+  constructor(chunks: readonly Chunk[]) {
+    const start = chunks.map(({ startUnixNanos }) => startUnixNanos).reduce((a, b) => (a < b ? a : b));
+    this.#startUnixNanos = start;
+    this.#durationNanos = Math.max(
+      ...chunks.map(({ startUnixNanos, durationNanos }) => Number(startUnixNanos - start) + durationNanos),
+    );
+  }
+
+  /** Returns the samples of the profile that a rule contributes to. */
+  samplesFor({ kind, intervalNanos = 0 }: EventRule, profilerEvent: string): SamplesBuilder {
+    const key = `${kind.name}:${kind.sampleTypes[0]!.type}:${profilerEvent}`;
+    let entry = this.#entries.get(key);
+    if (entry === undefined) {
+      if (this.#entries.size === MAX_PROFILES)
+        throw new FormatError("jfr: chunks have too many different settings; upload recordings separately");
+      entry = {
+        kind: { ...kind, period: intervalNanos },
+        labels: profilerEvent === "" ? [] : [{ name: "jfr_event", value: profilerEvent }],
+        samples: new SamplesBuilder(kind.sampleTypes.length),
+      };
+      this.#entries.set(key, entry);
+    }
+    return entry.samples;
+  }
+
+  /** Returns a function that converts a time in the chunk's ticks to a sample's `offsetMs`. */
+  clockOf({ startUnixNanos, startTicks, ticksPerNano }: Chunk): (ticks: number) => number {
+    const sliceMs = Math.min(MAX_SLICE_MS, Math.max(1, Math.floor(this.#durationNanos / 1e6 / SLICE_COUNT)));
+    const originTicks = startTicks - Number(startUnixNanos - this.#startUnixNanos) * ticksPerNano;
+    const sliceTicks = sliceMs * 1e6 * ticksPerNano;
+    return (ticks) =>
+      sliceMs * Math.max(0, Math.min(SLICE_COUNT - 1, Math.floor((ticks - originTicks) / sliceTicks)));
+  }
+
+  build(labelSets: readonly LabelSet[]): ParsedProfile[] {
+    const time = { startUnixNanos: this.#startUnixNanos, durationNanos: this.#durationNanos };
+    return [...this.#entries.values()]
+      .filter(({ samples }) => samples.count > 0)
+      .map((entry) => ({ ...entry, ...time, tree: this.tree, labelSets, samples: entry.samples.build() }));
+  }
+}

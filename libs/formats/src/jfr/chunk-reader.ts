@@ -1,0 +1,161 @@
+import { FormatError } from "../format-error.ts";
+import type { Chunk } from "./chunks.ts";
+import { decodeModifiedUtf8 } from "./modified-utf8.ts";
+
+/** The first byte of a string, which says how the rest is encoded. */
+export const StringTag = { null: 0, empty: 1, constant: 2, utf8: 3, chars: 4, latin1: 5 } as const;
+
+/** The longest name that the JVM allows. We only decode names, so we cut longer strings short. */
+const MAX_STRING_LENGTH = 65_535;
+const TWO_32 = 2 ** 32;
+
+/** Thrown when part of a chunk is corrupt. The other parts may still be readable. */
+export class DamageError extends FormatError {}
+
+/**
+ * Reads primitive values from a chunk. For speed, integer reads are not bounds-checked: callers use
+ * {@link checkEnd} once per record.
+ */
+export class ChunkReader {
+  readonly bytes: Uint8Array;
+  position = 0;
+  /** The two halves of the last integer read, as signed 32-bit values. */
+  low = 0;
+  high = 0;
+  readonly #chunkNumber: number;
+  readonly #isCompressed: boolean;
+
+  constructor(chunk: Chunk) {
+    this.bytes = chunk.bytes;
+    this.#chunkNumber = chunk.number;
+    this.#isCompressed = chunk.hasCompressedIntegers;
+  }
+
+  /**
+   * Reads an integer into {@link low} and {@link high}.
+   *
+   * @param widthBytes - the integer's size when it is not compressed.
+   */
+  integer(widthBytes: number): void {
+    if (!this.#isCompressed) return this.fixed(widthBytes);
+    const bytes = this.bytes;
+    let position = this.position;
+    let byte = bytes[position++]!;
+    let low = byte & 0x7f;
+    for (let shift = 7; byte >= 0x80 && shift < 28; shift += 7) {
+      byte = bytes[position++]!;
+      low |= (byte & 0x7f) << shift;
+    }
+    this.position = position;
+    this.low = low;
+    this.high = 0;
+    if (byte >= 0x80) this.#upperBits();
+  }
+
+  /** Reads a big-endian integer into {@link low} and {@link high}. */
+  fixed(widthBytes: number): void {
+    let low = 0;
+    let high = 0;
+    for (let index = 0; index < widthBytes; index++) {
+      high = (high << 8) | (low >>> 24);
+      low = (low << 8) | this.bytes[this.position++]!;
+    }
+    this.low = low;
+    this.high = high;
+  }
+
+  int(): number {
+    this.integer(4);
+    return this.low;
+  }
+
+  /** Reads a signed 64-bit integer. Values beyond 2^53 are rounded. */
+  long(): number {
+    this.integer(8);
+    return joinHalves(this.low, this.high);
+  }
+
+  /** Reads the length of a list, and checks that the chunk has room for that many elements. */
+  count(): number {
+    const count = this.int();
+    if (count < 0 || count > this.bytes.length - this.position) throw this.damaged("a list is too long");
+    return count;
+  }
+
+  /** Moves to the event at `offset`, reads its size, and returns the offset at which it ends. */
+  openEvent(offset: number): number {
+    this.position = offset;
+    const end = offset + this.int();
+    if (end <= this.position || end > this.bytes.length) throw this.damaged("an event has an invalid size");
+    return end;
+  }
+
+  checkEnd(end: number): void {
+    if (this.position > end) throw this.damaged("an event is longer than its declared size");
+  }
+
+  skipIntegers(count: number, widthBytes: number): void {
+    for (let index = 0; index < count; index++) this.integer(widthBytes);
+  }
+
+  skipString(): void {
+    const tag = this.bytes[this.position++];
+    if (tag === StringTag.null || tag === StringTag.empty) return;
+    if (tag === StringTag.constant) return this.integer(8);
+    if (tag === StringTag.chars) return this.skipIntegers(this.count(), 2);
+    if (tag !== StringTag.utf8 && tag !== StringTag.latin1) throw this.damaged("a string has no valid tag");
+    const length = this.count();
+    this.position += length;
+  }
+
+  /**
+   * Decodes the string at `offset` without moving the reader. Returns an empty string for null and
+   * for references to the constant pool.
+   */
+  stringAt(offset: number): string {
+    const tag = this.bytes[offset]!;
+    if (tag < StringTag.utf8) return "";
+    const { position } = this;
+    this.position = offset + 1;
+    const text = this.#characters(tag, Math.min(this.count(), MAX_STRING_LENGTH));
+    this.position = position;
+    return text;
+  }
+
+  /** Creates an error that gives the position but no content, which might include secrets. */
+  damaged(problem: string): DamageError {
+    return new DamageError(`jfr: chunk ${this.#chunkNumber} is damaged at byte ${this.position}: ${problem}`);
+  }
+
+  #characters(tag: number, length: number): string {
+    if (tag === StringTag.utf8)
+      return decodeModifiedUtf8(this.bytes.subarray(this.position, this.position + length));
+    const codes: number[] = [];
+    while (codes.length < length) {
+      if (tag === StringTag.chars) this.integer(2);
+      else this.fixed(1);
+      codes.push(this.low);
+    }
+    return String.fromCharCode(...codes);
+  }
+
+  /** Reads bytes five to nine of a compressed integer. Unlike LEB128, the ninth has eight bits. */
+  #upperBits(): void {
+    const bytes = this.bytes;
+    let position = this.position;
+    let byte = bytes[position++]!;
+    this.low |= byte << 28;
+    let high = (byte & 0x7f) >> 4;
+    for (let shift = 3; byte >= 0x80 && shift < 24; shift += 7) {
+      byte = bytes[position++]!;
+      high |= (byte & 0x7f) << shift;
+    }
+    if (byte >= 0x80) high |= bytes[position++]! << 24;
+    this.position = position;
+    this.high = high;
+  }
+}
+
+export function joinHalves(low: number, high: number): number {
+  return high === 0 ? low >>> 0 : high * TWO_32 + (low >>> 0);
+}

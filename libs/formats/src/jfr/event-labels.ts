@@ -1,0 +1,64 @@
+import { PairInterner } from "@hearth/symbols";
+import { FormatError } from "../format-error.ts";
+import type { LabelSet } from "../parsed-profile.ts";
+import type { AgentLabels } from "./agent-labels.ts";
+import type { Struct } from "./struct.ts";
+
+/** The fields that agents add to events. */
+const FIELDS = ["contextId", "spanName", "traceIdHi", "traceIdLo", "spanId"];
+/** Bounds the memory for the label sets of a recording, each of which counts as one extra label. */
+const MAX_LABELS = 2_000_000;
+
+/** Collects the distinct label sets in a recording. */
+export class EventLabels {
+  readonly sets: LabelSet[] = [[]];
+  readonly #agent: AgentLabels;
+  /** A trie of field values. Each combination of values ends in a different node. */
+  readonly #keys = new PairInterner();
+  readonly #setOfKey = new Map<number, number>([[0, 0]]);
+  #labelCount = 0;
+
+  constructor(agent: AgentLabels) {
+    this.#agent = agent;
+    this.#keys.intern(0, 0);
+  }
+
+  /** Returns a function that gives the current event's index in {@link sets}. */
+  getter(event: Struct): () => number {
+    const slots = FIELDS.map((name) => event.slot(name));
+    if (slots.every((slot) => slot === event.fields.length)) return () => 0;
+    return () => {
+      let key = 0;
+      for (const slot of slots) key = this.#extend(this.#extend(key, event.high[slot]!), event.low[slot]!);
+      return this.#setOfKey.get(key) ?? this.#add(key, event);
+    };
+  }
+
+  #extend(key: number, value: number): number {
+    return (key | value) === 0 ? 0 : this.#keys.intern(key, value >>> 0);
+  }
+
+  #add(key: number, event: Struct): number {
+    const text = (id: number): string => this.#agent.strings.get(id) ?? "";
+    const context = this.#agent.contexts.get(event.long(event.slot("contextId"))) ?? [];
+    const labels = [
+      ...context.map(([name, value]) => ({ name: text(name), value: text(value) })),
+      { name: "span_name", value: text(event.long(event.slot("spanName"))) },
+      { name: "span_id", value: hexId(event, ["spanId"]) },
+      { name: "trace_id", value: hexId(event, ["traceIdHi", "traceIdLo"]) },
+    ].filter(({ name, value }) => name !== "" && value !== "");
+    this.#labelCount += 1 + Math.max(context.length, labels.length);
+    if (this.#labelCount > MAX_LABELS)
+      throw new FormatError(`jfr: events have more than ${MAX_LABELS} labels; upload shorter recordings`);
+    const index = labels.length === 0 ? 0 : this.sets.push(labels) - 1;
+    this.#setOfKey.set(key, index);
+    return index;
+  }
+}
+
+/** Formats 64-bit fields as one hexadecimal ID. Returns an empty string if they are all 0. */
+function hexId(event: Struct, names: readonly string[]): string {
+  const words = names.map((name) => event.slot(name)).flatMap((slot) => [event.high[slot]!, event.low[slot]!]);
+  if (words.every((word) => word === 0)) return "";
+  return words.map((word) => (word >>> 0).toString(16).padStart(8, "0")).join("");
+}

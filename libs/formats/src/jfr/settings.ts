@@ -1,0 +1,53 @@
+const DEFAULT_INTERVAL_NANOS = 10_000_000;
+const DEFAULT_WALL_INTERVAL_NANOS = 50_000_000;
+const NANOS_PER_UNIT: Readonly<Record<string, number>> = { ns: 1, us: 1e3, ms: 1e6, s: 1e9, m: 60e9 };
+const MAX_VALUE_LENGTH = 256;
+
+/** The profiler settings that determine how samples are interpreted, from `jdk.ActiveSetting`. */
+export class Settings {
+  /** The event that async-profiler samples, such as `itimer` or `wall`. Empty for the JDK. */
+  event = "";
+  /** The names of the event types that were turned on. */
+  readonly enabled = new Set<string>();
+  #intervalNanos = 0;
+  /** async-profiler's `wall` option. 0 selects the default interval. */
+  #wallNanos: number | undefined;
+  /** The JDK's sampling interval for each event type. */
+  readonly #periodNanos = new Map<string, number>();
+
+  /** Applies one setting. We call `read` only for known settings, so others are never decoded. */
+  set({ eventType, name }: { eventType: string; name: string }, read: () => string): void {
+    const value = (): string => read().slice(0, MAX_VALUE_LENGTH);
+    if (name === "event") this.event = value();
+    else if (name === "interval") this.#intervalNanos = parseNanos(value()) ?? 0;
+    else if (name === "wall") this.#wallNanos = parseNanos(value());
+    else if (name === "enabled" && value() === "true") this.enabled.add(eventType);
+    else if (name === "period")
+      this.#periodNanos.set(eventType, parseNanos(value()) || (this.#periodNanos.get(eventType) ?? 0));
+  }
+
+  /** Whether wall-clock sampling is on, and whether another sampler runs next to it. */
+  get wallMode(): "off" | "alone" | "alongside" {
+    if (this.event === "wall") return "alone";
+    if (this.#wallNanos === undefined) return "off";
+    return this.event === "" ? "alone" : "alongside";
+  }
+
+  /** Whether samples are triggered by time, rather than by cache misses or calls, for example. */
+  get isTimed(): boolean {
+    return /^(?:|cpu|cpu-clock|task-clock|itimer|ctimer|wall)$/.test(this.event);
+  }
+
+  get wallIntervalNanos(): number {
+    return (this.#wallNanos ?? this.#intervalNanos) || DEFAULT_WALL_INTERVAL_NANOS;
+  }
+
+  intervalNanos(eventType: string): number {
+    return this.#periodNanos.get(eventType) || this.#intervalNanos || DEFAULT_INTERVAL_NANOS;
+  }
+}
+
+function parseNanos(text: string): number | undefined {
+  const [, count, unit = "ns"] = /^(\d{1,15}) ?(ns|us|ms|s|m)?$/.exec(text) ?? [];
+  return count === undefined ? undefined : Number(count) * NANOS_PER_UNIT[unit]!;
+}

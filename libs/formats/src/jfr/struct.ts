@@ -1,0 +1,98 @@
+import { joinHalves, type ChunkReader } from "./chunk-reader.ts";
+import { Encoding, type Field, type JfrType } from "./metadata.ts";
+
+const MAX_NESTING = 8;
+const floatBits = new DataView(new ArrayBuffer(8));
+
+/**
+ * A reusable buffer for the fields of an event or constant. Each field has a slot that holds its
+ * value if it is a number or constant ID, and its offset in the chunk otherwise.
+ */
+export class Struct {
+  readonly fields: readonly Field[];
+  readonly low: Int32Array;
+  readonly high: Int32Array;
+  /** The width of each field that is a single integer, or 0 for other fields. */
+  readonly #integerWidths: Uint8Array;
+
+  constructor(type: JfrType) {
+    this.fields = type.fields;
+    this.low = new Int32Array(this.fields.length + 1);
+    this.high = new Int32Array(this.fields.length + 1);
+    this.#integerWidths = Uint8Array.from(this.fields, integerWidth);
+  }
+
+  /** Returns a field's slot. Missing fields share an extra slot whose value is always 0. */
+  slot(name: string): number {
+    const index = this.fields.findIndex((field) => field.name === name);
+    return index < 0 ? this.fields.length : index;
+  }
+
+  /** Fills the slots with the struct at the reader's position. */
+  read(reader: ChunkReader): void {
+    const { low, high } = this;
+    const widths = this.#integerWidths;
+    for (let slot = 0; slot < widths.length; slot++) {
+      if (widths[slot] === 0) readOther(reader, this.fields[slot]!);
+      else reader.integer(widths[slot]!);
+      low[slot] = reader.low;
+      high[slot] = reader.high;
+    }
+  }
+
+  long(slot: number): number {
+    return joinHalves(this.low[slot]!, this.high[slot]!);
+  }
+
+  /** Returns a function that gives the current value of a numeric field, or 0 if there is none. */
+  numberGetter(slot: number): () => number {
+    const field = this.fields[slot];
+    if (field === undefined || field.isArray || field.isConstant || field.type.widthBytes === 0) return () => 0;
+    const { name } = field.type;
+    if (name === "long") return () => this.long(slot);
+    if (name !== "float" && name !== "double") return () => this.low[slot]!;
+    return () => {
+      floatBits.setInt32(0, this.high[slot]!);
+      floatBits.setInt32(4, this.low[slot]!);
+      return name === "float" ? floatBits.getFloat32(4) : floatBits.getFloat64(0);
+    };
+  }
+}
+
+/**
+ * Moves the reader past a value.
+ *
+ * @throws {DamageError} if the value is corrupt, or its type contains itself.
+ */
+export function skipValue(reader: ChunkReader, type: JfrType, depth = 0): void {
+  if (type.encoding === Encoding.integer) return reader.integer(type.widthBytes);
+  if (type.encoding === Encoding.fixed) return reader.fixed(type.widthBytes);
+  if (type.encoding === Encoding.string) return reader.skipString();
+  // Every nested value must take up at least one byte. Otherwise, a few types could describe
+  // billions of values.
+  if (depth > MAX_NESTING || (depth > 0 && type.fields.length === 0))
+    throw reader.damaged("a field has an undeclared, empty or recursive type");
+  for (const field of type.fields) skipField(reader, field, depth);
+  reader.checkEnd(reader.bytes.length);
+}
+
+function skipField(reader: ChunkReader, { type, isArray, isConstant }: Field, depth: number): void {
+  const count = isArray ? reader.count() : 1;
+  if (isConstant) reader.skipIntegers(count, 8);
+  else if (type.encoding === Encoding.integer) reader.skipIntegers(count, type.widthBytes);
+  else for (let index = 0; index < count; index++) skipValue(reader, type, depth + 1);
+}
+
+function readOther(reader: ChunkReader, field: Field): void {
+  if (!field.isArray && field.type.encoding === Encoding.fixed) return reader.fixed(field.type.widthBytes);
+  const offset = reader.position;
+  skipField(reader, field, 0);
+  reader.low = offset;
+  reader.high = 0;
+}
+
+function integerWidth({ type, isArray, isConstant }: Field): number {
+  if (isArray) return 0;
+  if (isConstant) return 8;
+  return type.encoding === Encoding.integer ? type.widthBytes : 0;
+}

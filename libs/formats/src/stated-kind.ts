@@ -1,0 +1,68 @@
+/*
+ * Folded stacks, trees and tries are bare numbers. The sender says what they measure, either with a
+ * suffix on the application name (`shop.alloc_space`) or with `units` and `aggregationType`.
+ */
+import type { ProfileKind } from "./parsed-profile.ts";
+
+const DEFAULT_SAMPLE_RATE_HZ = 100;
+
+/** Each entry is `name:type:unit` and its suffixes. A type of `*` stands for the suffix itself. */
+const SUFFIXES = Object.entries({
+  "process_cpu:samples:count": "cpu itimer",
+  "wall:samples:count": "wall seconds milliseconds microseconds nanoseconds",
+  "memory:*:count": "inuse_objects alloc_objects alloc_in_new_tlab_objects alloc_outside_tlab_objects live",
+  "memory:*:bytes": "inuse_space alloc_space alloc_in_new_tlab_bytes alloc_outside_tlab_bytes",
+  "memory:samples:bytes": "bytes",
+  "goroutine:goroutines:count": "goroutines",
+  "mutex:contentions:count": "mutex_count",
+  "mutex:delay:nanoseconds": "mutex_duration",
+  "block:contentions:count": "block_count lock_count",
+  "block:delay:nanoseconds": "block_duration lock_duration",
+  "exceptions:samples:count": "exceptions",
+});
+
+const TYPE_OF_SUFFIX = new Map(
+  SUFFIXES.flatMap(([type, suffixes]) => suffixes.split(" ").map((suffix) => [suffix, type.replace("*", suffix)])),
+);
+
+/** What the sender says about its values. */
+export interface StatedKind {
+  /** A suffix that {@link splitKindSuffix} returned. */
+  readonly suffix?: string | undefined;
+  readonly units?: string | undefined;
+  readonly aggregationType?: string | undefined;
+  readonly sampleRateHz?: number | undefined;
+}
+
+/** Splits a known suffix off an application name. Any other dot is part of the service name. */
+export function splitKindSuffix(name: string): { service: string; suffix?: string } {
+  const dot = name.lastIndexOf(".");
+  const suffix = name.slice(dot + 1);
+  return dot > 0 && TYPE_OF_SUFFIX.has(suffix) ? { service: name.slice(0, dot), suffix } : { service: name };
+}
+
+/** Returns the kind of profile that the sender describes. The default is CPU time at 100 Hz. */
+export function kindOf(stated: StatedKind): ProfileKind {
+  const { suffix = suffixOfUnits(stated), sampleRateHz = DEFAULT_SAMPLE_RATE_HZ } = stated;
+  const [name = "", type = "", unit = ""] = TYPE_OF_SUFFIX.get(suffix)!.split(":");
+  if (sampleRateHz === 0 || (name !== "process_cpu" && name !== "wall")) return { name, sampleTypes: [{ type, unit }] };
+  const period = Math.floor(1e9 / sampleRateHz);
+  return {
+    name,
+    sampleTypes: [{ type: name === "wall" ? "wall" : "cpu", unit: "nanoseconds", scale: period }],
+    periodType: { type: "cpu", unit: "nanoseconds" },
+    period,
+  };
+}
+
+function suffixOfUnits({ units = "", aggregationType }: StatedKind): string {
+  const memory = aggregationType === "average" ? "inuse" : "alloc";
+  const suffixes = new Map([
+    ["objects", `${memory}_objects`],
+    ["bytes", `${memory}_space`],
+    ["goroutines", "goroutines"],
+    ["lock_samples", "lock_count"],
+    ["lock_nanoseconds", "lock_duration"],
+  ]);
+  return suffixes.get(units) ?? "cpu";
+}

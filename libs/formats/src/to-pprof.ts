@@ -1,0 +1,177 @@
+import { WireWriter } from "@hearth/protobuf-wire";
+import type { StringColumn } from "@hearth/symbols";
+import { ROOT, type Mapping } from "./call-tree.ts";
+import { FormatError } from "./format-error.ts";
+import type { ParsedProfile, SampleType, ValueType } from "./parsed-profile.ts";
+
+const TWO_32 = 2 ** 32;
+const TWO_63 = 2 ** 63;
+/** The ID of the mapping that all named frames share. */
+const DEFAULT_MAPPING = 1;
+const encoder = new TextEncoder();
+
+/**
+ * Encodes a profile as uncompressed pprof, with values converted to their units and rounded. If the
+ * result would exceed `maxSizeBytes`, the samples are spread over several pprof profiles. A result
+ * is larger than the limit only if it contains a single sample.
+ *
+ * @throws {FormatError} if a value does not fit in 64 bits.
+ */
+export function* toPprof(profile: ParsedProfile, maxSizeBytes = Infinity): Generator<Uint8Array> {
+  let writer = new PprofWriter(profile);
+  for (let sample = 0; sample < profile.samples.count; sample++) {
+    const fittingBytes = writer.out.sizeBytes;
+    writer.addSample(sample);
+    if (writer.out.sizeBytes <= maxSizeBytes || sample === 0) continue;
+    yield writer.out.finish().subarray(0, fittingBytes);
+    // Merging profiles adds up their durations, so only the first part has one.
+    writer = new PprofWriter({ ...profile, durationNanos: 0 });
+    writer.addSample(sample);
+  }
+  yield writer.out.finish();
+}
+
+/**
+ * Writes each symbol just before the first sample that uses it. Protobuf allows fields in any order,
+ * so the output is a complete profile after every sample.
+ */
+class PprofWriter {
+  readonly out = new WireWriter(1 << 14);
+  readonly #profile: ParsedProfile;
+  readonly #names: StringColumn;
+  /** Maps texts, and IDs of the call tree's strings, to indexes in the output's string table. */
+  readonly #strings = new Map<number | string, number>();
+  readonly #functions = new Map<number, number>();
+  readonly #mappings = new Map<Mapping | undefined, number>();
+  /** The location ID of each frame, or 0 if the frame has not been written yet. */
+  readonly #locations: Uint32Array;
+  #locationCount = 0;
+  readonly #stack: number[] = [];
+
+  constructor(profile: ParsedProfile) {
+    const { kind, tree, startUnixNanos = 0n, durationNanos = 0 } = profile;
+    const { out } = this;
+    this.#profile = profile;
+    this.#names = tree.strings.view();
+    this.#locations = new Uint32Array(tree.frames.count);
+    this.#string(0);
+    for (const sampleType of kind.sampleTypes) this.#writeType(1, sampleType);
+    if (kind.periodType) this.#writeType(11, kind.periodType);
+    out.int64(9, startUnixNanos);
+    out.number(10, toSafeInteger(durationNanos));
+    out.number(12, toSafeInteger(kind.period ?? 0));
+    const mapping = out.begin(3);
+    out.number(1, DEFAULT_MAPPING);
+    out.number(7, 1); // has_functions
+    out.end(mapping);
+  }
+
+  addSample(index: number): void {
+    const { kind, samples, labelSets } = this.#profile;
+    const { out } = this;
+    const depth = this.#collectStack(samples.stack[index]!);
+    const labelSet = labelSets?.[samples.labelSet[index]!] ?? [];
+    const labels = labelSet.map(({ name, value }) => [this.#string(name), this.#string(value)] as const);
+
+    const sample = out.begin(2);
+    const locations = out.begin(1);
+    for (let at = 0; at < depth; at++) out.element(this.#stack[at]!, 0);
+    out.end(locations);
+    const values = out.begin(2);
+    for (let type = 0; type < kind.sampleTypes.length; type++)
+      this.#writeValue(samples.values[type]![index]!, kind.sampleTypes[type]!);
+    out.end(values);
+    for (const [name, value] of labels) this.#writePair(3, name, value);
+    out.end(sample);
+  }
+
+  /** Fills `#stack` with a node's location IDs, leaf first, and returns their number. */
+  #collectStack(leaf: number): number {
+    const { first: parents, second: frames } = this.#profile.tree.nodes;
+    let depth = 0;
+    for (let node = leaf; node !== ROOT; node = parents[node]!)
+      this.#stack[depth++] = this.#locations[frames[node]!] ||= this.#writeLocation(frames[node]!);
+    return depth;
+  }
+
+  #writeValue(value: number, { type, unit, scale = 1 }: SampleType): void {
+    const scaled = Math.round(value * scale);
+    if (scaled >= 0 && scaled <= Number.MAX_SAFE_INTEGER)
+      return this.out.element(scaled >>> 0, Math.floor(scaled / TWO_32));
+    if (!(Math.abs(scaled) < TWO_63))
+      throw new FormatError(`a stack's value does not fit in 64 bits: ${type}=${scaled} ${unit}; check the unit and the sample rate`);
+    const exact = Number.isInteger(value) && Number.isInteger(scale) ? BigInt(value) * BigInt(scale) : BigInt(scaled);
+    this.out.element(Number(BigInt.asUintN(32, exact)), Number(BigInt.asUintN(32, exact >> 32n)));
+  }
+
+  #writeLocation(frame: number): number {
+    const { frames, addresses } = this.#profile.tree;
+    const { out } = this;
+    const native = addresses.get(frame);
+    const mapping = native ? this.#mapping(native.mapping) : DEFAULT_MAPPING;
+    const functionId = native ? 0 : this.#function(frames.first[frame]!);
+    const location = out.begin(4);
+    out.number(1, ++this.#locationCount);
+    out.number(2, mapping);
+    if (native) out.int64(3, native.address);
+    else this.#writePair(4, functionId, frames.second[frame]! | 0);
+    out.end(location);
+    return this.#locationCount;
+  }
+
+  #function(index: number): number {
+    let id = this.#functions.get(index);
+    if (id !== undefined) return id;
+    this.#functions.set(index, (id = this.#functions.size + 1));
+    const { functions } = this.#profile.tree;
+    const name = this.#string(functions.first[index]!);
+    const filename = this.#string(functions.second[index]!);
+    const message = this.out.begin(5);
+    this.out.number(1, id);
+    this.out.number(2, name);
+    this.out.number(4, filename);
+    this.out.end(message);
+    return id;
+  }
+
+  #mapping(mapping: Mapping | undefined): number {
+    let id = this.#mappings.get(mapping);
+    if (id !== undefined) return id;
+    this.#mappings.set(mapping, (id = DEFAULT_MAPPING + this.#mappings.size + 1));
+    const { start = 0n, limit = 0n, fileOffset = 0n, filename = "" } = mapping ?? {};
+    const filenameIndex = this.#string(filename);
+    const message = this.out.begin(3);
+    this.out.number(1, id);
+    this.out.int64(2, start);
+    this.out.int64(3, limit);
+    this.out.int64(4, fileOffset);
+    this.out.number(5, filenameIndex);
+    this.out.end(message);
+    return id;
+  }
+
+  #string(key: number | string): number {
+    let index = key === "" ? 0 : this.#strings.get(key);
+    if (index !== undefined) return index;
+    this.#strings.set(key, (index = this.#strings.size));
+    const { bytes, offsets } = this.#names;
+    this.out.bytes(6, typeof key === "string" ? encoder.encode(key) : bytes.subarray(offsets[key], offsets[key + 1]));
+    return index;
+  }
+
+  #writeType(field: number, { type, unit }: ValueType): void {
+    this.#writePair(field, this.#string(type), this.#string(unit));
+  }
+
+  /** Writes a message with two integer fields: a value type, a label or a line. */
+  #writePair(field: number, first: number, second: number): void {
+    const message = this.out.begin(field);
+    this.out.int32(1, first);
+    this.out.int32(2, second);
+    this.out.end(message);
+  }
+}
+
+function toSafeInteger(value: number): number {
+  return value > 0 ? Math.min(Math.round(value), Number.MAX_SAFE_INTEGER) : 0;
+}

@@ -1,0 +1,88 @@
+import { InvalidArgumentError } from "@hearth/errors";
+import type { PushedProfile, RejectedProfile } from "../prepare/index.ts";
+import type { EncodedOutcome } from "../worker/prepare-profiles.ts";
+import type { EncodedRecording } from "../worker/prepare-recording.ts";
+import type { PreparedBatch } from "../worker/prepared-batch.ts";
+import type { PushSize } from "./admission.ts";
+import { UnreadableProfileError } from "./unreadable-profile-error.ts";
+
+/** By default, this much data fills a segment, so the segment writer stores it without waiting. */
+const ROUND_BYTES = 8 << 20;
+
+/** A profile that has come back from a worker thread. */
+export interface Prepared {
+  readonly profile: Pick<PushedProfile, "labels" | "id">;
+  readonly outcome: EncodedOutcome;
+  /** The error for the client, if the profile was rejected. */
+  readonly error: Error | undefined;
+}
+
+export interface PreparedRecording extends Omit<EncodedRecording, "profiles"> {
+  readonly prepared: readonly Prepared[];
+}
+
+export function preparedOf(profile: Prepared["profile"], outcome: EncodedOutcome): Prepared {
+  return { profile, outcome, error: outcome.type === "rejected" ? rejectionError(outcome) : undefined };
+}
+
+export function pushSizeOf(prepared: readonly Prepared[]): PushSize {
+  return {
+    sizeBytes: sum(prepared, decompressedSizeBytes) + sum(prepared, labelBytes),
+    ...sizesOf(prepared.flatMap(batchesOf)),
+  };
+}
+
+/**
+ * Groups a recording's profiles so that they can be sent one group at a time. All of them together
+ * might exceed the size limit for a request to a segment writer.
+ */
+export function splitIntoRounds(prepared: readonly Prepared[]): Prepared[][] {
+  const rounds: Prepared[][] = [];
+  let roundBytes = Infinity;
+  for (const profile of prepared) {
+    if (roundBytes >= ROUND_BYTES) {
+      rounds.push([]);
+      roundBytes = 0;
+    }
+    rounds.at(-1)!.push(profile);
+    roundBytes += sum(batchesOf(profile), ({ columns }) => columns.length);
+  }
+  return rounds;
+}
+
+function batchesOf({ outcome }: Prepared): readonly PreparedBatch[] {
+  return outcome.type === "rejected" ? [] : outcome.batches;
+}
+
+function decompressedSizeBytes({ outcome }: Prepared): number {
+  return outcome.type === "rejected" ? outcome.decompressedSizeBytes : outcome.counts.decompressedSizeBytes;
+}
+
+function labelBytes({ profile: { labels } }: Prepared): number {
+  return sum(labels, ({ name, value }) => Buffer.byteLength(name) + Buffer.byteLength(value));
+}
+
+export function sizesOf(batches: readonly PreparedBatch[]): { indexedBytes: number; preparedBytes: number } {
+  return {
+    indexedBytes: indexedBytesOf(batches),
+    preparedBytes: sum(batches, ({ columns }) => columns.length),
+  };
+}
+
+/**
+ * Returns the total size of the service names and profile type names in the batches. The
+ * metastore's index stores these names for each block. A name that appears in several batches is
+ * counted once.
+ */
+function indexedBytesOf(batches: readonly PreparedBatch[]): number {
+  const texts = new Set(batches.flatMap(({ serviceName, profileTypes }) => [serviceName, ...profileTypes]));
+  return sum([...texts], (text) => Buffer.byteLength(text));
+}
+
+function rejectionError({ isUnreadable, message }: RejectedProfile): Error {
+  return isUnreadable ? new UnreadableProfileError(message) : new InvalidArgumentError(message);
+}
+
+export function sum<T>(items: readonly T[], sizeOf: (item: T) => number): number {
+  return items.reduce((total, item) => total + sizeOf(item), 0);
+}

@@ -1,0 +1,77 @@
+import { parseRecording, splitByTime, splitKindSuffix, toPprof, type ParsedProfile, type RecordingFormat } from "@hearth/formats";
+import { labelValue, type Label } from "@hearth/labels";
+import type { PrepareLimits, PushedProfile } from "../prepare/index.ts";
+import { ProfileRejectedError } from "../prepare/rejection.ts";
+import { seriesLabels, type UploadDescription } from "./pushed-recording.ts";
+import { timelineOf } from "./timeline.ts";
+
+const MIB = 2 ** 20;
+/** The formats for which a suffix on the application name selects the profile type. */
+const SUFFIXED: ReadonlySet<RecordingFormat> = new Set(["folded", "lines", "tree", "trie", "speedscope"]);
+/** The size at which we split profiles if the tenant has no limit, or a higher one. */
+const MAX_PART_BYTES = 32 * MIB;
+/** A tree stores each frame once, while pprof repeats it in every stack, so we limit the growth. */
+const EXPANSION = { baseBytes: 32 * MIB, factor: 10, maxBytes: 512 * MIB };
+
+/** A decompressed recording whose format is known. */
+export interface Recording {
+  readonly format: RecordingFormat;
+  readonly content: Uint8Array;
+  readonly agentLabels: Uint8Array | undefined;
+  readonly description: UploadDescription;
+}
+
+export interface ExtractOptions {
+  readonly limits: PrepareLimits;
+  readonly maxProfiles: number;
+  readonly nowNanos: bigint;
+  readonly warn: (message: string) => void;
+}
+
+/**
+ * Converts a recording into pprof profiles that fit the tenant's size and sample limits.
+ *
+ * @throws {FormatError} if the recording is unreadable.
+ * @throws {ProfileRejectedError} if it yields too many profiles, or too many bytes in total.
+ */
+export function* extractProfiles(recording: Recording, options: ExtractOptions): Generator<PushedProfile> {
+  const { baseBytes, factor, maxBytes } = EXPANSION;
+  const limitBytes = Math.min(baseBytes + factor * recording.content.length, maxBytes);
+  let totalBytes = 0;
+  let count = 0;
+  for (const profile of profilesOf(recording, options)) {
+    if (++count > options.maxProfiles) throw tooLarge(`${options.maxProfiles} profiles (-distributor.push.max-profiles)`);
+    totalBytes += profile.body.length;
+    if (totalBytes > limitBytes) throw tooLarge(`${limitBytes} bytes of profiles (not configurable)`);
+    // Without an ID, two identical parts would be mistaken for a retry and count only once.
+    yield { ...profile, id: String(count) };
+  }
+}
+
+function* profilesOf(recording: Recording, { limits, nowNanos, warn }: ExtractOptions): Generator<PushedProfile> {
+  const { format, content, agentLabels } = recording;
+  const description = {
+    ...recording.description,
+    ...(SUFFIXED.has(format) && splitKindSuffix(recording.description.service)),
+  };
+  const withTime = timelineOf(description, nowNanos);
+  const maxSizeBytes = Math.min(limits.maxProfileSizeBytes || Infinity, MAX_PART_BYTES);
+  for (const profile of parseRecording(format, content, { ...description, agentLabels, warn })) {
+    const labels = labelsOf(profile, description);
+    for (const period of splitByTime(profile, limits.maxProfileStacktraceSamples || Infinity))
+      for (const body of toPprof(withTime(period), maxSizeBytes)) yield { labels, body };
+  }
+}
+
+function labelsOf({ kind, labels }: ParsedProfile, description: UploadDescription): Label[] {
+  const hasServiceTag = labelValue(description.tags, "service_name") !== "";
+  return seriesLabels(description, [
+    ...labels,
+    { name: "__name__", value: kind.name },
+    { name: "app_name", value: hasServiceTag ? description.service : "" },
+  ]);
+}
+
+function tooLarge(limit: string): ProfileRejectedError {
+  return new ProfileRejectedError("profile_size_limit", `recording expands to more than ${limit}; upload shorter recordings`);
+}

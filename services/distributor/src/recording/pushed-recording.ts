@@ -1,0 +1,47 @@
+import type { RecordingFormat } from "@hearth/formats";
+import { SESSION_LABEL, type Label } from "@hearth/labels";
+
+export type IngestFormat = RecordingFormat | "pprof";
+
+/** A file that was sent to `/ingest` and is not known to be pprof. It may hold many profiles. */
+export interface PushedRecording {
+  /** The file, optionally gzipped. */
+  readonly body: Uint8Array;
+  /** Whether the request had `Content-Encoding: gzip`, which adds another layer of compression. */
+  readonly hasGzipEncoding?: boolean;
+  /** The format that the request names. If undefined, we detect it from the content. */
+  readonly format: RecordingFormat | undefined;
+  /** The format to assume if detection fails. */
+  readonly fallbackFormat: IngestFormat;
+  /** The Java agent's `labels` part, optionally gzipped. */
+  readonly agentLabels?: Uint8Array | undefined;
+  readonly description: UploadDescription;
+}
+
+/** What the query parameters of `/ingest` say about an upload. */
+export interface UploadDescription {
+  /** The part of `name` before the braces. */
+  readonly service: string;
+  readonly tags: readonly Label[];
+  readonly spyName: string;
+  readonly fromNanos: bigint | undefined;
+  readonly untilNanos: bigint | undefined;
+  readonly sampleRateHz: number | undefined;
+  readonly units: string;
+  readonly aggregationType: string;
+}
+
+/**
+ * Returns the series labels for an upload. Tags that start with two underscores are reserved for
+ * the server and are dropped, except for the session ID.
+ *
+ * @param defaults - labels to add unless there is a tag with the same name.
+ */
+export function seriesLabels({ service, tags, spyName }: UploadDescription, defaults: readonly Label[] = []): Label[] {
+  const own = tags.filter(({ name }) => !name.startsWith("__") || name === SESSION_LABEL);
+  const labels = new Map([...defaults, ...own].map(({ name, value }) => [name, value]));
+  if (!labels.get("service_name")) labels.set("service_name", service);
+  labels.set("__delta__", "false");
+  labels.set("pyroscope_spy", spyName);
+  return Array.from(labels, ([name, value]) => ({ name, value })).filter(({ value }) => value !== "");
+}

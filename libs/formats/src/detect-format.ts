@@ -1,0 +1,94 @@
+import { InvalidArgumentError } from "@hearth/errors";
+import { bytesTag, numberTag, WireReader } from "@hearth/protobuf-wire";
+import { findSeparator, isComment, readValue } from "./folded/folded-line.ts";
+import { openWords } from "./gperftools/words.ts";
+import { findSymbol } from "./perf/frame-line.ts";
+import { isPerfData } from "./perf/parse-perf-script.ts";
+import { parseSampleHeader } from "./perf/sample-header.ts";
+import { scanKeyPaths } from "./reading/json.ts";
+import { decodeText, HASH, Lines, TAB, toUtf8 } from "./reading/text.ts";
+
+export type DetectedFormat =
+  "pprof" | "jfr" | "folded" | "speedscope" | "perf" | "cpuprofile" | "heapprofile" | "gperftools";
+
+const MAX_INSPECTED_LINES = 16;
+
+const PPROF_STRING_TAG = bytesTag(6);
+const PPROF_TAGS = new Set([
+  ...[1, 2, 3, 4, 5, 11, 13].map((field) => bytesTag(field)),
+  ...[7, 8, 9, 10, 12, 13, 14, 15].map((field) => numberTag(field)),
+]);
+
+/** The combinations of keys that identify each JSON format. */
+const JSON_SIGNATURES: readonly (readonly [DetectedFormat, ...string[]])[] = [
+  ["speedscope", "$schema", "profiles"],
+  ["speedscope", "shared", "profiles"],
+  ["heapprofile", "head.selfSize"],
+  ["heapprofile", "profile.head.selfSize"],
+  ["cpuprofile", "head.hitCount"],
+  ["cpuprofile", "head", "startTime"],
+  ["cpuprofile", "nodes.callFrame"],
+  ["cpuprofile", "profile.nodes"],
+  ["cpuprofile", "traceEvents"],
+  ["cpuprofile", "ph", "pid"],
+];
+
+/**
+ * Recognizes the format of uncompressed data without validating it. The `lines`, `tree` and `trie`
+ * formats have no distinguishing features, so they are never detected.
+ */
+export function detectFormat(bytes: Uint8Array): DetectedFormat | undefined {
+  if (decodeText(bytes, 0, 4) === "FLR\0") return "jfr";
+  if (isPprof(bytes)) return "pprof";
+  if (openWords(bytes) !== undefined) return "gperftools";
+  // The parser explains how to convert this file.
+  if (isPerfData(bytes)) return "perf";
+  const text = toUtf8(bytes);
+  return detectJson(text) ?? detectText(text);
+}
+
+/** Skips to the first string. In pprof it is empty, and text has no zero byte to encode that. */
+function isPprof(bytes: Uint8Array): boolean {
+  const reader = new WireReader(bytes);
+  try {
+    while (reader.position < bytes.length) {
+      const tag = bytes[reader.position++]!;
+      if (tag === PPROF_STRING_TAG) return bytes[reader.position] === 0;
+      if (!PPROF_TAGS.has(tag)) return false;
+      reader.skip(tag, bytes.length);
+    }
+  } catch (error) {
+    if (!(error instanceof InvalidArgumentError)) throw error;
+  }
+  return false;
+}
+
+function detectJson(text: Uint8Array): DetectedFormat | undefined {
+  const seen = new Set<string>();
+  for (const path of scanKeyPaths(text)) {
+    seen.add(path);
+    const signature = JSON_SIGNATURES.find(([, ...keys]) => keys.every((wanted) => seen.has(wanted)));
+    if (signature !== undefined) return signature[0];
+  }
+  return undefined;
+}
+
+function detectText(text: Uint8Array): DetectedFormat | undefined {
+  const lines = new Lines(text);
+  let lineCount = 0;
+  let foldedCount = 0;
+  let followsEvent = false;
+  while (lineCount < MAX_INSPECTED_LINES && lines.next()) {
+    if (lines.start === lines.end || isComment(lines)) continue;
+    const { hasTime, event, command, frame } = parseSampleHeader(lines.text());
+    const hasCount = readValue(lines, findSeparator(lines)) !== undefined;
+    // The details of a tracepoint may end with a number, just like a folded stack.
+    if (hasTime && event !== "" && !command.includes(";")) return "perf";
+    const isFrame = (followsEvent || text[lines.start] === TAB) && findSymbol(lines) !== undefined;
+    if (!hasCount && (isFrame || frame !== undefined)) return "perf";
+    followsEvent = event !== "" && !hasCount;
+    lineCount++;
+    if (hasCount || text[lines.start] === HASH) foldedCount++;
+  }
+  return lineCount > 0 && foldedCount === lineCount ? "folded" : undefined;
+}

@@ -1,0 +1,26 @@
+import type { ParseOptions } from "../parsed-profile.ts";
+
+/** Counts the recoverable defects of a file, so that each kind causes only one warning. */
+export class Defects {
+  readonly #format: string;
+  readonly #positionName: string;
+  readonly #byProblem = new Map<string, { count: number; readonly firstPosition: number }>();
+
+  /** `positionName` says what positions count, such as `line`. */
+  constructor({ format, positionName }: { format: string; positionName: string }) {
+    this.#format = format;
+    this.#positionName = positionName;
+  }
+
+  /** Records one occurrence. `problem` must not contain text from the file. */
+  add(problem: string, position: number): void {
+    const known = this.#byProblem.get(problem);
+    if (known === undefined) this.#byProblem.set(problem, { count: 1, firstPosition: position });
+    else known.count++;
+  }
+
+  report({ warn }: ParseOptions): void {
+    for (const [problem, { count, firstPosition }] of this.#byProblem)
+      warn?.(`${this.#format}: ${problem}: count=${count} first_${this.#positionName}=${firstPosition}`);
+  }
+}

@@ -1,0 +1,38 @@
+import type { ParsedProfile, ParseOptions, ProfileKind, SampleType } from "../parsed-profile.ts";
+
+/** Options for formats that do not say what they measure. */
+export type OptionsWithKind = ParseOptions & { readonly kind: ProfileKind };
+
+/** The maximum number of profiles in one file. */
+export const MAX_PROFILES = 1000;
+
+/** Values must be below this limit because they are stored as signed 64-bit integers. */
+export const VALUE_LIMIT = 2 ** 63;
+
+export const SAMPLE_COUNT: SampleType = { type: "samples", unit: "count" };
+
+const CPU_NANOS = { type: "cpu", unit: "nanoseconds" };
+
+export function cpuTime(nanosPerValue: number): ProfileKind {
+  return { name: "process_cpu", sampleTypes: [{ ...CPU_NANOS, scale: nanosPerValue }], periodType: CPU_NANOS };
+}
+
+/** Has the same two sample types as a Go CPU profile: the number of samples, then their time. */
+export function sampledCpuTime(nanosPerValue: number): ProfileKind {
+  const kind = cpuTime(nanosPerValue);
+  return { ...kind, sampleTypes: [SAMPLE_COUNT, ...kind.sampleTypes] };
+}
+
+/** The period type is `cpu`, as for text profiles whose name ends in `.wall`. */
+export function wallTime(nanosPerValue: number): ProfileKind {
+  const sampleTypes = [{ type: "wall", unit: "nanoseconds", scale: nanosPerValue }];
+  return { name: "wall", sampleTypes, periodType: CPU_NANOS };
+}
+
+export function memoryBytes(type: string): ProfileKind {
+  return { name: "memory", sampleTypes: [{ type, unit: "bytes" }], periodType: { type: "space", unit: "bytes" } };
+}
+
+export function withoutEmpty(profiles: readonly ParsedProfile[]): ParsedProfile[] {
+  return profiles.filter(({ samples }) => samples.count > 0);
+}

@@ -1,0 +1,104 @@
+import { shorten } from "@hearth/errors";
+
+export const TAB = 0x09;
+export const SPACE = 0x20;
+export const HASH = 0x23;
+export const SEMICOLON = 0x3b;
+const LINE_FEED = 0x0a;
+const CARRIAGE_RETURN = 0x0d;
+
+/** {@link Lines.text} decodes no more than this, so that a huge line never becomes a string. */
+const MAX_DECODED_BYTES = 1 << 16;
+
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+
+/** Decodes UTF-8, replacing invalid bytes with U+FFFD. */
+export function decodeText(bytes: Uint8Array, start = 0, end = bytes.length): string {
+  return decoder.decode(bytes.subarray(start, end));
+}
+
+/** Removes a byte order mark. If it indicates UTF-16, the text is converted to UTF-8. */
+export function toUtf8(bytes: Uint8Array): Uint8Array {
+  if (bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf) return bytes.subarray(3);
+  if (bytes[0] === 0xff && bytes[1] === 0xfe) return transcode(bytes, "utf-16le");
+  if (bytes[0] === 0xfe && bytes[1] === 0xff) return transcode(bytes, "utf-16be");
+  return bytes;
+}
+
+export function isWhitespace(byte: number): boolean {
+  return byte === SPACE || byte === TAB || byte === CARRIAGE_RETURN || byte === LINE_FEED;
+}
+
+/** Quotes text from a file for use in a message. */
+export function quote(text: string): string {
+  return JSON.stringify(shorten(text));
+}
+
+/** A cursor over the lines of UTF-8 text. */
+export class Lines {
+  readonly bytes: Uint8Array;
+  readonly view: DataView;
+  /** The current line is `bytes[start, end)`, which excludes trailing whitespace. */
+  start = 0;
+  end = 0;
+  /** The current line's number, starting at 1. */
+  number = 0;
+  #nextStart = 0;
+
+  constructor(bytes: Uint8Array) {
+    this.bytes = bytes;
+    this.view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  }
+
+  /** The first byte of the next line, if there is one. */
+  get nextByte(): number | undefined {
+    return this.bytes[this.#nextStart];
+  }
+
+  /** Advances to the next line. Returns false at the end of the text. */
+  next(): boolean {
+    const { bytes } = this;
+    const start = this.#nextStart;
+    if (start >= bytes.length) return false;
+    let end = this.find(LINE_FEED, start, bytes.length);
+    this.#nextStart = end + 1;
+    while (end > start && isWhitespace(bytes[end - 1]!)) end--;
+    this.start = start;
+    this.end = end;
+    this.number++;
+    return true;
+  }
+
+  /** Returns the position of the first `byte` in `[start, end)`, or `end` if there is none. */
+  find(byte: number, start: number, end: number): number {
+    const { bytes, view } = this;
+    const pattern = Math.imul(byte, 0x01_01_01_01);
+    let at = start;
+    // Test four bytes at a time: after the XOR, a matching byte is zero and borrows when reduced.
+    for (; at + 4 <= end; at += 4) {
+      const word = view.getInt32(at, true) ^ pattern;
+      if (((word - 0x01_01_01_01) & ~word & 0x80_80_80_80) !== 0) break;
+    }
+    while (at < end && bytes[at] !== byte) at++;
+    return at;
+  }
+
+  /** Decodes the current line from `start` on, truncating it if it is very long. */
+  text(start = this.start): string {
+    return decodeText(this.bytes, start, Math.min(this.end, start + MAX_DECODED_BYTES));
+  }
+}
+
+/** Works in pieces because decoders limit the size of their input. */
+function transcode(bytes: Uint8Array, encoding: "utf-16le" | "utf-16be"): Uint8Array {
+  const pieceBytes = 1 << 20;
+  const [source, encoder] = [new TextDecoder(encoding), new TextEncoder()];
+  const utf8 = new Uint8Array(Math.ceil(bytes.length / 2) * 3);
+  let length = 0;
+  for (let at = 0; at < bytes.length; at += pieceBytes) {
+    const end = at + pieceBytes;
+    const text = source.decode(bytes.subarray(at, end), { stream: end < bytes.length });
+    length += encoder.encodeInto(text, utf8.subarray(length)).written;
+  }
+  return utf8.subarray(0, length);
+}

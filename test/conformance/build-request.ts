@@ -1,6 +1,8 @@
+import { gzipSync } from "node:zlib";
 import {
   goldenProfile,
   type Ingest,
+  type Otlp,
   type PushedProfile,
   type PushedSeries,
   type Step,
@@ -33,13 +35,20 @@ export function buildRequest(step: Step, defaultTenant: string): HttpRequest {
 function withoutTenant(step: Step): HttpRequest {
   if (step.push) return pushRequest(step.push.series);
   if (step.ingest) return ingestRequest(step.ingest);
-  if (step.otlp) return jsonRequest("/v1development/profiles", step.otlp.json);
+  if (step.otlp) return otlpRequest(step.otlp);
   if (step.rpc !== undefined) return jsonRequest(`/${step.rpc}`, step.body ?? {});
   return plainRequest(step);
 }
 
 function jsonRequest(path: string, body: unknown): HttpRequest {
   return { method: "POST", path, headers: JSON_TYPE, body: JSON.stringify(body) };
+}
+
+function otlpRequest({ json, profile, contentType, gzip, path = "/v1development/profiles" }: Otlp): HttpRequest {
+  if (profile === undefined) return jsonRequest(path, json);
+  const headers = { "content-type": contentType ?? "application/x-protobuf", ...(gzip && { "content-encoding": "gzip" }) };
+  const body = goldenProfile(profile);
+  return { method: "POST", path, headers, body: gzip ? gzipSync(body) : body };
 }
 
 function pushRequest(series: readonly PushedSeries[]): HttpRequest {
@@ -64,7 +73,7 @@ function ingestRequest(ingest: Ingest): HttpRequest {
     return {
       method: "POST",
       path,
-      headers: { "content-type": "application/octet-stream" },
+      headers: { "content-type": ingest.contentType ?? "application/octet-stream" },
       body: bytesOf(ingest),
     };
   }

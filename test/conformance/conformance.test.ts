@@ -1,9 +1,11 @@
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
+import { realFileNames } from "../../libs/formats/test/real-files.ts";
 import { goldenFlags, ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { differences } from "./differences.ts";
 import { loadGoldenCase, loadGoldenCases } from "./golden-case.ts";
+import { checkRealProfile } from "./real-profiles.ts";
 import { replayCase, recordedAnswer } from "./replay-case.ts";
 import { meaningOf } from "./meaning.ts";
 
@@ -28,8 +30,12 @@ describe("responses agree with those of Grafana Pyroscope", () => {
     folder.remove();
   });
 
-  it.each(loadGoldenCases())("$name: $about", async (golden) => {
+  it.concurrent.each(loadGoldenCases())("$name: $about", async (golden) => {
     expect(await replayCase(server.url, golden)).toEqual([]);
+  });
+
+  it.concurrent.each(realFileNames(/./u))("%s gives the independently computed answer", async (file) => {
+    expect(await checkRealProfile(server.url, file)).toEqual([]);
   });
 
   it("none of the requests makes Node print a warning", () => {

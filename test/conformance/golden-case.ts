@@ -36,8 +36,8 @@ export interface Step {
   readonly push?: { readonly series: readonly PushedSeries[] };
   /** A request to `/ingest`. */
   readonly ingest?: Ingest;
-  /** An OTLP export request, sent as JSON. */
-  readonly otlp?: { readonly json: unknown };
+  /** An OTLP export request, given as JSON or read from a file. */
+  readonly otlp?: Otlp;
   /**
    * The Connect method to call, such as `querier.v1.QuerierService/Diff`. The request message is
    * taken from `body` and sent as JSON.
@@ -67,7 +67,16 @@ export type PushedProfile =
   | { readonly profile: string; readonly timeNanos?: string }
   | { readonly text: string };
 
+export interface Otlp {
+  readonly json?: unknown;
+  readonly profile?: string;
+  readonly contentType?: string;
+  readonly gzip?: boolean;
+  readonly path?: string;
+}
+
 export interface Ingest {
+  readonly contentType?: string;
   readonly query: Readonly<Record<string, string>>;
   readonly multipart?: readonly FormPart[];
   /** The request body as literal text. To read the body from a file, set `profile` instead. */

@@ -1,12 +1,15 @@
 /**
  * Runs the long version of the fuzz tests:
  *
- *   npm run fuzz -- [--count 100000] [--seed N] [--part decoders|endpoints|internal] [--from INDEX] [--to INDEX]
- *                   [--only INDEX]
+ *   npm run fuzz -- [--count 100000] [--seed N] [--part decoders|parsers|endpoints|internal]
+ *                   [--format jfr] [--from INDEX] [--to INDEX] [--only INDEX]
  *
  * Each decoder receives `count` mutated inputs, and each public or internal endpoint receives
  * `count` requests on average. Requests are sent in rounds, and every round starts a fresh server
  * with an empty data directory.
+ *
+ * Each file parser receives a million inputs unless `--count` is given. `--format` selects one
+ * parser. In runs of 10,000 inputs or more, none may take over ten times the median time per byte.
  *
  * To resume an interrupted run, set `--from` to the first index of the unfinished round. `--to`
  * stops the run before the given index, so the work can be split across several runs. `--only`
@@ -25,6 +28,7 @@ import { temporaryFolder } from "../support/temporary-folder.ts";
 import { loadDecoders } from "./decoders.ts";
 import { fuzzDecoder } from "./fuzz-decoder.ts";
 import { fuzzEndpoints, memoryOf } from "./fuzz-endpoints.ts";
+import { FUZZED_FORMATS, fuzzParser } from "./fuzz-parser.ts";
 import { mutant } from "./mutate-request.ts";
 import { INTERNAL_TARGETS, loadInternalSeeds, loadSeeds, type Seed } from "./seeds.ts";
 
@@ -33,6 +37,7 @@ const { values } = parseArgs({
     count: { type: "string" },
     seed: { type: "string" },
     part: { type: "string" },
+    format: { type: "string" },
     from: { type: "string" },
     to: { type: "string" },
     only: { type: "string" },
@@ -43,6 +48,9 @@ const seed = Number(values.seed ?? systemClock.nowMs() % 1_000_000);
 const from = Number(values.from ?? 0);
 const to = Number(values.to ?? Infinity);
 const only = values.only === undefined ? undefined : Number(values.only);
+/** With fewer inputs, times mostly show how far the JIT compiler has got. */
+const MIN_TIMED_INPUTS = 10_000;
+const MAX_RATIO_TO_MEDIAN = 10;
 const BATCH = 2_000;
 /** The number of requests in a round. Each round runs against a fresh server. */
 const ROUND = 100_000;
@@ -61,12 +69,13 @@ process.on("unhandledRejection", (reason) => {
 
 say(`fuzz: count=${count} seed=${seed}`);
 if (runs("decoders")) await fuzzDecoders();
+if (runs("parsers")) fuzzParsers(Number(values.count ?? 1_000_000));
 if (runs("endpoints")) await fuzzServer("endpoints", await loadSeeds(), []);
 if (runs("internal")) await fuzzServer("internal", loadInternalSeeds(), [INTERNAL_TARGETS]);
 say(`fuzz: ${failureCount} failures; seed ${seed}`);
 process.exitCode = failureCount === 0 ? 0 : 1;
 
-function runs(part: "decoders" | "endpoints" | "internal"): boolean {
+function runs(part: "decoders" | "parsers" | "endpoints" | "internal"): boolean {
   return values.part === undefined || values.part === part;
 }
 
@@ -75,6 +84,21 @@ async function fuzzDecoders(): Promise<void> {
     const before = failureCount;
     report(await fuzzDecoder(decoder, { seed, count }));
     say(`decoder ${decoder.name}: ${count} inputs, ${failureCount - before} failures`);
+  }
+}
+
+function fuzzParsers(inputCount: number): void {
+  const formats = FUZZED_FORMATS.filter((format) => (values.format ?? format) === format);
+  if (formats.length === 0) report([`--format must be one of ${FUZZED_FORMATS.join(", ")}`]);
+  for (const format of formats) {
+    const result = fuzzParser(format, { seed, count: inputCount });
+    report(result.failures);
+    say(`parser ${format}: ${inputCount} inputs, ${result.acceptedCount} accepted, ${result.failures.length} failures`);
+    if (inputCount < MIN_TIMED_INPUTS || result.failures.length > 0) continue;
+    const { index, ratioToMedian } = result.findSlowest();
+    const slowest = `parser ${format}: at most ${ratioToMedian.toFixed(1)} times the median time per byte (index ${index})`;
+    if (ratioToMedian > MAX_RATIO_TO_MEDIAN) report([slowest]);
+    else say(slowest);
   }
 }
 

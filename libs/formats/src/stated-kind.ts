@@ -1,6 +1,6 @@
 /*
- * Folded stacks, trees and tries are bare numbers. The sender says what they measure, either with a
- * suffix on the application name (`shop.alloc_space`) or with `units` and `aggregationType`.
+ * Folded stacks, trees and tries are bare numbers. The sender says what they measure with a
+ * suffix on the application name (`shop.alloc_space`).
  */
 import type { ProfileKind } from "./parsed-profile.ts";
 
@@ -29,8 +29,6 @@ const TYPE_OF_SUFFIX = new Map(
 export interface StatedKind {
   /** A suffix that {@link splitKindSuffix} returned. */
   readonly suffix?: string | undefined;
-  readonly units?: string | undefined;
-  readonly aggregationType?: string | undefined;
   readonly sampleRateHz?: number | undefined;
 }
 
@@ -43,7 +41,7 @@ export function splitKindSuffix(name: string): { service: string; suffix?: strin
 
 /** Returns the kind of profile that the sender describes. The default is CPU time at 100 Hz. */
 export function kindOf(stated: StatedKind): ProfileKind {
-  const { suffix = suffixOfUnits(stated), sampleRateHz = DEFAULT_SAMPLE_RATE_HZ } = stated;
+  const { suffix = "cpu", sampleRateHz = DEFAULT_SAMPLE_RATE_HZ } = stated;
   const [name = "", type = "", unit = ""] = TYPE_OF_SUFFIX.get(suffix)!.split(":");
   if (sampleRateHz === 0 || (name !== "process_cpu" && name !== "wall")) return { name, sampleTypes: [{ type, unit }] };
   const period = Math.floor(1e9 / sampleRateHz);
@@ -53,16 +51,4 @@ export function kindOf(stated: StatedKind): ProfileKind {
     periodType: { type: "cpu", unit: "nanoseconds" },
     period,
   };
-}
-
-function suffixOfUnits({ units = "", aggregationType }: StatedKind): string {
-  const memory = aggregationType === "average" ? "inuse" : "alloc";
-  const suffixes = new Map([
-    ["objects", `${memory}_objects`],
-    ["bytes", `${memory}_space`],
-    ["goroutines", "goroutines"],
-    ["lock_samples", "lock_count"],
-    ["lock_nanoseconds", "lock_duration"],
-  ]);
-  return suffixes.get(units) ?? "cpu";
 }

@@ -6,60 +6,9 @@ import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "@jest/globals";
 import { InternalError } from "@hearth/errors";
 import { buildPprof } from "@hearth/testing";
-import type { LightMyRequestResponse } from "fastify";
 
-import { testApp } from "./support/app.ts";
-import { cpuSketch, NOW_MS, testBench, type Setup, type TestBench } from "./support/fakes.ts";
-
-const pprof = buildPprof(cpuSketch);
-
-interface Upload {
-  readonly path?: string;
-  readonly query?: Record<string, string>;
-  readonly body?: Uint8Array | string;
-  readonly headers?: Record<string, string>;
-  readonly tenant?: string;
-}
-
-async function upload(
-  bench: TestBench,
-  { path, query, body, headers, tenant }: Upload,
-): Promise<LightMyRequestResponse> {
-  const app = await testApp(bench);
-  return app.inject({
-    method: "POST",
-    url: path ?? "/ingest",
-    query: { name: "app", format: "pprof", ...query },
-    headers: { "x-scope-orgid": tenant ?? "acme", "content-type": "application/octet-stream", ...headers },
-    payload: Buffer.from(body ?? pprof),
-  });
-}
-
-interface Part {
-  readonly name: string;
-  readonly content: Uint8Array | string;
-  readonly filename?: string;
-}
-
-function form(parts: readonly Part[]): Pick<Upload, "body" | "headers"> {
-  const boundary = "XXBOUNDARYXX";
-  const chunks = parts.flatMap(({ name, content, filename = name }) => [
-    Buffer.from(
-      `--${boundary}\r\nContent-Disposition: form-data; name="${name}"; filename="${filename}"\r\n` +
-        "Content-Type: application/octet-stream\r\n\r\n",
-    ),
-    Buffer.from(content),
-    Buffer.from("\r\n"),
-  ]);
-  const body = Buffer.concat([...chunks, Buffer.from(`--${boundary}--\r\n`)]);
-  return { body, headers: { "content-type": `multipart/form-data; boundary=${boundary}` } };
-}
-
-/** Returns the labels of the first stored series. */
-function storedLabels({ writer }: TestBench): Record<string, string> {
-  const labels = writer.columns[0]?.series[0]?.labels ?? [];
-  return Object.fromEntries(labels.map(({ name, value }) => [name, value]));
-}
+import { cpuSketch, NOW_MS, testBench, type Setup } from "./support/fakes.ts";
+import { form, pprof, storedLabels, upload, type Part, type Upload } from "./support/upload.ts";
 
 describe("a pprof profile in the body of /ingest", () => {
   it.each([
@@ -271,20 +220,6 @@ describe("/ingest responds", () => {
       status: 400,
       code: "invalid_argument",
       message: "has 4 label names; limit 3",
-    },
-    {
-      name: "an unsupported format",
-      sent: { query: { format: "jfr" }, body: "FLR" },
-      status: 400,
-      code: "invalid_argument",
-      message: "format jfr is not supported yet",
-    },
-    {
-      name: "a missing format",
-      sent: { query: { format: "" } },
-      status: 400,
-      code: "invalid_argument",
-      message: "a request without a format means folded stacks (groups), which is not supported yet",
     },
     {
       name: "an unsupported encoding",

@@ -54,6 +54,7 @@ function* profilesOf(recording: Recording, { limits, nowNanos, warn }: ExtractOp
     ...recording.description,
     ...(SUFFIXED.has(format) && splitKindSuffix(recording.description.service)),
   };
+  if (SUFFIXED.has(format) && description.suffix === undefined) checkUnits(description, warn);
   const withTime = timelineOf(description, nowNanos);
   const maxSizeBytes = Math.min(limits.maxProfileSizeBytes || Infinity, MAX_PART_BYTES);
   for (const profile of parseRecording(format, content, { ...description, agentLabels, warn })) {
@@ -61,6 +62,22 @@ function* profilesOf(recording: Recording, { limits, nowNanos, warn }: ExtractOp
     for (const period of splitByTime(profile, limits.maxProfileStacktraceSamples || Infinity))
       for (const body of toPprof(withTime(period), maxSizeBytes)) yield { labels, body };
   }
+}
+
+/**
+ * Warns if `units` contradicts the default type, CPU time. As in Pyroscope, only the suffix selects
+ * the type, so that the data of existing agents stays where dashboards look for it.
+ */
+function checkUnits({ units, aggregationType }: UploadDescription, warn: ExtractOptions["warn"]): void {
+  const memory = aggregationType === "average" ? "inuse" : "alloc";
+  const suffix = new Map([
+    ["objects", `${memory}_objects`],
+    ["bytes", `${memory}_space`],
+    ["goroutines", "goroutines"],
+    ["lock_samples", "lock_count"],
+    ["lock_nanoseconds", "lock_duration"],
+  ]).get(units);
+  if (suffix !== undefined) warn(`units=${units} does not select the profile type; append .${suffix} to the name`);
 }
 
 function labelsOf({ kind, labels }: ParsedProfile, description: UploadDescription): Label[] {

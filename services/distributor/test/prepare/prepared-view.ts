@@ -101,7 +101,7 @@ export function rowsOf({ services }: PreparedProfile): RowView[] {
   );
 }
 
-function rowView({ series, rows, samples, symbols }: ProfileColumns, row: number): RowView {
+export function rowView({ series, rows, samples, symbols }: ProfileColumns, row: number): RowView {
   const { labels } = series[rows.series[row]!]!;
   const view: Record<string, bigint> = {};
   let total = 0n;

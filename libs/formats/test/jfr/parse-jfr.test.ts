@@ -1,0 +1,200 @@
+import { describe, expect, it } from "@jest/globals";
+import { normalizeClassName } from "../../src/jfr/class-names.ts";
+import { parseJfr, type JfrOptions } from "../../src/jfr/parse-jfr.ts";
+import { realFile, realFileNames, stacksOf } from "../real-files.ts";
+import { COUNTING_RATE_HZ, differencesFromJdk, type StacksByType } from "./jdk-answers.ts";
+import { EXECUTION_SAMPLE_ID, pool, STACK, State, writeJfr, type ChunkSketch } from "./jfr-writer.ts";
+
+const SAMPLE = ["jdk.ExecutionSample", 0, 2, State.runnable] as const;
+const ONE_SAMPLE = { "process_cpu:cpu": { "App.main;App.work": 10e6 } };
+
+function stacksByType(bytes: Uint8Array, options?: JfrOptions): StacksByType {
+  const columns = [...parseJfr(bytes, options)].flatMap((profile) =>
+    profile.kind.sampleTypes.map(({ type }, index) => ({ key: `${profile.kind.name}:${type}`, profile, index })),
+  );
+  const groups = [...Map.groupBy(columns, ({ key }) => key)];
+  return new Map(groups.map(([key, group]) => [key, stacksOf(group.map(({ profile }) => profile), group[0]!.index)]));
+}
+
+function read(bytes: Uint8Array, options?: JfrOptions): Record<string, unknown> {
+  const warnings: string[] = [];
+  const types = [...stacksByType(bytes, { ...options, warn: (message) => warnings.push(message) })];
+  const profiles = Object.fromEntries(types.map(([type, stacks]) => [type, Object.fromEntries(stacks)]));
+  return warnings.length > 0 ? { ...profiles, warning: warnings.join("\n") } : profiles;
+}
+
+describe("real recordings", () => {
+  it.each(realFileNames(/(?<!empty|first-second|ap44-killed)\.jfr$/))("%s has the stacks that the JDK finds", (file) => {
+    const actual = stacksByType(realFile(file), { keepGeneratedNames: true, sampleRateHz: COUNTING_RATE_HZ });
+    expect(differencesFromJdk(file, actual)).toEqual([]);
+  });
+
+  it.each(["broken-ap44-killed.jfr", "broken-jdk17-first-second.jfr"])("%s is reported as unfinished", (file) => {
+    expect(() => read(realFile(file))).toThrow(/chunk 1 is unfinished.*stop the profiler/);
+  });
+
+  it.each([
+    ["ap44-empty.jfr", /has no samples; it contains jdk.ActiveRecording, jdk.ActiveSetting/],
+    ["broken-cut-in-second-chunk.jfr", /chunk 2 is truncated after 152006 of 253344 bytes/],
+    ["jdk17-three-chunks.jfr", /without a stack trace: count=\d/],
+  ])("%s comes with a warning", (file, warning) => {
+    expect(read(realFile(file))["warning"]).toMatch(warning);
+  });
+});
+
+describe("the layout comes from the metadata", () => {
+  it.each<{ name: string } & Partial<ChunkSketch>>([
+    { name: "compressed integers" },
+    { name: "uncompressed integers", isCompressed: false },
+    { name: "an event of an undeclared type", events: [["my.Undeclared"], SAMPLE] },
+    {
+      name: "reordered and unknown fields",
+      types: {
+        "my.Point": "x:float tags:java.lang.String[]",
+        "jdk.ExecutionSample": `points:my.Point[] state:jdk.types.ThreadState* size:short ${STACK}`,
+      },
+      pools: { "my.Point": pool([Uint8Array.of(255, 255, 255, 255), ["a"]]) },
+      events: [["jdk.ExecutionSample", [[Uint8Array.of(200, 200, 200, 200), ["a", "b"]]], 2, 300, 2]],
+    },
+    {
+      name: "64-bit IDs that differ only in their lowest bit",
+      pools: {
+        "jdk.types.Method": [[2n ** 63n, [1, 2]], [2n ** 63n + 1n, [1, 3]]],
+        "jdk.types.StackTrace": [[2, [0, [[2n ** 63n + 1n, 0], [2n ** 63n, 0]]]]],
+      },
+    },
+  ])("$name", (sketch) => {
+    expect(read(writeJfr({ events: [SAMPLE], ...sketch }))).toEqual(ONE_SAMPLE);
+  });
+
+  it.each([
+    { name: "null", bytes: [0], want: "" },
+    { name: "a constant", bytes: [2, 1], want: "pooled" },
+    { name: "UTF-8", bytes: [3, 4, 0xf0, 0xa0, 0x80, 0x81], want: "𠀁" },
+    { name: "modified UTF-8", bytes: [3, 8, 0xed, 0xa1, 0x80, 0xed, 0xb0, 0x81, 0xc0, 0x80], want: "𠀁\0" },
+    { name: "invalid UTF-8", bytes: [3, 1, 0xff], want: "\ufffd" },
+    { name: "characters", bytes: [4, 2, 0x61, 0xbb, 0x07], want: "aλ" },
+    { name: "Latin-1", bytes: [5, 1, 0xe4], want: "ä" },
+  ])("a string may be $name", ({ bytes, want }) => {
+    const symbols = pool(["App"], ["main"], [Uint8Array.from(bytes)]);
+    const pools = { "jdk.types.Symbol": symbols, "java.lang.String": pool("pooled") };
+    expect(read(writeJfr({ pools, events: [SAMPLE] }))).toEqual({ "process_cpu:cpu": { [`App.main;App.${want}`]: 10e6 } });
+  });
+});
+
+describe("chunks", () => {
+  it("have their own constants and tick rates", () => {
+    const events = [["jdk.ThreadPark", 0, 1, 6000]] as const;
+    const second = { events, ticksPerSecond: 3e9, pools: { "jdk.types.Symbol": pool(["Other"], ["run"]) } };
+    expect(read(writeJfr({ events }, second))["block:delay"]).toEqual({ "App.main": 6000, "Other.run": 2000 });
+  });
+
+  it("inherit the settings of the previous chunk if they have none", () => {
+    const bytes = writeJfr({ events: [["jdk.ActiveSetting", 0, "interval", "7"]] }, { events: [SAMPLE] });
+    expect(read(bytes)).toEqual({ "process_cpu:cpu": { "App.main;App.work": 7 } });
+  });
+
+  it("are combined without loss if there are many", () => {
+    const profiles = [...parseJfr(Buffer.concat(Array<Buffer>(200).fill(writeJfr({ events: [SAMPLE] }))))];
+    expect(profiles).toHaveLength(50);
+    expect([...stacksOf(profiles).values()]).toEqual([200 * 10e6]);
+  });
+
+  const intact = writeJfr({ events: [SAMPLE] });
+  it.each([
+    { name: "unflushed data", bytes: [intact, Buffer.alloc(100, 7)], warning: "after the JVM's last flush" },
+    { name: "a truncated header", bytes: [intact, intact.subarray(0, 30)], warning: "chunk 2 is truncated" },
+    {
+      name: "a chunk with corrupt metadata",
+      bytes: [Buffer.from(intact).fill(0xff, intact.length - 50), intact],
+      warning: "chunk 1 is damaged",
+    },
+    {
+      name: "constants of an undeclared type",
+      bytes: [writeJfr({ events: [SAMPLE], pools: { "my.Undeclared": pool("x") } })],
+      warning: "undeclared type",
+    },
+    {
+      name: "constants of a type that contains itself",
+      bytes: [writeJfr({ events: [SAMPLE], types: { Loop: "a:Loop b:Loop" }, pools: { Loop: pool("x") } })],
+      warning: "recursive type",
+    },
+  ])("are read despite $name", ({ bytes, warning }) => {
+    expect(read(Buffer.concat(bytes))).toEqual({ ...ONE_SAMPLE, warning: expect.stringContaining(warning) });
+  });
+});
+
+describe("samples become time", () => {
+  /** One sample without a state, two of a running thread, and four of a sleeping thread. */
+  const single = [1, 2, 2, 3, 3, 3, 3].map((state) => ["jdk.ExecutionSample", 0, 1, state] as const);
+  const batched = [
+    ["profiler.WallClockSample", 0, 1, State.sleeping, 40],
+    ["profiler.WallClockSample", 0, 1, State.runnable, 2],
+  ] as const;
+
+  it.each([
+    { settings: "", events: single, want: { "process_cpu:cpu": 30e6 } },
+    { settings: "period=20 ms", events: single, want: { "process_cpu:cpu": 60e6 } },
+    { settings: "period=20 ms", sampleRateHz: 1000, events: single, want: { "process_cpu:cpu": 3e6 } },
+    { settings: "period=20 ms", sampleRateHz: 0, events: single, want: { "process_cpu:cpu": 60e6 } },
+    { settings: "event=wall,interval=10", events: single, want: { "process_cpu:cpu": 30, "wall:wall": 70 } },
+    { settings: "event=cpu,interval=1,wall=10", events: single, want: { "process_cpu:cpu": 1, "wall:wall": 60 } },
+    { settings: "event=wall,interval=10", events: batched, want: { "process_cpu:cpu": 20, "wall:wall": 420 } },
+    { settings: "event=cpu,wall=0", events: batched, want: { "wall:wall": 42 * 50e6 } },
+    { settings: "event=cache-misses,interval=1000", events: single, want: { "events:samples": 3 } },
+  ])("with settings '$settings' and rate $sampleRateHz", ({ settings, events, sampleRateHz, want }) => {
+    const active = Array.from(
+      settings.matchAll(/(\w+)=([^,]+)/g),
+      ([, name = "", value = ""]) => ["jdk.ActiveSetting", EXECUTION_SAMPLE_ID, name, value] as const,
+    );
+    const types = [...stacksByType(writeJfr({ events: [...events, ...active] }), { sampleRateHz })];
+    expect(Object.fromEntries(types.map(([type, stacks]) => [type, stacks.get("App.main")]))).toEqual(want);
+  });
+});
+
+describe("parseJfr", () => {
+  it("turns the agent's fields into labels", () => {
+    const types = { "jdk.ExecutionSample": `${STACK} contextId:long spanId:long spanName:long traceIdHi:long traceIdLo:long` };
+    // Context 5 is {1: 2}, string 1 is "k", and string 2 is "v".
+    const agentLabels = Buffer.from("0a0a080512060a0408011002" + "1205080112016b" + "12050802120176", "hex");
+    const [profile] = parseJfr(writeJfr({ types, events: [["jdk.ExecutionSample", 1, 5, -2, 2, 1, 3]] }), { agentLabels });
+    expect(profile!.labelSets![profile!.samples.labelSet[0]!]).toEqual([
+      { name: "k", value: "v" },
+      { name: "span_name", value: "v" },
+      { name: "span_id", value: "fffffffffffffffe" },
+      { name: "trace_id", value: "00000000000000010000000000000003" },
+    ]);
+  });
+
+  it("names the events in a recording without profiling, but not their content", () => {
+    const types = { "jdk.InitialEnvironmentVariable": "value:java.lang.String" };
+    const bytes = writeJfr({ types, events: [["jdk.InitialEnvironmentVariable", "secret"]] });
+    expect(() => read(bytes)).toThrow(/^(?!.*secret).*contains jdk.InitialEnvironmentVariable; record with/);
+  });
+
+  it("refuses to repeat a huge class name for every method", () => {
+    const ids = Array.from({ length: 100 }, (_, index) => index + 1);
+    const pools = {
+      "jdk.types.Symbol": pool(["x".repeat(20_000)]),
+      "jdk.types.Method": pool(...ids.map(() => [1, 1])),
+      "jdk.types.StackTrace": pool([0, []], [0, ids.map((id) => [id, 0])]),
+    };
+    expect(() => read(writeJfr({ pools, events: [SAMPLE] }))).toThrow("method names take more than");
+  });
+});
+
+describe("normalizeClassName", () => {
+  it.each([
+    ["jdk/internal/reflect/GeneratedMethodAccessor204", "jdk/internal/reflect/GeneratedMethodAccessor_"],
+    ["shop/Cart$$Lambda$12.0x00007f0000c01000", "shop/Cart$$Lambda_"],
+    ["shop/Cart$$Lambda/0x00007f0000c01000", "shop/Cart$$Lambda_"],
+    ["shop/Cart$$Lambda$12/1831932724", "shop/Cart$$Lambda_"],
+    ["shop/Cart$$EnhancerBySpringCGLIB$$9f3e", "shop/Cart$$EnhancerBySpringCGLIB$$_"],
+    ["/tmp/libzstd-jni-1.5.6-3123456.so (deleted)", "libzstd-jni-_.so"],
+    ["libamazonCorrettoCryptoProvider0123456789abcdef.so", "libamazonCorrettoCryptoProvider_.so"],
+    [`libasyncProfiler-linux-x64-${"a".repeat(38)}.so`, "libasyncProfiler-_.so"],
+    ["shop/Cart$1", "shop/Cart$1"],
+  ])("%s becomes %s", (name, want) => {
+    expect(normalizeClassName(name)).toBe(want);
+  });
+});

@@ -1,0 +1,176 @@
+/** Tests how `/ingest` names, dates, splits and limits files in formats other than pprof. */
+import { gzipSync } from "node:zlib";
+import { describe, expect, it } from "@jest/globals";
+import fc from "fast-check";
+
+import { CHUNK_NANOS, State, writeJfr, type ChunkSketch } from "../../../libs/formats/test/jfr/jfr-writer.ts";
+import { realFile } from "../../../libs/formats/test/real-files.ts";
+import { rowView } from "./prepare/prepared-view.ts";
+import { NOW_MS, NOW_NANOS, testBench, type Setup, type TestBench } from "./support/fakes.ts";
+import { form, pprof, storedLabels, upload, type Upload } from "./support/upload.ts";
+
+const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
+const FOLDED = "main;work 3\n";
+
+function chunk(ageSeconds: number): ChunkSketch {
+  return {
+    startUnixNanos: NOW_NANOS - BigInt(ageSeconds * 1e9),
+    events: [
+      ["jdk.ExecutionSample", CHUNK_NANOS / 2, 2, State.runnable],
+      ["jdk.ExecutionSample", 0, 1, State.runnable],
+    ],
+  };
+}
+
+const jfr = writeJfr(chunk(60));
+
+function send(bench: TestBench, sent: Upload): ReturnType<typeof upload> {
+  return upload(bench, { body: FOLDED, ...sent, query: { format: "", ...sent.query } });
+}
+
+/** Sums the stored values by stack. Stacks are written leaf first. */
+function storedStacks({ writer }: TestBench): Record<string, bigint> {
+  const sums: Record<string, bigint> = {};
+  for (const columns of writer.columns)
+    for (const [stack, value] of Object.entries(rowView(columns, 0).samples)) sums[stack] = (sums[stack] ?? 0n) + value;
+  return sums;
+}
+
+describe("the format is detected", () => {
+  it.each<{ name: string } & Upload>([
+    { name: "folded stacks" },
+    { name: "pprof", body: gzipSync(pprof) },
+    { name: "gzipped JFR", body: gzipSync(jfr) },
+    { name: "JFR compressed twice", body: gzipSync(gzipSync(jfr)), headers: { "content-encoding": "gzip" } },
+    { name: "JFR after its labels", ...form([{ name: "labels", content: gzipSync("") }, { name: "jfr", content: jfr }]) },
+    { name: "folded stacks in a form", ...form([{ name: "profile", content: FOLDED }]) },
+  ])("for $name", async (sent) => {
+    const bench = testBench();
+    expect(await send(bench, sent)).toMatchObject({ statusCode: 200, body: "" });
+    expect(storedLabels(bench)).toMatchObject({ __profile_type__: CPU, service_name: "app" });
+  });
+});
+
+describe("the request describes folded stacks", () => {
+  it.each([
+    ["name=my.app", "my.app", CPU, 30_000_000n],
+    ["name=my.app.cpu&sampleRate=1000", "my.app", CPU, 3_000_000n],
+    ["name=app&sampleRate=0.5", "app", CPU, 6_000_000_000n],
+    ["name=app&sampleRate=0", "app", "process_cpu:samples:count::", 3n],
+    ["name=app.inuse_objects", "app", "memory:inuse_objects:count::", 3n],
+    ["name=app.mutex_count&units=bytes", "app", "mutex:contentions:count::", 3n],
+  ])("%s", async (query, service, type, value) => {
+    const bench = testBench();
+    await send(bench, { query: Object.fromEntries(new URLSearchParams(query)) });
+    expect(storedLabels(bench)).toMatchObject({ service_name: service, __profile_type__: type });
+    expect(storedStacks(bench)).toEqual({ "work;main": value });
+  });
+
+  it("scales large counts exactly", async () => {
+    const bench = testBench();
+    await send(bench, { body: "main 1234567891", query: { sampleRate: "3" } });
+    expect(storedStacks(bench)).toEqual({ main: 1_234_567_891n * 333_333_333n });
+  });
+});
+
+describe("profiles are dated", () => {
+  it.each<{ name: string; query?: Record<string, string>; setup?: Setup; ages: number[] }>([
+    { name: "by their chunks", ages: [60, 40] },
+    { name: "relative to from", query: { from: "now-10m" }, ages: [600, 580] },
+    { name: "before until", query: { from: "now-30s", until: "now-20s" }, ages: [30, 20.001] },
+    { name: "not in the future", query: { from: "now" }, ages: [0, 0] },
+    { name: "by their events if split", setup: { limits: { maxProfileStacktraceSamples: 1 } }, ages: [60, 56, 40, 36] },
+  ])("$name", async ({ query = {}, setup, ages }) => {
+    const bench = testBench(setup);
+    await send(bench, { body: writeJfr(chunk(60), chunk(40)), query });
+    expect(bench.writer.columns.map(({ rows }) => (NOW_MS - rows.timeMs[0]!) / 1000)).toEqual(ages);
+  });
+});
+
+describe("a recording", () => {
+  it("is split without loss, whatever the size and sample limits", async () => {
+    const stack = fc.array(fc.constantFrom("a", "b", "c".repeat(40), "d".repeat(80)), { minLength: 1, maxLength: 5 });
+    const lines = fc.array(fc.tuple(stack, fc.bigInt(1n, 10n ** 12n)), { size: "medium" });
+    const limits = fc.record({
+      maxProfileSizeBytes: fc.integer({ min: 300, max: 600 }),
+      maxProfileStacktraceSamples: fc.nat(40),
+    });
+    const property = fc.asyncProperty(lines, limits, async (samples, limits) => {
+      const bench = testBench({ limits });
+      const body = samples.map(([frames, value]) => `${frames.toReversed().join(";")} ${value}\n`).join("");
+      await send(bench, { body, query: { sampleRate: "0" } });
+      const want: Record<string, bigint> = {};
+      for (const [frames, value] of samples) want[frames.join(";")] = (want[frames.join(";")] ?? 0n) + value;
+      expect(storedStacks(bench)).toEqual(want);
+    });
+    await fc.assert(property, { numRuns: 25 });
+  });
+
+  it("keeps identical chunks apart, and is recognized when retried on another distributor", async () => {
+    const idsOn = async (bench: TestBench): Promise<string[]> => {
+      await send(bench, { body: Buffer.concat([jfr, jfr]) });
+      return bench.writer.columns.map(({ rows }) => rows.profileId.join());
+    };
+    const ids = await idsOn(testBench());
+    expect(new Set(ids).size).toBe(2);
+    expect(await idsOn(testBench())).toEqual(ids);
+  });
+
+  it("may exceed the burst size, and is charged afterwards", async () => {
+    const limits = { ingestionRateMb: 0.01, ingestionBurstSizeMb: 0.01, maxProfileSizeBytes: 1000 };
+    const bench = testBench({ limits });
+    expect(await send(bench, {})).toMatchObject({ statusCode: 200 });
+    expect(await send(bench, { body: FOLDED.repeat(9000) })).toMatchObject({ statusCode: 200 });
+    expect(await send(bench, {})).toMatchObject({ statusCode: 429, headers: { "retry-after": "10" } });
+    bench.clock.advance(10_000);
+    expect(await send(bench, {})).toMatchObject({ statusCode: 200 });
+  });
+
+  it("is answered with a warning if part of it was skipped", async () => {
+    const response = await send(testBench(), { body: Buffer.concat([jfr, jfr.subarray(0, 100)]) });
+    expect(response.json()).toEqual({ warnings: [expect.stringContaining("chunk 2 is truncated")] });
+  });
+
+  it("does not reveal system properties or the command line", async () => {
+    const secrets = /java\.vm\.specification\.vendor|StartFlightRecording/;
+    const body = realFile("jdk17-default.jfr");
+    const bench = testBench();
+    const response = await send(bench, { body, query: { from: "now" } });
+    const stored = bench.writer.requests.flatMap(({ batches = [] }) => batches.map(({ columns }) => columns!));
+    const output = Buffer.concat(stored).toString() + response.body + JSON.stringify(bench.events);
+    expect(body.toString()).toMatch(secrets);
+    expect(output).toContain("Work.spin");
+    expect(output).not.toMatch(secrets);
+  });
+
+  it.each<{ name: string; setup?: Setup; sent: Upload; status: number; message: RegExp }>([
+    { name: "a chunk is too old", sent: { body: writeJfr(chunk(1), chunk(7200)) }, status: 400, message: /reject_older_than.*from=now/ },
+    {
+      name: "it is too large when decompressed",
+      setup: { limits: { maxRecordingSizeBytes: 1000 } },
+      sent: { body: gzipSync(FOLDED.repeat(100)) },
+      status: 400,
+      message: /max_recording_size_bytes, limit: 1000/,
+    },
+    {
+      name: "it has too many profiles",
+      setup: { settings: { maxProfilesPerPush: 1 } },
+      sent: { body: Buffer.concat([jfr, jfr]) },
+      status: 400,
+      message: /-distributor.push.max-profiles/,
+    },
+    { name: "a value overflows", sent: { body: "main 9000000000000000" }, status: 422, message: /64 bits/ },
+    { name: "format= is wrong", sent: { query: { format: "jfr" } }, status: 422, message: /try format=folded/ },
+    { name: "it is a web page", sent: { body: "<html>Sign in</html>" }, status: 422, message: /an HTML page/ },
+    {
+      name: "its labels are corrupt",
+      sent: form([{ name: "jfr", content: jfr }, { name: "labels", content: "\n\u007f" }]),
+      status: 422,
+      message: /labels part/,
+    },
+  ])("is rejected as a whole if $name", async ({ setup, sent, status, message }) => {
+    const bench = testBench(setup);
+    expect(await send(bench, sent)).toMatchObject({ statusCode: status, body: expect.stringMatching(message) });
+    expect(bench.writer.requests).toEqual([]);
+  });
+});

@@ -1,0 +1,73 @@
+/**
+ * Runs the `console` examples in the ingestion docs against a server with default settings. Lines
+ * that start with `$` are commands, and the lines below are their output, in which `…` matches any
+ * text.
+ */
+import { execFile } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
+
+import { FIXED_RULES } from "../libs/formats/src/jfr/event-rules.ts";
+import { ServerProcess } from "./support/server-process.ts";
+import { temporaryFolder } from "./support/temporary-folder.ts";
+
+const DOCS = join(import.meta.dirname, "..", "docs");
+/** `ingest.md` comes last, because it ends by exhausting the rate limit. */
+const PAGES = ["arrivals.md", "ingest-otlp.md", "ingest-debuginfo.md", "ingest.md"];
+const SEPARATOR = "--- end of output ---";
+const TIMEOUT_MS = 120_000;
+
+function examplesIn(page: string): { command: string; output: string }[] {
+  const blocks = [...readFileSync(join(DOCS, page), "utf8").matchAll(/^```console\n(.*?)^```/gmsu)];
+  return blocks
+    .flatMap(([, block = ""]) => block.split(/^\$ /mu).slice(1))
+    .map((text) => {
+      const end = text.search(/(?<![\\|])\n/u);
+      return { command: text.slice(0, end), output: text.slice(end) };
+    });
+}
+
+function matches(actual: string, documented: string): boolean {
+  const parts = documented.replaceAll(/\s/gu, "").split("…");
+  const pattern = parts.map((part) => part.replaceAll(/[$()*+.?[\\\]^{|}]/gu, "\\$&")).join(".*");
+  return new RegExp(`^${pattern}$`, "u").test(actual.replaceAll(/\s/gu, ""));
+}
+
+describe("the ingestion docs", () => {
+  const folder = temporaryFolder("examples");
+  let server: ServerProcess;
+
+  beforeAll(async () => {
+    // Short segments make dozens of consecutive pushes faster, and do not affect any output.
+    server = await ServerProcess.start({ dir: folder.path, flags: ["-segment-writer.segment-duration=10ms"] });
+  });
+
+  afterAll(async () => {
+    await server[Symbol.asyncDispose]();
+    folder.remove();
+  });
+
+  it.each(PAGES)("show the real output of each command in %s", async (page) => {
+    const examples = examplesIn(page);
+    const script = examples.map(({ command }) => `${command}\necho '${SEPARATOR}'`).join("\n");
+    const { stdout } = await promisify(execFile)(
+      "bash",
+      ["-c", `exec 2>&1\n${script.replaceAll("http://localhost:4040", server.url)}`],
+      { cwd: join(DOCS, "examples"), env: { PATH: process.env["PATH"] } },
+    );
+    const outputs = stdout.split(SEPARATOR);
+    const results = examples.map((example, index) => ({ ...example, actual: outputs[index]! }));
+    expect(results).not.toEqual([]);
+    expect(results.filter(({ actual, output }) => !matches(actual, output))).toEqual([]);
+  }, TIMEOUT_MS);
+
+  it("list every JFR event next to its profile name", () => {
+    const lines = readFileSync(join(DOCS, "ingest.md"), "utf8").split("\n");
+    const missing = [...FIXED_RULES].filter(
+      ([event, { kind }]) => !lines.some((line) => line.includes(`\`${event}\``) && line.includes(`\`${kind.name}\``)),
+    );
+    expect(missing).toEqual([]);
+  });
+});

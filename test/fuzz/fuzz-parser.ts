@@ -1,0 +1,124 @@
+/** Feeds mutated real files to the parsers in `libs/formats`. */
+import { detectFormat, FormatError, parseRecording, splitByTime, toPprof, type RecordingFormat } from "@hearth/formats";
+import { decodePprof } from "@hearth/pprof";
+import { seededRandom, systemClock, type Random } from "@hearth/runtime";
+
+import { realFile, realFileNames } from "../../libs/formats/test/real-files.ts";
+import { mutate } from "../../libs/pprof/test/fuzz.ts";
+import { goldenProfile } from "../conformance/golden-case.ts";
+
+const MAX_FAILURES = 5;
+/** Smaller inputs count as this size, because their time is mostly the fixed cost of a call. */
+const MIN_TIMED_BYTES = 4096;
+/** Inputs that seem this much slower than the median are timed again, to rule out interruptions. */
+const SUSPICIOUS_RATIO = 5;
+const TIMING_ATTEMPTS = 20;
+/** One in this many inputs also goes through format detection and conversion to pprof. */
+const CONVERSION_INTERVAL = 16;
+
+const real = (pattern: RegExp) => (): Uint8Array[] => realFileNames(pattern).map(realFile);
+
+const CORPORA: Record<RecordingFormat, () => Uint8Array[]> = {
+  folded: real(/\.(?:folded|collapsed)$/u),
+  lines: real(/\.(?:folded|collapsed)$/u),
+  tree: () => [goldenProfile("tree-frames.bin")],
+  trie: () => [goldenProfile("trie-keys.bin")],
+  speedscope: real(/\.speedscope\.json$/u),
+  perf: real(/^perf-/u),
+  cpuprofile: real(/\.cpuprofile$/u),
+  heapprofile: real(/\.heapprofile$/u),
+  gperftools: real(/\.prof$/u),
+  // The two unfinished recordings would never get past their header.
+  jfr: real(/(?<!first-second|ap44-killed)\.jfr$/u),
+};
+
+export const FUZZED_FORMATS = Object.keys(CORPORA) as RecordingFormat[];
+
+export interface ParserReport {
+  /** Unexpected errors, each with the seed and index that reproduce it. */
+  readonly failures: string[];
+  readonly acceptedCount: number;
+  /** Finds the input with the highest time per byte. Ratios below 5 may include interruptions. */
+  findSlowest(): { readonly index: number; readonly ratioToMedian: number };
+}
+
+/** Checks that a parser either returns valid profiles or throws a `FormatError`. */
+export function fuzzParser(format: RecordingFormat, { seed, count }: { readonly seed: number; readonly count: number }): ParserReport {
+  const corpus = CORPORA[format]();
+  const inputAt = (index: number): Uint8Array => {
+    const random = seededRandom(Math.imul(seed, 0x9e3779b1) ^ Math.imul(index + 1, 0x85ebca6b));
+    return mutateFile(pickFavoringSmall(corpus, random), random);
+  };
+  const failures: string[] = [];
+  const times = new Float64Array(count);
+  let acceptedCount = 0;
+  for (let index = 0; index < count && failures.length < MAX_FAILURES; index++) {
+    const bytes = inputAt(index);
+    try {
+      const { msPerByte, isAccepted } = timeParser(format, bytes);
+      times[index] = msPerByte;
+      if (isAccepted) acceptedCount++;
+      if (index % CONVERSION_INTERVAL === 0) succeeds(() => convert(format, bytes));
+    } catch (error) {
+      failures.push(`${format} seed=${seed} index=${index}: ${(error as Error).stack?.slice(0, 600)}`);
+    }
+  }
+  const findSlowest = () => slowestOf(times, (index) => timeParser(format, inputAt(index)).msPerByte);
+  return { failures, acceptedCount, findSlowest };
+}
+
+function slowestOf(times: Float64Array, timeAgain: (index: number) => number): ReturnType<ParserReport["findSlowest"]> {
+  const median = times.toSorted()[times.length >> 1]!;
+  let slowest = { index: 0, ratioToMedian: 0 };
+  for (const [index, time] of times.entries()) {
+    const threshold = Math.max(SUSPICIOUS_RATIO, slowest.ratioToMedian);
+    let ratio = time / median;
+    for (let attempt = 0; attempt < TIMING_ATTEMPTS && ratio > threshold; attempt++)
+      ratio = Math.min(ratio, timeAgain(index) / median);
+    if (ratio > slowest.ratioToMedian) slowest = { index, ratioToMedian: ratio };
+  }
+  return slowest;
+}
+
+function timeParser(format: RecordingFormat, bytes: Uint8Array): { msPerByte: number; isAccepted: boolean } {
+  const startMs = systemClock.monotonicMs();
+  const isAccepted = succeeds(() => [...parseRecording(format, bytes)]);
+  return { isAccepted, msPerByte: (systemClock.monotonicMs() - startMs) / Math.max(bytes.length, MIN_TIMED_BYTES) };
+}
+
+function convert(format: RecordingFormat, bytes: Uint8Array): void {
+  detectFormat(bytes);
+  for (const profile of parseRecording(format, bytes))
+    for (const period of splitByTime(profile, 1000)) for (const pprof of toPprof(period, 50_000)) decodePprof(pprof);
+}
+
+function succeeds(work: () => unknown): boolean {
+  try {
+    work();
+    return true;
+  } catch (error) {
+    if (error instanceof FormatError) return false;
+    throw error;
+  }
+}
+
+/** Picks files in inverse proportion to their size, so that each gets about the same total time. */
+function pickFavoringSmall(corpus: readonly Uint8Array[], random: Random): Uint8Array {
+  let rest = random.next() * corpus.reduce((sum, { length }) => sum + 1 / length, 0);
+  return corpus.find(({ length }) => (rest -= 1 / length) < 0) ?? corpus[0]!;
+}
+
+/**
+ * Inserting or removing bytes usually breaks a file's offsets or syntax, which stops the parser
+ * early. Most mutations therefore just flip bits or copy bytes from elsewhere in the file.
+ */
+function mutateFile(file: Uint8Array, random: Random): Uint8Array {
+  if (random.next() < 0.3) return mutate(file, random);
+  const below = (bound: number): number => Math.floor(random.next() * bound);
+  const bytes = Buffer.from(file);
+  for (let edits = 1 + below(3); edits > 0; edits--) {
+    const at = below(bytes.length);
+    bytes[at] = below(2) === 0 ? bytes[at]! ^ (1 << below(8)) : file[below(file.length)]!;
+  }
+  return bytes;
+}

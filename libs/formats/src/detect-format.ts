@@ -9,7 +9,14 @@ import { scanKeyPaths } from "./reading/json.ts";
 import { decodeText, HASH, Lines, TAB, toUtf8 } from "./reading/text.ts";
 
 export type DetectedFormat =
-  "pprof" | "jfr" | "folded" | "speedscope" | "perf" | "cpuprofile" | "heapprofile" | "gperftools";
+  | "pprof"
+  | "jfr"
+  | "folded"
+  | "speedscope"
+  | "perf"
+  | "cpuprofile"
+  | "heapprofile"
+  | "gperftools";
 
 const MAX_INSPECTED_LINES = 16;
 

@@ -36,7 +36,12 @@ export class AustinProfiles {
   }
 
   build(tree: CallTree): ParsedProfile[] {
-    return [...this.#samples].map(([kind, samples]) => ({ kind, labels: [], tree, samples: samples.build() }));
+    return [...this.#samples].map(([kind, samples]) => ({
+      kind,
+      labels: [],
+      tree,
+      samples: samples.build(),
+    }));
   }
 
   #addMemory(stack: number, changeBytes: number): void {

@@ -36,7 +36,8 @@ export function parseFolded(bytes: Uint8Array, options: OptionsWithKind): Parsed
     const value = readValue(lines, separator);
     if (value === undefined) {
       if (lines.bytes[lines.start] === HASH && !hasSemicolon(lines)) continue;
-      if (separator >= 0 && (hasStacks || hasSemicolon(lines))) throw new FormatError(invalidCount(lines, separator));
+      if (separator >= 0 && (hasStacks || hasSemicolon(lines)))
+        throw new FormatError(invalidCount(lines, separator));
       firstSkipped ??= invalidCount(lines, separator);
       defects.add("skipped lines that do not end with a space and a count", lines.number);
       continue;
@@ -51,7 +52,10 @@ export function parseFolded(bytes: Uint8Array, options: OptionsWithKind): Parsed
   if (!hasStacks && firstSkipped !== undefined) throw new FormatError(firstSkipped);
   defects.report(options);
   const { tree } = stacks;
-  return withoutEmpty([{ kind: options.kind, labels: [], tree, samples: samples.build() }, ...austin.build(tree)]);
+  return withoutEmpty([
+    { kind: options.kind, labels: [], tree, samples: samples.build() },
+    ...austin.build(tree),
+  ]);
 }
 
 /**

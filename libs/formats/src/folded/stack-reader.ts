@@ -30,7 +30,7 @@ export class StackReader {
     let depth = this.#previousDepth;
     while (this.#offsets[depth]! > sharedLength) depth--;
     let node = this.#nodes[depth]!;
-    for (let at = start + this.#offsets[depth]!; at < end; ) {
+    for (let at = start + this.#offsets[depth]!; at < end;) {
       const frameEnd = lines.find(SEMICOLON, at, end);
       node = this.tree.child(node, this.#names.frame(bytes, at, frameEnd));
       at = frameEnd + 1;
@@ -52,7 +52,10 @@ export class StackReader {
     const previous = this.#previousStart;
     const limit = Math.min(end - start, this.#previousLength);
     let length = 0;
-    while (length + 4 <= limit && view.getInt32(start + length, true) === view.getInt32(previous + length, true))
+    while (
+      length + 4 <= limit &&
+      view.getInt32(start + length, true) === view.getInt32(previous + length, true)
+    )
       length += 4;
     while (length < limit && bytes[start + length] === bytes[previous + length]) length++;
     return length;

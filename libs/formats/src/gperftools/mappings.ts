@@ -8,9 +8,11 @@ const EXECUTABLE_RANGE = /^([\da-f]{1,16})-([\da-f]{1,16}) ..x. ([\da-f]{1,16}) 
 /** Reads the executable ranges from a copy of `/proc/self/maps`, and sorts them by address. */
 export function readMappings(bytes: Uint8Array): Mapping[] {
   const mappings: Mapping[] = [];
-  for (const lines = new Lines(bytes); lines.next(); ) {
+  for (const lines = new Lines(bytes); lines.next();) {
     if (lines.number > MAX_LINES)
-      throw new FormatError(`gperftools: the memory map has too many lines: limit=${MAX_LINES} (not configurable)`);
+      throw new FormatError(
+        `gperftools: the memory map has too many lines: limit=${MAX_LINES} (not configurable)`,
+      );
     const line = lines.text().trimStart();
     const match = EXECUTABLE_RANGE.exec(line);
     if (match === null) continue;

@@ -27,7 +27,10 @@ export function parseGperftools(bytes: Uint8Array, options: ParseOptions): Parse
   if (words === undefined) throw malformed("the header of a binary CPU profile is missing", 0);
   const periodMicros = Number(words.at(PERIOD_WORD));
   if (periodMicros === 0 || periodMicros > MAX_PERIOD_MICROS)
-    throw malformed(`the sampling period of ${periodMicros} microseconds is invalid`, PERIOD_WORD * words.wordBytes);
+    throw malformed(
+      `the sampling period of ${periodMicros} microseconds is invalid`,
+      PERIOD_WORD * words.wordBytes,
+    );
 
   const { records, mapOffset } = findRecords(words, options);
   const stacks = new NativeStacks(words, readMappings(bytes.subarray(mapOffset ?? bytes.length)));
@@ -58,7 +61,9 @@ function findRecords(words: Words, { warn }: ParseOptions): { records: number[];
   }
   const offset = at * words.wordBytes;
   if (records.length === 0) throw malformed("the file ends before its first sample is complete", offset);
-  warn?.(`gperftools: the file is truncated and has no memory map: offset=${offset}; stop the profiler before copying it`);
+  warn?.(
+    `gperftools: the file is truncated and has no memory map: offset=${offset}; stop the profiler before copying it`,
+  );
   return { records };
 }
 
@@ -77,7 +82,10 @@ function findHandlerFrames(words: Words, records: readonly number[]): bigint[] {
       if (lead === 0) candidate = callerOf(record);
       lead += callerOf(record) === candidate ? 1 : -1;
     }
-    const exceptionCount = records.reduce((count, record) => count + Number(callerOf(record) !== candidate), 0);
+    const exceptionCount = records.reduce(
+      (count, record) => count + Number(callerOf(record) !== candidate),
+      0,
+    );
     if (candidate === undefined || exceptionCount > records.length / 32) break;
     handlerFrames.push(candidate);
   }
@@ -107,7 +115,8 @@ class NativeStacks {
     if (first < end && words.at(first) === leaf) first++;
     let stack = ROOT;
     // Subtracting 1 moves a return address back into the call instruction.
-    for (let at = end - 1; at >= first; at--) stack = this.#call(stack, BigInt.asUintN(64, words.at(at) - 1n));
+    for (let at = end - 1; at >= first; at--)
+      stack = this.#call(stack, BigInt.asUintN(64, words.at(at) - 1n));
     return this.#call(stack, leaf);
   }
 
@@ -118,7 +127,10 @@ class NativeStacks {
         `gperftools: too many distinct addresses: limit=${MAX_ADDRESSES} (not configurable); record for a shorter time`,
       );
     }
-    const frame = (this.#frames[id] ??= this.tree.nativeFrame({ address, mapping: findMapping(this.#mappings, address) }));
+    const frame = (this.#frames[id] ??= this.tree.nativeFrame({
+      address,
+      mapping: findMapping(this.#mappings, address),
+    }));
     return this.tree.child(caller, frame);
   }
 }
@@ -135,5 +147,7 @@ function recordEnd(words: Words, record: number): number {
 }
 
 function malformed(problem: string, offset: number): FormatError {
-  return new FormatError(`gperftools: ${problem}: offset=${offset}; send the complete file that CPUPROFILE names`);
+  return new FormatError(
+    `gperftools: ${problem}: offset=${offset}; send the complete file that CPUPROFILE names`,
+  );
 }

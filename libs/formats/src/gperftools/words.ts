@@ -20,7 +20,9 @@ function wordsOf(view: DataView, wordBytes: number, littleEndian: boolean): Word
     count: Math.floor(view.byteLength / wordBytes),
     wordBytes,
     at: (index) =>
-      wordBytes === 8 ? view.getBigUint64(index * 8, littleEndian) : BigInt(view.getUint32(index * 4, littleEndian)),
+      wordBytes === 8
+        ? view.getBigUint64(index * 8, littleEndian)
+        : BigInt(view.getUint32(index * 4, littleEndian)),
   };
 }
 

@@ -57,7 +57,9 @@ export class EventProfiles {
     const { warn } = this.#options;
     if (this.#hasUnlabeledCommands) warn?.(`perf: only the first ${MAX_COMMANDS} commands got a comm label`);
     if (this.#events.has(""))
-      warn?.("perf: samples without an event name are stored as perf_unknown; add event and period to perf script -F");
+      warn?.(
+        "perf: samples without an event name are stored as perf_unknown; add event and period to perf script -F",
+      );
     const labelSets = [...this.#commands.keys()].map((command) => label("comm", command));
     const usedNames = new Set<string>();
     // Sorting makes the names independent of which event happened to be sampled first.
@@ -75,7 +77,9 @@ export class EventProfiles {
   #entryOf(event: string): EventSamples {
     const entry = this.#events.get(event) ?? { samples: new SamplesBuilder(2), hasPeriods: false };
     if (this.#events.set(event, entry).size > MAX_PROFILES)
-      throw new FormatError(`perf: too many events: limit=${MAX_PROFILES} (not configurable); record fewer events`);
+      throw new FormatError(
+        `perf: too many events: limit=${MAX_PROFILES} (not configurable); record fewer events`,
+      );
     return entry;
   }
 
@@ -94,7 +98,9 @@ export class EventProfiles {
     const { sampleRateHz, warn } = this.#options;
     if (sampleRateHz === 0) return { name: "process_cpu", sampleTypes: [SAMPLE_COUNT] };
     if (sampleRateHz === undefined)
-      warn?.(`perf: samples have no period, so ${DEFAULT_RATE_HZ} Hz was assumed; set sampleRate or add period to perf script -F`);
+      warn?.(
+        `perf: samples have no period, so ${DEFAULT_RATE_HZ} Hz was assumed; set sampleRate or add period to perf script -F`,
+      );
     return sampledCpuTime(Math.floor(1e9 / (sampleRateHz ?? DEFAULT_RATE_HZ)));
   }
 }
@@ -104,12 +110,19 @@ function eventKind(event: string, hasPeriods: boolean, usedNames: ReadonlySet<st
   let name = profileName(event.replace(MODIFIERS, "").replace(SETTINGS, ""));
   if (usedNames.has(name)) name = profileName(event);
   if (usedNames.has(name)) name += `__${usedNames.size}`;
-  const periodType = CLOCK.test(event) ? { type: "cpu", unit: "nanoseconds" } : { type: "events", unit: "count" };
+  const periodType = CLOCK.test(event)
+    ? { type: "cpu", unit: "nanoseconds" }
+    : { type: "events", unit: "count" };
   return { name, sampleTypes: hasPeriods ? [SAMPLE_COUNT, periodType] : [SAMPLE_COUNT], periodType };
 }
 
 function profileName(event: string): string {
-  return `perf_${event.toLowerCase().match(/[a-z\d]+/g)?.join("_") ?? "unknown"}`;
+  return `perf_${
+    event
+      .toLowerCase()
+      .match(/[a-z\d]+/g)
+      ?.join("_") ?? "unknown"
+  }`;
 }
 
 function label(name: string, value: string): LabelSet {

@@ -23,7 +23,9 @@ export function findSymbol({ bytes, start, end }: ByteRange): ByteRange | undefi
   while (at < end && isHexDigit(bytes[at]!)) at++;
   if (at === addressStart || (at < end && bytes[at] !== SPACE)) return undefined;
   const symbolEnd = binaryStart(bytes, at, end);
-  return symbolEnd > at + 1 ? { bytes, start: at + 1, end: symbolEnd } : { bytes, start: addressStart, end: at };
+  return symbolEnd > at + 1
+    ? { bytes, start: at + 1, end: symbolEnd }
+    : { bytes, start: addressStart, end: at };
 }
 
 /** Returns where the function's name ends, which is before the offset if there is one. */
@@ -31,7 +33,8 @@ export function nameEnd({ bytes, start, end }: ByteRange): number {
   let at = end;
   while (at > start && isHexDigit(bytes[at - 1]!)) at--;
   at -= OFFSET_PREFIX.length;
-  for (let i = 0; i < OFFSET_PREFIX.length; i++) if (at <= start || bytes[at + i] !== OFFSET_PREFIX[i]) return end;
+  for (let i = 0; i < OFFSET_PREFIX.length; i++)
+    if (at <= start || bytes[at + i] !== OFFSET_PREFIX[i]) return end;
   return at;
 }
 

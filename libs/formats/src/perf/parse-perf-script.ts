@@ -83,7 +83,8 @@ class SampleReader {
       if (header.frame === undefined && SOURCE_LINE.test(text)) return true;
     }
     const endsWithEvent = header.command !== "" && text.endsWith(` ${header.event}:`);
-    if (!header.hasTime && !endsWithEvent && header.frame === undefined && lines.nextByte !== TAB) return false;
+    if (!header.hasTime && !endsWithEvent && header.frame === undefined && lines.nextByte !== TAB)
+      return false;
     this.#endSample();
     this.#header = header;
     return true;

@@ -52,7 +52,7 @@ export function parseSampleHeader(line: string): SampleHeader {
 
 function splitWords(line: string): Word[] {
   const words: Word[] = [];
-  for (let at = 0; at < line.length && words.length < MAX_WORDS; ) {
+  for (let at = 0; at < line.length && words.length < MAX_WORDS;) {
     let start = at;
     while (line[start] === " ") start++;
     const space = line.indexOf(" ", start);
@@ -80,7 +80,9 @@ function eventColumn(words: readonly Word[]): number {
 
 /** Takes the last address, because the `addr` column comes before the instruction's address. */
 function findAddress(words: readonly Word[], line: string): Word | undefined {
-  return words.findLast(isAddress) ?? (matches(words[0], ADDRESS) && line.endsWith(")") ? words[0] : undefined);
+  return (
+    words.findLast(isAddress) ?? (matches(words[0], ADDRESS) && line.endsWith(")") ? words[0] : undefined)
+  );
 }
 
 function commandOf(words: readonly Word[], line: string): string {

@@ -38,7 +38,9 @@ export class BinaryNodeReader {
     }
     const unreadBytes = this.#bytes.length - this.#position;
     if (unreadBytes > 0)
-      warn?.(`${this.#format}: ignored data after the last node: offset=${this.#position} bytes=${unreadBytes}`);
+      warn?.(
+        `${this.#format}: ignored data after the last node: offset=${this.#position} bytes=${unreadBytes}`,
+      );
   }
 
   error(problem: string): FormatError {

@@ -38,7 +38,9 @@ export class JsonReader {
     try {
       return JSON.parse(decodeText(utf8));
     } catch (cause) {
-      throw this.error(`invalid JSON (${String(cause)}); check the format and that the file is complete`, { cause });
+      throw this.error(`invalid JSON (${String(cause)}); check the format and that the file is complete`, {
+        cause,
+      });
     }
   }
 
@@ -60,7 +62,9 @@ export class JsonReader {
   }
 
   unexpected(value: unknown, path: string, expected: string): FormatError {
-    return this.error(`${path} is ${describe(value)}, expected ${expected}; check the format or export the file again`);
+    return this.error(
+      `${path} is ${describe(value)}, expected ${expected}; check the format or export the file again`,
+    );
   }
 
   error(message: string, options?: ErrorOptions): FormatError {

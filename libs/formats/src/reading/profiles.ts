@@ -14,7 +14,11 @@ export const SAMPLE_COUNT: SampleType = { type: "samples", unit: "count" };
 const CPU_NANOS = { type: "cpu", unit: "nanoseconds" };
 
 export function cpuTime(nanosPerValue: number): ProfileKind {
-  return { name: "process_cpu", sampleTypes: [{ ...CPU_NANOS, scale: nanosPerValue }], periodType: CPU_NANOS };
+  return {
+    name: "process_cpu",
+    sampleTypes: [{ ...CPU_NANOS, scale: nanosPerValue }],
+    periodType: CPU_NANOS,
+  };
 }
 
 /** Has the same two sample types as a Go CPU profile: the number of samples, then their time. */
@@ -30,7 +34,11 @@ export function wallTime(nanosPerValue: number): ProfileKind {
 }
 
 export function memoryBytes(type: string): ProfileKind {
-  return { name: "memory", sampleTypes: [{ type, unit: "bytes" }], periodType: { type: "space", unit: "bytes" } };
+  return {
+    name: "memory",
+    sampleTypes: [{ type, unit: "bytes" }],
+    periodType: { type: "space", unit: "bytes" },
+  };
 }
 
 export function withoutEmpty(profiles: readonly ParsedProfile[]): ParsedProfile[] {

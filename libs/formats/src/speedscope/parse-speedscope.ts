@@ -9,6 +9,9 @@ import { chooseKind, UNITS, type SpeedscopeOptions } from "./speedscope-kind.ts"
 const SCHEMA = "https://www.speedscope.app/file-format-schema.json";
 const json = new JsonReader("speedscope");
 
+/** Names may be whole command lines. This many characters fit in a label of the default size. */
+const MAX_NAME_LENGTH = 512;
+
 /** The sum of all profiles with the same name and unit. */
 interface Group {
   readonly name: string;
@@ -67,7 +70,7 @@ class ProfileReader {
   }
 
   #groupOf({ name: rawName, unit = "none" }: JsonObject, path: string): Group {
-    const name = json.optionalString(rawName, `${path}.name`).toWellFormed();
+    const name = json.optionalString(rawName, `${path}.name`).slice(0, MAX_NAME_LENGTH).toWellFormed();
     if (typeof unit !== "string" || !UNITS.includes(unit))
       throw json.unexpected(unit, `${path}.unit`, `one of ${UNITS.join(", ")}`);
     const key = `${unit} ${name}`;

@@ -35,7 +35,8 @@ export function parseTrie(bytes: Uint8Array, options: OptionsWithKind): ParsedPr
 
   function call(caller: number, start: number, end: number): number {
     budgetBytes -= end - start;
-    if (budgetBytes < 0) throw reader.error(`frame names expand to over ${MAX_EXPANSION} times the size of the data`);
+    if (budgetBytes < 0)
+      throw reader.error(`frame names expand to over ${MAX_EXPANSION} times the size of the data`);
     return tree.child(caller, names.frame(key, start, end));
   }
 
@@ -48,7 +49,8 @@ export function parseTrie(bytes: Uint8Array, options: OptionsWithKind): ParsedPr
       stack = call(stack, frameStart, length - 1);
       frameStart = length;
     }
-    if (value > 0) samples.add(samples.sample(frameStart < length ? call(stack, frameStart, length) : stack), value);
+    if (value > 0)
+      samples.add(samples.sample(frameStart < length ? call(stack, frameStart, length) : stack), value);
     return { stack, frameStart, length };
   });
   return withoutEmpty([{ kind: options.kind, labels: [], tree, samples: samples.build() }]);

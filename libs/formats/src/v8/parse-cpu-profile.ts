@@ -22,7 +22,9 @@ export function parseCpuProfile(bytes: Uint8Array, options: ParseOptions): Parse
   const reader = new CpuProfileReader();
   for (const profile of profilesIn(json.parse(bytes))) reader.read(profile);
   reader.defects.report(options);
-  return withoutEmpty([{ kind: sampledCpuTime(1000), labels: [], tree: reader.tree, samples: reader.samples.build() }]);
+  return withoutEmpty([
+    { kind: sampledCpuTime(1000), labels: [], tree: reader.tree, samples: reader.samples.build() },
+  ]);
 }
 
 function profilesIn(document: unknown): JsonObject[] {
@@ -42,7 +44,8 @@ class CpuProfileReader {
 
   read(profile: JsonObject): void {
     const { head, nodes: list, samples } = profile;
-    if (isObject(head) && "selfSize" in head) throw json.error("this is a heap profile; use format=heapprofile");
+    if (isObject(head) && "selfSize" in head)
+      throw json.error("this is a heap profile; use format=heapprofile");
     const nodes = head === undefined ? this.#nodes.readList(list) : this.#nodes.readNested(head);
     const ids = json.array(samples ?? [], "samples");
     if (ids.length > 0) this.#readSamples(profile, nodes, ids);

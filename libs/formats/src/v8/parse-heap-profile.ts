@@ -18,7 +18,8 @@ export function parseHeapProfile(bytes: Uint8Array, _options: ParseOptions): Par
   if ("snapshot" in document)
     throw json.error("this is a heap snapshot; record a sampling profile, for example with node --heap-prof");
   const { head } = json.object(document["profile"] ?? document, "profile");
-  if (!("selfSize" in json.object(head, "head"))) throw json.unexpected(undefined, "head.selfSize", "a number");
+  if (!("selfSize" in json.object(head, "head")))
+    throw json.unexpected(undefined, "head.selfSize", "a number");
   const tree = new CallTree();
   const reader = new V8NodeReader(json, tree);
   const samples = new SamplesBuilder();

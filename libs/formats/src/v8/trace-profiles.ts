@@ -1,3 +1,4 @@
+import { shorten } from "@hearth/errors";
 import { isObject, type JsonObject, type JsonReader } from "../reading/json.ts";
 import { MAX_PROFILES } from "../reading/profiles.ts";
 
@@ -17,10 +18,13 @@ export function profilesInTrace(events: readonly unknown[], json: JsonReader): J
       chunked.set(key, profile);
       const chunk: JsonObject = { ...fieldsOf(cpuProfile), timeDeltas };
       for (const [field, list] of Object.entries(profile))
-        for (const item of json.array(chunk[field] ?? [], `${field} of traceEvents[${index}]`)) list.push(item);
+        for (const item of json.array(chunk[field] ?? [], `${field} of traceEvents[${index}]`))
+          list.push(item);
     }
     if (whole.length + chunked.size > MAX_PROFILES)
-      throw json.error(`too many profiles: limit=${MAX_PROFILES} (not configurable); record for a shorter time`);
+      throw json.error(
+        `too many profiles: limit=${MAX_PROFILES} (not configurable); record for a shorter time`,
+      );
   }
   if (whole.length + chunked.size === 0)
     throw json.error("the trace contains no CPU profile; record it with JavaScript samples enabled");
@@ -33,5 +37,5 @@ function fieldsOf(value: unknown): JsonObject {
 }
 
 function idText(id: unknown): string {
-  return typeof id === "string" || typeof id === "number" ? String(id) : "";
+  return typeof id === "string" || typeof id === "number" ? shorten(String(id)) : "";
 }

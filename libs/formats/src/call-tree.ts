@@ -35,7 +35,9 @@ export class CallTree {
   readonly addresses = new Map<number, NativeAddress>();
 
   constructor() {
-    for (const table of [this.functions, this.frames, this.nodes]) table.intern(0, 0);
+    for (const table of [this.functions, this.frames]) table.intern(0, 0);
+    // The root gets an impossible frame, so that it differs from a call to the unnamed frame 0.
+    this.nodes.intern(ROOT, MAX_TABLE_ENTRIES);
   }
 
   /** Returns the frame for a source location. `name` and `filename` are IDs in {@link strings}. */

@@ -264,6 +264,7 @@ describe("parsePerfScript", () => {
       2e6,
       0,
     ],
+    ["the command line", "# cmdline : perf record -F 250 -g app\n", 50, 4e6, 0],
     ["the stated rate", "", 50, 2e7, 0],
     ["a default rate", "", undefined, 1e7, 1],
   ])("takes a missing period from %s", (_, header, sampleRateHz, nanos, warningCount) => {

@@ -37,9 +37,12 @@ export class EventProfiles {
 
   /** Looks for the clock's sampling interval in a line written by `perf script --header`. */
   readComment(comment: string): void {
+    // Old versions state the frequency only in the command line, which comes before the events.
+    const rateHz = Number(/^# cmdline : .*? -F ?(\d{1,9}) /.exec(comment)?.[1]);
+    if (rateHz > 0) this.#clockPeriodNanos = Math.floor(1e9 / rateHz);
     if (!/^# event : name = (?:cpu|task)-clock/.test(comment)) return;
     const value = Number(/sample_freq \} = (\d{1,18})/.exec(comment)?.[1]);
-    if (value > 0) this.#clockPeriodNanos ??= comment.includes(" freq = 1") ? Math.floor(1e9 / value) : value;
+    if (value > 0) this.#clockPeriodNanos = comment.includes(" freq = 1") ? Math.floor(1e9 / value) : value;
   }
 
   add({ event, command, period }: SampleHeader, stack: number): void {

@@ -1,3 +1,4 @@
+import { grown } from "@hearth/arena";
 import { PairInterner, stringAt, StringInterner } from "@hearth/symbols";
 import { MAX_TABLE_ENTRIES, tooMany } from "./format-error.ts";
 
@@ -33,6 +34,8 @@ export class CallTree {
   readonly nodes = new PairInterner();
   /** The addresses of unsymbolized frames, keyed by frame. */
   readonly addresses = new Map<number, NativeAddress>();
+  /** The most recent node for each frame. Its caller is often the same, which saves a lookup. */
+  #latestNode = new Uint32Array(0);
 
   constructor() {
     for (const table of [this.functions, this.frames]) table.intern(0, 0);
@@ -55,8 +58,11 @@ export class CallTree {
 
   /** Returns the node for a call from `parent` to `frame`. */
   child(parent: number, frame: number): number {
+    if (frame >= this.#latestNode.length) this.#latestNode = grown(this.#latestNode, frame + 1);
+    const latest = this.#latestNode[frame]!;
+    if (latest !== ROOT && this.nodes.first[latest] === parent) return latest;
     if (this.nodes.count >= MAX_TABLE_ENTRIES) throw tooMany("distinct call paths");
-    return this.nodes.intern(parent, frame);
+    return (this.#latestNode[frame] = this.nodes.intern(parent, frame));
   }
 
   /** Returns the function names in a node's stack, root first. */

@@ -83,25 +83,23 @@ export class ChunkEvents {
       if (rules.length === 0) return undefined;
       const event = new Struct(type);
       const adders = rules.map((rule) => this.#adder(event, rule, settings, profiles));
-      const handle = (): void => {
-        for (const add of adders) add();
-      };
-      return { event, handle };
+      return { event, handle: adders.length === 1 ? adders[0]! : () => adders.forEach((add) => add()) };
     });
   }
 
   /** Visits all events up to the first damaged one. Events without a handler are skipped by size. */
   #scan(handlerOf: (type: JfrType) => Handler | undefined): void {
     const reader = new ChunkReader(this.#chunk);
-    const handlers = new Map<number, Handler | undefined>();
+    const handlers = new Map<number, Handler | null>();
     let handlerCount = 0;
     const handlerFor = (id: number): Handler | undefined => {
-      if (handlers.has(id)) return handlers.get(id);
+      const known = handlers.get(id);
+      if (known !== undefined) return known ?? undefined;
       const type = this.#types.get(id);
       if (type === undefined || id < FIRST_EVENT_ID) return undefined;
       const handler = handlerOf(type);
       if (handler && ++handlerCount > MAX_READ_TYPES) throw reader.damaged("event types are declared repeatedly");
-      handlers.set(id, handler);
+      handlers.set(id, handler ?? null);
       return handler;
     };
     this.#recording.damage.contain(() => visitEvents(reader, handlerFor));
@@ -146,7 +144,7 @@ export class ChunkEvents {
     const slot = event.slot("stackTrace");
     const field = event.fields[slot];
     if (field === undefined || !field.isConstant) return () => NO_STACK;
-    const context = { pools: this.#pools, tree, keepGeneratedNames: this.#recording.keepGeneratedNames };
+    const context = { pools: this.#pools, chunkBytes: this.#chunk.bytes.length, tree, keepGeneratedNames: this.#recording.keepGeneratedNames };
     const lookUp = (this.#lookUpStack ??= this.#pools.lookup(field.type, NO_STACK, stackDecoder(field.type, context)));
     return () => lookUp(event.low[slot]!, event.high[slot]!);
   }

@@ -7,6 +7,7 @@ export const StringTag = { null: 0, empty: 1, constant: 2, utf8: 3, chars: 4, la
 
 /** The longest name that the JVM allows. We only decode names, so we cut longer strings short. */
 const MAX_STRING_LENGTH = 65_535;
+const MAX_COMPRESSED_BYTES = 9;
 const TWO_32 = 2 ** 32;
 
 /** Thrown when part of a chunk is corrupt. The other parts may still be readable. */
@@ -18,17 +19,17 @@ export class DamageError extends FormatError {}
  */
 export class ChunkReader {
   readonly bytes: Uint8Array;
+  readonly isCompressed: boolean;
   position = 0;
   /** The two halves of the last integer read, as signed 32-bit values. */
   low = 0;
   high = 0;
   readonly #chunkNumber: number;
-  readonly #isCompressed: boolean;
 
   constructor(chunk: Chunk) {
     this.bytes = chunk.bytes;
     this.#chunkNumber = chunk.number;
-    this.#isCompressed = chunk.hasCompressedIntegers;
+    this.isCompressed = chunk.hasCompressedIntegers;
   }
 
   /**
@@ -37,7 +38,7 @@ export class ChunkReader {
    * @param widthBytes - the integer's size when it is not compressed.
    */
   integer(widthBytes: number): void {
-    if (!this.#isCompressed) return this.fixed(widthBytes);
+    if (!this.isCompressed) return this.fixed(widthBytes);
     const bytes = this.bytes;
     let position = this.position;
     let byte = bytes[position++]!;
@@ -95,7 +96,40 @@ export class ChunkReader {
   }
 
   skipIntegers(count: number, widthBytes: number): void {
-    for (let index = 0; index < count; index++) this.integer(widthBytes);
+    const bytes = this.bytes;
+    let position = this.position;
+    if (!this.isCompressed) position += count * widthBytes;
+    else {
+      for (let rest = count; rest > 0 && position <= bytes.length; rest--) {
+        const limit = position + MAX_COMPRESSED_BYTES;
+        while (bytes[position++]! >= 0x80 && position < limit);
+      }
+    }
+    this.position = position;
+  }
+
+  /** Reads consecutive compressed integers. Most of a recording goes through this loop. */
+  compressedIntegers(count: number, lows: Int32Array, highs: Int32Array): void {
+    const bytes = this.bytes;
+    let position = this.position;
+    for (let index = 0; index < count; index++) {
+      let byte = bytes[position++]!;
+      let low = byte & 0x7f;
+      for (let shift = 7; byte >= 0x80 && shift < 28; shift += 7) {
+        byte = bytes[position++]!;
+        low |= (byte & 0x7f) << shift;
+      }
+      let high = 0;
+      if (byte >= 0x80) {
+        this.position = position;
+        this.low = low;
+        this.#upperBits();
+        ({ position, low, high } = this);
+      }
+      lows[index] = low;
+      highs[index] = high;
+    }
+    this.position = position;
   }
 
   skipString(): void {

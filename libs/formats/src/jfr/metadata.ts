@@ -15,6 +15,8 @@ export interface JfrType {
   /** The uncompressed size of a primitive value, or 0 for strings and structs. */
   readonly widthBytes: number;
   readonly fields: Field[];
+  /** Whether this is a struct whose fields are all single integers or constant IDs. */
+  hasOnlyIntegers: boolean;
 }
 
 export interface Field {
@@ -45,7 +47,7 @@ const MAX_DEPTH = 16;
 const MAX_ID_LENGTH = 20;
 
 /** Stands in for a type that a field refers to, but that the metadata does not declare. */
-const UNDECLARED: JfrType = { id: -1, name: "", encoding: Encoding.struct, widthBytes: 0, fields: [] };
+const UNDECLARED: JfrType = { id: -1, name: "", encoding: Encoding.struct, widthBytes: 0, fields: [], hasOnlyIntegers: false };
 
 interface Element {
   readonly name: string;
@@ -87,7 +89,7 @@ function typesOf(tree: ElementTree): Map<number, JfrType> {
     // JDK 9 and 10 used a longer package name.
     const name = (tree.attribute(element, "name") ?? "").replace(/^com\.oracle\.jdk\./, "jdk.");
     const [encoding, widthBytes] = PRIMITIVES.get(name) ?? [Encoding.struct, 0];
-    return { id: tree.id(element, "id"), name, encoding, widthBytes, fields: [] };
+    return { id: tree.id(element, "id"), name, encoding, widthBytes, fields: [], hasOnlyIntegers: false };
   });
   const types = new Map(declared.map((type) => [type.id, type]));
   const typeOf = (element: Element): JfrType => types.get(tree.id(element, "class")) ?? UNDECLARED;
@@ -103,8 +105,16 @@ function typesOf(tree: ElementTree): Map<number, JfrType> {
         timespanUnit: timespan && (tree.attribute(timespan, "value") ?? "NANOSECONDS"),
       });
     }
+    declared[index]!.hasOnlyIntegers = fields.length > 0 && fields.every((field) => integerWidth(field) > 0);
   }
   return types;
+}
+
+/** Returns the uncompressed size of a field that is a single integer, or 0 for any other field. */
+export function integerWidth({ type, isArray, isConstant }: Field): number {
+  if (isArray) return 0;
+  if (isConstant) return 8;
+  return type.encoding === Encoding.integer ? type.widthBytes : 0;
 }
 
 function named({ children }: Element, name: string): Element[] {

@@ -5,15 +5,20 @@ import type { ChunkReader } from "./chunk-reader.ts";
 import { normalizeClassName } from "./class-names.ts";
 import type { ConstantPools } from "./constant-pools.ts";
 import type { JfrType } from "./metadata.ts";
+import { RecentIds } from "./recent-ids.ts";
 import { Struct } from "./struct.ts";
 
 /** A class name is stored once but repeated in each of its methods, so we limit the total. */
 const NAME_BYTES_PER_CHUNK_BYTE = 16;
 const MAX_NAME_BYTES = 256 << 20;
 const NO_NAME = 0;
+const NO_FRAME = 0;
+/** A rough average, used only to size a cache. */
+const BYTES_PER_DISTINCT_FRAME = 200;
 
 export interface StackContext {
   readonly pools: ConstantPools;
+  readonly chunkBytes: number;
   readonly tree: CallTree;
   readonly keepGeneratedNames: boolean;
 }
@@ -28,7 +33,12 @@ export function stackDecoder(type: JfrType, context: StackContext): (reader: Chu
   const head = new Struct({ ...type, fields: type.fields.slice(0, framesAt) });
   const frame = new Struct(field.type);
   const nameOf = pools.getter(frame, "method", NO_NAME, (method) => methodDecoder(method, context));
-  const line = frame.slot("lineNumber");
+  const [method, line] = [frame.slot("method"), frame.slot("lineNumber")];
+  const known = new RecentIds(context.chunkBytes / BYTES_PER_DISTINCT_FRAME, (_low, _high, lineNumber) => {
+    const name = nameOf();
+    return name === NO_NAME ? NO_FRAME : tree.frame(name, 0, lineNumber >>> 0);
+  });
+  const path = new LastPath(tree);
   let frames = new Uint32Array(0);
 
   return (reader) => {
@@ -36,17 +46,43 @@ export function stackDecoder(type: JfrType, context: StackContext): (reader: Chu
     const count = reader.count();
     if (count > MAX_TABLE_ENTRIES) throw tooMany("frames in one stack");
     frames = grown(frames, count);
+    const { low, high } = frame;
     let depth = 0;
     for (let index = 0; index < count; index++) {
       frame.read(reader);
-      const name = nameOf();
-      if (name !== NO_NAME) frames[depth++] = tree.frame(name, 0, frame.low[line]! >>> 0);
+      const id = known.get(low[method]!, high[method]!, low[line]!);
+      if (id !== NO_FRAME) frames[depth++] = id;
     }
-    // The recording lists the leaf first.
-    let node = ROOT;
-    while (depth > 0) node = tree.child(node, frames[--depth]!);
-    return node;
+    return path.moveTo(frames, depth);
   };
+}
+
+/** Remembers the previous stack, since the next one usually starts with the same callers. */
+class LastPath {
+  readonly #tree: CallTree;
+  #depth = 0;
+  #frames = new Uint32Array(0);
+  #nodes = new Uint32Array(0);
+
+  constructor(tree: CallTree) {
+    this.#tree = tree;
+  }
+
+  /** Returns the node for the first `depth` frames of `leafFirst`. */
+  moveTo(leafFirst: Uint32Array, depth: number): number {
+    const frames = (this.#frames = grown(this.#frames, depth));
+    const nodes = (this.#nodes = grown(this.#nodes, depth));
+    const limit = Math.min(depth, this.#depth);
+    let level = 0;
+    while (level < limit && frames[level] === leafFirst[depth - 1 - level]) level++;
+    let node = level === 0 ? ROOT : nodes[level - 1]!;
+    for (; level < depth; level++) {
+      frames[level] = leafFirst[depth - 1 - level]!;
+      nodes[level] = node = this.#tree.child(node, frames[level]!);
+    }
+    this.#depth = depth;
+    return node;
+  }
 }
 
 /** Returns a function that interns the full name of the method at the reader's position. */

@@ -1,5 +1,5 @@
 import { joinHalves, type ChunkReader } from "./chunk-reader.ts";
-import { Encoding, type Field, type JfrType } from "./metadata.ts";
+import { Encoding, integerWidth, type Field, type JfrType } from "./metadata.ts";
 
 const MAX_NESTING = 8;
 const floatBits = new DataView(new ArrayBuffer(8));
@@ -13,13 +13,15 @@ export class Struct {
   readonly low: Int32Array;
   readonly high: Int32Array;
   /** The width of each field that is a single integer, or 0 for other fields. */
-  readonly #integerWidths: Uint8Array;
+  readonly #integerWidths: number[];
+  readonly #hasOnlyIntegers: boolean;
 
   constructor(type: JfrType) {
     this.fields = type.fields;
     this.low = new Int32Array(this.fields.length + 1);
     this.high = new Int32Array(this.fields.length + 1);
-    this.#integerWidths = Uint8Array.from(this.fields, integerWidth);
+    this.#integerWidths = this.fields.map(integerWidth);
+ this.#hasOnlyIntegers = type.hasOnlyIntegers;
   }
 
   /** Returns a field's slot. Missing fields share an extra slot whose value is always 0. */
@@ -32,6 +34,7 @@ export class Struct {
   read(reader: ChunkReader): void {
     const { low, high } = this;
     const widths = this.#integerWidths;
+    if (this.#hasOnlyIntegers && reader.isCompressed) return reader.compressedIntegers(widths.length, low, high);
     for (let slot = 0; slot < widths.length; slot++) {
       if (widths[slot] === 0) readOther(reader, this.fields[slot]!);
       else reader.integer(widths[slot]!);
@@ -80,6 +83,7 @@ function skipField(reader: ChunkReader, { type, isArray, isConstant }: Field, de
   const count = isArray ? reader.count() : 1;
   if (isConstant) reader.skipIntegers(count, 8);
   else if (type.encoding === Encoding.integer) reader.skipIntegers(count, type.widthBytes);
+  else if (type.hasOnlyIntegers && reader.isCompressed) reader.skipIntegers(count * type.fields.length, 8);
   else for (let index = 0; index < count; index++) skipValue(reader, type, depth + 1);
 }
 
@@ -89,10 +93,4 @@ function readOther(reader: ChunkReader, field: Field): void {
   skipField(reader, field, 0);
   reader.low = offset;
   reader.high = 0;
-}
-
-function integerWidth({ type, isArray, isConstant }: Field): number {
-  if (isArray) return 0;
-  if (isConstant) return 8;
-  return type.encoding === Encoding.integer ? type.widthBytes : 0;
 }

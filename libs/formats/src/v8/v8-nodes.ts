@@ -1,6 +1,9 @@
 import { ROOT, type CallTree } from "../call-tree.ts";
 import { isWeight, WEIGHT, type JsonObject, type JsonReader } from "../reading/json.ts";
 
+/** This is lower than the limit for other tables because each node is several objects. */
+const MAX_NODES = 1 << 20;
+
 /** A node of a V8 profile, and the stack that leads to it. */
 export interface V8Node {
   readonly fields: JsonObject;
@@ -12,6 +15,7 @@ export interface V8Node {
 export class V8NodeReader {
   readonly #json: JsonReader;
   readonly #tree: CallTree;
+  #count = 0;
 
   constructor(json: JsonReader, tree: CallTree) {
     this.#json = json;
@@ -88,6 +92,8 @@ export class V8NodeReader {
 
   #add(fields: JsonObject, caller: number): V8Node {
     const [json, tree] = [this.#json, this.#tree];
+    if (++this.#count > MAX_NODES)
+      throw json.error(`too many nodes: limit=${MAX_NODES} (not configurable); record for a shorter time`);
     const { callFrame } = fields;
     const id = idOf(fields);
     const { functionName, url, lineNumber } = json.object(callFrame ?? fields, pathOf("callFrame", fields));

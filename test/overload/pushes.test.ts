@@ -97,6 +97,20 @@ const ATTACKS: readonly Attack[] = [
     body: manySmallProfiles,
     times: 4,
   },
+  {
+    name: "a recording with 1,000 profiles",
+    path: "/ingest?name=attack",
+    body: () => {
+      const profile = { type: "sampled", unit: "seconds", samples: [[0]], weights: [1] };
+      const profiles = Array.from({ length: 1000 }, (_, index) => ({ ...profile, name: `thread ${index}` }));
+      return Buffer.from(JSON.stringify({ shared: { frames: [{ name: "main" }] }, profiles }));
+    },
+  },
+  {
+    name: "a tree of 400 kB whose stacks have five billion frames",
+    path: "/ingest?name=attack&format=tree",
+    body: () => Buffer.from(`${"\x01f\x01\x01".repeat(100_000)}\x01f\x01\0`),
+  },
   { name: "eight bodies of 30 MiB", path: INGEST, body: () => Buffer.alloc(30 * MIB), times: 8 },
   { name: "4,000 series with one sample each", path: INGEST, body: () => manySeries(labelOfValue), times: 2 },
   {

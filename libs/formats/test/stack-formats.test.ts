@@ -58,7 +58,7 @@ describe("parseFolded", () => {
     ["blank lines", "\n\r\n", {}],
     ["an empty stack", " 1", { "": 1 }],
     ["tabs and trailing whitespace", "a\t1\nb 2 \r\n", { a: 1, b: 2 }],
-    ["fractions, exponents and zero", "a 1.5\nb 2e3\nc +4\nd 0", { a: 1.5, b: 2000, c: 4 }],
+    ["decimal points, exponents and zero", "a 1.0\nb 2e3\nc +4\nd 0", { a: 1, b: 2000, c: 4 }],
     ["comments", "# rate: 100\n#\n#note\n#<Class:A>;b 2", { "#<Class:A>;b": 2 }],
     ["a UTF-8 byte order mark", "\ufeffa 1", { a: 1 }],
     ["big-endian UTF-16", Buffer.from("\ufeffö🙂 1", "utf16le").swap16(), { "ö🙂": 1 }],
@@ -82,7 +82,7 @@ describe("parseFolded", () => {
     ]);
   });
 
-  it.each(["many", "99999999999999999999", "NaN", "1e999", "0x10", "1,2"])(
+  it.each(["many", "1.5", "99999999999999999999", "NaN", "1e999", "0x10", "1,2"])(
     "rejects the count %s",
     (count) => {
       expect(rejection(parseFolded, `a 1\nb ${count}\n`)).toContain(`line 2 ends with "${count}"`);

@@ -41,7 +41,11 @@ export function readValue(lines: Lines, separator: number): number | AustinMetri
 }
 
 function parseValue(text: string): number | AustinMetrics | undefined {
-  if (DECIMAL.test(text)) return Math.abs(Number(text)) < VALUE_LIMIT ? Number(text) : undefined;
+  if (DECIMAL.test(text)) {
+    // Counts are stored as integers, so fractions would be lost silently.
+    const count = Number(text);
+    return Number.isInteger(count) && Math.abs(count) < VALUE_LIMIT ? count : undefined;
+  }
   const match = AUSTIN_METRICS.exec(text);
   if (match === null) return undefined;
   return { micros: Number(match[1]), isIdle: match[2] === "1", memoryBytes: Number(match[3]) };

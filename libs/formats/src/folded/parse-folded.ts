@@ -79,7 +79,7 @@ function hasSemicolon(lines: Lines): boolean {
 function invalidCount(lines: Lines, separator: number): string {
   const lastWord = quote(lines.text(Math.max(separator + 1, lines.start)));
   return (
-    `folded: line ${lines.number} ends with ${lastWord}, expected a space and a count below 2^63, as in "main;work 12"; ` +
+    `folded: line ${lines.number} ends with ${lastWord}, expected a space and a whole number below 2^63, as in "main;work 12"; ` +
     "use format=lines for stacks without counts, or set format= to the file's format"
   );
 }

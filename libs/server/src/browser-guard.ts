@@ -6,6 +6,8 @@ import { Code } from "@connectrpc/connect";
 import { codeToString } from "@connectrpc/connect/protocol-connect";
 import { methodPath, type ServiceRegistration } from "@hearth/rpc";
 
+import { noteFailure } from "./observed-requests.ts";
+
 /**
  * This module protects against malicious web pages, which can make a visitor's browser send
  * requests to servers on the visitor's network. A browser does not let a page read responses from
@@ -81,6 +83,7 @@ export function browserGuard(
       options.trustedHosts,
     );
     if (problem === undefined) return false;
+    noteFailure(request, { code: Code.PermissionDenied, message: problem });
     refuse(response, problem);
     return true;
   };

@@ -8,9 +8,12 @@ import type {
   UniversalServerRequest,
   UniversalServerResponse,
 } from "@connectrpc/connect/protocol";
-import { codeToString } from "@connectrpc/connect/protocol-connect";
+import { codeFromString, codeToString } from "@connectrpc/connect/protocol-connect";
 import { createAsyncIterable } from "@connectrpc/connect/protocol";
 import { shorten } from "@hearth/errors";
+
+import { incomingRequestKey } from "./bounded-requests.ts";
+import { noteFailure } from "./observed-requests.ts";
 
 /** Start of Connect's error message for a request that cannot be decoded. */
 const UNREADABLE = "parse binary: ";
@@ -36,7 +39,7 @@ const gunzipAsync = promisify(gunzip);
  */
 export function withConnectCorrections(handler: UniversalHandler): UniversalHandler {
   const corrected = async (request: UniversalServerRequest): Promise<UniversalServerResponse> => {
-    const response = correctGrpc(await correctConnect(await handler(request)));
+    const response = correctGrpc(await correctConnect(request, await handler(request)));
     return response.body ? { ...response, body: untilDisconnected(response.body, request.signal) } : response;
   };
   return Object.assign(corrected, handler);
@@ -52,7 +55,10 @@ async function* untilDisconnected(
   }
 }
 
-async function correctConnect(response: UniversalServerResponse): Promise<UniversalServerResponse> {
+async function correctConnect(
+  request: UniversalServerRequest,
+  response: UniversalServerResponse,
+): Promise<UniversalServerResponse> {
   const { status } = response;
   const isError = status >= 400 && response.header?.get("content-type") === "application/json";
   if (!isError || response.body === undefined) return response;
@@ -64,6 +70,10 @@ async function correctConnect(response: UniversalServerResponse): Promise<Univer
   const isUnreadable = status === 500 && message.startsWith(UNREADABLE);
   if (isUnreadable) error.code = codeToString(Code.InvalidArgument);
   if (message !== "") error.message = withoutLongValues(message);
+  noteFailure(request.contextValues?.get(incomingRequestKey), {
+    code: codeFromString(error.code ?? "") ?? Code.Unknown,
+    message: error.message ?? "",
+  });
   const corrected = Buffer.from(JSON.stringify(error));
   header.delete("content-encoding");
   header.set("content-length", String(corrected.length));

@@ -27,6 +27,7 @@ import { countRequests, type RequestCounting } from "./http-metrics.ts";
 import { alsoListenOnLoopback, listenOn } from "./listen-addresses.ts";
 import { DEFAULT_MAX_FIELDS } from "./message-bounds.ts";
 import { answerUnrouted } from "./not-found.ts";
+import { observe, type RequestObserver } from "./observed-requests.ts";
 import { plainErrorHandler } from "./plain-errors.ts";
 import { keepFirstTenantHeader } from "./repeated-headers.ts";
 import { compressPlainAnswers } from "./response-gzip.ts";
@@ -100,6 +101,8 @@ export interface ServerDeps {
    * count calls as RPCs and do not use compression.
    */
   readonly resolveTenants?: TenantResolver;
+  /** Learns how requests end, including those that are refused before they reach a handler. */
+  readonly observer?: RequestObserver | undefined;
 }
 
 export const defaultLimits: ConnectionLimits = {
@@ -154,6 +157,7 @@ export class HearthServer implements AsyncDisposable {
       this.#drain.noteRequest(request.url ?? "");
       if (this.#drain.hasBegun) closeAfterResponse(request, response);
       memory?.follow(request, response);
+      if (deps.observer) observe(request, response, deps.observer, settings.pathPrefix);
       // Skip the fast path while the server is closing, so that new requests reach Fastify, which
       // refuses them.
       return guard(request, response) || (!this.#closing.signal.aborted && direct(request, response));

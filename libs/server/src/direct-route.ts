@@ -17,10 +17,12 @@ import {
   unaryMethods,
 } from "@hearth/rpc";
 
+import { incomingRequestKey } from "./bounded-requests.ts";
 import { decodeMessage } from "./decode-message.ts";
 import { dropOverlongTimeouts } from "./overlong-timeouts.ts";
 import { countRequest, type RequestCounting, routeLabel } from "./http-metrics.ts";
 import { requireQuickBinary } from "./message-bounds.ts";
+import { noteFailure } from "./observed-requests.ts";
 import { readBody } from "./read-body.ts";
 import { keepFirstTenantHeader } from "./repeated-headers.ts";
 
@@ -145,7 +147,9 @@ async function call(
     url: request.url ?? "",
     requestSignal: gone.signal,
     requestHeader: request.headers as Record<string, string>,
-    contextValues: createContextValues().set(requestIdKey, options.nextRequestId()),
+    contextValues: createContextValues()
+      .set(requestIdKey, options.nextRequestId())
+      .set(incomingRequestKey, request),
     ...(timeoutMs === undefined ? {} : { timeoutMs }),
   });
   try {
@@ -171,6 +175,7 @@ function timeoutOf(request: IncomingMessage): number | undefined {
 
 function sendError(response: ServerResponse, thrown: unknown): void {
   const error = toConnectError(thrown);
+  noteFailure(response.req, { code: error.code, message: error.rawMessage });
   const body = errorToJsonBytes(error, undefined);
   // If the error came from another process, its metadata holds that process's response headers,
   // which we must not forward to our client.

@@ -1,3 +1,4 @@
+export { incomingRequestKey } from "./bounded-requests.ts";
 export {
   createServer,
   defaultLimits,
@@ -10,6 +11,7 @@ export { DualProtocolServer, type ConnectionLimits } from "./dual-protocol-serve
 export { HealthStatus, PROCESS_ONLY } from "./health.ts";
 export { listenProblem, type ListenPlace } from "./listen-problem.ts";
 export { readTlsFiles, serverTls, type ServerTls, type TlsPaths } from "./mutual-tls.ts";
+export { noteFailure, type RequestFailure, type RequestObserver } from "./observed-requests.ts";
 export { operationsRoutes, type ConfigPages, type OperationsDeps } from "./operations-routes.ts";
 export { plainErrorHandler, sendPlainError } from "./plain-errors.ts";
 export { readBody } from "./read-body.ts";

@@ -1,4 +1,7 @@
+import { Code } from "@connectrpc/connect";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+
+import { noteFailure } from "./observed-requests.ts";
 
 /**
  * Records which HTTP methods each route accepts, so that we can distinguish a wrong method (405)
@@ -62,6 +65,7 @@ function notFound(reply: FastifyReply): FastifyReply {
  * handler.
  */
 export function sendText(reply: FastifyReply, status: number, message: string): FastifyReply {
+  noteFailure(reply.request.raw, { code: Code.InvalidArgument, message });
   return reply
     .code(status)
     .header("X-Content-Type-Options", "nosniff")

@@ -5,6 +5,8 @@ import { activeTraceId, type Logger } from "@hearth/telemetry";
 import { shorten, DomainError } from "@hearth/errors";
 import { errorCodes, type FastifyReply, type FastifyRequest } from "fastify";
 
+import { noteFailure } from "./observed-requests.ts";
+
 /**
  * Sends an error response for a plain HTTP route. The body is a JSON object with the fields `code`
  * and `message`.
@@ -13,6 +15,7 @@ export function sendPlainError(
   reply: FastifyReply,
   error: { readonly status: number; readonly code: Code; readonly message: string },
 ): FastifyReply {
+  noteFailure(reply.request.raw, error);
   return reply
     .code(error.status)
     .header("X-Content-Type-Options", "nosniff")

@@ -25,6 +25,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { incomingRequestKey, withBoundedRequests } from "./bounded-requests.ts";
 import { withConnectCorrections } from "./connect-corrections.ts";
 import { methodNotAllowed, sendText } from "./not-found.ts";
+import { noteTrailer } from "./observed-requests.ts";
 import { answerShortCall, isShortCall } from "./short-calls.ts";
 import { withAnswerForm } from "./answer-form.ts";
 
@@ -81,6 +82,7 @@ export function rpcRoutes(options: RpcRoutesOptions): (app: FastifyInstance) => 
       binaryOptions,
       requestGate(context) {
         useSharedAbortReason(context);
+        noteTrailer(context.values.get(incomingRequestKey), context.responseTrailer);
         gate(context);
       },
     });

@@ -4,9 +4,11 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { queryStored, push } from "./durability/client.ts";
 import { valueOf } from "./durability/ledger.ts";
+import { listArrivals, sendInvalidUpload } from "./support/arrivals.ts";
 import { stablePorts } from "./support/stable-ports.ts";
 import { goldenFlags, ServerProcess } from "./support/server-process.ts";
 import { temporaryFolder } from "./support/temporary-folder.ts";
+import { waitUntil } from "./support/wait-until.ts";
 
 const SERVICE = "cart";
 const TIMEOUT_MS = 120_000;
@@ -31,6 +33,7 @@ describe("three processes with all parts", () => {
       "-segment-writer.metadata-update-timeout=50s",
       `-storage.filesystem.dir=${join(folder.path, "bucket")}`,
       `-metastore.raft.bootstrap-peers=${peers.join(",")}`,
+      `-distributor.address=${rpc.map((port) => `127.0.0.1:${port}`).join(",")}`,
       // This address is deliberately unreachable. A process that runs its own metastore should
       // ignore the setting.
       "-metastore.address=127.0.0.1:9",
@@ -49,6 +52,22 @@ describe("three processes with all parts", () => {
     await Promise.all(servers.map((server) => server[Symbol.asyncDispose]()));
     folder.remove();
   });
+
+  it(
+    "list the arrivals at all of them, each once",
+    async () => {
+      await Promise.all(servers.map(({ url }) => sendInvalidUpload(url, "arriving")));
+      let counts: bigint[] = [];
+      const isComplete = async (): Promise<boolean> => {
+        const { arrivals, missingDistributors } = await listArrivals(servers[0]!.url, "arriving");
+        counts = arrivals.map(({ profileCount }) => profileCount);
+        return missingDistributors.length === 0;
+      };
+      await waitUntil(isComplete, { timeoutMs: 60_000, what: () => "all distributors" });
+      expect(counts).toEqual([3n]);
+    },
+    TIMEOUT_MS,
+  );
 
   it(
     "all return the profiles that any of them received, even after one is lost",

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { S3TestServer } from "@hearth/testing";
 
+import { listArrivals, sendInvalidUpload } from "../support/arrivals.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { waitUntil } from "../support/wait-until.ts";
 import { Cluster, metricOf, mutualTlsFlags } from "./cluster.ts";
@@ -55,6 +56,20 @@ describe("separate processes with mutual TLS", () => {
   );
 
   it(
+    "show a distributor's arrivals through the query frontend, and only to their tenant",
+    async () => {
+      await sendInvalidUpload(urlOf("/ingest"), "arriving");
+      const url = urlOf("/hearth.v1.ArrivalsService/ListArrivals");
+      await waitUntil(async () => (await listArrivals(url, "arriving")).arrivals.length > 0, {
+        timeoutMs: 60_000,
+        what: () => "the arrival",
+      });
+      expect((await listArrivals(url, "another")).arrivals).toEqual([]);
+    },
+    TIMEOUT_MS,
+  );
+
+  it(
     "return each profile once while placement adapts and processes are replaced",
     async () => {
       await using load = SteadyLoad.start({ url: urlOf("/ingest"), queryUrl: urlOf("/") });
@@ -73,6 +88,16 @@ describe("separate processes with mutual TLS", () => {
       const { offenses, acknowledgedCount } = await load.finish();
       expect(offenses).toEqual([]);
       expect(acknowledgedCount).toBeGreaterThan(0);
+    },
+    TIMEOUT_MS,
+  );
+
+  it(
+    "say which distributor is missing from the arrivals",
+    async () => {
+      await cluster.members("distributor")[0]!.kill("SIGKILL");
+      const { missingDistributors } = await listArrivals(urlOf("/"), "arriving");
+      expect(missingDistributors).toMatchObject([{ address: expect.stringMatching(/:\d+$/) }]);
     },
     TIMEOUT_MS,
   );

@@ -111,7 +111,7 @@ export class Cluster implements AsyncDisposable {
   async #launch(part: Part, index: number): Promise<ServerProcess> {
     const members = this.#members.get(part)!;
     const before = members[index];
-    const addresses = ["metastore", "segment-writer", "query-backend"].map(
+    const addresses = ["metastore", "segment-writer", "query-backend", "distributor"].map(
       (callee) => `-${callee}.address=dnssrvnoa+_grpc._tcp.${callee}.hearth.test`,
     );
     const peers = this.#raftPeers;

@@ -22,6 +22,7 @@ routes:
   - { path: /vcs.v1.VCSService, service: query-frontend, grpc: true }
   - { path: /version.v1.Version, service: query-frontend, grpc: true }
   - { path: /hearth.deletion.v1.ProfileDeletionService, service: query-frontend, grpc: true }
+  - { path: /hearth.v1.ArrivalsService, service: query-frontend, grpc: true }
   - { path: /grpc.health.v1.Health, service: query-frontend, grpc: true }
-  # The home page, /pyroscope/render and its relatives, and the operator pages.
+  # The home page, /arrivals, /pyroscope/render and its relatives, and the operator pages.
   - { path: /, service: query-frontend }

@@ -12,6 +12,7 @@ export {
   type LabelRefusal,
   type PrepareLabels,
   type ProfileRejection,
+  type SkippedProfile,
 } from "./convert/converted-export.ts";
 export {
   OUT_OF_RANGE,

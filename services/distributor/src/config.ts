@@ -37,6 +37,12 @@ export const distributorSettings = defineSettings(
       min: "100ms",
       doc: "How often the metastore's leader adapts placement to the load, and how often distributors ask it for the rules. Set the same value for both.",
     }),
+    arrivalsMemoryBytes: setting.sizeBytes({
+      flag: "distributor.arrivals-memory",
+      default: 64 << 20,
+      min: 16 << 20,
+      doc: "Memory limit for the latest arrivals of all tenants, which /arrivals shows. When it is reached, the tenants that have been idle longest are forgotten.",
+    }),
     mirrorUrl: setting.secret({
       flag: "distributor.mirror.url",
       default: "",

@@ -1,3 +1,4 @@
+export { ArrivalCollector, type KnownDistributors } from "./arrivals/arrival-collector.ts";
 export { decodingThreads, distributorSettings, type DistributorSettings } from "./config.ts";
 export { adaptationLimitsOf, PlacementRouter } from "./delivery/placement-router.ts";
 export { followRulesUntil } from "./delivery/placement-rules.ts";

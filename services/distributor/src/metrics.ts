@@ -46,6 +46,11 @@ export function distributorMetrics(registry: MetricRegistry) {
       buckets.storeSeconds,
       ["type", "tenant"],
     ),
+    arrivals: counter(
+      "distributor_arrivals_total",
+      "Number of profiles by outcome (accepted, dropped or rejected) and reason. A request that was not read counts as one.",
+      ["outcome", "reason", "tenant"],
+    ),
     discardedSamples: counter("discarded_samples_total", "Number of discarded profiles, by reason.", [
       "reason",
       "tenant",

@@ -2,11 +2,13 @@ import type { ServiceImpl } from "@connectrpc/connect";
 import { PusherService } from "@hearth/proto/push/v1";
 import { implement, tenantsKey, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock, Random } from "@hearth/runtime";
+import { incomingRequestKey } from "@hearth/server";
 import { noopLogger, type Logger, type MetricRegistry } from "@hearth/telemetry";
 import type { LimitsSource } from "@hearth/tenant-limits";
 import { Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
 import { Aggregator } from "./aggregation/aggregator.ts";
+import { ArrivalRecorder, reportOf } from "./arrivals/arrival-recorder.ts";
 import { decodingThreads, type DistributorSettings } from "./config.ts";
 import { BatchSender } from "./delivery/batch-sender.ts";
 import type { Router } from "./delivery/writer-client.ts";
@@ -50,6 +52,8 @@ const IDLE_TIMEOUT_MS = 60_000;
  * all accepted profiles have been sent to segment writers.
  */
 export class DistributorService implements AsyncDisposable {
+  /** Records arrivals. Its observer belongs on the public port, its service on the internal port. */
+  readonly arrivals: ArrivalRecorder;
   readonly #deps: DistributorServiceDeps;
   readonly #ownThreads: Threads | undefined;
   readonly #preparer: PoolPreparer;
@@ -79,6 +83,12 @@ export class DistributorService implements AsyncDisposable {
     const sender = new BatchSender({ router, clock, logger, metrics, timeLimitMs: settings.pushTimeoutMs });
     const aggregator = new Aggregator({ preparer, sender, clock, logger, metrics });
     const parts = { preparer, sender, aggregator, limits, clock, random, metrics };
+    this.arrivals = new ArrivalRecorder(settings.arrivalsMemoryBytes, {
+      clock,
+      random,
+      metrics,
+      resolveTenant: (header) => onlyTenant(deps.resolveTenants(header)),
+    });
     this.#preparer = preparer;
     this.#sender = sender;
     this.#aggregator = aggregator;
@@ -93,7 +103,7 @@ export class DistributorService implements AsyncDisposable {
       push: async (request, { values, signal, requestHeader, responseHeader }) => {
         const startMs = this.#delay.start();
         const tenant = onlyTenant(values.get(tenantsKey));
-        await push(request, tenant, this.#distributor, signal);
+        await push(request, tenant, this.#distributor, signal, reportOf(values.get(incomingRequestKey)));
         if (!requestHeader.has(MIRRORED_HEADER)) this.#mirror?.send(tenant, pushCopy(request));
         const setHeader = (name: string, value: string): void => responseHeader.set(name, value);
         await this.#delay.wait({ tenant, startMs, signal, setHeader });

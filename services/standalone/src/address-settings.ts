@@ -24,11 +24,17 @@ export const addressSettings = defineSettings(
       default: "localhost:9095",
       doc: `Where query backends listen: ${FORMS}`,
     }),
+    distributor: setting.string({
+      flag: "distributor.address",
+      default: "",
+      doc: "Where distributors listen for internal calls, in the same forms as -metastore.address. Query frontends collect the latest arrivals from all of them. Empty: only the distributor in this process is asked.",
+    }),
   },
-  ({ metastore, segmentWriter, queryBackend }) => [
+  ({ metastore, segmentWriter, queryBackend, distributor }) => [
     ...addressProblems("-metastore.address", metastore),
     ...addressProblems("-segment-writer.address", segmentWriter),
     ...addressProblems("-query-backend.address", queryBackend),
+    ...(distributor === "" ? [] : addressProblems("-distributor.address", distributor)),
   ],
 );
 

@@ -54,7 +54,7 @@ const BUILD = { version, revision: "", branch: "", buildUser: "", buildDate: "" 
 const UNSUPPORTED_SERVICES = [AdHocProfileService, DebuginfoService, VCSService];
 
 /** The services and routes that one listener serves, and how it identifies tenants. */
-type ListenerContent = Pick<ServerDeps, "services" | "routes" | "resolveTenants"> & {
+type ListenerContent = Pick<ServerDeps, "services" | "routes" | "resolveTenants" | "observer"> & {
   readonly health?: HealthStatus;
 };
 
@@ -303,6 +303,7 @@ export class HearthProcess implements AsyncDisposable {
         ...(hasMoved ? [] : parts.flatMap((part) => part.operatorRoutes)),
         this.#operations({ probesOnly: hasMoved }),
       ],
+      observer: parts.find((part) => part.observer)?.observer,
       resolveTenants: this.#context.resolveTenants,
     };
   }

@@ -75,6 +75,11 @@ runtime-config.file: /etc/hearth/overrides/overrides.yaml
 {{- range pick $components "metastore" "segment-writer" "query-backend" }}
 {{ .target }}.address: dns:///{{ include "hearth.headlessHost" (list $root .) }}:{{ .grpc.port }}
 {{- end }}
+{{- if has $component.target (list "all" "query-frontend") }}
+{{- range pick $components "all" "distributor" }}
+distributor.address: dns:///{{ include "hearth.headlessHost" (list $root .) }}:{{ .grpc.port }}
+{{- end }}
+{{- end }}
 {{- $hasAdminClients := or $root.Values.serviceMonitor.enabled $root.Values.networkPolicy.adminClients }}
 {{- if and $hasAdminClients (include "hearth.adminPort" .) (not (include "hearth.adminAddress" .)) }}
 admin-server.http-listen-address: ""

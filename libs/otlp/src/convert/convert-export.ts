@@ -12,6 +12,7 @@ import {
   type ConvertLimits,
   type PrepareLabels,
   type ProfileRejection,
+  type SkippedProfile,
 } from "./converted-export.ts";
 import { GroupBuilder } from "./group-builder.ts";
 import { KindReader } from "./kind-reader.ts";
@@ -33,6 +34,8 @@ export interface ConvertOptions {
    * scope. If this function is omitted, label sets are left unchanged.
    */
   readonly prepareLabels?: PrepareLabels;
+  /** Called for each profile that is rejected or has no samples left to store. */
+  readonly onSkipped?: (profile: SkippedProfile) => void;
 }
 
 /** The default limits, which match Pyroscope's. */
@@ -122,12 +125,18 @@ class ExportConverter {
 
   #convertOrReject(profile: OtlpProfile, labels: ScopeLabels): void {
     const index = this.#counts.receivedProfiles++;
+    const { relabelDroppedSamples } = this.#counts;
+    const { serviceName } = labels;
     try {
       const converted = this.#convertProfile(profile, labels, index);
+      const reason =
+        this.#counts.relabelDroppedSamples > relabelDroppedSamples ? "dropped_by_relabel_rules" : "empty";
       if (converted !== undefined) this.#profiles.push(converted);
+      else this.#options.onSkipped?.({ serviceName, reason, message: "" });
     } catch (error) {
       if (!(error instanceof RejectedProfile)) throw error;
       this.#counts.rejectedProfiles++;
+      this.#options.onSkipped?.({ serviceName, reason: error.reason, message: error.message });
       if (this.#rejections.length >= MAX_REJECTIONS) return;
       this.#rejections.push({ index, reason: error.reason, message: error.message });
     }

@@ -83,6 +83,14 @@ export interface ConvertedProfile {
   readonly groups: readonly SampleGroup[];
 }
 
+export interface SkippedProfile {
+  readonly serviceName: string;
+  /** `empty`, `dropped_by_relabel_rules`, or the reason of a {@link ProfileRejection}. */
+  readonly reason: string;
+  /** The message is empty unless the profile was rejected. */
+  readonly message: string;
+}
+
 export interface ProfileRejection {
   /** Index of the profile in the export. */
   readonly index: number;

@@ -76,6 +76,11 @@ export class ScopeLabels {
     return this.#trimmedCount;
   }
 
+  /** The service that the resource names. A sample may override it. */
+  get serviceName(): string {
+    return this.#service;
+  }
+
   /**
    * Returns the sorted labels for a sample, after applying the tenant's rules. The labels that
    * describe the profile type are not included. Label sets are interned, so they can be compared by

@@ -2,6 +2,7 @@ import { Code, InvalidArgumentError, shorten } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
 import { sendPlainError } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { reportOf } from "../arrivals/arrival-recorder.ts";
 import { delayResponses } from "../http/delay-responses.ts";
 import {
   bodyOf,
@@ -57,6 +58,8 @@ async function ingest(request: FastifyRequest, reply: FastifyReply, deps: Ingest
   const tenant = tenantOf(request, deps);
   const { search, searchParams } = new URL(request.url, "http://localhost");
   const parameters = parseIngestParameters(searchParams, clock.nowNanos());
+  const report = reportOf(request.raw);
+  report.profiles = [{ labels: parameters.labels }];
   const signal = clientSignal(reply);
   const upload = await readProfile(
     request,
@@ -68,7 +71,11 @@ async function ingest(request: FastifyRequest, reply: FastifyReply, deps: Ingest
     deps.clock,
   );
   if (upload === undefined) return;
-  const error = requestError(await distributor.push(tenant, [upload.profile], signal), () => "profile");
+  report.format = "pprof";
+  const error = requestError(
+    await distributor.push(tenant, [upload.profile], signal, report),
+    () => "profile",
+  );
   if (error) throw error;
   mirrorFor(request, deps)?.send(tenant, upload.copyTo(`/ingest${search}`));
 }

@@ -5,6 +5,8 @@ import {
   type ExportProfilesServiceResponse,
 } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 import { implement, receivedMessageKey, tenantsKey, type ServiceRegistration } from "@hearth/rpc";
+import { incomingRequestKey } from "@hearth/server";
+import { reportOf } from "../arrivals/arrival-recorder.ts";
 import { type Mirror, MIRRORED_HEADER } from "../mirror/mirror.ts";
 import { exportCopy } from "../mirror/request-copy.ts";
 import type { ArtificialDelay } from "../push/artificial-delay.ts";
@@ -35,7 +37,10 @@ export function exportService(
     // available.
     const body = context.values.get(receivedMessageKey)?.bytes ?? toBinary(rawExportSchema, request);
     const pushed = { body, encoding: "protobuf", compression: "identity" } as const;
-    const partialSuccess = partialSuccessOf(await distributor.pushExport(tenant, pushed, context.signal));
+    const report = reportOf(context.values.get(incomingRequestKey));
+    const partialSuccess = partialSuccessOf(
+      await distributor.pushExport(tenant, pushed, context.signal, report),
+    );
     if (!context.requestHeader.has(MIRRORED_HEADER))
       mirror?.send(tenant, exportCopy({ "content-type": "application/x-protobuf" }, body));
     await delay.wait({

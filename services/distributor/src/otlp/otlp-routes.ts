@@ -2,7 +2,9 @@ import type { IncomingMessage } from "node:http";
 import { shorten, DomainError } from "@hearth/errors";
 import { ProfilesService } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 import { httpStatusOf, methodPath, retryAfterSeconds } from "@hearth/rpc";
+import { noteFailure } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { reportOf } from "../arrivals/arrival-recorder.ts";
 import { delayResponses } from "../http/delay-responses.ts";
 import {
   bodyOf,
@@ -97,7 +99,9 @@ async function store(
   const body = bodyOf(request, distributor.maxBodyBytes(tenant));
   const compression = compressionOf(request.headers["content-encoding"]);
   const pushed = { body, encoding, compression };
-  const partialSuccess = partialSuccessOf(await distributor.pushExport(tenant, pushed, clientSignal(reply)));
+  const partialSuccess = partialSuccessOf(
+    await distributor.pushExport(tenant, pushed, clientSignal(reply), reportOf(request.raw)),
+  );
   mirrorFor(request, deps)?.send(tenant, exportCopy(request.headers, body));
   return partialSuccess;
 }
@@ -107,6 +111,7 @@ async function store(
  * encoding as the request.
  */
 function sendStatus(reply: FastifyReply, encoding: ExportEncoding, error: DomainError): FastifyReply {
+  noteFailure(reply.request.raw, error);
   if (error.retryAfterMs !== undefined) reply.header("Retry-After", retryAfterSeconds(error.retryAfterMs));
   return reply
     .code(httpStatusOf(error.code))

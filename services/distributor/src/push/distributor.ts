@@ -10,6 +10,7 @@ import { childController, deadline, untilAborted, type Clock, type Random } from
 import type { LimitsSource } from "@hearth/tenant-limits";
 import type { Aggregator } from "../aggregation/aggregator.ts";
 import { isAggregated, keyedBatches } from "../aggregation/keyed-batch.ts";
+import type { ArrivalReport } from "../arrivals/report.ts";
 import type { StoreOutcome } from "../batch.ts";
 import type { DistributorSettings } from "../config.ts";
 import type { BatchSender } from "../delivery/batch-sender.ts";
@@ -28,6 +29,7 @@ import { EqualProfiles, type TrackedPush } from "./equal-profiles.ts";
 import { estimateDecompressedBytes } from "./estimate-size.ts";
 import { ProfileCounters } from "./profile-counters.ts";
 import type { ExportOutcome, PushOutcomes } from "./push-outcome.ts";
+import { defectWarnings, reportBatches, reportedProfile } from "./reported-profile.ts";
 import { runInLanes } from "./run-in-lanes.ts";
 import { concurrencyOf, splitIntoTasks } from "./split-tasks.ts";
 import { UnreadableProfileError } from "./unreadable-profile-error.ts";
@@ -119,19 +121,27 @@ export class Distributor {
    * @throws {InvalidArgumentError} if the request as a whole is invalid.
    * @throws {ResourceExhaustedError} if the tenant is over its quota or rate limit.
    */
-  async push(tenant: string, profiles: readonly PushedProfile[], signal: AbortSignal): Promise<PushOutcomes> {
+  async push(
+    tenant: string,
+    profiles: readonly PushedProfile[],
+    signal: AbortSignal,
+    report: ArrivalReport = {},
+  ): Promise<PushOutcomes> {
     if (profiles.length === 0) throw new InvalidArgumentError("no profiles received");
     if (profiles.length > this.#maxProfiles) throw tooManyProfiles(profiles.length, this.#maxProfiles);
-    return this.#equalProfiles.track({ tenant, profiles }, signal, {
-      store: (tracked) => this.#store(tenant, profiles, tracked, signal),
+    report.profiles = profiles;
+    report.outcomes = await this.#equalProfiles.track({ tenant, profiles }, signal, {
+      store: (tracked) => this.#store(tenant, profiles, tracked, report, signal),
       isStored: (outcomes) => outcomes.every((error) => error === undefined),
     });
+    return report.outcomes;
   }
 
   async #store(
     tenant: string,
     profiles: readonly PushedProfile[],
     { numberProfiles, receivedNanos }: TrackedPush,
+    report: ArrivalReport,
     signal: AbortSignal,
   ): Promise<PushOutcomes> {
     const push = this.#startPush(tenant, profiles.length, receivedNanos);
@@ -141,6 +151,7 @@ export class Distributor {
     });
     const outcomes = await this.#withTimeLimit(signal, async (limited) => {
       const prepared = await this.#prepare(push, profiles, limited);
+      report.profiles = prepared.map(({ outcome }, index) => reportedProfile(profiles[index]!, outcome));
       this.#admission.charge(push, {
         sizeBytes: sum(prepared, decompressedSizeBytes) + sum(profiles, labelBytes),
         ...sizesOf(prepared.flatMap(({ outcome }) => (outcome.type === "rejected" ? [] : outcome.batches))),
@@ -170,10 +181,15 @@ export class Distributor {
    * @throws {ResourceExhaustedError} if the tenant is over its quota or rate limit.
    * @throws the segment writer's error if a batch could not be stored.
    */
-  async pushExport(tenant: string, pushed: PushedExport, signal: AbortSignal): Promise<ExportOutcome> {
+  async pushExport(
+    tenant: string,
+    pushed: PushedExport,
+    signal: AbortSignal,
+    report: ArrivalReport = {},
+  ): Promise<ExportOutcome> {
     const content = { tenant, profiles: [{ labels: [], body: pushed.body }] };
     return this.#equalProfiles.track(content, signal, {
-      store: (tracked) => this.#storeExport(tenant, pushed, tracked, signal),
+      store: (tracked) => this.#storeExport(tenant, pushed, tracked, report, signal),
       isStored: () => true,
     });
   }
@@ -182,6 +198,7 @@ export class Distributor {
     tenant: string,
     pushed: PushedExport,
     { numberProfiles, receivedNanos }: TrackedPush,
+    report: ArrivalReport,
     signal: AbortSignal,
   ): Promise<ExportOutcome> {
     const push = this.#startPush(tenant, 1, receivedNanos);
@@ -190,13 +207,15 @@ export class Distributor {
     this.#admission.checkEstimate(push, { receivedBytes, estimatedBytes });
     return this.#withTimeLimit(signal, async (limited) => {
       const prepared = await this.#prepareExport(push, pushed, limited);
+      report.profiles = prepared.reported;
+      report.warnings = defectWarnings(prepared.defects);
       const refused = this.#usage.chargeExport(push, prepared.judged);
       this.#admission.charge(push, {
         sizeBytes: prepared.decompressedSizeBytes,
         ...sizesOf(prepared.batches),
       });
       if (!prepared.hasUploadIds) numberProfiles(prepared.batches);
-      await this.#sendExport(push, prepared.batches, limited);
+      await this.#sendExport(push, prepared.batches, report, limited);
       return exportOutcome(prepared, refused);
     });
   }
@@ -365,13 +384,19 @@ export class Distributor {
    * @throws the first error if any batch was rejected or could not be stored. The remaining batches
    *   are still stored.
    */
-  async #sendExport(push: Push, batches: readonly PreparedBatch[], signal: AbortSignal): Promise<void> {
+  async #sendExport(
+    push: Push,
+    batches: readonly PreparedBatch[],
+    report: ArrivalReport,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { tenant, limits } = push;
     const limitErrors = batches.map((batch) => this.#seriesLimits.admit(tenant, limits, [batch]));
     const accepted = batches.filter((_, index) => !limitErrors[index]);
     const refused = batches.filter((_, index) => limitErrors[index]);
     const stored = await this.#deps.sender.send(tenant, accepted, limits, signal);
     this.#counters.refusedBatches("series_limit", tenant, refused);
+    reportBatches(report, [...accepted, ...refused], [...stored, ...limitErrors.filter(Boolean)]);
     const error = [...stored, ...limitErrors].find((outcome) => outcome !== undefined);
     if (error) throw error;
   }

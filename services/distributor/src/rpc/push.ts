@@ -1,5 +1,6 @@
 import { InvalidArgumentError, shorten } from "@hearth/errors";
 import type { PushRequest } from "@hearth/proto/push/v1";
+import type { ArrivalReport } from "../arrivals/report.ts";
 import type { PushedProfile } from "../prepare/index.ts";
 import type { Distributor } from "../push/distributor.ts";
 import { requestError } from "../push/push-outcome.ts";
@@ -19,11 +20,12 @@ export async function push(
   tenant: string,
   distributor: Distributor,
   signal: AbortSignal,
+  report: ArrivalReport = {},
 ): Promise<void> {
   checkLabelSize(request);
   const profiles = profilesOf(request);
   if (profiles.length === 0) throw new InvalidArgumentError("no profiles received");
-  const outcomes = await distributor.push(tenant, profiles, signal);
+  const outcomes = await distributor.push(tenant, profiles, signal, report);
   const error = requestError(outcomes, (index) => {
     const { id = "" } = profiles[index]!;
     return id === "" ? `profile ${index}` : `profile ${index} (id ${shorten(id)})`;

@@ -11,6 +11,7 @@ import {
   type ServiceColumns,
 } from "@hearth/otlp";
 import type { Labels } from "@hearth/labels";
+import type { ReportedProfile } from "../arrivals/report.ts";
 import { ExpansionBudget } from "../prepare/expansion-budget.ts";
 import { withOwnSymbols } from "../prepare/own-symbols.ts";
 import type { PrepareCounts, PrepareLimits, Relabel } from "../prepare/index.ts";
@@ -18,6 +19,7 @@ import { ProfileRejectedError } from "../prepare/rejection.ts";
 import { checkLabels, fitSampleLabels } from "../prepare/split-samples.ts";
 import { checkTime } from "../prepare/validate-profile.ts";
 import { decodeExport, type ExportEncoding } from "./decode-export.ts";
+import { ExportTally } from "./export-tally.ts";
 import { judgeExport, type JudgedProfile } from "./judge-export.ts";
 import { encodeBatches, type PreparedBatch } from "./prepared-batch.ts";
 import { relabelingOf, type RelabelConfig } from "./relabeling.ts";
@@ -69,6 +71,8 @@ export interface EncodedExport {
   readonly judged: readonly JudgedProfile[];
   /** Whether every profile has a `profile_id`, in which case retries are recognized by that ID. */
   readonly hasUploadIds: boolean;
+  /** A summary of the profiles for the list of arrivals. */
+  readonly reported: readonly ReportedProfile[];
 }
 
 /**
@@ -82,10 +86,12 @@ export function prepareExport(task: ExportTask, arena: Arena = new Arena()): Enc
   const payload = decompress(task);
   const exported = decodeExport(payload, task.encoding);
   const labelRules = new LabelRules(task.limits, relabelingOf(task.relabel).series);
+  const tally = new ExportTally();
   const converted = convertOtlpExport(exported, {
     nowNanos: task.nowNanos,
     limits: convertLimits(task.limits),
     prepareLabels: (labels) => labelRules.apply(labels),
+    onSkipped: (profile) => tally.addSkipped(profile),
   });
   const { profiles, rejections } = withinWindow(converted, task);
   const usage = task.usage ? judgeExport(profiles, judgeOf(task.usage)) : { profiles, judged: [] };
@@ -94,8 +100,11 @@ export function prepareExport(task: ExportTask, arena: Arena = new Arena()): Enc
     { profiles: usage.profiles, symbols: converted.symbols },
     { tenant: task.tenant, rules: { renameWallCpu: task.limits.renameWallCpu } },
   );
+  const batches = encodeEach(services, arena, new ExpansionBudget(payload.length));
+  tally.addConverted(converted.profiles, rejections, usage.judged);
   return {
-    batches: encodeEach(services, arena, new ExpansionBudget(payload.length)),
+    batches,
+    reported: tally.finish(batches),
     rejections,
     receivedProfiles: converted.counts.receivedProfiles,
     receivedSamples: converted.counts.receivedSamples,

@@ -37,12 +37,22 @@ function withServices(...services: HomeTenant["services"]): HomeModel {
 }
 
 describe("home page", () => {
+  it("gives no hints once profiles arrive with a name", () => {
+    expect(renderHomePage(FILLED)).not.toMatch(/href="arrivals"|OTEL_SERVICE_NAME/);
+  });
+
   it.each([
     { name: "shows that the server is ready", model: EMPTY, shows: ">ready<" },
     {
       name: "shows why the server is not ready",
       model: { ...EMPTY, ready: false, reason: "metastore: recovering" },
       shows: "metastore: recovering",
+    },
+    { name: "links to the arrivals while it has no profiles", model: EMPTY, shows: 'href="arrivals"' },
+    {
+      name: "explains how to name a service",
+      model: withServices({ name: "unknown_service:java", profileTypes: [] }),
+      shows: "OTEL_SERVICE_NAME",
     },
     { name: "says that no profiles were received", model: EMPTY, shows: "Nothing yet" },
     {

@@ -1,5 +1,6 @@
 import { escapeHtml } from "../html/escape-html.ts";
 import { BASE_STYLE } from "../html/base-style.ts";
+import { serviceNameHint } from "../html/service-name-hint.ts";
 import { OPERATOR_LINKS } from "./operator-links.ts";
 import { renderProfileTypes } from "./profile-type-list.ts";
 
@@ -64,7 +65,7 @@ export function renderHomePage(model: HomeModel): string {
 <header><h1>Hearth</h1><span class="state ${ready ? "good" : "bad"}">${ready ? "ready" : "not ready"}</span><span class="version">${escapeHtml(version)}</span></header>
 ${ready ? "" : `<p class="bad">${escapeHtml(reason ?? "")}</p>`}
 <main>
-<section><h2>Received profiles</h2>${received(model)}</section>
+<section><h2>Received profiles</h2>${received(model)}${hint(model)}</section>
 <section><h2>Send a profile</h2>${sending(address, model.multitenancyEnabled)}</section>
 <section><h2>View profiles</h2>${viewing(address, model.multitenancyEnabled)}
 ${operatorPages(model.adminPort)}</section>
@@ -81,6 +82,13 @@ function received(model: HomeModel): string {
     return "<p>This server has several tenants. To see a tenant's profiles here, name it in the request header <code>X-Scope-OrgID</code>.</p>";
   }
   return tenants.map((tenant) => renderTenant(tenant, model)).join("");
+}
+
+/** Helps with the two usual problems of a new setup: no profiles, or profiles without a name. */
+function hint({ tenants }: HomeModel): string {
+  if (tenants.every(({ lastPushMs }) => lastPushMs === 0))
+    return '<p><a href="arrivals">Is my agent sending?</a> See what has arrived, and why anything was rejected.</p>';
+  return serviceNameHint(tenants.flatMap(({ services }) => services.map(({ name }) => name)));
 }
 
 function renderTenant(tenant: HomeTenant, { multitenancyEnabled, nowMs }: HomeModel): string {

@@ -1,8 +1,8 @@
 import type { MetastoreClients } from "@hearth/clients";
 import type { Clock } from "@hearth/runtime";
 import type { Readiness } from "@hearth/server";
-import { DEFAULT_TENANT, parseTenants, TENANT_HEADER } from "@hearth/tenancy";
 import type { FastifyInstance, FastifyRequest } from "fastify";
+import { tenantsOf } from "../html/page-tenants.ts";
 import { renderHomePage, type HomeService, type HomeTenant } from "./home-page.ts";
 
 export interface HomeDeps {
@@ -42,16 +42,6 @@ export function registerHomeRoutes(app: FastifyInstance, deps: HomeDeps): void {
     });
     return reply.type("text/html; charset=utf-8").header("Cache-Control", "no-store").send(page);
   });
-}
-
-/**
- * Returns the tenants whose data the page should show. If multi-tenancy is enabled and the request
- * has no tenant header, the list is empty.
- */
-function tenantsOf({ headers }: FastifyRequest, multitenancyEnabled: boolean): readonly string[] {
-  if (!multitenancyEnabled) return [DEFAULT_TENANT];
-  const header = headers[TENANT_HEADER];
-  return header === undefined ? [] : parseTenants(String(header));
 }
 
 /** Returns the server's address as the browser sees it, including the path prefix. */

@@ -1,5 +1,5 @@
 import type { ServiceRegistration } from "@hearth/rpc";
-import type { ReadinessCheck, Routes } from "@hearth/server";
+import type { ReadinessCheck, RequestObserver, Routes } from "@hearth/server";
 
 /**
  * The RPC services, HTTP routes and readiness checks that a running part contributes to its
@@ -8,6 +8,8 @@ import type { ReadinessCheck, Routes } from "@hearth/server";
 export interface Part {
   readonly publicServices: readonly ServiceRegistration[];
   readonly routes: readonly Routes[];
+  /** Watches the requests on the public port. At most one part of a process has an observer. */
+  readonly observer?: RequestObserver;
   /**
    * RPC services for operators. They are served on the public port, the admin port or both,
    * depending on `-admin-server.mode`.

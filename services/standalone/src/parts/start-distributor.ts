@@ -39,10 +39,12 @@ export async function startDistributor(context: ProcessContext, limits: LimitsSo
     logger: context.logger.child("distributor"),
   });
   context.resources.use(distributor);
+  context.services.push(distributor.arrivals.service);
   return {
     ...internalPart(),
     publicServices: distributor.services,
     routes: [(app) => distributor.registerRoutes(app)],
+    observer: distributor.arrivals.observer,
     checks: pool ? [partCheck(pool, { ...SEGMENT_WRITER, address })] : [],
   };
 }

@@ -3,8 +3,10 @@ import { QueryBackendService } from "@hearth/proto/hearth/query/v1";
 import { QueryFrontendService } from "@hearth/query-frontend";
 import type { Readiness } from "@hearth/server";
 import { combineQueryLimits, type LimitsSource } from "@hearth/tenant-limits";
+import { registerArrivalsRoute } from "../arrivals-page/arrivals-routes.ts";
 import { registerDamagedBlocksRoute } from "../damage-page/damaged-blocks-routes.ts";
 import { registerHomeRoutes } from "../home/home-routes.ts";
+import { openArrivalCollector } from "./collect-arrivals.ts";
 import { metastorePages } from "./metastore-pages.ts";
 import type { ProcessContext } from "../process-context.ts";
 import { partCheck } from "../readiness-checks.ts";
@@ -17,7 +19,7 @@ const QUERY_BACKEND = {
   flag: "-query-backend.address",
 };
 
-/** Starts the query frontend, and adds the home page and operator pages. */
+/** Starts the query frontend, and adds the arrivals API, the home page and operator pages. */
 export async function startQueryFrontend(
   context: ProcessContext,
   limits: LimitsSource,
@@ -53,9 +55,14 @@ export async function startQueryFrontend(
     multitenancyEnabled: process.multitenancyEnabled,
     adminPort: adminServer.mode === "exclusive" ? adminServer.httpListenPort : undefined,
   };
+  const collector = await openArrivalCollector(context);
   return {
-    publicServices: frontend.services,
-    routes: [(app) => frontend.registerRoutes(app), (app) => registerHomeRoutes(app, home)],
+    publicServices: [...frontend.services, collector.service],
+    routes: [
+      (app) => frontend.registerRoutes(app),
+      (app) => registerHomeRoutes(app, home),
+      (app) => registerArrivalsRoute(app, { collector, multitenancyEnabled: process.multitenancyEnabled }),
+    ],
     operatorServices: frontend.operatorServices,
     operatorRoutes: [
       (app) => registerDamagedBlocksRoute(app, () => frontend.damagedBlocks()),

@@ -1,0 +1,146 @@
+import { create, type MessageInitShape } from "@bufbuild/protobuf";
+import { describe, expect, it } from "@jest/globals";
+import { UnavailableError } from "@hearth/errors";
+import { ArrivalLogService } from "@hearth/proto/hearth/distributor/v1";
+import { ArrivalOutcome, ListArrivalsRequestSchema } from "@hearth/proto/hearth/v1";
+import { errorInterceptor, implement, inProcessTransport } from "@hearth/rpc";
+import { noopLogger } from "@hearth/telemetry";
+import { ArrivalCollector } from "./arrival-collector.ts";
+import { ArrivalLog } from "./arrival-log.ts";
+import { groupProfiles } from "./group-profiles.ts";
+
+interface Sent {
+  readonly service: string;
+  readonly reason?: string;
+  readonly message?: string;
+  readonly address?: string;
+}
+
+class FakeDistributor {
+  readonly address: string;
+  log: ArrivalLog;
+  nowMs = 600_000;
+  isDown = false;
+  readonly transport = inProcessTransport(
+    [
+      implement(ArrivalLogService, {
+        readLog: async () =>
+          this.isDown ? Promise.reject(new UnavailableError("down")) : this.log.read(this.nowMs),
+      }),
+    ],
+    [errorInterceptor(noopLogger)],
+  );
+
+  constructor(address: string) {
+    this.address = address;
+    this.log = new ArrivalLog(address);
+  }
+
+  receive({ service, address = "10.0.0.1", ...problem }: Sent): void {
+    const labels = [{ name: "service_name", value: service }];
+    const profiles = [{ ...problem, labels, batches: [{ serviceName: service, profileTypes: [] }] }];
+    const origin = { endpoint: "push", format: "pprof", address, forwardedFor: "", userAgent: "" };
+    this.log.add(groupProfiles({ profiles }, undefined), origin, this.nowMs);
+  }
+}
+
+function twoDistributors() {
+  const [a, b] = [new FakeDistributor("a"), new FakeDistributor("b")];
+  const collector = new ArrivalCollector({
+    clock: { nowMs: () => a.nowMs },
+    distributors: () => ({ members: [a, b] }),
+  });
+  const list = (request: MessageInitShape<typeof ListArrivalsRequestSchema> = {}) =>
+    collector.list(["acme"], create(ListArrivalsRequestSchema, request));
+  return { a, b, list };
+}
+
+const RARE = { service: "rare", reason: "invalid_labels", message: "label has no value" };
+
+describe("collected arrivals", () => {
+  it.each<{ name: string; sent: (n: number) => Sent }>([
+    { name: "accepted profiles", sent: () => ({ service: "rare" }) },
+    { name: "another reason", sent: (n) => ({ ...RARE, service: `s${n}`, reason: "rate_limited" }) },
+    { name: "another message", sent: (n) => ({ ...RARE, service: `s${n}`, message: "name is too long" }) },
+    { name: "another sender", sent: (n) => ({ ...RARE, service: `s${n}`, address: "10.0.0.2" }) },
+    { name: "another service", sent: (n) => ({ ...RARE, service: "busy", address: `::${n}` }) },
+  ])("keep a rare rejection during a flood of $name", async ({ sent }) => {
+    const { a, b, list } = twoDistributors();
+    a.receive(RARE);
+    for (let n = 0; n < 600; n++) (n % 2 ? a : b).receive(sent(n));
+    const { arrivals } = await list();
+    expect(arrivals).toContainEqual(expect.objectContaining({ serviceName: "rare", problem: RARE.message }));
+    expect(arrivals.length).toBeLessThanOrEqual(100);
+  });
+
+  it("take bounded memory, however many and long their texts are", () => {
+    const { a } = twoDistributors();
+    const long = "x".repeat(10_000);
+    for (let n = 0; n < 3000; n++)
+      a.receive({ service: n + long, ...(n % 5 === 0 && { reason: "invalid_labels", message: long }) });
+    expect(a.log.sizeBytes).toBeLessThan(1.5 * 2 ** 20);
+  });
+
+  it("list a repeated problem once, and again whenever it recurs", async () => {
+    const { a, b, list } = twoDistributors();
+    a.receive({ ...RARE, message: "'{pod=a}' has 31 labels" });
+    const { cursor, arrivals } = await list();
+    b.nowMs += 5;
+    b.receive({ ...RARE, message: "'{pod=bb}' has 140 labels" });
+    expect((await list({ cursor })).arrivals).toMatchObject([
+      { id: arrivals[0]?.id, profileCount: 2n, firstTimeMs: 600_000n, problem: "'{pod=bb}' has 140 labels" },
+    ]);
+  });
+
+  it("continue after a cursor despite slow clocks, outages and restarts", async () => {
+    const { a, b, list } = twoDistributors();
+    b.nowMs -= 60_000;
+    for (const each of [a, b]) each.receive({ service: "seen" });
+    const first = await list();
+    b.receive({ service: "late" });
+    b.isDown = true;
+    const second = await list({ cursor: first.cursor });
+    expect(second).toMatchObject({ arrivals: [], missingDistributors: [{ address: "b", problem: "down" }] });
+    b.isDown = false;
+    a.log = new ArrivalLog("restarted");
+    a.receive({ service: "new" });
+    expect((await list({ cursor: second.cursor })).arrivals).toMatchObject([
+      { serviceName: "new" },
+      { serviceName: "late" },
+    ]);
+    await expect(list({ cursor: "?" })).rejects.toThrow("invalid cursor");
+  });
+
+  it("are counted for an hour, while each service keeps its last arrival", async () => {
+    const { a, b, list } = twoDistributors();
+    for (const each of [a, b]) each.receive({ service: "rare" });
+    expect((await list()).profilesPerMinute).toBe(2n);
+    a.nowMs = b.nowMs = 660_000;
+    b.receive(RARE);
+    const services = [
+      { serviceName: "rare", reason: RARE.reason, timeMs: 660_000n, acceptedTimeMs: 600_000n },
+    ];
+    const counts = [
+      { reason: "", profileCount: 2n },
+      { reason: RARE.reason, profileCount: 1n },
+    ];
+    expect(await list()).toMatchObject({
+      profilesPerMinute: 0n,
+      counts,
+      services,
+      minutes: [{ startMs: 600_000n }, { startMs: 660_000n }],
+    });
+    a.nowMs = b.nowMs = 4_200_000;
+    expect(await list()).toMatchObject({ counts: counts.slice(1), services });
+  });
+
+  it.each([
+    { request: { serviceName: "first" }, want: "first" },
+    { request: { outcome: ArrivalOutcome.REJECTED }, want: "rare" },
+    { request: { limit: 1 }, want: "last" },
+  ])("can be selected by $request", async ({ request, want }) => {
+    const { a, list } = twoDistributors();
+    for (const sent of [{ service: "first" }, RARE, { service: "last" }]) a.receive(sent);
+    expect((await list(request)).arrivals).toMatchObject([{ serviceName: want }]);
+  });
+});

@@ -1,0 +1,146 @@
+import { create } from "@bufbuild/protobuf";
+import { ReadLogResponseSchema, type ReadLogResponse } from "@hearth/proto/hearth/distributor/v1";
+import type { Arrival } from "@hearth/proto/hearth/v1";
+import { arrivalBytes, buildArrival, clip, stringBytes, type Origin } from "./build-arrival.ts";
+import type { ProfileGroup } from "./group-profiles.ts";
+import { ACCEPTED, outcomeOf } from "./reasons.ts";
+import { RecentCounts } from "./recent-counts.ts";
+import {
+  chooseProblems,
+  combineRepeats,
+  MAX_ACCEPTED,
+  MAX_PROBLEMS,
+  MAX_SERVICES,
+  problemId,
+} from "./retention.ts";
+
+interface Entry {
+  readonly sequence: number;
+  readonly arrival: Arrival;
+  readonly sizeBytes: number;
+}
+
+interface LastArrival {
+  readonly timeMs: number;
+  readonly reason: string;
+  readonly acceptedTimeMs: number;
+}
+
+/** The list of problems may grow by this much before it is trimmed, which keeps trimming rare. */
+const SPARE_PROBLEMS = 25;
+/** The maximum number of arrivals that a request adds per reason. The rest are only counted. */
+const MAX_LISTED_PER_REQUEST = 50;
+const EMPTY_LOG_BYTES = 1500;
+const SERVICE_BYTES = 160;
+
+/** The latest arrivals of one tenant at one distributor. All collections are ordered oldest first. */
+export class ArrivalLog {
+  readonly #id: string;
+  readonly #accepted: Entry[] = [];
+  /** Rejected and dropped arrivals by ID, kept apart so that accepted ones cannot displace them. */
+  readonly #problems = new Map<string, Entry>();
+  readonly #services = new Map<string, LastArrival>();
+  readonly #acceptedBySecond = new RecentCounts(1000);
+  readonly #byMinute = new RecentCounts(60_000);
+  #sequence = 0;
+  #listedBytes = 0;
+
+  constructor(id: string) {
+    this.#id = id;
+  }
+
+  /** An estimate of the memory that the log occupies. */
+  get sizeBytes(): number {
+    return EMPTY_LOG_BYTES + this.#listedBytes + this.#acceptedBySecond.sizeBytes + this.#byMinute.sizeBytes;
+  }
+
+  /** Records the profiles of one request. */
+  add(groups: readonly ProfileGroup[], origin: Origin, nowMs: number): void {
+    const seen = new Map<string, number>();
+    for (const group of groups) {
+      const { reason } = group;
+      this.#byMinute.add(group, nowMs);
+      if (reason === ACCEPTED) this.#acceptedBySecond.add(group, nowMs);
+      if (group.serviceName !== "") this.#updateService(group, nowMs);
+      const seenCount = seen.get(reason) ?? 0;
+      if (seenCount === MAX_LISTED_PER_REQUEST) continue;
+      seen.set(reason, seenCount + 1);
+      const arrival = buildArrival(group, origin, nowMs);
+      if (reason === ACCEPTED) this.#addAccepted(arrival);
+      else this.#addProblem(arrival);
+    }
+    this.#trimServices();
+  }
+
+  read(nowMs: number): ReadLogResponse {
+    const minutes = Map.groupBy(this.#byMinute.read(nowMs), ({ startMs }) => startMs);
+    const seconds = this.#acceptedBySecond.read(nowMs);
+    return create(ReadLogResponseSchema, {
+      logId: this.#id,
+      sequence: BigInt(this.#sequence),
+      entries: [...this.#accepted, ...this.#problems.values()].map(({ sequence, arrival }) => ({
+        sequence: BigInt(sequence),
+        arrival,
+      })),
+      profilesPerMinute: BigInt(seconds.reduce((sum, { profileCount }) => sum + profileCount, 0)),
+      minutes: Array.from(minutes, ([startMs, counts]) => ({
+        startMs: BigInt(startMs),
+        counts: counts.map(({ reason, profileCount }) => ({
+          outcome: outcomeOf(reason),
+          reason,
+          profileCount: BigInt(profileCount),
+        })),
+      })),
+      services: Array.from(this.#services, ([serviceName, { timeMs, reason, acceptedTimeMs }]) => ({
+        serviceName,
+        timeMs: BigInt(timeMs),
+        outcome: outcomeOf(reason),
+        reason,
+        acceptedTimeMs: BigInt(acceptedTimeMs),
+      })),
+    });
+  }
+
+  #addAccepted(arrival: Arrival): void {
+    arrival.id = `${this.#id}-${this.#sequence + 1}`;
+    this.#accepted.push(this.#newEntry(arrival));
+    if (this.#accepted.length > MAX_ACCEPTED) this.#listedBytes -= this.#accepted.shift()?.sizeBytes ?? 0;
+  }
+
+  #addProblem(arrival: Arrival): void {
+    arrival.id = problemId(arrival);
+    const earlier = this.#problems.get(arrival.id);
+    if (earlier) this.#removeProblem(earlier);
+    const combined = earlier ? combineRepeats({ newer: arrival, older: earlier.arrival }) : arrival;
+    this.#problems.set(arrival.id, this.#newEntry(combined));
+    if (this.#problems.size <= MAX_PROBLEMS + SPARE_PROBLEMS) return;
+    const kept = chooseProblems(Array.from(this.#problems.values(), (entry) => entry.arrival).reverse());
+    for (const entry of this.#problems.values()) if (!kept.has(entry.arrival)) this.#removeProblem(entry);
+  }
+
+  #removeProblem({ arrival, sizeBytes }: Entry): void {
+    this.#problems.delete(arrival.id);
+    this.#listedBytes -= sizeBytes;
+  }
+
+  #newEntry(arrival: Arrival): Entry {
+    const sizeBytes = arrivalBytes(arrival);
+    this.#listedBytes += sizeBytes;
+    return { sequence: ++this.#sequence, arrival, sizeBytes };
+  }
+
+  #updateService({ serviceName, reason }: ProfileGroup, timeMs: number): void {
+    const name = clip(serviceName);
+    const acceptedTimeMs = reason === ACCEPTED ? timeMs : (this.#services.get(name)?.acceptedTimeMs ?? 0);
+    if (!this.#services.delete(name)) this.#listedBytes += SERVICE_BYTES + stringBytes(name);
+    this.#services.set(name, { timeMs, reason, acceptedTimeMs });
+  }
+
+  #trimServices(): void {
+    for (const name of this.#services.keys()) {
+      if (this.#services.size <= MAX_SERVICES) return;
+      this.#services.delete(name);
+      this.#listedBytes -= SERVICE_BYTES + stringBytes(name);
+    }
+  }
+}

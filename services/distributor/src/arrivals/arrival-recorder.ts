@@ -1,0 +1,101 @@
+import type { IncomingMessage } from "node:http";
+import { ArrivalLogService } from "@hearth/proto/hearth/distributor/v1";
+import { ArrivalOutcome } from "@hearth/proto/hearth/v1";
+import { implement, type ServiceRegistration } from "@hearth/rpc";
+import { RecentMap, type Clock, type Random } from "@hearth/runtime";
+import type { RequestObserver } from "@hearth/server";
+import { TENANT_HEADER } from "@hearth/tenancy";
+import type { DistributorMetrics } from "../metrics.ts";
+import { ArrivalLog } from "./arrival-log.ts";
+import { clip, type Origin } from "./build-arrival.ts";
+import { groupProfiles, type ProfileGroup } from "./group-profiles.ts";
+import { outcomeOf } from "./reasons.ts";
+import type { ArrivalReport } from "./report.ts";
+import { originOf, statedInUrl } from "./request-origin.ts";
+
+export interface ArrivalRecorderDeps {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly metrics: DistributorMetrics;
+  /** Returns the tenant that the headers name, or throws if they do not name exactly one. */
+  readonly resolveTenant: (header: Headers) => string;
+}
+
+const OUTCOME_LABELS = new Map<ArrivalOutcome, string>([
+  [ArrivalOutcome.ACCEPTED, "accepted"],
+  [ArrivalOutcome.DROPPED, "dropped"],
+]);
+
+const reports = new WeakMap<IncomingMessage, ArrivalReport>();
+
+/** Returns the report to fill in for a request. Calls within the process get one that is ignored. */
+export function reportOf(request: IncomingMessage | undefined): ArrivalReport {
+  return (request && reports.get(request)) ?? {};
+}
+
+/** Watches the requests that deliver profiles, and keeps a log of them for each tenant. */
+export class ArrivalRecorder {
+  readonly #deps: ArrivalRecorderDeps;
+  readonly #logs: RecentMap<string, ArrivalLog>;
+
+  constructor(memoryBytes: number, deps: ArrivalRecorderDeps) {
+    this.#deps = deps;
+    this.#logs = new RecentMap(memoryBytes);
+  }
+
+  readonly observer: RequestObserver = (request, path) => {
+    const origin = originOf(request, path);
+    if (origin === undefined) return undefined;
+    reports.set(request, {});
+    return (failure) => {
+      const known = reportOf(request);
+      // An idle connection may hold on to its last request, and the report refers to whole profiles.
+      reports.delete(request);
+      const tenant = this.#tenantOf(request);
+      if (tenant === undefined) return this.#count("", "no_tenant", 1);
+      const isIncomplete = origin.endpoint === "ingest" && !(known.profiles && known.format);
+      const report = isIncomplete ? { ...statedInUrl(request.url ?? ""), ...known } : known;
+      this.#record(tenant, groupProfiles(report, failure), {
+        ...origin,
+        format: report.format ?? origin.format,
+      });
+    };
+  };
+
+  /** The internal service through which the logs are read. It trusts the tenant in the request. */
+  get service(): ServiceRegistration {
+    return implement(ArrivalLogService, {
+      readLog: ({ tenant }) => this.#logs.get(copyOf(tenant))?.read(this.#deps.clock.nowMs()) ?? {},
+    });
+  }
+
+  #record(tenant: string, groups: readonly ProfileGroup[], origin: Origin): void {
+    const { clock, random } = this.#deps;
+    const log = this.#logs.get(tenant) ?? new ArrivalLog(Math.floor(random.next() * 2 ** 48).toString(36));
+    log.add(groups, origin, clock.nowMs());
+    this.#logs.set(tenant, log, log.sizeBytes);
+    for (const { reason, profileCount } of groups) this.#count(tenant, reason, profileCount);
+  }
+
+  #count(tenant: string, reason: string, profileCount: number): void {
+    const outcome = OUTCOME_LABELS.get(outcomeOf(reason)) ?? "rejected";
+    this.#deps.metrics.arrivals.inc({ outcome, reason, tenant }, profileCount);
+  }
+
+  #tenantOf({ headers }: IncomingMessage): string | undefined {
+    const header = headers[TENANT_HEADER];
+    try {
+      return copyOf(
+        this.#deps.resolveTenant(
+          new Headers(typeof header === "string" ? { [TENANT_HEADER]: header } : undefined),
+        ),
+      );
+    } catch {
+      return undefined;
+    }
+  }
+}
+
+function copyOf(tenant: string): string {
+  return clip(tenant, Infinity);
+}

@@ -1,0 +1,74 @@
+import { Code, DomainError } from "@hearth/errors";
+import type { Label } from "@hearth/labels";
+import { ArrivalOutcome } from "@hearth/proto/hearth/v1";
+import type { RequestFailure } from "@hearth/server";
+import type { StoreOutcome } from "../batch.ts";
+import { ACCEPTED, outcomeOf, reasonOf } from "./reasons.ts";
+import type { ArrivalReport, ReportedProfile } from "./report.ts";
+
+interface Verdict {
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** The profiles in a request that have the same service and reason. */
+export interface ProfileGroup extends Verdict {
+  readonly serviceName: string;
+  readonly labels: readonly Label[];
+  readonly profileTypes: Set<string>;
+  readonly warnings: Set<string>;
+  profileCount: number;
+}
+
+/**
+ * Combines what is known about a request with the way it ended. A profile that covers several
+ * services counts once for each of them.
+ */
+export function groupProfiles(report: ArrivalReport, failure: RequestFailure | undefined): ProfileGroup[] {
+  const groups = new Map<string, ProfileGroup>();
+  const profiles: readonly ReportedProfile[] = report.profiles?.length ? report.profiles : [{ labels: [] }];
+  for (const [index, profile] of profiles.entries()) {
+    const { labels, profileCount = 1, warnings = [] } = profile;
+    const { reason, message } = verdictOf(
+      profile,
+      report.outcomes ? failureOf(report.outcomes[index]) : failure,
+    );
+    for (const { serviceName, profileTypes } of servicesOf(profile)) {
+      const key = `${reason} ${serviceName}`;
+      const group = groups.get(key) ?? {
+        reason,
+        message,
+        serviceName,
+        labels,
+        profileTypes: new Set(),
+        warnings: new Set(report.warnings),
+        profileCount: 0,
+      };
+      groups.set(key, group);
+      group.profileCount += profileCount;
+      for (const type of profileTypes) group.profileTypes.add(type);
+      for (const warning of warnings) group.warnings.add(warning);
+    }
+  }
+  return [...groups.values()];
+}
+
+function verdictOf(
+  { reason, message = "", batches }: ReportedProfile,
+  failure: RequestFailure | undefined,
+): Verdict {
+  if (reason !== undefined && outcomeOf(reason) === ArrivalOutcome.REJECTED) return { reason, message };
+  if (failure) return { reason: reasonOf(failure), message: failure.message };
+  return { reason: reason ?? (batches?.length ? ACCEPTED : "empty"), message };
+}
+
+/** Hides the message of an unexpected error, just as the response does. */
+function failureOf(error: StoreOutcome): RequestFailure | undefined {
+  if (error === undefined || error instanceof DomainError) return error;
+  return { code: Code.Internal, message: "internal error" };
+}
+
+function servicesOf({ labels, batches }: ReportedProfile): NonNullable<ReportedProfile["batches"]> {
+  if (batches?.length) return batches;
+  return [{ serviceName: labels.find(({ name }) => name === "service_name")?.value ?? "", profileTypes: [] }];
+}

@@ -1,0 +1,53 @@
+/** The rules for which arrivals are kept. They apply to each distributor and to the whole cluster. */
+import { hash } from "node:crypto";
+import type { Arrival } from "@hearth/proto/hearth/v1";
+import { patternOf } from "./reasons.ts";
+
+export const MAX_ACCEPTED = 50;
+export const MAX_PROBLEMS = 100;
+export const MAX_SERVICES = 1000;
+
+type Trait = (arrival: Arrival) => string | undefined;
+
+/** What the problems in a flood may have in common, from general to specific. */
+const TRAITS: readonly Trait[] = [
+  ({ reason }) => reason,
+  ({ problem }) => /^(?:[a-z:_-]+ ){0,3}/u.exec(problem)?.[0],
+  ({ sender }) => sender?.userAgent,
+  ({ sender }) => sender?.forwardedFor || sender?.address,
+  ({ serviceName }) => serviceName,
+];
+
+/**
+ * Returns an ID that all occurrences of a problem share, on every distributor. It ignores the
+ * sender's address, so that the replicas of a service produce a single entry.
+ */
+export function problemId({ reason, serviceName, endpoint, sender, problem }: Arrival): string {
+  const key = JSON.stringify([reason, serviceName, endpoint, sender?.userAgent, patternOf(problem)]);
+  return hash("sha256", key, "hex").slice(0, 12);
+}
+
+/** Combines two occurrences of a problem, keeping the details of the newer one. */
+export function combineRepeats({ newer, older }: { newer: Arrival; older: Arrival }): Arrival {
+  return {
+    ...newer,
+    profileCount: newer.profileCount + older.profileCount,
+    firstTimeMs: older.firstTimeMs < newer.firstTimeMs ? older.firstTimeMs : newer.firstTimeMs,
+  };
+}
+
+/**
+ * Chooses the problems to keep. Reasons take turns, and so do the messages, senders and services
+ * within a reason. A flood therefore displaces only the problems that resemble it most.
+ */
+export function chooseProblems(newestFirst: readonly Arrival[]): Set<Arrival> {
+  return new Set(interleave(newestFirst, TRAITS));
+}
+
+function interleave(arrivals: readonly Arrival[], [trait, ...others]: readonly Trait[]): readonly Arrival[] {
+  if (trait === undefined || arrivals.length === 1) return arrivals;
+  const turns: Arrival[][] = [];
+  for (const group of Map.groupBy(arrivals, trait).values())
+    for (const [turn, arrival] of interleave(group, others).entries()) (turns[turn] ??= []).push(arrival);
+  return turns.flat().slice(0, MAX_PROBLEMS);
+}

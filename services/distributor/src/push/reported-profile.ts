@@ -1,0 +1,49 @@
+import { STRIPPED_WARNING, type ArrivalReport, type ReportedProfile } from "../arrivals/report.ts";
+import type { Batch, StoreOutcome } from "../batch.ts";
+import type { PrepareCounts, PushedProfile } from "../prepare/index.ts";
+import type { EncodedOutcome, EncodedProfile } from "../worker/prepare-profiles.ts";
+
+const DEFECT_WARNINGS = [
+  ["truncatedStacks", "deep stacks were truncated (-validation.max-profile-stacktrace-depth)"],
+  ["truncatedStrings", "long symbols were truncated (-validation.max-profile-symbol-value-length)"],
+  ["truncatedLabels", "long label values were truncated (-validation.max-length-label-value)"],
+  ["droppedLabels", "invalid or excess labels were removed (-validation.max-label-names-per-series)"],
+  ["negativeValues", "negative values were removed"],
+] as const satisfies readonly (readonly [keyof PrepareCounts, string])[];
+
+/** Describes the result of preparing a profile for the list of arrivals. */
+export function reportedProfile(
+  { labels }: Pick<PushedProfile, "labels">,
+  outcome: EncodedOutcome,
+): ReportedProfile {
+  if (outcome.type === "rejected") return { labels, reason: outcome.reason, message: outcome.message };
+  const warnings = defectWarnings(outcome.counts);
+  if (outcome.usage?.fate === "strip") warnings.push(STRIPPED_WARNING);
+  return { labels, batches: outcome.batches, reason: dropReason(outcome), warnings };
+}
+
+/** Gives each reported profile the first error among the batches of its services, if any. */
+export function reportBatches(
+  report: ArrivalReport,
+  batches: readonly Batch[],
+  outcomes: readonly StoreOutcome[],
+): void {
+  const errors = new Map<string, StoreOutcome>();
+  for (const [index, { serviceName }] of batches.entries())
+    errors.set(serviceName, errors.get(serviceName) ?? outcomes[index]);
+  report.outcomes = (report.profiles ?? []).map((profile) =>
+    profile.batches?.map(({ serviceName }) => errors.get(serviceName)).find(Boolean),
+  );
+}
+
+/** Returns a warning for each kind of data that was lost in order to store a profile. */
+export function defectWarnings(counts: Partial<PrepareCounts>): string[] {
+  return DEFECT_WARNINGS.filter(([defect]) => (counts[defect] ?? 0) > 0).map(([, warning]) => warning);
+}
+
+function dropReason({ batches, counts, usage }: EncodedProfile): string | undefined {
+  if (batches.length > 0) return undefined;
+  if (usage?.fate === "drop") return "dropped_by_sampling_rules";
+  if (counts.relabelDroppedSamples > 0) return "dropped_by_relabel_rules";
+  return counts.droppedSampleTypes > 0 ? "dropped_by_sample_type_rules" : undefined;
+}

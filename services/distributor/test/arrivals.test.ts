@@ -330,6 +330,17 @@ describe("arrivals", () => {
     ]);
   });
 
+  it.each([
+    { body: "main;work 1\n", want: { outcome: ACCEPTED, format: "folded" } },
+    { body: "main;work 0\n", want: { reason: "empty" } },
+    { body: "", want: { reason: "empty" } },
+    { body: "FLR\0\0\x02\0\0", want: { reason: "malformed_profile", format: "jfr" } },
+  ])("describe a recording: $want", async ({ body, want }) => {
+    const sent = { path: "/ingest?name=api&sampleRate=x", type: "text/plain", body: Buffer.from(body) };
+    const warnings = expect.arrayContaining([expect.stringContaining("sampleRate=x")]);
+    expect(await arrivalsOf(sent)).toMatchObject([{ ...want, serviceName: "api", warnings }]);
+  });
+
   it("include errors that Connect raises by itself", async () => {
     const sent = { path: PUSH, type: "application/json", body: Buffer.from("{}") };
     expect(await arrivalsOf({ ...sent, headers: { "content-encoding": "lzma" } })).toMatchObject([

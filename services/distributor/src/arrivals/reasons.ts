@@ -87,7 +87,7 @@ const GENERAL_REMEDY = "correct the request, since sending it again unchanged wi
 
 /** Matches the punctuation in front of an instruction. */
 const REMEDY_START =
-  /[;:] (?=(?:add|attach|check|convert|enable|if|move|pass|raise|record|remove|rename|retry|send|set|shorten|split|update|upload|use)\b)/u;
+  /[;:] (?=(?:add|attach|change|check|convert|enable|if|move|pass|raise|record|remove|rename|retry|send|set|shorten|split|try|update|upload|use)\b)/u;
 
 /** Maps the flags and YAML keys that a message may mention to the names that we show. */
 const SETTINGS = settingNames([limitsSettings, distributorSettings, sharedSchemas.server]);

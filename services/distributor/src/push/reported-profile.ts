@@ -1,7 +1,8 @@
 import { STRIPPED_WARNING, type ArrivalReport, type ReportedProfile } from "../arrivals/report.ts";
 import type { Batch, StoreOutcome } from "../batch.ts";
-import type { PrepareCounts, PushedProfile } from "../prepare/index.ts";
-import type { EncodedOutcome, EncodedProfile } from "../worker/prepare-profiles.ts";
+import type { PrepareCounts } from "../prepare/index.ts";
+import type { EncodedProfile } from "../worker/prepare-profiles.ts";
+import type { Prepared, PreparedRecording } from "./prepared.ts";
 
 const DEFECT_WARNINGS = [
   ["truncatedStacks", "deep stacks were truncated (-validation.max-profile-stacktrace-depth)"],
@@ -12,14 +13,21 @@ const DEFECT_WARNINGS = [
 ] as const satisfies readonly (readonly [keyof PrepareCounts, string])[];
 
 /** Describes the result of preparing a profile for the list of arrivals. */
-export function reportedProfile(
-  { labels }: Pick<PushedProfile, "labels">,
-  outcome: EncodedOutcome,
-): ReportedProfile {
+export function reportedProfile({ profile: { labels }, outcome }: Prepared): ReportedProfile {
   if (outcome.type === "rejected") return { labels, reason: outcome.reason, message: outcome.message };
   const warnings = defectWarnings(outcome.counts);
   if (outcome.usage?.fate === "strip") warnings.push(STRIPPED_WARNING);
   return { labels, batches: outcome.batches, reason: dropReason(outcome), warnings };
+}
+
+export function reportRecording(
+  report: ArrivalReport,
+  { prepared, format, warnings }: Omit<PreparedRecording, "sizeBytes">,
+): void {
+  report.format = format;
+  report.warnings = [...(report.warnings ?? []), ...warnings];
+  // A recording without profiles keeps the labels from its URL.
+  if (prepared.length > 0) report.profiles = prepared.map(reportedProfile);
 }
 
 /** Gives each reported profile the first error among the batches of its services, if any. */

@@ -1111,6 +1111,7 @@ spec:
           image: "hearth:0.1.0"
           imagePullPolicy: IfNotPresent
           args:
+            - "-distributor.address=dns:///hearth-distributor-headless.hearth.svc.cluster.local.:9095"
             - "-metastore.address=dns:///hearth-metastore-headless.hearth.svc.cluster.local.:9095"
             - "-query-backend.address=dns:///hearth-query-backend-headless.hearth.svc.cluster.local.:9095"
             - "-runtime-config.file=/etc/hearth/overrides/overrides.yaml"

@@ -224,6 +224,7 @@ spec:
           image: "hearth:0.1.0"
           imagePullPolicy: IfNotPresent
           args:
+            - "-distributor.address=dns:///hearth-headless.hearth.svc.cluster.local.:9095"
             - "-metastore.min-ready-duration=0s"
             - "-metastore.raft.bind-address=:9099"
             - "-metastore.raft.bootstrap-peers=hearth-0.hearth-headless.hearth.svc.cluster.local.:9099"

@@ -238,6 +238,7 @@ spec:
           imagePullPolicy: IfNotPresent
           args:
             - "-admin-server.http-listen-address="
+            - "-distributor.address=dns:///hearth-headless.hearth.svc.cluster.local.:9095"
             - "-metastore.raft.bind-address=:9099"
             - "-metastore.raft.bootstrap-peers=hearth-0.hearth-headless.hearth.svc.cluster.local.:9099,hearth-1.hearth-headless.hearth.svc.cluster.local.:9099,hearth-2.hearth-headless.hearth.svc.cluster.local.:9099"
             - "-metastore.raft.dir=/data/.metastore/raft"

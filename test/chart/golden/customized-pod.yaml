@@ -226,6 +226,7 @@ spec:
           image: "registry.example.com/tools/hearth:20260101"
           imagePullPolicy: IfNotPresent
           args:
+            - "-distributor.address=dns:///a-name-that-is-much-too-lon-cb658e-headless.hearth.svc.example.internal.:9095"
             - "-metastore.min-ready-duration=1s"
             - "-metastore.raft.bind-address=:9099"
             - "-metastore.raft.bootstrap-peers=a-name-that-is-much-too-lon-cb658e-0.a-name-that-is-much-too-lon-cb658e-headless.hearth.svc.example.internal.:9099"

@@ -233,6 +233,7 @@ spec:
           image: "hearth:0.1.0"
           imagePullPolicy: IfNotPresent
           args:
+            - "-distributor.address=dns:///hearth-headless.hearth.svc.cluster.local.:9095"
             - "-metastore.raft.bind-address=:9099"
             - "-metastore.raft.bootstrap-peers=hearth-0.hearth-headless.hearth.svc.cluster.local.:9099,hearth-1.hearth-headless.hearth.svc.cluster.local.:9099,hearth-2.hearth-headless.hearth.svc.cluster.local.:9099"
             - "-metastore.raft.dir=/data/.metastore/raft"
@@ -346,6 +347,7 @@ spec:
         - path: { type: PathPrefix, value: /profiles/vcs.v1.VCSService }
         - path: { type: PathPrefix, value: /profiles/version.v1.Version }
         - path: { type: PathPrefix, value: /profiles/hearth.deletion.v1.ProfileDeletionService }
+        - path: { type: PathPrefix, value: /profiles/hearth.v1.ArrivalsService }
         - path: { type: PathPrefix, value: /profiles/grpc.health.v1.Health }
         - path: { type: PathPrefix, value: /profiles/ }
       timeouts:

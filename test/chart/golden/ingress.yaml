@@ -956,6 +956,7 @@ spec:
           image: "hearth:0.1.0"
           imagePullPolicy: IfNotPresent
           args:
+            - "-distributor.address=dns:///hearth-distributor-headless.hearth.svc.cluster.local.:9095"
             - "-metastore.address=dns:///hearth-metastore-headless.hearth.svc.cluster.local.:9095"
             - "-query-backend.address=dns:///hearth-query-backend-headless.hearth.svc.cluster.local.:9095"
             - "-runtime-config.file=/etc/hearth/overrides/overrides.yaml"
@@ -1428,6 +1429,9 @@ spec:
             pathType: ImplementationSpecific
             backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
           - path: /hearth.deletion.v1.ProfileDeletionService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
+          - path: /hearth.v1.ArrivalsService
             pathType: ImplementationSpecific
             backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
           - path: /grpc.health.v1.Health

@@ -176,6 +176,7 @@ spec:
           image: "hearth:0.1.0"
           imagePullPolicy: IfNotPresent
           args:
+            - "-distributor.address=dns:///hearth-headless.hearth.svc.cluster.local.:9095"
             - "-memberlist.rejoin-interval=30s"
             - "-metastore.min-ready-duration=0s"
             - "-metastore.raft.bind-address=:9099"
@@ -319,6 +320,9 @@ spec:
             pathType: Prefix
             backend: { service: { name: hearth, port: { number: 4040 } } }
           - path: /hearth.deletion.v1.ProfileDeletionService
+            pathType: Prefix
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /hearth.v1.ArrivalsService
             pathType: Prefix
             backend: { service: { name: hearth, port: { number: 4040 } } }
           - path: /grpc.health.v1.Health

@@ -52,7 +52,7 @@ const IDLE_TIMEOUT_MS = 60_000;
  * all accepted profiles have been sent to segment writers.
  */
 export class DistributorService implements AsyncDisposable {
-  /** Records arrivals. Its observer belongs on the public port, its service on the internal port. */
+  /** The recorder's observer belongs on the public port, its service on the internal port. */
   readonly arrivals: ArrivalRecorder;
   readonly #deps: DistributorServiceDeps;
   readonly #ownThreads: Threads | undefined;

@@ -33,7 +33,7 @@ const MAX_LISTED_PER_REQUEST = 50;
 const EMPTY_LOG_BYTES = 1500;
 const SERVICE_BYTES = 160;
 
-/** The latest arrivals of one tenant at one distributor. All collections are ordered oldest first. */
+/** The latest arrivals of one tenant at one distributor. Collections are ordered oldest first. */
 export class ArrivalLog {
   readonly #id: string;
   readonly #accepted: Entry[] = [];

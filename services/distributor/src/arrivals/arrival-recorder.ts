@@ -28,7 +28,7 @@ const OUTCOME_LABELS = new Map<ArrivalOutcome, string>([
 
 const reports = new WeakMap<IncomingMessage, ArrivalReport>();
 
-/** Returns the report to fill in for a request. Calls within the process get one that is ignored. */
+/** Returns the report to fill in for a request. In-process calls get one that is ignored. */
 export function reportOf(request: IncomingMessage | undefined): ArrivalReport {
   return (request && reports.get(request)) ?? {};
 }
@@ -49,7 +49,7 @@ export class ArrivalRecorder {
     reports.set(request, {});
     return (failure) => {
       const known = reportOf(request);
-      // An idle connection may hold on to its last request, and the report refers to whole profiles.
+      // An idle connection may keep its last request, and the report refers to whole profiles.
       reports.delete(request);
       const tenant = this.#tenantOf(request);
       if (tenant === undefined) return this.#count("", "no_tenant", 1);

@@ -1,4 +1,4 @@
-/** The rules for which arrivals are kept. They apply to each distributor and to the whole cluster. */
+/** These rules decide which arrivals are kept, both at each distributor and after merging. */
 import { hash } from "node:crypto";
 import type { Arrival } from "@hearth/proto/hearth/v1";
 import { patternOf } from "./reasons.ts";

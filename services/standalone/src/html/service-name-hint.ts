@@ -1,6 +1,6 @@
 import { escapeHtml } from "./escape-html.ts";
 
-/** Explains how to name a service if any of `serviceNames` is a placeholder. Otherwise returns "". */
+/** Explains how to name a service if any of the names is a placeholder. Otherwise returns "". */
 export function serviceNameHint(serviceNames: readonly string[]): string {
   const unnamed = serviceNames.find((name) => name.startsWith("unknown_service"));
   if (unnamed === undefined) return "";

@@ -1,3 +1,4 @@
+export { ArrivalCollector, type KnownDistributors } from "./arrivals/arrival-collector.ts";
 export { decodingThreads, distributorSettings, type DistributorSettings } from "./config.ts";
 export { debugInfoSettings } from "./debug-info/config.ts";
 export { DebugInfoReceiver } from "./debug-info/service.ts";

@@ -1,10 +1,10 @@
 /** Tests how `/ingest` names, dates, splits and limits files in formats other than pprof. */
-import { gzipSync } from "node:zlib";
+import { readFileSync } from "node:fs";
+import { gunzipSync, gzipSync } from "node:zlib";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import { CHUNK_NANOS, State, writeJfr, type ChunkSketch } from "../../../libs/formats/test/jfr/jfr-writer.ts";
-import { realFile } from "../../../libs/formats/test/real-files.ts";
+import { CHUNK_NANOS, State, writeJfr, type ChunkSketch } from "@hearth/testing/jfr";
 import { rowView } from "./prepare/prepared-view.ts";
 import { NOW_MS, NOW_NANOS, testBench, type Setup, type TestBench } from "./support/fakes.ts";
 import { form, pprof, storedLabels, upload, type Upload } from "./support/upload.ts";
@@ -133,7 +133,7 @@ describe("a recording", () => {
 
   it("does not reveal system properties or the command line", async () => {
     const secrets = /java\.vm\.specification\.vendor|StartFlightRecording/;
-    const body = realFile("jdk17-default.jfr");
+    const body = gunzipSync(readFileSync(new URL("../../../test/profiles/files/jdk17-default.jfr.gz", import.meta.url)));
     const bench = testBench();
     const response = await send(bench, { body, query: { from: "now" } });
     const stored = bench.writer.requests.flatMap(({ batches = [] }) => batches.map(({ columns }) => columns!));

@@ -53,7 +53,7 @@ const BUILD = { version, revision: "", branch: "", buildUser: "", buildDate: "" 
 const UNSUPPORTED_SERVICES = [AdHocProfileService, VCSService];
 
 /** The services and routes that one listener serves, and how it identifies tenants. */
-type ListenerContent = Pick<ServerDeps, "services" | "routes" | "resolveTenants"> & {
+type ListenerContent = Pick<ServerDeps, "services" | "routes" | "resolveTenants" | "observer"> & {
   readonly health?: HealthStatus;
 };
 
@@ -302,6 +302,7 @@ export class HearthProcess implements AsyncDisposable {
         ...(hasMoved ? [] : parts.flatMap((part) => part.operatorRoutes)),
         this.#operations({ probesOnly: hasMoved }),
       ],
+      observer: parts.find((part) => part.observer)?.observer,
       resolveTenants: this.#context.resolveTenants,
     };
   }

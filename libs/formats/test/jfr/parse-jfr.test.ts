@@ -3,7 +3,7 @@ import { normalizeClassName } from "../../src/jfr/class-names.ts";
 import { parseJfr, type JfrOptions } from "../../src/jfr/parse-jfr.ts";
 import { realFile, realFileNames, stacksOf } from "../real-files.ts";
 import { COUNTING_RATE_HZ, differencesFromJdk, type StacksByType } from "./jdk-answers.ts";
-import { EXECUTION_SAMPLE_ID, pool, STACK, State, writeJfr, type ChunkSketch } from "./jfr-writer.ts";
+import { EXECUTION_SAMPLE_ID, pool, STACK, State, writeJfr, type ChunkSketch } from "@hearth/testing/jfr";
 
 const SAMPLE = ["jdk.ExecutionSample", 0, 2, State.runnable] as const;
 const ONE_SAMPLE = { "process_cpu:cpu": { "App.main;App.work": 10e6 } };

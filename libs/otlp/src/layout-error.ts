@@ -2,7 +2,7 @@ import { InvalidArgumentError } from "@hearth/errors";
 import type { OtlpDictionary, OtlpProfile, OtlpResource } from "./otlp-export.ts";
 
 const SUPPORTED_LAYOUT =
-  "OTLP 1.10 or later (OpenTelemetry Collector 0.148) is recommended, and 1.8 (Collector 0.136) is the minimum";
+  "OTLP 1.10 or later (OpenTelemetry Collector 0.148) is recommended, and 1.8 (Collector 0.136) is the minimum; async-profiler must be 4.3 or later";
 
 /**
  * Creates the error for an export from an OTLP version that is too old. The message says which

@@ -60,6 +60,8 @@ export interface OtlpProfile {
    * payload itself.
    */
   readonly originalPayloadBytes: number;
+  /** The `original_payload_format`, such as `jfr`, or an empty string if there is none. */
+  readonly originalPayloadFormat: string;
   /**
    * The start of this profile's samples. They occupy the range `[firstSample, endSample)` of the
    * export's `samples`.

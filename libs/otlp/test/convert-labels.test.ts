@@ -5,7 +5,6 @@ import {
   buildServices,
   convertOtlpExport,
   decodeOtlpExport,
-  DEFAULT_ATTRIBUTE_POLICY,
   DEFAULT_CONVERT_LIMITS,
   type ConvertedExport,
   type ConvertOptions,
@@ -129,6 +128,30 @@ describe("labels of resources and scopes", () => {
   });
 });
 
+describe("the service name", () => {
+  const serviceIn = (converted: ConvertedExport): string | undefined =>
+    /service_name=([^ }]+)/u.exec(labelSets(converted)[0]!)?.[1];
+
+  it.each<[Record<string, string>, string]>([
+    [{ "k8s.deployment.name": "d", "service.name": "s" }, "s"],
+    [{ "k8s.deployment.name": "d", "process.environment_variable.OTEL_SERVICE_NAME": "e" }, "e"],
+    [{ "k8s.container.name": "c", "k8s.replicaset.name": "r", "k8s.deployment.name": "d" }, "d"],
+    [{ "k8s.container.name": "c", "k8s.statefulset.name": "s" }, "s"],
+    [{ "k8s.container.name": "c", "k8s.daemonset.name": "d" }, "d"],
+    [{ "k8s.job.name": "j", "k8s.cronjob.name": "c" }, "c"],
+    [{ "k8s.replicaset.name": "web-shop-7d9f8b6c54" }, "web-shop"],
+    [{ "k8s.replicaset.name": "web-frontend" }, "web-frontend"],
+    [{ "k8s.job.name": "backup-29123456" }, "backup"],
+    [{ "process.executable.name": "java", "k8s.container.name": "c" }, "c"],
+    [{ "service.name": "unknown_service:java", "k8s.container.name": "c" }, "c"],
+    [{ "service.name": "unknown_service:java", "process.executable.name": "x" }, "unknown_service:java"],
+    [{ "service.name": "", "k8s.pod.name": "p-1", "container.id": "ab12" }, "unknown_service"],
+  ])("of %j is %s, even if no attribute becomes a label", (attributes, want) => {
+    const resource = Object.entries(attributes).map(([key, value]) => text(key, value));
+    expect(serviceIn(convert({ resource }, { attributes: { allowed: [], denied: ["*"] } }))).toBe(want);
+  });
+});
+
 describe("labels of samples", () => {
   const samples = [
     { values: [1], attributeIndices: [1] },
@@ -150,7 +173,7 @@ describe("labels of samples", () => {
   it.each<{ name: string; options: Partial<ConvertOptions>; want: readonly string[] }>([
     {
       name: "custom exclusions",
-      options: { attributes: { excluded: ["thread.name"] } },
+      options: { attributes: { allowed: ["*", "thread.id"], denied: ["thread.name"] } },
       want: [
         "{service_name=unknown_service}",
         "{service_name=unknown_service thread.id=7}",
@@ -159,7 +182,7 @@ describe("labels of samples", () => {
     },
     {
       name: "no sample attributes",
-      options: { attributes: { ...DEFAULT_ATTRIBUTE_POLICY, onlyFromSamples: [] } },
+      options: { attributes: { allowed: ["k8s.*"], denied: [] } },
       want: ["{service_name=unknown_service}", "{service_name=own}"],
     },
   ])("follow the policy: $name", ({ options, want }) => {

@@ -18,7 +18,7 @@ describe("rejections", () => {
       name: "only an original payload",
       samples: [],
       profile: { sampleType: null, originalPayloadFormat: "pprof", originalPayload: "AQID" },
-      want: /only an original_payload of 3 bytes, which is ignored; .+ \/ingest/,
+      want: /only an original_payload of 3 bytes in the format "?pprof"?, .+ \/ingest.+format=pprof/,
     },
     {
       name: "only an original payload, with a type",

@@ -118,6 +118,18 @@ const ingestion = {
     default: "first",
     doc: "When the built-in relabeling rules run: before the tenant's own (first), after them (last), or never (disabled).",
   }),
+  otlpAllowedAttributes: setting.list({
+    flag: "distributor.otlp.allowed-attributes",
+    yaml: "limits.otlp_allowed_attributes",
+    default: [],
+    doc: "OpenTelemetry attributes of resources, scopes and samples that become labels: keys, or prefixes followed by *. Empty: all. Process and thread IDs, command lines and environment variables only become labels if their full key is listed.",
+  }),
+  otlpDeniedAttributes: setting.list({
+    flag: "distributor.otlp.denied-attributes",
+    yaml: "limits.otlp_denied_attributes",
+    default: [],
+    doc: "OpenTelemetry attributes that never become labels, even if they are allowed: keys, or prefixes followed by *.",
+  }),
   sampleTypeRelabelRules: setting.structured<RelabelRule[]>({
     flag: "distributor.sample-type-relabeling-rules",
     yaml: "limits.sample_type_relabeling_rules",

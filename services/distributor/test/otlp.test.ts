@@ -150,6 +150,51 @@ describe("OTLP over HTTP", () => {
     expect([await defects("long_label_value"), await defects("excess_label")]).toEqual([1, 1]);
   });
 
+  it.each([
+    { allowed: [], denied: [], want: "host.name k8s.pod.name k8s.pod.uid service.name" },
+    { allowed: ["k8s.*", "process.*"], denied: ["k8s.pod.uid"], want: "k8s.pod.name" },
+    { allowed: ["*", "process.pid"], denied: ["k8s.*"], want: "host.name process.pid service.name" },
+  ])("applies the tenant's lists: allow $allowed, deny $denied", async ({ allowed, denied, want }) => {
+    const bench = testBench({ limits: { otlpAllowedAttributes: allowed, otlpDeniedAttributes: denied } });
+    const attributes = { "host.name": "h", "k8s.pod.name": "p", "k8s.pod.uid": "u", "process.pid": "1" };
+    await post(bench, binary(exportOf([cpuProfile], "api", attributes)));
+    const names = bench.writer.columns[0]!.series[0]!.labels.map(({ name }) => name);
+    expect(names.filter((name) => name.includes(".")).join(" ")).toBe(want);
+    expect(bench.writer.services).toEqual(["api"]);
+  });
+
+  it.each([
+    { own: "", want: "shop" },
+    { own: "api", want: "api" },
+  ])("takes what a resource lacks from the name parameter: $want", async ({ own, want }) => {
+    const bench = testBench();
+    const body = binary(exportOf([cpuProfile], own, { env: "dev" }));
+    const response = await post(bench, body, {}, "/v1development/profiles?name=shop{env=prod,region=eu}");
+    expect(response.rawPayload).toHaveLength(0);
+    expect(bench.writer.services).toEqual([want]);
+    const { labels } = bench.writer.columns[0]!.series[0]!;
+    expect(labels).toContainEqual({ name: "env", value: "dev" });
+    expect(labels).toContainEqual({ name: "region", value: "eu" });
+  });
+
+  it("explains how to set a service name, but only if no resource has one", async () => {
+    const bench = testBench();
+    const unnamed = exportOf([cpuProfile], "");
+    expect((await post(bench, json(unnamed), isJson)).json()).toEqual({
+      partialSuccess: { errorMessage: expect.stringMatching(/no service name.+service\.name.+\?name=/u) },
+    });
+    expect(bench.writer.services).toEqual(["unknown_service"]);
+    const both = { ...sent, resourceProfiles: [...unnamed.resourceProfiles, ...sent.resourceProfiles] };
+    expect((await post(bench, json(both), isJson)).json()).toEqual({});
+  });
+
+  it("counts rejected profiles beyond those that it lists", async () => {
+    const profiles = Array.from({ length: 1001 }, () => ({ originalPayload: Uint8Array.of(1) }));
+    const response = await post(testBench(), binary(exportOf(profiles)));
+    expect(response.statusCode).toBe(400);
+    expect(response.payload).toContain("1001 of 1001 profiles were refused");
+  });
+
   it("responds in the encoding of the request", async () => {
     const asBinary = await post(testBench(), binary(sent));
     expect(asBinary.headers["content-type"]).toBe("application/x-protobuf");

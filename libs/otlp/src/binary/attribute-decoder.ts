@@ -86,7 +86,8 @@ function readScalar(reader: WireReader, tag: number, limit: number): OtlpAttribu
   }
 }
 
-function readText(reader: WireReader, limit: number): string {
+/** Decodes the string at the current position, which must end at or before `limit`. */
+export function readText(reader: WireReader, limit: number): string {
   const end = reader.nestedEnd(limit);
   const text = decoder.decode(reader.bytes.subarray(reader.position, end));
   reader.position = end;

@@ -14,7 +14,7 @@ import {
 } from "../otlp-export.ts";
 import { SamplesBuilder } from "../samples-builder.ts";
 import { Uint32List } from "../uint32-list.ts";
-import { readKeyValue } from "./attribute-decoder.ts";
+import { readKeyValue, readText } from "./attribute-decoder.ts";
 import { readDictionary } from "./dictionary-decoder.ts";
 import { readSample } from "./sample-decoder.ts";
 import { detectSampleLayout } from "./sample-layout.ts";
@@ -133,6 +133,7 @@ class ExportDecoder {
       durationNanos: 0n,
       id: undefined as string | undefined,
       originalPayloadBytes: 0,
+      originalPayloadFormat: "",
       firstSample: this.#sampleStart.count,
       endSample: 0,
     };
@@ -163,6 +164,9 @@ class ExportDecoder {
           reader.position = idEnd;
           break;
         }
+        case bytesTag(9):
+          profile.originalPayloadFormat = readText(reader, end);
+          break;
         case bytesTag(10): {
           const payloadEnd = reader.nestedEnd(end);
           profile.originalPayloadBytes = payloadEnd - reader.position;

@@ -29,8 +29,11 @@ export interface SampleRanges {
  * Detects which field layout an export uses by examining its samples. Fields 3 and 4 have different
  * wire types in the two layouts, so the first sample nearly always settles the question.
  *
- * If no sample has field 3 or 4, we look at field 2, which holds values in the earlier layout and
- * attribute indexes in the current layout:
+ * That doesn't hold for async-profiler, which writes lists of one element unpacked, so that they
+ * look like a link index. We then check whether the number can be a link at all.
+ *
+ * If that leaves the question open, we look at field 2, which holds values in the earlier layout
+ * and attribute indexes in the current layout:
  *
  * - If the sample has no timestamps, field 2 must hold values, because every sample needs either
  *   values or timestamps.
@@ -63,41 +66,61 @@ export interface SampleTables {
 
 type Evidence = "current" | "earlier" | "may be current" | "hardly current";
 
-function examineSample(
-  reader: WireReader,
-  end: number,
-  { attributeCount, linkCount }: SampleTables,
-): Evidence {
-  let hasField2 = false;
-  let hasTimestamps = false;
-  let mayBeAttributes = true;
-  let linkOrValue = -1;
+/** The fields of a sample whose wire types fit both layouts. */
+interface AmbiguousSample {
+  field2: "absent" | "packed" | "unpacked";
+  /** Whether all numbers in field 2 are valid attribute indexes. */
+  mayBeAttributes: boolean;
+  field3: number | undefined;
+  field4: number | undefined;
+  hasTimestamps: boolean;
+}
+
+function examineSample(reader: WireReader, end: number, tables: SampleTables): Evidence {
+  const sample: AmbiguousSample = {
+    field2: "absent",
+    mayBeAttributes: true,
+    field3: undefined,
+    field4: undefined,
+    hasTimestamps: false,
+  };
   while (reader.position < end) {
     const tag = reader.uint32();
     if (tag === bytesTag(3)) return "earlier";
-    if (tag === numberTag(4)) {
-      reader.varint();
-      // The field occurs more than once, so it must be an unpacked list.
-      if (linkOrValue >= 0) return "current";
-      linkOrValue = reader.high * 2 ** 32 + reader.low;
-      continue;
+    if (tag === bytesTag(4)) return "current";
+    if (tag === numberTag(3)) {
+      // A field that occurs more than once must be an unpacked list.
+      if (sample.field3 !== undefined) return "earlier";
+      sample.field3 = reader.uint32();
+    } else if (tag === numberTag(4)) {
+      if (sample.field4 !== undefined) return "current";
+      sample.field4 = reader.uint32();
+    } else if (tag === bytesTag(2) || tag === numberTag(2)) {
+      sample.field2 = tag === bytesTag(2) ? "packed" : "unpacked";
+      if (!areAttributes(reader, tag, end, tables.attributeCount)) sample.mayBeAttributes = false;
+    } else {
+      sample.hasTimestamps ||= tag === bytesTag(5) || tag === fixedTag(5);
+      reader.skip(tag, end);
     }
-    if (tag === numberTag(3) || tag === bytesTag(4)) return "current";
-    if (tag === bytesTag(2) || tag === numberTag(2)) {
-      hasField2 = true;
-      mayBeAttributes = areAttributes(reader, tag, end, attributeCount) && mayBeAttributes;
-      continue;
-    }
-    hasTimestamps ||= tag === bytesTag(5) || tag === fixedTag(5);
-    reader.skip(tag, end);
   }
   reader.closeAt(end);
-  // A single number in field 4 is either a link (earlier layout) or an unpacked value (current
-  // layout). It must be a value if it is too large for a link index, or if the sample has no other
-  // values and no timestamps. Otherwise, we assume that it is a link.
-  if (linkOrValue >= 0)
-    return (!hasField2 && !hasTimestamps) || linkOrValue >= linkCount ? "current" : "earlier";
-  if (!hasField2) return "may be current";
+  return weigh(sample, tables);
+}
+
+function weigh(sample: AmbiguousSample, { linkCount }: SampleTables): Evidence {
+  const { field2, field3, field4, hasTimestamps, mayBeAttributes } = sample;
+  if (field4 !== undefined) {
+    // The number is a value if it cannot be a link, or if the sample would otherwise be empty.
+    if (field4 >= linkCount || (field2 === "absent" && !hasTimestamps)) return "current";
+    // A sender that packs field 2 would also pack its values.
+    return field2 !== "packed" && mayBeAttributes && !hasTimestamps ? "may be current" : "hardly current";
+  }
+  if (field3 !== undefined) {
+    // The number is an attribute if there are no links, or if field 2 has to hold the values.
+    const isAttribute = (field3 > 0 && linkCount === 0) || (field2 !== "absent" && !hasTimestamps);
+    return isAttribute ? "earlier" : "current";
+  }
+  if (field2 === "absent") return "may be current";
   return hasTimestamps && mayBeAttributes ? "may be current" : "hardly current";
 }
 

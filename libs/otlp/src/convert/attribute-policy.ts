@@ -1,24 +1,24 @@
 /**
  * Selects which attributes become labels. High-cardinality attributes should be excluded, because
- * every distinct label set creates a new series.
+ * every distinct label set creates a new series. A pattern is a key, or a prefix followed by `*`.
  */
 export interface AttributePolicy {
-  /** Keys that never become labels. A key that ends in `*` excludes all keys with that prefix. */
-  readonly excluded: readonly string[];
   /**
-   * If set, only these sample attributes become labels. Attributes of resources and scopes are not
-   * affected.
+   * If not empty, only attributes that match these patterns become labels. A key that is listed in
+   * full is also exempt from {@link DENIED_BY_DEFAULT}.
    */
-  readonly onlyFromSamples?: readonly string[];
+  readonly allowed: readonly string[];
+  /** Attributes that match these patterns never become labels, even if they are allowed. */
+  readonly denied: readonly string[];
 }
 
+export const DEFAULT_ATTRIBUTE_POLICY: AttributePolicy = { allowed: [], denied: [] };
+
 /**
- * The default policy excludes attributes with many distinct values, such as timestamps and the IDs
- * of threads, CPUs and processes. It also excludes span IDs, which are stored as links. No sample
- * values are lost, because samples that differ only in excluded attributes are summed.
+ * Attributes that have many distinct values or may contain secrets, and span IDs, which are stored
+ * as links. No values are lost, because samples that differ only in these attributes are summed.
  */
-export const DEFAULT_ATTRIBUTE_POLICY: AttributePolicy = {
-  excluded: [
+const DENIED_BY_DEFAULT = [
     "cpu.logical_number",
     "thread.id",
     "tid",
@@ -40,31 +40,31 @@ export const DEFAULT_ATTRIBUTE_POLICY: AttributePolicy = {
     "span.id",
     "trace_id",
     "trace.id",
-  ],
-};
+  ];
 
 export class AttributeFilter {
-  readonly #excluded: ReadonlySet<string>;
-  readonly #excludedPrefixes: readonly string[];
-  readonly #onlyFromSamples: ReadonlySet<string> | undefined;
+  readonly #policy: AttributePolicy;
+  readonly #isAllowed: (key: string) => boolean;
+  readonly #isDenied: (key: string) => boolean;
+  readonly #isDeniedByDefault = matcherOf(DENIED_BY_DEFAULT);
 
-  constructor({ excluded, onlyFromSamples }: AttributePolicy) {
-    this.#excluded = new Set(excluded);
-    this.#excludedPrefixes = excluded
-      .filter((key) => key.endsWith("*"))
-      .map((pattern) => pattern.slice(0, -1));
-    this.#onlyFromSamples = onlyFromSamples === undefined ? undefined : new Set(onlyFromSamples);
+  constructor(policy: AttributePolicy) {
+    this.#policy = policy;
+    this.#isAllowed = matcherOf(policy.allowed.length === 0 ? ["*"] : policy.allowed);
+    this.#isDenied = matcherOf(policy.denied);
   }
 
-  /** Whether an attribute of a resource or scope becomes a label. */
+  /** Returns whether the attribute with the given key becomes a label. */
   keeps(key: string): boolean {
     // Skip empty keys, and label names that are reserved for the server.
     if (key === "" || key.startsWith("__") || key === "service_name") return false;
-    return !this.#excluded.has(key) && !this.#excludedPrefixes.some((prefix) => key.startsWith(prefix));
+    if (this.#isDenied(key)) return false;
+    return this.#isDeniedByDefault(key) ? this.#policy.allowed.includes(key) : this.#isAllowed(key);
   }
+}
 
-  /** Returns whether the sample attribute with the given key becomes a label. */
-  keepsOfSample(key: string): boolean {
-    return (this.#onlyFromSamples?.has(key) ?? true) && this.keeps(key);
-  }
+function matcherOf(patterns: readonly string[]): (key: string) => boolean {
+  const keys = new Set(patterns);
+  const prefixes = patterns.filter((pattern) => pattern.endsWith("*")).map((pattern) => pattern.slice(0, -1));
+  return (key) => keys.has(key) || prefixes.some((prefix) => key.startsWith(prefix));
 }

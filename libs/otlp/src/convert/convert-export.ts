@@ -1,9 +1,10 @@
-import type { Labels } from "@hearth/labels";
+import { shorten } from "@hearth/errors";
+import type { Label, Labels } from "@hearth/labels";
 import { excessiveTotal } from "@hearth/profile";
 import { hasOnlyPayload } from "../layout-error.ts";
 import type { OtlpExport, OtlpProfile, OtlpResource, OtlpScope } from "../otlp-export.ts";
 import { AttributeFilter, DEFAULT_ATTRIBUTE_POLICY, type AttributePolicy } from "./attribute-policy.ts";
-import { AttributeReader } from "./attribute-reader.ts";
+import { AttributeReader, type TextAttribute } from "./attribute-reader.ts";
 import {
   MAX_REJECTIONS,
   RejectedProfile,
@@ -28,6 +29,8 @@ export interface ConvertOptions {
   readonly nowNanos: bigint;
   readonly limits: ConvertLimits;
   readonly attributes?: AttributePolicy;
+  /** Attributes that apply to every resource, unless it has its own with the same key. */
+  readonly defaultAttributes?: readonly Label[] | undefined;
   /**
    * Relabels and validates a label set. Results are cached separately for each OTLP resource and
    * scope. If this function is omitted, label sets are left unchanged.
@@ -62,6 +65,7 @@ class ExportConverter {
   readonly #options: ConvertOptions;
   readonly #reader: AttributeReader;
   readonly #filter: AttributeFilter;
+  readonly #defaultAttributes: readonly TextAttribute[];
   readonly #kinds: KindReader;
   readonly #symbols: SymbolsConverter;
   readonly #links: LinkConverter;
@@ -84,6 +88,7 @@ class ExportConverter {
     this.#options = options;
     this.#reader = new AttributeReader(dictionary.strings, dictionary.attributes);
     this.#filter = new AttributeFilter(options.attributes ?? DEFAULT_ATTRIBUTE_POLICY);
+    this.#defaultAttributes = (options.defaultAttributes ?? []).map(({ name, value }) => ({ key: name, value }));
     this.#kinds = new KindReader(dictionary.strings, this.#reader);
     this.#symbols = new SymbolsConverter(dictionary, this.#reader, options.limits);
     this.#links = new LinkConverter(dictionary.links);
@@ -107,11 +112,13 @@ class ExportConverter {
   }
 
   #convertScope(resource: OtlpResource, scope: OtlpScope): void {
+    if (scope.profiles.length === 0) return;
     const labels = new ScopeLabels(
       { resource, scope },
       {
         reader: this.#reader,
         filter: this.#filter,
+ defaultAttributes: this.#defaultAttributes,
         maxLabelNamesPerSeries: this.#options.limits.maxLabelNamesPerSeries,
         prepareLabels: this.#options.prepareLabels ?? ((set) => set),
       },
@@ -152,7 +159,7 @@ class ExportConverter {
       head: {
         sampleTypes: [kind.sampleType],
         periodType: kind.periodType,
-        period: kind.periodType === undefined ? 0 : Number(period),
+        period: kind.periodType === undefined ? 0 : Math.max(0, Number(period)),
         timeNanos,
         durationNanos: durationNanos === 0n ? DEFAULT_DURATION_NANOS : Number(durationNanos),
       },
@@ -243,9 +250,11 @@ function checkTotal(groups: readonly GroupBuilder[], { sampleType }: ProfileKind
   if (reason !== undefined) throw new RejectedProfile(reason);
 }
 
-function unreadPayload({ originalPayloadBytes }: OtlpProfile): RejectedProfile {
+function unreadPayload({ originalPayloadBytes, originalPayloadFormat }: OtlpProfile): RejectedProfile {
+  const format = originalPayloadFormat === "" ? "an unnamed format" : `the format ${shorten(originalPayloadFormat)}`;
+  const known = /^(?:pprof|jfr)/u.exec(originalPayloadFormat.toLowerCase());
   return new RejectedProfile(
-    `profile has no samples, only an original_payload of ${originalPayloadBytes} bytes, which is ignored; send the profile as ` +
-      "samples, or send a pprof payload to /ingest?format=pprof",
+    `profile has no samples, only an original_payload of ${originalPayloadBytes} bytes in ${format}, which is not supported; ` +
+      `send the profile as samples, or send the payload to /ingest?name=my-service${known ? `&format=${known[0]}` : ""}`,
   );
 }

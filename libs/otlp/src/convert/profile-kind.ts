@@ -1,4 +1,5 @@
 import type { TypeAndUnit } from "@hearth/profile";
+import { asyncProfilerTypes } from "./async-profiler.ts";
 
 /** The name of a profile, and what its values measure. */
 export interface ProfileKind {
@@ -58,7 +59,8 @@ const NAME_OF_PERIOD_TYPE: ReadonlyMap<string, string> = new Map([
 /**
  * Derives a profile's kind from its sample type and period type. CPU sample counts (`samples:count`
  * with the period type `cpu:nanoseconds`) are converted to CPU time, to match Go's own profiles.
- * Any other profile takes the first name that applies from this list:
+ * The types of async-profiler are translated. Any other profile takes the first name that applies
+ * from this list:
  *
  * 1. The period type, if it is a well-known profile name.
  * 2. The well-known name associated with the sample type, or else with the period type.
@@ -69,6 +71,8 @@ const NAME_OF_PERIOD_TYPE: ReadonlyMap<string, string> = new Map([
  * @param periodType - the period type, or `undefined` if the profile has no period.
  */
 export function profileKind(sampleType: TypeAndUnit, periodType: TypeAndUnit | undefined): ProfileKind {
+  const translated = asyncProfilerTypes(sampleType, periodType);
+  if (translated) return { ...translated, hasManyValues: false };
   if (isCountedCpu(sampleType, periodType)) {
     const cpuTime = { type: "cpu", unit: "nanoseconds" };
     return {
@@ -90,7 +94,7 @@ export function profileKind(sampleType: TypeAndUnit, periodType: TypeAndUnit | u
 
 function isCountedCpu(sampleType: TypeAndUnit, periodType: TypeAndUnit | undefined): boolean {
   return (
-    sampleType.type === "samples" &&
+    (sampleType.type === "samples" || sampleType.type === "cpu") &&
     sampleType.unit === "count" &&
     periodType?.type === "cpu" &&
     periodType.unit === "nanoseconds"

@@ -1,6 +1,8 @@
 import { indexOutOfRange, RejectedProfile } from "./converted-export.ts";
 import type { AttributeFilter } from "./attribute-policy.ts";
 import type { AttributeReader, TextAttribute } from "./attribute-reader.ts";
+import { withoutThreadId } from "./async-profiler.ts";
+import { namesService, NO_SERVICE, serviceOf, type ServiceCandidate } from "./service-name.ts";
 
 /**
  * The labels that a sample's own attributes contribute to its series. Instances are interned, so
@@ -9,14 +11,11 @@ import type { AttributeReader, TextAttribute } from "./attribute-reader.ts";
 export interface SampleSeries {
   /** The attributes that become labels, sorted by key and without duplicate keys. */
   readonly attributes: readonly TextAttribute[];
-  /**
-   * The sample's `service.name` attribute, which overrides the resource's service name. This is an
-   * empty string if the sample has no such attribute.
-   */
-  readonly service: string;
+  /** The best service name in the sample's attributes. It wins a tie with the resource's. */
+  readonly service: ServiceCandidate;
 }
 
-const NO_ATTRIBUTES: SampleSeries = { attributes: [], service: "" };
+const NO_ATTRIBUTES: SampleSeries = { attributes: [], service: NO_SERVICE };
 const SERVICE_KEY = "service.name";
 
 /**
@@ -28,6 +27,7 @@ export class SampleAttributes {
   readonly #filter: AttributeFilter;
   readonly #byIndexes = new Map<string, SampleSeries>();
   readonly #byContent = new Map<string, SampleSeries>();
+  readonly #relevant = new Map<number, TextAttribute | null>();
   readonly #numbers = new Map<string, number>();
 
   constructor(reader: AttributeReader, filter: AttributeFilter) {
@@ -42,8 +42,10 @@ export class SampleAttributes {
    * @throws {RejectedProfile} if an index is out of range.
    */
   seriesOf(indexes: Uint32Array): SampleSeries {
-    if (indexes.length === 0) return NO_ATTRIBUTES;
-    const key = indexes.join();
+    // Leave out attributes such as `thread.id`, which would make nearly every key unique.
+    let key = "";
+    for (const index of indexes) if (this.#relevantAttribute(index)) key += `${index},`;
+    if (key === "") return NO_ATTRIBUTES;
     const known = this.#byIndexes.get(key);
     if (known !== undefined) return known;
     const series = this.#resolve(indexes);
@@ -53,14 +55,21 @@ export class SampleAttributes {
 
   #resolve(indexes: Uint32Array): SampleSeries {
     const kept = new Map<string, string>();
-    let service = "";
-    for (const index of indexes) {
-      const { key, value } = this.#attribute(index);
-      if (value === "") continue;
-      if (key === SERVICE_KEY) service ||= value;
-      else if (!kept.has(key) && this.#filter.keepsOfSample(key)) kept.set(key, value);
-    }
-    return this.#intern(kept, service);
+    const attributes = [...indexes].flatMap((index) => this.#relevantAttribute(index) ?? []);
+    for (const { key, value } of attributes)
+      if (key !== SERVICE_KEY && !kept.has(key) && this.#filter.keeps(key)) kept.set(key, value);
+    return this.#intern(kept, serviceOf(attributes));
+  }
+
+  /** Returns an attribute, or null if it affects neither the labels nor the service name. */
+  #relevantAttribute(index: number): TextAttribute | null {
+    const known = this.#relevant.get(index);
+    if (known !== undefined) return known;
+    const { key, value: sent } = this.#attribute(index);
+    const value = key === "thread.name" ? withoutThreadId(sent) : sent;
+    const attribute = value !== "" && (this.#filter.keeps(key) || namesService(key)) ? { key, value } : null;
+    this.#relevant.set(index, attribute);
+    return attribute;
   }
 
   #attribute(index: number): TextAttribute {
@@ -74,15 +83,15 @@ export class SampleAttributes {
     );
   }
 
-  #intern(kept: ReadonlyMap<string, string>, service: string): SampleSeries {
+  #intern(kept: ReadonlyMap<string, string>, service: ServiceCandidate): SampleSeries {
     const attributes = Array.from(kept, ([key, value]) => ({ key, value })).sort((a, b) =>
       a.key < b.key ? -1 : 1,
     );
     const numbers = attributes.flatMap(({ key, value }) => [this.#number(key), this.#number(value)]);
-    const content = [this.#number(service), ...numbers].join();
+    const content = [this.#number(service.name), service.rank, ...numbers].join();
     const known = this.#byContent.get(content);
     if (known !== undefined) return known;
-    const series = attributes.length === 0 && service === "" ? NO_ATTRIBUTES : { attributes, service };
+    const series = attributes.length === 0 && service === NO_SERVICE ? NO_ATTRIBUTES : { attributes, service };
     this.#byContent.set(content, series);
     return series;
   }

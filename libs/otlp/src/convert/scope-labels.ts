@@ -5,10 +5,13 @@ import type { AttributeFilter } from "./attribute-policy.ts";
 import type { AttributeReader, TextAttribute } from "./attribute-reader.ts";
 import { RejectedProfile, type LabelRefusal, type PrepareLabels } from "./converted-export.ts";
 import type { SampleSeries } from "./sample-attributes.ts";
+import { betterService, serviceOf, type ServiceCandidate } from "./service-name.ts";
 
 export interface ScopeLabelOptions {
   readonly reader: AttributeReader;
   readonly filter: AttributeFilter;
+  /** Attributes that apply to every resource, unless it has its own with the same key. */
+  readonly defaultAttributes: readonly TextAttribute[];
   /** The maximum number of labels in a series, or 0 for no limit. */
   readonly maxLabelNamesPerSeries: number;
   readonly prepareLabels: PrepareLabels;
@@ -25,7 +28,6 @@ type Outcome =
  * label limit.
  */
 const MAX_ATTRIBUTES = 1024;
-const UNKNOWN_SERVICE = "unknown_service";
 
 /**
  * Builds the label sets for the profiles in one resource and scope. If several attributes have the
@@ -43,7 +45,7 @@ export class ScopeLabels {
    * were too many.
    */
   readonly #leftOutCount: number;
-  readonly #service: string;
+  readonly #service: ServiceCandidate;
   readonly #maxCount: number;
   readonly #prepareLabels: PrepareLabels;
   readonly #outcomes = new Map<string, Map<SampleSeries, Outcome>>();
@@ -57,13 +59,13 @@ export class ScopeLabels {
 
   constructor({ resource, scope }: { resource: OtlpResource; scope: OtlpScope }, options: ScopeLabelOptions) {
     const { reader, filter, maxLabelNamesPerSeries } = options;
-    const ofResource = resolveAll(resource.attributes, reader);
+    const ofResource = [...resolveAll(resource.attributes, reader), ...options.defaultAttributes];
     const all = [...ofResource, ...resolveAll(scope.attributes, reader)];
     const kept = [...firstByKey(all.filter(({ key }) => filter.keeps(key)))];
     this.#maxCount = maxLabelNamesPerSeries === 0 ? Number.POSITIVE_INFINITY : maxLabelNamesPerSeries;
     this.#attributes = new Map(kept.slice(0, Math.min(this.#maxCount, MAX_ATTRIBUTES)));
     this.#leftOutCount = kept.length - this.#attributes.size;
-    this.#service = serviceOf(firstByKey(ofResource));
+    this.#service = serviceOf(ofResource);
     this.#prepareLabels = options.prepareLabels;
     this.identity = reader.identityOf(all);
   }
@@ -120,7 +122,7 @@ export class ScopeLabels {
   #build(profileName: string, { attributes, service }: SampleSeries): Labels {
     const values = new Map([
       ["__name__", profileName],
-      ["service_name", service === "" ? this.#service : service],
+      ["service_name", betterService(service, this.#service).name],
       ["__otel__", "true"],
     ]);
     const add = (key: string, value: string): void => {
@@ -147,11 +149,4 @@ function firstByKey(attributes: readonly TextAttribute[]): ReadonlyMap<string, s
   const values = new Map<string, string>();
   for (const { key, value } of attributes) if (value !== "" && !values.has(key)) values.set(key, value);
   return values;
-}
-
-function serviceOf(attributes: ReadonlyMap<string, string>): string {
-  const service = attributes.get("service.name");
-  if (service !== undefined) return service;
-  const executable = attributes.get("process.executable.name");
-  return executable === undefined ? UNKNOWN_SERVICE : `${UNKNOWN_SERVICE}:${executable}`;
 }

@@ -107,6 +107,7 @@ class JsonExportDecoder {
         textOf(fieldOf(profile, "originalPayload", "original_payload"), "originalPayload"),
         "base64",
       ),
+      originalPayloadFormat: textOf(fieldOf(profile, "originalPayloadFormat", "original_payload_format"), "originalPayloadFormat"),
       firstSample,
       endSample: this.#samples.count,
     };

@@ -38,8 +38,10 @@ export function pushCopy(request: PushRequest): RequestCopy {
   };
 }
 
-export function exportCopy(headers: IncomingHttpHeaders, body: Uint8Array): RequestCopy {
-  return bodyCopy("/v1development/profiles", headers, body);
+/** Creates a copy of an OTLP export. `name` is the URL parameter that names the service, if any. */
+export function exportCopy(headers: IncomingHttpHeaders, body: Uint8Array, name?: string): RequestCopy {
+  const query = name === undefined ? "" : `?name=${encodeURIComponent(name)}`;
+  return bodyCopy(`/v1development/profiles${query}`, headers, body);
 }
 
 export function bodyCopy(path: string, headers: IncomingHttpHeaders, body: Uint8Array): RequestCopy {

@@ -14,6 +14,7 @@ import {
   type WriteRouteDeps,
 } from "../http/write-request.ts";
 import { exportCopy } from "../mirror/request-copy.ts";
+import { defaultAttributesOf } from "./default-attributes.ts";
 import { partialSuccessOf, type PartialSuccess } from "./partial-success.ts";
 import {
   compressionOf,
@@ -96,9 +97,10 @@ async function store(
   const tenant = tenantOf(request, deps);
   const body = bodyOf(request, distributor.maxBodyBytes(tenant));
   const compression = compressionOf(request.headers["content-encoding"]);
-  const pushed = { body, encoding, compression };
+  const [name] = [(request.query as { name?: string | string[] }).name].flat();
+  const pushed = { body, encoding, compression, defaultAttributes: defaultAttributesOf(name) };
   const partialSuccess = partialSuccessOf(await distributor.pushExport(tenant, pushed, clientSignal(reply)));
-  mirrorFor(request, deps)?.send(tenant, exportCopy(request.headers, body));
+  mirrorFor(request, deps)?.send(tenant, exportCopy(request.headers, body, name));
   return partialSuccess;
 }
 

@@ -171,7 +171,7 @@ export class Distributor {
    * @throws the segment writer's error if a batch could not be stored.
    */
   async pushExport(tenant: string, pushed: PushedExport, signal: AbortSignal): Promise<ExportOutcome> {
-    const content = { tenant, profiles: [{ labels: [], body: pushed.body }] };
+    const content = { tenant, profiles: [{ labels: pushed.defaultAttributes ?? [], body: pushed.body }] };
     return this.#equalProfiles.track(content, signal, {
       store: (tracked) => this.#storeExport(tenant, pushed, tracked, signal),
       isStored: () => true,
@@ -289,6 +289,7 @@ export class Distributor {
       {
         ...pushed,
         ...this.#prepareRulesOf(push),
+        attributes: { allowed: limits.otlpAllowedAttributes, denied: limits.otlpDeniedAttributes },
         relabel: relabelConfigOf(limits),
         usage: this.#usage.taskOf(push),
         maxSizeBytes: this.maxBodyBytes(tenant),
@@ -384,7 +385,7 @@ export class Distributor {
  * @throws {ResourceExhaustedError} if every profile is over a quota.
  */
 function exportOutcome(
-  { receivedProfiles, rejections }: EncodedExport,
+  { receivedProfiles, rejections, unlistedRejections, warnings }: EncodedExport,
   refused: ReadonlyMap<number, ResourceExhaustedError>,
 ): ExportOutcome {
   const [quotaError] = refused.values();
@@ -393,6 +394,8 @@ function exportOutcome(
   return {
     receivedProfiles,
     rejections: [...rejections, ...overQuota].sort((a, b) => a.index - b.index),
+    unlistedRejections,
+    warnings,
   };
 }
 

@@ -4,13 +4,14 @@ import { assertNever, InvalidArgumentError } from "@hearth/errors";
 import {
   buildServices,
   convertOtlpExport,
+  type AttributePolicy,
   type ConvertedExport,
   type ConvertedProfile,
   type ConvertLimits,
   type ProfileRejection,
   type ServiceColumns,
 } from "@hearth/otlp";
-import type { Labels } from "@hearth/labels";
+import type { Label, Labels } from "@hearth/labels";
 import { ExpansionBudget } from "../prepare/expansion-budget.ts";
 import { withOwnSymbols } from "../prepare/own-symbols.ts";
 import type { PrepareCounts, PrepareLimits, Relabel } from "../prepare/index.ts";
@@ -18,6 +19,7 @@ import { ProfileRejectedError } from "../prepare/rejection.ts";
 import { checkLabels, fitSampleLabels } from "../prepare/split-samples.ts";
 import { checkTime } from "../prepare/validate-profile.ts";
 import { decodeExport, type ExportEncoding } from "./decode-export.ts";
+import { exportWarnings } from "./export-warnings.ts";
 import { judgeExport, type JudgedProfile } from "./judge-export.ts";
 import { encodeBatches, type PreparedBatch } from "./prepared-batch.ts";
 import { relabelingOf, type RelabelConfig } from "./relabeling.ts";
@@ -28,6 +30,8 @@ export interface PushedExport {
   readonly body: Uint8Array;
   readonly encoding: ExportEncoding;
   readonly compression: ExportCompression;
+  /** Attributes from the URL, which apply to each resource that does not have them. */
+  readonly defaultAttributes?: readonly Label[];
 }
 
 /**
@@ -40,6 +44,7 @@ export interface ExportTask extends PushedExport {
   readonly maxSizeBytes: number;
   readonly nowNanos: bigint;
   readonly limits: PrepareLimits;
+  readonly attributes: AttributePolicy;
   readonly relabel: RelabelConfig;
   /** The tenant's usage rules, or undefined if the tenant has no usage groups. */
   readonly usage?: UsageTask | undefined;
@@ -51,6 +56,10 @@ export interface EncodedExport {
   /** One batch per service. */
   readonly batches: readonly PreparedBatch[];
   readonly rejections: readonly ProfileRejection[];
+  /** The number of profiles that were rejected after `rejections` had reached its maximum length. */
+  readonly unlistedRejections: number;
+  /** Advice for the sender about profiles that were accepted. */
+  readonly warnings: readonly string[];
   readonly receivedProfiles: number;
   readonly receivedSamples: number;
   readonly relabelDroppedSamples: number;
@@ -85,6 +94,8 @@ export function prepareExport(task: ExportTask, arena: Arena = new Arena()): Enc
   const converted = convertOtlpExport(exported, {
     nowNanos: task.nowNanos,
     limits: convertLimits(task.limits),
+    attributes: task.attributes,
+    defaultAttributes: task.defaultAttributes,
     prepareLabels: (labels) => labelRules.apply(labels),
   });
   const { profiles, rejections } = withinWindow(converted, task);
@@ -97,6 +108,8 @@ export function prepareExport(task: ExportTask, arena: Arena = new Arena()): Enc
   return {
     batches: encodeEach(services, arena, new ExpansionBudget(payload.length)),
     rejections,
+    unlistedRejections: converted.counts.rejectedProfiles - converted.rejections.length,
+    warnings: exportWarnings(services.map(({ serviceName }) => serviceName)),
     receivedProfiles: converted.counts.receivedProfiles,
     receivedSamples: converted.counts.receivedSamples,
     relabelDroppedSamples: converted.counts.relabelDroppedSamples,

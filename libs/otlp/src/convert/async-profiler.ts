@@ -1,0 +1,88 @@
+/**
+ * async-profiler, which also writes the Java agent's exports, names a sample type after the engine
+ * that took the samples (`itimer`) rather than after what they measure. The engine depends on the
+ * JVM and on the permissions of the process, so one service could end up with several profile types
+ * for its CPU time, none of which Grafana knows. We translate them to the usual types.
+ */
+import type { TypeAndUnit } from "@hearth/profile";
+
+export interface StandardTypes {
+  readonly name: string;
+  readonly sampleType: TypeAndUnit;
+  readonly periodType: TypeAndUnit;
+  /** Whether the values are sample counts that must be multiplied by the sampling period. */
+  readonly isScaledByPeriod: boolean;
+}
+
+interface Measure {
+  readonly name: string;
+  /** The sample type for totals, such as bytes or time. */
+  readonly total: TypeAndUnit;
+  /** The name of the sample type for event counts. */
+  readonly count: string;
+  readonly periodType: TypeAndUnit;
+}
+
+const CPU_TIME = { type: "cpu", unit: "nanoseconds" };
+const WALL_TIME = { type: "wall", unit: "nanoseconds" };
+const CPU: Measure = { name: "process_cpu", total: CPU_TIME, count: "samples", periodType: CPU_TIME };
+const WALL: Measure = { name: "wall", total: WALL_TIME, count: "samples", periodType: WALL_TIME };
+const HEAP: Measure = {
+  name: "memory",
+  total: { type: "alloc_space", unit: "bytes" },
+  count: "alloc_samples",
+  periodType: { type: "space", unit: "bytes" },
+};
+const MALLOC: Measure = { ...HEAP, total: { type: "malloc_bytes", unit: "bytes" }, count: "malloc_objects" };
+const LOCKS: Measure = {
+  name: "mutex",
+  total: { type: "delay", unit: "nanoseconds" },
+  count: "contentions",
+  periodType: { type: "mutex", unit: "count" },
+};
+
+const ENGINES: ReadonlyMap<string, Measure> = new Map([
+  ["itimer", CPU],
+  ["ctimer", CPU],
+  ["j9_wall", WALL],
+  ["alloc_tracer", HEAP],
+  ["object_sampler", HEAP],
+  ["j9_object_sampler", HEAP],
+  ["malloc_tracer", MALLOC],
+  ["lock_tracer", LOCKS],
+  ["native_lock_tracer", LOCKS],
+]);
+
+/**
+ * Types that we only recognize by their unit. `perf_events` may also count cache misses, and other
+ * profilers use `wall` and `cpu` too.
+ */
+const CLOCKS: ReadonlyMap<string, Measure> = new Map([
+  ["perf_events:ns", CPU],
+  ["cpu:ns", CPU],
+  ["wall:ns", WALL],
+]);
+
+/** Returns the usual types for a profile from async-profiler, or undefined for other profiles. */
+export function asyncProfilerTypes(
+  { type, unit }: TypeAndUnit,
+  period: TypeAndUnit | undefined,
+): StandardTypes | undefined {
+  const measure = ENGINES.get(type) ?? CLOCKS.get(`${type}:${period?.unit ?? unit}`);
+  if (measure === undefined) return undefined;
+  const { name, total, count, periodType } = measure;
+  const isCount = unit === "count";
+  if (!isCount && (unit === "ns" ? "nanoseconds" : unit) !== total.unit) return undefined;
+  // Versions before 4.5 send no period, so their counts cannot be converted to time.
+  const isScaledByPeriod = isCount && period?.unit === "ns" && periodType.unit === "nanoseconds";
+  const sampleType = isCount && !isScaledByPeriod ? { type: count, unit } : total;
+  return { name, sampleType, periodType, isScaledByPeriod };
+}
+
+/**
+ * Turns async-profiler's `[main tid=123]` into `main`, because thread IDs would create new series
+ * with every restart. Other thread names are returned unchanged.
+ */
+export function withoutThreadId(threadName: string): string {
+  return threadName.replace(/^\[(?:(.*) )?tid=\d+\]$/su, "$1");
+}

@@ -1,0 +1,66 @@
+import type { TextAttribute } from "./attribute-reader.ts";
+
+/** A possible value for `service_name`. The candidate with the lowest rank is used. */
+export interface ServiceCandidate {
+  readonly name: string;
+  readonly rank: number;
+}
+
+const UNKNOWN_SERVICE = "unknown_service";
+
+/**
+ * The attributes that can name a service, in order of preference. Pod names and container IDs are
+ * deliberately missing, because every restart would create a new service.
+ */
+const KEYS = [
+  "service.name",
+  "process.environment_variable.OTEL_SERVICE_NAME",
+  "k8s.deployment.name",
+  "k8s.statefulset.name",
+  "k8s.daemonset.name",
+  "k8s.cronjob.name",
+  "k8s.replicaset.name",
+  "k8s.job.name",
+  "k8s.container.name",
+];
+
+/** The suffixes that Kubernetes generates for each rollout and for each run of a cron job. */
+const GENERATED_SUFFIXES: ReadonlyMap<string, RegExp> = new Map([
+  ["k8s.replicaset.name", /(?<=.)-[4-9bcdf]{6,10}$/u],
+  ["k8s.job.name", /(?<=.)-\d{8,10}$/u],
+]);
+
+const PLACEHOLDER_RANK = KEYS.length;
+const EXECUTABLE_RANK = PLACEHOLDER_RANK + 1;
+
+export const NO_SERVICE: ServiceCandidate = { name: UNKNOWN_SERVICE, rank: EXECUTABLE_RANK + 1 };
+
+/** Returns whether `name` is OpenTelemetry's placeholder for a service that nobody has named. */
+export function isUnknownService(name: string): boolean {
+  return name === UNKNOWN_SERVICE || name.startsWith(`${UNKNOWN_SERVICE}:`);
+}
+
+/** Returns the best service name that the attributes offer. The first one wins a tie. */
+export function serviceOf(attributes: readonly TextAttribute[]): ServiceCandidate {
+  return attributes.reduce((best, attribute) => betterService(best, candidateOf(attribute)), NO_SERVICE);
+}
+
+/** Returns the candidate with the lower rank, or `first` if their ranks are equal. */
+export function betterService(first: ServiceCandidate, second: ServiceCandidate): ServiceCandidate {
+  return second.rank < first.rank ? second : first;
+}
+
+/** Returns whether an attribute with this key can influence the service name. */
+export function namesService(key: string): boolean {
+  return key === "process.executable.name" || KEYS.includes(key);
+}
+
+function candidateOf({ key, value }: TextAttribute): ServiceCandidate {
+  if (value === "" || value === UNKNOWN_SERVICE || !namesService(key)) return NO_SERVICE;
+  const rank = KEYS.indexOf(key);
+  if (rank < 0) return { name: `${UNKNOWN_SERVICE}:${value}`, rank: EXECUTABLE_RANK };
+  // SDKs fill in a placeholder such as `unknown_service:java`, which must not hide a real name.
+  if (isUnknownService(value)) return { name: value, rank: PLACEHOLDER_RANK };
+  const suffix = GENERATED_SUFFIXES.get(key);
+  return { name: suffix ? value.replace(suffix, "") : value, rank };
+}

@@ -8,6 +8,8 @@ export interface ReceivedMessage {
    * The encoded message. The `bytes` fields in the decoded `message` are views into this buffer.
    */
   readonly bytes: Uint8Array;
+  /** Set if `bytes` are still compressed, in which case `message` is empty. */
+  readonly compression?: "zstd";
 }
 
 /**

@@ -25,6 +25,12 @@ export interface ServiceRegistration {
    */
   readonly jsonToBinary?: JsonToBinary | undefined;
   /**
+   * Whether to accept binary gRPC messages that are compressed with zstd. The server hands them to
+   * the implementation as they are (see `ReceivedMessage`), because a zstd stream need not state
+   * its size, so the server cannot reserve memory for it.
+   */
+  readonly decompressesZstd?: boolean | undefined;
+  /**
    * Whether to reject JSON requests that contain unknown fields. Set this for services where
    * silently ignoring a misspelled field would do harm.
    */
@@ -44,13 +50,14 @@ export type JsonToBinary = (json: Uint8Array, tenant: string, signal: AbortSigna
 export function implement<S extends DescService>(
   service: S,
   implementation: Partial<ServiceImpl<S>>,
-  options: { readMaxBytes?: number; jsonToBinary?: JsonToBinary } = {},
+  options: { readMaxBytes?: number; jsonToBinary?: JsonToBinary; decompressesZstd?: boolean } = {},
 ): ServiceRegistration {
   return {
     service,
     implementation,
     readMaxBytes: options.readMaxBytes,
     jsonToBinary: options.jsonToBinary,
+    decompressesZstd: options.decompressesZstd,
   };
 }
 

@@ -7,6 +7,7 @@ export interface UnaryMethod {
   readonly spec: MethodImplSpec & { kind: "unary" };
   readonly readMaxBytes: number;
   readonly jsonToBinary: JsonToBinary | undefined;
+  readonly decompressesZstd: boolean | undefined;
 }
 
 /**
@@ -18,10 +19,21 @@ export function unaryMethods(
   readMaxBytes: number,
 ): ReadonlyMap<string, UnaryMethod> {
   const methods = new Map<string, UnaryMethod>();
-  for (const { service, implementation, readMaxBytes: own, jsonToBinary } of registrations) {
+  for (const {
+    service,
+    implementation,
+    readMaxBytes: own,
+    jsonToBinary,
+    decompressesZstd,
+  } of registrations) {
     for (const spec of Object.values(createServiceImplSpec(service, implementation).methods)) {
       if (spec.kind !== "unary") continue;
-      methods.set(methodPath(spec.method), { spec, readMaxBytes: own ?? readMaxBytes, jsonToBinary });
+      methods.set(methodPath(spec.method), {
+        spec,
+        readMaxBytes: own ?? readMaxBytes,
+        jsonToBinary,
+        decompressesZstd,
+      });
     }
   }
   return methods;

@@ -42,6 +42,7 @@ export interface RequestBounds {
   readonly readMaxBytes: number;
   readonly maxFields: number;
   readonly jsonToBinary: JsonToBinary | undefined;
+  readonly decompressesZstd: boolean | undefined;
 }
 
 /**
@@ -58,17 +59,25 @@ export function withBoundedRequests(handler: UniversalHandler, bounds: RequestBo
     const type = header.get("content-type") ?? "";
     const isGrpc = type.startsWith("application/grpc");
     const contextValues = request.contextValues ?? createContextValues();
+    const isJson = type.includes("json");
+    const isZstd = bounds.decompressesZstd === true && !isJson && header.get("grpc-encoding") === "zstd";
     const call = new BoundedCall(handler, bounds, {
       body,
       contextValues,
       signal: request.signal,
       tenant: header.get("x-scope-orgid") ?? "",
       announcedBytes: Number(header.get("content-length") ?? 0),
-      isJson: type.includes("json"),
+      isJson,
+      isZstd,
       isGzip: header.get(isGrpc ? "grpc-encoding" : "content-encoding") === gzipCompression.name,
     });
     return isGrpc
-      ? handler({ ...request, contextValues, body: call.envelope() })
+      ? handler({
+          ...request,
+          contextValues,
+          header: isZstd ? withoutGrpcEncoding(header) : header,
+          body: call.envelope(),
+        })
       : handler({ ...request, contextValues, header: headerOfContent(header), body: call.content() });
   }, handler);
   return bounded;
@@ -94,6 +103,13 @@ function headerOfContent(header: Headers): Headers {
   return own;
 }
 
+/** Hides the compression from Connect, which would refuse one that it doesn't know. */
+function withoutGrpcEncoding(header: Headers): Headers {
+  const own = new Headers(header);
+  own.delete("grpc-encoding");
+  return own;
+}
+
 interface ReceivedCall {
   readonly body: AsyncIterable<Uint8Array>;
   readonly contextValues: ContextValues;
@@ -103,6 +119,7 @@ interface ReceivedCall {
   readonly announcedBytes: number;
   readonly isJson: boolean;
   readonly isGzip: boolean;
+  readonly isZstd: boolean;
 }
 
 /** Reads and checks the body of one call. Nothing is read until Connect asks for the body. */
@@ -134,6 +151,12 @@ class BoundedCall {
       // The message is empty or incorrectly framed. Pass the bytes on unchanged, and let Connect
       // accept or reject them.
       yield received;
+      return;
+    }
+    if (this.#call.isZstd && received[0] === IS_COMPRESSED) {
+      const message = decodeMessage(this.#handler.method.input, new Uint8Array(0));
+      this.#call.contextValues.set(receivedMessageKey, { message, bytes: content, compression: "zstd" });
+      yield new Uint8Array(ENVELOPE_BYTES);
       return;
     }
     const isGzip = this.#call.isGzip && (received[0]! & IS_COMPRESSED) !== 0;

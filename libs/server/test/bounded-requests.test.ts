@@ -1,5 +1,6 @@
-import { fromJsonString, toBinary } from "@bufbuild/protobuf";
-import { Code, ConnectError, createClient } from "@connectrpc/connect";
+import { zstdCompressSync, zstdDecompressSync } from "node:zlib";
+import { fromBinary, fromJsonString, toBinary } from "@bufbuild/protobuf";
+import { Code, ConnectError, createClient, type HandlerContext } from "@connectrpc/connect";
 import {
   compressionGzip,
   createConnectTransport,
@@ -8,7 +9,7 @@ import {
 } from "@connectrpc/connect-node";
 import { describe, expect, it } from "@jest/globals";
 import { type PushRequest, PushRequestSchema, PusherService } from "@hearth/proto/push/v1";
-import { implement, type JsonToBinary, type ServiceRegistration } from "@hearth/rpc";
+import { implement, receivedMessageKey, type JsonToBinary, type ServiceRegistration } from "@hearth/rpc";
 
 import { startServer } from "./support/start-server.ts";
 
@@ -92,3 +93,32 @@ it("large JSON is refused for a service without jsonToBinary, and the message su
     rawMessage: expect.stringContaining("send it as protobuf"),
   });
 });
+
+it.each([
+  { decompressesZstd: true, want: { rawMessage: "zstd, 2000 series" } },
+  { decompressesZstd: false, want: { code: Code.Unimplemented } },
+])(
+  "zstd only reaches a service that decompresses it: $decompressesZstd",
+  async ({ decompressesZstd, want }) => {
+    const push = (_: PushRequest, { values }: HandlerContext): never => {
+      const { bytes, compression } = values.get(receivedMessageKey)!;
+      const { series } = fromBinary(PushRequestSchema, zstdDecompressSync(bytes));
+      throw new ConnectError(`${compression}, ${series.length} series`, Code.AlreadyExists);
+    };
+    await using server = await startServer({
+      services: [implement(PusherService, { push }, { decompressesZstd })],
+    });
+    const transport = createGrpcTransport({
+      baseUrl: server.baseUrl,
+      sendCompression: {
+        ...compressionGzip,
+        name: "zstd",
+        compress: async (bytes) => zstdCompressSync(bytes),
+      },
+    });
+    const series = Array.from({ length: 2000 }, () => ({}));
+    await expect(createClient(PusherService, transport).push({ series }, { headers })).rejects.toMatchObject(
+      want,
+    );
+  },
+);

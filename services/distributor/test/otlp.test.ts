@@ -117,6 +117,13 @@ describe("OTLP over HTTP", () => {
     },
     { name: "gzip", body: gzipSync(binary(sent)), headers: { "content-encoding": "gzip" } },
     { name: "zstd", body: zstdCompressSync(binary(sent)), headers: { "content-encoding": "zstd" } },
+    {
+      name: "zstd in several frames",
+      body: Buffer.concat(
+        [binary(sent).subarray(0, 9), binary(sent).subarray(9)].map((part) => zstdCompressSync(part)),
+      ),
+      headers: { "content-encoding": "zstd" },
+    },
     { name: "JSON", body: json(sent), headers: isJson },
     {
       name: "compressed JSON",
@@ -333,6 +340,19 @@ describe("OTLP over HTTP", () => {
       "content-encoding": "gzip",
     });
     expect(bomb.statusCode).toBe(400);
+  });
+
+  it.each([
+    { frameCount: 3, frameBytes: 500_000, want: "after decompression" },
+    { frameCount: 1025, frameBytes: 0, want: "more than 1024 zstd frames" },
+  ])("refuses $frameCount zstd frames of $frameBytes bytes", async ({ frameCount, frameBytes, want }) => {
+    const frame = zstdCompressSync(Buffer.alloc(frameBytes));
+    const body = Buffer.alloc(frame.length * frameCount, frame);
+    const response = await post(testBench({ limits: { ingestionBodyLimitMb: 1 } }), body, {
+      "content-encoding": "zstd",
+    });
+    expect(response.statusCode).toBe(400);
+    expect(response.payload).toContain(want);
   });
 
   it("requires a tenant and a supported content type", async () => {

@@ -88,7 +88,10 @@ class ExportConverter {
     this.#options = options;
     this.#reader = new AttributeReader(dictionary.strings, dictionary.attributes);
     this.#filter = new AttributeFilter(options.attributes ?? DEFAULT_ATTRIBUTE_POLICY);
-    this.#defaultAttributes = (options.defaultAttributes ?? []).map(({ name, value }) => ({ key: name, value }));
+    this.#defaultAttributes = (options.defaultAttributes ?? []).map(({ name, value }) => ({
+      key: name,
+      value,
+    }));
     this.#kinds = new KindReader(dictionary.strings, this.#reader);
     this.#symbols = new SymbolsConverter(dictionary, this.#reader, options.limits);
     this.#links = new LinkConverter(dictionary.links);
@@ -118,7 +121,7 @@ class ExportConverter {
       {
         reader: this.#reader,
         filter: this.#filter,
- defaultAttributes: this.#defaultAttributes,
+        defaultAttributes: this.#defaultAttributes,
         maxLabelNamesPerSeries: this.#options.limits.maxLabelNamesPerSeries,
         prepareLabels: this.#options.prepareLabels ?? ((set) => set),
       },
@@ -251,7 +254,8 @@ function checkTotal(groups: readonly GroupBuilder[], { sampleType }: ProfileKind
 }
 
 function unreadPayload({ originalPayloadBytes, originalPayloadFormat }: OtlpProfile): RejectedProfile {
-  const format = originalPayloadFormat === "" ? "an unnamed format" : `the format ${shorten(originalPayloadFormat)}`;
+  const format =
+    originalPayloadFormat === "" ? "an unnamed format" : `the format ${shorten(originalPayloadFormat)}`;
   const known = /^(?:pprof|jfr)/u.exec(originalPayloadFormat.toLowerCase());
   return new RejectedProfile(
     `profile has no samples, only an original_payload of ${originalPayloadBytes} bytes in ${format}, which is not supported; ` +

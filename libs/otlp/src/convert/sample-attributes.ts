@@ -91,7 +91,8 @@ export class SampleAttributes {
     const content = [this.#number(service.name), service.rank, ...numbers].join();
     const known = this.#byContent.get(content);
     if (known !== undefined) return known;
-    const series = attributes.length === 0 && service === NO_SERVICE ? NO_ATTRIBUTES : { attributes, service };
+    const series =
+      attributes.length === 0 && service === NO_SERVICE ? NO_ATTRIBUTES : { attributes, service };
     this.#byContent.set(content, series);
     return series;
   }

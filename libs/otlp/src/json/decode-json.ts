@@ -107,7 +107,10 @@ class JsonExportDecoder {
         textOf(fieldOf(profile, "originalPayload", "original_payload"), "originalPayload"),
         "base64",
       ),
-      originalPayloadFormat: textOf(fieldOf(profile, "originalPayloadFormat", "original_payload_format"), "originalPayloadFormat"),
+      originalPayloadFormat: textOf(
+        fieldOf(profile, "originalPayloadFormat", "original_payload_format"),
+        "originalPayloadFormat",
+      ),
       firstSample,
       endSample: this.#samples.count,
     };

@@ -15,7 +15,10 @@ const MAX_LABELS = 30;
 export function defaultAttributesOf(name: string | undefined): readonly Label[] {
   if (name === undefined) return [];
   const { service, tags } = parseApplicationName(name);
-  if (tags.length > MAX_LABELS) throw new InvalidArgumentError(`name has ${tags.length} labels, and the limit is ${MAX_LABELS}; send fewer labels`);
+  if (tags.length > MAX_LABELS)
+    throw new InvalidArgumentError(
+      `name has ${tags.length} labels, and the limit is ${MAX_LABELS}; send fewer labels`,
+    );
   const tagged = tags.find((tag) => tag.name === "service_name" && tag.value !== "");
   return [{ name: "service.name", value: tagged?.value ?? service }, ...tags];
 }

@@ -2,7 +2,8 @@ import { create, toBinary, toJsonString } from "@bufbuild/protobuf";
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { InvalidArgumentError, shorten } from "@hearth/errors";
 import { ExportProfilesServiceResponseSchema } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
-import type { ExportCompression, ExportTask } from "../worker/prepare-export.ts";
+import type { ExportCompression } from "../worker/decompress-export.ts";
+import type { ExportTask } from "../worker/prepare-export.ts";
 import type { PartialSuccess } from "./partial-success.ts";
 
 /** The encoding of an OTLP/HTTP message. A response uses the same encoding as its request. */

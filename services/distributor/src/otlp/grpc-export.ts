@@ -33,11 +33,18 @@ export function exportService(
     const tenant = onlyTenant(context.values.get(tenantsKey));
     // Re-encoding a large request is slow, so reuse the original request bytes when they are
     // available.
-    const body = context.values.get(receivedMessageKey)?.bytes ?? toBinary(rawExportSchema, request);
-    const pushed = { body, encoding: "protobuf", compression: "identity" } as const;
+    const received = context.values.get(receivedMessageKey);
+    const body = received?.bytes ?? toBinary(rawExportSchema, request);
+    const pushed = { body, encoding: "protobuf", compression: received?.compression ?? "identity" } as const;
     const partialSuccess = partialSuccessOf(await distributor.pushExport(tenant, pushed, context.signal));
     if (!context.requestHeader.has(MIRRORED_HEADER))
-      mirror?.send(tenant, exportCopy({ "content-type": "application/x-protobuf" }, body));
+      mirror?.send(
+        tenant,
+        exportCopy(
+          { "content-type": "application/x-protobuf", "content-encoding": received?.compression },
+          body,
+        ),
+      );
     await delay.wait({
       tenant,
       startMs,
@@ -52,5 +59,8 @@ export function exportService(
   };
   // The service descriptor is built at run time, so the compiler does not know its types.
   const implementation = { export: exportProfiles } as unknown as Parameters<typeof implement>[1];
-  return implement(rawProfilesService, implementation, { readMaxBytes: READ_MAX_BYTES });
+  return implement(rawProfilesService, implementation, {
+    readMaxBytes: READ_MAX_BYTES,
+    decompressesZstd: true,
+  });
 }

@@ -20,10 +20,14 @@ export function partialSuccessOf({
   warnings,
 }: ExportOutcome): PartialSuccess | undefined {
   const [first] = rejections;
-  if (!first) return warnings.length === 0 ? undefined : { rejectedProfiles: 0, errorMessage: warnings.join("; ") };
+  if (!first)
+    return warnings.length === 0 ? undefined : { rejectedProfiles: 0, errorMessage: warnings.join("; ") };
   const rejected = rejections.length + unlistedRejections;
   if (receivedProfiles === 1) throw new InvalidArgumentError(first.message);
   const counts = `${rejected} of ${receivedProfiles} profiles were refused; profile ${first.index}: ${first.message}`;
   if (rejected === receivedProfiles) throw new InvalidArgumentError(counts);
-  return { rejectedProfiles: rejected, errorMessage: [counts, "the others are stored", ...warnings].join("; ") };
+  return {
+    rejectedProfiles: rejected,
+    errorMessage: [counts, "the others are stored", ...warnings].join("; "),
+  };
 }

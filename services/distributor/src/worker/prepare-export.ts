@@ -1,6 +1,4 @@
 import { Arena } from "@hearth/arena";
-import { gunzipSync, zstdDecompressSync } from "node:zlib";
-import { assertNever, InvalidArgumentError } from "@hearth/errors";
 import {
   buildServices,
   convertOtlpExport,
@@ -19,6 +17,7 @@ import { ProfileRejectedError } from "../prepare/rejection.ts";
 import { checkLabels, fitSampleLabels } from "../prepare/split-samples.ts";
 import { checkTime } from "../prepare/validate-profile.ts";
 import { decodeExport, type ExportEncoding } from "./decode-export.ts";
+import { decompressExport, type ExportCompression } from "./decompress-export.ts";
 import { exportWarnings } from "./export-warnings.ts";
 import { judgeExport, type JudgedProfile } from "./judge-export.ts";
 import { encodeBatches, type PreparedBatch } from "./prepared-batch.ts";
@@ -49,8 +48,6 @@ export interface ExportTask extends PushedExport {
   /** The tenant's usage rules, or undefined if the tenant has no usage groups. */
   readonly usage?: UsageTask | undefined;
 }
-
-export type ExportCompression = "identity" | "gzip" | "zstd";
 
 export interface EncodedExport {
   /** One batch per service. */
@@ -88,7 +85,7 @@ export interface EncodedExport {
  * @throws {InvalidArgumentError} if the body is not an export or is too large.
  */
 export function prepareExport(task: ExportTask, arena: Arena = new Arena()): EncodedExport {
-  const payload = decompress(task);
+  const payload = decompressExport(task.body, task.compression, task.maxSizeBytes);
   const exported = decodeExport(payload, task.encoding);
   const labelRules = new LabelRules(task.limits, relabelingOf(task.relabel).series);
   const converted = convertOtlpExport(exported, {
@@ -145,28 +142,6 @@ function encodeEach(
     for (const { columns } of batches) budget.addService(columns.length);
     return batches;
   });
-}
-
-function decompress({ body, compression, maxSizeBytes }: ExportTask): Uint8Array {
-  const options = maxSizeBytes > 0 ? { maxOutputLength: maxSizeBytes } : {};
-  try {
-    switch (compression) {
-      case "identity":
-        return body;
-      case "gzip":
-        return gunzipSync(body, options);
-      case "zstd":
-        return zstdDecompressSync(body, options);
-      default:
-        return assertNever(compression);
-    }
-  } catch (error) {
-    const isTooLarge = (error as NodeJS.ErrnoException).code === "ERR_BUFFER_TOO_LARGE";
-    const message = isTooLarge
-      ? `body exceeds ${maxSizeBytes} bytes after decompression (ingestion_body_limit_mb); send smaller exports or raise the limit`
-      : `body is not valid ${compression} data, although its Content-Encoding says so; it may be truncated`;
-    throw new InvalidArgumentError(message, { cause: error });
-  }
 }
 
 function convertLimits(limits: PrepareLimits): ConvertLimits {

@@ -115,6 +115,11 @@ describe("OTLP over HTTP", () => {
       body: binary(sent),
       headers: { "content-type": "application/protobuf" },
     },
+    {
+      name: "with a length that looks like the start of pprof",
+      body: binary(exportOf([cpuProfile], "api", { k: "x".repeat(1000) })),
+      headers: {},
+    },
     { name: "gzip", body: gzipSync(binary(sent)), headers: { "content-encoding": "gzip" } },
     { name: "zstd", body: zstdCompressSync(binary(sent)), headers: { "content-encoding": "zstd" } },
     {

@@ -28,9 +28,10 @@ export function decodeExport(body: Uint8Array, encoding: ExportEncoding): OtlpEx
 /**
  * Returns whether the body looks like a pprof profile. A pprof profile starts with a sample type
  * message (field 1) whose first field is a number, whereas an OTLP export never starts this way.
+ * The length of that message must fit in one byte, or else the third byte is part of the length.
  */
 function beginsLikePprof(body: Uint8Array): boolean {
-  return body[0] === 0x0a && body[2] === 0x08;
+  return body[0] === 0x0a && body[1]! < 0x80 && body[2] === 0x08;
 }
 
 /**

@@ -55,7 +55,7 @@ export interface FunctionNames {
 
 /** Assigns a number to each distinct function name. */
 export function functionNames({ functions, strings }: Symbols, memory: Memory): FunctionNames {
-  const interner = new StringInterner(memory);
+  const interner = new StringInterner(memory, functions.name.length);
   const nameOf = memory.uint32(functions.name.length);
   for (let i = 0; i < nameOf.length; i++) {
     const name = functions.name[i]!;

@@ -9,6 +9,7 @@ export type {
   Symbols,
 } from "./columns.ts";
 export { finish, mix } from "./hash.ts";
+export { isPicked } from "./is-picked.ts";
 export { pickSymbols } from "./pick-symbols.ts";
 export { PairInterner } from "./pair-interner.ts";
 export { SlotTable } from "./slot-table.ts";

@@ -43,8 +43,10 @@ export class PairInterner {
       at = (at + 2) & mask;
     }
     const id = this.#count++;
-    this.first = grown(this.first, id + 1, this.#memory);
-    this.second = grown(this.second, id + 1, this.#memory);
+    if (id === this.first.length) {
+      this.first = grown(this.first, id + 1, this.#memory);
+      this.second = grown(this.second, id + 1, this.#memory);
+    }
     this.first[id] = first;
     this.second[id] = second;
     slots[at] = second;

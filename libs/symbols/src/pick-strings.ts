@@ -1,14 +1,37 @@
+import { heap, type Memory } from "@hearth/arena";
 import type { StringColumn } from "./columns.ts";
 
 /** Copies the strings at the `chosen` indexes into a new column, in the order given. */
-export function pickStrings({ bytes, offsets }: StringColumn, chosen: readonly number[]): StringColumn {
-  const ownOffsets = new Uint32Array(chosen.length + 1);
-  for (const [index, id] of chosen.entries()) {
-    ownOffsets[index + 1] = ownOffsets[index]! + offsets[id + 1]! - offsets[id]!;
-  }
-  const own = new Uint8Array(ownOffsets[chosen.length]!);
-  for (const [index, id] of chosen.entries()) {
-    own.set(bytes.subarray(offsets[id], offsets[id + 1]), ownOffsets[index]);
-  }
+export function pickStrings(
+  { bytes, offsets }: StringColumn,
+  chosen: ArrayLike<number>,
+  memory: Memory = heap,
+): StringColumn {
+  const ownOffsets = memory.uint32(chosen.length + 1);
+  for (let i = 0; i < chosen.length; i++)
+    ownOffsets[i + 1] = ownOffsets[i]! + offsets[chosen[i]! + 1]! - offsets[chosen[i]!]!;
+  const own = memory.uint8(ownOffsets[chosen.length]!);
+  const from = viewOf(bytes);
+  const to = viewOf(own);
+  for (let i = 0; i < chosen.length; i++)
+    copyString(from, offsets[chosen[i]!]!, to, ownOffsets[i]!, ownOffsets[i + 1]! - ownOffsets[i]!);
   return { bytes: own, offsets: ownOffsets };
+}
+
+/**
+ * Copies `length` bytes, four at a time. For strings as short as function names, this is faster
+ * than creating a subarray.
+ */
+export function copyString(from: DataView, start: number, to: DataView, at: number, length: number): void {
+  const last = length - 4;
+  if (last < 0) {
+    for (let i = 0; i < length; i++) to.setUint8(at + i, from.getUint8(start + i));
+    return;
+  }
+  for (let i = 0; i < last; i += 4) to.setInt32(at + i, from.getInt32(start + i, true), true);
+  to.setInt32(at + last, from.getInt32(start + last, true), true);
+}
+
+export function viewOf({ buffer, byteOffset, byteLength }: Uint8Array): DataView {
+  return new DataView(buffer, byteOffset, byteLength);
 }

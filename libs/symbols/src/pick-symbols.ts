@@ -20,23 +20,26 @@ export function pickSymbols(
   memory: Memory = heap,
 ): { symbols: Symbols; remap: Uint32Array } {
   const { parent, location } = from.stacktraces;
-  const wanted = withAncestors(parent, used, memory);
-  const picking = new SymbolsPicking(from, memory);
   const remap = memory.uint32(parent.length).fill(NOT_MERGED);
-  const stacktraces = { parent: memory.uint32(parent.length), location: memory.uint32(parent.length) };
-  remap[0] = 0;
-  let count = 1;
-  for (let i = 1; i < parent.length; i++) {
-    if (wanted[i] === 0) continue;
-    stacktraces.parent[count] = remap[parent[i]!]!;
-    stacktraces.location[count] = picking.location(location[i]!);
-    remap[i] = count++;
-  }
-  const own = {
-    parent: stacktraces.parent.subarray(0, count),
-    location: stacktraces.location.subarray(0, count),
+  const chosen = numberWanted(withAncestors(parent, used, memory), remap, memory);
+  const picking = new SymbolsPicking(from, memory);
+  const stacktraces = {
+    parent: renumbered(pickEntries(parent, chosen, memory), remap),
+    location: picking.locations(pickEntries(location, chosen, memory)),
   };
-  return { symbols: { ...picking.tables(), stacktraces: own }, remap };
+  return { symbols: { ...picking.tables(), stacktraces }, remap };
+}
+
+/** Writes the new index of each wanted entry to `numbers`, and returns their old indexes. */
+function numberWanted(wanted: Uint8Array, numbers: Uint32Array, memory: Memory): Uint32Array {
+  const chosen = memory.uint32(wanted.length);
+  let count = 0;
+  for (let i = 0; i < wanted.length; i++) {
+    if (wanted[i] === 0) continue;
+    chosen[count] = i;
+    numbers[i] = count++;
+  }
+  return chosen.subarray(0, count);
 }
 
 /**
@@ -44,21 +47,27 @@ export function pickSymbols(
  * which they are first requested. Entry 0 is always included.
  */
 class Picking {
-  readonly chosen: number[] = [0];
   /** The new index of each entry, or 0 if the entry has not been chosen. */
-  readonly #numbers: Uint32Array;
+  readonly numbers: Uint32Array;
+  readonly #chosen: Uint32Array;
+  #count = 1;
 
   constructor(count: number, memory: Memory) {
-    this.#numbers = memory.uint32(count);
+    this.numbers = memory.uint32(count);
+    this.#chosen = memory.uint32(count);
   }
 
-  has(index: number): boolean {
-    return index === 0 || this.#numbers[index] !== 0;
+  /** The old indexes of the chosen entries. */
+  get chosen(): Uint32Array {
+    return this.#chosen.subarray(0, this.#count);
   }
 
-  number(index: number): number {
-    if (!this.has(index)) this.#numbers[index] = this.chosen.push(index) - 1;
-    return this.#numbers[index]!;
+  /** Chooses an entry, and returns whether it is new. */
+  choose(index: number): boolean {
+    if (index === 0 || this.numbers[index] !== 0) return false;
+    this.#chosen[this.#count] = index;
+    this.numbers[index] = this.#count++;
+    return true;
   }
 }
 
@@ -79,17 +88,20 @@ class SymbolsPicking {
     this.#locations = new Picking(from.locations.mapping.length, memory);
   }
 
-  location(index: number): number {
-    if (!this.#locations.has(index)) this.#chooseParts(index);
-    return this.#locations.number(index);
+  /** Chooses the locations at `indexes`, and replaces each index with the new one. */
+  locations(indexes: Uint32Array): Uint32Array {
+    for (let i = 0; i < indexes.length; i++)
+      if (this.#locations.choose(indexes[i]!)) this.#chooseParts(indexes[i]!);
+    return renumbered(indexes, this.#locations.numbers);
   }
 
   /** Builds new symbol tables that contain only the chosen entries. */
   tables(): Omit<Symbols, "stacktraces"> {
     const { strings, mappings, functions } = this.#from;
-    const mapping = <C extends Column>(column: C): C => pickEntries(column, this.#mappings.chosen);
-    const fn = <C extends Column>(column: C): C => pickEntries(column, this.#functions.chosen);
-    const string = (index: number): number => this.#strings.number(index);
+    const memory = this.#memory;
+    const mapping = (column: Uint32Array): Uint32Array => pickEntries(column, this.#mappings.chosen, memory);
+    const fn = (column: Uint32Array): Uint32Array => pickEntries(column, this.#functions.chosen, memory);
+    const { numbers } = this.#strings;
     return {
       mappings: {
         startLow: mapping(mappings.startLow),
@@ -98,81 +110,97 @@ class SymbolsPicking {
         limitHigh: mapping(mappings.limitHigh),
         offsetLow: mapping(mappings.offsetLow),
         offsetHigh: mapping(mappings.offsetHigh),
-        filename: mapping(mappings.filename).map(string),
-        buildId: mapping(mappings.buildId).map(string),
-        flags: mapping(mappings.flags),
+        filename: renumbered(mapping(mappings.filename), numbers),
+        buildId: renumbered(mapping(mappings.buildId), numbers),
+        flags: pickFlags(mappings.flags, this.#mappings.chosen, memory),
       },
       functions: {
-        name: fn(functions.name).map(string),
-        systemName: fn(functions.systemName).map(string),
-        filename: fn(functions.filename).map(string),
-        startLine: fn(functions.startLine),
+        name: renumbered(fn(functions.name), numbers),
+        systemName: renumbered(fn(functions.systemName), numbers),
+        filename: renumbered(fn(functions.filename), numbers),
+        startLine: pickSigned(functions.startLine, this.#functions.chosen, memory),
       },
       ...this.#locationsAndLines(),
-      strings: pickStrings(strings, this.#strings.chosen),
+      strings: pickStrings(strings, this.#strings.chosen, memory),
     };
   }
 
   #chooseParts(location: number): void {
-    const { locations, lines } = this.#from;
+    const { locations, lines, functions, mappings } = this.#from;
     for (let at = locations.firstLine[location]!; at < locations.firstLine[location + 1]!; at++) {
-      this.#chooseFunction(lines.functionIndex[at]!);
+      const index = lines.functionIndex[at]!;
+      if (!this.#functions.choose(index)) continue;
+      this.#strings.choose(functions.name[index]!);
+      this.#strings.choose(functions.systemName[index]!);
+      this.#strings.choose(functions.filename[index]!);
     }
-    this.#chooseMapping(locations.mapping[location]!);
-  }
-
-  #chooseFunction(index: number): void {
-    if (this.#functions.has(index)) return;
-    const { name, systemName, filename } = this.#from.functions;
-    this.#strings.number(name[index]!);
-    this.#strings.number(systemName[index]!);
-    this.#strings.number(filename[index]!);
-    this.#functions.number(index);
-  }
-
-  #chooseMapping(index: number): void {
-    if (this.#mappings.has(index)) return;
-    const { filename, buildId } = this.#from.mappings;
-    this.#strings.number(filename[index]!);
-    this.#strings.number(buildId[index]!);
-    this.#mappings.number(index);
+    const mapping = locations.mapping[location]!;
+    if (!this.#mappings.choose(mapping)) return;
+    this.#strings.choose(mappings.filename[mapping]!);
+    this.#strings.choose(mappings.buildId[mapping]!);
   }
 
   #locationsAndLines(): { locations: LocationColumns; lines: LineColumns } {
     const { locations, lines } = this.#from;
     const { chosen } = this.#locations;
-    const firstLine = this.#memory.uint32(chosen.length + 1);
-    for (let index = 0; index < chosen.length; index++) {
-      const id = chosen[index]!;
-      firstLine[index + 1] = firstLine[index]! + locations.firstLine[id + 1]! - locations.firstLine[id]!;
-    }
-    const own = this.#memory.uint32(firstLine[chosen.length]!);
-    const line = this.#memory.int32(own.length);
-    for (let index = 0; index < chosen.length; index++) {
-      const id = chosen[index]!;
-      const from = locations.firstLine[id]! - firstLine[index]!;
-      for (let at = firstLine[index]!; at < firstLine[index + 1]!; at++) {
-        own[at] = this.#functions.number(lines.functionIndex[from + at]!);
-        line[at] = lines.line[from + at]!;
-      }
-    }
+    const memory = this.#memory;
+    const { firstLine, chosenLines } = pickLines(locations.firstLine, chosen, memory);
     return {
       locations: {
-        mapping: pickEntries(locations.mapping, chosen).map((index) => this.#mappings.number(index)),
-        addressLow: pickEntries(locations.addressLow, chosen),
-        addressHigh: pickEntries(locations.addressHigh, chosen),
+        mapping: renumbered(pickEntries(locations.mapping, chosen, memory), this.#mappings.numbers),
+        addressLow: pickEntries(locations.addressLow, chosen, memory),
+        addressHigh: pickEntries(locations.addressHigh, chosen, memory),
         firstLine,
-        isFolded: pickEntries(locations.isFolded, chosen),
+        isFolded: pickFlags(locations.isFolded, chosen, memory),
       },
-      lines: { functionIndex: own, line },
+      lines: {
+        functionIndex: renumbered(
+          pickEntries(lines.functionIndex, chosenLines, memory),
+          this.#functions.numbers,
+        ),
+        line: pickSigned(lines.line, chosenLines, memory),
+      },
     };
   }
 }
 
-type Column = Uint8Array | Uint32Array | Int32Array;
+/** Returns the new line offsets of the `chosen` locations, and the old indexes of their lines. */
+function pickLines(
+  from: Uint32Array,
+  chosen: Uint32Array,
+  memory: Memory,
+): { firstLine: Uint32Array; chosenLines: Uint32Array } {
+  const firstLine = memory.uint32(chosen.length + 1);
+  for (let i = 0; i < chosen.length; i++)
+    firstLine[i + 1] = firstLine[i]! + from[chosen[i]! + 1]! - from[chosen[i]!]!;
+  const chosenLines = memory.uint32(firstLine[chosen.length]!);
+  for (let i = 0, count = 0; i < chosen.length; i++)
+    for (let at = from[chosen[i]!]!; at < from[chosen[i]! + 1]!; at++) chosenLines[count++] = at;
+  return { firstLine, chosenLines };
+}
 
-function pickEntries<C extends Column>(column: C, chosen: readonly number[]): C {
-  const own = new (column.constructor as new (length: number) => C)(chosen.length);
+/** Replaces each index in `column` with its entry in `numbers`, in place. */
+function renumbered(column: Uint32Array, numbers: Uint32Array): Uint32Array {
+  for (let i = 0; i < column.length; i++) column[i] = numbers[column[i]!]!;
+  return column;
+}
+
+// There is one function for each array type, so that the JIT compiler can specialize the loops.
+
+function pickEntries(column: Uint32Array, chosen: Uint32Array, memory: Memory): Uint32Array {
+  const own = memory.uint32(chosen.length);
+  for (let i = 0; i < chosen.length; i++) own[i] = column[chosen[i]!]!;
+  return own;
+}
+
+function pickSigned(column: Int32Array, chosen: Uint32Array, memory: Memory): Int32Array {
+  const own = memory.int32(chosen.length);
+  for (let i = 0; i < chosen.length; i++) own[i] = column[chosen[i]!]!;
+  return own;
+}
+
+function pickFlags(column: Uint8Array, chosen: Uint32Array, memory: Memory): Uint8Array {
+  const own = memory.uint8(chosen.length);
   for (let i = 0; i < chosen.length; i++) own[i] = column[chosen[i]!]!;
   return own;
 }

@@ -1,7 +1,7 @@
 import { grown, heap, type Memory } from "@hearth/arena";
 import type { StringColumn } from "./columns.ts";
 import { equalViews, hashView } from "./hash.ts";
-import { pickStrings } from "./pick-strings.ts";
+import { copyString, pickStrings, viewOf } from "./pick-strings.ts";
 import { doubledSlots, placeSlot } from "./slot-table.ts";
 
 /**
@@ -26,15 +26,17 @@ export class StringInterner {
   #slots: Int32Array;
   #count = 0;
 
-  /** Creates an interner that allocates its strings and its hash table from `memory`. */
-  constructor(memory: Memory = heap) {
+  /** Creates an interner sized for `expectedCount` strings, which allocates from `memory`. */
+  constructor(memory: Memory = heap, expectedCount = 0) {
+    let capacity = 64;
+    while (capacity <= expectedCount) capacity *= 2;
     this.#memory = memory;
-    this.#bytes = memory.uint8(1024);
+    this.#bytes = memory.uint8(capacity * 16);
     this.#view = viewOf(this.#bytes);
     this.#source = this.#bytes;
     this.#sourceView = this.#view;
-    this.#offsets = memory.uint32(64);
-    this.#slots = memory.int32(256);
+    this.#offsets = memory.uint32(capacity);
+    this.#slots = memory.int32(capacity * 4);
     this.intern(this.#bytes, 0, 0);
   }
 
@@ -52,7 +54,7 @@ export class StringInterner {
     if (bytes !== this.#source) this.#setSource(bytes);
     const hash = hashView(this.#sourceView, start, end);
     const found = this.#find(hash, start, end);
-    return found >= 0 ? found : this.#add(hash, bytes, start, end);
+    return found >= 0 ? found : this.#add(hash, start, end);
   }
 
   /**
@@ -122,14 +124,13 @@ export class StringInterner {
     return equalViews(this.#view, from, this.#sourceView, start, length);
   }
 
-  #add(hash: number, bytes: Uint8Array, start: number, end: number): number {
+  #add(hash: number, start: number, end: number): number {
     const id = this.#count++;
     const from = this.#offsets[id]!;
     const to = from + end - start;
     if (to > this.#bytes.length) this.#growBytes(to);
-    this.#offsets = grown(this.#offsets, id + 2, this.#memory);
-    const own = this.#bytes;
-    for (let i = start, j = from; i < end; i++, j++) own[j] = bytes[i]!;
+    if (id + 2 > this.#offsets.length) this.#offsets = grown(this.#offsets, id + 2, this.#memory);
+    copyString(this.#sourceView, start, this.#view, from, end - start);
     this.#offsets[id + 1] = to;
     if (this.#count * 4 > this.#slots.length) this.#slots = doubledSlots(this.#slots, this.#memory);
     placeSlot(this.#slots, hash, id + 1);
@@ -140,8 +141,4 @@ export class StringInterner {
     this.#bytes = grown(this.#bytes, capacity, this.#memory);
     this.#view = viewOf(this.#bytes);
   }
-}
-
-function viewOf({ buffer, byteOffset, byteLength }: Uint8Array): DataView {
-  return new DataView(buffer, byteOffset, byteLength);
 }

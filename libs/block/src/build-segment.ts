@@ -59,10 +59,11 @@ export function buildSegment(input: SegmentInput, arena: Arena = new Arena()): B
 }
 
 function addDataset(writer: BlockWriter, { tenant, service, batches }: SegmentDataset, memory: Memory): void {
-  const merger = new ProfileMerger(memory);
-  for (const batch of batches) merger.add(decodeProfileColumns(batch));
-  if (merger.rowCount === 0) return;
-  const columns = merger.build();
+  const columns = ProfileMerger.merge(
+    batches.map((batch) => decodeProfileColumns(batch)),
+    memory,
+  );
+  if (columns.rows.count === 0) return;
   const problem = segmentNamesProblem({ service, labelSets: indexedLabelSets(columns) });
   if (problem !== undefined) throw new InvalidArgumentError(problem);
   writer.addDataset(tenant, service, columns, memory);

@@ -22,6 +22,10 @@ export interface ProfileContent {
  */
 const OTHER_SEED = 0x9e37_79b9_7f4a_7c15n;
 
+/** IDs are assembled here, because a view of each ID would move its bytes off the V8 heap. */
+const scratch = new Uint8Array(16);
+const scratchView = new DataView(scratch.buffer);
+
 /**
  * Derives a profile's ID from its content. The ID therefore stays the same when a client or
  * distributor retries the push, or when the profile is replayed. The 16-byte ID is formatted as a
@@ -32,13 +36,11 @@ export function profileIdOf(content: ProfileContent): Uint8Array {
   const head = [{ name: tenant, value: timeNanos.toString() }];
   if (uploadId !== undefined) head.push({ name: "", value: uploadId });
   const seed = fingerprint([...head, ...labels]);
-  const seeds = [seed, seed ^ OTHER_SEED];
-  const id = new Uint8Array(16);
-  const view = new DataView(id.buffer);
-  for (const [index, each] of seeds.entries()) view.setBigUint64(8 * index, xxHash64(payload, each));
-  view.setUint8(6, (view.getUint8(6) & 0x0f) | 0x80);
-  view.setUint8(8, (view.getUint8(8) & 0x3f) | 0x80);
-  return id;
+  scratchView.setBigUint64(0, xxHash64(payload, seed));
+  scratchView.setBigUint64(8, xxHash64(payload, seed ^ OTHER_SEED));
+  scratch[6] = (scratch[6]! & 0x0f) | 0x80;
+  scratch[8] = (scratch[8]! & 0x3f) | 0x80;
+  return scratch.slice();
 }
 
 /**

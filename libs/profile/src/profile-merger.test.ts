@@ -38,6 +38,17 @@ const anyRow: fc.Arbitrary<RowSketch> = fc.record({
 });
 
 describe("ProfileMerger", () => {
+  it("sorts a single part, and shares its symbols if it needs all of them", () => {
+    fc.assert(
+      fc.property(fc.array(anyRow, { maxLength: 5 }), (rows) => {
+        const once = ProfileMerger.merge([buildProfileColumns(rows)]);
+        const twice = ProfileMerger.merge([once]);
+        expect(twice.symbols).toBe(once.symbols);
+        expect(normalized(sketchRows(twice))).toEqual(model(rows));
+      }),
+    );
+  });
+
   it("keeps every distinct row once, in order and with its samples", () => {
     fc.assert(
       fc.property(fc.array(fc.array(anyRow, { maxLength: 5 }), { maxLength: 5 }), (batches) => {

@@ -1,5 +1,5 @@
 import { heap, type Memory } from "@hearth/arena";
-import { SymbolsBuilder } from "@hearth/symbols";
+import { isPicked, SymbolsBuilder, type Symbols } from "@hearth/symbols";
 import { copyRows, type RowSource } from "./copy-rows.ts";
 import { KeptRows } from "./kept-rows.ts";
 import type { ProfileColumns, Series } from "./profile-columns.ts";
@@ -19,7 +19,7 @@ export interface ExcludedRows {
  */
 export class ProfileMerger {
   readonly #memory: Memory;
-  readonly #symbols: SymbolsBuilder;
+  #builder: SymbolsBuilder | undefined;
   readonly #series: Series[] = [];
   readonly #seriesIndexes = new Map<string, number>();
   readonly #sources: RowSource[] = [];
@@ -29,8 +29,18 @@ export class ProfileMerger {
   /** Creates a merger that allocates the merged columns from `memory`. */
   constructor(memory: Memory = heap) {
     this.#memory = memory;
-    this.#symbols = new SymbolsBuilder(memory);
     this.#kept = new KeptRows(memory);
+  }
+
+  /**
+   * Merges `parts` in one go. If there is only one part and it uses all of its symbols, the result
+   * shares those symbols, including any duplicates, which saves hashing every one of them.
+   */
+  static merge(parts: readonly ProfileColumns[], memory: Memory = heap): ProfileColumns {
+    const merger = new ProfileMerger(memory);
+    if (parts.length === 1) return merger.#sortAlone(parts[0]!);
+    for (const part of parts) merger.add(part);
+    return merger.build();
   }
 
   /** The number of rows that were dropped as duplicates. */
@@ -67,12 +77,31 @@ export class ProfileMerger {
    * until the next call to {@link add}.
    */
   build(): ProfileColumns {
+    return this.#buildWith(this.#symbols.view());
+  }
+
+  get #symbols(): SymbolsBuilder {
+    return (this.#builder ??= new SymbolsBuilder(this.#memory));
+  }
+
+  #sortAlone(columns: ProfileColumns): ProfileColumns {
+    const { rows, samples, symbols } = columns;
+    const used = usedStacktraces(columns, this.#keep(columns), this.#memory);
+    const isShared = isPicked(symbols, used, this.#memory);
+    const stacktraces = isShared
+      ? identity(symbols.stacktraces.parent.length, this.#memory)
+      : this.#symbols.merge(symbols, used);
+    this.#sources.push({ rows, samples, stacktraces });
+    return isShared ? this.#buildWith(symbols) : this.build();
+  }
+
+  #buildWith(symbols: Symbols): ProfileColumns {
     const { order, rank } = sortSeries(this.#series);
     const rowOrder = this.#kept.order(rank);
     return {
       series: order.map((index) => this.#series[index]!),
       ...copyRows(this.#sources, this.#kept, rowOrder, { rank, memory: this.#memory }),
-      symbols: this.#symbols.view(),
+      symbols,
     };
   }
 
@@ -114,6 +143,12 @@ export class ProfileMerger {
     this.#seriesIndexes.set(key, this.#series.length);
     return this.#series.push(series) - 1;
   }
+}
+
+function identity(count: number, memory: Memory): Uint32Array {
+  const indexes = memory.uint32(count);
+  for (let i = 0; i < count; i++) indexes[i] = i;
+  return indexes;
 }
 
 /** Returns the stack traces of all samples in the kept rows. */

@@ -6,7 +6,7 @@ import type { Symbols } from "@hearth/symbols";
 
 import type { ProfileColumns, RowColumns, SampleColumns, Series } from "./profile-columns.ts";
 import { seriesKey } from "./series-key.ts";
-import { seriesOf, type SeriesLabelRules, type TypeAndUnit } from "./series-labels.ts";
+import { seriesOf, type SeriesLabelRules, type SeriesType, type TypeAndUnit } from "./series-labels.ts";
 
 /** Properties that all samples of a pushed profile share. */
 export interface ProfileHead {
@@ -75,6 +75,11 @@ export class RowBuilder {
   readonly #memory: Memory;
   readonly #series: Series[] = [];
   readonly #seriesIndexes = new Map<string, number>();
+  /**
+   * The latest series of each label set. The profiles of an OTLP export share their label and type
+   * objects, so comparing by identity saves building the same series for each profile.
+   */
+  readonly #latest = new Map<Labels, { readonly type: SeriesType; readonly index: number }>();
   readonly #rows: PlannedRow[] = [];
 
   /** Creates a builder that allocates its columns from `memory`. */
@@ -96,8 +101,8 @@ export class RowBuilder {
       const sampleCount = countPositive(values, group.count);
       if (sampleCount === 0) continue;
       const sampleType = head.sampleTypes[index]!;
-      const series = seriesOf(group.labels, { sampleType, periodType: head.periodType }, this.#rules);
-      this.#rows.push({ head, group, values, seriesIndex: this.#internSeries(series), sampleCount });
+      const seriesIndex = this.#seriesIndex(group.labels, { sampleType, periodType: head.periodType });
+      this.#rows.push({ head, group, values, seriesIndex, sampleCount });
     }
   }
 
@@ -117,6 +122,15 @@ export class RowBuilder {
     const samples = this.#buildSamples(firstSample[this.#rows.length]!);
     const rows = this.#buildRows(firstSample, samples.value);
     return { series: this.#series, rows, samples, symbols };
+  }
+
+  #seriesIndex(labels: Labels, type: SeriesType): number {
+    const latest = this.#latest.get(labels);
+    if (latest?.type.sampleType === type.sampleType && latest.type.periodType === type.periodType)
+      return latest.index;
+    const index = this.#internSeries(seriesOf(labels, type, this.#rules));
+    this.#latest.set(labels, { type, index });
+    return index;
   }
 
   #internSeries(series: Series): number {

@@ -65,7 +65,7 @@ export class GroupBuilder {
     return {
       labels: this.labels,
       count,
-      stacktrace: Uint32Array.from(this.stacktraces),
+      stacktrace: new Uint32Array(this.stacktraces),
       values: [value],
       spanId: this.#ids(SPAN_ID_BYTES, (link) => this.#links.spanId(link)),
       traceId: this.#ids(TRACE_ID_BYTES, (link) => this.#links.traceId(link)),

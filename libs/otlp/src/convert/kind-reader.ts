@@ -15,6 +15,8 @@ export class KindReader {
   readonly #strings: OtlpStrings;
   readonly #reader: AttributeReader;
   readonly #profileTypes = new Set<string>();
+  /** The kinds that were read so far, keyed by the string indexes of their types. */
+  readonly #known = new Map<string, ProfileKind>();
   #sizeBytes = 0;
 
   constructor(strings: OtlpStrings, reader: AttributeReader) {
@@ -27,7 +29,15 @@ export class KindReader {
    *
    * @throws {RejectedProfile} if the sample type is missing, or if either type is too long.
    */
-  read({ sampleType, periodType, period }: OtlpProfile): ProfileKind {
+  read(profile: OtlpProfile): ProfileKind {
+    const { sampleType, periodType, period } = profile;
+    const key = `${sampleType?.type} ${sampleType?.unit} ${periodType?.type} ${periodType?.unit} ${period > 0n}`;
+    let kind = this.#known.get(key);
+    if (kind === undefined) this.#known.set(key, (kind = this.#readNew(profile)));
+    return kind;
+  }
+
+  #readNew({ sampleType, periodType, period }: OtlpProfile): ProfileKind {
     const type = sampleType === undefined ? undefined : this.#typeOf("sample_type", sampleType);
     if (type === undefined || type.type === "")
       throw new RejectedProfile(

@@ -25,8 +25,11 @@ const LINK_BYTES = 24;
  */
 export function profilePayload({ scopeIdentity, groups, links, hashOf }: PayloadParts): Uint8Array {
   const count = groups.reduce((sum, { values }) => sum + values.length, 0);
-  const payload = new Uint8Array(scopeIdentity.length + count * (HASH_BYTES + VALUE_BYTES + LINK_BYTES) + 4);
-  const view = new DataView(payload.buffer);
+  // Small buffers come from a pool, which is much cheaper than an allocation for each profile.
+  const payload = Buffer.allocUnsafe(
+    scopeIdentity.length + count * (HASH_BYTES + VALUE_BYTES + LINK_BYTES) + 4,
+  ).fill(0);
+  const view = new DataView(payload.buffer, payload.byteOffset, payload.length);
   payload.set(scopeIdentity);
   let at = scopeIdentity.length;
   for (const group of groups) {
@@ -66,6 +69,6 @@ export class PayloadNumbering {
     const key = `${context} ${xxHash64(payload)}`;
     const count = this.#counts.get(key) ?? 0;
     this.#counts.set(key, count + 1);
-    new DataView(payload.buffer, payload.byteOffset).setUint32(payload.length - 4, count);
+    if (count > 0) new DataView(payload.buffer, payload.byteOffset).setUint32(payload.length - 4, count);
   }
 }

@@ -53,6 +53,7 @@ const flushSettings = { segmentDurationMs: 500, lingerMs: 10, maxSegmentBytes: 8
 const busyShard = {
   openedAtMs: 10_000,
   bufferedBytes: 1,
+  largestPushBytes: 1,
   lastClosedAtMs: 9_999,
   isBuilding: false,
   isDraining: false,

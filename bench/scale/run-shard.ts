@@ -45,7 +45,10 @@ export function segmentDurationMs(streams: readonly Stream[], settings: FlushSet
   const bytesPerMs = (sum(streams.map((stream) => stream.profilesPerSecond)) * WIRE_BYTES_PER_PROFILE) / 1000;
   const shard = { openedAtMs: 0, lastClosedAtMs: 0, isBuilding: false, isDraining: false };
   let nowMs = 1;
-  while (planFlush({ ...shard, bufferedBytes: nowMs * bytesPerMs }, nowMs, settings).type !== "flush")
+  while (
+    planFlush({ ...shard, bufferedBytes: nowMs * bytesPerMs, largestPushBytes: 0 }, nowMs, settings).type !==
+    "flush"
+  )
     nowMs++;
   return nowMs;
 }

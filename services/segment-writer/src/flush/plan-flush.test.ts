@@ -7,6 +7,7 @@ const settings = { segmentDurationMs: 500, lingerMs: 10, maxSegmentBytes: 1000 }
 const open: ShardState = {
   openedAtMs: 10_000,
   bufferedBytes: 1,
+  largestPushBytes: 1,
   lastClosedAtMs: undefined,
   isBuilding: false,
   isDraining: false,
@@ -39,6 +40,12 @@ describe("planFlush", () => {
       shard: { lastClosedAtMs: 9_999 },
       nowMs: 10_499,
       want: { type: "flush", reason: "duration" },
+    },
+    {
+      name: "a large push only lingers, even in a busy shard",
+      shard: { lastClosedAtMs: 9_999, bufferedBytes: 250, largestPushBytes: 250 },
+      nowMs: 10_000,
+      want: { type: "awaitTime", atMs: 10_010 },
     },
     {
       name: "a late decision still flushes",

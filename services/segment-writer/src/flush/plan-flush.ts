@@ -7,6 +7,7 @@
  * - An idle shard flushes after a short delay (the linger), so that pushes that arrive together
  *   share a segment.
  * - A busy shard flushes once per segment duration, or sooner if the segment fills up.
+ * - A push that is large enough to justify a segment of its own only waits for the linger.
  * - While the shard's previous segment is still being built, the open segment keeps growing,
  *   because building is the bottleneck in a busy writer. We cap this delay so that one tenant's
  *   large, slow-to-build profiles cannot hold up other tenants for long.
@@ -17,6 +18,12 @@
  * of the segment duration.
  */
 const MAX_BUILD_WAITS = 4;
+
+/**
+ * The share of a full segment from which a single push counts as large. Its sender, typically a
+ * collector, has already done the batching, so waiting for more would mostly add latency.
+ */
+const LARGE_PUSH_SHARE = 1 / 4;
 
 export interface FlushSettings {
   readonly segmentDurationMs: number;
@@ -36,6 +43,8 @@ export interface ShardState {
   /** When the open segment received its first push, or undefined if there is no open segment. */
   readonly openedAtMs: number | undefined;
   readonly bufferedBytes: number;
+  /** The size of the largest push in the open segment. */
+  readonly largestPushBytes: number;
   /** When the previous segment was closed, or undefined if there was no previous segment. */
   readonly lastClosedAtMs: number | undefined;
   /** Whether a closed segment is still being built. */
@@ -68,8 +77,11 @@ export function planFlush(shard: ShardState, nowMs: number, settings: FlushSetti
   const buildWaitEndMs = shard.openedAtMs + MAX_BUILD_WAITS * settings.segmentDurationMs;
   if (shard.isBuilding && nowMs < buildWaitEndMs) return { type: "awaitTime", atMs: buildWaitEndMs };
   const lingerEndMs = shard.openedAtMs + settings.lingerMs;
+  const hasLargePush = shard.largestPushBytes >= LARGE_PUSH_SHARE * settings.maxSegmentBytes;
   const nextTurnMs =
-    shard.lastClosedAtMs === undefined ? -Infinity : shard.lastClosedAtMs + settings.segmentDurationMs;
+    shard.lastClosedAtMs === undefined || hasLargePush
+      ? -Infinity
+      : shard.lastClosedAtMs + settings.segmentDurationMs;
   const latestMs = shard.openedAtMs + settings.segmentDurationMs;
   const atMs = Math.min(latestMs, Math.max(lingerEndMs, nextTurnMs));
   if (nowMs < atMs) return { type: "awaitTime", atMs };

@@ -46,6 +46,7 @@ export class Shard {
     return {
       openedAtMs: this.#open?.openedAtMs,
       bufferedBytes: this.#open?.sizeBytes ?? 0,
+      largestPushBytes: this.#open?.largestPushBytes ?? 0,
       lastClosedAtMs: this.#lastClosedAtMs,
       isBuilding: this.#buildingCount > 0,
       isDraining,

@@ -67,6 +67,7 @@ export class OpenSegment {
   /** When the segment was opened, according to the monotonic clock. */
   readonly openedAtMs: number;
   #sizeBytes = 0;
+  #largestPushBytes = 0;
   readonly #datasets: (SegmentDataset & { readonly batches: Uint8Array[] })[] = [];
   /** The index of each dataset in `#datasets`, keyed first by tenant and then by service. */
   readonly #index = new Map<string, Map<string, number>>();
@@ -81,6 +82,10 @@ export class OpenSegment {
     return this.#sizeBytes;
   }
 
+  get largestPushBytes(): number {
+    return this.#largestPushBytes;
+  }
+
   /** Adds a push to the segment. The returned promise resolves once the segment has been stored. */
   add(push: Push): Promise<readonly BatchFailure[]> {
     const datasets = push.batches.map((batch) => this.#addBatch(push.tenant, batch));
@@ -88,6 +93,7 @@ export class OpenSegment {
     const answer = Promise.withResolvers<readonly BatchFailure[]>();
     this.#pushes.push({ tenant: push.tenant, sizeBytes, datasets, answer });
     this.#sizeBytes += sizeBytes;
+    this.#largestPushBytes = Math.max(this.#largestPushBytes, sizeBytes);
     return answer.promise;
   }
 

@@ -17,6 +17,7 @@ import { parseArgs } from "node:util";
 
 import { ServerProcess } from "../../test/support/server-process.ts";
 import { temporaryFolder } from "../../test/support/temporary-folder.ts";
+import { cpuSecondsOf } from "../process-cpu.ts";
 import { profileBytes, push, pushSteadily, sleep, type SteadyResult } from "./pushes.ts";
 import { stagesOf } from "./stages.ts";
 
@@ -156,12 +157,6 @@ async function levelOf(url: string, level: number) {
 function rssOf(pid: number): number {
   const pages = Number(readFileSync(`/proc/${pid}/statm`, "utf8").split(" ")[1]);
   return pages * 4_096;
-}
-
-function cpuSecondsOf(pid: number): number {
-  const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
-  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-  return (Number(fields[11]) + Number(fields[12])) / 100;
 }
 
 function printResult(

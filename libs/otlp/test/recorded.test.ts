@@ -7,7 +7,7 @@ import {
   DEFAULT_CONVERT_LIMITS,
   type ConvertedExport,
 } from "../src/index.ts";
-import { linesOf } from "./readable.ts";
+import { linesOf, typeOf } from "./readable.ts";
 
 function convertFixture(name: string): ConvertedExport {
   const body = readFileSync(new URL(`fixtures/${name}`, import.meta.url));
@@ -109,5 +109,30 @@ describe("recorded exports", () => {
     const converted = convertFixture(file);
     expect(linesOf(converted)).toEqual(want);
     expect(converted.rejections).toEqual([]);
+  });
+});
+
+describe("exports of real Java profilers", () => {
+  const MAIN = "{service_name=unknown_service thread.name=main}";
+
+  it.each([
+    [
+      "async-profiler-4.4-lock.pb",
+      `mutex:delay:nanoseconds:mutex:count ${MAIN} [W.main;W.spin;java.lang.Object_[i]=41593597]`,
+    ],
+    [
+      "async-profiler-4.5-alloc.pb",
+      `memory:alloc_space:bytes:space:bytes ${MAIN} [W.main;W.spin;byte[]_[i]=37748664]`,
+    ],
+    ["async-profiler-4.6-cpu.pb", `${CPU} ${MAIN} [[no_Java_frame]=10000000]`],
+    ["jfrconv-4.5-cpu.pb", `${CPU} ${MAIN} [W.main;W.spin=20000000]`],
+  ])("%s has the usual type and plain thread names", (file, want) => {
+    expect(linesOf(convertFixture(file))).toContain(want);
+  });
+
+  it("the Java agent's itimer profile is CPU time", () => {
+    const converted = convertFixture("java-agent-2.9.2.pb");
+    expect(converted.profiles.map(typeOf)).toEqual([CPU]);
+    expect(linesOf(converted)[0]).toContain("W.main;W.spin");
   });
 });

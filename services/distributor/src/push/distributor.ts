@@ -212,7 +212,7 @@ export class Distributor {
     signal: AbortSignal,
     report: ArrivalReport = {},
   ): Promise<ExportOutcome> {
-    const content = { tenant, profiles: [{ labels: [], body: pushed.body }] };
+    const content = { tenant, profiles: [{ labels: pushed.defaultAttributes ?? [], body: pushed.body }] };
     return this.#equalProfiles.track(content, signal, {
       store: (tracked) => this.#storeExport(tenant, pushed, tracked, report, signal),
       isStored: () => true,
@@ -233,7 +233,7 @@ export class Distributor {
     return this.#withTimeLimit(signal, async (limited) => {
       const prepared = await this.#prepareExport(push, pushed, limited);
       report.profiles = prepared.reported;
-      report.warnings = defectWarnings(prepared.defects);
+      report.warnings = [...prepared.warnings, ...defectWarnings(prepared.defects)];
       const refused = this.#usage.chargeExport(push, prepared.judged);
       this.#admission.charge(push, {
         sizeBytes: prepared.decompressedSizeBytes,
@@ -356,6 +356,7 @@ this.#countPrepared(push.tenant, outcome, { labels, sizeBytes: body.length, elap
       {
         ...pushed,
         ...this.#prepareRulesOf(push),
+        attributes: { allowed: limits.otlpAllowedAttributes, denied: limits.otlpDeniedAttributes },
         relabel: relabelConfigOf(limits),
         usage: this.#usage.taskOf(push),
         maxSizeBytes: this.maxBodyBytes(tenant),
@@ -474,7 +475,7 @@ this.#countPrepared(push.tenant, outcome, { labels, sizeBytes: body.length, elap
  * @throws {ResourceExhaustedError} if every profile is over a quota.
  */
 function exportOutcome(
-  { receivedProfiles, rejections }: EncodedExport,
+  { receivedProfiles, rejections, unlistedRejections, warnings }: EncodedExport,
   refused: ReadonlyMap<number, ResourceExhaustedError>,
 ): ExportOutcome {
   const [quotaError] = refused.values();
@@ -483,6 +484,8 @@ function exportOutcome(
   return {
     receivedProfiles,
     rejections: [...rejections, ...overQuota].sort((a, b) => a.index - b.index),
+    unlistedRejections,
+    warnings,
   };
 }
 

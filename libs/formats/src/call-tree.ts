@@ -1,5 +1,4 @@
-import { grown } from "@hearth/arena";
-import { PairInterner, stringAt, StringInterner } from "@hearth/symbols";
+import { PairInterner, PrefixTree, stringAt, StringInterner } from "@hearth/symbols";
 import { MAX_TABLE_ENTRIES, tooMany } from "./format-error.ts";
 
 /** The root of every call tree, which represents the empty stack. */
@@ -30,17 +29,12 @@ export class CallTree {
   readonly functions = new PairInterner();
   /** Pairs of (function, line number). */
   readonly frames = new PairInterner();
-  /** Pairs of (parent node, frame). A parent always comes before its children. */
-  readonly nodes = new PairInterner();
+  readonly nodes = new PrefixTree();
   /** The addresses of unsymbolized frames, keyed by frame. */
   readonly addresses = new Map<number, NativeAddress>();
-  /** The most recent node for each frame. Its caller is often the same, which saves a lookup. */
-  #latestNode = new Uint32Array(0);
 
   constructor() {
     for (const table of [this.functions, this.frames]) table.intern(0, 0);
-    // The root gets an impossible frame, so that it differs from a call to the unnamed frame 0.
-    this.nodes.intern(ROOT, MAX_TABLE_ENTRIES);
   }
 
   /** Returns the frame for a source location. `name` and `filename` are IDs in {@link strings}. */
@@ -58,19 +52,16 @@ export class CallTree {
 
   /** Returns the node for a call from `parent` to `frame`. */
   child(parent: number, frame: number): number {
-    if (frame >= this.#latestNode.length) this.#latestNode = grown(this.#latestNode, frame + 1);
-    const latest = this.#latestNode[frame]!;
-    if (latest !== ROOT && this.nodes.first[latest] === parent) return latest;
     if (this.nodes.count >= MAX_TABLE_ENTRIES) throw tooMany("distinct call paths");
-    return (this.#latestNode[frame] = this.nodes.intern(parent, frame));
+    return this.nodes.child(parent, frame);
   }
 
   /** Returns the function names in a node's stack, root first. */
   namesOf(node: number): string[] {
     const strings = this.strings.view();
     const names: string[] = [];
-    for (let at = node; at !== ROOT; at = this.nodes.first[at]!)
-      names.push(stringAt(strings, this.functions.first[this.frames.first[this.nodes.second[at]!]!]!));
+    for (let at = node; at !== ROOT; at = this.nodes.parent[at]!)
+      names.push(stringAt(strings, this.functions.first[this.frames.first[this.nodes.frame[at]!]!]!));
     return names.reverse();
   }
 }

@@ -87,7 +87,7 @@ class PprofWriter {
 
   /** Fills `#stack` with a node's location IDs, leaf first, and returns their number. */
   #collectStack(leaf: number): number {
-    const { first: parents, second: frames } = this.#profile.tree.nodes;
+    const { parent: parents, frame: frames } = this.#profile.tree.nodes;
     let depth = 0;
     for (let node = leaf; node !== ROOT; node = parents[node]!)
       this.#stack[depth++] = this.#locations[frames[node]!] ||= this.#writeLocation(frames[node]!);

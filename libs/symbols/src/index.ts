@@ -12,6 +12,7 @@ export { finish, mix } from "./hash.ts";
 export { isPicked } from "./is-picked.ts";
 export { pickSymbols } from "./pick-symbols.ts";
 export { PairInterner } from "./pair-interner.ts";
+export { PrefixTree } from "./prefix-tree.ts";
 export { SlotTable } from "./slot-table.ts";
 export { StringInterner } from "./string-interner.ts";
 export { stringAt } from "./string-at.ts";

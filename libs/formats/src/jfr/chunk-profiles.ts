@@ -13,6 +13,14 @@ const SLICE_COUNT = 8;
 const MAX_SLICE_MS = 86_400_000;
 const MAX_PROFILES = 200;
 
+/** Divides the time that a profile covers into equal parts. Ticks are those of one chunk. */
+export interface TimeSlices {
+  readonly count: number;
+  readonly sliceMs: number;
+  readonly originTicks: number;
+  readonly slicesPerTick: number;
+}
+
 interface Entry {
   readonly kind: ProfileKind;
   readonly labels: LabelSet;
@@ -51,13 +59,10 @@ export class ChunkProfiles {
     return entry.samples;
   }
 
-  /** Returns a function that converts a time in the chunk's ticks to a sample's `offsetMs`. */
-  clockOf({ startUnixNanos, startTicks, ticksPerNano }: Chunk): (ticks: number) => number {
+  slicesOf({ startUnixNanos, startTicks, ticksPerNano }: Chunk): TimeSlices {
     const sliceMs = Math.min(MAX_SLICE_MS, Math.max(1, Math.floor(this.#durationNanos / 1e6 / SLICE_COUNT)));
     const originTicks = startTicks - Number(startUnixNanos - this.#startUnixNanos) * ticksPerNano;
-    const sliceTicks = sliceMs * 1e6 * ticksPerNano;
-    return (ticks) =>
-      sliceMs * Math.max(0, Math.min(SLICE_COUNT - 1, Math.floor((ticks - originTicks) / sliceTicks)));
+    return { count: SLICE_COUNT, sliceMs, originTicks, slicesPerTick: 1 / (sliceMs * 1e6 * ticksPerNano) };
   }
 
   build(labelSets: readonly LabelSet[]): ParsedProfile[] {

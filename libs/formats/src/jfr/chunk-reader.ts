@@ -191,5 +191,5 @@ export class ChunkReader {
 }
 
 export function joinHalves(low: number, high: number): number {
-  return high === 0 ? low >>> 0 : high * TWO_32 + (low >>> 0);
+  return high * TWO_32 + (low >>> 0);
 }

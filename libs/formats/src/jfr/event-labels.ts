@@ -15,7 +15,7 @@ export class EventLabels {
   readonly #agent: AgentLabels;
   /** A trie of field values. Each combination of values ends in a different node. */
   readonly #keys = new PairInterner();
-  readonly #setOfKey = new Map<number, number>([[0, 0]]);
+  readonly #setOfKey = new Map<number, number>();
   #labelCount = 0;
 
   constructor(agent: AgentLabels) {
@@ -23,11 +23,13 @@ export class EventLabels {
     this.#keys.intern(0, 0);
   }
 
-  /** Returns a function that gives the current event's index in {@link sets}. */
-  getter(event: Struct): () => number {
+  /** Returns a function that gives the current event's index in {@link sets}, if it can have labels. */
+  getter(event: Struct): (() => number) | undefined {
     const slots = FIELDS.map((name) => event.slot(name));
-    if (slots.every((slot) => slot === event.fields.length)) return () => 0;
+    if (slots.every((slot) => slot === event.fields.length)) return undefined;
+    const isZero = (slot: number): boolean => (event.low[slot]! | event.high[slot]!) === 0;
     return () => {
+      if (slots.every(isZero)) return 0;
       let key = 0;
       for (const slot of slots) key = this.#extend(this.#extend(key, event.high[slot]!), event.low[slot]!);
       return this.#setOfKey.get(key) ?? this.#add(key, event);

@@ -46,8 +46,7 @@ export function* parseJfr(bytes: Uint8Array, options: JfrOptions = {}): Generato
     const events = new ChunkEvents(chunk, context);
     // async-profiler writes its settings only to the first chunk.
     settings = events.readSettings() ?? settings;
-    events.readSamples(settings, profiles);
-    withoutStackCount += events.withoutStackCount;
+    withoutStackCount += events.readSamples(settings, profiles);
     for (const name of events.typeNames) if (eventTypes.size <= MAX_LISTED_EVENTS) eventTypes.add(name);
   };
 

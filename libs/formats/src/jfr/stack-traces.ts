@@ -38,7 +38,6 @@ export function stackDecoder(type: JfrType, context: StackContext): (reader: Chu
     const name = nameOf();
     return name === NO_NAME ? NO_FRAME : tree.frame(name, 0, lineNumber >>> 0);
   });
-  const path = new LastPath(tree);
   let frames = new Uint32Array(0);
 
   return (reader) => {
@@ -53,36 +52,11 @@ export function stackDecoder(type: JfrType, context: StackContext): (reader: Chu
       const id = known.get(low[method]!, high[method]!, low[line]!);
       if (id !== NO_FRAME) frames[depth++] = id;
     }
-    return path.moveTo(frames, depth);
-  };
-}
-
-/** Remembers the previous stack, since the next one usually starts with the same callers. */
-class LastPath {
-  readonly #tree: CallTree;
-  #depth = 0;
-  #frames = new Uint32Array(0);
-  #nodes = new Uint32Array(0);
-
-  constructor(tree: CallTree) {
-    this.#tree = tree;
-  }
-
-  /** Returns the node for the first `depth` frames of `leafFirst`. */
-  moveTo(leafFirst: Uint32Array, depth: number): number {
-    const frames = (this.#frames = grown(this.#frames, depth));
-    const nodes = (this.#nodes = grown(this.#nodes, depth));
-    const limit = Math.min(depth, this.#depth);
-    let level = 0;
-    while (level < limit && frames[level] === leafFirst[depth - 1 - level]) level++;
-    let node = level === 0 ? ROOT : nodes[level - 1]!;
-    for (; level < depth; level++) {
-      frames[level] = leafFirst[depth - 1 - level]!;
-      nodes[level] = node = this.#tree.child(node, frames[level]!);
-    }
-    this.#depth = depth;
+    // The recording lists the leaf first.
+    let node = ROOT;
+    while (depth > 0) node = tree.child(node, frames[--depth]!);
     return node;
-  }
+  };
 }
 
 /** Returns a function that interns the full name of the method at the reader's position. */

@@ -2,7 +2,6 @@ import { joinHalves, type ChunkReader } from "./chunk-reader.ts";
 import { Encoding, integerWidth, type Field, type JfrType } from "./metadata.ts";
 
 const MAX_NESTING = 8;
-const floatBits = new DataView(new ArrayBuffer(8));
 
 /**
  * A reusable buffer for the fields of an event or constant. Each field has a slot that holds its
@@ -45,20 +44,6 @@ export class Struct {
 
   long(slot: number): number {
     return joinHalves(this.low[slot]!, this.high[slot]!);
-  }
-
-  /** Returns a function that gives the current value of a numeric field, or 0 if there is none. */
-  numberGetter(slot: number): () => number {
-    const field = this.fields[slot];
-    if (field === undefined || field.isArray || field.isConstant || field.type.widthBytes === 0) return () => 0;
-    const { name } = field.type;
-    if (name === "long") return () => this.long(slot);
-    if (name !== "float" && name !== "double") return () => this.low[slot]!;
-    return () => {
-      floatBits.setInt32(0, this.high[slot]!);
-      floatBits.setInt32(4, this.low[slot]!);
-      return name === "float" ? floatBits.getFloat32(4) : floatBits.getFloat64(0);
-    };
   }
 }
 

@@ -118,7 +118,7 @@ class ProfileReader {
     const frame = this.#frame(index, path);
     if (type === "O") return this.tree.child(stack, frame);
     if (type !== "C") throw json.unexpected(type, `${path}.type`, '"O" or "C"');
-    const { first: parents, second: frames } = this.tree.nodes;
+    const { parent: parents, frame: frames } = this.tree.nodes;
     if (stack === ROOT || frames[stack] !== frame)
       throw json.unexpected(index, `the frame closed by ${path}`, "the innermost open frame");
     return parents[stack]!;

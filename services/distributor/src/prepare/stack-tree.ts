@@ -1,21 +1,12 @@
-import { grown, type Memory } from "@hearth/arena";
-import { PairInterner, type StacktraceColumns } from "@hearth/symbols";
+import type { Memory } from "@hearth/arena";
+import { PrefixTree, type StacktraceColumns } from "@hearth/symbols";
 
 /**
  * A prefix tree of stack traces, in which stacks that begin with the same root frames share nodes.
  * The tree renumbers locations from 1, in order of first use.
  */
 export class StackTree {
-  /**
-   * The nodes of the tree, each stored as a (parent node, location number) pair. Node 0 is the
-   * root.
-   */
-  readonly #nodes: PairInterner;
-  /**
-   * For each node, the most recently visited child, or 0 if there is none. The next stack trace
-   * nearly always takes the same branch, so checking this child first saves a hash lookup.
-   */
-  #lastChild: Uint32Array;
+  readonly #nodes: PrefixTree;
   /**
    * Maps each location index in the profile to its number in the tree, or to 0 if the location has
    * not been used yet. Equal locations share a number.
@@ -27,7 +18,6 @@ export class StackTree {
    */
   readonly #used: Uint32Array;
   #usedCount = 1;
-  readonly #memory: Memory;
 
   /**
    * Creates a tree that contains only the root.
@@ -36,10 +26,7 @@ export class StackTree {
    *   index 0.
    */
   constructor(locationCount: number, memory: Memory) {
-    this.#memory = memory;
-    this.#nodes = new PairInterner(locationCount * 2, memory);
-    this.#nodes.intern(0, 0);
-    this.#lastChild = memory.uint32(locationCount * 2);
+    this.#nodes = new PrefixTree(locationCount * 2, memory);
     this.#locationNumber = memory.uint32(locationCount);
     this.#used = memory.uint32(locationCount);
   }
@@ -59,8 +46,7 @@ export class StackTree {
     for (let at = end - 1; at >= start; at--) {
       const location = locations[at]!;
       const number = numbers[location]! || this.#numberLocation(location, canonical);
-      const likely = this.#lastChild[node]!;
-      node = likely !== 0 && this.#nodes.second[likely] === number ? likely : this.#walk(node, number);
+      node = this.#nodes.child(node, number);
     }
     return node;
   }
@@ -75,15 +61,8 @@ export class StackTree {
 
   /** Returns a view of the tree, valid until the next stack trace is added. */
   view(): StacktraceColumns {
-    const { count, first, second } = this.#nodes;
-    return { parent: first.subarray(0, count), location: second.subarray(0, count) };
-  }
-
-  #walk(parent: number, location: number): number {
-    const node = this.#nodes.intern(parent, location);
-    this.#lastChild = grown(this.#lastChild, node + 1, this.#memory);
-    this.#lastChild[parent] = node;
-    return node;
+    const { count, parent, frame } = this.#nodes;
+    return { parent: parent.subarray(0, count), location: frame.subarray(0, count) };
   }
 
   #numberLocation(location: number, canonical: Uint32Array): number {

@@ -5,9 +5,8 @@ import {
   RETRY_AFTER_MS,
   UnavailableError,
 } from "@hearth/errors";
-import type { Label } from "@hearth/labels";
 import { MAX_GZIP_OVERHEAD_BYTES } from "@hearth/pprof";
-import { childController, deadline, untilAborted, type Clock, type Random } from "@hearth/runtime";
+import { deadline, untilAborted, type Clock, type Random } from "@hearth/runtime";
 import type { LimitsSource } from "@hearth/tenant-limits";
 import type { Aggregator } from "../aggregation/aggregator.ts";
 import { isAggregated, keyedBatches } from "../aggregation/keyed-batch.ts";
@@ -15,26 +14,23 @@ import type { ArrivalReport } from "../arrivals/report.ts";
 import type { StoreOutcome } from "../batch.ts";
 import type { DistributorSettings } from "../config.ts";
 import type { BatchSender } from "../delivery/batch-sender.ts";
+import { estimateDecompressedBytes } from "../estimate-size.ts";
 import { IngestionQuota } from "../limits/ingestion-quota.ts";
 import { SeriesLimits } from "../limits/series-limits.ts";
-import { prepareLimitsOf, relabelConfigOf } from "../limits/tenant-rules.ts";
 import type { DistributorMetrics } from "../metrics.ts";
-import { ExpansionBudget } from "../prepare/expansion-budget.ts";
-import { uploadIdOf, type PrepareInput, type PushedProfile } from "../prepare/index.ts";
+import { uploadIdOf, type PushedProfile } from "../prepare/index.ts";
 import { seriesLabels, type PushedRecording } from "../recording/pushed-recording.ts";
 import type { EncodedExport, PushedExport } from "../worker/prepare-export.ts";
-import type { EncodedOutcome, EncodedProfile } from "../worker/prepare-profiles.ts";
+import type { EncodedProfile } from "../worker/prepare-profiles.ts";
 import type { PreparedBatch } from "../worker/prepared-batch.ts";
 import type { Preparer } from "../worker/preparer.ts";
 import { Admission, type Push } from "./admission.ts";
 import { EqualProfiles, type NumberProfiles, type TrackedPush } from "./equal-profiles.ts";
-import { estimateDecompressedBytes } from "../estimate-size.ts";
-import { preparedOf, pushSizeOf, sizesOf, splitIntoRounds, sum, type Prepared, type PreparedRecording } from "./prepared.ts";
+import { Preparation } from "./preparation.ts";
+import { pushSizeOf, sizesOf, splitIntoRounds, sum, type Prepared } from "./prepared.ts";
 import { ProfileCounters } from "./profile-counters.ts";
 import type { ExportOutcome, PushOutcomes, RecordingOutcome } from "./push-outcome.ts";
 import { defectWarnings, reportBatches, reportedProfile, reportRecording } from "./reported-profile.ts";
-import { runInLanes } from "./run-in-lanes.ts";
-import { concurrencyOf, splitIntoTasks } from "./split-tasks.ts";
 import { UsageGate } from "./usage-gate.ts";
 
 export interface DistributorDeps {
@@ -78,6 +74,7 @@ export class Distributor {
   readonly #counters: ProfileCounters;
   readonly #admission: Admission;
   readonly #usage: UsageGate;
+  readonly #preparation: Preparation;
   readonly #seriesLimits: SeriesLimits;
   readonly #equalProfiles: EqualProfiles;
 
@@ -94,6 +91,7 @@ export class Distributor {
     this.#seriesLimits = new SeriesLimits(deps);
     this.#equalProfiles = new EqualProfiles(deps);
     this.#usage = new UsageGate({ quota, random: deps.random });
+ this.#preparation = new Preparation({ ...deps, counters: this.#counters, usage: this.#usage, maxProfiles: this.#maxProfiles });
   }
 
   /** Returns the tenant's size limit for a request body as received, or 0 if there is no limit. */
@@ -150,7 +148,7 @@ export class Distributor {
       estimatedBytes: sum(profiles, ({ body }) => estimateDecompressedBytes(body)),
     });
     const outcomes = await this.#withTimeLimit(signal, async (limited) => {
-      const prepared = await this.#prepare(push, profiles, limited);
+      const prepared = await this.#preparation.profiles(push, profiles, limited);
       report.profiles = prepared.map(reportedProfile);
       this.#admission.charge(push, pushSizeOf(prepared));
       return this.#deliver(push, prepared, numberProfiles, limited);
@@ -185,7 +183,7 @@ export class Distributor {
     const parsingMs = Math.floor(estimateDecompressedBytes(pushed.body) / MIB) * PARSING_MS_PER_MIB;
     const { prepared, sizeBytes, format, warnings } = await this.#withTimeLimit(
       signal,
-      (limited) => this.#prepareRecording(push, pushed, limited),
+      (limited) => this.#preparation.recording(push, pushed, limited),
       parsingMs,
     );
     reportRecording(report, { prepared, format, warnings });
@@ -231,7 +229,7 @@ export class Distributor {
     const estimatedBytes = estimateDecompressedBytes(pushed.body);
     this.#admission.checkEstimate(push, { receivedBytes, estimatedBytes });
     return this.#withTimeLimit(signal, async (limited) => {
-      const prepared = await this.#prepareExport(push, pushed, limited);
+      const prepared = await this.#preparation.otlpExport(push, pushed, limited);
       report.profiles = prepared.reported;
       report.warnings = [...prepared.warnings, ...defectWarnings(prepared.defects)];
       const refused = this.#usage.chargeExport(push, prepared.judged);
@@ -265,111 +263,6 @@ export class Distributor {
   #startPush(tenant: string, profileCount: number, receivedNanos: bigint): Push {
     this.#counters.request(tenant, profileCount);
     return { tenant, profileCount, receivedNanos, limits: this.#deps.limits.limitsFor(tenant) };
-  }
-
-  #prepareRulesOf({
-    tenant,
-    limits,
-    receivedNanos,
-  }: Push): Pick<PrepareInput, "tenant" | "limits" | "nowNanos"> {
-    return { tenant, limits: prepareLimitsOf(limits), nowNanos: receivedNanos };
-  }
-
-  /**
-   * Prepares the profiles in worker threads, splitting the work into tasks. The main thread builds
-   * the inputs and records the metrics one task at a time, because handling thousands of profiles
-   * at once would block other requests.
-   */
-  async #prepare(push: Push, profiles: readonly PushedProfile[], signal: AbortSignal): Promise<Prepared[]> {
-    const { clock, preparer } = this.#deps;
-    const relabel = relabelConfigOf(push.limits);
-    const rules = this.#prepareRulesOf(push);
-    const usage = this.#usage.taskOf(push);
-    const budget = new ExpansionBudget();
-    using stop = childController(signal);
-    const prepareTask = async (task: readonly PushedProfile[]): Promise<Prepared[]> => {
-      const inputs = task.map((profile): PrepareInput => ({
-        ...profile,
-        ...rules,
-        body: truncateOversized(profile.body, rules.limits),
-      }));
-      const startMs = clock.monotonicMs();
-      const outcomes = await preparer.prepareProfiles({ inputs, relabel, usage }, stop.signal);
-      const elapsedSeconds = (clock.monotonicMs() - startMs) / 1000 / task.length;
-      return outcomes.map((outcome, index) => {
-        const { labels, body } = task[index]!;
-this.#countPrepared(push.tenant, outcome, { labels, sizeBytes: body.length, elapsedSeconds });
-        if (outcome.type === "prepared")
-          budget.addProfile(outcome.counts.decompressedSizeBytes, outcome.batches);
-        return preparedOf(task[index]!, outcome);
-      });
-    };
-    try {
-      return (await runInLanes(splitIntoTasks(profiles), concurrencyOf(push.limits), prepareTask)).flat();
-    } catch (error) {
-      stop.abort(error);
-      throw error;
-    }
-  }
-
-  async #prepareRecording(push: Push, pushed: PushedRecording, signal: AbortSignal): Promise<PreparedRecording> {
-    const { clock, preparer } = this.#deps;
-    const startMs = clock.monotonicMs();
-    const { profiles, ...recording } = await preparer.prepareRecording(
-      {
-        ...pushed,
-        ...this.#prepareRulesOf(push),
-        relabel: relabelConfigOf(push.limits),
-        usage: this.#usage.taskOf(push),
-        maxSizeBytes: push.limits.maxRecordingSizeBytes,
-        maxProfiles: this.#maxProfiles,
-      },
-      signal,
-    );
-    const elapsedSeconds = (clock.monotonicMs() - startMs) / 1000 / profiles.length;
-    const sizeBytes = pushed.body.length / profiles.length;
-    const prepared = profiles.map(({ labels, outcome }) => {
-      this.#countPrepared(push.tenant, outcome, { labels, sizeBytes, elapsedSeconds });
-      return preparedOf({ labels }, outcome);
-    });
-    return { ...recording, prepared };
-  }
-
-  #countPrepared(
-    tenant: string,
-    outcome: EncodedOutcome,
-    pushed: { labels: readonly Label[]; sizeBytes: number; elapsedSeconds: number },
-  ): void {
-    if (outcome.type === "prepared") {
-      this.#counters.prepared(tenant, outcome, pushed);
-      return;
-    }
-    const sizeBytes = outcome.decompressedSizeBytes || pushed.sizeBytes;
-    this.#counters.discardedProfile(outcome.reason, tenant, sizeBytes, outcome.usage);
-  }
-
-  async #prepareExport(push: Push, pushed: PushedExport, signal: AbortSignal): Promise<EncodedExport> {
-    const { clock, preparer } = this.#deps;
-    const { tenant, limits } = push;
-    const startMs = clock.monotonicMs();
-    const prepared = await preparer.prepareExport(
-      {
-        ...pushed,
-        ...this.#prepareRulesOf(push),
-        attributes: { allowed: limits.otlpAllowedAttributes, denied: limits.otlpDeniedAttributes },
-        relabel: relabelConfigOf(limits),
-        usage: this.#usage.taskOf(push),
-        maxSizeBytes: this.maxBodyBytes(tenant),
-      },
-      signal,
-    );
-    const elapsedSeconds = (clock.monotonicMs() - startMs) / 1000;
-    this.#counters.exported(tenant, prepared, { sizeBytes: pushed.body.length, elapsedSeconds });
-    for (const { reason } of prepared.rejections) {
-      this.#counters.discardedProfile(reason, tenant, 0, undefined);
-    }
-    this.#counters.judged(tenant, prepared.judged, prepared.decompressedSizeBytes);
-    return prepared;
   }
 
   /** Sends the prepared profiles that are within the tenant's limits. */
@@ -503,15 +396,6 @@ function settled(outcomes: readonly PendingOutcome[], signal: AbortSignal): Push
 
 function isKnown(outcome: PendingOutcome): outcome is StoreOutcome {
   return !(outcome instanceof Promise);
-}
-
-/**
- * Truncates an oversized body to avoid copying all of it to a worker thread. The truncated body is
- * still one byte over the limit, even allowing for gzip overhead, so the worker rejects it as too
- * large.
- */
-function truncateOversized(body: Uint8Array, { maxProfileSizeBytes }: PrepareInput["limits"]): Uint8Array {
-  return maxProfileSizeBytes > 0 ? body.subarray(0, maxProfileSizeBytes + MAX_GZIP_OVERHEAD_BYTES + 1) : body;
 }
 
 function tooManyProfiles(count: number, limit: number): InvalidArgumentError {

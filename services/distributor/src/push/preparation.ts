@@ -1,0 +1,150 @@
+import type { Label } from "@hearth/labels";
+import { MAX_GZIP_OVERHEAD_BYTES } from "@hearth/pprof";
+import { childController, type Clock } from "@hearth/runtime";
+import { prepareLimitsOf, relabelConfigOf } from "../limits/tenant-rules.ts";
+import { ExpansionBudget } from "../prepare/expansion-budget.ts";
+import type { PrepareInput, PushedProfile } from "../prepare/index.ts";
+import type { PushedRecording } from "../recording/pushed-recording.ts";
+import type { EncodedExport, PushedExport } from "../worker/prepare-export.ts";
+import type { EncodedOutcome } from "../worker/prepare-profiles.ts";
+import type { Preparer } from "../worker/preparer.ts";
+import type { Push } from "./admission.ts";
+import { preparedOf, type Prepared, type PreparedRecording } from "./prepared.ts";
+import type { ProfileCounters } from "./profile-counters.ts";
+import { runInLanes } from "./run-in-lanes.ts";
+import { concurrencyOf, splitIntoTasks } from "./split-tasks.ts";
+import type { UsageGate } from "./usage-gate.ts";
+
+export interface PreparationDeps {
+  readonly preparer: Preparer;
+  readonly clock: Clock;
+  readonly counters: ProfileCounters;
+  readonly usage: UsageGate;
+  /** The maximum number of profiles that a recording may be split into. */
+  readonly maxProfiles: number;
+}
+
+/** Turns pushes into tasks for the worker threads, and records the results in metrics. */
+export class Preparation {
+  readonly #deps: PreparationDeps;
+
+  constructor(deps: PreparationDeps) {
+    this.#deps = deps;
+  }
+
+  /**
+   * Prepares the profiles in worker threads, splitting the work into tasks. The main thread builds
+   * the inputs and records the metrics one task at a time, because handling thousands of profiles
+   * at once would block other requests.
+   */
+  async profiles(push: Push, profiles: readonly PushedProfile[], signal: AbortSignal): Promise<Prepared[]> {
+    const { clock, preparer } = this.#deps;
+    const relabel = relabelConfigOf(push.limits);
+    const rules = this.#prepareRulesOf(push);
+    const usage = this.#deps.usage.taskOf(push);
+    const budget = new ExpansionBudget();
+    using stop = childController(signal);
+    const prepareTask = async (task: readonly PushedProfile[]): Promise<Prepared[]> => {
+      const inputs = task.map((profile): PrepareInput => ({
+        ...profile,
+        ...rules,
+        body: truncateOversized(profile.body, rules.limits),
+      }));
+      const startMs = clock.monotonicMs();
+      const outcomes = await preparer.prepareProfiles({ inputs, relabel, usage }, stop.signal);
+      const elapsedSeconds = (clock.monotonicMs() - startMs) / 1000 / task.length;
+      return outcomes.map((outcome, index) => {
+        const { labels, body } = task[index]!;
+this.#countPrepared(push.tenant, outcome, { labels, sizeBytes: body.length, elapsedSeconds });
+        if (outcome.type === "prepared")
+          budget.addProfile(outcome.counts.decompressedSizeBytes, outcome.batches);
+        return preparedOf(task[index]!, outcome);
+      });
+    };
+    try {
+      return (await runInLanes(splitIntoTasks(profiles), concurrencyOf(push.limits), prepareTask)).flat();
+    } catch (error) {
+      stop.abort(error);
+      throw error;
+    }
+  }
+
+  async recording(push: Push, pushed: PushedRecording, signal: AbortSignal): Promise<PreparedRecording> {
+    const { clock, preparer } = this.#deps;
+    const startMs = clock.monotonicMs();
+    const { profiles, ...recording } = await preparer.prepareRecording(
+      {
+        ...pushed,
+        ...this.#prepareRulesOf(push),
+        relabel: relabelConfigOf(push.limits),
+        usage: this.#deps.usage.taskOf(push),
+        maxSizeBytes: push.limits.maxRecordingSizeBytes,
+        maxProfiles: this.#deps.maxProfiles,
+      },
+      signal,
+    );
+    const elapsedSeconds = (clock.monotonicMs() - startMs) / 1000 / profiles.length;
+    const sizeBytes = pushed.body.length / profiles.length;
+    const prepared = profiles.map(({ labels, outcome }) => {
+      this.#countPrepared(push.tenant, outcome, { labels, sizeBytes, elapsedSeconds });
+      return preparedOf({ labels }, outcome);
+    });
+    return { ...recording, prepared };
+  }
+
+  async otlpExport(push: Push, pushed: PushedExport, signal: AbortSignal): Promise<EncodedExport> {
+    const { clock, preparer } = this.#deps;
+    const { tenant, limits } = push;
+    const startMs = clock.monotonicMs();
+    const prepared = await preparer.prepareExport(
+      {
+        ...pushed,
+        ...this.#prepareRulesOf(push),
+        attributes: { allowed: limits.otlpAllowedAttributes, denied: limits.otlpDeniedAttributes },
+        relabel: relabelConfigOf(limits),
+        usage: this.#deps.usage.taskOf(push),
+        maxSizeBytes: limits.ingestionBodyLimitMb * 2 ** 20,
+      },
+      signal,
+    );
+    const elapsedSeconds = (clock.monotonicMs() - startMs) / 1000;
+    this.#deps.counters.exported(tenant, prepared, { sizeBytes: pushed.body.length, elapsedSeconds });
+    for (const { reason } of prepared.rejections) {
+      this.#deps.counters.discardedProfile(reason, tenant, 0, undefined);
+    }
+    this.#deps.counters.judged(tenant, prepared.judged, prepared.decompressedSizeBytes);
+    return prepared;
+  }
+
+  #prepareRulesOf({
+    tenant,
+    limits,
+    receivedNanos,
+  }: Push): Pick<PrepareInput, "tenant" | "limits" | "nowNanos"> {
+    return { tenant, limits: prepareLimitsOf(limits), nowNanos: receivedNanos };
+  }
+
+  #countPrepared(
+    tenant: string,
+    outcome: EncodedOutcome,
+    pushed: { labels: readonly Label[]; sizeBytes: number; elapsedSeconds: number },
+  ): void {
+    if (outcome.type === "prepared") {
+      this.#deps.counters.prepared(tenant, outcome, pushed);
+      return;
+    }
+    const sizeBytes = outcome.decompressedSizeBytes || pushed.sizeBytes;
+    this.#deps.counters.discardedProfile(outcome.reason, tenant, sizeBytes, outcome.usage);
+  }
+
+}
+
+/**
+ * Truncates an oversized body to avoid copying all of it to a worker thread. The truncated body is
+ * still one byte over the limit, even allowing for gzip overhead, so the worker rejects it as too
+ * large.
+ */
+function truncateOversized(body: Uint8Array, { maxProfileSizeBytes }: PrepareInput["limits"]): Uint8Array {
+  return maxProfileSizeBytes > 0 ? body.subarray(0, maxProfileSizeBytes + MAX_GZIP_OVERHEAD_BYTES + 1) : body;
+}
+

@@ -41,7 +41,10 @@ describe("the ingestion docs", () => {
 
   beforeAll(async () => {
     // Short segments make dozens of consecutive pushes faster, and do not affect any output.
-    server = await ServerProcess.start({ dir: folder.path, flags: ["-segment-writer.segment-duration=10ms"] });
+    server = await ServerProcess.start({
+      dir: folder.path,
+      flags: ["-segment-writer.segment-duration=10ms"],
+    });
   });
 
   afterAll(async () => {
@@ -49,24 +52,29 @@ describe("the ingestion docs", () => {
     folder.remove();
   });
 
-  it.each(PAGES)("show the real output of each command in %s", async (page) => {
-    const examples = examplesIn(page);
-    const script = examples.map(({ command }) => `${command}\necho '${SEPARATOR}'`).join("\n");
-    const { stdout } = await promisify(execFile)(
-      "bash",
-      ["-c", `exec 2>&1\n${script.replaceAll("http://localhost:4040", server.url)}`],
-      { cwd: join(DOCS, "examples"), env: { PATH: process.env["PATH"] } },
-    );
-    const outputs = stdout.split(SEPARATOR);
-    const results = examples.map((example, index) => ({ ...example, actual: outputs[index]! }));
-    expect(results).not.toEqual([]);
-    expect(results.filter(({ actual, output }) => !matches(actual, output))).toEqual([]);
-  }, TIMEOUT_MS);
+  it.each(PAGES)(
+    "show the real output of each command in %s",
+    async (page) => {
+      const examples = examplesIn(page);
+      const script = examples.map(({ command }) => `${command}\necho '${SEPARATOR}'`).join("\n");
+      const { stdout } = await promisify(execFile)(
+        "bash",
+        ["-c", `exec 2>&1\n${script.replaceAll("http://localhost:4040", server.url)}`],
+        { cwd: join(DOCS, "examples"), env: { PATH: process.env["PATH"] } },
+      );
+      const outputs = stdout.split(SEPARATOR);
+      const results = examples.map((example, index) => ({ ...example, actual: outputs[index]! }));
+      expect(results).not.toEqual([]);
+      expect(results.filter(({ actual, output }) => !matches(actual, output))).toEqual([]);
+    },
+    TIMEOUT_MS,
+  );
 
   it("list every JFR event next to its profile name", () => {
     const lines = readFileSync(join(DOCS, "ingest.md"), "utf8").split("\n");
     const missing = [...FIXED_RULES].filter(
-      ([event, { kind }]) => !lines.some((line) => line.includes(`\`${event}\``) && line.includes(`\`${kind.name}\``)),
+      ([event, { kind }]) =>
+        !lines.some((line) => line.includes(`\`${event}\``) && line.includes(`\`${kind.name}\``)),
     );
     expect(missing).toEqual([]);
   });

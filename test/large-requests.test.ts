@@ -100,12 +100,21 @@ describe("large requests", () => {
     TIMEOUT_MS,
   );
 
-  it("a recording of 20 MiB is split and stored", async () => {
-    const body = functionNames(20 * MIB).map((name) => `main;${name} 1\n`).join("");
-    const query = `name=recording&sampleRate=1000000000&from=${nowMs}`;
-    expect(await fetch(`${url}/ingest?${query}`, { method: "POST", headers: TENANT, body })).toHaveProperty("status", 200);
-    expect(await storedSamples("recording")).toBe(SAMPLES);
-  }, TIMEOUT_MS);
+  it(
+    "a recording of 20 MiB is split and stored",
+    async () => {
+      const body = functionNames(20 * MIB)
+        .map((name) => `main;${name} 1\n`)
+        .join("");
+      const query = `name=recording&sampleRate=1000000000&from=${nowMs}`;
+      expect(await fetch(`${url}/ingest?${query}`, { method: "POST", headers: TENANT, body })).toHaveProperty(
+        "status",
+        200,
+      );
+      expect(await storedSamples("recording")).toBe(SAMPLES);
+    },
+    TIMEOUT_MS,
+  );
 
   async function post(type: string, body: string | Uint8Array): Promise<void> {
     const response = await fetch(`${url}/v1development/profiles`, {

@@ -50,7 +50,11 @@ async function measure(file: Buffer, dir: string): Promise<string> {
 }
 
 async function upload(url: string, body: Buffer): Promise<void> {
-  const response = await fetch(`${url}/ingest?name=bench&from=now`, { method: "POST", headers: { "x-scope-orgid": "bench" }, body });
+  const response = await fetch(`${url}/ingest?name=bench&from=now`, {
+    method: "POST",
+    headers: { "x-scope-orgid": "bench" },
+    body,
+  });
   const text = await response.text();
   if (!response.ok) throw new Error(`upload failed: ${response.status} ${text}`);
 }
@@ -71,8 +75,14 @@ function repeated(file: Buffer): Buffer {
 
 /** Repeats the stacks of a real Java service, each time under a different thread name. */
 function distinctStacks(): Buffer {
-  const stacks = new Set(expectedText(LARGEST, "tsv").trimEnd().split("\n").map((line) => line.split("\t")[3]));
-  const ofThread = (thread: number): Buffer => Buffer.from([...stacks].map((stack) => `thread-${thread};${stack} 1\n`).join(""));
+  const stacks = new Set(
+    expectedText(LARGEST, "tsv")
+      .trimEnd()
+      .split("\n")
+      .map((line) => line.split("\t")[3]),
+  );
+  const ofThread = (thread: number): Buffer =>
+    Buffer.from([...stacks].map((stack) => `thread-${thread};${stack} 1\n`).join(""));
   const length = Math.ceil(SIZE_BYTES / ofThread(0).length);
   return Buffer.concat(Array.from({ length }, (_, thread) => ofThread(thread)));
 }

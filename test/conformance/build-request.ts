@@ -44,9 +44,18 @@ function jsonRequest(path: string, body: unknown): HttpRequest {
   return { method: "POST", path, headers: JSON_TYPE, body: JSON.stringify(body) };
 }
 
-function otlpRequest({ json, profile, contentType, gzip, path = "/v1development/profiles" }: Otlp): HttpRequest {
+function otlpRequest({
+  json,
+  profile,
+  contentType,
+  gzip,
+  path = "/v1development/profiles",
+}: Otlp): HttpRequest {
   if (profile === undefined) return jsonRequest(path, json);
-  const headers = { "content-type": contentType ?? "application/x-protobuf", ...(gzip && { "content-encoding": "gzip" }) };
+  const headers = {
+    "content-type": contentType ?? "application/x-protobuf",
+    ...(gzip && { "content-encoding": "gzip" }),
+  };
   const body = goldenProfile(profile);
   return { method: "POST", path, headers, body: gzip ? gzipSync(body) : body };
 }

@@ -13,7 +13,10 @@ export function pprofStacks(file: Uint8Array): Map<string, number[]> {
     const frames = samples.location.subarray(samples.locationEnd[sample - 1], samples.locationEnd[sample]);
     const values = samples.value.low.subarray(samples.valueEnd[sample - 1], samples.valueEnd[sample]);
     const stack = [...frames].flatMap(namesAt).reverse().join(";");
-    stacks.set(stack, Array.from(values, (value, type) => value + (stacks.get(stack)?.[type] ?? 0)));
+    stacks.set(
+      stack,
+      Array.from(values, (value, type) => value + (stacks.get(stack)?.[type] ?? 0)),
+    );
   }
   return stacks;
 }

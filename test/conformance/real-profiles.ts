@@ -43,7 +43,13 @@ export async function checkRealProfile(url: string, file: string): Promise<strin
 }
 
 function push(url: string, file: string): Promise<Response> {
-  const requestFile = join(import.meta.dirname, "..", "profiles", "files", file.replace(/body$/, "request.json"));
+  const requestFile = join(
+    import.meta.dirname,
+    "..",
+    "profiles",
+    "files",
+    file.replace(/body$/, "request.json"),
+  );
   const { path, headers } = file.endsWith(".body")
     ? (JSON.parse(readFileSync(requestFile, "utf8")) as { path: string; headers: Record<string, string> })
     : { path: `/ingest?name=app&sampleRate=${COUNTING_RATE_HZ}`, headers: {} };
@@ -58,9 +64,13 @@ async function compare(file: string, facts: Facts, stored: StoredProfiles): Prom
   switch (facts.format) {
     case "jfr":
       if (file.endsWith(".body")) return compareLabels(facts.events["jdk.ExecutionSample"]!, stored);
-      return [Object.keys(facts.events).length === 0 ? [...all.keys()] : differencesFromJdk(file, all, normalized), []];
+      return [
+        Object.keys(facts.events).length === 0 ? [...all.keys()] : differencesFromJdk(file, all, normalized),
+        [],
+      ];
     case "folded":
-      if (typeof facts.total === "number") return [hashStacks(withEmptyRoots(of("process_cpu:cpu"))), facts.stacksSha256];
+      if (typeof facts.total === "number")
+        return [hashStacks(withEmptyRoots(of("process_cpu:cpu"))), facts.stacksSha256];
       return [
         [of("wall:wall").size, total(of("wall:wall")) / 1000, total(of("memory:alloc_space"))],
         [facts.distinctStacks, facts.total[0], facts.total[2]],
@@ -70,7 +80,8 @@ async function compare(file: string, facts: Facts, stored: StoredProfiles): Prom
     case "perf script":
       return comparePerf(facts, stored);
     case "cpuprofile":
-      if (facts.stacksSha256_bySamples === undefined) return [total(of("process_cpu:samples")), facts.samples];
+      if (facts.stacksSha256_bySamples === undefined)
+        return [total(of("process_cpu:samples")), facts.samples];
       return [hashStacks(of("process_cpu:samples")), facts.stacksSha256_bySamples];
     case "heapprofile":
       return [hashStacks(of("memory:inuse_space")), facts.stacksSha256];
@@ -101,7 +112,10 @@ async function compareSpeedscope({ profiles }: Facts, stored: StoredProfiles): P
     const [stacks = new Map<string, number>()] = (await stored.stacks({ profile_name: name })).values();
     return [stacks.size, (total(stacks) / SCALES[unit]!).toFixed(5)];
   });
-  return [await Promise.all(actual), profiles.map((each) => [each.distinctStacks, Number(each.total).toFixed(5)])];
+  return [
+    await Promise.all(actual),
+    profiles.map((each) => [each.distinctStacks, Number(each.total).toFixed(5)]),
+  ];
 }
 
 async function comparePerf({ events }: Facts, stored: StoredProfiles): Promise<Comparison> {
@@ -110,26 +124,40 @@ async function comparePerf({ events }: Facts, stored: StoredProfiles): Promise<C
     const [periods, samples] = (await stored.stacks({ perf_event: event })).values();
     return [total(periods!), hashStacks(samples!)];
   });
-  return [await Promise.all(actual), Object.values(events).map((each) => [each.sumOfPeriods, each.stacksSha256])];
+  return [
+    await Promise.all(actual),
+    Object.values(events).map((each) => [each.sumOfPeriods, each.stacksSha256]),
+  ];
 }
 
 function comparePprof(file: string, facts: Facts, all: ReadonlyMap<string, Stacks>): Comparison {
-  const columns = facts.sampleTypes.map((type) => [...all].find(([key]) => key.endsWith(`:${type.split("/")[0]}`))?.[1]);
+  const columns = facts.sampleTypes.map(
+    (type) => [...all].find(([key]) => key.endsWith(`:${type.split("/")[0]}`))?.[1],
+  );
   const stacks = columns.flatMap((column) => [...(column?.keys() ?? [])]);
   const stored = new Map(stacks.map((stack) => [stack, columns.map((column) => column?.get(stack) ?? 0)]));
   if (!file.endsWith(".pprof")) return [hashRows(stored), facts.stacksSha256];
-  // A hash cannot be normalized, so we check our decoder against it and normalize the decoded stacks.
+  // A hash cannot be normalized, so we check our decoder against it and normalize the decoded
+  // stacks.
   const decoded = pprofStacks(realFile(file));
-  return [[hashRows(decoded), hashRows(stored)], [facts.stacksSha256, hashRows(asStored(decoded))]];
+  return [
+    [hashRows(decoded), hashRows(stored)],
+    [facts.stacksSha256, hashRows(asStored(decoded))],
+  ];
 }
 
-/** Removes Go type arguments, negative values and empty stacks, as docs/differences.md describes. */
+/**
+ * Removes Go type arguments, negative values and empty stacks, as docs/differences.md describes.
+ */
 function asStored(decoded: ReadonlyMap<string, number[]>): Map<string, number[]> {
   const rows = new Map<string, number[]>();
   for (const [stack, values] of decoded) {
     if (stack === "" || values.every((value) => value <= 0)) continue;
     const name = stack.replaceAll(/\[go\.shape\.[^;]*\]/g, "");
-    rows.set(name, values.map((value, type) => Math.max(0, value) + (rows.get(name)?.[type] ?? 0)));
+    rows.set(
+      name,
+      values.map((value, type) => Math.max(0, value) + (rows.get(name)?.[type] ?? 0)),
+    );
   }
   return rows;
 }

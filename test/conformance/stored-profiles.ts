@@ -39,7 +39,12 @@ export class StoredProfiles {
   }
 }
 
-function stacksOf({ sample = [], location = [], function: functions = [], stringTable = [] }: PprofJson): Stacks {
+function stacksOf({
+  sample = [],
+  location = [],
+  function: functions = [],
+  stringTable = [],
+}: PprofJson): Stacks {
   const names = new Map(functions.map(({ id, name = 0 }) => [id, stringTable[Number(name)]]));
   const frames = new Map(
     location.map(({ id, line, address = 0 }) => [
@@ -49,7 +54,10 @@ function stacksOf({ sample = [], location = [], function: functions = [], string
   );
   const stacks: Stacks = new Map();
   for (const { locationId = [], value = [] } of sample) {
-    const stack = locationId.flatMap((id) => frames.get(id)).reverse().join(";");
+    const stack = locationId
+      .flatMap((id) => frames.get(id))
+      .reverse()
+      .join(";");
     stacks.set(stack, (stacks.get(stack) ?? 0) + Number(value[0]));
   }
   return stacks;

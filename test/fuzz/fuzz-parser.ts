@@ -1,5 +1,12 @@
 /** Feeds mutated real files to the parsers in `libs/formats`. */
-import { detectFormat, FormatError, parseRecording, splitByTime, toPprof, type RecordingFormat } from "@hearth/formats";
+import {
+  detectFormat,
+  FormatError,
+  parseRecording,
+  splitByTime,
+  toPprof,
+  type RecordingFormat,
+} from "@hearth/formats";
 import { decodePprof } from "@hearth/pprof";
 import { seededRandom, systemClock, type Random } from "@hearth/runtime";
 
@@ -43,7 +50,10 @@ export interface ParserReport {
 }
 
 /** Checks that a parser either returns valid profiles or throws a `FormatError`. */
-export function fuzzParser(format: RecordingFormat, { seed, count }: { readonly seed: number; readonly count: number }): ParserReport {
+export function fuzzParser(
+  format: RecordingFormat,
+  { seed, count }: { readonly seed: number; readonly count: number },
+): ParserReport {
   const corpus = CORPORA[format]();
   const inputAt = (index: number): Uint8Array => {
     const random = seededRandom(Math.imul(seed, 0x9e3779b1) ^ Math.imul(index + 1, 0x85ebca6b));
@@ -67,7 +77,10 @@ export function fuzzParser(format: RecordingFormat, { seed, count }: { readonly 
   return { failures, acceptedCount, findSlowest };
 }
 
-function slowestOf(times: Float64Array, timeAgain: (index: number) => number): ReturnType<ParserReport["findSlowest"]> {
+function slowestOf(
+  times: Float64Array,
+  timeAgain: (index: number) => number,
+): ReturnType<ParserReport["findSlowest"]> {
   const median = times.toSorted()[times.length >> 1]!;
   let slowest = { index: 0, ratioToMedian: 0 };
   for (const [index, time] of times.entries()) {
@@ -83,13 +96,17 @@ function slowestOf(times: Float64Array, timeAgain: (index: number) => number): R
 function timeParser(format: RecordingFormat, bytes: Uint8Array): { msPerByte: number; isAccepted: boolean } {
   const startMs = systemClock.monotonicMs();
   const isAccepted = succeeds(() => [...parseRecording(format, bytes)]);
-  return { isAccepted, msPerByte: (systemClock.monotonicMs() - startMs) / Math.max(bytes.length, MIN_TIMED_BYTES) };
+  return {
+    isAccepted,
+    msPerByte: (systemClock.monotonicMs() - startMs) / Math.max(bytes.length, MIN_TIMED_BYTES),
+  };
 }
 
 function convert(format: RecordingFormat, bytes: Uint8Array): void {
   detectFormat(bytes);
   for (const profile of parseRecording(format, bytes))
-    for (const period of splitByTime(profile, 1000)) for (const pprof of toPprof(period, 50_000)) decodePprof(pprof);
+    for (const period of splitByTime(profile, 1000))
+      for (const pprof of toPprof(period, 50_000)) decodePprof(pprof);
 }
 
 function succeeds(work: () => unknown): boolean {

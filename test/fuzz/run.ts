@@ -93,7 +93,9 @@ function fuzzParsers(inputCount: number): void {
   for (const format of formats) {
     const result = fuzzParser(format, { seed, count: inputCount });
     report(result.failures);
-    say(`parser ${format}: ${inputCount} inputs, ${result.acceptedCount} accepted, ${result.failures.length} failures`);
+    say(
+      `parser ${format}: ${inputCount} inputs, ${result.acceptedCount} accepted, ${result.failures.length} failures`,
+    );
     if (inputCount < MIN_TIMED_INPUTS || result.failures.length > 0) continue;
     const { index, ratioToMedian } = result.findSlowest();
     const slowest = `parser ${format}: at most ${ratioToMedian.toFixed(1)} times the median time per byte (index ${index})`;

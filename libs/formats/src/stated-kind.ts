@@ -22,7 +22,9 @@ const SUFFIXES = Object.entries({
 });
 
 const TYPE_OF_SUFFIX = new Map(
-  SUFFIXES.flatMap(([type, suffixes]) => suffixes.split(" ").map((suffix) => [suffix, type.replace("*", suffix)])),
+  SUFFIXES.flatMap(([type, suffixes]) =>
+    suffixes.split(" ").map((suffix) => [suffix, type.replace("*", suffix)]),
+  ),
 );
 
 /** What the sender says about its values. */
@@ -43,7 +45,8 @@ export function splitKindSuffix(name: string): { service: string; suffix?: strin
 export function kindOf(stated: StatedKind): ProfileKind {
   const { suffix = "cpu", sampleRateHz = DEFAULT_SAMPLE_RATE_HZ } = stated;
   const [name = "", type = "", unit = ""] = TYPE_OF_SUFFIX.get(suffix)!.split(":");
-  if (sampleRateHz === 0 || (name !== "process_cpu" && name !== "wall")) return { name, sampleTypes: [{ type, unit }] };
+  if (sampleRateHz === 0 || (name !== "process_cpu" && name !== "wall"))
+    return { name, sampleTypes: [{ type, unit }] };
   const period = Math.floor(1e9 / sampleRateHz);
   return {
     name,

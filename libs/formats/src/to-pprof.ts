@@ -32,8 +32,8 @@ export function* toPprof(profile: ParsedProfile, maxSizeBytes = Infinity): Gener
 }
 
 /**
- * Writes each symbol just before the first sample that uses it. Protobuf allows fields in any order,
- * so the output is a complete profile after every sample.
+ * Writes each symbol just before the first sample that uses it. Protobuf allows fields in any
+ * order, so the output is a complete profile after every sample.
  */
 class PprofWriter {
   readonly out = new WireWriter(1 << 14);
@@ -99,8 +99,11 @@ class PprofWriter {
     if (scaled >= 0 && scaled <= Number.MAX_SAFE_INTEGER)
       return this.out.element(scaled >>> 0, Math.floor(scaled / TWO_32));
     if (!(Math.abs(scaled) < TWO_63))
-      throw new FormatError(`a stack's value does not fit in 64 bits: ${type}=${scaled} ${unit}; check the unit and the sample rate`);
-    const exact = Number.isInteger(value) && Number.isInteger(scale) ? BigInt(value) * BigInt(scale) : BigInt(scaled);
+      throw new FormatError(
+        `a stack's value does not fit in 64 bits: ${type}=${scaled} ${unit}; check the unit and the sample rate`,
+      );
+    const exact =
+      Number.isInteger(value) && Number.isInteger(scale) ? BigInt(value) * BigInt(scale) : BigInt(scaled);
     this.out.element(Number(BigInt.asUintN(32, exact)), Number(BigInt.asUintN(32, exact >> 32n)));
   }
 
@@ -155,7 +158,10 @@ class PprofWriter {
     if (index !== undefined) return index;
     this.#strings.set(key, (index = this.#strings.size));
     const { bytes, offsets } = this.#names;
-    this.out.bytes(6, typeof key === "string" ? encoder.encode(key) : bytes.subarray(offsets[key], offsets[key + 1]));
+    this.out.bytes(
+      6,
+      typeof key === "string" ? encoder.encode(key) : bytes.subarray(offsets[key], offsets[key + 1]),
+    );
     return index;
   }
 

@@ -67,7 +67,11 @@ const BINARY: readonly Rule[] = [
   [/^[^]{257}ustar/, "a tar archive", UNPACK],
   [/^FLR\0/, "a Java Flight Recorder (JFR) recording", ingestAs("jfr")],
   [/^JAVA PROFILE /, "a Java heap dump (HPROF)", "send a pprof profile instead"],
-  [/^(?:PERFILE2|2ELIFREP)/, "a perf.data file from Linux perf", "send the output of 'perf script' to /ingest"],
+  [
+    /^(?:PERFILE2|2ELIFREP)/,
+    "a perf.data file from Linux perf",
+    "send the output of 'perf script' to /ingest",
+  ],
   [/^go 1\.\d+ trace\0/, "a Go execution trace", "send the profile from /debug/pprof/profile instead"],
   [/^Nettrace/, "a .NET .nettrace file", CONVERT],
   [/^\x80[\x02-\x05]/, "a Python pickle", CONVERT],
@@ -118,7 +122,11 @@ const JSON_TEXT: readonly Rule[] = [
   [/^\{\s*"(?:error|errors|message|code|status)"/, "an error message in JSON", CHECK_SOURCE],
 ];
 
-const OTHER_JSON: ForeignFormat = { name: "JSON", remedy: "send the profile in pprof format", isGeneric: true };
+const OTHER_JSON: ForeignFormat = {
+  name: "JSON",
+  remedy: "send the profile in pprof format",
+  isGeneric: true,
+};
 
 const TEXT: readonly Rule[] = [
   [/^[\w./-]+ profile: +(?:total )?\d+/, "a text profile (debug=1)", NO_DEBUG],
@@ -146,7 +154,11 @@ const TEXT: readonly Rule[] = [
     "a pprof report",
     "save the profile itself with 'pprof -proto'",
   ],
-  [/^(?:#[^\n]*\n\s*)*(?:[^\n]*\S[ \t][\d,]+\r?\n)*[^\n]*\S[ \t][\d,]+\s*$/, "folded stacks", ingestAs("folded")],
+  [
+    /^(?:#[^\n]*\n\s*)*(?:[^\n]*\S[ \t][\d,]+\r?\n)*[^\n]*\S[ \t][\d,]+\s*$/,
+    "folded stacks",
+    ingestAs("folded"),
+  ],
 ];
 
 /**

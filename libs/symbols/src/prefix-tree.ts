@@ -34,7 +34,8 @@ export class PrefixTree {
     if (first === 0) return this.#add(parent, frame);
     if (this.frame[first] === frame) return first;
     const branch = this.#branches.intern(parent, frame);
-    if (branch === this.#nodeOfBranch.length) this.#nodeOfBranch = grown(this.#nodeOfBranch, branch + 1, this.#memory);
+    if (branch === this.#nodeOfBranch.length)
+      this.#nodeOfBranch = grown(this.#nodeOfBranch, branch + 1, this.#memory);
     return (this.#nodeOfBranch[branch] ||= this.#add(parent, frame));
   }
 

@@ -4,7 +4,9 @@
 export type Value = number | bigint | string | Uint8Array | readonly Value[];
 
 export interface ChunkSketch {
-  /** Extra or replaced types. A field is `name:type`, plus `*` for a constant or `[]` for an array. */
+  /**
+   * Extra or replaced types. A field is `name:type`, plus `*` for a constant or `[]` for an array.
+   */
   readonly types?: Record<string, string>;
   /** Extra or replaced constant pools, as lists of (ID, value). */
   readonly pools?: Record<string, readonly (readonly [number | bigint, Value])[]>;
@@ -41,7 +43,10 @@ export function pool(...values: Value[]): [number, Value][] {
   return values.map((value, index) => [index + 1, value]);
 }
 
-const [MAIN, WORK] = [[1, 10], [2, 20]];
+const [MAIN, WORK] = [
+  [1, 10],
+  [2, 20],
+];
 
 /** Stack 1 is `App.main`, and stack 2 is `App.main;App.work`. */
 const POOLS = {
@@ -68,11 +73,15 @@ class ChunkWriter {
 
   write(): Buffer {
     const { events, isCompressed = true, startUnixNanos = 10n ** 18n, ticksPerSecond = 1e9 } = this.#sketch;
-    const body = events.flatMap(([type, ...fields]) => this.#event(this.#id(type), this.#value(type, fields)));
+    const body = events.flatMap(([type, ...fields]) =>
+      this.#event(this.#id(type), this.#value(type, fields)),
+    );
     const [checkpoint, metadata] = [this.#checkpoint(), this.#metadata()];
     const metadataOffset = 68 + body.length + checkpoint.length;
     const offsets = [metadataOffset + metadata.length, 68 + body.length, metadataOffset];
-    const header = [...offsets, startUnixNanos, CHUNK_NANOS, 0, ticksPerSecond].flatMap((each) => fixed(each, 8));
+    const header = [...offsets, startUnixNanos, CHUNK_NANOS, 0, ticksPerSecond].flatMap((each) =>
+      fixed(each, 8),
+    );
     const magic = [...Buffer.from("FLR\0"), 0, 2, 0, 1];
     return Buffer.from([magic, header, fixed(Number(isCompressed), 4), body, checkpoint, metadata].flat());
   }
@@ -149,5 +158,7 @@ class ChunkWriter {
 }
 
 function fixed(value: number | bigint, widthBytes: number): number[] {
-  return Array.from({ length: widthBytes }, (_, at) => Number((BigInt(value) >> BigInt(8 * (widthBytes - 1 - at))) & 0xffn));
+  return Array.from({ length: widthBytes }, (_, at) =>
+    Number((BigInt(value) >> BigInt(8 * (widthBytes - 1 - at))) & 0xffn),
+  );
 }

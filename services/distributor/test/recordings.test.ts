@@ -32,7 +32,8 @@ function send(bench: TestBench, sent: Upload): ReturnType<typeof upload> {
 function storedStacks({ writer }: TestBench): Record<string, bigint> {
   const sums: Record<string, bigint> = {};
   for (const columns of writer.columns)
-    for (const [stack, value] of Object.entries(rowView(columns, 0).samples)) sums[stack] = (sums[stack] ?? 0n) + value;
+    for (const [stack, value] of Object.entries(rowView(columns, 0).samples))
+      sums[stack] = (sums[stack] ?? 0n) + value;
   return sums;
 }
 
@@ -42,7 +43,13 @@ describe("the format is detected", () => {
     { name: "pprof", body: gzipSync(pprof) },
     { name: "gzipped JFR", body: gzipSync(jfr) },
     { name: "JFR compressed twice", body: gzipSync(gzipSync(jfr)), headers: { "content-encoding": "gzip" } },
-    { name: "JFR after its labels", ...form([{ name: "labels", content: gzipSync("") }, { name: "jfr", content: jfr }]) },
+    {
+      name: "JFR after its labels",
+      ...form([
+        { name: "labels", content: gzipSync("") },
+        { name: "jfr", content: jfr },
+      ]),
+    },
     { name: "folded stacks in a form", ...form([{ name: "profile", content: FOLDED }]) },
   ])("for $name", async (sent) => {
     const bench = testBench();
@@ -79,7 +86,11 @@ describe("profiles are dated", () => {
     { name: "relative to from", query: { from: "now-10m" }, ages: [600, 580] },
     { name: "before until", query: { from: "now-30s", until: "now-20s" }, ages: [30, 20.001] },
     { name: "not in the future", query: { from: "now" }, ages: [0, 0] },
-    { name: "by their events if split", setup: { limits: { maxProfileStacktraceSamples: 1 } }, ages: [60, 56, 40, 36] },
+    {
+      name: "by their events if split",
+      setup: { limits: { maxProfileStacktraceSamples: 1 } },
+      ages: [60, 56, 40, 36],
+    },
   ])("$name", async ({ query = {}, setup, ages }) => {
     const bench = testBench(setup);
     await send(bench, { body: writeJfr(chunk(60), chunk(40)), query });
@@ -89,7 +100,10 @@ describe("profiles are dated", () => {
 
 describe("a recording", () => {
   it("is split without loss, whatever the size and sample limits", async () => {
-    const stack = fc.array(fc.constantFrom("a", "b", "c".repeat(40), "d".repeat(80)), { minLength: 1, maxLength: 5 });
+    const stack = fc.array(fc.constantFrom("a", "b", "c".repeat(40), "d".repeat(80)), {
+      minLength: 1,
+      maxLength: 5,
+    });
     const lines = fc.array(fc.tuple(stack, fc.bigInt(1n, 10n ** 12n)), { size: "medium" });
     const limits = fc.record({
       maxProfileSizeBytes: fc.integer({ min: 300, max: 600 }),
@@ -133,10 +147,14 @@ describe("a recording", () => {
 
   it("does not reveal system properties or the command line", async () => {
     const secrets = /java\.vm\.specification\.vendor|StartFlightRecording/;
-    const body = gunzipSync(readFileSync(new URL("../../../test/profiles/files/jdk17-default.jfr.gz", import.meta.url)));
+    const body = gunzipSync(
+      readFileSync(new URL("../../../test/profiles/files/jdk17-default.jfr.gz", import.meta.url)),
+    );
     const bench = testBench();
     const response = await send(bench, { body, query: { from: "now" } });
-    const stored = bench.writer.requests.flatMap(({ batches = [] }) => batches.map(({ columns }) => columns!));
+    const stored = bench.writer.requests.flatMap(({ batches = [] }) =>
+      batches.map(({ columns }) => columns!),
+    );
     const output = Buffer.concat(stored).toString() + response.body + JSON.stringify(bench.events);
     expect(body.toString()).toMatch(secrets);
     expect(output).toContain("Work.spin");
@@ -144,7 +162,12 @@ describe("a recording", () => {
   });
 
   it.each<{ name: string; setup?: Setup; sent: Upload; status: number; message: RegExp }>([
-    { name: "a chunk is too old", sent: { body: writeJfr(chunk(1), chunk(7200)) }, status: 400, message: /reject_older_than.*from=now/ },
+    {
+      name: "a chunk is too old",
+      sent: { body: writeJfr(chunk(1), chunk(7200)) },
+      status: 400,
+      message: /reject_older_than.*from=now/,
+    },
     {
       name: "it is too large when decompressed",
       setup: { limits: { maxRecordingSizeBytes: 1000 } },
@@ -160,17 +183,33 @@ describe("a recording", () => {
       message: /-distributor.push.max-profiles/,
     },
     { name: "a value overflows", sent: { body: "main 9000000000000000" }, status: 422, message: /64 bits/ },
-    { name: "format= is wrong", sent: { query: { format: "jfr" } }, status: 422, message: /try format=folded/ },
-    { name: "it is a web page", sent: { body: "<html>Sign in</html>" }, status: 422, message: /an HTML page/ },
+    {
+      name: "format= is wrong",
+      sent: { query: { format: "jfr" } },
+      status: 422,
+      message: /try format=folded/,
+    },
+    {
+      name: "it is a web page",
+      sent: { body: "<html>Sign in</html>" },
+      status: 422,
+      message: /an HTML page/,
+    },
     {
       name: "its labels are corrupt",
-      sent: form([{ name: "jfr", content: jfr }, { name: "labels", content: "\n\u007f" }]),
+      sent: form([
+        { name: "jfr", content: jfr },
+        { name: "labels", content: "\n\u007f" },
+      ]),
       status: 422,
       message: /labels part/,
     },
   ])("is rejected as a whole if $name", async ({ setup, sent, status, message }) => {
     const bench = testBench(setup);
-    expect(await send(bench, sent)).toMatchObject({ statusCode: status, body: expect.stringMatching(message) });
+    expect(await send(bench, sent)).toMatchObject({
+      statusCode: status,
+      body: expect.stringMatching(message),
+    });
     expect(bench.writer.requests).toEqual([]);
   });
 });

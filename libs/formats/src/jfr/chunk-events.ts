@@ -21,7 +21,9 @@ export interface RecordingContext {
   readonly keepGeneratedNames: boolean;
 }
 
-/** Reads the events in one chunk. The constructor throws `DamageError` if the chunk is unreadable. */
+/**
+ * Reads the events in one chunk. The constructor throws `DamageError` if the chunk is unreadable.
+ */
 export class ChunkEvents {
   /** The names of the event types that have been seen so far. */
   readonly typeNames = new Set<string>();
@@ -98,8 +100,17 @@ export class ChunkEvents {
     const slot = event.slot("stackTrace");
     const field = event.fields[slot];
     if (field === undefined || !field.isConstant) return () => NO_STACK;
-    const context = { pools: this.#pools, chunkBytes: this.#chunk.bytes.length, tree, keepGeneratedNames: this.#recording.keepGeneratedNames };
-    const lookUp = (this.#lookUpStack ??= this.#pools.lookup(field.type, NO_STACK, stackDecoder(field.type, context)));
+    const context = {
+      pools: this.#pools,
+      chunkBytes: this.#chunk.bytes.length,
+      tree,
+      keepGeneratedNames: this.#recording.keepGeneratedNames,
+    };
+    const lookUp = (this.#lookUpStack ??= this.#pools.lookup(
+      field.type,
+      NO_STACK,
+      stackDecoder(field.type, context),
+    ));
     return () => lookUp(event.low[slot]!, event.high[slot]!);
   }
 }

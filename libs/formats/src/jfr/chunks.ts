@@ -54,7 +54,8 @@ function readHeader(bytes: Uint8Array, number: number): Chunk | string {
       ? 'expected a flight recording, which starts with "FLR\\0"'
       : "they are not part of a chunk, and were probably written after the JVM's last flush";
   }
-  if (bytes.length < HEADER_BYTES) return `the header of chunk ${number} is truncated; send the complete file`;
+  if (bytes.length < HEADER_BYTES)
+    return `the header of chunk ${number} is truncated; send the complete file`;
   const major = view.getUint16(4);
   if (major !== 1 && major !== 2)
     return `file version ${major}.${view.getUint16(6)} is not supported; record with OpenJDK 8u262 or later, or with async-profiler`;

@@ -9,7 +9,9 @@ const GENERATED_NAMES: readonly (readonly [pattern: RegExp, replacement: string]
   [/(\$\$EnhancerBySpringCGLIB\$\$).*/s, "$1_"],
   [temporaryLibrary(String.raw`libzstd-jni-[\d.]+-\d+`), "libzstd-jni-_.so"],
   [
-    temporaryLibrary(String.raw`(?:lib)?amazonCorrettoCryptoProvider(?:NativeLibraries\.)?[\da-f]{16}(?:/\w+)?`),
+    temporaryLibrary(
+      String.raw`(?:lib)?amazonCorrettoCryptoProvider(?:NativeLibraries\.)?[\da-f]{16}(?:/\w+)?`,
+    ),
     "libamazonCorrettoCryptoProvider_.so",
   ],
   // Current agents use a 40-digit checksum that identifies their version. Those names are kept.

@@ -15,7 +15,8 @@ import { skipValue, Struct } from "./struct.ts";
 
 const CHECKPOINT = 1;
 /** The types whose constants we need. JDK 9 and 10 declare them in another package. */
-const NEEDED_TYPES = /^(?:java\.lang\.(?:String|Class)|(?:jdk|com\.oracle\.jfr)\.types\.(?:StackTrace|Method|Symbol|ThreadState))$/;
+const NEEDED_TYPES =
+  /^(?:java\.lang\.(?:String|Class)|(?:jdk|com\.oracle\.jfr)\.types\.(?:StackTrace|Method|Symbol|ThreadState))$/;
 /** The longest legitimate chain of references is class > symbol > string. */
 const MAX_TEXT_DEPTH = 3;
 
@@ -44,7 +45,7 @@ export class ConstantPools {
     this.#types = types;
     const reader = new ChunkReader(chunk);
     let remainingBytes = chunk.bytes.length;
-    for (let offset = chunk.lastCheckpointOffset; offset >= HEADER_BYTES; ) {
+    for (let offset = chunk.lastCheckpointOffset; offset >= HEADER_BYTES;) {
       const end = reader.openEvent(offset);
       remainingBytes -= end - offset;
       if (reader.long() !== CHECKPOINT || remainingBytes < 0) throw reader.damaged("expected a checkpoint");

@@ -23,7 +23,9 @@ export class EventLabels {
     this.#keys.intern(0, 0);
   }
 
-  /** Returns a function that gives the current event's index in {@link sets}, if it can have labels. */
+  /**
+   * Returns a function that gives the current event's index in {@link sets}, if it can have labels.
+   */
   getter(event: Struct): (() => number) | undefined {
     const slots = FIELDS.map((name) => event.slot(name));
     if (slots.every((slot) => slot === event.fields.length)) return undefined;
@@ -60,7 +62,9 @@ export class EventLabels {
 
 /** Formats 64-bit fields as one hexadecimal ID. Returns an empty string if they are all 0. */
 function hexId(event: Struct, names: readonly string[]): string {
-  const words = names.map((name) => event.slot(name)).flatMap((slot) => [event.high[slot]!, event.low[slot]!]);
+  const words = names
+    .map((name) => event.slot(name))
+    .flatMap((slot) => [event.high[slot]!, event.low[slot]!]);
   if (words.every((word) => word === 0)) return "";
   return words.map((word) => (word >>> 0).toString(16).padStart(8, "0")).join("");
 }

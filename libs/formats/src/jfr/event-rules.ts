@@ -26,7 +26,9 @@ const UNTIMED = rule("events", "", { "samples:count": [] });
 /** The rules that do not depend on the profiler's settings. */
 export const FIXED_RULES: ReadonlyMap<string, EventRule> = new Map(
   Object.entries({
-    "jdk.CPUTimeSample": rule("process_cpu", "cpu:nanoseconds", { "cpu_time:nanoseconds": ["samplingPeriod"] }),
+    "jdk.CPUTimeSample": rule("process_cpu", "cpu:nanoseconds", {
+      "cpu_time:nanoseconds": ["samplingPeriod"],
+    }),
 
     "jdk.ObjectAllocationInNewTLAB": memory("alloc_in_new_tlab", "tlabSize"),
     "jdk.ObjectAllocationOutsideTLAB": memory("alloc_outside_tlab", "allocationSize"),
@@ -124,7 +126,10 @@ function isAwake(state: string): boolean {
 /** Builds a rule. The period type and the keys of `weights` have the form `type:unit`. */
 function rule(name: string, periodType: string, weights: Record<string, readonly string[]>): EventRule {
   const period = periodType === "" ? {} : { periodType: valueType(periodType) };
-  return { kind: { name, sampleTypes: Object.keys(weights).map(valueType), ...period }, weights: Object.values(weights) };
+  return {
+    kind: { name, sampleTypes: Object.keys(weights).map(valueType), ...period },
+    weights: Object.values(weights),
+  };
 }
 
 function valueType(text: string): ValueType {

@@ -27,7 +27,11 @@ export class EventScanner {
   #handlerCount = 0;
 
   /** `handlerOf` is called once for each event type that occurs in the chunk. */
-  constructor(chunk: Chunk, types: ReadonlyMap<number, JfrType>, handlerOf: (type: JfrType) => Handler | undefined) {
+  constructor(
+    chunk: Chunk,
+    types: ReadonlyMap<number, JfrType>,
+    handlerOf: (type: JfrType) => Handler | undefined,
+  ) {
     this.#reader = new ChunkReader(chunk);
     this.#types = types;
     this.#handlerOf = handlerOf;
@@ -38,11 +42,16 @@ export class EventScanner {
     const reader = this.#reader;
     const { bytes, isCompressed } = reader;
     const frequent = Array<Handler | false | undefined>(ONE_BYTE).fill(undefined);
-    for (let offset = HEADER_BYTES; offset < bytes.length; ) {
+    for (let offset = HEADER_BYTES; offset < bytes.length;) {
       const size = bytes[offset]!;
       let handler: Handler | false;
       // For nearly all events, the size and the type ID take one byte each.
-      if (isCompressed && size >= 2 && offset + size <= bytes.length && (size | bytes[offset + 1]!) < ONE_BYTE) {
+      if (
+        isCompressed &&
+        size >= 2 &&
+        offset + size <= bytes.length &&
+        (size | bytes[offset + 1]!) < ONE_BYTE
+      ) {
         const id = bytes[offset + 1]!;
         handler = frequent[id] ??= this.#handlerFor(id);
         reader.position = offset + 2;
@@ -61,7 +70,8 @@ export class EventScanner {
     const type = this.#types.get(id);
     if (type === undefined || id < FIRST_EVENT_ID) return false;
     const handler = this.#handlerOf(type) ?? false;
-    if (handler && ++this.#handlerCount > MAX_HANDLERS) throw this.#reader.damaged("event types are declared repeatedly");
+    if (handler && ++this.#handlerCount > MAX_HANDLERS)
+      throw this.#reader.damaged("event types are declared repeatedly");
     this.#handlers.set(id, handler);
     return handler;
   }

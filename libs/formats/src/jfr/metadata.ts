@@ -47,7 +47,14 @@ const MAX_DEPTH = 16;
 const MAX_ID_LENGTH = 20;
 
 /** Stands in for a type that a field refers to, but that the metadata does not declare. */
-const UNDECLARED: JfrType = { id: -1, name: "", encoding: Encoding.struct, widthBytes: 0, fields: [], hasOnlyIntegers: false };
+const UNDECLARED: JfrType = {
+  id: -1,
+  name: "",
+  encoding: Encoding.struct,
+  widthBytes: 0,
+  fields: [],
+  hasOnlyIntegers: false,
+};
 
 interface Element {
   readonly name: string;

@@ -12,7 +12,7 @@ export function decodeModifiedUtf8(bytes: Uint8Array): string {
 function standardize(bytes: Uint8Array): Uint8Array {
   const output = new Uint8Array(bytes.length);
   let length = 0;
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     if (bytes[at] === 0xc0 && bytes[at + 1] === 0x80) {
       output[length++] = 0;
       at += 2;

@@ -30,7 +30,12 @@ export interface JfrOptions extends ParseOptions {
  * @throws {FormatError} if no part is readable, or if the recording was not set up for profiling.
  */
 export function* parseJfr(bytes: Uint8Array, options: JfrOptions = {}): Generator<ParsedProfile> {
-  const { sampleRateHz, agentLabels = new Uint8Array(0), keepGeneratedNames = false, warn = () => {} } = options;
+  const {
+    sampleRateHz,
+    agentLabels = new Uint8Array(0),
+    keepGeneratedNames = false,
+    warn = () => {},
+  } = options;
   const chunks = splitChunks(bytes, warn);
   const context: RecordingContext = {
     metadata: new MetadataReader(),
@@ -62,7 +67,8 @@ export function* parseJfr(bytes: Uint8Array, options: JfrOptions = {}): Generato
   const damage = context.damage.first;
   if (damage && profileCount === 0) throw damage;
   if (damage) warn(`${damage.message}; some samples or stack traces may be missing`);
-  if (withoutStackCount > 0) warn(`jfr: skipped events that were recorded without a stack trace: count=${withoutStackCount}`);
+  if (withoutStackCount > 0)
+    warn(`jfr: skipped events that were recorded without a stack trace: count=${withoutStackCount}`);
   if (profileCount === 0) reportNoSamples([...eventTypes], settings, warn);
 }
 
@@ -76,7 +82,8 @@ function reportNoSamples(eventTypes: string[], settings: Settings, warn: (messag
   const listed = eventTypes.slice(0, MAX_LISTED_EVENTS).map((name) => shorten(name));
   const more = eventTypes.length > listed.length ? " and more" : "";
   const problem = `jfr: recording has no samples; it contains ${listed.sort().join(", ") || "no events"}${more}`;
-  const isProfiling = settings.event !== "" || [...settings.enabled].some((name) => rulesFor(name, settings).length > 0);
+  const isProfiling =
+    settings.event !== "" || [...settings.enabled].some((name) => rulesFor(name, settings).length > 0);
   if (isProfiling) warn(`${problem}; record for longer, or while the process is busy`);
   else throw new FormatError(`${problem}; record with settings=profile, or enable jdk.ExecutionSample`);
 }

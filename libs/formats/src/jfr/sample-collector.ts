@@ -63,7 +63,11 @@ export class SampleCollector {
     this.#recent = new RecentIds(chunk.bytes.length / BYTES_PER_HOT_SAMPLE, (_low, _high, combined) => {
       const node = stack();
       if (node === NO_STACK) return NO_STACK;
-      return samples.sample(node, Math.floor(combined / slices.count), (combined % slices.count) * slices.sliceMs);
+      return samples.sample(
+        node,
+        Math.floor(combined / slices.count),
+        (combined % slices.count) * slices.sliceMs,
+      );
     });
   }
 

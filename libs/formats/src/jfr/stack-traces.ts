@@ -74,7 +74,10 @@ function methodDecoder(type: JfrType, context: StackContext): (reader: ChunkRead
     method.read(reader);
     const [owner, member] = [className(), methodName()];
     totalLength += owner.length + member.length;
-    if (totalLength > NAME_BYTES_PER_CHUNK_BYTE * reader.bytes.length || tree.strings.sizeBytes > MAX_NAME_BYTES)
+    if (
+      totalLength > NAME_BYTES_PER_CHUNK_BYTE * reader.bytes.length ||
+      tree.strings.sizeBytes > MAX_NAME_BYTES
+    )
       throw namesTooLarge();
     // If a library has no symbols, async-profiler records its path as the method name.
     const name = `${normalize(owner)}.${normalize(member)}`;

@@ -20,7 +20,7 @@ export class Struct {
     this.low = new Int32Array(this.fields.length + 1);
     this.high = new Int32Array(this.fields.length + 1);
     this.#integerWidths = this.fields.map(integerWidth);
- this.#hasOnlyIntegers = type.hasOnlyIntegers;
+    this.#hasOnlyIntegers = type.hasOnlyIntegers;
   }
 
   /** Returns a field's slot. Missing fields share an extra slot whose value is always 0. */
@@ -33,7 +33,8 @@ export class Struct {
   read(reader: ChunkReader): void {
     const { low, high } = this;
     const widths = this.#integerWidths;
-    if (this.#hasOnlyIntegers && reader.isCompressed) return reader.compressedIntegers(widths.length, low, high);
+    if (this.#hasOnlyIntegers && reader.isCompressed)
+      return reader.compressedIntegers(widths.length, low, high);
     for (let slot = 0; slot < widths.length; slot++) {
       if (widths[slot] === 0) readOther(reader, this.fields[slot]!);
       else reader.integer(widths[slot]!);

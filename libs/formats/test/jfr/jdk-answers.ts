@@ -14,7 +14,8 @@ const TYPES: Record<string, string> = {
   "jdk.NativeMethodSample": "wall native",
   "profiler.WallClockSample": "wall wall=samples",
   "jdk.ObjectAllocationInNewTLAB": "memory alloc_in_new_tlab_objects alloc_in_new_tlab_bytes=tlabSize",
-  "jdk.ObjectAllocationOutsideTLAB": "memory alloc_outside_tlab_objects alloc_outside_tlab_bytes=allocationSize",
+  "jdk.ObjectAllocationOutsideTLAB":
+    "memory alloc_outside_tlab_objects alloc_outside_tlab_bytes=allocationSize",
   "jdk.ObjectAllocationSample": "memory alloc_sample_objects alloc_sample_bytes=weight",
   "jdk.OldObjectSample": "memory old_objects old_bytes=objectSize",
   "profiler.LiveObject": "memory live live_bytes=allocationSize",
@@ -38,7 +39,11 @@ const WITHOUT_WEIGHT = /^(?:jdk\.(?:ThreadStart|Shutdown|Deoptimization)|datadog
  *
  * @param rename - applied to the expected stacks.
  */
-export function differencesFromJdk(file: string, actual: StacksByType, rename = (stack: string) => stack): string[] {
+export function differencesFromJdk(
+  file: string,
+  actual: StacksByType,
+  rename = (stack: string) => stack,
+): string[] {
   const balances = new Map<string, { difference: number; tolerance: number }>();
   const book = (type: string, stack: string, value: number, tolerance = 0): void => {
     // Flame graphs have no bar for an empty stack.
@@ -53,7 +58,8 @@ export function differencesFromJdk(file: string, actual: StacksByType, rename = 
     if (WITHOUT_WEIGHT.test(event)) continue;
     const [name, ...sampleTypes] = (file.includes("wall-only") ? "wall wall" : TYPES[event]!).split(" ");
     for (const [type, field] of sampleTypes.map((each) => each.split("="))) {
-      const value = field === undefined ? Number(count) : ((JSON.parse(sums) as Record<string, number>)[field] ?? 0);
+      const value =
+        field === undefined ? Number(count) : ((JSON.parse(sums) as Record<string, number>)[field] ?? 0);
       types.add(`${name}:${type}`);
       // The JDK rounds the start and the end of an event, whereas we round its duration.
       book(`${name}:${type}`, rename(stack), -value, field === "duration" ? Number(count) : 0);
@@ -66,5 +72,8 @@ export function differencesFromJdk(file: string, actual: StacksByType, rename = 
 }
 
 function spelledLikeJdk(stack: string): string {
-  return stack.replaceAll("/", ".").replaceAll(/(^|;)\.+/g, "$1").replaceAll(/[\ud800-\udfff]/g, "\ufffd");
+  return stack
+    .replaceAll("/", ".")
+    .replaceAll(/(^|;)\.+/g, "$1")
+    .replaceAll(/[\ud800-\udfff]/g, "\ufffd");
 }

@@ -10,10 +10,22 @@ const ONE_SAMPLE = { "process_cpu:cpu": { "App.main;App.work": 10e6 } };
 
 function stacksByType(bytes: Uint8Array, options?: JfrOptions): StacksByType {
   const columns = [...parseJfr(bytes, options)].flatMap((profile) =>
-    profile.kind.sampleTypes.map(({ type }, index) => ({ key: `${profile.kind.name}:${type}`, profile, index })),
+    profile.kind.sampleTypes.map(({ type }, index) => ({
+      key: `${profile.kind.name}:${type}`,
+      profile,
+      index,
+    })),
   );
   const groups = [...Map.groupBy(columns, ({ key }) => key)];
-  return new Map(groups.map(([key, group]) => [key, stacksOf(group.map(({ profile }) => profile), group[0]!.index)]));
+  return new Map(
+    groups.map(([key, group]) => [
+      key,
+      stacksOf(
+        group.map(({ profile }) => profile),
+        group[0]!.index,
+      ),
+    ]),
+  );
 }
 
 function read(bytes: Uint8Array, options?: JfrOptions): Record<string, unknown> {
@@ -24,14 +36,23 @@ function read(bytes: Uint8Array, options?: JfrOptions): Record<string, unknown> 
 }
 
 describe("real recordings", () => {
-  it.each(realFileNames(/(?<!empty|first-second|ap44-killed)\.jfr$/))("%s has the stacks that the JDK finds", (file) => {
-    const actual = stacksByType(realFile(file), { keepGeneratedNames: true, sampleRateHz: COUNTING_RATE_HZ });
-    expect(differencesFromJdk(file, actual)).toEqual([]);
-  });
+  it.each(realFileNames(/(?<!empty|first-second|ap44-killed)\.jfr$/))(
+    "%s has the stacks that the JDK finds",
+    (file) => {
+      const actual = stacksByType(realFile(file), {
+        keepGeneratedNames: true,
+        sampleRateHz: COUNTING_RATE_HZ,
+      });
+      expect(differencesFromJdk(file, actual)).toEqual([]);
+    },
+  );
 
-  it.each(["broken-ap44-killed.jfr", "broken-jdk17-first-second.jfr"])("%s is reported as unfinished", (file) => {
-    expect(() => read(realFile(file))).toThrow(/chunk 1 is unfinished.*stop the profiler/);
-  });
+  it.each(["broken-ap44-killed.jfr", "broken-jdk17-first-second.jfr"])(
+    "%s is reported as unfinished",
+    (file) => {
+      expect(() => read(realFile(file))).toThrow(/chunk 1 is unfinished.*stop the profiler/);
+    },
+  );
 
   it.each([
     ["ap44-empty.jfr", /has no samples; it contains jdk.ActiveRecording, jdk.ActiveSetting/],
@@ -59,8 +80,22 @@ describe("the layout comes from the metadata", () => {
     {
       name: "64-bit IDs that differ only in their lowest bit",
       pools: {
-        "jdk.types.Method": [[2n ** 63n, [1, 2]], [2n ** 63n + 1n, [1, 3]]],
-        "jdk.types.StackTrace": [[2, [0, [[2n ** 63n + 1n, 0], [2n ** 63n, 0]]]]],
+        "jdk.types.Method": [
+          [2n ** 63n, [1, 2]],
+          [2n ** 63n + 1n, [1, 3]],
+        ],
+        "jdk.types.StackTrace": [
+          [
+            2,
+            [
+              0,
+              [
+                [2n ** 63n + 1n, 0],
+                [2n ** 63n, 0],
+              ],
+            ],
+          ],
+        ],
       },
     },
   ])("$name", (sketch) => {
@@ -78,7 +113,9 @@ describe("the layout comes from the metadata", () => {
   ])("a string may be $name", ({ bytes, want }) => {
     const symbols = pool(["App"], ["main"], [Uint8Array.from(bytes)]);
     const pools = { "jdk.types.Symbol": symbols, "java.lang.String": pool("pooled") };
-    expect(read(writeJfr({ pools, events: [SAMPLE] }))).toEqual({ "process_cpu:cpu": { [`App.main;App.${want}`]: 10e6 } });
+    expect(read(writeJfr({ pools, events: [SAMPLE] }))).toEqual({
+      "process_cpu:cpu": { [`App.main;App.${want}`]: 10e6 },
+    });
   });
 });
 
@@ -86,7 +123,10 @@ describe("chunks", () => {
   it("have their own constants and tick rates", () => {
     const events = [["jdk.ThreadPark", 0, 1, 6000]] as const;
     const second = { events, ticksPerSecond: 3e9, pools: { "jdk.types.Symbol": pool(["Other"], ["run"]) } };
-    expect(read(writeJfr({ events }, second))["block:delay"]).toEqual({ "App.main": 6000, "Other.run": 2000 });
+    expect(read(writeJfr({ events }, second))["block:delay"]).toEqual({
+      "App.main": 6000,
+      "Other.run": 2000,
+    });
   });
 
   it("inherit the settings of the previous chunk if they have none", () => {
@@ -138,8 +178,16 @@ describe("samples become time", () => {
     { settings: "period=20 ms", sampleRateHz: 1000, events: single, want: { "process_cpu:cpu": 3e6 } },
     { settings: "period=20 ms", sampleRateHz: 0, events: single, want: { "process_cpu:cpu": 60e6 } },
     { settings: "event=wall,interval=10", events: single, want: { "process_cpu:cpu": 30, "wall:wall": 70 } },
-    { settings: "event=cpu,interval=1,wall=10", events: single, want: { "process_cpu:cpu": 1, "wall:wall": 60 } },
-    { settings: "event=wall,interval=10", events: batched, want: { "process_cpu:cpu": 20, "wall:wall": 420 } },
+    {
+      settings: "event=cpu,interval=1,wall=10",
+      events: single,
+      want: { "process_cpu:cpu": 1, "wall:wall": 60 },
+    },
+    {
+      settings: "event=wall,interval=10",
+      events: batched,
+      want: { "process_cpu:cpu": 20, "wall:wall": 420 },
+    },
     { settings: "event=cpu,wall=0", events: batched, want: { "wall:wall": 42 * 50e6 } },
     { settings: "event=cache-misses,interval=1000", events: single, want: { "events:samples": 3 } },
   ])("with settings '$settings' and rate $sampleRateHz", ({ settings, events, sampleRateHz, want }) => {
@@ -154,10 +202,14 @@ describe("samples become time", () => {
 
 describe("parseJfr", () => {
   it("turns the agent's fields into labels", () => {
-    const types = { "jdk.ExecutionSample": `${STACK} contextId:long spanId:long spanName:long traceIdHi:long traceIdLo:long` };
+    const types = {
+      "jdk.ExecutionSample": `${STACK} contextId:long spanId:long spanName:long traceIdHi:long traceIdLo:long`,
+    };
     // Context 5 is {1: 2}, string 1 is "k", and string 2 is "v".
     const agentLabels = Buffer.from("0a0a080512060a0408011002" + "1205080112016b" + "12050802120176", "hex");
-    const [profile] = parseJfr(writeJfr({ types, events: [["jdk.ExecutionSample", 1, 5, -2, 2, 1, 3]] }), { agentLabels });
+    const [profile] = parseJfr(writeJfr({ types, events: [["jdk.ExecutionSample", 1, 5, -2, 2, 1, 3]] }), {
+      agentLabels,
+    });
     expect(profile!.labelSets![profile!.samples.labelSet[0]!]).toEqual([
       { name: "k", value: "v" },
       { name: "span_name", value: "v" },

@@ -21,7 +21,11 @@ export interface IngestParameters {
  *
  * @throws {InvalidArgumentError} if the name or a time is invalid.
  */
-export function parseIngestParameters(query: URLSearchParams, contentType: string, nowNanos: bigint): IngestParameters {
+export function parseIngestParameters(
+  query: URLSearchParams,
+  contentType: string,
+  nowNanos: bigint,
+): IngestParameters {
   const text = (name: string): string => query.get(name) ?? "";
   const time = (name: string): bigint | undefined =>
     text(name) === "" ? undefined : parseTimeParameter(name, text(name), nowNanos);

@@ -46,16 +46,27 @@ export async function registerIngestRoutes(app: FastifyInstance, deps: IngestRou
 }
 
 /** Stores the upload, and returns warnings about its content. */
-async function ingest(request: FastifyRequest, reply: FastifyReply, deps: IngestRouteDeps): Promise<readonly string[]> {
+async function ingest(
+  request: FastifyRequest,
+  reply: FastifyReply,
+  deps: IngestRouteDeps,
+): Promise<readonly string[]> {
   const { distributor, clock } = deps;
   const tenant = tenantOf(request, deps);
   const { search, searchParams } = new URL(request.url, "http://localhost");
-  const parameters = parseIngestParameters(searchParams, request.headers["content-type"] ?? "", clock.nowNanos());
+  const parameters = parseIngestParameters(
+    searchParams,
+    request.headers["content-type"] ?? "",
+    clock.nowNanos(),
+  );
   const report = reportOf(request.raw);
   report.profiles = [{ labels: seriesLabels(parameters.description) }];
   report.warnings = parameters.warnings;
   const signal = clientSignal(reply);
-  const limits = { bodyBytes: distributor.maxBodyBytes(tenant), pprofFormBytes: distributor.maxFormBytes(tenant) };
+  const limits = {
+    bodyBytes: distributor.maxBodyBytes(tenant),
+    pprofFormBytes: distributor.maxFormBytes(tenant),
+  };
   const upload = await readUpload(request, parameters, limits, clock);
   if (upload === undefined) return [];
   if (upload.type === "pprof") report.format = "pprof";

@@ -55,7 +55,11 @@ function formUpload(form: IngestForm, { format, description }: IngestParameters)
   if (format === "pprof" || (format === undefined && sampleTypeConfig))
     return { type: "pprof", profile: { ...pprofMetadata(description, sampleTypeConfig), body }, copyTo };
   const fallbackFormat = jfr ? "jfr" : "pprof";
-  return { type: "recording", recording: { body, format, fallbackFormat, agentLabels: labels, description }, copyTo };
+  return {
+    type: "recording",
+    recording: { body, format, fallbackFormat, agentLabels: labels, description },
+    copyTo,
+  };
 }
 
 function fileOf({ profile, jfr, prevProfile }: IngestForm, expectedPart: string): Uint8Array {
@@ -73,7 +77,10 @@ function fileOf({ profile, jfr, prevProfile }: IngestForm, expectedPart: string)
   );
 }
 
-function pprofMetadata(description: UploadDescription, sampleTypeConfig?: Uint8Array): Omit<PushedProfile, "body"> {
+function pprofMetadata(
+  description: UploadDescription,
+  sampleTypeConfig?: Uint8Array,
+): Omit<PushedProfile, "body"> {
   // A time of 0 stands for the time at which the request was received.
   const { spyName, fromNanos = 0n } = description;
   const config = sampleTypeConfig && { sampleTypeConfig: parseSampleTypeConfig(sampleTypeConfig) };

@@ -146,7 +146,7 @@ function rateError(
   return new ResourceExhaustedError(
     `push rate limit (ingestion_rate_mb: ${rate.ingestionRateMb} MiB per second, ingestion_burst_size_mb: ` +
       `${(burstBytes(rate) / MIB).toFixed(1)} MiB) of tenant ${tenant} exceeded ` +
- (sizeBytes > 0 ? `while adding ${(sizeBytes / MIB).toFixed(3)} MiB` : "by earlier uploads") +
+      (sizeBytes > 0 ? `while adding ${(sizeBytes / MIB).toFixed(3)} MiB` : "by earlier uploads") +
       (indexBytes > 0
         ? `, including ${(indexBytes / MIB).toFixed(3)} MiB for names of services and profile types, which count eight times; move variable parts of names into labels, `
         : "; ") +

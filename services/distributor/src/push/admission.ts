@@ -103,7 +103,9 @@ export class Admission {
     const { tenant, limits } = push;
     const sizeBytes = Math.max(recordingBytes, profiles.sizeBytes);
     if (sizeBytes <= burstBytes(limits)) return this.charge(push, profiles);
-    this.#countRefusal("rate_limited", push, sizeBytes, () => this.#rates.take(tenant, 0, limits, profiles.indexedBytes));
+    this.#countRefusal("rate_limited", push, sizeBytes, () =>
+      this.#rates.take(tenant, 0, limits, profiles.indexedBytes),
+    );
     this.#rates.overdraw(tenant, Math.max(sizeBytes, profiles.preparedBytes), limits);
   }
 

@@ -91,7 +91,12 @@ export class Distributor {
     this.#seriesLimits = new SeriesLimits(deps);
     this.#equalProfiles = new EqualProfiles(deps);
     this.#usage = new UsageGate({ quota, random: deps.random });
- this.#preparation = new Preparation({ ...deps, counters: this.#counters, usage: this.#usage, maxProfiles: this.#maxProfiles });
+    this.#preparation = new Preparation({
+      ...deps,
+      counters: this.#counters,
+      usage: this.#usage,
+      maxProfiles: this.#maxProfiles,
+    });
   }
 
   /** Returns the tenant's size limit for a request body as received, or 0 if there is no limit. */
@@ -162,7 +167,12 @@ export class Distributor {
    *
    * @throws {ResourceExhaustedError} if the tenant is over its quota or rate limit.
    */
-  async pushRecording(tenant: string, pushed: PushedRecording, signal: AbortSignal, report: ArrivalReport = {}): Promise<RecordingOutcome> {
+  async pushRecording(
+    tenant: string,
+    pushed: PushedRecording,
+    signal: AbortSignal,
+    report: ArrivalReport = {},
+  ): Promise<RecordingOutcome> {
     const content = { tenant, profiles: [{ labels: seriesLabels(pushed.description), body: pushed.body }] };
     return this.#equalProfiles.track(content, signal, {
       store: (tracked) => this.#storeRecording(tenant, pushed, tracked, report, signal),
@@ -178,7 +188,8 @@ export class Distributor {
     signal: AbortSignal,
   ): Promise<RecordingOutcome> {
     const push = this.#startPush(tenant, 1, receivedNanos);
-    // A recording's size says little about its cost, so we only check that the tenant is not in debt.
+    // A recording's size says little about its cost, so we only check that the tenant is not in
+    // debt.
     this.#admission.checkEstimate(push, { receivedBytes: pushed.body.length, estimatedBytes: 0 });
     const parsingMs = Math.floor(estimateDecompressedBytes(pushed.body) / MIB) * PARSING_MS_PER_MIB;
     const { prepared, sizeBytes, format, warnings } = await this.#withTimeLimit(
@@ -190,7 +201,11 @@ export class Distributor {
     this.#admission.chargeRecording(push, sizeBytes, pushSizeOf(prepared));
     const outcomes: PendingOutcome[] = [];
     for (const round of splitIntoRounds(prepared))
-      outcomes.push(...(await this.#withTimeLimit(signal, (limited) => this.#deliver(push, round, numberProfiles, limited))));
+      outcomes.push(
+        ...(await this.#withTimeLimit(signal, (limited) =>
+          this.#deliver(push, round, numberProfiles, limited),
+        )),
+      );
     report.outcomes = await settled(outcomes, signal);
     return { outcomes: report.outcomes, warnings };
   }
@@ -247,7 +262,11 @@ export class Distributor {
    * Runs `work` under the push timeout. A timeout is reported as `unavailable`, so that the client
    * retries.
    */
-  async #withTimeLimit<T>(signal: AbortSignal, work: (signal: AbortSignal) => Promise<T>, extraMs = 0): Promise<T> {
+  async #withTimeLimit<T>(
+    signal: AbortSignal,
+    work: (signal: AbortSignal) => Promise<T>,
+    extraMs = 0,
+  ): Promise<T> {
     using timeout = deadline(this.#timeoutMs + extraMs, this.#deps.clock, signal);
     try {
       return await work(timeout.signal);
@@ -266,7 +285,12 @@ export class Distributor {
   }
 
   /** Sends the prepared profiles that are within the tenant's limits. */
-  #deliver(push: Push, prepared: readonly Prepared[], numberProfiles: NumberProfiles, signal: AbortSignal): Promise<PendingOutcome[]> {
+  #deliver(
+    push: Push,
+    prepared: readonly Prepared[],
+    numberProfiles: NumberProfiles,
+    signal: AbortSignal,
+  ): Promise<PendingOutcome[]> {
     const errors = this.#applyLimits(push, prepared);
     const accepted = prepared.flatMap(({ profile, outcome }, index): Accepted[] =>
       outcome.type === "rejected" || errors[index] ? [] : [{ index, profile, encoded: outcome }],
@@ -389,7 +413,10 @@ function firstError(a: PendingOutcome, b: PendingOutcome): PendingOutcome {
 }
 
 /** Waits for batches that are held for aggregation. The push timeout does not apply to them. */
-function settled(outcomes: readonly PendingOutcome[], signal: AbortSignal): PushOutcomes | Promise<PushOutcomes> {
+function settled(
+  outcomes: readonly PendingOutcome[],
+  signal: AbortSignal,
+): PushOutcomes | Promise<PushOutcomes> {
   if (outcomes.every(isKnown)) return outcomes;
   return untilAborted(Promise.all(outcomes.map(async (outcome) => outcome)), signal);
 }
@@ -404,4 +431,3 @@ function tooManyProfiles(count: number, limit: number): InvalidArgumentError {
       "send them in several requests or raise the limit",
   );
 }
-

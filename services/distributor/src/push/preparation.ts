@@ -55,7 +55,7 @@ export class Preparation {
       const elapsedSeconds = (clock.monotonicMs() - startMs) / 1000 / task.length;
       return outcomes.map((outcome, index) => {
         const { labels, body } = task[index]!;
-this.#countPrepared(push.tenant, outcome, { labels, sizeBytes: body.length, elapsedSeconds });
+        this.#countPrepared(push.tenant, outcome, { labels, sizeBytes: body.length, elapsedSeconds });
         if (outcome.type === "prepared")
           budget.addProfile(outcome.counts.decompressedSizeBytes, outcome.batches);
         return preparedOf(task[index]!, outcome);
@@ -136,7 +136,6 @@ this.#countPrepared(push.tenant, outcome, { labels, sizeBytes: body.length, elap
     const sizeBytes = outcome.decompressedSizeBytes || pushed.sizeBytes;
     this.#deps.counters.discardedProfile(outcome.reason, tenant, sizeBytes, outcome.usage);
   }
-
 }
 
 /**
@@ -147,4 +146,3 @@ this.#countPrepared(push.tenant, outcome, { labels, sizeBytes: body.length, elap
 function truncateOversized(body: Uint8Array, { maxProfileSizeBytes }: PrepareInput["limits"]): Uint8Array {
   return maxProfileSizeBytes > 0 ? body.subarray(0, maxProfileSizeBytes + MAX_GZIP_OVERHEAD_BYTES + 1) : body;
 }
-

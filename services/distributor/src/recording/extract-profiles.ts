@@ -1,4 +1,11 @@
-import { parseRecording, splitByTime, splitKindSuffix, toPprof, type ParsedProfile, type RecordingFormat } from "@hearth/formats";
+import {
+  parseRecording,
+  splitByTime,
+  splitKindSuffix,
+  toPprof,
+  type ParsedProfile,
+  type RecordingFormat,
+} from "@hearth/formats";
 import { labelValue, type Label } from "@hearth/labels";
 import type { PrepareLimits, PushedProfile } from "../prepare/index.ts";
 import { ProfileRejectedError } from "../prepare/rejection.ts";
@@ -40,7 +47,8 @@ export function* extractProfiles(recording: Recording, options: ExtractOptions):
   let totalBytes = 0;
   let count = 0;
   for (const profile of profilesOf(recording, options)) {
-    if (++count > options.maxProfiles) throw tooLarge(`${options.maxProfiles} profiles (-distributor.push.max-profiles)`);
+    if (++count > options.maxProfiles)
+      throw tooLarge(`${options.maxProfiles} profiles (-distributor.push.max-profiles)`);
     totalBytes += profile.body.length;
     if (totalBytes > limitBytes) throw tooLarge(`${limitBytes} bytes of profiles (not configurable)`);
     // Without an ID, two identical parts would be mistaken for a retry and count only once.
@@ -48,7 +56,10 @@ export function* extractProfiles(recording: Recording, options: ExtractOptions):
   }
 }
 
-function* profilesOf(recording: Recording, { limits, nowNanos, warn }: ExtractOptions): Generator<PushedProfile> {
+function* profilesOf(
+  recording: Recording,
+  { limits, nowNanos, warn }: ExtractOptions,
+): Generator<PushedProfile> {
   const { format, content, agentLabels } = recording;
   const description = {
     ...recording.description,
@@ -77,7 +88,8 @@ function checkUnits({ units, aggregationType }: UploadDescription, warn: Extract
     ["lock_samples", "lock_count"],
     ["lock_nanoseconds", "lock_duration"],
   ]).get(units);
-  if (suffix !== undefined) warn(`units=${units} does not select the profile type; append .${suffix} to the name`);
+  if (suffix !== undefined)
+    warn(`units=${units} does not select the profile type; append .${suffix} to the name`);
 }
 
 function labelsOf({ kind, labels }: ParsedProfile, description: UploadDescription): Label[] {
@@ -90,5 +102,8 @@ function labelsOf({ kind, labels }: ParsedProfile, description: UploadDescriptio
 }
 
 function tooLarge(limit: string): ProfileRejectedError {
-  return new ProfileRejectedError("profile_size_limit", `recording expands to more than ${limit}; upload shorter recordings`);
+  return new ProfileRejectedError(
+    "profile_size_limit",
+    `recording expands to more than ${limit}; upload shorter recordings`,
+  );
 }

@@ -37,7 +37,10 @@ export interface UploadDescription {
  *
  * @param defaults - labels to add unless there is a tag with the same name.
  */
-export function seriesLabels({ service, tags, spyName }: UploadDescription, defaults: readonly Label[] = []): Label[] {
+export function seriesLabels(
+  { service, tags, spyName }: UploadDescription,
+  defaults: readonly Label[] = [],
+): Label[] {
   const own = tags.filter(({ name }) => !name.startsWith("__") || name === SESSION_LABEL);
   const labels = new Map([...defaults, ...own].map(({ name, value }) => [name, value]));
   if (!labels.get("service_name")) labels.set("service_name", service);

@@ -6,8 +6,8 @@ const NANOS_PER_MS = 1_000_000n;
 /**
  * Returns a function that sets the time of each profile in a recording, in order.
  *
- * Without `from` and `until`, profiles keep their recorded times. Otherwise, the first profile moves
- * to `from`, and the others keep their distance from it but stay before `until`.
+ * Without `from` and `until`, profiles keep their recorded times. Otherwise, the first profile
+ * moves to `from`, and the others keep their distance from it but stay before `until`.
  */
 export function timelineOf(
   { fromNanos, untilNanos }: Pick<UploadDescription, "fromNanos" | "untilNanos">,

@@ -14,9 +14,7 @@ const MAX_SIZE_BYTES = 2 ** 30;
 
 /** A pushed recording and its tenant's rules, as plain data that can be sent to a worker thread. */
 export interface RecordingTask
-  extends PushedRecording,
-    Pick<PrepareInput, "tenant" | "limits" | "nowNanos">,
-    Omit<PrepareTask, "inputs"> {
+  extends PushedRecording, Pick<PrepareInput, "tenant" | "limits" | "nowNanos">, Omit<PrepareTask, "inputs"> {
   /** The maximum size of the decompressed recording, or 0 for no limit. */
   readonly maxSizeBytes: number;
   readonly maxProfiles: number;
@@ -47,11 +45,24 @@ export function prepareRecording(task: RecordingTask, arena: Arena = new Arena()
   let format = task.format ?? task.fallbackFormat;
   let content: Uint8Array = new Uint8Array(0);
   try {
-    content = decompress(task, { bytes: task.maxSizeBytes, subject: "recording", key: "max_recording_size_bytes" });
+    content = decompress(task, {
+      bytes: task.maxSizeBytes,
+      subject: "recording",
+      key: "max_recording_size_bytes",
+    });
     format = task.format ?? detectFormat(content) ?? task.fallbackFormat;
-    const profiles = prepareAll(profilesIn(task, format, content, (message) => warnings.push(message)), task, arena);
+    const profiles = prepareAll(
+      profilesIn(task, format, content, (message) => warnings.push(message)),
+      task,
+      arena,
+    );
     const sizeBytes = profiles[0]?.outcome.type === "rejected" ? 0 : content.length;
-    return { format, sizeBytes, profiles: profiles.map((each) => withTimeHint(each, task, format)), warnings };
+    return {
+      format,
+      sizeBytes,
+      profiles: profiles.map((each) => withTimeHint(each, task, format)),
+      warnings,
+    };
   } catch (error) {
     if (!(error instanceof InvalidArgumentError)) throw error;
     const isUnreadable = !(error instanceof ProfileRejectedError);
@@ -62,7 +73,12 @@ export function prepareRecording(task: RecordingTask, arena: Arena = new Arena()
       isUnreadable,
       decompressedSizeBytes: 0,
     };
-    return { format, sizeBytes: 0, profiles: [{ labels: seriesLabels(task.description), outcome }], warnings };
+    return {
+      format,
+      sizeBytes: 0,
+      profiles: [{ labels: seriesLabels(task.description), outcome }],
+      warnings,
+    };
   }
 }
 
@@ -77,12 +93,23 @@ function profilesIn(
     const ingest = { spyName: description.spyName, fromNanos: description.fromNanos ?? nowNanos };
     return [{ labels: seriesLabels(description), body: content, ingest }];
   }
-  const labelsLimit = { bytes: limits.maxProfileSizeBytes, subject: "labels part", key: "max_profile_size_bytes" };
+  const labelsLimit = {
+    bytes: limits.maxProfileSizeBytes,
+    subject: "labels part",
+    key: "max_profile_size_bytes",
+  };
   const agentLabels = task.agentLabels && decompress({ body: task.agentLabels }, labelsLimit);
-  return extractProfiles({ format, content, agentLabels, description }, { limits, nowNanos, maxProfiles, warn });
+  return extractProfiles(
+    { format, content, agentLabels, description },
+    { limits, nowNanos, maxProfiles, warn },
+  );
 }
 
-function prepareAll(profiles: Iterable<PushedProfile>, task: RecordingTask, arena: Arena): ExtractedProfile[] {
+function prepareAll(
+  profiles: Iterable<PushedProfile>,
+  task: RecordingTask,
+  arena: Arena,
+): ExtractedProfile[] {
   const { tenant, limits, nowNanos } = task;
   const prepare = profilePreparer(task, arena);
   const prepared: ExtractedProfile[] = [];
@@ -114,15 +141,22 @@ function decompress(
 function explain({ message }: FormatError, format: IngestFormat, content: Uint8Array): string {
   const detected = detectFormat(content);
   if (detected === format) return message;
-  if (detected !== undefined) return `${message}; the body looks like another format, so try format=${detected}`;
+  if (detected !== undefined)
+    return `${message}; the body looks like another format, so try format=${detected}`;
   const foreign = recognizeForeignFormat(content);
-  if (foreign === undefined || foreign.isGeneric === true || foreign.remedy.includes(`format=${format}`)) return message;
- return `${message}; the body looks like ${foreign.name}; ${foreign.remedy}`;
+  if (foreign === undefined || foreign.isGeneric === true || foreign.remedy.includes(`format=${format}`))
+    return message;
+  return `${message}; the body looks like ${foreign.name}; ${foreign.remedy}`;
 }
 
-function withTimeHint(profile: ExtractedProfile, { description }: RecordingTask, format: IngestFormat): ExtractedProfile {
+function withTimeHint(
+  profile: ExtractedProfile,
+  { description }: RecordingTask,
+  format: IngestFormat,
+): ExtractedProfile {
   const { outcome } = profile;
-  if (format === "pprof" || outcome.type !== "rejected" || outcome.reason !== "not_in_ingestion_window") return profile;
+  if (format === "pprof" || outcome.type !== "rejected" || outcome.reason !== "not_in_ingestion_window")
+    return profile;
   const hint =
     description.fromNanos === undefined
       ? "add from=now to the URL to store the recording at the current time"

@@ -18,7 +18,9 @@ export const profiles = workerTask((task: PrepareTask) => {
 
 export const recording = workerTask((task: RecordingTask) => {
   const encoded = prepareRecording(task, arena);
-  const batches = encoded.profiles.flatMap(({ outcome }) => (outcome.type === "prepared" ? outcome.batches : []));
+  const batches = encoded.profiles.flatMap(({ outcome }) =>
+    outcome.type === "prepared" ? outcome.batches : [],
+  );
   return transferring(encoded, buffersOf(batches));
 });
 

@@ -50,7 +50,8 @@ export class PoolPreparer implements Preparer, AsyncDisposable {
     const transfer = agentLabels ? [body.buffer, agentLabels.buffer] : [body.buffer];
     // A large recording occupies a thread for seconds. Giving it a separate owner lets the tenant's
     // agents use the spare thread in the meantime.
-    const owner = estimateDecompressedBytes(body) > LARGE_RECORDING_BYTES ? `${task.tenant}/large` : task.tenant;
+    const owner =
+      estimateDecompressedBytes(body) > LARGE_RECORDING_BYTES ? `${task.tenant}/large` : task.tenant;
     return this.#pool.run("recording", { ...task, body, agentLabels }, transfer, signal, owner);
   }
 

@@ -53,4 +53,3 @@ export function storedLabels({ writer }: TestBench): Record<string, string> {
   const labels = writer.columns[0]?.series[0]?.labels ?? [];
   return Object.fromEntries(labels.map(({ name, value }) => [name, value]));
 }
-

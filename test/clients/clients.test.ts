@@ -1,0 +1,82 @@
+import { describe, expect, it } from "@jest/globals";
+
+import { judge, type Expectation } from "./expectation.ts";
+import { javaSnippet } from "./readme-snippet.ts";
+import { selectSenders } from "./senders.ts";
+import { isSuccess, summarize, type Outcome } from "./summary.ts";
+
+describe("judge", () => {
+  const expectation: Expectation = {
+    profileType: "process_cpu:cpu:nanoseconds:cpu:nanoseconds",
+    labels: {},
+    path: /;main;burn[^;]*$/u,
+    amount: 3e9,
+  };
+  const output = "burn took 6000 ms\n";
+
+  it.each([
+    {
+      name: "adds up the lines of a function",
+      rows: [";main;burn (a:1) 15e8 0", ";main;burn (a:2) 15e8 0"],
+      isMet: true,
+    },
+    { name: "counts callees once", rows: [";main;burn 3e9 0", ";main;burn;clock 3e9 3e9"], isMet: true },
+    { name: "rejects half the amount", rows: [";main;burn 15e8 0"], isMet: false },
+    { name: "rejects twice the amount", rows: [";main;burn 6e9 0"], isMet: false },
+    { name: "rejects an inverted stack", rows: [";burn 3e9 0", ";burn;main 3e9 3e9"], isMet: false },
+    { name: "rejects an empty answer", rows: ["total 0 0"], isMet: false },
+  ])("$name", ({ rows, isMet }) => {
+    expect(judge(expectation, rows, output).isMet).toBe(isMet);
+  });
+
+  it("allows up to the elapsed time if the profiler counts waiting", () => {
+    const waiting = { ...expectation, countsWaiting: true };
+    expect(judge(waiting, [";main;burn 6e9 0"], output)).toEqual({ isMet: true, message: "cpu 6.00 s" });
+    expect(judge(waiting, [";main;burn 12e9 0"], output).message).toContain("expected 1.95 s to 8.10 s");
+  });
+});
+
+describe("senders", () => {
+  it("are selected once each, by whole words", () => {
+    const names = selectSenders(["otlp", "go", "otlp-http"]).map(({ name }) => name);
+    expect(names).toEqual(["otlp-grpc", "otlp-http", "go"]);
+    expect(() => selectSenders(["go", "ru"])).toThrow('unknown sender "ru"');
+  });
+
+  it("include the README's Java snippet, redirected to the test's server", () => {
+    const commands = [expect.stringMatching(/=\$SERVER_URL.*-jar app\.jar$/su)];
+    expect(selectSenders(["java-readme"])).toMatchObject([{ commands }]);
+    const elsewhere = "<summary>Java</summary>\n```sh\nmvn\n\nA=my-service B=http://other java\n```";
+    expect(() => javaSnippet(elsewhere)).toThrow("the Java section of README.md");
+  });
+});
+
+describe("summary", () => {
+  const passed: Outcome = { name: "go", status: "passed", message: "cpu 3.00 s" };
+  const missing: Outcome = { name: "ruby", status: "not installed", message: "no gem\nmore" };
+  const failed: Outcome = { name: "rust", status: "failed", message: "no profile" };
+
+  it("says why a sender is not installed", () => {
+    expect(summarize([passed, missing]).split("\n")).toEqual([
+      "SENDER  RESULT         DETAILS",
+      "go      passed         cpu 3.00 s",
+      "ruby    not installed  no gem",
+      "",
+      "1 passed, 0 failed, 1 not installed",
+    ]);
+  });
+
+  it.each([
+    { name: "tolerates a missing sender", outcomes: [passed, missing], requiresAll: false, want: true },
+    {
+      name: "fails if a required one is missing",
+      outcomes: [passed, missing],
+      requiresAll: true,
+      want: false,
+    },
+    { name: "fails if all are missing", outcomes: [missing], requiresAll: false, want: false },
+    { name: "fails if one fails", outcomes: [passed, failed], requiresAll: false, want: false },
+  ])("$name", ({ outcomes, requiresAll, want }) => {
+    expect(isSuccess(outcomes, { requiresAll })).toBe(want);
+  });
+});

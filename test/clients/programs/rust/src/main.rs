@@ -1,0 +1,35 @@
+use std::{env, error::Error, hint::black_box, time::Duration};
+
+use pyroscope::backend::pprof_backend;
+use pyroscope::pyroscope::PyroscopeAgentBuilder;
+
+fn main() -> Result<(), Box<dyn Error>> {
+    let (url, service) = (env::var("SERVER_URL")?, env::var("SERVICE")?);
+    let backend = pprof_backend(Default::default(), Default::default());
+    let agent = PyroscopeAgentBuilder::new(url, service, 100, "pyroscope-rs", "2", backend)
+        .tags(vec![("region", "eu")])
+        .build()?
+        .start()?;
+    burn();
+    agent.stop()?.shutdown();
+    Ok(())
+}
+
+fn burn() {
+    let end = cpu_time() + Duration::from_secs(3);
+    while cpu_time() < end {
+        for i in 0..1_000_000 {
+            black_box(i);
+        }
+    }
+}
+
+fn cpu_time() -> Duration {
+    let mut time = libc::timespec {
+        tv_sec: 0,
+        tv_nsec: 0,
+    };
+    // SAFETY: The pointer is valid for the duration of the call.
+    unsafe { libc::clock_gettime(libc::CLOCK_THREAD_CPUTIME_ID, &mut time) };
+    Duration::new(time.tv_sec as u64, time.tv_nsec as u32)
+}

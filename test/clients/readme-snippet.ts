@@ -1,0 +1,23 @@
+/**
+ * Extracts the Java snippet from the project's README. Its first paragraph downloads the agent, and
+ * its second one starts a program. Only the server's address and the service name are replaced.
+ */
+export function javaSnippet(readme: string): { download: string; run: string } {
+  const code = /<summary>Java\b.*\s+```sh\n([^`]+)\n```/u.exec(readme)?.[1];
+  const [download, run, ...rest] = code?.split("\n\n") ?? [];
+  if (
+    !download ||
+    !run?.includes("=http://localhost:4040") ||
+    !run.includes("=my-service") ||
+    rest.length > 0
+  ) {
+    throw new Error(
+      "the Java section of README.md must start with an sh block of two paragraphs: " +
+        "the download, and a command that sends profiles of my-service to http://localhost:4040",
+    );
+  }
+  return {
+    download,
+    run: run.replace("=http://localhost:4040", "=$SERVER_URL").replace("=my-service", "=$SERVICE"),
+  };
+}

@@ -1,0 +1,102 @@
+import { homedir } from "node:os";
+import { join, resolve } from "node:path";
+import { parseArgs } from "node:util";
+
+import { print } from "../cluster/print.ts";
+import { ServerProcess } from "../support/server-process.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
+import { selectSenders, SENDERS, type Sender } from "./senders.ts";
+import { lastLines } from "./shell.ts";
+import { isSuccess, summarize, type Outcome } from "./summary.ts";
+import { trySender } from "./trial.ts";
+
+const DEFAULT_CACHE_DIR = join(
+  process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"),
+  "hearth",
+  "clients",
+);
+
+const HELP = `Usage: npm run test:clients -- [--only NAME,...] [--cache DIR]
+
+Installs real profilers and SDKs, runs a small program with each of them against
+a new server, and checks that a query finds the program's hot function.
+
+  --only NAME,...  run only these senders; "java" selects all "java-..." senders
+  --cache DIR      where to install them (default: ${DEFAULT_CACHE_DIR})
+  --help           show this text
+
+Senders that cannot be installed are listed with the reason. The exit code is 1
+if a sender fails, if none passes, or if one named by --only cannot be installed.
+
+Senders:
+${SENDERS.map(({ name }) => `  ${name}`).join("\n")}`;
+
+interface Options {
+  readonly senders: readonly Sender[];
+  readonly requiresAll: boolean;
+  readonly cacheDir: string;
+  readonly wantsHelp: boolean;
+}
+
+function parseOptions(): Options {
+  const { values } = parseArgs({
+    options: {
+      only: { type: "string", multiple: true },
+      cache: { type: "string", default: DEFAULT_CACHE_DIR },
+      help: { type: "boolean", short: "h", default: false },
+    },
+  });
+  return {
+    senders: values.only ? selectSenders(values.only.flatMap((list) => list.split(","))) : SENDERS,
+    requiresAll: values.only !== undefined,
+    cacheDir: resolve(values.cache),
+    wantsHelp: values.help,
+  };
+}
+
+async function trySenders({ senders, cacheDir }: Options, signal: AbortSignal): Promise<Outcome[]> {
+  using cleanup = new DisposableStack();
+  const folder = temporaryFolder("clients");
+  cleanup.defer(() => folder.remove());
+  print(`Senders are installed in ${cacheDir}. The first run takes several minutes.`);
+  await using server = await ServerProcess.start({ dir: folder.path });
+  const outcomes: Outcome[] = [];
+  for (const [index, sender] of senders.entries()) {
+    const onProgress = (step: string): void =>
+      print(`[${index + 1}/${senders.length}] ${sender.name}: ${step}`);
+    const outcome = await trySender(sender, { server, cacheDir, onProgress }, signal);
+    onProgress(`${outcome.status}: ${outcome.message.replaceAll("\n", "\n    ")}`);
+    outcomes.push(outcome);
+  }
+  if (outcomes.some(({ status }) => status === "failed"))
+    print(`\nThe server logged:\n${lastLines(server.logs)}`);
+  return outcomes;
+}
+
+/** Returns the exit code. */
+async function main(signal: AbortSignal): Promise<number> {
+  let options: Options;
+  try {
+    options = parseOptions();
+  } catch (error) {
+    process.stderr.write(`${(error as Error).message}\n\n${HELP}\n`);
+    return 2;
+  }
+  if (options.wantsHelp) {
+    print(HELP);
+    return 0;
+  }
+  try {
+    const outcomes = await trySenders(options, signal);
+    print(`\n${summarize(outcomes)}`);
+    return isSuccess(outcomes, options) ? 0 : 1;
+  } catch (error) {
+    if (!signal.aborted) throw error;
+    print("Interrupted.");
+    return 130;
+  }
+}
+
+const interruption = new AbortController();
+for (const name of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(name, () => interruption.abort());
+process.exitCode = await main(interruption.signal);

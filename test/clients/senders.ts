@@ -1,0 +1,247 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+
+import type { Expectation } from "./expectation.ts";
+import type { Installation } from "./installation.ts";
+import { javaSnippet } from "./readme-snippet.ts";
+
+export interface RunnableSender {
+  /** The name for `--only`, which is also the name of the profiled service. */
+  readonly name: string;
+  readonly installation: Installation;
+  /** Shell commands that send profiles of `$SERVICE` to `$SERVER_URL`. */
+  readonly commands: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
+  readonly expectations: readonly Expectation[];
+}
+
+export type Sender = RunnableSender | { readonly name: string; readonly whyNotInstallable: string };
+
+// These amounts are built into the functions `burn`, `allocate` and `contend` of the programs.
+const BURNED_NANOS = 3e9;
+const ALLOCATED_BYTES = 256 * 2 ** 20;
+const CONTENDED_NANOS = 1e9;
+
+const STATIC_LABELS = { region: "eu" };
+const ALL_LABELS = { ...STATIC_LABELS, task: "checkout" };
+
+const README = javaSnippet(readFileSync(join(import.meta.dirname, "..", "..", "README.md"), "utf8"));
+
+const JAVA_AGENT: Installation = {
+  name: "java-agent",
+  program: "java",
+  tools: ["java", "javac", "jar", "mvn"],
+  download: ["rm -f agent.jar", README.download],
+  build: ["javac -cp agent.jar *.java", "jar cfe app.jar Main *.class"],
+};
+const ASYNC_PROFILER: Installation = {
+  name: "async-profiler",
+  program: "java",
+  tools: ["java", "javac", "jar", "mvn", "curl"],
+  download: [
+    "mvn -q dependency:copy -Dartifact=tools.profiler:async-profiler:4.6 -DoutputDirectory=.",
+    "jar xf async-profiler-4.6.jar",
+  ],
+  build: ["javac Main.java"],
+};
+const JDK: Installation = {
+  name: "jdk",
+  program: "java",
+  tools: ["java", "javac", "curl"],
+  build: ["javac Main.java"],
+};
+const GO: Installation = {
+  name: "go",
+  program: "go",
+  tools: ["go"],
+  download: ["go mod download"],
+  build: ["go build -buildvcs=false"],
+};
+const OTLP: Installation = { ...GO, name: "otlp", program: "otlp" };
+const NODE: Installation = {
+  name: "node",
+  program: "node",
+  tools: ["node", "npm"],
+  download: ["npm install --prefix . --no-audit --save-exact @pyroscope/nodejs@0.6.4"],
+};
+const PYTHON: Installation = {
+  name: "python",
+  program: "python",
+  tools: ["python3"],
+  download: ["python3 -m venv venv", "venv/bin/pip install pyroscope-io==1.4.0"],
+};
+const PY_SPY: Installation = {
+  name: "py-spy",
+  program: "python",
+  tools: ["python3", "curl"],
+  download: ["python3 -m venv venv", "venv/bin/pip install py-spy==0.4.3"],
+};
+const RUBY: Installation = {
+  name: "ruby",
+  program: "ruby",
+  tools: ["ruby", "gem"],
+  download: ['GEM_HOME="$PWD/gems" gem install --conservative --no-document pyroscope:1.1.1'],
+};
+const RUST: Installation = {
+  name: "rust",
+  program: "rust",
+  tools: ["cargo"],
+  download: ["cargo fetch"],
+  build: ["cargo build --target-dir target"],
+};
+
+const FREQUENT_UPLOADS = { PYROSCOPE_UPLOAD_INTERVAL: "3s" };
+const JAVA_CPU = cpu(/;Main\.main;Main\.burn$/u);
+const JAVA_ALLOCATION: Expectation = {
+  profileType: "memory:alloc_in_new_tlab_bytes:bytes:space:bytes",
+  labels: STATIC_LABELS,
+  path: /;Main\.main;Main\.allocate$/u,
+  amount: ALLOCATED_BYTES,
+};
+const JAVA_CONTENTION: Expectation = {
+  profileType: "mutex:delay:nanoseconds:mutex:count",
+  labels: STATIC_LABELS,
+  path: /;java\/lang\/Thread\.run;.*Main\.contend$/u,
+  amount: CONTENDED_NANOS,
+};
+const GO_CPU = cpu(/;main\.main;.*main\.burn$/u, { labels: ALL_LABELS });
+const NODE_PATH = /:main:\d+;[^;]*:burn:\d+$/u;
+const PY_SPY_CPU = cpu(/;main\b[^;]*;burn\b[^;]*$/u, { countsWaiting: true });
+
+export const SENDERS: readonly Sender[] = [
+  {
+    name: "java-readme",
+    installation: JAVA_AGENT,
+    commands: [README.run],
+    env: FREQUENT_UPLOADS,
+    expectations: [JAVA_CPU],
+  },
+  {
+    name: "java-jfr",
+    installation: JAVA_AGENT,
+    commands: [README.run.replace("-jar app.jar", "Labeled")],
+    env: { ...FREQUENT_UPLOADS, PYROSCOPE_PROFILER_ALLOC: "512k", PYROSCOPE_PROFILER_LOCK: "10ms" },
+    expectations: [{ ...JAVA_CPU, labels: ALL_LABELS }, JAVA_ALLOCATION, JAVA_CONTENTION],
+  },
+  {
+    name: "java-otlp",
+    installation: JAVA_AGENT,
+    // In this mode, the agent sends neither its name nor its labels, so they go into the address.
+    commands: [README.run.replace("$SERVER_URL", '"$SERVER_URL?name=$SERVICE{region=eu}"')],
+    env: { ...FREQUENT_UPLOADS, PYROSCOPE_FORMAT: "otlp" },
+    expectations: [JAVA_CPU],
+  },
+  {
+    name: "async-profiler-jfr",
+    installation: ASYNC_PROFILER,
+    // The interval differs from the default sample rate, so the server must read it from the file.
+    commands: uploaded("jfr", asyncProfiler("jfr,interval=20ms,alloc=512k,lock=10ms")),
+    expectations: [JAVA_CPU, JAVA_ALLOCATION, JAVA_CONTENTION],
+  },
+  {
+    name: "async-profiler-collapsed",
+    installation: ASYNC_PROFILER,
+    commands: uploaded("folded", asyncProfiler("collapsed,interval=10ms")),
+    expectations: [JAVA_CPU],
+  },
+  {
+    name: "flight-recorder",
+    installation: JDK,
+    commands: uploaded("jfr", "java -XX:StartFlightRecording=filename=recording Main"),
+    expectations: [{ ...JAVA_CPU, countsWaiting: true }, JAVA_CONTENTION],
+  },
+  {
+    name: "go",
+    installation: GO,
+    commands: ["./program"],
+    expectations: [
+      GO_CPU,
+      {
+        profileType: "memory:alloc_space:bytes:space:bytes",
+        labels: STATIC_LABELS,
+        path: /;main\.main;main\.allocate$/u,
+        amount: ALLOCATED_BYTES,
+      },
+    ],
+  },
+  {
+    name: "node",
+    installation: NODE,
+    commands: ["node main.cjs"],
+    expectations: [
+      cpu(NODE_PATH, { profileType: "process_cpu:cpu:nanoseconds:wall:nanoseconds", labels: ALL_LABELS }),
+      cpu(NODE_PATH, { profileType: "wall:wall:nanoseconds:wall:nanoseconds", countsWaiting: true }),
+    ],
+  },
+  {
+    name: "python",
+    installation: PYTHON,
+    commands: ["venv/bin/python with_sdk.py"],
+    expectations: [cpu(/;main;burn$/u, { labels: ALL_LABELS, countsWaiting: true })],
+  },
+  {
+    name: "ruby",
+    installation: RUBY,
+    commands: ['GEM_HOME="$PWD/gems" ruby main.rb'],
+    expectations: [cpu(/\bmain;(?:Object#)?burn$/u, { countsWaiting: true })],
+  },
+  {
+    name: "dotnet",
+    whyNotInstallable: "its native profiler is only published as an archive and an image, not on NuGet",
+  },
+  {
+    name: "rust",
+    installation: RUST,
+    commands: ["target/debug/program"],
+    expectations: [cpu(/;program::main;program::burn$/u)],
+  },
+  {
+    name: "py-spy-raw",
+    installation: PY_SPY,
+    commands: uploaded("folded", pySpy("raw")),
+    expectations: [PY_SPY_CPU],
+  },
+  {
+    name: "py-spy-speedscope",
+    installation: PY_SPY,
+    commands: uploaded("speedscope", pySpy("speedscope")),
+    expectations: [PY_SPY_CPU],
+  },
+  { name: "otlp-grpc", installation: OTLP, commands: ["./program grpc"], expectations: [GO_CPU] },
+  { name: "otlp-http", installation: OTLP, commands: ["./program http"], expectations: [GO_CPU] },
+];
+
+/**
+ * Selects senders by their names or by the first words of their names, such as `py-spy`.
+ *
+ * @throws if one of the names selects nothing.
+ */
+export function selectSenders(names: readonly string[]): Sender[] {
+  const selected = names.flatMap((name) => {
+    const matches = SENDERS.filter((sender) => `${sender.name}-`.startsWith(`${name}-`));
+    if (matches.length === 0) throw new Error(`unknown sender "${name}"`);
+    return matches;
+  });
+  return [...new Set(selected)];
+}
+
+function cpu(path: RegExp, overrides: Partial<Expectation> = {}): Expectation {
+  const profileType = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
+  return { profileType, labels: STATIC_LABELS, path, amount: BURNED_NANOS, ...overrides };
+}
+
+/** Runs a command that writes the file `recording`, and uploads the file as a person would. */
+function uploaded(format: "jfr" | "folded" | "speedscope", record: string): string[] {
+  const url = `$SERVER_URL/ingest?name=$SERVICE{region=eu}&format=${format}`;
+  return ["rm -f recording", record, `curl -gsS --fail-with-body --data-binary @recording "${url}"`];
+}
+
+function asyncProfiler(options: string): string {
+  // Unlike the `cpu` event, `itimer` never needs access to the kernel's performance counters.
+  const library = `$PWD/linux-${process.arch}/libasyncProfiler.so`;
+  return `java "-agentpath:${library}=start,event=itimer,${options},file=recording" Main`;
+}
+
+function pySpy(format: string): string {
+  return `venv/bin/py-spy record --format ${format} --output recording -- venv/bin/python work.py`;
+}

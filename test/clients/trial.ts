@@ -1,0 +1,73 @@
+import { systemClock } from "@hearth/runtime";
+
+import type { ServerProcess } from "../support/server-process.ts";
+import { judge } from "./expectation.ts";
+import { install, NotInstallableError } from "./installation.ts";
+import { fetchFlameRows, fetchSeries } from "./queries.ts";
+import type { RunnableSender, Sender } from "./senders.ts";
+import { lastLines, runCommands } from "./shell.ts";
+import type { Outcome } from "./summary.ts";
+
+const RUN_TIMEOUT_MS = 180_000;
+/** Queries reach this far beyond the run, because some SDKs round times to their upload interval. */
+const MARGIN_MS = 30_000;
+
+export interface TrialContext {
+  readonly server: ServerProcess;
+  readonly cacheDir: string;
+  readonly onProgress: (step: string) => void;
+}
+
+/** Installs a sender, runs it and queries its profiles. Throws only if `signal` aborts. */
+export async function trySender(
+  sender: Sender,
+  context: TrialContext,
+  signal: AbortSignal,
+): Promise<Outcome> {
+  const { name } = sender;
+  if ("whyNotInstallable" in sender)
+    return { name, status: "not installed", message: sender.whyNotInstallable };
+  try {
+    context.onProgress("installing");
+    const dir = await install(sender.installation, context.cacheDir, signal);
+    context.onProgress("running");
+    return await runAndQuery(sender, dir, context.server, signal);
+  } catch (error) {
+    signal.throwIfAborted();
+    const status = error instanceof NotInstallableError ? "not installed" : "failed";
+    return { name, status, message: (error as Error).message };
+  }
+}
+
+async function runAndQuery(
+  sender: RunnableSender,
+  dir: string,
+  server: ServerProcess,
+  signal: AbortSignal,
+): Promise<Outcome> {
+  const { name } = sender;
+  const startUnixMs = systemClock.nowMs() - MARGIN_MS;
+  const env = { ...sender.env, SERVER_URL: server.url, SERVICE: name };
+  const output = await runCommands(sender.commands, { dir, env, timeoutMs: RUN_TIMEOUT_MS }, signal);
+
+  // There is no need to poll: a profile can be queried as soon as it is acknowledged.
+  const scope = { url: server.url, service: name, startUnixMs, endUnixMs: systemClock.nowMs() + MARGIN_MS };
+  const verdicts = await Promise.all(
+    sender.expectations.map(async (expected) =>
+      judge(expected, await fetchFlameRows(scope, expected, signal), output),
+    ),
+  );
+  const problems = verdicts.filter(({ isMet }) => !isMet).map(({ message }) => message);
+  if (problems.length === 0)
+    return { name, status: "passed", message: verdicts.map(({ message }) => message).join(", ") };
+
+  const series = await fetchSeries(scope, signal);
+  const lines = [
+    ...problems,
+    `The service has ${series.length} series.`,
+    ...series,
+    "The sender printed:",
+    lastLines(output),
+  ];
+  return { name, status: "failed", message: lines.join("\n") };
+}

@@ -4,6 +4,8 @@ import { once } from "node:events";
 import { deadline, systemClock } from "@hearth/runtime";
 
 const SHOWN_LINES = 20;
+/** Matches the first line that mentions an error, up to the end of the clause. */
+const FIRST_ERROR = /^.{0,60}error[^,\n]{0,100}/imu;
 
 export interface ShellOptions {
   readonly dir: string;
@@ -52,8 +54,10 @@ async function runCommand(command: string, options: ShellOptions, signal: AbortS
     if (child.pid !== undefined) killGroup(child.pid);
   }
   if (child.exitCode === 0) return output;
-  const ending = limit.signal.aborted ? "did not finish in time" : "failed";
-  throw new Error(`\`${command.replaceAll(/\s+/gu, " ")}\` ${ending}\n${lastLines(output)}`);
+  const summary = limit.signal.aborted
+    ? `timed out after ${options.timeoutMs / 1000} s`
+    : (FIRST_ERROR.exec(lastLines(output))?.[0] ?? `exit ${child.exitCode ?? child.signalCode}`);
+  throw new Error(`${summary}\n$ ${command}\n${lastLines(output)}`);
 }
 
 /**

@@ -1,16 +1,15 @@
 import { Arena } from "@hearth/arena";
-import { gunzipSync, zstdDecompressSync } from "node:zlib";
-import { assertNever, InvalidArgumentError } from "@hearth/errors";
 import {
   buildServices,
   convertOtlpExport,
+  type AttributePolicy,
   type ConvertedExport,
   type ConvertedProfile,
   type ConvertLimits,
   type ProfileRejection,
   type ServiceColumns,
 } from "@hearth/otlp";
-import type { Labels } from "@hearth/labels";
+import type { Label, Labels } from "@hearth/labels";
 import { ExpansionBudget } from "../prepare/expansion-budget.ts";
 import { withOwnSymbols } from "../prepare/own-symbols.ts";
 import type { PrepareCounts, PrepareLimits, Relabel } from "../prepare/index.ts";
@@ -18,6 +17,8 @@ import { ProfileRejectedError } from "../prepare/rejection.ts";
 import { checkLabels, fitSampleLabels } from "../prepare/split-samples.ts";
 import { checkTime } from "../prepare/validate-profile.ts";
 import { decodeExport, type ExportEncoding } from "./decode-export.ts";
+import { decompressExport, type ExportCompression } from "./decompress-export.ts";
+import { exportWarnings } from "./export-warnings.ts";
 import { judgeExport, type JudgedProfile } from "./judge-export.ts";
 import { encodeBatches, type PreparedBatch } from "./prepared-batch.ts";
 import { relabelingOf, type RelabelConfig } from "./relabeling.ts";
@@ -28,6 +29,8 @@ export interface PushedExport {
   readonly body: Uint8Array;
   readonly encoding: ExportEncoding;
   readonly compression: ExportCompression;
+  /** Attributes from the URL, which apply to each resource that does not have them. */
+  readonly defaultAttributes?: readonly Label[];
 }
 
 /**
@@ -40,17 +43,20 @@ export interface ExportTask extends PushedExport {
   readonly maxSizeBytes: number;
   readonly nowNanos: bigint;
   readonly limits: PrepareLimits;
+  readonly attributes: AttributePolicy;
   readonly relabel: RelabelConfig;
   /** The tenant's usage rules, or undefined if the tenant has no usage groups. */
   readonly usage?: UsageTask | undefined;
 }
 
-export type ExportCompression = "identity" | "gzip" | "zstd";
-
 export interface EncodedExport {
   /** One batch per service. */
   readonly batches: readonly PreparedBatch[];
   readonly rejections: readonly ProfileRejection[];
+  /** The number of profiles that were rejected after `rejections` had reached its maximum length. */
+  readonly unlistedRejections: number;
+  /** Advice for the sender about profiles that were accepted. */
+  readonly warnings: readonly string[];
   readonly receivedProfiles: number;
   readonly receivedSamples: number;
   readonly relabelDroppedSamples: number;
@@ -79,12 +85,14 @@ export interface EncodedExport {
  * @throws {InvalidArgumentError} if the body is not an export or is too large.
  */
 export function prepareExport(task: ExportTask, arena: Arena = new Arena()): EncodedExport {
-  const payload = decompress(task);
+  const payload = decompressExport(task.body, task.compression, task.maxSizeBytes);
   const exported = decodeExport(payload, task.encoding);
   const labelRules = new LabelRules(task.limits, relabelingOf(task.relabel).series);
   const converted = convertOtlpExport(exported, {
     nowNanos: task.nowNanos,
     limits: convertLimits(task.limits),
+    attributes: task.attributes,
+    defaultAttributes: task.defaultAttributes,
     prepareLabels: (labels) => labelRules.apply(labels),
   });
   const { profiles, rejections } = withinWindow(converted, task);
@@ -97,6 +105,8 @@ export function prepareExport(task: ExportTask, arena: Arena = new Arena()): Enc
   return {
     batches: encodeEach(services, arena, new ExpansionBudget(payload.length)),
     rejections,
+    unlistedRejections: converted.counts.rejectedProfiles - converted.rejections.length,
+    warnings: exportWarnings(services.map(({ serviceName }) => serviceName)),
     receivedProfiles: converted.counts.receivedProfiles,
     receivedSamples: converted.counts.receivedSamples,
     relabelDroppedSamples: converted.counts.relabelDroppedSamples,
@@ -132,28 +142,6 @@ function encodeEach(
     for (const { columns } of batches) budget.addService(columns.length);
     return batches;
   });
-}
-
-function decompress({ body, compression, maxSizeBytes }: ExportTask): Uint8Array {
-  const options = maxSizeBytes > 0 ? { maxOutputLength: maxSizeBytes } : {};
-  try {
-    switch (compression) {
-      case "identity":
-        return body;
-      case "gzip":
-        return gunzipSync(body, options);
-      case "zstd":
-        return zstdDecompressSync(body, options);
-      default:
-        return assertNever(compression);
-    }
-  } catch (error) {
-    const isTooLarge = (error as NodeJS.ErrnoException).code === "ERR_BUFFER_TOO_LARGE";
-    const message = isTooLarge
-      ? `body exceeds ${maxSizeBytes} bytes after decompression (ingestion_body_limit_mb); send smaller exports or raise the limit`
-      : `body is not valid ${compression} data, although its Content-Encoding says so; it may be truncated`;
-    throw new InvalidArgumentError(message, { cause: error });
-  }
 }
 
 function convertLimits(limits: PrepareLimits): ConvertLimits {

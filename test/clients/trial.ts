@@ -9,7 +9,7 @@ import { lastLines, runCommands } from "./shell.ts";
 import type { Outcome } from "./summary.ts";
 
 const RUN_TIMEOUT_MS = 180_000;
-/** Queries reach this far beyond the run, because some SDKs round times to their upload interval. */
+/** Queries reach beyond the run, because some SDKs round times to their upload interval. */
 const MARGIN_MS = 30_000;
 
 export interface TrialContext {

@@ -15,6 +15,7 @@ routes:
     grpc: true
   - { path: /debuginfo.v1alpha1.DebuginfoService, service: distributor, grpc: true }
   - { path: /querier.v1.QuerierService, service: query-frontend, grpc: true }
+  - { path: /hearth.v1.BinariesService, service: query-frontend, grpc: true }
   - { path: /capabilities.v1.FeatureFlagsService, service: query-frontend, grpc: true }
   - { path: /settings.v1.SettingsService, service: query-frontend, grpc: true }
   - { path: /settings.v1.RecordingRulesService, service: query-frontend, grpc: true }
@@ -22,6 +23,7 @@ routes:
   - { path: /vcs.v1.VCSService, service: query-frontend, grpc: true }
   - { path: /version.v1.Version, service: query-frontend, grpc: true }
   - { path: /hearth.deletion.v1.ProfileDeletionService, service: query-frontend, grpc: true }
+  - { path: /hearth.v1.ArrivalsService, service: query-frontend, grpc: true }
   - { path: /grpc.health.v1.Health, service: query-frontend, grpc: true }
-  # The home page, /pyroscope/render and its relatives, and the operator pages.
+  # The home page, /arrivals, /pyroscope/render and its relatives, and the operator pages.
   - { path: /, service: query-frontend }

@@ -13,6 +13,7 @@ export {
   type LabelRefusal,
   type PrepareLabels,
   type ProfileRejection,
+  type SkippedProfile,
 } from "./convert/converted-export.ts";
 export {
   OUT_OF_RANGE,

@@ -956,6 +956,7 @@ spec:
           image: "hearth:0.1.0"
           imagePullPolicy: IfNotPresent
           args:
+            - "-distributor.address=dns:///hearth-distributor-headless.hearth.svc.cluster.local.:9095"
             - "-metastore.address=dns:///hearth-metastore-headless.hearth.svc.cluster.local.:9095"
             - "-query-backend.address=dns:///hearth-query-backend-headless.hearth.svc.cluster.local.:9095"
             - "-runtime-config.file=/etc/hearth/overrides/overrides.yaml"
@@ -1349,7 +1350,7 @@ metadata:
     app.kubernetes.io/version: 0.1.0
   annotations:
     cert-manager.io/cluster-issuer: public
-    nginx.ingress.kubernetes.io/proxy-body-size: 256m
+    nginx.ingress.kubernetes.io/proxy-body-size: 1g
 spec:
   ingressClassName: nginx
   tls:
@@ -1386,7 +1387,7 @@ metadata:
     app.kubernetes.io/version: 0.1.0
   annotations:
     nginx.ingress.kubernetes.io/backend-protocol: GRPC
-    nginx.ingress.kubernetes.io/proxy-body-size: 256m
+    nginx.ingress.kubernetes.io/proxy-body-size: 1g
 spec:
   ingressClassName: nginx
   tls:
@@ -1409,6 +1410,9 @@ spec:
           - path: /querier.v1.QuerierService
             pathType: ImplementationSpecific
             backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
+          - path: /hearth.v1.BinariesService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
           - path: /capabilities.v1.FeatureFlagsService
             pathType: ImplementationSpecific
             backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
@@ -1428,6 +1432,9 @@ spec:
             pathType: ImplementationSpecific
             backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
           - path: /hearth.deletion.v1.ProfileDeletionService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
+          - path: /hearth.v1.ArrivalsService
             pathType: ImplementationSpecific
             backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
           - path: /grpc.health.v1.Health

@@ -176,6 +176,7 @@ spec:
           image: "hearth:0.1.0"
           imagePullPolicy: IfNotPresent
           args:
+            - "-distributor.address=dns:///hearth-headless.hearth.svc.cluster.local.:9095"
             - "-memberlist.rejoin-interval=30s"
             - "-metastore.min-ready-duration=0s"
             - "-metastore.raft.bind-address=:9099"
@@ -250,7 +251,7 @@ metadata:
     app.kubernetes.io/name: hearth
     app.kubernetes.io/version: 0.1.0
   annotations:
-    nginx.ingress.kubernetes.io/proxy-body-size: 256m
+    nginx.ingress.kubernetes.io/proxy-body-size: 1g
 spec:
   rules:
     - host: ""
@@ -282,7 +283,7 @@ metadata:
     app.kubernetes.io/version: 0.1.0
   annotations:
     nginx.ingress.kubernetes.io/backend-protocol: GRPC
-    nginx.ingress.kubernetes.io/proxy-body-size: 256m
+    nginx.ingress.kubernetes.io/proxy-body-size: 1g
 spec:
   rules:
     - host: ""
@@ -298,6 +299,9 @@ spec:
             pathType: Prefix
             backend: { service: { name: hearth, port: { number: 4040 } } }
           - path: /querier.v1.QuerierService
+            pathType: Prefix
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /hearth.v1.BinariesService
             pathType: Prefix
             backend: { service: { name: hearth, port: { number: 4040 } } }
           - path: /capabilities.v1.FeatureFlagsService
@@ -319,6 +323,9 @@ spec:
             pathType: Prefix
             backend: { service: { name: hearth, port: { number: 4040 } } }
           - path: /hearth.deletion.v1.ProfileDeletionService
+            pathType: Prefix
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /hearth.v1.ArrivalsService
             pathType: Prefix
             backend: { service: { name: hearth, port: { number: 4040 } } }
           - path: /grpc.health.v1.Health

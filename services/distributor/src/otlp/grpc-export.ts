@@ -5,6 +5,8 @@ import {
   type ExportProfilesServiceResponse,
 } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 import { implement, receivedMessageKey, tenantsKey, type ServiceRegistration } from "@hearth/rpc";
+import { incomingRequestKey } from "@hearth/server";
+import { reportOf } from "../arrivals/arrival-recorder.ts";
 import { type Mirror, MIRRORED_HEADER } from "../mirror/mirror.ts";
 import { exportCopy } from "../mirror/request-copy.ts";
 import type { ArtificialDelay } from "../push/artificial-delay.ts";
@@ -36,7 +38,10 @@ export function exportService(
     const received = context.values.get(receivedMessageKey);
     const body = received?.bytes ?? toBinary(rawExportSchema, request);
     const pushed = { body, encoding: "protobuf", compression: received?.compression ?? "identity" } as const;
-    const partialSuccess = partialSuccessOf(await distributor.pushExport(tenant, pushed, context.signal));
+    const report = reportOf(context.values.get(incomingRequestKey));
+    const partialSuccess = partialSuccessOf(
+      await distributor.pushExport(tenant, pushed, context.signal, report),
+    );
     if (!context.requestHeader.has(MIRRORED_HEADER))
       mirror?.send(
         tenant,

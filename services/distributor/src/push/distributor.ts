@@ -11,6 +11,7 @@ import { childController, deadline, untilAborted, type Clock, type Random } from
 import type { LimitsSource } from "@hearth/tenant-limits";
 import type { Aggregator } from "../aggregation/aggregator.ts";
 import { isAggregated, keyedBatches } from "../aggregation/keyed-batch.ts";
+import type { ArrivalReport } from "../arrivals/report.ts";
 import type { StoreOutcome } from "../batch.ts";
 import type { DistributorSettings } from "../config.ts";
 import type { BatchSender } from "../delivery/batch-sender.ts";
@@ -31,6 +32,7 @@ import { estimateDecompressedBytes } from "../estimate-size.ts";
 import { preparedOf, pushSizeOf, sizesOf, splitIntoRounds, sum, type Prepared, type PreparedRecording } from "./prepared.ts";
 import { ProfileCounters } from "./profile-counters.ts";
 import type { ExportOutcome, PushOutcomes, RecordingOutcome } from "./push-outcome.ts";
+import { defectWarnings, reportBatches, reportedProfile, reportRecording } from "./reported-profile.ts";
 import { runInLanes } from "./run-in-lanes.ts";
 import { concurrencyOf, splitIntoTasks } from "./split-tasks.ts";
 import { UsageGate } from "./usage-gate.ts";
@@ -39,6 +41,8 @@ export interface DistributorDeps {
   readonly preparer: Preparer;
   readonly sender: BatchSender;
   readonly aggregator: Aggregator;
+  /** Called with the binaries that have unnamed frames in accepted profiles. */
+  readonly onBinaries?: ((tenant: string, buildIds: readonly string[]) => void) | undefined;
   readonly limits: LimitsSource;
   readonly clock: Clock;
   readonly random: Random;
@@ -117,19 +121,27 @@ export class Distributor {
    * @throws {InvalidArgumentError} if the request as a whole is invalid.
    * @throws {ResourceExhaustedError} if the tenant is over its quota or rate limit.
    */
-  async push(tenant: string, profiles: readonly PushedProfile[], signal: AbortSignal): Promise<PushOutcomes> {
+  async push(
+    tenant: string,
+    profiles: readonly PushedProfile[],
+    signal: AbortSignal,
+    report: ArrivalReport = {},
+  ): Promise<PushOutcomes> {
     if (profiles.length === 0) throw new InvalidArgumentError("no profiles received");
     if (profiles.length > this.#maxProfiles) throw tooManyProfiles(profiles.length, this.#maxProfiles);
-    return this.#equalProfiles.track({ tenant, profiles }, signal, {
-      store: (tracked) => this.#store(tenant, profiles, tracked, signal),
+    report.profiles = profiles;
+    report.outcomes = await this.#equalProfiles.track({ tenant, profiles }, signal, {
+      store: (tracked) => this.#store(tenant, profiles, tracked, report, signal),
       isStored: (outcomes) => outcomes.every((error) => error === undefined),
     });
+    return report.outcomes;
   }
 
   async #store(
     tenant: string,
     profiles: readonly PushedProfile[],
     { numberProfiles, receivedNanos }: TrackedPush,
+    report: ArrivalReport,
     signal: AbortSignal,
   ): Promise<PushOutcomes> {
     const push = this.#startPush(tenant, profiles.length, receivedNanos);
@@ -139,6 +151,7 @@ export class Distributor {
     });
     const outcomes = await this.#withTimeLimit(signal, async (limited) => {
       const prepared = await this.#prepare(push, profiles, limited);
+      report.profiles = prepared.map(reportedProfile);
       this.#admission.charge(push, pushSizeOf(prepared));
       return this.#deliver(push, prepared, numberProfiles, limited);
     });
@@ -151,10 +164,10 @@ export class Distributor {
    *
    * @throws {ResourceExhaustedError} if the tenant is over its quota or rate limit.
    */
-  async pushRecording(tenant: string, pushed: PushedRecording, signal: AbortSignal): Promise<RecordingOutcome> {
+  async pushRecording(tenant: string, pushed: PushedRecording, signal: AbortSignal, report: ArrivalReport = {}): Promise<RecordingOutcome> {
     const content = { tenant, profiles: [{ labels: seriesLabels(pushed.description), body: pushed.body }] };
     return this.#equalProfiles.track(content, signal, {
-      store: (tracked) => this.#storeRecording(tenant, pushed, tracked, signal),
+      store: (tracked) => this.#storeRecording(tenant, pushed, tracked, report, signal),
       isStored: ({ outcomes }) => outcomes.every((error) => error === undefined),
     });
   }
@@ -163,22 +176,25 @@ export class Distributor {
     tenant: string,
     pushed: PushedRecording,
     { numberProfiles, receivedNanos }: TrackedPush,
+    report: ArrivalReport,
     signal: AbortSignal,
   ): Promise<RecordingOutcome> {
     const push = this.#startPush(tenant, 1, receivedNanos);
     // A recording's size says little about its cost, so we only check that the tenant is not in debt.
     this.#admission.checkEstimate(push, { receivedBytes: pushed.body.length, estimatedBytes: 0 });
     const parsingMs = Math.floor(estimateDecompressedBytes(pushed.body) / MIB) * PARSING_MS_PER_MIB;
-    const { prepared, sizeBytes, warnings } = await this.#withTimeLimit(
+    const { prepared, sizeBytes, format, warnings } = await this.#withTimeLimit(
       signal,
       (limited) => this.#prepareRecording(push, pushed, limited),
       parsingMs,
     );
+    reportRecording(report, { prepared, format, warnings });
     this.#admission.chargeRecording(push, sizeBytes, pushSizeOf(prepared));
     const outcomes: PendingOutcome[] = [];
     for (const round of splitIntoRounds(prepared))
       outcomes.push(...(await this.#withTimeLimit(signal, (limited) => this.#deliver(push, round, numberProfiles, limited))));
-    return { outcomes: await settled(outcomes, signal), warnings };
+    report.outcomes = await settled(outcomes, signal);
+    return { outcomes: report.outcomes, warnings };
   }
 
   /**
@@ -190,10 +206,15 @@ export class Distributor {
    * @throws {ResourceExhaustedError} if the tenant is over its quota or rate limit.
    * @throws the segment writer's error if a batch could not be stored.
    */
-  async pushExport(tenant: string, pushed: PushedExport, signal: AbortSignal): Promise<ExportOutcome> {
+  async pushExport(
+    tenant: string,
+    pushed: PushedExport,
+    signal: AbortSignal,
+    report: ArrivalReport = {},
+  ): Promise<ExportOutcome> {
     const content = { tenant, profiles: [{ labels: pushed.defaultAttributes ?? [], body: pushed.body }] };
     return this.#equalProfiles.track(content, signal, {
-      store: (tracked) => this.#storeExport(tenant, pushed, tracked, signal),
+      store: (tracked) => this.#storeExport(tenant, pushed, tracked, report, signal),
       isStored: () => true,
     });
   }
@@ -202,6 +223,7 @@ export class Distributor {
     tenant: string,
     pushed: PushedExport,
     { numberProfiles, receivedNanos }: TrackedPush,
+    report: ArrivalReport,
     signal: AbortSignal,
   ): Promise<ExportOutcome> {
     const push = this.#startPush(tenant, 1, receivedNanos);
@@ -210,13 +232,15 @@ export class Distributor {
     this.#admission.checkEstimate(push, { receivedBytes, estimatedBytes });
     return this.#withTimeLimit(signal, async (limited) => {
       const prepared = await this.#prepareExport(push, pushed, limited);
+      report.profiles = prepared.reported;
+      report.warnings = [...prepared.warnings, ...defectWarnings(prepared.defects)];
       const refused = this.#usage.chargeExport(push, prepared.judged);
       this.#admission.charge(push, {
         sizeBytes: prepared.decompressedSizeBytes,
         ...sizesOf(prepared.batches),
       });
       if (!prepared.hasUploadIds) numberProfiles(prepared.batches);
-      await this.#sendExport(push, prepared.batches, limited);
+      await this.#sendExport(push, prepared.batches, report, limited);
       return exportOutcome(prepared, refused);
     });
   }
@@ -394,6 +418,7 @@ this.#countPrepared(push.tenant, outcome, { labels, sizeBytes: body.length, elap
     signal: AbortSignal,
   ): Promise<PendingOutcome[]> {
     const { aggregator, sender } = this.#deps;
+    for (const { encoded } of accepted) this.#noteBinaries(tenant, encoded.batches);
     const stored: PendingOutcome[] = isAggregated(limits)
       ? await aggregator.send(
           tenant,
@@ -414,19 +439,30 @@ this.#countPrepared(push.tenant, outcome, { labels, sizeBytes: body.length, elap
     return outcomes;
   }
 
+  #noteBinaries(tenant: string, batches: readonly PreparedBatch[]): void {
+    for (const { buildIds } of batches) if (buildIds.length > 0) this.#deps.onBinaries?.(tenant, buildIds);
+  }
+
   /**
    * Checks an export's batches against the series limits, and sends the batches that pass.
    *
    * @throws the first error if any batch was rejected or could not be stored. The remaining batches
    *   are still stored.
    */
-  async #sendExport(push: Push, batches: readonly PreparedBatch[], signal: AbortSignal): Promise<void> {
+  async #sendExport(
+    push: Push,
+    batches: readonly PreparedBatch[],
+    report: ArrivalReport,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { tenant, limits } = push;
     const limitErrors = batches.map((batch) => this.#seriesLimits.admit(tenant, limits, [batch]));
     const accepted = batches.filter((_, index) => !limitErrors[index]);
     const refused = batches.filter((_, index) => limitErrors[index]);
+    this.#noteBinaries(tenant, accepted);
     const stored = await this.#deps.sender.send(tenant, accepted, limits, signal);
     this.#counters.refusedBatches("series_limit", tenant, refused);
+    reportBatches(report, [...accepted, ...refused], [...stored, ...limitErrors.filter(Boolean)]);
     const error = [...stored, ...limitErrors].find((outcome) => outcome !== undefined);
     if (error) throw error;
   }

@@ -37,6 +37,10 @@ function withServices(...services: HomeTenant["services"]): HomeModel {
 }
 
 describe("home page", () => {
+  it("gives no hints once profiles arrive with a name", () => {
+    expect(renderHomePage(FILLED)).not.toMatch(/href="arrivals"|OTEL_SERVICE_NAME/);
+  });
+
   it.each([
     { name: "shows that the server is ready", model: EMPTY, shows: ">ready<" },
     {
@@ -44,13 +48,23 @@ describe("home page", () => {
       model: { ...EMPTY, ready: false, reason: "metastore: recovering" },
       shows: "metastore: recovering",
     },
+    { name: "links to the arrivals while it has no profiles", model: EMPTY, shows: 'href="arrivals"' },
+    {
+      name: "explains how to name a service",
+      model: withServices({ name: "unknown_service:java", profileTypes: [] }),
+      shows: "OTEL_SERVICE_NAME",
+    },
     { name: "says that no profiles were received", model: EMPTY, shows: "Nothing yet" },
     {
       name: "says nothing about data while the server is not ready",
       model: { ...EMPTY, ready: false, reason: "metastore: recovering", tenants: [] },
       shows: "Unknown until the server is ready",
     },
-    { name: "shows services", model: FILLED, shows: '<th scope="row">shop</th>' },
+    {
+      name: "shows services",
+      model: FILLED,
+      shows: '<th scope="row"><a href="service?name=shop">shop</a></th>',
+    },
     {
       name: "shows profile types",
       model: FILLED,

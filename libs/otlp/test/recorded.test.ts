@@ -136,3 +136,18 @@ describe("exports of real Java profilers", () => {
     expect(linesOf(converted)[0]).toContain("W.main;W.spin");
   });
 });
+
+// The profiler's own reporter and the Collector's pdata 0.165 encoded this export from made-up
+// events. The Kubernetes attributes were added in between, as a processor would add them.
+it("an export of the eBPF profiler has one series per process, type and thread name", () => {
+  const shop =
+    "{container.id=3f2a k8s.container.name=app k8s.deployment.name=shop process.executable.name=python3 process.executable.path=/bin/python3 service_name=shop thread.name=web}";
+  expect(linesOf(convertFixture("ebpf-profiler.pb")).sort()).toEqual([
+    `events:events:count:: ${shop} [0x1234;handle=3]`,
+    `off_cpu:off_cpu:nanoseconds:: ${shop} [0x1234;handle;schedule=3000]`,
+    `${CPU} ${shop} [0x1234;handle;schedule=150000000]`,
+    `${CPU} {process.context.label.route=/pay service_name=pay thread.name=pay} [0x1234=150000000@0102030405060708]`,
+    `${CPU} {process.executable.name=sshd process.executable.path=/bin/sshd service_name=unknown_service:sshd thread.name=sshd} [0x1234=150000000]`,
+    `${CPU} {service_name=unknown_service thread.name=kswapd0} [schedule=150000000]`,
+  ]);
+});

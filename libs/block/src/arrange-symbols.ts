@@ -108,6 +108,8 @@ class StringNumbers {
 
 function sortLocations(symbols: Symbols, memory: Memory): Symbols {
   const { locations, lines, stacktraces } = symbols;
+  // Symbolized locations have no addresses, so there is often nothing to sort.
+  if (isZero(locations.addressLow) && isZero(locations.addressHigh)) return symbols;
   const order = orderByAddress(locations.addressLow, locations.addressHigh, memory);
   const numbers = memory.uint32(order.length);
   for (let i = 0; i < order.length; i++) numbers[order[i]!] = i;
@@ -139,6 +141,11 @@ function sortLocations(symbols: Symbols, memory: Memory): Symbols {
       location: picked(numbers, stacktraces.location, memory),
     },
   };
+}
+
+function isZero(column: Uint32Array): boolean {
+  for (let i = 0, count = column.length; i < count; i++) if (column[i] !== 0) return false;
+  return true;
 }
 
 /** Returns a new array containing the elements of `column` at the given indexes. */

@@ -55,7 +55,7 @@ function checkTableLengths({ mappings, functions, locations, lines, stacktraces 
 function checkOffsets(name: string, offsets: Uint32Array, end: number): number {
   if (offsets.length === 0 || offsets[0] !== 0)
     throw new DataLossError(`symbols: offsets do not start at 0: column=${name}`);
-  for (let i = 1; i < offsets.length; i++) {
+  for (let i = 1, length = offsets.length; i < length; i++) {
     if (offsets[i]! < offsets[i - 1]!)
       throw new DataLossError(`symbols: offsets are not in ascending order: column=${name} index=${i}`);
   }
@@ -70,7 +70,7 @@ function checkOffsets(name: string, offsets: Uint32Array, end: number): number {
  * @throws {DataLossError} if an entry is out of range.
  */
 export function checkBelow(name: string, column: Uint32Array, bound: number): void {
-  for (let i = 0; i < column.length; i++) {
+  for (let i = 0, length = column.length; i < length; i++) {
     if (column[i]! >= bound)
       throw new DataLossError(`symbols: index out of range: column=${name} index=${i}`);
   }
@@ -79,7 +79,7 @@ export function checkBelow(name: string, column: Uint32Array, bound: number): vo
 /** Checks that parents precede their children, and that the root is its own parent. */
 export function checkParents(name: string, parent: Uint32Array): void {
   if (parent[0] !== 0) throw new DataLossError(`symbols: root has a parent: column=${name}`);
-  for (let i = 1; i < parent.length; i++) {
+  for (let i = 1, length = parent.length; i < length; i++) {
     if (parent[i]! >= i)
       throw new DataLossError(`symbols: parent does not precede its child: column=${name} index=${i}`);
   }

@@ -20,7 +20,7 @@ export function isPicked(symbols: Symbols, used: Uint32Array, memory: Memory = h
 
 function usesAllInOrder(references: Uint32Array, count: number): boolean {
   let next = 1;
-  for (let i = 0; i < references.length; i++) {
+  for (let i = 0, end = references.length; i < end; i++) {
     if (references[i]! > next) return false;
     if (references[i] === next) next++;
   }
@@ -41,5 +41,5 @@ function usesAllStrings({ strings, functions, mappings }: Symbols, memory: Memor
 }
 
 function mark(references: Uint32Array, isUsed: Uint8Array): void {
-  for (let i = 0; i < references.length; i++) isUsed[references[i]!] = 1;
+  for (let i = 0, end = references.length; i < end; i++) isUsed[references[i]!] = 1;
 }

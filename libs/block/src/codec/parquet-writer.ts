@@ -1,12 +1,15 @@
-import type { CompressionCodec, Encoding, FileMetaData } from "hyparquet";
 import { ByteWriter } from "hyparquet-writer";
-import { writePageHeader } from "hyparquet-writer/src/datapage.js";
-import { writeMetadata } from "hyparquet-writer/src/metadata.js";
 import { buildDictionary } from "./dictionary.ts";
+import {
+  type Codec,
+  type ColumnChunk,
+  type Encoding,
+  type PageKind,
+  writeFooter,
+  writePageHeader,
+} from "./parquet-metadata.ts";
 import { type ColumnValues, encodeIndexPage, encodePage, type PageEncoding } from "./parquet-page.ts";
 import { compressZstd } from "./zstd.ts";
-
-type ColumnMetaData = NonNullable<FileMetaData["row_groups"][number]["columns"][number]["meta_data"]>;
 
 /**
  * A Parquet column of 32-bit integers or doubles. Columns are never nested and contain no nulls, so
@@ -58,101 +61,40 @@ interface EncodedColumn {
  * columns must have the same length.
  */
 export function encodeParquet(columns: readonly ParquetColumn[]): Uint8Array {
-  const writer = new ByteWriter();
+  const writer = new ByteWriter(4096);
   writer.appendUint32(MAGIC);
   const chunks = columns.map((column) => writeChunk(writer, column));
-  const rowCount = BigInt(columns[0]?.data.length ?? 0);
-  const group = {
-    columns: chunks.map(({ meta_data, file_offset }) => ({ meta_data, file_offset })),
-    total_byte_size: chunks.reduce((sum, chunk) => sum + chunk.meta_data.total_uncompressed_size, 0n),
-    num_rows: rowCount,
-    total_compressed_size: BigInt(writer.offset - 4),
-  };
-  writeMetadata(writer, {
-    version: 2,
-    created_by: "hearth",
-    schema: schemaOf(columns),
-    num_rows: rowCount,
-    row_groups: rowCount > 0n ? [group] : [],
-  } as FileMetaData);
+  writeFooter(writer, chunks, columns[0]?.data.length ?? 0);
   writer.appendUint32(MAGIC);
   return writer.getBytes();
 }
 
-function schemaOf(columns: readonly ParquetColumn[]): FileMetaData["schema"] {
-  return [
-    { name: "root", num_children: columns.length },
-    ...columns.map(({ name, data }) => ({
-      name,
-      type: physicalType(data),
-      repetition_type: "REQUIRED" as const,
-    })),
-  ];
-}
-
-function writeChunk(
-  writer: ByteWriter,
-  column: ParquetColumn,
-): { meta_data: ColumnMetaData; file_offset: bigint } {
+function writeChunk(writer: ByteWriter, column: ParquetColumn): ColumnChunk {
   const { name, data } = column;
   const codec = codecFor(data);
-  const start = writer.offset;
+  const { offset } = writer;
   const { encodings, dictionary, pages } = encodeColumn(column);
-  let rawBytes = 0;
+  let rawSizeBytes = 0;
   if (dictionary) {
-    const header = { num_values: dictionary.count, encoding: "PLAIN" as const };
-    rawBytes += writePage(writer, dictionary.page, codec, {
-      type: "DICTIONARY_PAGE",
-      dictionary_page_header: header,
-    });
+    const { page, count } = dictionary;
+    rawSizeBytes += writePage(writer, page, codec, { type: "dictionary", count, encoding: "PLAIN" });
   }
   const dataOffset = writer.offset;
-  for (const { page, count } of pages) {
-    const header = {
-      num_values: count,
-      num_nulls: 0,
-      num_rows: count,
-      encoding: encodings.at(-1)!,
-      definition_levels_byte_length: 0,
-      repetition_levels_byte_length: 0,
-      is_compressed: true,
-    };
-    rawBytes += writePage(writer, page, codec, { type: "DATA_PAGE_V2", data_page_header_v2: header });
-  }
-  return {
-    file_offset: BigInt(start),
-    meta_data: {
-      type: physicalType(data),
-      encodings,
-      path_in_schema: [name],
-      codec,
-      num_values: BigInt(data.length),
-      total_compressed_size: BigInt(writer.offset - start),
-      total_uncompressed_size: BigInt(rawBytes),
-      data_page_offset: BigInt(dataOffset),
-      ...(dictionary && { dictionary_page_offset: BigInt(start) }),
-    },
-  };
+  for (const { page, count } of pages)
+    rawSizeBytes += writePage(writer, page, codec, { type: "data", count, encoding: encodings.at(-1)! });
+  const sizeBytes = writer.offset - offset;
+  return { name, type: physicalType(data), encodings, codec, offset, dataOffset, sizeBytes, rawSizeBytes };
 }
-
-type PageKind = Pick<
-  Parameters<typeof writePageHeader>[1],
-  "type" | "dictionary_page_header" | "data_page_header_v2"
->;
 
 /**
  * Writes a page and its header, compressing the page with the given codec.
  *
  * @returns the size of the header plus the uncompressed size of the page.
  */
-function writePage(writer: ByteWriter, page: Uint8Array, codec: CompressionCodec, kind: PageKind): number {
+function writePage(writer: ByteWriter, page: Uint8Array, codec: Codec, kind: PageKind): number {
   const start = writer.offset;
   const stored = codec === "ZSTD" ? compressZstd(page) : page;
-  writePageHeader(writer, {
-    ...kind,
-    uncompressed_page_size: page.length,
-    compressed_page_size: stored.length,
-  });
+  writePageHeader(writer, kind, { sizeBytes: stored.length, rawSizeBytes: page.length });
   const rawBytes = writer.offset - start + page.length;
   writer.appendBytes(stored);
   return rawBytes;
@@ -183,16 +125,15 @@ function encodeDictionary({
 
 function pagesOf<T extends ColumnValues | Uint32Array>(values: T): T[] {
   const perPage = PAGE_BYTES / values.BYTES_PER_ELEMENT;
-  return Array.from(
-    { length: Math.ceil(values.length / perPage) },
-    (_, page) => values.subarray(page * perPage, (page + 1) * perPage) as T,
-  );
+  const pages: T[] = [];
+  for (let at = 0; at < values.length; at += perPage) pages.push(values.subarray(at, at + perPage) as T);
+  return pages;
 }
 
 function physicalType(data: ColumnValues): "INT32" | "DOUBLE" {
   return data.BYTES_PER_ELEMENT === 4 ? "INT32" : "DOUBLE";
 }
 
-function codecFor(data: ColumnValues): CompressionCodec {
+function codecFor(data: ColumnValues): Codec {
   return data.byteLength < COMPRESS_FROM_BYTES ? "UNCOMPRESSED" : "ZSTD";
 }

@@ -2,6 +2,7 @@ import { Code } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
 import { sendPlainError } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { reportOf } from "../arrivals/arrival-recorder.ts";
 import { delayResponses } from "../http/delay-responses.ts";
 import {
   clientSignal,
@@ -13,6 +14,7 @@ import {
 } from "../http/write-request.ts";
 import { requestError } from "../push/push-outcome.ts";
 import { UnreadableProfileError } from "../push/unreadable-profile-error.ts";
+import { seriesLabels } from "../recording/pushed-recording.ts";
 import { parseIngestParameters } from "./ingest-parameters.ts";
 import { readUpload } from "./read-upload.ts";
 
@@ -49,14 +51,18 @@ async function ingest(request: FastifyRequest, reply: FastifyReply, deps: Ingest
   const tenant = tenantOf(request, deps);
   const { search, searchParams } = new URL(request.url, "http://localhost");
   const parameters = parseIngestParameters(searchParams, request.headers["content-type"] ?? "", clock.nowNanos());
+  const report = reportOf(request.raw);
+  report.profiles = [{ labels: seriesLabels(parameters.description) }];
+  report.warnings = parameters.warnings;
   const signal = clientSignal(reply);
   const limits = { bodyBytes: distributor.maxBodyBytes(tenant), pprofFormBytes: distributor.maxFormBytes(tenant) };
   const upload = await readUpload(request, parameters, limits, clock);
   if (upload === undefined) return [];
+  if (upload.type === "pprof") report.format = "pprof";
   const { outcomes, warnings } =
     upload.type === "pprof"
-      ? { outcomes: await distributor.push(tenant, [upload.profile], signal), warnings: [] }
-      : await distributor.pushRecording(tenant, upload.recording, signal);
+      ? { outcomes: await distributor.push(tenant, [upload.profile], signal, report), warnings: [] }
+      : await distributor.pushRecording(tenant, upload.recording, signal, report);
   const error = requestError(outcomes, (index) => `profile ${index + 1}`);
   if (error) throw error;
   mirrorFor(request, deps)?.send(tenant, upload.copyTo(`/ingest${search}`));

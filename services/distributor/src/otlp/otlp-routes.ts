@@ -2,7 +2,9 @@ import type { IncomingMessage } from "node:http";
 import { shorten, DomainError } from "@hearth/errors";
 import { ProfilesService } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 import { httpStatusOf, methodPath, retryAfterSeconds } from "@hearth/rpc";
+import { noteFailure } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { reportOf } from "../arrivals/arrival-recorder.ts";
 import { delayResponses } from "../http/delay-responses.ts";
 import {
   bodyOf,
@@ -99,7 +101,9 @@ async function store(
   const compression = compressionOf(request.headers["content-encoding"]);
   const [name] = [(request.query as { name?: string | string[] }).name].flat();
   const pushed = { body, encoding, compression, defaultAttributes: defaultAttributesOf(name) };
-  const partialSuccess = partialSuccessOf(await distributor.pushExport(tenant, pushed, clientSignal(reply)));
+  const partialSuccess = partialSuccessOf(
+    await distributor.pushExport(tenant, pushed, clientSignal(reply), reportOf(request.raw)),
+  );
   mirrorFor(request, deps)?.send(tenant, exportCopy(request.headers, body, name));
   return partialSuccess;
 }
@@ -109,6 +113,7 @@ async function store(
  * encoding as the request.
  */
 function sendStatus(reply: FastifyReply, encoding: ExportEncoding, error: DomainError): FastifyReply {
+  noteFailure(reply.request.raw, error);
   if (error.retryAfterMs !== undefined) reply.header("Retry-After", retryAfterSeconds(error.retryAfterMs));
   return reply
     .code(httpStatusOf(error.code))

@@ -10,6 +10,7 @@ import {
   type ServiceColumns,
 } from "@hearth/otlp";
 import type { Label, Labels } from "@hearth/labels";
+import type { ReportedProfile } from "../arrivals/report.ts";
 import { ExpansionBudget } from "../prepare/expansion-budget.ts";
 import { withOwnSymbols } from "../prepare/own-symbols.ts";
 import type { PrepareCounts, PrepareLimits, Relabel } from "../prepare/index.ts";
@@ -19,6 +20,7 @@ import { checkTime } from "../prepare/validate-profile.ts";
 import { decodeExport, type ExportEncoding } from "./decode-export.ts";
 import { decompressExport, type ExportCompression } from "./decompress-export.ts";
 import { exportWarnings } from "./export-warnings.ts";
+import { ExportTally } from "./export-tally.ts";
 import { judgeExport, type JudgedProfile } from "./judge-export.ts";
 import { encodeBatches, type PreparedBatch } from "./prepared-batch.ts";
 import { relabelingOf, type RelabelConfig } from "./relabeling.ts";
@@ -75,6 +77,8 @@ export interface EncodedExport {
   readonly judged: readonly JudgedProfile[];
   /** Whether every profile has a `profile_id`, in which case retries are recognized by that ID. */
   readonly hasUploadIds: boolean;
+  /** A summary of the profiles for the list of arrivals. */
+  readonly reported: readonly ReportedProfile[];
 }
 
 /**
@@ -88,12 +92,14 @@ export function prepareExport(task: ExportTask, arena: Arena = new Arena()): Enc
   const payload = decompressExport(task.body, task.compression, task.maxSizeBytes);
   const exported = decodeExport(payload, task.encoding);
   const labelRules = new LabelRules(task.limits, relabelingOf(task.relabel).series);
+  const tally = new ExportTally();
   const converted = convertOtlpExport(exported, {
     nowNanos: task.nowNanos,
     limits: convertLimits(task.limits),
     attributes: task.attributes,
     defaultAttributes: task.defaultAttributes,
     prepareLabels: (labels) => labelRules.apply(labels),
+    onSkipped: (profile) => tally.addSkipped(profile),
   });
   const { profiles, rejections } = withinWindow(converted, task);
   const usage = task.usage ? judgeExport(profiles, judgeOf(task.usage)) : { profiles, judged: [] };
@@ -102,8 +108,11 @@ export function prepareExport(task: ExportTask, arena: Arena = new Arena()): Enc
     { profiles: usage.profiles, symbols: converted.symbols },
     { tenant: task.tenant, rules: { renameWallCpu: task.limits.renameWallCpu } },
   );
+  const batches = encodeEach(services, arena, new ExpansionBudget(payload.length));
+  tally.addConverted(converted.profiles, rejections, usage.judged);
   return {
-    batches: encodeEach(services, arena, new ExpansionBudget(payload.length)),
+    batches,
+    reported: tally.finish(batches),
     rejections,
     unlistedRejections: converted.counts.rejectedProfiles - converted.rejections.length,
     warnings: exportWarnings(services.map(({ serviceName }) => serviceName)),

@@ -1,5 +1,7 @@
 import { escapeHtml } from "../html/escape-html.ts";
 import { BASE_STYLE } from "../html/base-style.ts";
+import { serviceNameHint } from "../html/service-name-hint.ts";
+import { serviceLink } from "../service-page/service-page.ts";
 import { OPERATOR_LINKS } from "./operator-links.ts";
 import { renderProfileTypes } from "./profile-type-list.ts";
 
@@ -64,7 +66,7 @@ export function renderHomePage(model: HomeModel): string {
 <header><h1>Hearth</h1><span class="state ${ready ? "good" : "bad"}">${ready ? "ready" : "not ready"}</span><span class="version">${escapeHtml(version)}</span></header>
 ${ready ? "" : `<p class="bad">${escapeHtml(reason ?? "")}</p>`}
 <main>
-<section><h2>Received profiles</h2>${received(model)}</section>
+<section><h2>Received profiles</h2>${received(model)}${hint(model)}</section>
 <section><h2>Send a profile</h2>${sending(address, model.multitenancyEnabled)}</section>
 <section><h2>View profiles</h2>${viewing(address, model.multitenancyEnabled)}
 ${operatorPages(model.adminPort)}</section>
@@ -83,6 +85,13 @@ function received(model: HomeModel): string {
   return tenants.map((tenant) => renderTenant(tenant, model)).join("");
 }
 
+/** Helps with the two usual problems of a new setup: no profiles, or profiles without a name. */
+function hint({ tenants }: HomeModel): string {
+  if (tenants.every(({ lastPushMs }) => lastPushMs === 0))
+    return '<p><a href="arrivals">Is my agent sending?</a> See what has arrived, and why anything was rejected.</p>';
+  return serviceNameHint(tenants.flatMap(({ services }) => services.map(({ name }) => name)));
+}
+
 function renderTenant(tenant: HomeTenant, { multitenancyEnabled, nowMs }: HomeModel): string {
   const title = multitenancyEnabled ? `<h3>Tenant ${escapeHtml(tenant.name)}</h3>` : "";
   if (tenant.lastPushMs === 0) return `${title}<p>Nothing yet. This page refreshes every ten seconds.</p>`;
@@ -99,7 +108,7 @@ function renderServices(tenant: HomeTenant): string {
     .slice(0, MAX_SERVICES)
     .map(
       ({ name, profileTypes }) =>
-        `<tr><th scope="row">${escapeHtml(name)}</th><td>${renderProfileTypes(name, profileTypes, tenant)}</td></tr>`,
+        `<tr><th scope="row">${serviceLink(name)}</th><td>${renderProfileTypes(name, profileTypes, tenant)}</td></tr>`,
     );
   const hidden = tenant.services.length - rows.length;
   return `<table><thead><tr><th>Service</th><th>Profile types</th></tr></thead><tbody>${rows.join("")}</tbody></table>

@@ -80,7 +80,7 @@ export class ScopeLabels {
 
   /** The service that the resource names. A sample may override it. */
   get serviceName(): string {
-    return this.#service;
+    return this.#service.name;
   }
 
   /**

@@ -13,7 +13,7 @@ export interface ExportOutcome {
   readonly receivedProfiles: number;
   /** The rejected profiles, in the order in which they appear in the export. */
   readonly rejections: readonly { readonly index: number; readonly message: string }[];
-  /** The number of profiles that were rejected after `rejections` had reached its maximum length. */
+  /** The number of rejected profiles that did not fit into `rejections`. */
   readonly unlistedRejections: number;
   /** Advice for the sender about profiles that were stored, such as how to name their service. */
   readonly warnings: readonly string[];

@@ -55,7 +55,7 @@ export interface EncodedExport {
   /** One batch per service. */
   readonly batches: readonly PreparedBatch[];
   readonly rejections: readonly ProfileRejection[];
-  /** The number of profiles that were rejected after `rejections` had reached its maximum length. */
+  /** The number of rejected profiles that did not fit into `rejections`. */
   readonly unlistedRejections: number;
   /** Advice for the sender about profiles that were accepted. */
   readonly warnings: readonly string[];

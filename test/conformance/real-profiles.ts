@@ -28,14 +28,14 @@ interface Facts {
 
 type Comparison = readonly [actual: unknown, expected: unknown];
 
-const UNREADABLE = ["broken-ap44-killed.jfr", "broken-jdk17-first-second.jfr"];
+const UNREADABLE = new Set(["broken-ap44-killed.jfr", "broken-jdk17-first-second.jfr"]);
 const SCALES: Readonly<Record<string, number>> = { seconds: 1e9, microseconds: 1e3, bytes: 1 };
 
 /** Returns the differences from the expected answer. Each file is stored in a tenant of its own. */
 export async function checkRealProfile(url: string, file: string): Promise<string[]> {
   const response = await push(url, file);
   const text = await response.text();
-  if (response.status !== (UNREADABLE.includes(file) ? 422 : 200)) return [`${response.status} ${text}`];
+  if (response.status !== (UNREADABLE.has(file) ? 422 : 200)) return [`${response.status} ${text}`];
   const stored = new StoredProfiles(url, file);
   const [actual, expected] = await compare(file, JSON.parse(expectedText(file)) as Facts, stored);
   const difference = firstDifference(expected, actual);

@@ -17,8 +17,8 @@ export interface ChunkSketch {
 }
 
 export const CHUNK_NANOS = 8e9;
-export const State = { default: 1, runnable: 2, sleeping: 3 } as const;
-export const STACK = "stackTrace:jdk.types.StackTrace*";
+export const ThreadState = { default: 1, runnable: 2, sleeping: 3 } as const;
+export const STACK_FIELD = "stackTrace:jdk.types.StackTrace*";
 
 const WIDTHS: Record<string, number> = { boolean: 1, float: 4, short: 2, int: 4, long: 8 };
 const TYPES: Record<string, string> = {
@@ -31,15 +31,15 @@ const TYPES: Record<string, string> = {
   "jdk.types.StackTrace": "truncated:boolean frames:jdk.types.StackFrame[]",
   "jdk.types.ThreadState": "name:java.lang.String",
   "jdk.ActiveSetting": "id:long name:java.lang.String value:java.lang.String",
-  "jdk.ExecutionSample": `startTime:long ${STACK} state:jdk.types.ThreadState*`,
-  "profiler.WallClockSample": `startTime:long ${STACK} state:jdk.types.ThreadState* samples:int`,
-  "jdk.ThreadPark": `startTime:long ${STACK} duration:long`,
+  "jdk.ExecutionSample": `startTime:long ${STACK_FIELD} state:jdk.types.ThreadState*`,
+  "profiler.WallClockSample": `startTime:long ${STACK_FIELD} state:jdk.types.ThreadState* samples:int`,
+  "jdk.ThreadPark": `startTime:long ${STACK_FIELD} duration:long`,
 };
 
 export const EXECUTION_SAMPLE_ID = 2 + Object.keys(TYPES).indexOf("jdk.ExecutionSample");
 
 /** Numbers values from 1. */
-export function pool(...values: Value[]): [number, Value][] {
+export function constantPool(...values: Value[]): [number, Value][] {
   return values.map((value, index) => [index + 1, value]);
 }
 
@@ -50,11 +50,11 @@ const [MAIN, WORK] = [
 
 /** Stack 1 is `App.main`, and stack 2 is `App.main;App.work`. */
 const POOLS = {
-  "jdk.types.Symbol": pool(["App"], ["main"], ["work"]),
-  "java.lang.Class": pool([1, 0]),
-  "jdk.types.Method": pool([1, 2], [1, 3]),
-  "jdk.types.StackTrace": pool([0, [MAIN]], [0, [WORK, MAIN]]),
-  "jdk.types.ThreadState": pool(["STATE_DEFAULT"], ["STATE_RUNNABLE"], ["STATE_SLEEPING"]),
+  "jdk.types.Symbol": constantPool(["App"], ["main"], ["work"]),
+  "java.lang.Class": constantPool([1, 0]),
+  "jdk.types.Method": constantPool([1, 2], [1, 3]),
+  "jdk.types.StackTrace": constantPool([0, [MAIN]], [0, [WORK, MAIN]]),
+  "jdk.types.ThreadState": constantPool(["STATE_DEFAULT"], ["STATE_RUNNABLE"], ["STATE_SLEEPING"]),
 };
 
 export function writeJfr(...chunks: ChunkSketch[]): Buffer {

@@ -4,7 +4,7 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import { CHUNK_NANOS, State, writeJfr, type ChunkSketch } from "@hearth/testing/jfr";
+import { CHUNK_NANOS, ThreadState, writeJfr, type ChunkSketch } from "@hearth/testing";
 import { rowView } from "./prepare/prepared-view.ts";
 import { NOW_MS, NOW_NANOS, testBench, type Setup, type TestBench } from "./support/fakes.ts";
 import { form, pprof, storedLabels, upload, type Upload } from "./support/upload.ts";
@@ -16,8 +16,8 @@ function chunk(ageSeconds: number): ChunkSketch {
   return {
     startUnixNanos: NOW_NANOS - BigInt(ageSeconds * 1e9),
     events: [
-      ["jdk.ExecutionSample", CHUNK_NANOS / 2, 2, State.runnable],
-      ["jdk.ExecutionSample", 0, 1, State.runnable],
+      ["jdk.ExecutionSample", CHUNK_NANOS / 2, 2, ThreadState.runnable],
+      ["jdk.ExecutionSample", 0, 1, ThreadState.runnable],
     ],
   };
 }

@@ -3,9 +3,9 @@ import { normalizeClassName } from "../../src/jfr/class-names.ts";
 import { parseJfr, type JfrOptions } from "../../src/jfr/parse-jfr.ts";
 import { realFile, realFileNames, stacksOf } from "../real-files.ts";
 import { COUNTING_RATE_HZ, differencesFromJdk, type StacksByType } from "./jdk-answers.ts";
-import { EXECUTION_SAMPLE_ID, pool, STACK, State, writeJfr, type ChunkSketch } from "@hearth/testing/jfr";
+import { EXECUTION_SAMPLE_ID, constantPool, STACK_FIELD, ThreadState, writeJfr, type ChunkSketch } from "@hearth/testing";
 
-const SAMPLE = ["jdk.ExecutionSample", 0, 2, State.runnable] as const;
+const SAMPLE = ["jdk.ExecutionSample", 0, 2, ThreadState.runnable] as const;
 const ONE_SAMPLE = { "process_cpu:cpu": { "App.main;App.work": 10e6 } };
 
 function stacksByType(bytes: Uint8Array, options?: JfrOptions): StacksByType {
@@ -72,9 +72,9 @@ describe("the layout comes from the metadata", () => {
       name: "reordered and unknown fields",
       types: {
         "my.Point": "x:float tags:java.lang.String[]",
-        "jdk.ExecutionSample": `points:my.Point[] state:jdk.types.ThreadState* size:short ${STACK}`,
+        "jdk.ExecutionSample": `points:my.Point[] state:jdk.types.ThreadState* size:short ${STACK_FIELD}`,
       },
-      pools: { "my.Point": pool([Uint8Array.of(255, 255, 255, 255), ["a"]]) },
+      pools: { "my.Point": constantPool([Uint8Array.of(255, 255, 255, 255), ["a"]]) },
       events: [["jdk.ExecutionSample", [[Uint8Array.of(200, 200, 200, 200), ["a", "b"]]], 2, 300, 2]],
     },
     {
@@ -111,8 +111,8 @@ describe("the layout comes from the metadata", () => {
     { name: "characters", bytes: [4, 2, 0x61, 0xbb, 0x07], want: "aλ" },
     { name: "Latin-1", bytes: [5, 1, 0xe4], want: "ä" },
   ])("a string may be $name", ({ bytes, want }) => {
-    const symbols = pool(["App"], ["main"], [Uint8Array.from(bytes)]);
-    const pools = { "jdk.types.Symbol": symbols, "java.lang.String": pool("pooled") };
+    const symbols = constantPool(["App"], ["main"], [Uint8Array.from(bytes)]);
+    const pools = { "jdk.types.Symbol": symbols, "java.lang.String": constantPool("pooled") };
     expect(read(writeJfr({ pools, events: [SAMPLE] }))).toEqual({
       "process_cpu:cpu": { [`App.main;App.${want}`]: 10e6 },
     });
@@ -122,7 +122,7 @@ describe("the layout comes from the metadata", () => {
 describe("chunks", () => {
   it("have their own constants and tick rates", () => {
     const events = [["jdk.ThreadPark", 0, 1, 6000]] as const;
-    const second = { events, ticksPerSecond: 3e9, pools: { "jdk.types.Symbol": pool(["Other"], ["run"]) } };
+    const second = { events, ticksPerSecond: 3e9, pools: { "jdk.types.Symbol": constantPool(["Other"], ["run"]) } };
     expect(read(writeJfr({ events }, second))["block:delay"]).toEqual({
       "App.main": 6000,
       "Other.run": 2000,
@@ -151,12 +151,12 @@ describe("chunks", () => {
     },
     {
       name: "constants of an undeclared type",
-      bytes: [writeJfr({ events: [SAMPLE], pools: { "my.Undeclared": pool("x") } })],
+      bytes: [writeJfr({ events: [SAMPLE], pools: { "my.Undeclared": constantPool("x") } })],
       warning: "undeclared type",
     },
     {
       name: "constants of a type that contains itself",
-      bytes: [writeJfr({ events: [SAMPLE], types: { Loop: "a:Loop b:Loop" }, pools: { Loop: pool("x") } })],
+      bytes: [writeJfr({ events: [SAMPLE], types: { Loop: "a:Loop b:Loop" }, pools: { Loop: constantPool("x") } })],
       warning: "recursive type",
     },
   ])("are read despite $name", ({ bytes, warning }) => {
@@ -168,8 +168,8 @@ describe("samples become time", () => {
   /** One sample without a state, two of a running thread, and four of a sleeping thread. */
   const single = [1, 2, 2, 3, 3, 3, 3].map((state) => ["jdk.ExecutionSample", 0, 1, state] as const);
   const batched = [
-    ["profiler.WallClockSample", 0, 1, State.sleeping, 40],
-    ["profiler.WallClockSample", 0, 1, State.runnable, 2],
+    ["profiler.WallClockSample", 0, 1, ThreadState.sleeping, 40],
+    ["profiler.WallClockSample", 0, 1, ThreadState.runnable, 2],
   ] as const;
 
   it.each([
@@ -203,10 +203,10 @@ describe("samples become time", () => {
 describe("parseJfr", () => {
   it("turns the agent's fields into labels", () => {
     const types = {
-      "jdk.ExecutionSample": `${STACK} contextId:long spanId:long spanName:long traceIdHi:long traceIdLo:long`,
+      "jdk.ExecutionSample": `${STACK_FIELD} contextId:long spanId:long spanName:long traceIdHi:long traceIdLo:long`,
     };
     // Context 5 is {1: 2}, string 1 is "k", and string 2 is "v".
-    const agentLabels = Buffer.from("0a0a080512060a0408011002" + "1205080112016b" + "12050802120176", "hex");
+    const agentLabels = Buffer.from("0a0a080512060a04080110021205080112016b12050802120176", "hex");
     const [profile] = parseJfr(writeJfr({ types, events: [["jdk.ExecutionSample", 1, 5, -2, 2, 1, 3]] }), {
       agentLabels,
     });
@@ -227,9 +227,9 @@ describe("parseJfr", () => {
   it("refuses to repeat a huge class name for every method", () => {
     const ids = Array.from({ length: 100 }, (_, index) => index + 1);
     const pools = {
-      "jdk.types.Symbol": pool(["x".repeat(20_000)]),
-      "jdk.types.Method": pool(...ids.map(() => [1, 1])),
-      "jdk.types.StackTrace": pool([0, []], [0, ids.map((id) => [id, 0])]),
+      "jdk.types.Symbol": constantPool(["x".repeat(20_000)]),
+      "jdk.types.Method": constantPool(...ids.map(() => [1, 1])),
+      "jdk.types.StackTrace": constantPool([0, []], [0, ids.map((id) => [id, 0])]),
     };
     expect(() => read(writeJfr({ pools, events: [SAMPLE] }))).toThrow("method names take more than");
   });

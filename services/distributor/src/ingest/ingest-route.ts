@@ -70,12 +70,13 @@ async function ingest(
   const upload = await readUpload(request, parameters, limits, clock);
   if (upload === undefined) return [];
   if (upload.type === "pprof") report.format = "pprof";
+  const mirror = mirrorFor(request, deps);
   const { outcomes, warnings } =
     upload.type === "pprof"
       ? { outcomes: await distributor.push(tenant, [upload.profile], signal, report), warnings: [] }
-      : await distributor.pushRecording(tenant, upload.recording, signal, report);
+      : await distributor.pushRecording(tenant, { ...upload.recording, isBodyTransferable: mirror === undefined }, signal, report);
   const error = requestError(outcomes, (index) => `profile ${index + 1}`);
   if (error) throw error;
-  mirrorFor(request, deps)?.send(tenant, upload.copyTo(`/ingest${search}`));
+  mirror?.send(tenant, upload.copyTo(`/ingest${search}`));
   return warnings;
 }

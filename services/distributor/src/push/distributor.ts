@@ -25,7 +25,7 @@ import type { EncodedProfile } from "../worker/prepare-profiles.ts";
 import type { PreparedBatch } from "../worker/prepared-batch.ts";
 import type { Preparer } from "../worker/preparer.ts";
 import { Admission, type Push } from "./admission.ts";
-import { EqualProfiles, type NumberProfiles, type TrackedPush } from "./equal-profiles.ts";
+import { copyEnds, EqualProfiles, type NumberProfiles, type TrackedPush } from "./equal-profiles.ts";
 import { Preparation } from "./preparation.ts";
 import { pushSizeOf, sizesOf, splitIntoRounds, sum, type Prepared } from "./prepared.ts";
 import { ProfileCounters } from "./profile-counters.ts";
@@ -173,7 +173,8 @@ export class Distributor {
     signal: AbortSignal,
     report: ArrivalReport = {},
   ): Promise<RecordingOutcome> {
-    const content = { tenant, profiles: [{ labels: seriesLabels(pushed.description), body: pushed.body }] };
+    // The body may have moved to a worker thread by the time a failure is recorded.
+    const content = { tenant, profiles: [{ labels: seriesLabels(pushed.description), body: copyEnds(pushed.body) }] };
     return this.#equalProfiles.track(content, signal, {
       store: (tracked) => this.#storeRecording(tenant, pushed, tracked, report, signal),
       isStored: ({ outcomes }) => outcomes.every((error) => error === undefined),

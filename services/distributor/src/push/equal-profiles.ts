@@ -188,6 +188,11 @@ export class EqualProfiles {
   }
 }
 
+/** Copies the parts of a body by which we recognize a retry. */
+export function copyEnds(body: Uint8Array): Uint8Array {
+  return Buffer.concat([body.subarray(0, END_BYTES), body.subarray(-END_BYTES)]);
+}
+
 /**
  * Hashes a request's content. To bound the cost for large requests, the hash covers only the first
  * `HASHED_PROFILES` profiles, and only the start and end of each body.

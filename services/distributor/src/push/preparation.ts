@@ -72,6 +72,7 @@ export class Preparation {
   async recording(push: Push, pushed: PushedRecording, signal: AbortSignal): Promise<PreparedRecording> {
     const { clock, preparer } = this.#deps;
     const startMs = clock.monotonicMs();
+    const receivedBytes = pushed.body.length;
     const { profiles, ...recording } = await preparer.prepareRecording(
       {
         ...pushed,
@@ -84,7 +85,7 @@ export class Preparation {
       signal,
     );
     const elapsedSeconds = (clock.monotonicMs() - startMs) / 1000 / profiles.length;
-    const sizeBytes = pushed.body.length / profiles.length;
+    const sizeBytes = receivedBytes / profiles.length;
     const prepared = profiles.map(({ labels, outcome }) => {
       this.#countPrepared(push.tenant, outcome, { labels, sizeBytes, elapsedSeconds });
       return preparedOf({ labels }, outcome);

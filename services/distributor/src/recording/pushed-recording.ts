@@ -7,6 +7,8 @@ export type IngestFormat = RecordingFormat | "pprof";
 export interface PushedRecording {
   /** The file, optionally gzipped. */
   readonly body: Uint8Array;
+  /** Whether the body may be moved to a worker thread, which leaves it empty for the caller. */
+  readonly isBodyTransferable?: boolean;
   /** Whether the request had `Content-Encoding: gzip`, which adds another layer of compression. */
   readonly hasGzipEncoding?: boolean;
   /** The format that the request names. If undefined, we detect it from the content. */

@@ -1,5 +1,6 @@
 /** Entry point of the worker threads that prepare pushed profiles. */
 import { Arena } from "@hearth/arena";
+import { releaseBytes } from "@hearth/runtime";
 import { transferring, workerTask } from "@hearth/worker-pool";
 import { prepareExport, type ExportTask } from "./prepare-export.ts";
 import { prepareProfiles, type PrepareTask } from "./prepare-profiles.ts";
@@ -18,6 +19,7 @@ export const profiles = workerTask((task: PrepareTask) => {
 
 export const recording = workerTask((task: RecordingTask) => {
   const encoded = prepareRecording(task, arena);
+  releaseBytes(task.body);
   const batches = encoded.profiles.flatMap(({ outcome }) =>
     outcome.type === "prepared" ? outcome.batches : [],
   );

@@ -45,7 +45,7 @@ export class PoolPreparer implements Preparer, AsyncDisposable {
   }
 
   async prepareRecording(task: RecordingTask, signal: AbortSignal): Promise<EncodedRecording> {
-    const body = await transferableCopy(task.body);
+    const body = task.isBodyTransferable === true && ownsLargeBuffer(task.body) ? task.body : await transferableCopy(task.body);
     const agentLabels = task.agentLabels && (await transferableCopy(task.agentLabels));
     const transfer = agentLabels ? [body.buffer, agentLabels.buffer] : [body.buffer];
     // A large recording occupies a thread for seconds. Giving it a separate owner lets the tenant's
@@ -79,6 +79,11 @@ export class PoolPreparer implements Preparer, AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#pool[Symbol.asyncDispose]();
   }
+}
+
+/** Small arrays are cheap to copy, and may belong to Node's buffer pool or to a socket. */
+function ownsLargeBuffer(bytes: Uint8Array): bytes is Uint8Array<ArrayBuffer> {
+  return bytes.length > LARGE_RECORDING_BYTES && bytes.length === bytes.buffer.byteLength;
 }
 
 function tenantOf({ inputs }: PrepareTask): string {

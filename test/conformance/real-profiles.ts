@@ -142,7 +142,7 @@ function comparePprof(file: string, facts: Facts, all: ReadonlyMap<string, Stack
   const decoded = pprofStacks(realFile(file));
   return [
     [hashRows(decoded), hashRows(stored)],
-    [facts.stacksSha256, hashRows(asStored(decoded))],
+    [facts.stacksSha256, hashRows(asStored(pprofStacks(realFile(file), { namesByFile: true })))],
   ];
 }
 

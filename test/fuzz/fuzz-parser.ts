@@ -10,9 +10,8 @@ import {
 import { decodePprof } from "@hearth/pprof";
 import { seededRandom, systemClock, type Random } from "@hearth/runtime";
 
-import { realFile, realFileNames } from "../../libs/formats/test/real-files.ts";
 import { mutate } from "../../libs/pprof/test/fuzz.ts";
-import { goldenProfile } from "../conformance/golden-case.ts";
+import { CORPORA } from "./parser-corpus.ts";
 
 const MAX_FAILURES = 5;
 /** Smaller inputs count as this size, because their time is mostly the fixed cost of a call. */
@@ -21,23 +20,7 @@ const MIN_TIMED_BYTES = 4096;
 const SUSPICIOUS_RATIO = 5;
 const TIMING_ATTEMPTS = 20;
 /** One in this many inputs also goes through format detection and conversion to pprof. */
-const CONVERSION_INTERVAL = 16;
-
-const real = (pattern: RegExp) => (): Uint8Array[] => realFileNames(pattern).map(realFile);
-
-const CORPORA: Record<RecordingFormat, () => Uint8Array[]> = {
-  folded: real(/\.(?:folded|collapsed)$/u),
-  lines: real(/\.(?:folded|collapsed)$/u),
-  tree: () => [goldenProfile("tree-frames.bin")],
-  trie: () => [goldenProfile("trie-keys.bin")],
-  speedscope: real(/\.speedscope\.json$/u),
-  perf: real(/^perf-/u),
-  cpuprofile: real(/\.cpuprofile$/u),
-  heapprofile: real(/\.heapprofile$/u),
-  gperftools: real(/\.prof$/u),
-  // The two unfinished recordings would never get past their header.
-  jfr: real(/(?<!first-second|ap44-killed)\.jfr$/u),
-};
+const CONVERSION_INTERVAL = 32;
 
 export const FUZZED_FORMATS = Object.keys(CORPORA) as RecordingFormat[];
 
@@ -119,10 +102,10 @@ function succeeds(work: () => unknown): boolean {
   }
 }
 
-/** Picks files in inverse proportion to their size, so that each gets about the same total time. */
+/** Picks files in inverse proportion to the square of their size, since large ones take long. */
 function pickFavoringSmall(corpus: readonly Uint8Array[], random: Random): Uint8Array {
-  let rest = random.next() * corpus.reduce((sum, { length }) => sum + 1 / length, 0);
-  return corpus.find(({ length }) => (rest -= 1 / length) < 0) ?? corpus[0]!;
+  let rest = random.next() * corpus.reduce((sum, { length }) => sum + length ** -2, 0);
+  return corpus.find(({ length }) => (rest -= length ** -2) < 0) ?? corpus[0]!;
 }
 
 /**

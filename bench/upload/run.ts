@@ -13,7 +13,7 @@ import { goldenFlags, ServerProcess } from "../../test/support/server-process.ts
 import { temporaryFolder } from "../../test/support/temporary-folder.ts";
 
 const SIZE_BYTES = 100e6;
-const UPLOADS = 3;
+const UPLOADS = 4;
 const WITHOUT_COMPACTION = "-target=distributor,segment-writer,metastore";
 const LARGEST = "dd-event-with-type-zero.jfr";
 const CLOCK_TICKS_PER_SECOND = 100;
@@ -37,11 +37,15 @@ for (const [name, load] of files.length > 0 ? files : Object.entries(BUILT_IN)) 
 }
 
 /**
- * Uploads the file to a fresh server several times, counting the CPU time of all threads until it is
- * stored. The first upload also pays for compiling the parser.
+ * Uploads the file to a fresh server several times, counting the CPU time of all threads until it
+ * is stored. The first upload also pays for compiling the parser.
  */
 async function measure(file: Buffer, dir: string): Promise<string> {
-  await using server = await ServerProcess.start({ dir, flags: [...goldenFlags, WITHOUT_COMPACTION], isTuned: true });
+  await using server = await ServerProcess.start({
+    dir,
+    flags: [...goldenFlags, WITHOUT_COMPACTION],
+    isTuned: true,
+  });
   // The first push starts the worker thread.
   await upload(server.url, Buffer.from("main 1"));
   const megabytes = file.length / 1e6;
@@ -50,7 +54,9 @@ async function measure(file: Buffer, dir: string): Promise<string> {
     await upload(server.url, file);
     usage.push(usageOf(server.pid));
   }
-  const rates = usage.slice(1).map(({ cpuSeconds }, round) => Math.round(megabytes / (cpuSeconds - usage[round]!.cpuSeconds)));
+  const rates = usage
+    .slice(1)
+    .map(({ cpuSeconds }, round) => Math.round(megabytes / (cpuSeconds - usage[round]!.cpuSeconds)));
   const peaks = usage.map(({ peakMb }) => peakMb);
   return `${megabytes.toFixed(0)} MB; MB per CPU second: ${rates.join(", ")}; peak memory in MB: ${peaks.join(" -> ")}`;
 }

@@ -9,6 +9,10 @@ import { checkRealProfile } from "./real-profiles.ts";
 import { replayCase, recordedAnswer } from "./replay-case.ts";
 import { meaningOf } from "./meaning.ts";
 
+/** Five cases run at once, so one of them may have to wait for the others. */
+const TIMEOUT_MS = 120_000;
+const LONG_TIMEOUTS = ["-distributor.push.timeout=60s", "-segment-writer.upload-timeout=50s"];
+
 /**
  * To run these tests against an existing server, set `CONFORMANCE_URL=http://host:port`. The server
  * must not contain any data.
@@ -21,7 +25,7 @@ describe("responses agree with those of Grafana Pyroscope", () => {
   beforeAll(async () => {
     server =
       running === undefined
-        ? await ServerProcess.start({ dir: folder.path, flags: goldenFlags })
+        ? await ServerProcess.start({ dir: folder.path, flags: [...goldenFlags, ...LONG_TIMEOUTS] })
         : { url: running, logs: "", [Symbol.asyncDispose]: () => Promise.resolve() };
   });
 
@@ -30,13 +34,21 @@ describe("responses agree with those of Grafana Pyroscope", () => {
     folder.remove();
   });
 
-  it.concurrent.each(loadGoldenCases())("$name: $about", async (golden) => {
-    expect(await replayCase(server.url, golden)).toEqual([]);
-  });
+  it.concurrent.each(loadGoldenCases())(
+    "$name: $about",
+    async (golden) => {
+      expect(await replayCase(server.url, golden)).toEqual([]);
+    },
+    TIMEOUT_MS,
+  );
 
-  it.concurrent.each(realFileNames(/./u))("%s gives the independently computed answer", async (file) => {
-    expect(await checkRealProfile(server.url, file)).toEqual([]);
-  });
+  it.concurrent.each(realFileNames(/./u))(
+    "%s gives the independently computed answer",
+    async (file) => {
+      expect(await checkRealProfile(server.url, file)).toEqual([]);
+    },
+    TIMEOUT_MS,
+  );
 
   it("none of the requests makes Node print a warning", () => {
     expect(server.logs).not.toMatch(/^\(node:\d+\) \w*Warning/mu);

@@ -1,6 +1,9 @@
 import { decodePprof, gunzipBounded } from "@hearth/pprof";
 
-/** Decodes a profile and sums its values by stack. Keys look like `root;caller;leaf`. With `namesByFile`, unnamed functions get their file's name, as they do in storage. */
+/**
+ * Decodes a profile and sums its values by stack. Keys look like `root;caller;leaf`. With
+ * `namesByFile`, unnamed functions get their file's name, as they do in storage.
+ */
 export function pprofStacks(file: Uint8Array, { namesByFile = false } = {}): Map<string, number[]> {
   const bytes = Buffer.from(gunzipBounded(file, { maxSizeBytes: 4 << 20 }));
   const { samples, locations, lines, functions, strings } = decodePprof(bytes);

@@ -25,7 +25,10 @@ export const CORPORA: Record<RecordingFormat, () => Uint8Array[]> = {
 };
 
 function real(pattern: RegExp, excerptOf?: (file: Buffer) => Buffer): () => Buffer[] {
-  return () => realFileNames(pattern).map(realFile).flatMap((file) => (excerptOf ? [file, excerptOf(file)] : [file]));
+  return () =>
+    realFileNames(pattern)
+      .map(realFile)
+      .flatMap((file) => (excerptOf ? [file, excerptOf(file)] : [file]));
 }
 
 function firstLines(file: Buffer): Buffer {
@@ -33,7 +36,8 @@ function firstLines(file: Buffer): Buffer {
 }
 
 function firstBranch(file: Buffer): Buffer {
-  const keepFirst = (_key: string, value: unknown): unknown => (Array.isArray(value) ? value.slice(0, 1) : value);
+  const keepFirst = (_key: string, value: unknown): unknown =>
+    Array.isArray(value) ? value.slice(0, 1) : value;
   return Buffer.from(JSON.stringify(JSON.parse(file.toString()), keepFirst));
 }
 

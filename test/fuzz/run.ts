@@ -67,7 +67,7 @@ process.on("unhandledRejection", (reason) => {
   report([`unhandled rejection: ${String((reason as Error).stack ?? reason)}`]);
 });
 
-say(`fuzz: count=${count} seed=${seed}`);
+say(`fuzz: seed=${seed}`);
 if (runs("decoders")) await fuzzDecoders();
 if (runs("parsers")) fuzzParsers(Number(values.count ?? 1_000_000));
 if (runs("endpoints")) await fuzzServer("endpoints", await loadSeeds(), []);

@@ -4,6 +4,14 @@ import fc from "fast-check";
 import { BodyParts } from "./body-parts.ts";
 
 describe("BodyParts", () => {
+  it.each([-1_500_000, 0, 7])("joins a large body whose announced size is off by %i", async (errorBytes) => {
+    const sent = [3e6, 10, 2e6, 20, 1e6, 30, 1e6].map((size, index) => Buffer.alloc(size, index + 1));
+    const whole = Buffer.concat(sent);
+    const parts = new BodyParts(whole.length + errorBytes);
+    for (const part of sent) parts.add(part);
+    expect(whole.equals(await parts.join())).toBe(true);
+  });
+
   it("joins parts of any size in order", async () => {
     const size = fc.oneof(fc.nat(3), fc.integer({ min: 1000, max: 1050 }), fc.nat(20_000));
     await fc.assert(

@@ -6,6 +6,11 @@ import { joinBytes } from "@hearth/runtime";
  */
 const SMALL_PART_BYTES = 1024;
 const BLOCK_BYTES = 16 * 1024;
+/**
+ * Once this much of a body has arrived, we trust its announced size and copy further parts straight
+ * into place. That halves the memory for a large body.
+ */
+const TRUSTED_AFTER_BYTES = 4 << 20;
 
 /** Collects the parts of a request body. */
 export class BodyParts {
@@ -18,15 +23,33 @@ export class BodyParts {
   #block = new Uint8Array(0);
   #runStart = 0;
   #blockEnd = 0;
+  readonly #announcedBytes: number;
+  /** The buffer for a large body. The system only provides memory for the part that is filled. */
+  #whole: Uint8Array | undefined;
+
+  /** `announcedBytes` is the expected size of the body, or 0 if it is unknown. */
+  constructor(announcedBytes = 0) {
+    this.#announcedBytes = announcedBytes;
+  }
 
   get sizeBytes(): number {
     return this.#sizeBytes;
   }
 
+  /** Appends a part, which the caller must not use afterwards. */
   add(part: Uint8Array): void {
-    const isFirst = this.#sizeBytes === 0;
+    const start = this.#sizeBytes;
     this.#sizeBytes += part.length;
-    if (isFirst || part.length >= SMALL_PART_BYTES) {
+    if (start >= TRUSTED_AFTER_BYTES && this.#sizeBytes <= this.#announcedBytes) {
+      this.#whole ??= this.#allocateWhole();
+      this.#whole.set(part, start);
+      this.#parts[0] = this.#whole.subarray(0, this.#sizeBytes);
+      // Free the part now. Otherwise, every 30 MB of parts would trigger a full garbage collection.
+      if (part.length === part.buffer.byteLength && part.buffer instanceof ArrayBuffer)
+        part.buffer.transfer(0);
+      return;
+    }
+    if (start === 0 || part.length >= SMALL_PART_BYTES) {
       this.#endRun();
       this.#parts.push(part);
       return;
@@ -44,6 +67,17 @@ export class BodyParts {
   async join(): Promise<Uint8Array> {
     this.#endRun();
     return this.#parts.length === 1 ? this.#parts[0]! : joinBytes(this.#parts, this.#sizeBytes);
+  }
+
+  #allocateWhole(): Uint8Array {
+    this.#endRun();
+    const whole = Buffer.allocUnsafeSlow(this.#announcedBytes);
+    let end = 0;
+    for (const part of this.#parts.splice(0)) {
+      whole.set(part, end);
+      end += part.length;
+    }
+    return whole;
   }
 
   #endRun(): void {

@@ -22,7 +22,7 @@ export async function readBody(
   const announcedBytes = Number(request.headers["content-length"] ?? 0);
   if (announcedBytes > maxBytes) throw refuse(announcedBytes, maxBytes);
   return new Promise((resolve, reject) => {
-    let parts = new BodyParts();
+    let parts = new BodyParts(announcedBytes);
     let hasFailed = false;
     let hasEnded = false;
     const cut = (error?: Error): void => {

@@ -12,4 +12,12 @@ export {
   type RowSketch,
   type SampleOfRow,
 } from "./profile-columns-builder.ts";
-export { CHUNK_NANOS, constantPool, EXECUTION_SAMPLE_ID, STACK_FIELD, ThreadState, writeJfr, type ChunkSketch } from "./jfr-writer.ts";
+export {
+  CHUNK_NANOS,
+  constantPool,
+  EXECUTION_SAMPLE_ID,
+  STACK_FIELD,
+  ThreadState,
+  writeJfr,
+  type ChunkSketch,
+} from "./jfr-writer.ts";

@@ -4,11 +4,11 @@ import type { Chunk } from "./chunks.ts";
 import { ConstantPools, type Getter } from "./constant-pools.ts";
 import type { DamageLog } from "./damage-log.ts";
 import type { EventLabels } from "./event-labels.ts";
-import { rulesFor } from "./event-rules.ts";
+import { FIXED_RULES, rulesFor } from "./event-rules.ts";
 import { EventScanner, type Handler } from "./event-scanner.ts";
 import type { JfrType, MetadataReader } from "./metadata.ts";
 import { NO_STACK, SampleCollector } from "./sample-collector.ts";
-import { Settings } from "./settings.ts";
+import { CONFIGURED_TYPES, Settings } from "./settings.ts";
 import { stackDecoder } from "./stack-traces.ts";
 import { Struct } from "./struct.ts";
 
@@ -54,8 +54,12 @@ export class ChunkEvents {
       const id = event.slot("id");
       const name = this.#pools.textGetter(event, "name");
       const value = this.#pools.textGetter(event, "value");
-      const consume = (): void =>
-        settings.set({ eventType: this.#types.get(event.long(id))?.name ?? "", name: name() }, value);
+      const consume = (): void => {
+        const eventType = this.#types.get(event.long(id))?.name ?? "";
+        // The JDK lists hundreds of settings, and most of them are for events that we ignore.
+        if (CONFIGURED_TYPES.has(eventType) || (!settings.isProfiling && FIXED_RULES.has(eventType)))
+          settings.set({ eventType, name: name() }, value);
+      };
       return { event, consumers: [{ consume }] };
     });
     return found;

@@ -7,9 +7,9 @@ import type { EventRule } from "./event-rules.ts";
 
 /**
  * Event times are rounded to this many slices, along which a large profile can be split. A stack
- * takes memory in every slice in which it occurs.
+ * costs memory, time and storage for every slice in which it occurs.
  */
-const SLICE_COUNT = 8;
+const SLICE_COUNT = 4;
 const MAX_SLICE_MS = 86_400_000;
 const MAX_PROFILES = 200;
 

@@ -8,6 +8,7 @@ export const StringTag = { null: 0, empty: 1, constant: 2, utf8: 3, chars: 4, la
 /** The longest name that the JVM allows. We only decode names, so we cut longer strings short. */
 const MAX_STRING_LENGTH = 65_535;
 const MAX_COMPRESSED_BYTES = 9;
+const CONTINUATION_BITS = 0x80_80_80_80 | 0;
 const TWO_32 = 2 ** 32;
 
 /** Thrown when part of a chunk is corrupt. The other parts may still be readable. */
@@ -24,10 +25,12 @@ export class ChunkReader {
   /** The two halves of the last integer read, as signed 32-bit values. */
   low = 0;
   high = 0;
+  readonly #view: DataView;
   readonly #chunkNumber: number;
 
   constructor(chunk: Chunk) {
     this.bytes = chunk.bytes;
+    this.#view = chunk.view;
     this.#chunkNumber = chunk.number;
     this.isCompressed = chunk.hasCompressedIntegers;
   }
@@ -96,40 +99,59 @@ export class ChunkReader {
   }
 
   skipIntegers(count: number, widthBytes: number): void {
-    const bytes = this.bytes;
-    let position = this.position;
-    if (!this.isCompressed) position += count * widthBytes;
-    else {
-      for (let rest = count; rest > 0 && position <= bytes.length; rest--) {
-        const limit = position + MAX_COMPRESSED_BYTES;
-        while (bytes[position++]! >= 0x80 && position < limit);
+    if (!this.isCompressed) {
+      this.position += count * widthBytes;
+      return;
+    }
+    const safeEnd = this.bytes.length - 4;
+    for (let rest = count; rest > 0 && this.position <= this.bytes.length;) {
+      const ends =
+        rest >= 4 && this.position <= safeEnd
+          ? ~this.#view.getInt32(this.position, true) & CONTINUATION_BITS
+          : 0;
+      if (ends === 0) {
+        this.integer(widthBytes);
+        rest--;
+      } else {
+        // Skip all integers that end within the next four bytes. The multiplication counts them.
+        this.position += 4 - (Math.clz32(ends) >> 3);
+        rest -= Math.imul(ends >>> 7, 0x01_01_01_01) >>> 24;
       }
     }
-    this.position = position;
   }
 
-  /** Reads consecutive compressed integers. Most of a recording goes through this loop. */
+  /**
+   * Reads consecutive compressed integers. Most of a recording goes through this loop, so it
+   * decodes four bytes at a time instead of branching on each byte.
+   */
   compressedIntegers(count: number, lows: Int32Array, highs: Int32Array): void {
-    const bytes = this.bytes;
+    const view = this.#view;
+    const safeEnd = this.bytes.length - MAX_COMPRESSED_BYTES;
     let position = this.position;
-    for (let index = 0; index < count; index++) {
-      let byte = bytes[position++]!;
-      let low = byte & 0x7f;
-      for (let shift = 7; byte >= 0x80 && shift < 28; shift += 7) {
-        byte = bytes[position++]!;
-        low |= (byte & 0x7f) << shift;
-      }
+    let index = 0;
+    for (; index < count && position <= safeEnd; index++) {
+      const first = view.getInt32(position, true);
+      let mask = integerMask(first);
+      let low = packBits(first & mask);
       let high = 0;
-      if (byte >= 0x80) {
-        this.position = position;
-        this.low = low;
-        this.#upperBits();
-        ({ position, low, high } = this);
+      if ((~first & CONTINUATION_BITS) === 0) {
+        const second = view.getInt32((position += 4), true);
+        mask = integerMask(second);
+        const bits = packBits(second & mask);
+        low |= bits << 28;
+        high = bits >>> 4;
+        if ((~second & CONTINUATION_BITS) === 0) high |= view.getUint8(4 + position++) << 24;
       }
+      position += 4 - (Math.clz32(mask) >> 3);
       lows[index] = low;
       highs[index] = high;
     }
     this.position = position;
+    for (; index < count; index++) {
+      this.integer(8);
+      lows[index] = this.low;
+      highs[index] = this.high;
+    }
   }
 
   skipString(): void {
@@ -188,6 +210,19 @@ export class ChunkReader {
     this.position = position;
     this.high = high;
   }
+}
+
+/** Selects the bytes of a little-endian word up to the first one without a continuation bit. */
+function integerMask(word: number): number {
+  const ends = ~word & CONTINUATION_BITS;
+  return ends ^ (ends - 1);
+}
+
+/** Joins the low seven bits of each byte. */
+function packBits(word: number): number {
+  return (
+    (word & 0x7f) | ((word >> 1) & (0x7f << 7)) | ((word >> 2) & (0x7f << 14)) | ((word >> 3) & (0x7f << 21))
+  );
 }
 
 export function joinHalves(low: number, high: number): number {

@@ -12,6 +12,7 @@ export interface Chunk {
   readonly number: number;
   /** The whole chunk, including its header. All offsets are relative to these bytes. */
   readonly bytes: Uint8Array;
+  readonly view: DataView;
   readonly lastCheckpointOffset: number;
   readonly metadataOffset: number;
   readonly startUnixNanos: bigint;
@@ -71,6 +72,7 @@ function readHeader(bytes: Uint8Array, number: number): Chunk | string {
   return {
     number,
     bytes: new Uint8Array(bytes.buffer, bytes.byteOffset, sizeBytes),
+    view,
     lastCheckpointOffset,
     metadataOffset,
     startUnixNanos: view.getBigInt64(32),

@@ -18,7 +18,7 @@ const GENERATED_NAMES: readonly (readonly [pattern: RegExp, replacement: string]
   [temporaryLibrary(String.raw`libasyncProfiler-[\w-]{1,20}-[\da-f]{38}`), "libasyncProfiler-_.so"],
 ];
 
-const MAY_BE_GENERATED = /\$\$|Accessor\d|\.so/;
+const MAY_BE_GENERATED = /\$\$|Accessor\d|zstd-jni|Corretto|asyncProfiler-/;
 
 /** Replaces the variable part of a generated class name or temporary library name with `_`. */
 export function normalizeClassName(name: string): string {

@@ -14,6 +14,8 @@ import { RecentIds } from "./recent-ids.ts";
 import { skipValue, Struct } from "./struct.ts";
 
 const CHECKPOINT = 1;
+/** A pool's stated size may be wrong, so we reserve room for at most this many constants. */
+const MAX_PRESIZED = 1 << 16;
 /** The types whose constants we need. JDK 9 and 10 declare them in another package. */
 const NEEDED_TYPES =
   /^(?:java\.lang\.(?:String|Class)|(?:jdk|com\.oracle\.jfr)\.types\.(?:StackTrace|Method|Symbol|ThreadState))$/;
@@ -131,7 +133,7 @@ export class ConstantPools {
       reader.checkEnd(end);
       if (count === 0) continue;
       if (type === undefined) throw reader.damaged("a constant pool has an undeclared type");
-      const pool = this.#poolOf(type);
+      const pool = this.#poolOf(type, count);
       for (let index = 0; index < count; index++) {
         reader.integer(8);
         const { low, high, position } = reader;
@@ -140,15 +142,19 @@ export class ConstantPools {
         if (pool === undefined) continue;
         if (++this.#constantCount > MAX_TABLE_ENTRIES) throw tooMany("constants in one chunk");
         const entry = pool.ids.intern(high >>> 0, low >>> 0);
-        pool.offsets = grown(pool.offsets, entry + 1);
+        if (entry === pool.offsets.length) pool.offsets = grown(pool.offsets, entry + 1);
         pool.offsets[entry] ||= position;
       }
     }
   }
 
-  #poolOf(type: JfrType): Pool | undefined {
+  #poolOf(type: JfrType, count: number): Pool | undefined {
     if (!this.#pools.has(type.name) && NEEDED_TYPES.test(type.name))
-      this.#pools.set(type.name, { type, ids: new PairInterner(), offsets: new Uint32Array(0) });
+      this.#pools.set(type.name, {
+        type,
+        ids: new PairInterner(Math.min(count, MAX_PRESIZED)),
+        offsets: new Uint32Array(0),
+      });
     const pool = this.#pools.get(type.name);
     return pool?.type === type ? pool : undefined;
   }

@@ -86,7 +86,11 @@ export class MetadataReader {
 
 function areEqual(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) return false;
-  for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false;
+  const viewA = new DataView(a.buffer, a.byteOffset);
+  const viewB = new DataView(b.buffer, b.byteOffset);
+  let at = 0;
+  while (at + 4 <= a.length && viewA.getInt32(at, true) === viewB.getInt32(at, true)) at += 4;
+  for (; at < a.length; at++) if (a[at] !== b[at]) return false;
   return true;
 }
 

@@ -7,12 +7,11 @@ import { ChunkProfiles } from "./chunk-profiles.ts";
 import { splitChunks, type Chunk } from "./chunks.ts";
 import { DamageLog } from "./damage-log.ts";
 import { EventLabels } from "./event-labels.ts";
-import { rulesFor } from "./event-rules.ts";
 import { MetadataReader } from "./metadata.ts";
 import { Settings } from "./settings.ts";
 
 /** If a recording has more chunks, we combine neighbors to limit the number of profiles. */
-const MAX_CHUNK_GROUPS = 64;
+const MAX_CHUNK_GROUPS = 32;
 const MAX_LISTED_EVENTS = 30;
 
 export interface JfrOptions extends ParseOptions {
@@ -82,8 +81,6 @@ function reportNoSamples(eventTypes: string[], settings: Settings, warn: (messag
   const listed = eventTypes.slice(0, MAX_LISTED_EVENTS).map((name) => shorten(name));
   const more = eventTypes.length > listed.length ? " and more" : "";
   const problem = `jfr: recording has no samples; it contains ${listed.sort().join(", ") || "no events"}${more}`;
-  const isProfiling =
-    settings.event !== "" || [...settings.enabled].some((name) => rulesFor(name, settings).length > 0);
-  if (isProfiling) warn(`${problem}; record for longer, or while the process is busy`);
+  if (settings.isProfiling) warn(`${problem}; record for longer, or while the process is busy`);
   else throw new FormatError(`${problem}; record with settings=profile, or enable jdk.ExecutionSample`);
 }

@@ -1,3 +1,10 @@
+/** async-profiler attaches its main event to `jdk.ActiveRecording`. The others have intervals. */
+export const CONFIGURED_TYPES = new Set([
+  "jdk.ActiveRecording",
+  "jdk.ExecutionSample",
+  "jdk.NativeMethodSample",
+  "profiler.WallClockSample",
+]);
 const DEFAULT_INTERVAL_NANOS = 10_000_000;
 const DEFAULT_WALL_INTERVAL_NANOS = 50_000_000;
 const NANOS_PER_UNIT: Readonly<Record<string, number>> = { ns: 1, us: 1e3, ms: 1e6, s: 1e9, m: 60e9 };
@@ -7,8 +14,8 @@ const MAX_VALUE_LENGTH = 256;
 export class Settings {
   /** The event that async-profiler samples, such as `itimer` or `wall`. Empty for the JDK. */
   event = "";
-  /** The names of the event types that were turned on. */
-  readonly enabled = new Set<string>();
+  /** Whether any event type that we turn into profiles is enabled. */
+  isProfiling = false;
   #intervalNanos = 0;
   /** async-profiler's `wall` option. 0 selects the default interval. */
   #wallNanos: number | undefined;
@@ -21,7 +28,8 @@ export class Settings {
     if (name === "event") this.event = value();
     else if (name === "interval") this.#intervalNanos = parseNanos(value()) ?? 0;
     else if (name === "wall") this.#wallNanos = parseNanos(value());
-    else if (name === "enabled" && value() === "true") this.enabled.add(eventType);
+    else if (name === "enabled")
+      this.isProfiling ||= eventType !== "jdk.ActiveRecording" && value() === "true";
     else if (name === "period")
       this.#periodNanos.set(eventType, parseNanos(value()) || (this.#periodNanos.get(eventType) ?? 0));
   }

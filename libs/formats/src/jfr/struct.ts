@@ -57,6 +57,7 @@ export function skipValue(reader: ChunkReader, type: JfrType, depth = 0): void {
   if (type.encoding === Encoding.integer) return reader.integer(type.widthBytes);
   if (type.encoding === Encoding.fixed) return reader.fixed(type.widthBytes);
   if (type.encoding === Encoding.string) return reader.skipString();
+  if (type.hasOnlyIntegers && reader.isCompressed) return reader.skipIntegers(type.fields.length, 8);
   // Every nested value must take up at least one byte. Otherwise, a few types could describe
   // billions of values.
   if (depth > MAX_NESTING || (depth > 0 && type.fields.length === 0))

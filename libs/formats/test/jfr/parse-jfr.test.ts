@@ -1,9 +1,17 @@
 import { describe, expect, it } from "@jest/globals";
+import fc from "fast-check";
 import { normalizeClassName } from "../../src/jfr/class-names.ts";
 import { parseJfr, type JfrOptions } from "../../src/jfr/parse-jfr.ts";
 import { realFile, realFileNames, stacksOf } from "../real-files.ts";
 import { COUNTING_RATE_HZ, differencesFromJdk, type StacksByType } from "./jdk-answers.ts";
-import { EXECUTION_SAMPLE_ID, constantPool, STACK_FIELD, ThreadState, writeJfr, type ChunkSketch } from "@hearth/testing";
+import {
+  EXECUTION_SAMPLE_ID,
+  constantPool,
+  STACK_FIELD,
+  ThreadState,
+  writeJfr,
+  type ChunkSketch,
+} from "@hearth/testing";
 
 const SAMPLE = ["jdk.ExecutionSample", 0, 2, ThreadState.runnable] as const;
 const ONE_SAMPLE = { "process_cpu:cpu": { "App.main;App.work": 10e6 } };
@@ -119,10 +127,40 @@ describe("the layout comes from the metadata", () => {
   });
 });
 
+describe("compressed integers", () => {
+  it("are read and skipped correctly at every length", () => {
+    const anyLong = fc.nat(64).chain((bits) => fc.bigInt(0n, 2n ** BigInt(bits) - 1n));
+    const property = fc.property(fc.array(anyLong), anyLong, (skipped, id) => {
+      const types = { "jdk.types.StackTrace": "skipped:long[] frames:jdk.types.StackFrame[]" };
+      const pools = {
+        "jdk.types.StackTrace": [
+          [
+            id,
+            [
+              skipped,
+              [
+                [2, id],
+                [1, id],
+              ],
+            ],
+          ],
+        ],
+      } as const;
+      const events = [["jdk.ExecutionSample", id, id, ThreadState.runnable]] as const;
+      expect(read(writeJfr({ types, pools, events }))).toEqual(ONE_SAMPLE);
+    });
+    fc.assert(property);
+  });
+});
+
 describe("chunks", () => {
   it("have their own constants and tick rates", () => {
     const events = [["jdk.ThreadPark", 0, 1, 6000]] as const;
-    const second = { events, ticksPerSecond: 3e9, pools: { "jdk.types.Symbol": constantPool(["Other"], ["run"]) } };
+    const second = {
+      events,
+      ticksPerSecond: 3e9,
+      pools: { "jdk.types.Symbol": constantPool(["Other"], ["run"]) },
+    };
     expect(read(writeJfr({ events }, second))["block:delay"]).toEqual({
       "App.main": 6000,
       "Other.run": 2000,
@@ -130,13 +168,16 @@ describe("chunks", () => {
   });
 
   it("inherit the settings of the previous chunk if they have none", () => {
-    const bytes = writeJfr({ events: [["jdk.ActiveSetting", 0, "interval", "7"]] }, { events: [SAMPLE] });
+    const bytes = writeJfr(
+      { events: [["jdk.ActiveSetting", EXECUTION_SAMPLE_ID, "interval", "7"]] },
+      { events: [SAMPLE] },
+    );
     expect(read(bytes)).toEqual({ "process_cpu:cpu": { "App.main;App.work": 7 } });
   });
 
   it("are combined without loss if there are many", () => {
     const profiles = [...parseJfr(Buffer.concat(Array<Buffer>(200).fill(writeJfr({ events: [SAMPLE] }))))];
-    expect(profiles).toHaveLength(50);
+    expect(profiles).toHaveLength(29);
     expect([...stacksOf(profiles).values()]).toEqual([200 * 10e6]);
   });
 
@@ -156,7 +197,9 @@ describe("chunks", () => {
     },
     {
       name: "constants of a type that contains itself",
-      bytes: [writeJfr({ events: [SAMPLE], types: { Loop: "a:Loop b:Loop" }, pools: { Loop: constantPool("x") } })],
+      bytes: [
+        writeJfr({ events: [SAMPLE], types: { Loop: "a:Loop b:Loop" }, pools: { Loop: constantPool("x") } }),
+      ],
       warning: "recursive type",
     },
   ])("are read despite $name", ({ bytes, warning }) => {

@@ -74,7 +74,12 @@ async function ingest(
   const { outcomes, warnings } =
     upload.type === "pprof"
       ? { outcomes: await distributor.push(tenant, [upload.profile], signal, report), warnings: [] }
-      : await distributor.pushRecording(tenant, { ...upload.recording, isBodyTransferable: mirror === undefined }, signal, report);
+      : await distributor.pushRecording(
+          tenant,
+          { ...upload.recording, isBodyTransferable: mirror === undefined },
+          signal,
+          report,
+        );
   const error = requestError(outcomes, (index) => `profile ${index + 1}`);
   if (error) throw error;
   mirror?.send(tenant, upload.copyTo(`/ingest${search}`));

@@ -174,7 +174,10 @@ export class Distributor {
     report: ArrivalReport = {},
   ): Promise<RecordingOutcome> {
     // The body may have moved to a worker thread by the time a failure is recorded.
-    const content = { tenant, profiles: [{ labels: seriesLabels(pushed.description), body: copyEnds(pushed.body) }] };
+    const content = {
+      tenant,
+      profiles: [{ labels: seriesLabels(pushed.description), body: copyEnds(pushed.body) }],
+    };
     return this.#equalProfiles.track(content, signal, {
       store: (tracked) => this.#storeRecording(tenant, pushed, tracked, report, signal),
       isStored: ({ outcomes }) => outcomes.every((error) => error === undefined),

@@ -45,7 +45,10 @@ export class PoolPreparer implements Preparer, AsyncDisposable {
   }
 
   async prepareRecording(task: RecordingTask, signal: AbortSignal): Promise<EncodedRecording> {
-    const body = task.isBodyTransferable === true && ownsLargeBuffer(task.body) ? task.body : await transferableCopy(task.body);
+    const body =
+      task.isBodyTransferable === true && ownsLargeBuffer(task.body)
+        ? task.body
+        : await transferableCopy(task.body);
     const agentLabels = task.agentLabels && (await transferableCopy(task.agentLabels));
     const transfer = agentLabels ? [body.buffer, agentLabels.buffer] : [body.buffer];
     // A large recording occupies a thread for seconds. Giving it a separate owner lets the tenant's

@@ -27,7 +27,10 @@ export class BodyParts {
   /** The buffer for a large body. The system only provides memory for the part that is filled. */
   #whole: Uint8Array | undefined;
 
-  /** `announcedBytes` is the expected size of the body, or 0 if it is unknown. */
+  /**
+   * `announcedBytes` is the expected size of the body, or 0 if it is unknown or the parts must not
+   * be freed.
+   */
   constructor(announcedBytes = 0) {
     this.#announcedBytes = announcedBytes;
   }

@@ -22,7 +22,8 @@ export async function readBody(
   const announcedBytes = Number(request.headers["content-length"] ?? 0);
   if (announcedBytes > maxBytes) throw refuse(announcedBytes, maxBytes);
   return new Promise((resolve, reject) => {
-    let parts = new BodyParts(announcedBytes);
+    // The parts of an HTTP/2 body belong to the connection's read buffer, so we must not free them.
+    let parts = new BodyParts(request.httpVersionMajor === 1 ? announcedBytes : 0);
     let hasFailed = false;
     let hasEnded = false;
     const cut = (error?: Error): void => {

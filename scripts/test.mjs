@@ -7,15 +7,19 @@ import { join } from "node:path";
 // compiling the same sources again.
 process.env["NODE_COMPILE_CACHE"] = join(import.meta.dirname, "..", "node_modules", ".cache", "hearth");
 
+// Those servers start much faster from the bundle that the container image uses.
+process.env["SERVER_BUNDLE"] = join(import.meta.dirname, "..", "dist", "start.js");
+
 const jestArguments = process.argv.slice(2);
 const steps = [
   { name: "generated code is fresh", command: "node", args: ["scripts/generate-proto.mjs", "--check"] },
   { name: "types", command: "tsc", args: ["--noEmit"] },
   { name: "lint", command: "oxlint", args: ["--type-aware", "--deny-warnings"] },
   { name: "format", command: "oxfmt", args: ["--check"] },
+  { name: "bundle", command: "node", args: ["deploy/image/bundle.mjs"] },
   // Warm up the compile cache. We cannot rely on the tests to fill it, because Node only writes the
   // cache on a normal exit, and many tests kill the processes that they start.
-  { name: "compile cache", command: "node", args: ["scripts/start.mjs", "-version"] },
+  { name: "compile cache", command: "node", args: ["dist/start.js", "-version"] },
   {
     name: "tests",
     command: "node",

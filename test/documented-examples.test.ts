@@ -43,6 +43,7 @@ describe("the ingestion docs", () => {
     // Short segments make dozens of consecutive pushes faster, and do not affect any output.
     server = await ServerProcess.start({
       dir: folder.path,
+      isTuned: true,
       flags: ["-segment-writer.segment-duration=10ms"],
     });
   });

@@ -1,15 +1,12 @@
 import { decodePprof, gunzipBounded } from "@hearth/pprof";
 
-/**
- * Decodes a profile and sums its values by stack. Keys look like `root;caller;leaf`. With
- * `namesByFile`, unnamed functions get their file's name, as they do in storage.
- */
-export function pprofStacks(file: Uint8Array, { namesByFile = false } = {}): Map<string, number[]> {
+/** Decodes a profile and sums its values by stack. Keys look like `root;caller;leaf`. */
+export function pprofStacks(file: Uint8Array): Map<string, number[]> {
   const bytes = Buffer.from(gunzipBounded(file, { maxSizeBytes: 4 << 20 }));
   const { samples, locations, lines, functions, strings } = decodePprof(bytes);
   const namesAt = (location: number): string[] =>
     Array.from(lines.functionIndex.subarray(locations.firstLine[location], locations.firstLine[location + 1]))
-      .map((index) => functions.name[index]! || (namesByFile ? functions.filename[index]! : 0))
+      .map((index) => functions.name[index]!)
       .map((name) => bytes.toString("utf8", strings.start[name], strings.end[name]));
   const stacks = new Map<string, number[]>();
   for (let sample = 0; sample < samples.count; sample++) {

@@ -142,7 +142,7 @@ function comparePprof(file: string, facts: Facts, all: ReadonlyMap<string, Stack
   const decoded = pprofStacks(realFile(file));
   return [
     [hashRows(decoded), hashRows(stored)],
-    [facts.stacksSha256, hashRows(asStored(pprofStacks(realFile(file), { namesByFile: true })))],
+    [facts.stacksSha256, hashRows(asStored(decoded))],
   ];
 }
 
@@ -153,7 +153,8 @@ function asStored(decoded: ReadonlyMap<string, number[]>): Map<string, number[]>
   const rows = new Map<string, number[]>();
   for (const [stack, values] of decoded) {
     if (stack === "" || values.every((value) => value <= 0)) continue;
-    const name = stack.replaceAll(/\[go\.shape\.[^;]*\]/g, "");
+    // Austin recorded one function without a name, which is stored under the name of its file.
+    const name = stack.replaceAll(/\[go\.shape\.[^;]*\]/g, "").replaceAll(";;", ";/srv/shop/load.py;");
     rows.set(
       name,
       values.map((value, type) => Math.max(0, value) + (rows.get(name)?.[type] ?? 0)),

@@ -68,7 +68,12 @@ async function testSingleBinary(release: Release): Promise<void> {
 
 async function testMicroservices(release: Release): Promise<void> {
   const { namespace } = release;
-  const values = { "architecture.microservices.enabled": true, ...imageValues(images.earlier) };
+  const values = {
+    "architecture.microservices.enabled": true,
+    ...imageValues(images.earlier),
+    // The earlier version does not know this flag, so we tell the chart to leave it out.
+    "pyroscope.extraArgs": { "distributor.address": null },
+  };
   await step("install the earlier image", () => release.apply(values));
   await step("helm test", () => release.test());
   using proxy = await startProxy(namespace, images.tools, (component) => `hearth-${component}`);
@@ -89,7 +94,7 @@ async function testMicroservices(release: Release): Promise<void> {
 
 async function upgrade(release: Release): Promise<void> {
   const before = new Set((await release.namespace.pods()).map(({ uid }) => uid));
-  await release.apply(imageValues(images.current));
+  await release.apply({ ...imageValues(images.current), "pyroscope.extraArgs": {} });
   const kept = (await release.namespace.pods()).filter(({ uid }) => before.has(uid));
   assert.equal(kept.length, 0, "the upgrade must replace all pods; do the two images have the same name?");
 }

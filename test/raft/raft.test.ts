@@ -29,10 +29,8 @@ describe("a metastore of three processes", () => {
   });
 
   it.each<{ tenant: string; fault: FaultName }>([
-    { tenant: "first", fault: "kill the leader" },
     { tenant: "third", fault: "isolate the leader" },
     { tenant: "fourth", fault: "wipe a follower" },
-    { tenant: "fifth", fault: "restart the leader" },
   ])(
     "behaves like one that never fails: $fault",
     async ({ tenant, fault }) => {

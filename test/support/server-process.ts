@@ -46,7 +46,8 @@ const START_ARGUMENTS = [
   ...manifest.scripts.start.split(" ").filter((word) => word.startsWith("--")),
   join(ROOT, "scripts", "start.mjs"),
 ];
-const MAIN = join(ROOT, "services", "standalone", "src", "main.ts");
+/** `npm test` builds a bundle first. Other commands run the sources, which are never stale. */
+const MAIN = process.env["SERVER_BUNDLE"] ?? join(ROOT, "services", "standalone", "src", "main.ts");
 const START_TIMEOUT_MS = 180_000;
 const STOP_TIMEOUT_MS = 30_000;
 const KEPT_LOG_CHARACTERS = 200_000;

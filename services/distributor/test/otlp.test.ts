@@ -3,7 +3,7 @@
  * profiles and the responses.
  */
 import { gzipSync, zstdCompressSync } from "node:zlib";
-import { create, fromBinary, toBinary, toJsonString, type MessageInitShape } from "@bufbuild/protobuf";
+import { create, fromBinary, toBinary, toJsonString } from "@bufbuild/protobuf";
 import { BinaryReader } from "@bufbuild/protobuf/wire";
 import { createClient, createRouterTransport, type Client, type Interceptor } from "@connectrpc/connect";
 import { describe, expect, it } from "@jest/globals";
@@ -14,61 +14,14 @@ import {
   ProfilesService,
   type ExportProfilesServiceRequest,
 } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
-import type { ProfileSchema } from "@hearth/proto/opentelemetry/proto/profiles/v1development";
 import { errorInterceptor, methodPath, mountServices, tenantsKey } from "@hearth/rpc";
 import { noopLogger } from "@hearth/telemetry";
 import type { LightMyRequestResponse } from "fastify";
 
 import { exportService } from "../src/otlp/grpc-export.ts";
 import { testApp } from "./support/app.ts";
+import { cpuProfile, exportOf, tooOld } from "./support/exports.ts";
 import { NOW_MS, NOW_NANOS, pushedCpu, testBench, type TestBench } from "./support/fakes.ts";
-
-type ProfileSketch = MessageInitShape<typeof ProfileSchema>;
-
-const STRINGS = ["", "cpu", "nanoseconds", "main", "work", "service.name"];
-
-const cpuProfile: ProfileSketch = {
-  sampleType: { typeStrindex: 1, unitStrindex: 2 },
-  periodType: { typeStrindex: 1, unitStrindex: 2 },
-  period: 10n,
-  timeUnixNano: NOW_NANOS,
-  samples: [{ stackIndex: 1, values: [7n] }],
-};
-
-/**
- * Creates an OTLP export request with profiles from a single service.
- *
- * @param more - additional resource attributes.
- */
-function exportOf(
-  profiles: readonly ProfileSketch[],
-  service = "api",
-  more: Readonly<Record<string, string>> = {},
-): ExportProfilesServiceRequest {
-  const attributes = Object.entries({ "service.name": service, ...more }).map(([key, text]) => ({
-    key,
-    value: { value: { case: "stringValue", value: text } } as const,
-  }));
-  return create(ExportProfilesServiceRequestSchema, {
-    resourceProfiles: [
-      {
-        resource: { attributes },
-        scopeProfiles: [{ profiles: [...profiles] }],
-      },
-    ],
-    dictionary: {
-      mappingTable: [{}],
-      locationTable: [{}, { lines: [{ functionIndex: 1 }] }, { lines: [{ functionIndex: 2 }] }],
-      functionTable: [{}, { nameStrindex: 3 }, { nameStrindex: 4 }],
-      linkTable: [{}],
-      stringTable: STRINGS,
-      attributeTable: [{}],
-      stackTable: [{}, { locationIndices: [2, 1] }],
-    },
-  });
-}
-
-const tooOld: ProfileSketch = { ...cpuProfile, timeUnixNano: 1_000_000_000_000_000_000n };
 
 async function post(
   bench: TestBench,

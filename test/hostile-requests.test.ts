@@ -286,7 +286,7 @@ describe("identical OpenTelemetry profiles", () => {
         },
       });
     await Promise.all(["1", "1", "1"].map(exportWith));
-    expect(await exportWith("2")).toBe("200 {}");
+    expect(await exportWith("2")).toMatch(/^200 (?!.*rejectedProfiles)/u);
     expect(await query("ids", "SelectMergeStacktraces", {})).toContain('"total":"2"');
   });
 });

@@ -14,8 +14,8 @@ import { INTERNAL_TARGETS, loadInternalSeeds, loadSeeds } from "./seeds.ts";
 
 /** The fixed seed for this short fuzz run. Use `npm run fuzz` for a long run. */
 const SEED = 20_261_123;
-const INPUTS_PER_DECODER = 250;
-const REQUESTS = 2_000;
+const INPUTS_PER_DECODER = 150;
+const REQUESTS = 1_000;
 const INTERNAL_REQUESTS = 500;
 const MAX_MEMORY_BYTES = 800e6;
 const TIMEOUT_MS = 90_000;

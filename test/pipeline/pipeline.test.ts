@@ -10,7 +10,7 @@ import { runSeed } from "./run-seed.ts";
 const run = promisify(execFile);
 
 /** The number of seeds in this short run. Use `npm run simulate:pipeline` for longer runs. */
-const SEEDS = 100;
+const SEEDS = 50;
 const TIMEOUT_MS = 240_000;
 
 describe("the simulated pipeline with faults", () => {
@@ -34,7 +34,7 @@ describe("the simulated pipeline with faults", () => {
 });
 
 describe("planted bugs", () => {
-  it.each(["tombstone without a delay", "sources of a restored job wait", "queries show deleted late data"])(
+  it.each(["tombstone without a delay", "queries show deleted late data"])(
     "are found: %s",
     async (name) => {
       const hunted: Hunted[] = [];

@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 import { cleanEnvironment } from "../support/clean-environment.ts";
 
-const COMMAND = join(import.meta.dirname, "..", "..", "services", "standalone", "src", "rebuild-index.ts");
+const HEARTH = process.env["SERVER_BUNDLE"] ?? join(import.meta.dirname, "..", "..", "scripts", "start.mjs");
 
 export interface CommandResult {
   readonly exitCode: number | null;
@@ -18,7 +18,10 @@ export interface CommandResult {
  */
 export async function runRebuildCommand(flags: readonly string[]): Promise<CommandResult> {
   const env = cleanEnvironment();
-  const child = spawn(process.execPath, [COMMAND, ...flags], { env, stdio: ["ignore", "pipe", "pipe"] });
+  const child = spawn(process.execPath, [HEARTH, "rebuild-index", ...flags], {
+    env,
+    stdio: ["ignore", "pipe", "pipe"],
+  });
   const printed = { stdout: "", stderr: "" };
   for (const name of ["stdout", "stderr"] as const) {
     child[name].setEncoding("utf8").on("data", (text: string) => {

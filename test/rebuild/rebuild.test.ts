@@ -20,7 +20,7 @@ const ALL_PARTS = "-target=metastore,segment-writer,query-backend,distributor,qu
 
 async function pushAll(url: string): Promise<void> {
   for (const second of SECONDS) {
-    for (const service of SERVICES) await push(url, [{ service, second }]);
+    await Promise.all(SERVICES.map((service) => push(url, [{ service, second }])));
   }
 }
 

@@ -7,7 +7,7 @@ import { cleanEnvironment } from "../support/clean-environment.ts";
 import { ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 
-const HEARTH = join(import.meta.dirname, "../../scripts/start.mjs");
+const HEARTH = process.env["SERVER_BUNDLE"] ?? join(import.meta.dirname, "../../scripts/start.mjs");
 const TIMEOUT_MS = 180_000;
 
 function hearth(...words: string[]): Promise<{ code: unknown; output: string }> {

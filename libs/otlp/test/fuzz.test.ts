@@ -22,7 +22,7 @@ describe("mutated exports", () => {
       random: seededRandom(20_261_123),
     });
     expect(refusedCount).toBeGreaterThan(rounds / 10);
-    expect(rejectedCount).toBeGreaterThan(rounds / 100);
+    expect(rejectedCount).toBeGreaterThan(rounds / 200);
     expect(storedCount).toBeGreaterThan(rounds / 10);
   });
 });

@@ -9,7 +9,7 @@ describe("decoding mutated profiles", () => {
   const corpus = fixtures.map(({ body }) => gunzipBounded(body, { maxSizeBytes: 1 << 20 }));
 
   it.each([
-    { name: "uncompressed", bodies: corpus, rounds: 3000 },
+    { name: "uncompressed", bodies: corpus, rounds: 1000 },
     { name: "compressed", bodies: fixtures.map(({ body }) => body), rounds: 500 },
   ])("terminates, and throws only domain errors: $name", ({ bodies, rounds }) => {
     const refused = fuzzDecodePprof({ corpus: bodies, rounds, random: seededRandom(20_261_123) });

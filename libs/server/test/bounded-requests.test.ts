@@ -72,9 +72,9 @@ describe.each(protocols)("a call over $protocol", ({ create }) => {
         toBinary(PushRequestSchema, fromJsonString(PushRequestSchema, new TextDecoder().decode(json)));
       await using server = await startServer({ services: [pusher(jsonToBinary)] });
       const transport = create({ baseUrl: server.baseUrl, httpVersion: "2", useBinaryFormat, ...options });
-      const samples = [{ rawProfile: new Uint8Array(4 << 20) }, { rawProfile: new Uint8Array(1) }];
+      const samples = [{ rawProfile: new Uint8Array(2 << 20) }, { rawProfile: new Uint8Array(1) }];
       const call = createClient(PusherService, transport).push({ series: [{ samples }] }, { headers });
-      await expect(call).rejects.toMatchObject({ rawMessage: `1 series,${4 << 20},1` });
+      await expect(call).rejects.toMatchObject({ rawMessage: `1 series,${2 << 20},1` });
     });
   });
 });

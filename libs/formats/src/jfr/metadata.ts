@@ -1,7 +1,7 @@
 /*
  * Every chunk describes its own types in a metadata event: a string table followed by a tree of
- * elements (root > metadata > class > field > annotation). Type IDs and field layouts differ between
- * profilers and versions, so the rest of the parser finds everything by name.
+ * elements (root > metadata > class > field > annotation). Type IDs and field layouts differ
+ * between profilers and versions, so the rest of the parser finds everything by name.
  */
 import type { ChunkReader } from "./chunk-reader.ts";
 

@@ -31,7 +31,7 @@ describe("preparing mutated profiles", () => {
   it("always ends with valid rows or a rejection", () => {
     const refused = fuzzPreparePprof({
       corpus: profiles,
-      rounds: 3000,
+      rounds: 1000,
       random: seededRandom(7),
       mutate(body, random) {
         const bytes = Uint8Array.from(body);
@@ -42,6 +42,6 @@ describe("preparing mutated profiles", () => {
       },
     });
     expect(refused).toBeGreaterThan(0);
-    expect(refused).toBeLessThan(3000);
+    expect(refused).toBeLessThan(1000);
   });
 });

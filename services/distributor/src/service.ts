@@ -144,6 +144,11 @@ export class DistributorService implements AsyncDisposable {
     this.#aggregatorClosed ??= this.#aggregator[Symbol.asyncDispose]();
   }
 
+  /** Starts a worker thread now, so that the first push does not have to wait for it. */
+  startThread(): Promise<void> {
+    return this.#preparer.startThread();
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.beginShutdown();
     await this.#aggregatorClosed;

@@ -81,6 +81,11 @@ export class SegmentWriterService implements AsyncDisposable {
     }
   }
 
+  /** Starts a worker thread now, so that the first push does not have to wait for it. */
+  startThread(): Promise<void> {
+    return this.#builder.startThread();
+  }
+
   /** Stores all accepted pushes and then shuts down the worker threads. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#writer[Symbol.asyncDispose]();

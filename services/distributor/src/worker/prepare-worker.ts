@@ -40,3 +40,6 @@ export const sum = workerTask((parts: readonly Uint8Array[]) => {
   const columns = sumProfiles(parts);
   return transferring(columns, [columns.buffer]);
 });
+
+/** Does nothing, but makes a thread start and load this module. */
+export const load = workerTask(() => undefined);

@@ -79,6 +79,10 @@ export class PoolPreparer implements Preparer, AsyncDisposable {
     return this.#pool.run("sum", copies, transfer, signal);
   }
 
+  async startThread(): Promise<void> {
+    await this.#pool.run("load", undefined, [], new AbortController().signal);
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#pool[Symbol.asyncDispose]();
   }

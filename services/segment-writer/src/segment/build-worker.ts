@@ -13,3 +13,6 @@ export const build = workerTask((input: SegmentInput) => {
   const built = buildSegment(input, arena);
   return transferring(built, [built.bytes.buffer]);
 });
+
+/** Does nothing, but makes a thread start and load this module. */
+export const load = workerTask(() => undefined);

@@ -25,6 +25,10 @@ export class WorkerSegmentBuilder implements SegmentBuilder, AsyncDisposable {
     return this.#pool.run("build", { ...input, datasets }, buffers, signal, owner);
   }
 
+  async startThread(): Promise<void> {
+    await this.#pool.run("load", undefined, [], new AbortController().signal);
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#pool[Symbol.asyncDispose]();
   }

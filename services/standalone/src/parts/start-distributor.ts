@@ -53,6 +53,9 @@ export async function startDistributor(context: ProcessContext, limits: LimitsSo
     logger: context.logger.child("distributor"),
   });
   context.resources.use(distributor);
+  // In a cluster, a process gets its share of pushes as soon as it is ready. On a busy node,
+  // starting a thread at that point would take seconds.
+  if (pool) await distributor.startThread();
   context.services.push(distributor.arrivals.service);
   return {
     ...internalPart(),

@@ -72,6 +72,8 @@ export async function startSegmentWriter(context: ProcessContext): Promise<Part>
   });
   context.resources.use(writer);
   await writer.start();
+  // Distributors in other processes would give up on a writer that takes seconds to start a thread.
+  if (!context.runs("distributor")) await writer.startThread();
   context.services.push(...writer.services);
   return internalPart();
 }

@@ -7,7 +7,7 @@ export const SEMICOLON = 0x3b;
 const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
 
-/** {@link Lines.text} decodes no more than this, so that a huge line never becomes a string. */
+/** The maximum number of bytes that {@link Lines.text} decodes. It truncates longer lines. */
 const MAX_DECODED_BYTES = 1 << 16;
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });

@@ -60,9 +60,9 @@ export async function makeStaging(root: string): Promise<void> {
 }
 
 /**
- * Matches the folder names in a segment's path: a shard number or `anonymous`. A file or symlink
- * with such a name could prevent the folder from being created, so {@link expectWritable} checks
- * every entry that matches.
+ * Matches the folder names in a segment's path: a shard number or `anonymous`. {@link
+ * expectWritable} also checks files and symlinks with such a name, because they could stop us from
+ * creating a segment's folder.
  */
 const SEGMENT_FOLDER_NAME = /^(?:\d+|anonymous)$/u;
 

@@ -188,7 +188,7 @@ export class EqualProfiles {
   }
 }
 
-/** Copies the parts of a body by which we recognize a retry. */
+/** Copies the first and last `END_BYTES` of a body, which are enough to recognize a retry. */
 export function copyEnds(body: Uint8Array): Uint8Array {
   return Buffer.concat([body.subarray(0, END_BYTES), body.subarray(-END_BYTES)]);
 }

@@ -47,9 +47,8 @@ export async function removeOutdated(
 }
 
 async function findReplaced(deps: Deps, inventory: BucketInventory, signal: AbortSignal): Promise<string[]> {
-  // Confirm that the compaction outputs that we registered are really in the index. If the
-  // metastore has previously written a block off as lost, registration reports success without
-  // adding the block.
+  // Confirm that the registered compaction outputs are really in the index. If the metastore has
+  // already marked a block as lost, registration reports success without adding it.
   for (const entries of batchesOf(inventory.inState("registered").filter(({ isSegment }) => !isSegment))) {
     const lookUp = () => deps.restored.getBlocks({ ids: entries.map(({ id }) => id) }, { signal });
     const { blocks } = await retry(lookUp, OUTAGE_RETRIES, deps, signal);

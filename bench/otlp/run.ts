@@ -30,7 +30,7 @@ if (values.url.length === 0 || values.url.length !== values.pid.length || !(coun
   process.exit(2);
 }
 
-const startMs = Date.now() - 60_000;
+const startMs = systemClock.nowMs() - 60_000;
 const requests = Array.from({ length: WARM_UP_COUNT + count }, (_, i) => nodeWideExport(i + 1, startMs + i));
 
 const results = [];

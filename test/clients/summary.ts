@@ -3,7 +3,7 @@ const STATUSES = ["passed", "failed", "not installed"] as const;
 export interface Outcome {
   readonly name: string;
   readonly status: (typeof STATUSES)[number];
-  /** What was found, or what went wrong. Only the first line appears in the summary. */
+  /** Describes the result or the failure. Only the first line appears in the summary. */
   readonly message: string;
 }
 

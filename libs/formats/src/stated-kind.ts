@@ -27,7 +27,7 @@ const TYPE_OF_SUFFIX = new Map(
   ),
 );
 
-/** What the sender says about its values. */
+/** The sender's description of its values. */
 export interface StatedKind {
   /** A suffix that {@link splitKindSuffix} returned. */
   readonly suffix?: string | undefined;

@@ -3,7 +3,7 @@ import type { StoreOutcome } from "../batch.ts";
 
 export const STRIPPED_WARNING = "sampling kept only the totals, without stacks (distributor_sampling)";
 
-/** What the code that handles a request has found out about one or several similar profiles. */
+/** A request handler's findings about one profile, or about several similar ones. */
 export interface ReportedProfile {
   readonly labels: readonly Label[];
   /** The number of profiles that this entry stands for. Defaults to 1. */

@@ -9,7 +9,7 @@ export const MAX_SERVICES = 1000;
 
 type Trait = (arrival: Arrival) => string | undefined;
 
-/** What the problems in a flood may have in common, from general to specific. */
+/** The traits that problems in a flood may share, from general to specific. */
 const TRAITS: readonly Trait[] = [
   ({ reason }) => reason,
   ({ problem }) => /^(?:[a-z:_-]+ ){0,3}/u.exec(problem)?.[0],

@@ -20,7 +20,7 @@ export interface PushedRecording {
   readonly description: UploadDescription;
 }
 
-/** What the query parameters of `/ingest` say about an upload. */
+/** Describes an upload, based on the query parameters of `/ingest`. */
 export interface UploadDescription {
   /** The part of `name` before the braces. */
   readonly service: string;

@@ -211,7 +211,7 @@ export type Arrival = Message<"hearth.v1.Arrival"> & {
   reason: string;
 
   /**
-   * What was wrong, in words.
+   * Describes the problem in plain words.
    *
    * @generated from field: string problem = 13;
    */
@@ -225,7 +225,7 @@ export type Arrival = Message<"hearth.v1.Arrival"> & {
   setting: string;
 
   /**
-   * What to do about the problem.
+   * Explains how to fix the problem.
    *
    * @generated from field: string remedy = 15;
    */

@@ -1,0 +1,171 @@
+/*
+ * A graph grows from its root, always at the largest frame, until it reaches the node limit. The
+ * complete graph is never built: the callers of `malloc` can be far larger than the call tree.
+ */
+import { compareText } from "../compare-text.ts";
+import type { Owner } from "../names/known-code.ts";
+import type { FunctionIndex, FunctionSums } from "./function-index.ts";
+import { type Graph, type Graphs, OTHER_NAME, ROOT_NAME } from "./graph.ts";
+import { MaxHeap } from "./max-heap.ts";
+import type { AnalysisOptions } from "./options.ts";
+
+/** The values of one profile, or of both sides of a comparison. */
+interface Sides {
+  readonly a: FunctionSums;
+  readonly b?: FunctionSums;
+}
+
+/** A tree node that contributes the total of the node `source` to a frame. */
+interface Member {
+  readonly node: number;
+  readonly source: number;
+}
+
+/** A node of the graph. A frame merges the tree nodes that are reached by the same names. */
+interface Frame {
+  readonly name: number;
+  readonly a: number;
+  readonly b: number;
+  /** The larger of the frame's shares of A and B, so that a small side keeps its detail. */
+  readonly weight: number;
+  members: readonly Member[];
+  /** Undefined for a frame beyond the node limit. */
+  children?: Frame[];
+}
+
+type Expand = (member: Member) => Member[];
+
+/** Builds the flame graph, and the callers and callees of a function, as the options require. */
+export function buildGraphs(index: FunctionIndex, sides: Sides, options: AnalysisOptions): Graphs {
+  const build = (members: Member[], expand: Expand): Graph => {
+    const frames = grow(
+      members,
+      expand,
+      (group) => framesOf(index, sides, group),
+      options.maxNodes || Infinity,
+    );
+    return layOut(index, frames, sides.b !== undefined);
+  };
+  const down: Expand = ({ node }) => childrenOf(index, node);
+  const up: Expand = ({ node, source }) => {
+    const parent = index.tree.parent[node]!;
+    return parent === 0 ? [] : [{ node: parent, source }];
+  };
+  const focused = towardFocus(index, options.focus ?? []);
+  const calls = options.functionName ? callsOf(index, options.functionName) : undefined;
+  return {
+    ...(!options.omitGraph && { graph: build(focused({ node: 0, source: 0 }), focused) }),
+    ...(calls && { callers: build(calls, up), callees: build(calls, down) }),
+  };
+}
+
+function childrenOf({ links }: FunctionIndex, parent: number): Member[] {
+  const children = [];
+  for (let node = links.firstChild[parent]!; node !== 0; node = links.nextSibling[node]!) {
+    children.push({ node, source: node });
+  }
+  return children;
+}
+
+function callsOf({ tree, isOutermost }: FunctionIndex, functionName: string): Member[] {
+  const name = tree.names.indexOf(functionName);
+  const calls = [];
+  for (let node = 1; node < isOutermost.length; node++) {
+    if (tree.name[node] === name && isOutermost[node] === 1) calls.push({ node, source: node });
+  }
+  return calls;
+}
+
+/** Follows only the path to the focused node, and all callees from there on. */
+function towardFocus(index: FunctionIndex, focus: readonly string[]): Expand {
+  const { names, name } = index.tree;
+  const nextOnPath = new Map<number, number>();
+  let focused = 0;
+  for (const text of focus) {
+    const child = childrenOf(index, focused).find(({ node }) => names[name[node]!] === text);
+    if (!child) return () => [];
+    nextOnPath.set(focused, child.node);
+    focused = child.node;
+  }
+  return ({ node }) => {
+    const next = nextOnPath.get(node);
+    return next === undefined ? childrenOf(index, node) : [{ node: next, source: focused }];
+  };
+}
+
+function grow(
+  members: readonly Member[],
+  expand: Expand,
+  group: (members: readonly Member[]) => Frame[],
+  maxNodes: number,
+): Frame[] {
+  const roots = group(members);
+  const waiting = new MaxHeap<Frame>();
+  for (const frame of roots) waiting.push(frame);
+  for (let count = 0; count < maxNodes; count++) {
+    const frame = waiting.pop();
+    if (!frame) break;
+    frame.children = group(frame.members.flatMap(expand));
+    frame.members = [];
+    for (const child of frame.children) waiting.push(child);
+  }
+  return roots;
+}
+
+function framesOf({ tree }: FunctionIndex, sides: Sides, all: readonly Member[]): Frame[] {
+  const frames: Frame[] = [];
+  for (const [name, members] of Map.groupBy(all, ({ node }) => tree.name[node]!)) {
+    let a = 0;
+    let b = 0;
+    for (const { source } of members) {
+      a += sides.a.totalByNode[source]!;
+      b += sides.b?.totalByNode[source] ?? 0;
+    }
+    const weight = Math.max(a / (sides.a.total || 1), b / (sides.b?.total || 1));
+    if (weight > 0) frames.push({ name, a, b, weight, members });
+  }
+  return frames.sort((x, y) => compareText(tree.names[x.name]!, tree.names[y.name]!));
+}
+
+/** The names of the two kinds of frames that stand for no function. */
+const ROOT = -1;
+const OTHER = -2;
+
+function layOut(index: FunctionIndex, roots: Frame[], isComparison: boolean): Graph {
+  const names = ["total", "other"];
+  const owners: Owner[] = ["runtime", "runtime"];
+  const nameIndexes = new Map([
+    [ROOT, ROOT_NAME],
+    [OTHER, OTHER_NAME],
+  ]);
+  const columns: Record<"parent" | "name" | "self" | "selfB", number[]> = {
+    parent: [],
+    name: [],
+    self: [],
+    selfB: [],
+  };
+  const stack: [Frame, number][] = [[{ ...combined(ROOT, roots), children: roots }, 0]];
+  for (let next = stack.pop(); next; next = stack.pop()) {
+    const [{ name, a, b, children = [] }, parent] = next;
+    if (!nameIndexes.has(name)) {
+      nameIndexes.set(name, names.push(index.tree.names[name]!) - 1);
+      owners.push(index.owners[name]!);
+    }
+    const node = columns.parent.push(parent) - 1;
+    const below = combined(OTHER, children);
+    columns.name.push(nameIndexes.get(name)!);
+    // Rounding can make the difference negative if the totals exceed 2^53.
+    columns.self.push(Math.max(0, a - below.a));
+    if (isComparison) columns.selfB.push(Math.max(0, b - below.b));
+    const omitted = children.filter((child) => !child.children);
+    if (omitted.length > 0) stack.push([combined(OTHER, omitted), node]);
+    for (const child of children.toReversed()) if (child.children) stack.push([child, node]);
+  }
+  return { names, owners, ...columns };
+}
+
+function combined(name: number, frames: readonly Frame[]): Frame {
+  const a = frames.reduce((sum, frame) => sum + frame.a, 0);
+  const b = frames.reduce((sum, frame) => sum + frame.b, 0);
+  return { name, a, b, weight: 0, members: [] };
+}

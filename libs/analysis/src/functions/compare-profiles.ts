@@ -1,0 +1,137 @@
+import type { CallNodes } from "../call-tree.ts";
+import type { Owner } from "../names/known-code.ts";
+import type { OwnCode } from "../names/own-code.ts";
+import { type Coverage, levelOf } from "../usage/usage.ts";
+import { buildGraphs } from "./build-graphs.ts";
+import { estimateLoad } from "./estimate-load.ts";
+import {
+  type CallPair,
+  type FunctionIndex,
+  type FunctionSums,
+  indexFunctions,
+  sumFunctions,
+} from "./function-index.ts";
+import type { Graphs } from "./graph.ts";
+import type { AnalysisOptions } from "./options.ts";
+import { byCallPair, byName, topRows } from "./rows.ts";
+
+/** Two profiles on one set of nodes. */
+export interface ComparedTrees extends CallNodes {
+  readonly a: Coverage & { readonly self: ArrayLike<number> };
+  readonly b: Coverage & { readonly self: ArrayLike<number> };
+  readonly isGauge: boolean;
+}
+
+/** Compares the sides for the same work, over the same time, or as shares of their totals. */
+export type Normalization = "work" | "rate" | "share";
+
+/** The JSON form of `hearth.v1.CompareProfilesResponse`, which documents the fields. */
+export interface Comparison extends Graphs, ComparedLists {
+  readonly a: ComparedSide;
+  readonly b: ComparedSide;
+  /** Multiply a value of B by one of these factors to compare it with a value of A. */
+  readonly scales: Readonly<Record<Normalization, number>>;
+  readonly totalChange: number;
+  readonly loadChange: number;
+  readonly sameWorkChange: number;
+  readonly unchangedShare: number;
+  readonly ownCode: OwnCode;
+}
+
+interface ComparedLists {
+  readonly functions: readonly ComparedFunction[];
+  readonly functionCount: number;
+  readonly calls: readonly ComparedCallPair[];
+  readonly callCount: number;
+}
+
+export interface ComparedSide extends Coverage {
+  readonly total: number;
+  readonly level: number;
+  readonly matched: number;
+  readonly selfByOwner: Readonly<Record<Owner, number>>;
+}
+
+export interface ComparedFunction {
+  readonly name: string;
+  readonly owner: Owner;
+  readonly selfA: number;
+  readonly selfB: number;
+  readonly totalA: number;
+  readonly totalB: number;
+  readonly sameWorkChange: number;
+}
+
+export interface ComparedCallPair extends CallPair {
+  readonly a: number;
+  readonly b: number;
+  readonly sameWorkChange: number;
+}
+
+/** Compares two whole trees, and splits the difference into load and the cost of the same work. */
+export function compareProfiles(trees: ComparedTrees, options: AnalysisOptions = {}): Comparison {
+  const self = new Float64Array(trees.a.self).map((value, node) => value + trees.b.self[node]!);
+  const index = indexFunctions({ ...trees, self }, options);
+  const sums = { a: sumFunctions(index, trees.a.self), b: sumFunctions(index, trees.b.self) };
+  const a = sideOf(sums.a, trees.a, trees.isGauge);
+  const b = sideOf(sums.b, trees.b, trees.isGauge);
+  const load = a.total > 0 && b.total > 0 ? estimateLoad(sums.a, sums.b) : undefined;
+  const share = load ? a.total / b.total : 1;
+  const work = 1 / (load?.ratio ?? 1);
+  const rate = a.level > 0 && b.level > 0 ? (share * b.level) / a.level : 1;
+  return {
+    a,
+    b,
+    scales: { work, rate, share },
+    totalChange: rate / share - 1,
+    loadChange: rate / work - 1,
+    sameWorkChange: work / share - 1,
+    unchangedShare: load?.unchangedShare ?? 0,
+    ownCode: index.ownCode,
+    ...listsOf(index, sums, (valueA, valueB) => (load ? (valueB * work - valueA) / a.total : 0), options),
+    ...buildGraphs(index, sums, options),
+  };
+}
+
+function sideOf(
+  { total, matched, selfByOwner }: FunctionSums,
+  coverage: Coverage,
+  isGauge: boolean,
+): ComparedSide {
+  const { profileCount, coveredMs } = coverage;
+  return { total, level: levelOf(total, coverage, isGauge), profileCount, coveredMs, matched, selfByOwner };
+}
+
+function listsOf(
+  { tree, owners, pairs, matches }: FunctionIndex,
+  sums: Record<"a" | "b", FunctionSums>,
+  changeOf: (a: number, b: number) => number,
+  { maxRows }: AnalysisOptions,
+): ComparedLists {
+  const functions = tree.names
+    .map((name, i) => ({
+      name,
+      owner: owners[i]!,
+      selfA: sums.a.selfByName[i]!,
+      selfB: sums.b.selfByName[i]!,
+      totalA: sums.a.totalByName[i]!,
+      totalB: sums.b.totalByName[i]!,
+      sameWorkChange: changeOf(sums.a.totalByName[i]!, sums.b.totalByName[i]!),
+    }))
+    .filter(({ name, totalA, totalB }) => totalA + totalB > 0 && matches(name))
+    .sort(byName);
+  const calls = pairs
+    .map(({ caller, callee, owner }, i) => {
+      const [a, b] = [sums.a.byPair[i]!, sums.b.byPair[i]!];
+      return { caller, callee, owner, a, b, sameWorkChange: changeOf(a, b) };
+    })
+    .filter(({ caller, callee, a, b }) => a + b > 0 && (matches(caller) || matches(callee)))
+    .sort(byCallPair);
+  const change = (row: { sameWorkChange: number }): number => Math.abs(row.sameWorkChange);
+  return {
+    functions: topRows(functions, maxRows, change, (row) => row.totalA + row.totalB),
+    functionCount: functions.length,
+    calls: topRows(calls, maxRows, change, (row) => row.a + row.b),
+    callCount: calls.length,
+  };
+}

@@ -1,0 +1,117 @@
+import { type CallTree, childLinks, type ChildLinks, nodeTotals, outermostCalls } from "../call-tree.ts";
+import type { Owner } from "../names/known-code.ts";
+import { findOwners, type Ownership } from "../names/own-code.ts";
+import type { AnalysisOptions } from "./options.ts";
+
+/** The last own function on a stack, and the function that it called. */
+export interface CallPair {
+  /** Empty if the stack has no own code. */
+  readonly caller: string;
+  /** Empty if the value was measured in the caller itself. */
+  readonly callee: string;
+  /** The owner of the caller, or of the callee if there is no caller. */
+  readonly owner: Owner;
+}
+
+/** Assigns the nodes of a tree to functions and call pairs. Both sides of a comparison share it. */
+export interface FunctionIndex extends Ownership {
+  readonly tree: CallTree;
+  readonly links: ChildLinks;
+  readonly isOutermost: Uint8Array;
+  readonly pairs: readonly CallPair[];
+  /** The index of the call pair that gets each node's self value. */
+  readonly pairOf: Uint32Array;
+  /** Tells whether a name matches the search. Without a search, every name matches. */
+  readonly matches: (name: string) => boolean;
+  /** Flags the nodes at or below a search match. Without a search, no node is flagged. */
+  readonly isMatched: Uint8Array;
+}
+
+/** The sums of one column of self values. */
+export interface FunctionSums {
+  readonly total: number;
+  readonly matched: number;
+  readonly selfByOwner: Readonly<Record<Owner, number>>;
+  readonly totalByNode: Float64Array;
+  readonly selfByName: Float64Array;
+  readonly totalByName: Float64Array;
+  readonly byPair: Float64Array;
+}
+
+const NO_NAME = -1;
+
+/** With less own code than this on the stacks, call pairs would only name thread entry points. */
+const MIN_OWN_SHARE = 0.05;
+
+export function indexFunctions(tree: CallTree, options: AnalysisOptions): FunctionIndex {
+  const ownership = findOwners(tree, options.prefixes ?? []);
+  const links = childLinks(tree.parent);
+  const search = options.search?.toLowerCase() ?? "";
+  const matches = (name: string): boolean => search === "" || name.toLowerCase().includes(search);
+  return {
+    ...ownership,
+    ...callPairs(tree, ownership.owners),
+    tree,
+    links,
+    isOutermost: outermostCalls(tree, links),
+    matches,
+    isMatched: atOrBelow(tree, search === "" ? [] : tree.names.map(matches)),
+  };
+}
+
+export function sumFunctions(index: FunctionIndex, selfByNode: ArrayLike<number>): FunctionSums {
+  const { tree, isOutermost, pairOf } = index;
+  const totalByNode = nodeTotals(tree.parent, selfByNode);
+  const selfByName = new Float64Array(tree.names.length);
+  const totalByName = new Float64Array(tree.names.length);
+  const byPair = new Float64Array(index.pairs.length);
+  for (let node = 1; node < totalByNode.length; node++) {
+    selfByName[tree.name[node]!]! += selfByNode[node]!;
+    byPair[pairOf[node]!]! += selfByNode[node]!;
+    if (isOutermost[node] === 1) totalByName[tree.name[node]!]! += totalByNode[node]!;
+  }
+  const selfByOwner = { own: 0, library: 0, standard: 0, runtime: 0 };
+  for (const [name, owner] of index.owners.entries()) selfByOwner[owner] += selfByName[name]!;
+  const matched = sumWhere(selfByNode, index.isMatched, 1);
+  return { total: totalByNode[0]!, matched, selfByOwner, totalByNode, selfByName, totalByName, byPair };
+}
+
+function callPairs(tree: CallTree, owners: readonly Owner[]): { pairs: CallPair[]; pairOf: Uint32Array } {
+  const { names, parent, name } = tree;
+  const pairs: CallPair[] = [];
+  const indexes = new Map<number, number>();
+  const pair = (caller: number, callee: number): number => {
+    const key = caller * (names.length + 1) + callee;
+    const known = indexes.get(key);
+    if (known !== undefined) return known;
+    indexes.set(key, pairs.length);
+    const owner = caller === NO_NAME ? owners[callee]! : "own";
+    return pairs.push({ caller: names[caller] ?? "", callee: names[callee] ?? "", owner }) - 1;
+  };
+  const isOwn = owners.map((owner) => owner === "own");
+  const belowOwn = atOrBelow(tree, isOwn);
+  const ownValue = sumWhere(tree.self, belowOwn, 1);
+  const usesLeaves = ownValue < MIN_OWN_SHARE * (ownValue + sumWhere(tree.self, belowOwn, 0));
+  const pairOf = new Uint32Array(parent.length);
+  for (let node = 1; node < parent.length; node++) {
+    const above = parent[node]!;
+    if (isOwn[name[node]!]) pairOf[node] = pair(name[node]!, NO_NAME);
+    else if (above === 0 || (usesLeaves && belowOwn[node] === 0)) pairOf[node] = pair(NO_NAME, name[node]!);
+    else pairOf[node] = isOwn[name[above]!] ? pair(name[above]!, name[node]!) : pairOf[above]!;
+  }
+  return { pairs, pairOf };
+}
+
+/** Flags the nodes whose stack contains a selected name. */
+function atOrBelow({ parent, name }: CallTree, isSelected: readonly boolean[]): Uint8Array {
+  const flags = new Uint8Array(parent.length);
+  for (let node = 1; node < flags.length; node++)
+    flags[node] = isSelected[name[node]!] ? 1 : flags[parent[node]!]!;
+  return flags;
+}
+
+function sumWhere(values: ArrayLike<number>, flags: Uint8Array, flag: 0 | 1): number {
+  let sum = 0;
+  for (let node = 1; node < flags.length; node++) if (flags[node] === flag) sum += values[node]!;
+  return sum;
+}

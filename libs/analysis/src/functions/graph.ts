@@ -1,0 +1,29 @@
+import type { Owner } from "../names/known-code.ts";
+
+/** A call tree for display: in depth-first order, with siblings sorted by name. */
+export interface Graph {
+  /** The names start with {@link ROOT_NAME} and {@link OTHER_NAME}. */
+  readonly names: readonly string[];
+  /** The owner of each name. */
+  readonly owners: readonly Owner[];
+  readonly parent: readonly number[];
+  readonly name: readonly number[];
+  /** In a comparison, `self` holds side A. */
+  readonly self: readonly number[];
+  /** Side B of a comparison, before scaling. The column is empty in other graphs. */
+  readonly selfB: readonly number[];
+}
+
+export interface Graphs {
+  /** Absent only if `omitGraph` was set. */
+  readonly graph?: Graph;
+  /** Present if `functionName` was set. The only child of each root is that function. */
+  readonly callers?: Graph;
+  readonly callees?: Graph;
+}
+
+/** The name index of the root, "total". */
+export const ROOT_NAME = 0;
+
+/** The name index of "other", which stands for the siblings beyond the node limit. */
+export const OTHER_NAME = 1;

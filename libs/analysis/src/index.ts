@@ -1,0 +1,52 @@
+export { CallTreeBuilder, nodeTotals, type CallTree } from "./call-tree.ts";
+export {
+  NO_PROFILES,
+  type ChangeEvent,
+  type ChangeReport,
+  type MeasuredPeriod,
+  type Release,
+  type ServiceChanges,
+} from "./changes/change-report.ts";
+export {
+  analyzeProfile,
+  type CallPairTotal,
+  type FunctionTotal,
+  type ProfileAnalysis,
+} from "./functions/analyze-profile.ts";
+export {
+  compareProfiles,
+  type ComparedCallPair,
+  type ComparedFunction,
+  type ComparedSide,
+  type ComparedTrees,
+  type Comparison,
+  type Normalization,
+} from "./functions/compare-profiles.ts";
+export type { CallPair } from "./functions/function-index.ts";
+export { OTHER_NAME, ROOT_NAME, type Graph } from "./functions/graph.ts";
+export type { AnalysisOptions } from "./functions/options.ts";
+export { MIN_CAUSE_CHANGE, rankCauses, type Cause, type Causes } from "./functions/rank-causes.ts";
+export { parseFunctionName, type FunctionName } from "./names/function-name.ts";
+export type { Owner } from "./names/known-code.ts";
+export type { OwnCode } from "./names/own-code.ts";
+export { coverageOf } from "./usage/coverage.ts";
+export { isGauge } from "./usage/gauge.ts";
+export {
+  reportLabelTotals,
+  type LabelTally,
+  type LabelTotals,
+  type LabelTotalsOptions,
+  type LabelTotalsReport,
+  type LabelValueTotal,
+  type ProfileTypeUsage,
+} from "./usage/label-totals.ts";
+export {
+  addTally,
+  emptyTally,
+  measureUsage,
+  mergeUsage,
+  tallyOf,
+  type SeriesProfiles,
+  type TimeGrid,
+  type Usage,
+} from "./usage/usage.ts";

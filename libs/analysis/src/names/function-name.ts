@@ -1,0 +1,160 @@
+/** The naming convention of a function. A "plain" name has neither a package nor a file. */
+export type Syntax = "go" | "java" | "dotnet" | "script" | "scoped" | "plain";
+
+export interface FunctionName {
+  readonly syntax: Syntax;
+  /** The import path, package, namespace, crate or folder. Empty if the name reveals none. */
+  readonly package: string;
+  /** The source file or shared library, if the name includes one. */
+  readonly file: string;
+  /** The form for lists and sentences, such as `pricing.(*Engine).Quote`. */
+  readonly short: string;
+  /** Distinct ways to write the name, from the longest to the shortest. Never empty. */
+  readonly forms: readonly string[];
+}
+
+/** Longer names are parsed only up to this length, which bounds the cost of the patterns. */
+const MAX_PARSED_LENGTH = 600;
+
+const SCRIPT_FILE = String.raw`(?<file>node:[\w/.-]+|<(?:frozen |internal:)[^>]*>|[^\s(]\S*?\.(?:[cm]?[jt]sx?|py|e?rb|rake|php))`;
+
+/** Profilers for scripting languages put the file before or after the function. */
+const SCRIPT_PATTERNS = [
+  new RegExp(String.raw`^${SCRIPT_FILE}(?::\d+ - |:| )(?<name>.*?)(?::\d+)?$`, "u"),
+  new RegExp(String.raw`^(?:JS:[~^*+]?)?(?<name>.*?) (?:- |\()?${SCRIPT_FILE}(?::\d+){0,2}\)?$`, "u"),
+  /^(?<file>):(?<name>[^:].*):\d+$/u,
+];
+
+/**
+ * Splits a function name into its parts. The syntax is recognized from the name alone, because one
+ * profile can mix several languages.
+ *
+ * @param file - the function's source file, for profiles that store it apart from the name.
+ */
+export function parseFunctionName(name: string, file = ""): FunctionName {
+  // async-profiler appends the kind of frame, such as `_[j]` for compiled Java.
+  const text = name.slice(0, MAX_PARSED_LENGTH).replace(/_\[\w\]$/u, "");
+  return (
+    parseScript(text) ??
+    (file === "" ? undefined : parseScript(`${file.slice(-MAX_PARSED_LENGTH)} ${text}`)) ??
+    parseDotnet(text) ??
+    parseNative(text) ??
+    parseDotted(text) ??
+    parsed("plain", "", [text, text])
+  );
+}
+
+/** @param forms - the full form, the form for lists, and then any shorter forms. */
+function parsed(syntax: Syntax, pkg: string, forms: [string, string, ...string[]], file = ""): FunctionName {
+  const distinct = [...new Set(forms)].filter((form, index) => index === 0 || form !== "");
+  return { syntax, package: pkg, file, short: forms[1] || forms[0], forms: distinct };
+}
+
+function parseScript(text: string): FunctionName | undefined {
+  if (!/[ :]/u.test(text)) return undefined;
+  for (const pattern of SCRIPT_PATTERNS) {
+    const groups = pattern.exec(text)?.groups;
+    if (!groups) continue;
+    const file = groups["file"] ?? "";
+    const name = groups["name"] || "(anonymous)";
+    // Many files have a function called `<module>` or `(anonymous)`, so lists also show the file.
+    const short = /^[<(]/u.test(name) ? `${name} ${after(file, "/")}`.trim() : name;
+    const forms = [`${name} ${file}`.trim(), short, name, after(name, ".")] as const;
+    return parsed("script", scriptPackage(file), [...forms], file);
+  }
+  return undefined;
+}
+
+function scriptPackage(file: string): string {
+  const path = file.replaceAll("\\", "/");
+  const installed = /^(?:.*\/)?(?:node_modules|(?:site|dist)-packages|gems|vendor)\/((?:@[^/]+\/)?[^/]+)/u;
+  return installed.exec(path)?.[1] ?? path.replace(/\/[^/]*$/u, "");
+}
+
+/** Parses `Namespace!Type.Method`, and the tagged form `|ns:Namespace |ct:Type |fn:Method`. */
+function parseDotnet(text: string): FunctionName | undefined {
+  if (text.startsWith("|lm:")) {
+    const tag = (key: string): string => text.split(`|${key}:`)[1]?.split(" |")[0] ?? "";
+    return parseDotnet(`${tag("ns") || tag("lm")}!${tag("ct")}.${tag("fn")}`);
+  }
+  const [, namespace, member] = /^([\w.]+)!(\D.*)$/u.exec(text) ?? [];
+  if (namespace === undefined || member === undefined) return undefined;
+  const parts = withoutArguments(member).split(/(?<!\.)\./u);
+  return parsed("dotnet", namespace, [text, parts.slice(-2).join("."), parts.at(-1) ?? ""]);
+}
+
+/** Parses C++ and Rust names, and names that start with their shared library. */
+function parseNative(text: string): FunctionName | undefined {
+  const [, file = "", symbol = text] = /^([\w+./-]+\.so(?:\.\d+)*)[.!` ](\D.*)$/u.exec(text) ?? [];
+  if (!symbol.includes("::")) {
+    return file === "" ? undefined : parsed("plain", file, [text, symbol], file);
+  }
+  const path = withoutArguments(
+    symbol
+      .replace(/::h[\da-f]{16}$/u, "")
+      .replaceAll("(anonymous namespace)::", "")
+      // A Rust trait method belongs to its type. If the type is generic, only the trait is known.
+      .replace(/^<[^:]* as ([\w:]+)/u, "$1<")
+      .replace(/^<+(?:&|\*const |mut |dyn )*([\w:]+)/u, "$1<"),
+  );
+  const parts = path.split("::").filter((part) => part !== "");
+  // A return type or "non-virtual thunk to" may precede the name.
+  parts[0] = after(parts[0] ?? "", " ");
+  const last = Math.max(
+    0,
+    parts.findLastIndex((part) => !part.startsWith("{")),
+  );
+  const from = (index: number): string => parts.slice(Math.max(0, index)).join("::");
+  if (parts.length === 1) return parsed("plain", file, [text, from(0)], file);
+  return parsed("scoped", parts[0], [text, from(last - 1), from(last)], file);
+}
+
+/** Removes parameter lists and type arguments, but keeps operators and .NET's `.<Name>d__1`. */
+function withoutArguments(text: string): string {
+  let depth = 0;
+  let kept = "";
+  for (const token of text.split(/(operator(?:\(\)|[<>=-]+)|[.+]<\w*>|->|[<>()])/u)) {
+    if (token === "<" || token === "(") depth++;
+    else if (token === ">" || token === ")") depth = Math.max(0, depth - 1);
+    else if (depth === 0) kept += token;
+  }
+  return kept.replace(/ const$/u, "");
+}
+
+function parseDotted(text: string): FunctionName | undefined {
+  // These are copies of C functions that a compiler made, and frames without symbols.
+  if (/^\w+\.(?:(?:isra|part|constprop|llvm)\.\d|cold$)|\.so\b|^[[/]/u.test(text)) return undefined;
+  const bare = text.replace(/(?<!\.)\(.*$/u, "");
+  if (/^(?:[A-Z]\w*\.){2}.*[A-Z]/u.test(bare) && !bare.includes("<locals>")) {
+    return parseDotnet(text.replace(/^([\w.]+)\.(?=\w[^.(]*\.)/u, "$1!"));
+  }
+  if (/^_?\p{Lu}[^/]*\.|<locals>/u.test(bare)) return parsed("plain", "", [text, bare, after(bare, ".")]);
+  return parseJava(bare) ?? parseGo(text);
+}
+
+function parseJava(text: string): FunctionName | undefined {
+  // With dots, we require two package segments, because `time.Time.Add` is a Go method.
+  const match = /^((?:[a-z_]\w*\/)+|(?:[a-z_]\w*\.){2,})([\p{Lu}$][^(]*)\.([^.]+)$/u.exec(text);
+  if (!match || /\.func\d/u.test(text)) return undefined;
+  const [, path = "", generatedType = "", method = ""] = match;
+  const pkg = path.slice(0, -1).replaceAll("/", ".");
+  const type = generatedType.replace(/[./+]0x[\da-f.]+/u, "");
+  return parsed("java", pkg, [`${pkg}.${type}.${method}`, `${type}.${method}`, method]);
+}
+
+function parseGo(text: string): FunctionName | undefined {
+  // Type arguments can contain import paths of their own.
+  const name = text.replace(/\[.*\]/u, "[...]");
+  const match = /^((?:[\w.~-]+\/)*[\w%-]+(?:\.v\d+)?)\.([^\s/]+)$/u.exec(name);
+  if (!match) return undefined;
+  const [, path = "", member = ""] = match;
+  const pkg = path.replaceAll("%2e", ".");
+  const alias = after(pkg.replace(/[./]v(?:[2-9]|\d\d)$/u, ""), "/");
+  const parts = member.replace("[...]", "").split(".");
+  const last = parts.findLastIndex((part) => !/^(?:func|gowrap|deferwrap)?\d*$/u.test(part));
+  return parsed("go", pkg, [name, `${alias}.${member}`, member, parts.slice(last).join(".")]);
+}
+
+function after(text: string, separator: string): string {
+  return text.slice(text.lastIndexOf(separator) + 1);
+}

@@ -1,0 +1,43 @@
+import type { Coverage, TimeGrid, Usage } from "./usage.ts";
+
+/** A shorter pause counts as idle time, because an idle process has no samples to send. */
+const MIN_GAP_MS = 5 * 60_000;
+const MIN_GAP_INTERVALS = 3;
+
+/** Measures the time from the first profile to the end of the last one, without the gaps. */
+export function coverageOf(usage: Usage, grid: TimeGrid): Coverage {
+  const { profileCount, firstMs, lastMs, intervalMs } = usage;
+  if (profileCount === 0) return { profileCount, coveredMs: 0 };
+  const spanMs = Math.min(lastMs + intervalMs - firstMs, grid.stepCount * grid.stepMs);
+  const gapSteps = gapsOf(usage, grid).reduce((sum, [start, end]) => sum + end - start, 0);
+  return { profileCount, coveredMs: Math.max(intervalMs, Math.round(spanMs - gapSteps * grid.stepMs)) };
+}
+
+/**
+ * Returns the level in each step. A step is NaN if it has no profiles, or if some instances may be
+ * missing from it: at the beginning, at the end, and next to a gap.
+ */
+export function levelsOf(usage: Usage, grid: TimeGrid, isGauge: boolean): number[] {
+  const { sums, counts, firstMs, lastMs, intervalMs } = usage;
+  const levels = sums.map((sum, step) => {
+    const startMs = grid.startMs + step * grid.stepMs;
+    if (startMs < firstMs + intervalMs || startMs + grid.stepMs > lastMs) return NaN;
+    return sum / (isGauge ? counts[step]! : grid.stepMs / 1000);
+  });
+  const margin = Math.ceil(intervalMs / grid.stepMs);
+  for (const [start, end] of gapsOf(usage, grid)) levels.fill(NaN, Math.max(0, start - margin), end + margin);
+  return levels;
+}
+
+/** Finds the long runs of empty steps between two profiles. */
+function gapsOf({ counts, intervalMs }: Usage, { stepMs }: TimeGrid): [start: number, end: number][] {
+  const minSteps = Math.max(MIN_GAP_MS, MIN_GAP_INTERVALS * intervalMs) / stepMs;
+  const gaps: [number, number][] = [];
+  let start = Infinity;
+  for (const [step, count] of counts.entries()) {
+    if (count === 0) continue;
+    if (step - start >= minSteps) gaps.push([start, step]);
+    start = step + 1;
+  }
+  return gaps;
+}

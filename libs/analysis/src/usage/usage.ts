@@ -1,0 +1,120 @@
+import { median } from "../statistics.ts";
+
+/** Equal steps of time. Step `i` starts at `startMs + i * stepMs`. */
+export interface TimeGrid {
+  readonly startMs: number;
+  readonly stepMs: number;
+  readonly stepCount: number;
+}
+
+/** The sum of some profiles' totals, and the times of the first and last of these profiles. */
+export interface Tally {
+  total: number;
+  profileCount: number;
+  firstMs: number;
+  lastMs: number;
+}
+
+/** The totals of a group of series over time. */
+export interface Usage extends Readonly<Tally> {
+  /** The usual time between two profiles of one series. */
+  readonly intervalMs: number;
+  /** The value in each step of the grid. */
+  readonly sums: readonly number[];
+  /** The number of profiles in each step. A profile can be divided among several steps. */
+  readonly counts: readonly number[];
+}
+
+/** The profiles of one series, in any order. */
+export interface SeriesProfiles {
+  readonly timesMs: readonly number[];
+  readonly totals: readonly number[];
+}
+
+export interface Coverage {
+  readonly profileCount: number;
+  /** The time in which profiles were recorded. */
+  readonly coveredMs: number;
+}
+
+/** Most SDKs upload at this interval. We assume it if the profiles reveal nothing better. */
+const DEFAULT_INTERVAL_MS = 15_000;
+
+export function emptyTally(): Tally {
+  return { total: 0, profileCount: 0, firstMs: Infinity, lastMs: -Infinity };
+}
+
+export function addTally(sum: Tally, part: Readonly<Tally>): Tally {
+  sum.total += part.total;
+  sum.profileCount += part.profileCount;
+  sum.firstMs = Math.min(sum.firstMs, part.firstMs);
+  sum.lastMs = Math.max(sum.lastMs, part.lastMs);
+  return sum;
+}
+
+export function tallyOf({ timesMs, totals }: SeriesProfiles): Tally {
+  return {
+    total: totals.reduce((sum, total) => sum + total, 0),
+    profileCount: totals.length,
+    firstMs: timesMs.reduce((first, timeMs) => Math.min(first, timeMs), Infinity),
+    lastMs: timesMs.reduce((last, timeMs) => Math.max(last, timeMs), -Infinity),
+  };
+}
+
+/**
+ * Sums profiles on a grid. Each profile is spread over one profile interval. Otherwise, a steady
+ * service would zigzag whenever the step is not a multiple of the interval.
+ *
+ * @param durationMs - the duration that the profiles state, or 0. It serves as the interval if no
+ *   series has two profiles.
+ */
+export function measureUsage(series: readonly SeriesProfiles[], grid: TimeGrid, durationMs = 0): Usage {
+  const intervalMs =
+    median(series.flatMap(intervalsOf)) || (durationMs >= 1 ? durationMs : DEFAULT_INTERVAL_MS);
+  const width = intervalMs / grid.stepMs;
+  const [sums, counts] = [zeros(grid), zeros(grid)];
+  for (const { timesMs, totals } of series) {
+    for (let i = 0; i < timesMs.length; i++) {
+      const start = (timesMs[i]! - grid.startMs) / grid.stepMs;
+      const end = Math.min(start + width, grid.stepCount);
+      for (let step = Math.max(0, Math.floor(start)); step < end; step++) {
+        const part = (Math.min(end, step + 1) - Math.max(start, step)) / width;
+        sums[step]! += part * totals[i]!;
+        counts[step]! += part;
+      }
+    }
+  }
+  return { ...series.map(tallyOf).reduce(addTally, emptyTally()), intervalMs, sums, counts };
+}
+
+/** Adds up usages on the same grid. The part with the most profiles provides the interval. */
+export function mergeUsage(parts: readonly Usage[], grid: TimeGrid): Usage {
+  const [sums, counts] = [zeros(grid), zeros(grid)];
+  for (const part of parts) {
+    for (let step = 0; step < grid.stepCount; step++) {
+      sums[step]! += part.sums[step]!;
+      counts[step]! += part.counts[step]!;
+    }
+  }
+  const [largest] = parts.toSorted((a, b) => b.profileCount - a.profileCount);
+  const intervalMs = largest?.intervalMs ?? DEFAULT_INTERVAL_MS;
+  return { ...parts.reduce(addTally, emptyTally()), intervalMs, sums, counts };
+}
+
+/** Returns the value per second, or the value per profile for a gauge. */
+export function levelOf(total: number, { profileCount, coveredMs }: Coverage, isGauge: boolean): number {
+  const divisor = isGauge ? profileCount : coveredMs / 1000;
+  return divisor > 0 ? total / divisor : 0;
+}
+
+/** A series contributes at most this many intervals to the median, which bounds the sorting. */
+const MAX_SAMPLED_INTERVALS = 64;
+
+function intervalsOf({ timesMs }: SeriesProfiles): number[] {
+  const sorted = new Float64Array(timesMs).sort().slice(-MAX_SAMPLED_INTERVALS - 1);
+  return Array.from(sorted.subarray(1), (timeMs, i) => timeMs - sorted[i]!).filter((ms) => ms > 0);
+}
+
+function zeros({ stepCount }: TimeGrid): number[] {
+  return Array<number>(stepCount).fill(0);
+}

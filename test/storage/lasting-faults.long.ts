@@ -14,7 +14,7 @@ const FAULTS = [
   "truncated",
   "lost-response",
   "expired-credentials",
-  "clock-skew",
+  "time-rejected",
   "access-denied",
   "no-bucket",
   "proxy-404",

@@ -31,7 +31,7 @@ export type S3Fault =
   | "truncated"
   /** The server performs the operation, but closes the connection without responding. */
   | "lost-response"
-  /** The server's clock jumps ahead by an hour, and stays ahead for later requests. */
+  /** The server's clock jumps ahead by an hour, and stays ahead for all later requests. */
   | "clock-skew"
   | { readonly delayMs: number }
   | { readonly ignoresHeader: string };
@@ -42,6 +42,8 @@ const HTML = { "content-type": "text/html" };
 const REFUSALS = {
   "slow-down": errorReply(503, "SlowDown"),
   "expired-credentials": errorReply(400, "ExpiredToken"),
+  /** Unlike `clock-skew`, this fault does not affect other requests. */
+  "time-rejected": errorReply(403, "RequestTimeTooSkewed"),
   "access-denied": errorReply(403, "AccessDenied"),
   "no-bucket": errorReply(404, "NoSuchBucket"),
   "not-implemented": errorReply(501, "NotImplemented"),

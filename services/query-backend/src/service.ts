@@ -56,6 +56,11 @@ export class QueryBackendService implements AsyncDisposable {
     ];
   }
 
+  /** Starts a worker thread now, so that the first query does not have to wait for it. */
+  startThread(): Promise<void> {
+    return this.#workers.startThread();
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#workers[Symbol.asyncDispose]();
   }

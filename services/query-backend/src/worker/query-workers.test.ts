@@ -31,6 +31,10 @@ describe("QueryWorkers", () => {
   const workers = new QueryWorkers(settings, noopLogger);
   afterAll(() => workers[Symbol.asyncDispose]());
 
+  it("can start a thread without access to the bucket", async () => {
+    await expect(workers.startThread()).resolves.toBeUndefined();
+  });
+
   it("sends metadata again if the request that contained it could not be encoded", async () => {
     await expect(workers.invoke(request(2n ** 63n), 0, never)).rejects.toThrow("cannot encode field");
     await expect(workers.invoke(request(10n), 0, never)).rejects.toThrow(

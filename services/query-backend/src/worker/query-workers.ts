@@ -1,4 +1,4 @@
-import { fromBinary, toBinary } from "@bufbuild/protobuf";
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { shareBucket, type BucketSource } from "@hearth/object-store";
 import {
   InvokeRequestSchema,
@@ -52,6 +52,15 @@ export class QueryWorkers implements AsyncDisposable {
    */
   async invoke(request: InvokeRequest, affinity: number, signal: AbortSignal): Promise<InvokeResponse> {
     return fromBinary(InvokeResponseSchema, await this.#threads.call(request, affinity, signal));
+  }
+
+  /** Starts the first thread by giving it a leaf without blocks. */
+  async startThread(): Promise<void> {
+    const request = create(InvokeRequestSchema, {
+      tenants: ["anonymous"],
+      queries: [{ query: { case: "tree", value: {} } }],
+    });
+    await this.invoke(request, 0, new AbortController().signal);
   }
 
   /**

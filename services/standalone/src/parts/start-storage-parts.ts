@@ -85,6 +85,7 @@ export async function startQueryBackend(context: ProcessContext): Promise<Part> 
     logger: context.logger.child("query-backend"),
   });
   context.resources.use(backend);
+  if (!context.runs("query-frontend")) await backend.startThread();
   context.services.push(...backend.services);
   return internalPart();
 }

@@ -12,6 +12,14 @@ const BLOCK_BYTES = 16 * 1024;
  */
 const TRUSTED_AFTER_BYTES = 4 << 20;
 
+/**
+ * Frees a part of a large body, unless the part shares its buffer. Leaving parts to the garbage
+ * collector would trigger a full collection every 30 MB.
+ */
+export function freePart(part: Uint8Array): void {
+  if (part.length === part.buffer.byteLength && part.buffer instanceof ArrayBuffer) part.buffer.transfer(0);
+}
+
 /** Collects the parts of a request body. */
 export class BodyParts {
   readonly #parts: Uint8Array[] = [];
@@ -47,9 +55,7 @@ export class BodyParts {
       this.#whole ??= this.#allocateWhole();
       this.#whole.set(part, start);
       this.#parts[0] = this.#whole.subarray(0, this.#sizeBytes);
-      // Free the part now. Otherwise, every 30 MB of parts would trigger a full garbage collection.
-      if (part.length === part.buffer.byteLength && part.buffer instanceof ArrayBuffer)
-        part.buffer.transfer(0);
+      freePart(part);
       return;
     }
     if (start === 0 || part.length >= SMALL_PART_BYTES) {

@@ -1,9 +1,11 @@
 import { once } from "node:events";
-import type { Socket } from "node:net";
+import { createServer, request, type IncomingMessage } from "node:http";
+import type { AddressInfo, Socket } from "node:net";
 import { PassThrough } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { describe, expect, it } from "@jest/globals";
 
-import { answerOneByOne } from "./pipelined-requests.ts";
+import { answerOneByOne, PipelinedResponse } from "./pipelined-requests.ts";
 
 describe("answerOneByOne", () => {
   it("gives other work a turn while it parses a body of tiny chunks", async () => {
@@ -20,5 +22,19 @@ describe("answerOneByOne", () => {
 
     expect(await parsedBeforeOthers).toBeLessThan(packet.length / 3);
     expect(parsedBytes).toBe(30 * packet.length);
+  });
+
+  it("delivers a large body intact, although it frees the socket's buffers early", async () => {
+    const body = Buffer.alloc(6 << 20, "0123456789a");
+    await using server = createServer({ ServerResponse: PipelinedResponse }).on("connection", answerOneByOne);
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const { port } = server.address() as AddressInfo;
+    request({ host: "127.0.0.1", port, method: "POST", agent: false }).end(body);
+
+    const [incoming, response] = (await once(server, "request")) as [IncomingMessage, PipelinedResponse];
+    const received = await buffer(incoming);
+    await once(response.end(), "close");
+
+    expect(received.equals(body)).toBe(true);
   });
 });

@@ -1,6 +1,8 @@
 import { type IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 
+import { freePart } from "./body-parts.ts";
+
 /** The byte sequence that ends the headers of a request. It also ends a chunked body. */
 const BLANK_LINE = Buffer.from("\r\n\r\n", "latin1");
 const NOTHING = Buffer.alloc(0);
@@ -11,6 +13,7 @@ const NOTHING = Buffer.alloc(0);
  * seconds if a client sent its body in one-byte chunks.
  */
 const TURN_BYTES = 16 * 1024;
+const LARGE_BODY_BYTES = 4 << 20;
 
 type Parse = (bytes: Buffer) => void;
 
@@ -85,6 +88,8 @@ class Pipeline {
     }
     this.#hasMore = rest.length > 0;
     if (this.#hasMore) socket.pause().unshift(rest);
+    // Node's parser has copied the bytes that it passed on.
+    else if (this.#bodyBytesLeft > LARGE_BODY_BYTES) freePart(bytes);
   }
 
   begin(request: IncomingMessage, response: ServerResponse): void {

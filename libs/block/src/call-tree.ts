@@ -1,5 +1,5 @@
 import { type Memory } from "@hearth/arena";
-import { PairInterner, type StringColumn, StringInterner, type Symbols } from "@hearth/symbols";
+import { PrefixTree, type StringColumn, StringInterner, type Symbols } from "@hearth/symbols";
 
 const MAX_BINARY_NAME_BYTES = 128;
 
@@ -32,16 +32,15 @@ export interface CallTree {
  */
 export function buildCallTree(symbols: Symbols, names: FunctionNames, memory: Memory): CallTree {
   const framesOf = new FrameNames(symbols, names.interner, names.nameOf);
-  const nodes = new PairInterner(symbols.stacktraces.parent.length, memory);
-  nodes.intern(0, 0);
+  const nodes = new PrefixTree(symbols.stacktraces.parent.length, memory);
   const { parent, location } = symbols.stacktraces;
   const nodeOf = memory.uint32(parent.length);
   for (let i = 1; i < parent.length; i++)
     nodeOf[i] = framesOf.descend(nodes, nodeOf[parent[i]!]!, location[i]!);
   return {
     names: names.interner.view(),
-    parent: nodes.first.subarray(0, nodes.count),
-    name: nodes.second.subarray(0, nodes.count),
+    parent: nodes.parent.subarray(0, nodes.count),
+    name: nodes.frame.subarray(0, nodes.count),
     nodeOf,
   };
 }
@@ -80,13 +79,13 @@ class FrameNames {
    * Adds the frames of `location` below the node `from`, outermost frame first, and returns the
    * node of the innermost frame.
    */
-  descend(nodes: PairInterner, from: number, location: number): number {
+  descend(nodes: PrefixTree, from: number, location: number): number {
     const { locations, lines } = this.#symbols;
     const first = locations.firstLine[location]!;
     const end = locations.firstLine[location + 1]!;
-    if (first === end) return location === 0 ? from : nodes.intern(from, this.#addressName(location));
+    if (first === end) return location === 0 ? from : nodes.child(from, this.#addressName(location));
     let node = from;
-    for (let i = end - 1; i >= first; i--) node = nodes.intern(node, this.#nameOf[lines.functionIndex[i]!]!);
+    for (let i = end - 1; i >= first; i--) node = nodes.child(node, this.#nameOf[lines.functionIndex[i]!]!);
     return node;
   }
 

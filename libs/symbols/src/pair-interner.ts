@@ -44,10 +44,8 @@ export class PairInterner {
     }
     const id = this.#count++;
     if (id === this.first.length) {
-      if (id === this.first.length) {
-        this.first = grown(this.first, id + 1, this.#memory);
-        this.second = grown(this.second, id + 1, this.#memory);
-      }
+      this.first = grown(this.first, id + 1, this.#memory);
+      this.second = grown(this.second, id + 1, this.#memory);
     }
     this.first[id] = first;
     this.second[id] = second;

@@ -1,6 +1,6 @@
 import { grown, type Memory } from "@hearth/arena";
 import type { StacktraceColumns } from "./columns.ts";
-import { PairInterner } from "./pair-interner.ts";
+import { PrefixTree } from "./prefix-tree.ts";
 
 /**
  * A deduplicated table of stack traces, each stored as a (parent, location) pair. Entry 0 is the
@@ -8,7 +8,7 @@ import { PairInterner } from "./pair-interner.ts";
  */
 export class StacktraceTable {
   readonly #memory: Memory;
-  readonly #pairs: PairInterner;
+  readonly #tree: PrefixTree;
   /**
    * A cache that lets us skip most hash lookups. For each location, it holds the ID of the most
    * recent stack trace that had this location as its leaf, or 0 if there is none yet. We have a
@@ -19,13 +19,12 @@ export class StacktraceTable {
 
   constructor(memory: Memory) {
     this.#memory = memory;
-    this.#pairs = new PairInterner(64, memory);
-    this.#pairs.intern(0, 0);
+    this.#tree = new PrefixTree(64, memory);
     this.#latest = memory.uint32(64);
   }
 
   get count(): number {
-    return this.#pairs.count;
+    return this.#tree.count;
   }
 
   /**
@@ -45,17 +44,17 @@ export class StacktraceTable {
     { locations, locationCount }: { locations: Uint32Array; locationCount: number },
     numbers: Uint32Array,
   ): void {
-    const pairs = this.#pairs;
+    const tree = this.#tree;
     const latest = (this.#latest = grown(this.#latest, locationCount, this.#memory));
-    let parents = pairs.first;
+    let parents = tree.parent;
     for (let i = 1; i < wanted.length; i++) {
       if (wanted[i] === 0) continue;
       const parentHere = numbers[parent[i]!]!;
       const locationHere = locations[location[i]!]!;
       let id = latest[locationHere]!;
       if (id === 0 || parents[id] !== parentHere) {
-        id = pairs.intern(parentHere, locationHere);
-        parents = pairs.first;
+        id = tree.child(parentHere, locationHere);
+        parents = tree.parent;
         latest[locationHere] = id;
       }
       numbers[i] = id;
@@ -67,7 +66,7 @@ export class StacktraceTable {
    * trace is added.
    */
   view(): StacktraceColumns {
-    const count = this.#pairs.count;
-    return { parent: this.#pairs.first.subarray(0, count), location: this.#pairs.second.subarray(0, count) };
+    const count = this.#tree.count;
+    return { parent: this.#tree.parent.subarray(0, count), location: this.#tree.frame.subarray(0, count) };
   }
 }

@@ -111,6 +111,23 @@ describe("parseFolded", () => {
       }),
     );
   });
+
+  it("agrees with the model when long call chains recur under different callers", () => {
+    const chain = fc.constantFrom(
+      "a",
+      "serve;handle;decode",
+      "serve;handle;decoder",
+      "handle",
+      "\0".repeat(9),
+    );
+    const stack = fc.array(chain, { minLength: 1 }).map((chains) => chains.join(";"));
+    fc.assert(
+      fc.property(fc.array(fc.tuple(stack, fc.constant(1))), (entries) => {
+        const text = entries.map((entry) => entry.join(" ")).join("\n");
+        expect(run(parseFolded, text).stacks).toEqual(slowStacks(entries));
+      }),
+    );
+  });
 });
 
 describe("parseLines", () => {

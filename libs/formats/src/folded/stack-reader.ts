@@ -16,6 +16,8 @@ export class StackReader {
   readonly #lines: Lines;
   /** For each node, the position at which its name ends in the line that created it. */
   #nameEnds = new Uint32Array(1);
+  /** For each frame, a recently added node with that frame, or `ROOT` if there is none. */
+  #recentNodes = new Uint32Array(0);
 
   constructor(lines: Lines) {
     this.#lines = lines;
@@ -29,10 +31,12 @@ export class StackReader {
     for (let start = lines.start; start < end;) {
       let nameEnd = lines.find(SEMICOLON, start, end);
       const knownCount = tree.nodes.count;
-      node = tree.child(node, this.#names.frame(lines.bytes, start, nameEnd));
+      const frame = this.#names.frame(lines.bytes, start, nameEnd);
+      node = tree.child(node, frame);
       if (node === knownCount) {
-        if (node === this.#nameEnds.length) this.#nameEnds = grown(this.#nameEnds, node + 1);
-        this.#nameEnds[node] = nameEnd;
+        this.#setNameEnd(node, nameEnd);
+        node = this.#copyCallees(node, frame, end);
+        nameEnd = this.#nameEnds[node]!;
       } else {
         const last = this.#follow(node, nameEnd, end);
         nameEnd += this.#nameEnds[last]! - this.#nameEnds[node]!;
@@ -43,13 +47,38 @@ export class StackReader {
     return node;
   }
 
+  /**
+   * Extends a new node with the frames that also followed its frame in an earlier line. Returns the
+   * deepest node.
+   */
+  #copyCallees(added: number, frame: number, end: number): number {
+    if (frame >= this.#recentNodes.length) this.#recentNodes = grown(this.#recentNodes, frame + 1);
+    const earlier = this.#recentNodes[frame]!;
+    this.#recentNodes[frame] = added;
+    // Comparing a recursive stack with itself would take quadratic time.
+    if (earlier === ROOT || this.#nameEnds[earlier]! >= this.#lines.start) return added;
+    const distance = this.#nameEnds[added]! - this.#nameEnds[earlier]!;
+    const last = this.#follow(earlier, this.#nameEnds[added]!, end);
+    let node = added;
+    for (let callee = earlier + 1; callee <= last; callee++) {
+      node = this.tree.child(node, this.tree.nodes.frame[callee]!);
+      this.#setNameEnd(node, this.#nameEnds[callee]! + distance);
+    }
+    return node;
+  }
+
+  #setNameEnd(node: number, position: number): void {
+    if (node === this.#nameEnds.length) this.#nameEnds = grown(this.#nameEnds, node + 1);
+    this.#nameEnds[node] = position;
+  }
+
   /** Returns the deepest node of the line that created `node` that `[start, end)` also reaches. */
   #follow(node: number, start: number, end: number): number {
     const { bytes, view } = this.#lines;
     const nameEnds = this.#nameEnds;
     let earlier = nameEnds[node]!;
     let at = start;
-    for (; at + 4 <= end && view.getInt32(at, true) === view.getInt32(earlier, true); at += 4) earlier += 4;
+    for (; at + 8 <= end && areEqualWords(view, at, earlier); at += 8) earlier += 8;
     for (; at < end && bytes[at] === bytes[earlier]; at++) earlier++;
     // A frame matches only if the semicolon after it matches too. The shared bytes contain no line
     // break, so every name that ends among them belongs to the same line.
@@ -59,4 +88,13 @@ export class StackReader {
       last++;
     return last;
   }
+}
+
+/**
+ * Compares eight bytes at once, as floats. Zero is excluded because +0 equals -0. The result is
+ * also false for NaN, so the caller must compare the remaining bytes one by one.
+ */
+function areEqualWords(view: DataView, first: number, second: number): boolean {
+  const word = view.getFloat64(first, true);
+  return word === view.getFloat64(second, true) && word !== 0;
 }

@@ -121,16 +121,22 @@ export class ChunkReader {
   }
 
   /**
-   * Reads consecutive compressed integers. Most of a recording goes through this loop, so it
-   * decodes four bytes at a time instead of branching on each byte.
+   * Reads consecutive compressed integers into the slots `[start, end)`. Most of a recording goes
+   * through this loop, so it decodes four bytes at a time instead of branching on each byte.
    */
-  compressedIntegers(count: number, lows: Int32Array, highs: Int32Array): void {
+  compressedIntegers(start: number, end: number, lows: Int32Array, highs: Int32Array): void {
     const view = this.#view;
     const safeEnd = this.bytes.length - MAX_COMPRESSED_BYTES;
     let position = this.position;
-    let index = 0;
-    for (; index < count && position <= safeEnd; index++) {
+    let index = start;
+    for (; index < end && position <= safeEnd; index++) {
       const first = view.getInt32(position, true);
+      if ((first & 0x80) === 0) {
+        lows[index] = first & 0x7f;
+        highs[index] = 0;
+        position++;
+        continue;
+      }
       let mask = integerMask(first);
       let low = packBits(first & mask);
       let high = 0;
@@ -147,7 +153,7 @@ export class ChunkReader {
       highs[index] = high;
     }
     this.position = position;
-    for (; index < count; index++) {
+    for (; index < end; index++) {
       this.integer(8);
       lows[index] = this.low;
       highs[index] = this.high;

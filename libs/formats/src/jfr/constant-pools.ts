@@ -10,7 +10,6 @@ import { ChunkReader, StringTag } from "./chunk-reader.ts";
 import { HEADER_BYTES, type Chunk } from "./chunks.ts";
 import type { DamageLog } from "./damage-log.ts";
 import { Encoding, type JfrType } from "./metadata.ts";
-import { RecentIds } from "./recent-ids.ts";
 import { skipValue, Struct } from "./struct.ts";
 
 const CHECKPOINT = 1;
@@ -104,7 +103,7 @@ export class ConstantPools {
     if (pool?.type !== type) return () => missing;
     const reader = new ChunkReader(this.#chunk);
     const values = new Map<number, T>();
-    const cache = new RecentIds<T>(pool.ids.count, (low, high) => {
+    return (low, high) => {
       const index = pool.ids.find(high >>> 0, low >>> 0);
       if (index < 0) return missing;
       let value = values.get(index);
@@ -113,8 +112,7 @@ export class ConstantPools {
         values.set(index, (value = decode(reader)));
       }
       return value;
-    });
-    return (low, high) => cache.get(low, high, 0);
+    };
   }
 
   #stringDecoder(type: JfrType): Decode<string> {

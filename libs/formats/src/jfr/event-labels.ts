@@ -28,10 +28,10 @@ export class EventLabels {
    */
   getter(event: Struct): (() => number) | undefined {
     const slots = FIELDS.map((name) => event.slot(name));
-    if (slots.every((slot) => slot === event.fields.length)) return undefined;
-    const isZero = (slot: number): boolean => (event.low[slot]! | event.high[slot]!) === 0;
+    const present = slots.filter((slot) => slot < event.fields.length);
+    if (present.length === 0) return undefined;
     return () => {
-      if (slots.every(isZero)) return 0;
+      if (areZero(event, present)) return 0;
       let key = 0;
       for (const slot of slots) key = this.#extend(this.#extend(key, event.high[slot]!), event.low[slot]!);
       return this.#setOfKey.get(key) ?? this.#add(key, event);
@@ -58,6 +58,12 @@ export class EventLabels {
     this.#setOfKey.set(key, index);
     return index;
   }
+}
+
+function areZero({ low, high }: Struct, slots: readonly number[]): boolean {
+  let bits = 0;
+  for (let index = 0; index < slots.length; index++) bits |= low[slots[index]!]! | high[slots[index]!]!;
+  return bits === 0;
 }
 
 /** Formats 64-bit fields as one hexadecimal ID. Returns an empty string if they are all 0. */

@@ -43,6 +43,8 @@ const PRIMITIVES = new Map<string, readonly [Encoding, widthBytes: number]>([
 
 /** The JDK writes about 100 kB of metadata. This limit bounds the memory that the tree takes. */
 const MAX_METADATA_BYTES = 4 << 20;
+/** Some agents alternate between chunks from the JDK and chunks from their own profiler. */
+const MAX_CACHED = 3;
 const MAX_DEPTH = 16;
 const MAX_ID_LENGTH = 20;
 
@@ -65,8 +67,8 @@ interface Element {
 
 /** Reads the metadata of a recording's chunks. */
 export class MetadataReader {
-  /** Consecutive chunks usually have identical metadata, so we keep the last result. */
-  #last: { readonly bytes: Uint8Array; readonly types: ReadonlyMap<number, JfrType> } | undefined;
+  /** Chunks from the same profiler usually have identical metadata, so we keep recent results. */
+  readonly #recent: { readonly bytes: Uint8Array; readonly types: ReadonlyMap<number, JfrType> }[] = [];
 
   /**
    * Returns the types declared in the metadata event at `offset`, keyed by ID.
@@ -78,9 +80,11 @@ export class MetadataReader {
     if (reader.long() !== 0 || end - offset > MAX_METADATA_BYTES) throw reader.damaged("expected metadata");
     reader.skipIntegers(3, 8); // start time, duration and metadata ID
     const bytes = reader.bytes.subarray(reader.position, end);
-    if (this.#last === undefined || !areEqual(this.#last.bytes, bytes))
-      this.#last = { bytes, types: typesOf(new ElementTree(reader, end)) };
-    return this.#last.types;
+    const known = this.#recent.find((entry) => areEqual(entry.bytes, bytes));
+    if (known) return known.types;
+    const types = typesOf(new ElementTree(reader, end));
+    if (this.#recent.unshift({ bytes, types }) > MAX_CACHED) this.#recent.pop();
+    return types;
   }
 }
 

@@ -8,7 +8,7 @@ import type { Struct } from "./struct.ts";
 
 export const NO_STACK = -1;
 /** A rough average, used only to size a cache. */
-const BYTES_PER_HOT_SAMPLE = 10_000;
+const BYTES_PER_HOT_SAMPLE = 1000;
 const UNITS_PER_NANO = new Map([
   ["NANOSECONDS", 1],
   ["MICROSECONDS", 1e-3],
@@ -49,7 +49,7 @@ export class SampleCollector {
   readonly #scale: number;
   readonly #factors: readonly (readonly Factor[])[];
   /** Maps a stack's ID and a combination of label set and time slice to a sample. */
-  readonly #recent: RecentIds<number>;
+  readonly #recent: RecentIds;
 
   constructor(event: Struct, rule: EventRule, context: SampleContext) {
     const { chunk, samples, slices, stack } = context;
@@ -77,7 +77,7 @@ export class SampleCollector {
     const { samples, slices, isAccepted, labelSet } = this.#context;
     if (isAccepted?.() === false) return;
     const position = (event.long(this.#timeSlot) - slices.originTicks) * slices.slicesPerTick;
-    const slice = Math.max(0, Math.min(this.#lastSlice, position)) | 0;
+    const slice = position >= this.#lastSlice ? this.#lastSlice : position > 0 ? position | 0 : 0;
     const combined = (labelSet?.() ?? 0) * slices.count + slice;
     const sample = this.#recent.get(event.low[this.#stackSlot]!, event.high[this.#stackSlot]!, combined);
     if (sample === NO_STACK) {

@@ -25,38 +25,85 @@ export interface StackContext {
 
 /** Returns a function that adds the stack trace at the reader's position to the call tree. */
 export function stackDecoder(type: JfrType, context: StackContext): (reader: ChunkReader) => number {
-  const { pools, tree } = context;
   const framesAt = type.fields.findIndex(({ name }) => name === "frames");
   const field = type.fields[framesAt];
   if (field === undefined || !field.isArray || field.isConstant || field.type.fields.length === 0)
     return () => ROOT;
   const head = new Struct({ ...type, fields: type.fields.slice(0, framesAt) });
-  const frame = new Struct(field.type);
-  const nameOf = pools.getter(frame, "method", NO_NAME, (method) => methodDecoder(method, context));
-  const [method, line] = [frame.slot("method"), frame.slot("lineNumber")];
-  const known = new RecentIds(context.chunkBytes / BYTES_PER_DISTINCT_FRAME, (_low, _high, lineNumber) => {
-    const name = nameOf();
-    return name === NO_NAME ? NO_FRAME : tree.frame(name, 0, lineNumber >>> 0);
-  });
-  let frames = new Uint32Array(0);
-
+  const frames = new FrameReader(field.type, context);
   return (reader) => {
     head.read(reader);
-    const count = reader.count();
-    if (count > MAX_TABLE_ENTRIES) throw tooMany("frames in one stack");
-    frames = grown(frames, count);
-    const { low, high } = frame;
-    let depth = 0;
-    for (let index = 0; index < count; index++) {
-      frame.read(reader);
-      const id = known.get(low[method]!, high[method]!, low[line]!);
-      if (id !== NO_FRAME) frames[depth++] = id;
-    }
-    // The recording lists the leaf first.
-    let node = ROOT;
-    while (depth > 0) node = tree.child(node, frames[--depth]!);
-    return node;
+    return frames.readStack(reader);
   };
+}
+
+/** Reads lists of frames, and adds them to the call tree. */
+class FrameReader {
+  readonly #tree: CallTree;
+  readonly #frame: Struct;
+  readonly #hasOnlyIntegers: boolean;
+  readonly #methodSlot: number;
+  readonly #lineSlot: number;
+  /** Maps the two halves of a method's ID and a line number to a frame of the call tree. */
+  readonly #known: RecentIds;
+  /** The fields of all frames in the current stack, one frame after another. */
+  #lows = new Int32Array(0);
+  #highs = new Int32Array(0);
+
+  constructor(type: JfrType, context: StackContext) {
+    const { pools, tree, chunkBytes } = context;
+    const frame = new Struct(type);
+    const nameOf = pools.getter(frame, "method", NO_NAME, (method) => methodDecoder(method, context));
+    this.#tree = tree;
+    this.#frame = frame;
+    this.#hasOnlyIntegers = type.hasOnlyIntegers;
+    this.#methodSlot = frame.slot("method");
+    this.#lineSlot = frame.slot("lineNumber");
+    this.#known = new RecentIds(chunkBytes / BYTES_PER_DISTINCT_FRAME, (low, high, line) => {
+      frame.low[this.#methodSlot] = low;
+      frame.high[this.#methodSlot] = high;
+      const name = nameOf();
+      return name === NO_NAME ? NO_FRAME : tree.frame(name, 0, line >>> 0);
+    });
+  }
+
+  /** Returns the node for the list of frames at the reader's position. */
+  readStack(reader: ChunkReader): number {
+    const width = this.#frame.fields.length;
+    const slotCount = reader.count() * width;
+    if (slotCount > MAX_TABLE_ENTRIES) throw tooMany("frame fields in one stack");
+    this.#readFields(reader, slotCount);
+    const lows = this.#lows;
+    const highs = this.#highs;
+    const method = this.#methodSlot;
+    const line = this.#lineSlot;
+    let node = ROOT;
+    // The recording lists the leaf first.
+    for (let at = slotCount - width; at >= 0; at -= width) {
+      const frame = this.#known.get(
+        lows[at + method]!,
+        highs[at + method]!,
+        line < width ? lows[at + line]! : 0,
+      );
+      if (frame !== NO_FRAME) node = this.#tree.child(node, frame);
+    }
+    return node;
+  }
+
+  #readFields(reader: ChunkReader, slotCount: number): void {
+    if (slotCount >= this.#lows.length) {
+      this.#lows = grown(this.#lows, slotCount + 1);
+      this.#highs = grown(this.#highs, slotCount + 1);
+    }
+    if (this.#hasOnlyIntegers && reader.isCompressed)
+      return reader.compressedIntegers(0, slotCount, this.#lows, this.#highs);
+    const frame = this.#frame;
+    for (let at = 0; at < slotCount; at += frame.fields.length) {
+      frame.read(reader);
+      this.#lows.set(frame.low, at);
+      this.#highs.set(frame.high, at);
+    }
+  }
 }
 
 /** Returns a function that interns the full name of the method at the reader's position. */
@@ -72,7 +119,8 @@ function methodDecoder(type: JfrType, context: StackContext): (reader: ChunkRead
 
   return (reader) => {
     method.read(reader);
-    const [owner, member] = [className(), methodName()];
+    const owner = className();
+    const member = methodName();
     totalLength += owner.length + member.length;
     if (
       totalLength > NAME_BYTES_PER_CHUNK_BYTE * reader.bytes.length ||
@@ -81,7 +129,7 @@ function methodDecoder(type: JfrType, context: StackContext): (reader: ChunkRead
       throw namesTooLarge();
     // If a library has no symbols, async-profiler records its path as the method name.
     const name = `${normalize(owner)}.${normalize(member)}`;
-    bytes = grown(bytes, 3 * name.length);
+    if (3 * name.length > bytes.length) bytes = grown(bytes, 3 * name.length);
     return tree.strings.intern(bytes, 0, encoder.encodeInto(name, bytes).written);
   };
 }

@@ -11,16 +11,15 @@ export class Struct {
   readonly fields: readonly Field[];
   readonly low: Int32Array;
   readonly high: Int32Array;
-  /** The width of each field that is a single integer, or 0 for other fields. */
-  readonly #integerWidths: number[];
-  readonly #hasOnlyIntegers: boolean;
+  /** The slots of the fields that are not single integers. */
+  readonly #otherSlots: number[] = [];
 
   constructor(type: JfrType) {
     this.fields = type.fields;
     this.low = new Int32Array(this.fields.length + 1);
     this.high = new Int32Array(this.fields.length + 1);
-    this.#integerWidths = this.fields.map(integerWidth);
-    this.#hasOnlyIntegers = type.hasOnlyIntegers;
+    for (const [slot, field] of this.fields.entries())
+      if (integerWidth(field) === 0) this.#otherSlots.push(slot);
   }
 
   /** Returns a field's slot. Missing fields share an extra slot whose value is always 0. */
@@ -32,19 +31,30 @@ export class Struct {
   /** Fills the slots with the struct at the reader's position. */
   read(reader: ChunkReader): void {
     const { low, high } = this;
-    const widths = this.#integerWidths;
-    if (this.#hasOnlyIntegers && reader.isCompressed)
-      return reader.compressedIntegers(widths.length, low, high);
-    for (let slot = 0; slot < widths.length; slot++) {
-      if (widths[slot] === 0) readOther(reader, this.fields[slot]!);
-      else reader.integer(widths[slot]!);
+    const others = this.#otherSlots;
+    let start = 0;
+    for (let index = 0; index < others.length; index++) {
+      const slot = others[index]!;
+      this.#readIntegers(reader, start, slot);
+      readOther(reader, this.fields[slot]!);
       low[slot] = reader.low;
       high[slot] = reader.high;
+      start = slot + 1;
     }
+    this.#readIntegers(reader, start, this.fields.length);
   }
 
   long(slot: number): number {
     return joinHalves(this.low[slot]!, this.high[slot]!);
+  }
+
+  #readIntegers(reader: ChunkReader, start: number, end: number): void {
+    if (reader.isCompressed) return reader.compressedIntegers(start, end, this.low, this.high);
+    for (let slot = start; slot < end; slot++) {
+      reader.fixed(integerWidth(this.fields[slot]!));
+      this.low[slot] = reader.low;
+      this.high[slot] = reader.high;
+    }
   }
 }
 

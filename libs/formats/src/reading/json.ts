@@ -6,6 +6,8 @@ export type JsonObject = Readonly<Record<string, unknown>>;
 
 /** Limiting the file's size is not enough, because `{},` takes twenty times as much when parsed. */
 const MAX_HEAP_BYTES = 512 << 20;
+/** The memory for an empty object or array. No byte of input costs more than this. */
+const OBJECT_BYTES = 80;
 
 const SCANNED_KEYS = 32;
 const SCANNED_DEPTH = 3;
@@ -30,7 +32,7 @@ export class JsonReader {
 
   parse(bytes: Uint8Array): unknown {
     const utf8 = toUtf8(bytes);
-    if (estimateHeapBytes(utf8) > MAX_HEAP_BYTES) {
+    if (utf8.length * OBJECT_BYTES > MAX_HEAP_BYTES && estimateHeapBytes(utf8) > MAX_HEAP_BYTES) {
       throw this.error(
         `the JSON would need too much memory: limit=${MAX_HEAP_BYTES} bytes (not configurable); record for a shorter time`,
       );
@@ -121,7 +123,7 @@ function estimateHeapBytes(bytes: Uint8Array): number {
   for (let at = 0; at < bytes.length; at++) {
     const byte = bytes[at]!;
     if (byte === COMMA) sizeBytes += 16;
-    else if (byte === OPEN_BRACE || byte === OPEN_BRACKET) sizeBytes += 80;
+    else if (byte === OPEN_BRACE || byte === OPEN_BRACKET) sizeBytes += OBJECT_BYTES;
     else if (byte === QUOTE) {
       const start = at;
       at = closingQuote(bytes, at + 1);

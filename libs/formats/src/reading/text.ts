@@ -60,7 +60,8 @@ export class Lines {
     const { bytes } = this;
     const start = this.#nextStart;
     if (start >= bytes.length) return false;
-    let end = this.find(LINE_FEED, start, bytes.length);
+    let end = bytes.indexOf(LINE_FEED, start);
+    if (end < 0) end = bytes.length;
     this.#nextStart = end + 1;
     while (end > start && isWhitespace(bytes[end - 1]!)) end--;
     this.start = start;

@@ -15,6 +15,7 @@ import { timelineOf } from "./timeline.ts";
 const MIB = 2 ** 20;
 /** The formats for which a suffix on the application name selects the profile type. */
 const SUFFIXED: ReadonlySet<RecordingFormat> = new Set(["folded", "lines", "tree", "trie", "speedscope"]);
+const LINE_BASED: ReadonlySet<RecordingFormat> = new Set(["folded", "lines", "perf"]);
 /** The size at which we split profiles if the tenant has no limit, or a higher one. */
 const MAX_PART_BYTES = 32 * MIB;
 /** A tree stores each frame once, while pprof repeats it in every stack, so we limit the growth. */
@@ -60,7 +61,10 @@ function* profilesOf(
   recording: Recording,
   { limits, nowNanos, warn }: ExtractOptions,
 ): Generator<PushedProfile> {
-  const { format, content, agentLabels } = recording;
+  const { format, agentLabels } = recording;
+  const { buffer, byteOffset, length } = recording.content;
+  // A Buffer finds line breaks many times faster, but a plain array is faster to slice.
+  const content = LINE_BASED.has(format) ? Buffer.from(buffer, byteOffset, length) : recording.content;
   const description = {
     ...recording.description,
     ...(SUFFIXED.has(format) && splitKindSuffix(recording.description.service)),

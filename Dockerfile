@@ -4,6 +4,7 @@
 FROM node:24-bookworm-slim AS manifests
 WORKDIR /manifests
 COPY package.json package-lock.json ./
+COPY ui/package.json ui/
 COPY libs libs
 COPY services services
 RUN find libs services -mindepth 2 -maxdepth 2 ! -name package.json -exec rm -r {} +

@@ -6,6 +6,7 @@ export default {
   testMatch: [
     "<rootDir>/libs/*/{src,test}/**/*.test.ts",
     "<rootDir>/services/*/{src,test}/**/*.test.ts",
+    "<rootDir>/ui/{src,test}/**/*.test.ts",
     "<rootDir>/test/**/*.test.ts",
   ],
   extensionsToTreatAsEsm: [".ts"],

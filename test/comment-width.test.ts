@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { expect, it } from "@jest/globals";
 
 const ROOT = join(import.meta.dirname, "..");
-const FOLDERS = ["bench", "libs", "proto", "scripts", "services", "test"];
-const SOURCE = /\.(?:ts|mjs|proto)$/u;
-const EXCLUDED = /node_modules|^libs\/proto\/src\/gen/u;
+const FOLDERS = ["bench", "libs", "proto", "scripts", "services", "test", "ui"];
+const SOURCE = /\.(?:tsx?|css|mjs|proto)$/u;
+const EXCLUDED = /node_modules|^libs\/proto\/src\/gen|^ui\/dist/u;
 const MAX_COLUMNS = 100;
 
 // The formatter does not wrap comments, so this test enforces their width.

@@ -4,13 +4,14 @@
 import { globSync, readFileSync } from "node:fs";
 import { basename, dirname, relative, resolve } from "node:path";
 
+import { packageBundle } from "@hearth/ui";
 import { build } from "esbuild";
 
 /**
  * The packages that we leave in `node_modules` instead of bundling them, because they either load
  * their own files by path or are rarely needed.
  */
-const EXTERNAL = ["level", "piscina", "@aws-sdk/*", "@azure/*", "google-auth-library"];
+const EXTERNAL = ["esbuild", "level", "piscina", "@aws-sdk/*", "@azure/*", "google-auth-library"];
 
 /** Matches a path that is relative to the current module, such as a worker thread's entry file. */
 const RELATIVE_URL = /new URL\("([^"]+)", import\.meta\.url\)/gu;
@@ -56,3 +57,6 @@ await build({
   banner: { js: 'const require = process.getBuiltinModule("module").createRequire(import.meta.url);' },
   plugins: [{ name: "relocate", setup: (plugin) => plugin.onLoad({ filter: /\.ts$/ }, loadRelocated) }],
 });
+
+// The image contains neither esbuild nor the sources of the UI, so it needs the finished assets.
+await packageBundle();

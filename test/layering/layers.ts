@@ -69,6 +69,7 @@ export const AMBIENT_EXCEPTIONS: readonly { readonly path: RegExp; readonly reas
     path: /^libs\/object-store\/src\/s3\/aws-environment\.ts$/u,
     reason: "must agree with the AWS SDK, which reads the environment itself",
   },
+  { path: /^ui\/src\/browser\/clock\.ts$/u, reason: "provides them to the rest of the UI" },
   { path: /^libs\/testing\/src\//u, reason: "runs only in tests" },
   {
     path: /^services\/[\w-]+\/src\/(?:main|delete-profiles)\.ts$/u,

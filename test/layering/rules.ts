@@ -53,7 +53,8 @@ function everyLibraryHasItsLayer(packages: readonly Package[]): string[] {
  */
 function importsPointDown(packages: readonly Package[]): string[] {
   return eachImport(packages, (pack, file, imported) => {
-    const from = layerOf(pack.name);
+    // The UI runs in a browser, where the I/O libraries do not work.
+    const from = pack.kind === "ui" ? "domain" : layerOf(pack.name);
     const to = layerOf(packageOf(imported) ?? "");
     if (to === undefined || file.isTest) return undefined;
     if (to === "test" && from !== "test") return `${file.path} is not a test, but imports ${imported}`;
@@ -78,7 +79,7 @@ function neededBy({ name, files }: Package): string[] {
 }
 
 function servicesStayApart(packages: readonly Package[]): string[] {
-  const services = new Set(packages.filter(({ kind }) => kind === "service").map(({ name }) => name));
+  const services = new Set(packages.filter(({ kind }) => kind !== "lib").map(({ name }) => name));
   return eachImport(packages, (pack, file, imported) => {
     const other = packageOf(imported) ?? pack.name;
     const isAllowed = pack.name === COMPOSITION_ROOT || other === pack.name || !services.has(other);

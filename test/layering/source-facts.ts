@@ -36,10 +36,10 @@ const AMBIENT_IMPORTS: Readonly<Record<string, RegExp>> = {
  * Finds a file's imports and its uses of ambient APIs such as `Date.now`. The source is parsed
  * rather than searched, to avoid false matches in comments, strings and types.
  */
-export function sourceFacts(source: string): SourceFacts {
+export function sourceFacts(source: string, { tsx = false } = {}): SourceFacts {
   const imports: string[] = [];
   const ambientUses: string[] = [];
-  visit(parseSync(source, { syntax: "typescript" }), (node) => {
+  visit(parseSync(source, { syntax: "typescript", tsx }), (node) => {
     const specifier = importedFrom(node);
     if (specifier !== undefined) imports.push(specifier);
     ambientUses.push(...usesOf(node));

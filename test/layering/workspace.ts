@@ -8,7 +8,7 @@ export interface Package {
   readonly name: string;
   /** The package's directory relative to the repository root, such as `libs/block`. */
   readonly folder: string;
-  readonly kind: "lib" | "service";
+  readonly kind: "lib" | "service" | "ui";
   readonly dependencies: readonly string[];
   readonly devDependencies: readonly string[];
   readonly files: readonly SourceFile[];
@@ -66,7 +66,7 @@ function packageFolders(root: string): { folder: string; kind: Package["kind"] }
     readdirSync(join(root, parent), { withFileTypes: true })
       .filter((entry) => entry.isDirectory())
       .map((entry) => ({ folder: `${parent}/${entry.name}`, kind }));
-  return [...under("libs", "lib"), ...under("services", "service")];
+  return [...under("libs", "lib"), ...under("services", "service"), { folder: "ui", kind: "ui" }];
 }
 
 /** Reads all of a package's source and test files, skipping generated code. */
@@ -77,12 +77,12 @@ function sourceFiles(root: string, folder: string): SourceFile[] {
     .flatMap((part) =>
       readdirSync(join(root, part), { recursive: true, encoding: "utf8" }).map((name) => `${part}/${name}`),
     )
-    .filter((path) => path.endsWith(".ts") && !path.startsWith(GENERATED))
+    .filter((path) => /\.tsx?$/u.test(path) && !path.startsWith(GENERATED))
     .sort()
     .map((path) => ({
       path,
       isTest: path.startsWith(`${folder}/test/`) || path.endsWith(".test.ts"),
-      ...sourceFacts(readFileSync(join(root, path), "utf8")),
+      ...sourceFacts(readFileSync(join(root, path), "utf8"), { tsx: path.endsWith(".tsx") }),
     }));
 }
 

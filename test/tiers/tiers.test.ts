@@ -173,12 +173,6 @@ describe("days that are due for a tier", () => {
       const later = { ...DAY, start: ORIGIN_MS + 10 * MINUTE_MS, serviceName: "native" };
       expect(await ebpf.call(LIST_BINARIES, later)).toMatchObject({ totalCount: 1 });
       expect(await new Tenant(server.url, "other").call(LIST_BINARIES, later)).toEqual({});
-      const page = await fetch(`${server.url}/service?name=native&until=${DAY.end}`, {
-        headers: { "x-scope-orgid": "ebpf" },
-      });
-      const html = await page.text();
-      expect(html).toMatch(/3 binaries without symbols.*aa11.*bb22/su);
-      expect(html).not.toContain("<jit>");
     },
     SUMMED_TIMEOUT_MS + 30_000,
   );

@@ -25,5 +25,5 @@ routes:
   - { path: /hearth.deletion.v1.ProfileDeletionService, service: query-frontend, grpc: true }
   - { path: /hearth.v1.ArrivalsService, service: query-frontend, grpc: true }
   - { path: /grpc.health.v1.Health, service: query-frontend, grpc: true }
-  # The home page, /arrivals, /pyroscope/render and its relatives, and the operator pages.
+  # The UI, /arrivals, /pyroscope/render and its relatives, and the operator pages.
   - { path: /, service: query-frontend }

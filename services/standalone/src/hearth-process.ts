@@ -277,7 +277,7 @@ export class HearthProcess implements AsyncDisposable {
     if (context.runs("compaction-worker")) parts.push(await startCompactionWorker(context, this.#fail));
     if (context.runs("distributor")) parts.push(await startDistributor(context, limits));
     if (context.runs("query-frontend")) {
-      parts.push(await startQueryFrontend(context, limits, () => this.#readiness));
+      parts.push(await startQueryFrontend(context, limits));
     }
     return parts;
   }

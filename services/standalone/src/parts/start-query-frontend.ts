@@ -1,17 +1,14 @@
 import { metastoreClients, queryBackendClient } from "@hearth/clients";
 import { QueryBackendService } from "@hearth/proto/hearth/query/v1";
 import { QueryFrontendService } from "@hearth/query-frontend";
-import type { Readiness } from "@hearth/server";
 import { combineQueryLimits, type LimitsSource } from "@hearth/tenant-limits";
 import { registerArrivalsRoute } from "../arrivals-page/arrivals-routes.ts";
 import { registerDamagedBlocksRoute } from "../damage-page/damaged-blocks-routes.ts";
-import { registerHomeRoutes } from "../home/home-routes.ts";
 import { openArrivalCollector } from "./collect-arrivals.ts";
 import { metastorePages } from "./metastore-pages.ts";
 import type { ProcessContext } from "../process-context.ts";
 import { partCheck } from "../readiness-checks.ts";
-import { registerServiceRoute } from "../service-page/service-route.ts";
-import { version } from "../version.ts";
+import { registerUiRoutes } from "../ui/ui-routes.ts";
 import type { Part } from "./part.ts";
 
 const QUERY_BACKEND = {
@@ -20,13 +17,9 @@ const QUERY_BACKEND = {
   flag: "-query-backend.address",
 };
 
-/** Starts the query frontend, and adds the arrivals API, the home page and operator pages. */
-export async function startQueryFrontend(
-  context: ProcessContext,
-  limits: LimitsSource,
-  readiness: () => Readiness,
-): Promise<Part> {
-  const { addresses, adminServer, process, queryFrontend } = context.settings;
+/** Starts the query frontend, and adds the arrivals API, the UI and operator pages. */
+export async function startQueryFrontend(context: ProcessContext, limits: LimitsSource): Promise<Part> {
+  const { addresses, process, queryFrontend, server } = context.settings;
   const metastore = metastoreClients(await context.transportTo("metastore", addresses.metastore));
   const pool = context.runs("query-backend") ? undefined : await context.openPool(addresses.queryBackend);
   const backend = queryBackendClient(pool ?? context.inProcess());
@@ -49,22 +42,18 @@ export async function startQueryFrontend(
     logger: context.logger.child("query-frontend"),
   });
   context.resources.use(frontend);
-  const home = {
-    metastore,
-    readiness,
-    clock: context.clock,
-    version,
-    multitenancyEnabled: process.multitenancyEnabled,
-    adminPort: adminServer.mode === "exclusive" ? adminServer.httpListenPort : undefined,
-  };
   const collector = await openArrivalCollector(context);
   return {
     publicServices: [...frontend.services, collector.service],
     routes: [
       (app) => frontend.registerRoutes(app),
-      (app) => registerHomeRoutes(app, home),
+      (app) =>
+        registerUiRoutes(app, {
+          limits,
+          multitenancyEnabled: process.multitenancyEnabled,
+          baseUrl: server.baseUrl,
+        }),
       (app) => registerArrivalsRoute(app, { collector, multitenancyEnabled: process.multitenancyEnabled }),
-      (app) => registerServiceRoute(app, { ...context.shared, frontend, limits }),
     ],
     operatorServices: frontend.operatorServices,
     operatorRoutes: [

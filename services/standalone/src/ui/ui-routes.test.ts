@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { redirectToSlash } from "./home-routes.ts";
+import { redirectToSlash } from "./ui-routes.ts";
 
 describe("redirectToSlash", () => {
   it.each([

@@ -1,0 +1,111 @@
+import { extname } from "node:path";
+
+import { combineQueryLimits, type LimitsSource } from "@hearth/tenant-limits";
+import {
+  ASSET_PATH,
+  BundleLoader,
+  CONTENT_SECURITY_POLICY,
+  renderUiPage,
+  VIEW_PATHS,
+  type Bundle,
+  type UiConfig,
+} from "@hearth/ui";
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+
+import { escapeHtml } from "../html/escape-html.ts";
+import { sendJson } from "../html/page-responses.ts";
+import { tenantsOf } from "../html/page-tenants.ts";
+
+export interface UiOptions {
+  readonly limits: LimitsSource;
+  readonly multitenancyEnabled: boolean;
+  /** The path prefix that a reverse proxy removes from requests, if it is configured. */
+  readonly baseUrl: string;
+}
+
+const CONTENT_TYPES: Readonly<Record<string, string>> = {
+  ".js": "text/javascript; charset=utf-8",
+  ".css": "text/css; charset=utf-8",
+  ".map": "application/json",
+  ".svg": "image/svg+xml",
+  ".woff2": "font/woff2",
+};
+
+/** The encodings of precompressed assets, best first. */
+const ENCODINGS = [
+  { name: "br", extension: ".br" },
+  { name: "gzip", extension: ".gz" },
+];
+
+/** Serves the UI: one page for all views, its assets, and its configuration. */
+export function registerUiRoutes(app: FastifyInstance, options: UiOptions): void {
+  const loader = new BundleLoader();
+  // All views are directly below the root, so a relative base works behind any proxy.
+  const baseHref = options.baseUrl ? `${options.baseUrl.replace(/\/+$/u, "")}${app.prefix}/` : "./";
+  for (const path of Object.values(VIEW_PATHS)) {
+    app.get(`/${path}`, async (request, reply) => {
+      const withSlash = path === "" ? redirectToSlash(request.url) : undefined;
+      if (withSlash !== undefined) return reply.redirect(withSlash);
+      const { manifest } = await loader.latest();
+      return reply
+        .type("text/html; charset=utf-8")
+        .header("Cache-Control", "no-cache")
+        .header("Content-Security-Policy", CONTENT_SECURITY_POLICY)
+        .header("Referrer-Policy", "same-origin")
+        .header("X-Content-Type-Options", "nosniff")
+        .send(renderUiPage(manifest, escapeHtml(baseHref)));
+    });
+  }
+  app.get<{ Params: { name: string } }>(`/${ASSET_PATH}/:name`, async (request, reply) =>
+    sendAsset(reply, await loader.current(), request.params.name),
+  );
+  app.get("/ui/config", (request, reply) => sendJson(reply, configFor(request, options)));
+}
+
+/**
+ * Returns a redirect target that adds a trailing slash to `url`, or undefined if it has one. Under
+ * a path prefix, relative links break without the slash. The redirect is relative too, because a
+ * proxy may have added a prefix of its own.
+ */
+export function redirectToSlash(url: string): string | undefined {
+  const [path = ""] = url.split("?", 1);
+  if (path.endsWith("/")) return undefined;
+  const folder = path.slice(path.lastIndexOf("/") + 1);
+  return `${folder}/${url.slice(path.length)}`;
+}
+
+function sendAsset(reply: FastifyReply, { files }: Bundle, name: string): FastifyReply {
+  const type = CONTENT_TYPES[extname(name)];
+  if (type === undefined || !files.has(name)) {
+    reply.callNotFound();
+    return reply;
+  }
+  const accepted = acceptedEncodings(reply.request);
+  const encoding = ENCODINGS.find((each) => accepted.includes(each.name) && files.has(name + each.extension));
+  if (encoding) void reply.header("Content-Encoding", encoding.name);
+  return reply
+    .type(type)
+    .header("Cache-Control", "public, max-age=31536000, immutable")
+    .header("Vary", "Accept-Encoding")
+    .header("X-Content-Type-Options", "nosniff")
+    .send(files.get(name + (encoding?.extension ?? "")));
+}
+
+function acceptedEncodings({ headers }: FastifyRequest): string[] {
+  return (headers["accept-encoding"] ?? "")
+    .split(",")
+    .filter((entry) => !/;\s*q=0(?:\.0*)?\s*$/u.test(entry))
+    .map((entry) => entry.replace(/;.*/u, "").trim());
+}
+
+function configFor(request: FastifyRequest, { limits, multitenancyEnabled }: UiOptions): UiConfig {
+  const tenants = tenantsOf(request, multitenancyEnabled);
+  const combined =
+    tenants.length > 0 ? combineQueryLimits(tenants.map((tenant) => limits.limitsFor(tenant))) : undefined;
+  return {
+    multitenancyEnabled,
+    tenant: tenants.join("|"),
+    maxQueryLengthMs: combined?.maxQueryLengthMs ?? 0,
+    maxQueryLookbackMs: combined?.maxQueryLookbackMs ?? 0,
+  };
+}

@@ -1,0 +1,39 @@
+export type View = "services" | "service" | "compare" | "file" | "status";
+
+/** URL parameters to write. An empty or undefined value removes the parameter. */
+export type Params = Readonly<Record<string, string | number | undefined>>;
+
+/** The state of the UI, as read from the URL. docs/ui.md lists the parameters. */
+export interface Address {
+  readonly view: View;
+  readonly params: Readonly<Record<string, string>>;
+  /** Returns a parameter's value, or `fallback` if the parameter is missing or empty. */
+  readonly get: (name: string, fallback?: string) => string;
+}
+
+/** The path of each view, relative to the base path. */
+export const VIEW_PATHS: Readonly<Record<View, string>> = {
+  services: "",
+  service: "service",
+  compare: "compare",
+  file: "file",
+  status: "status",
+};
+
+export function viewAt(path: string): View | undefined {
+  return (Object.keys(VIEW_PATHS) as View[]).find((view) => VIEW_PATHS[view] === path);
+}
+
+export function parseAddress(path: string, search: string): Address {
+  const params = Object.fromEntries(new URLSearchParams(search));
+  return { view: viewAt(path) ?? "services", params, get: (name, fallback = "") => params[name] || fallback };
+}
+
+/** Returns a URL that is relative to the base path. */
+export function formatAddress(view: View, params: Params): string {
+  const search = new URLSearchParams();
+  for (const [name, value = ""] of Object.entries(params)) if (value !== "") search.set(name, String(value));
+  // These characters are legal in a query string, and links are easier to read with them.
+  const query = search.toString().replaceAll(/%(?:3A|2C|2F|40|7E)/gu, decodeURIComponent);
+  return `./${VIEW_PATHS[view]}${query && "?"}${query}`;
+}

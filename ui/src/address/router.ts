@@ -1,0 +1,62 @@
+import { Store, useStore } from "../browser/store.ts";
+import { formatAddress, parseAddress, viewAt, type Address, type Params, type View } from "./address.ts";
+
+export interface NavigateOptions {
+  /** Replaces the current history entry instead of adding one. Use it for typing and sorting. */
+  readonly replace?: boolean;
+}
+
+export const currentAddress = new Store(parseAddress("", ""));
+
+/** Follows the browser's history, and opens links between views without loading the page again. */
+export function startRouter(): void {
+  addEventListener("popstate", readLocation);
+  document.addEventListener("click", followLink);
+  readLocation();
+}
+
+export function useAddress(): Address {
+  return useStore(currentAddress);
+}
+
+/** Returns a link to a view. The link keeps the current time range and drops other parameters. */
+export function linkTo(view: View, params: Params = {}): string {
+  const { get } = currentAddress.value;
+  return formatAddress(view, { from: get("from"), to: get("to"), ...params });
+}
+
+/** Returns a link to the current view, with some parameters changed. */
+export function linkWith(changes: Params): string {
+  const { view, params } = currentAddress.value;
+  return formatAddress(view, { ...params, ...changes });
+}
+
+export function setParams(changes: Params, options?: NavigateOptions): void {
+  navigate(linkWith(changes), options);
+}
+
+export function navigate(link: string, { replace = false }: NavigateOptions = {}): void {
+  const url = new URL(link, document.baseURI);
+  if (url.href === location.href) return;
+  const changesView = url.pathname !== location.pathname;
+  history[replace ? "replaceState" : "pushState"](null, "", url);
+  if (changesView) scrollTo(0, 0);
+  readLocation();
+}
+
+function readLocation(): void {
+  currentAddress.set(parseAddress(relativePath(location), location.search));
+}
+
+function relativePath({ pathname }: { pathname: string }): string {
+  return pathname.slice(new URL(document.baseURI).pathname.length);
+}
+
+function followLink(event: MouseEvent): void {
+  const link = (event.target as Element).closest("a");
+  const isModified = event.metaKey || event.ctrlKey || event.shiftKey || event.altKey;
+  if (!link || link.target || link.download || isModified || event.defaultPrevented) return;
+  if (!link.href.startsWith(document.baseURI) || !viewAt(relativePath(link))) return;
+  event.preventDefault();
+  navigate(link.href);
+}

@@ -1,0 +1,29 @@
+import type { MessageShape, DescService } from "@bufbuild/protobuf";
+import type { QuerierService } from "@hearth/proto/querier/v1";
+
+import { request } from "./http.ts";
+import type { Json, RequestJson } from "./json.ts";
+
+export type Client<Service extends DescService> = <Method extends keyof Service["method"] & string>(
+  method: Method,
+  message: RequestJson<MessageShape<Service["method"][Method]["input"]>>,
+  signal?: AbortSignal,
+) => Promise<Json<MessageShape<Service["method"][Method]["output"]>>>;
+
+export const querier = createClient<typeof QuerierService>("querier.v1.QuerierService");
+
+/**
+ * Returns a function that calls a service's unary methods with Connect's JSON encoding. Import the
+ * service with `import type`, so that the protobuf runtime stays out of the bundle.
+ */
+export function createClient<Service extends DescService>(serviceName: string): Client<Service> {
+  return async (method, message, signal) => {
+    const response = await request(`${serviceName}/${method.charAt(0).toUpperCase()}${method.slice(1)}`, {
+      method: "POST",
+      headers: { "Content-Type": "application/json" },
+      body: JSON.stringify(message),
+      signal: signal ?? null,
+    });
+    return response.json();
+  };
+}

@@ -1,0 +1,41 @@
+import { readPreference, writePreference } from "../browser/preferences.ts";
+import { Store, useStore } from "../browser/store.ts";
+import { chosenTenant, request } from "./http.ts";
+import type { UiConfig } from "./ui-config.ts";
+import { invalidateQueries } from "./use-query.ts";
+
+const config = new Store<UiConfig>({
+  multitenancyEnabled: false,
+  tenant: "",
+  maxQueryLengthMs: 0,
+  maxQueryLookbackMs: 0,
+});
+
+/** Returns the tenant and its limits. They are loaded before any view is shown. */
+export function useConfig(): UiConfig {
+  return useStore(config);
+}
+
+/**
+ * Loads the configuration. The first request names no tenant, which reveals whether a proxy sets
+ * the tenant header. Only if none does, we fall back to the tenant that the user chose last time.
+ */
+export async function loadConfig(): Promise<UiConfig> {
+  config.set(await fetchConfig());
+  const remembered = readPreference("tenant");
+  if (!config.value.tenant && remembered) await chooseTenant(remembered).catch(() => undefined);
+  return config.value;
+}
+
+/** @throws {ApiError} if the server rejects the name. The previous tenant then stays in use. */
+export async function chooseTenant(tenant: string): Promise<void> {
+  const next = await fetchConfig({ "X-Scope-OrgID": tenant });
+  if (chosenTenant.value) invalidateQueries();
+  chosenTenant.set(tenant);
+  writePreference("tenant", tenant);
+  config.set(next);
+}
+
+async function fetchConfig(headers: HeadersInit = {}): Promise<UiConfig> {
+  return (await request("ui/config", { headers })).json();
+}

@@ -1,0 +1,48 @@
+import { Store } from "../browser/store.ts";
+
+/** The tenant from the tenant dialog. It is empty if the server or a proxy decides the tenant. */
+export const chosenTenant = new Store("");
+
+export class ApiError extends Error {
+  override readonly name = "ApiError";
+  /** A Connect error code such as `invalid_argument`, or the HTTP status if a proxy responded. */
+  readonly code: string;
+  /** Identifies the request in the server's log. */
+  readonly requestId: string | undefined;
+
+  constructor(message: string, details: { code: string; requestId?: string | undefined }) {
+    super(message);
+    this.code = details.code;
+    this.requestId = details.requestId;
+  }
+}
+
+/**
+ * Sends a request on behalf of the current tenant.
+ *
+ * @param path - relative to the base path, without a leading slash.
+ * @throws {ApiError} if the server is unreachable or responds with an error.
+ */
+export async function request(path: string, init: RequestInit = {}): Promise<Response> {
+  const headers = new Headers(init.headers);
+  if (chosenTenant.value && !headers.has("X-Scope-OrgID")) headers.set("X-Scope-OrgID", chosenTenant.value);
+  const response = await fetch(path, { ...init, headers }).catch((error: unknown) => {
+    if (init.signal?.aborted) throw error;
+    throw new ApiError("The server could not be reached.", { code: "unavailable" });
+  });
+  if (!response.ok) throw await errorOf(response);
+  return response;
+}
+
+/** Returns the server's URL as the browser sees it, without a trailing slash. */
+export function serverUrl(): string {
+  return document.baseURI.replace(/\/$/u, "");
+}
+
+async function errorOf(response: Response): Promise<ApiError> {
+  const body = (await response.json().catch(() => null)) as { code?: string; message?: string } | null;
+  return new ApiError(body?.message ?? `The server responded with status ${response.status}.`, {
+    code: body?.code ?? String(response.status),
+    requestId: response.headers.get("X-Request-Id") ?? undefined,
+  });
+}

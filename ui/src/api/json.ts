@@ -1,0 +1,22 @@
+/**
+ * The JSON form of a generated protobuf message, as the server sends it. Fields with default values
+ * are omitted. 64-bit integers, bytes (base64) and enums (full value names) are strings.
+ */
+export type Json<Message> = Encoded<Message, string>;
+
+/** The JSON form of a request, in which 64-bit integers may also be numbers. */
+export type RequestJson<Message> = Encoded<Message, string | number>;
+
+type Encoded<T, Int64> = T extends bigint
+  ? Int64
+  : T extends Uint8Array
+    ? string
+    : T extends number
+      ? NumberOrEnum<T>
+      : T extends readonly (infer Item)[]
+        ? readonly Encoded<Item, Int64>[]
+        : T extends object
+          ? { readonly [Field in Exclude<keyof T, `$${string}`>]?: Encoded<T[Field], Int64> | undefined }
+          : T;
+
+type NumberOrEnum<T> = number extends T ? number : string;

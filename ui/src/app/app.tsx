@@ -1,0 +1,82 @@
+import type { ComponentChildren, VNode } from "preact";
+import { useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
+
+import { setParams, useAddress } from "../address/router.ts";
+import { loadConfig, useConfig } from "../api/config.ts";
+import { loadProfileStats } from "../api/profile-stats.ts";
+import { useQuery } from "../api/use-query.ts";
+import { EmptyState, ErrorState, Pane } from "../controls/pane.tsx";
+import { Toasts } from "../controls/toast.tsx";
+import { rangeProblem } from "../time/time-range.ts";
+import { useNow, useRangeText } from "../time/use-time-range.ts";
+import { Header } from "./header.tsx";
+import { TenantRequired } from "./tenant.tsx";
+import { VIEWS } from "./views.ts";
+import "./app.css";
+
+export function App(): VNode {
+  const { view, get } = useAddress();
+  const { tenant } = useConfig();
+  const config = useQuery(["config"], loadConfig);
+  const main = useRef<HTMLElement>(null);
+  const previousView = useRef(view);
+  const title = [get("service"), view !== "service" && VIEWS[view].title, "Hearth"]
+    .filter(Boolean)
+    .join(" – ");
+
+  useLayoutEffect(() => {
+    document.title = title;
+    // If the focused link disappeared with the old view, keyboard users continue in the new one.
+    if (previousView.current !== view && document.activeElement === document.body)
+      main.current?.focus({ preventScroll: true });
+    previousView.current = view;
+  }, [title, view]);
+
+  return (
+    <div class={VIEWS[view].fillsWindow ? "app fills-window" : "app"}>
+      <Header />
+      <main ref={main} class="fill" tabIndex={-1}>
+        <Pane class="fill" query={config}>
+          {() => (tenant || view === "file" ? <CurrentView key={`${view} ${tenant}`} /> : <TenantRequired />)}
+        </Pane>
+      </main>
+      <Toasts />
+    </div>
+  );
+}
+
+function CurrentView(): ComponentChildren {
+  const { component: Content, usesTimeRange } = VIEWS[useAddress().view];
+  const [error, reset] = useErrorBoundary(reportError);
+  if (error) return <ErrorState error={error as Error} onRetry={reset} />;
+  if (!Content) return null;
+  return usesTimeRange ? (
+    <WithTimeRange>
+      <Content />
+    </WithTimeRange>
+  ) : (
+    <Content />
+  );
+}
+
+/** Shows its children once the default time range is known, and only if the range is valid. */
+function WithTimeRange({ children }: { readonly children: ComponentChildren }): VNode {
+  const stats = useQuery(["profile stats"], loadProfileStats);
+  // The server trims ranges that start too far back, so an aging link can still show something.
+  const problem = rangeProblem(useRangeText(), useNow(), { ...useConfig(), maxQueryLookbackMs: 0 });
+  if (!problem)
+    return (
+      <Pane class="fill" query={stats}>
+        {() => children}
+      </Pane>
+    );
+  return (
+    <EmptyState title="This time range cannot be shown">
+      <h1 class="sr">Invalid time range</h1>
+      <p>{problem.message}</p>
+      <button class="button" onClick={() => setParams({ from: "", to: "", window: "" })}>
+        Show recent profiles
+      </button>
+    </EmptyState>
+  );
+}

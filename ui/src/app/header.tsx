@@ -1,0 +1,119 @@
+import type { VNode } from "preact";
+
+import { linkTo, linkWith, useAddress } from "../address/router.ts";
+import { useConfig } from "../api/config.ts";
+import { useProfileStats } from "../api/profile-stats.ts";
+import { invalidateQueries } from "../api/use-query.ts";
+import { useShortcut } from "../browser/shortcuts.ts";
+import { toggleTheme, useTheme } from "../browser/theme.ts";
+import { Icon, IconButton } from "../controls/icon.tsx";
+import { TimePicker } from "../controls/time-picker.tsx";
+import { copyText } from "../controls/toast.tsx";
+import { parseTime, rangeProblem, resolveRange, shiftRange } from "../time/time-range.ts";
+import { advanceNow, setTimeRange, useNow, useRangeText } from "../time/use-time-range.ts";
+import { ShortcutHelp } from "./shortcut-help.tsx";
+import { TenantButton } from "./tenant.tsx";
+import { VIEWS } from "./views.ts";
+
+const TABS = ["services", "compare", "file", "status"] as const;
+
+/** The parameters that give the two sides of a comparison their own times. */
+const SIDE_TIMES = ["afrom", "ato", "bfrom", "bto"];
+
+export function Header(): VNode {
+  const { view, get } = useAddress();
+  const hasProfiles = useProfileStats()?.hasProfiles ?? true;
+  const hasTime = VIEWS[view].usesTimeRange && hasProfiles;
+  const sidesHaveTimes = view === "compare" && SIDE_TIMES.every((name) => get(name));
+  const currentTab = view === "service" ? "services" : view;
+  const compared = { service: get("service"), type: get("type") };
+  return (
+    <header class="top">
+      <a class="brand" href={linkTo("services")} aria-label="Hearth">
+        <span class="hide-phone">Hearth</span>
+      </a>
+      <nav aria-label="Views">
+        {TABS.map((tab) => (
+          <a
+            key={tab}
+            class="tab"
+            href={linkTo(tab, tab === "compare" ? compared : {})}
+            aria-current={tab === currentTab ? "page" : undefined}
+          >
+            {VIEWS[tab].title}
+          </a>
+        ))}
+      </nav>
+      <div class="top-tools">
+        <TenantButton />
+        {hasTime && !sidesHaveTimes && <TimeControl />}
+        {hasTime && <IconButton icon="refresh" label="Refresh" onClick={refresh} />}
+        {hasTime && <CopyLinkButton />}
+      </div>
+      <ShortcutHelp />
+      <IconButton
+        icon="sun"
+        label={`Switch to the ${useTheme() === "dark" ? "light" : "dark"} theme`}
+        onClick={toggleTheme}
+      />
+    </header>
+  );
+}
+
+function TimeControl(): VNode {
+  return (
+    <div class="seg time">
+      <ShiftButton direction={-1} />
+      <TimePicker class="time-range" value={useRangeText()} onChange={setTimeRange} />
+      <ShiftButton direction={1} />
+    </div>
+  );
+}
+
+function ShiftButton({ direction }: { readonly direction: -1 | 1 }): VNode {
+  const text = useRangeText();
+  const nowMs = useNow();
+  const isLater = direction > 0;
+  const shifted = shiftRange(resolveRange(text, nowMs), direction, nowMs);
+  const isDisabled =
+    rangeProblem(shifted, nowMs, useConfig()) !== undefined || (isLater && text.to === "now");
+  const shift = (): void => {
+    if (!isDisabled) setTimeRange(shifted);
+  };
+  useShortcut(isLater ? "]" : "[", shift);
+  return (
+    <IconButton
+      class=""
+      icon={isLater ? "right" : "left"}
+      label={isLater ? "Later" : "Earlier"}
+      disabled={isDisabled}
+      onClick={shift}
+    />
+  );
+}
+
+/** Copies the URL with all times fixed, so that the link shows the same profiles tomorrow. */
+function CopyLinkButton(): VNode {
+  const params: Record<string, string> = { ...useAddress().params, ...useRangeText() };
+  const nowMs = useNow();
+  const copy = (): void => {
+    const times = ["from", "to", ...SIDE_TIMES].map(
+      (name) => [name, parseTime(params[name] ?? "", nowMs) || ""] as const,
+    );
+    copyText(
+      new URL(linkWith(Object.fromEntries(times)), document.baseURI).href,
+      "Copied a link with fixed times",
+    );
+  };
+  return (
+    <button class="button bare" aria-label="Copy link" title="Copy a link with fixed times" onClick={copy}>
+      <Icon name="link" />
+      <span class="hide-medium">Copy link</span>
+    </button>
+  );
+}
+
+function refresh(): void {
+  advanceNow();
+  invalidateQueries();
+}

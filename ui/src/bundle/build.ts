@@ -1,0 +1,77 @@
+import { basename, resolve } from "node:path";
+import { promisify } from "node:util";
+import { brotliCompress, gzip } from "node:zlib";
+
+import { build, stop, type BuildOptions, type Metafile } from "esbuild";
+
+import type { Bundle, Manifest } from "./bundle.ts";
+
+export interface Build extends Bundle {
+  /** The absolute paths of all files that went into the bundle. */
+  readonly inputs: readonly string[];
+}
+
+const ENTRY_POINT = "src/main.tsx";
+
+const OPTIONS = {
+  entryPoints: [ENTRY_POINT],
+  outdir: "dist",
+  entryNames: "[name]-[hash]",
+  loader: { ".woff2": "file", ".svg": "file" },
+  target: ["chrome123", "firefox128", "safari17.5"],
+  format: "esm",
+  charset: "utf8",
+  bundle: true,
+  splitting: true,
+  minify: true,
+  metafile: true,
+  write: false,
+  logLevel: "silent",
+  jsx: "automatic",
+  jsxImportSource: "preact",
+} satisfies BuildOptions;
+
+/**
+ * Builds the UI in memory. Both modes produce the same code. Development builds add source maps,
+ * and skip Brotli because it is slow.
+ */
+export async function buildBundle(packageDir: string, mode: "development" | "package"): Promise<Build> {
+  try {
+    const { outputFiles, metafile } = await build({
+      ...OPTIONS,
+      absWorkingDir: packageDir,
+      sourcemap: mode === "development",
+    });
+    const files = new Map<string, Uint8Array>();
+    for (const { path, contents } of outputFiles) {
+      const name = basename(path);
+      files.set(name, contents);
+      if (!/\.(?:js|css)$/u.test(name)) continue;
+      files.set(`${name}.gz`, await promisify(gzip)(contents, { level: 9 }));
+      if (mode === "package") files.set(`${name}.br`, await promisify(brotliCompress)(contents));
+    }
+    const inputs = Object.keys(metafile.inputs).map((path) => resolve(packageDir, path));
+    return { files, manifest: manifestOf(metafile), inputs };
+  } finally {
+    // Otherwise, esbuild's child process would stay in memory for as long as the server runs.
+    await stop();
+  }
+}
+
+function manifestOf({ outputs }: Metafile): Manifest {
+  const paths = Object.keys(outputs);
+  const entry = paths.find((path) => outputs[path]?.entryPoint === ENTRY_POINT) ?? "";
+  const scripts = new Set([entry]);
+  for (const script of scripts) {
+    for (const { path, kind } of outputs[script]?.imports ?? [])
+      if (kind === "import-statement") scripts.add(path);
+  }
+  const assetNamed = (prefix: string): string =>
+    paths.map((path) => basename(path)).find((name) => name.startsWith(prefix)) ?? "";
+  return {
+    scripts: [...scripts].map((path) => basename(path)),
+    style: basename(outputs[entry]?.cssBundle ?? ""),
+    font: assetNamed("archivo-"),
+    icon: assetNamed("mark-"),
+  };
+}

@@ -1,0 +1,73 @@
+import { existsSync } from "node:fs";
+import { mkdir, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+
+import type { Bundle, Manifest } from "./bundle.ts";
+
+const PACKAGE_DIR = dirname(fileURLToPath(new URL("../../package.json", import.meta.url)));
+const MANIFEST = "manifest.json";
+
+/**
+ * Provides the bundle on first use, so that a server without visitors pays nothing for the UI. A
+ * checkout builds the bundle from `src/`. The container image has no sources, and reads `dist/`.
+ */
+export class BundleLoader {
+  readonly #packageDir: string;
+  #bundle: Bundle | undefined;
+  #loading: Promise<Bundle> | undefined;
+  #inputs: readonly string[] = [];
+  #inputTimes = "";
+
+  constructor(packageDir = PACKAGE_DIR) {
+    this.#packageDir = packageDir;
+  }
+
+  /** Returns the bundle without checking the sources for changes. */
+  async current(): Promise<Bundle> {
+    return this.#bundle ?? this.latest();
+  }
+
+  /** Returns the bundle, and first rebuilds it if a source file has changed. */
+  latest(): Promise<Bundle> {
+    this.#loading ??= this.#load().finally(() => (this.#loading = undefined));
+    return this.#loading;
+  }
+
+  async #load(): Promise<Bundle> {
+    if (this.#bundle && this.#inputTimes === (await modificationTimes(this.#inputs))) return this.#bundle;
+    const hasSources = existsSync(join(this.#packageDir, "src"));
+    this.#bundle = await (hasSources ? this.#build() : readBundle(join(this.#packageDir, "dist")));
+    return this.#bundle;
+  }
+
+  async #build(): Promise<Bundle> {
+    const { buildBundle } = await import("./build.ts");
+    const build = await buildBundle(this.#packageDir, "development");
+    this.#inputs = build.inputs;
+    this.#inputTimes = await modificationTimes(build.inputs);
+    return build;
+  }
+}
+
+/** Builds the UI for the container image, and replaces the contents of `outDir` with it. */
+export async function packageBundle(outDir = join(PACKAGE_DIR, "dist")): Promise<void> {
+  const { buildBundle } = await import("./build.ts");
+  const { files, manifest } = await buildBundle(PACKAGE_DIR, "package");
+  await rm(outDir, { recursive: true, force: true });
+  await mkdir(outDir, { recursive: true });
+  for (const [name, contents] of files) await writeFile(join(outDir, name), contents);
+  await writeFile(join(outDir, MANIFEST), JSON.stringify(manifest));
+}
+
+async function readBundle(dir: string): Promise<Bundle> {
+  const files = new Map<string, Uint8Array>();
+  for (const name of await readdir(dir))
+    if (name !== MANIFEST) files.set(name, await readFile(join(dir, name)));
+  return { files, manifest: JSON.parse(await readFile(join(dir, MANIFEST), "utf8")) as Manifest };
+}
+
+async function modificationTimes(paths: readonly string[]): Promise<string> {
+  const stats = await Promise.all(paths.map((path) => stat(path).catch(() => undefined)));
+  return stats.map((each) => each?.mtimeMs).join();
+}

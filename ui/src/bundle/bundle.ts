@@ -1,0 +1,21 @@
+/** The URL of the assets, relative to the base path. */
+export const ASSET_PATH = "ui/assets";
+
+/** The built UI. */
+export interface Bundle {
+  /**
+   * The assets by file name. Each name contains a hash of the content. Compressed copies have the
+   * additional extension `.gz` or `.br`.
+   */
+  readonly files: ReadonlyMap<string, Uint8Array>;
+  readonly manifest: Manifest;
+}
+
+/** The names of the assets that the page loads at the start. */
+export interface Manifest {
+  /** The entry point, followed by the chunks that it imports statically. */
+  readonly scripts: readonly string[];
+  readonly style: string;
+  readonly font: string;
+  readonly icon: string;
+}

@@ -1,0 +1,38 @@
+import { ASSET_PATH, type Manifest } from "./bundle.ts";
+
+/** Forbids inline scripts and styles, `eval`, framing, and all requests to other origins. */
+export const CONTENT_SECURITY_POLICY = [
+  "default-src 'none'",
+  "script-src 'self'",
+  "style-src 'self'",
+  "font-src 'self'",
+  "img-src 'self'",
+  "connect-src 'self'",
+  "base-uri 'self'",
+  "form-action 'self'",
+  "frame-ancestors 'none'",
+].join("; ");
+
+/**
+ * Renders the HTML page that all views share.
+ *
+ * @param baseHref - the URL of the UI's root, escaped for HTML. It must end with a slash.
+ */
+export function renderUiPage({ scripts, style, font, icon }: Manifest, baseHref: string): string {
+  const [entry, ...chunks] = scripts;
+  return `<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<base href="${baseHref}">
+<title>Hearth</title>
+<link rel="icon" href="${ASSET_PATH}/${icon}">
+<link rel="preload" href="${ASSET_PATH}/${font}" as="font" type="font/woff2" crossorigin>
+<link rel="stylesheet" href="${ASSET_PATH}/${style}">
+<script type="module" src="${ASSET_PATH}/${entry}"></script>
+${chunks.map((chunk) => `<link rel="modulepreload" href="${ASSET_PATH}/${chunk}">\n`).join("")}</head>
+<body><noscript>Hearth needs JavaScript to show profiles.</noscript></body>
+</html>
+`;
+}

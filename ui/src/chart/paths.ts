@@ -1,0 +1,49 @@
+export interface Run {
+  readonly start: number;
+  /** The index after the run's last element. */
+  readonly end: number;
+}
+
+/** Finds the runs of consecutive values that pass a test. */
+export function runsOf(values: readonly number[], test: (value: number) => boolean): Run[] {
+  const runs: { start: number; end: number }[] = [];
+  values.forEach((value, index) => {
+    if (!test(value)) return;
+    const last = runs.at(-1);
+    if (last?.end === index) last.end++;
+    else runs.push({ start: index, end: index + 1 });
+  });
+  return runs;
+}
+
+/** Returns the largest value, ignoring NaN. The result is at least 0. */
+export function maxOf(values: readonly number[]): number {
+  return values.reduce((max, value) => (value > max ? value : max), 0);
+}
+
+/**
+ * Returns an SVG path through the values, with gaps at NaN. Each value takes one unit on the x
+ * axis. The y axis runs from 0 (the value `top`) to 100 (the value 0).
+ */
+export function linePath(values: readonly number[], top: number): string {
+  return runsOf(values, Number.isFinite)
+    .map((run) => `M${pointsOf(values, run, top).join(" ")}`)
+    .join("");
+}
+
+/** Returns an SVG path around the area between `base` and the line of {@link linePath}. */
+export function areaPath(values: readonly number[], top: number, base: readonly number[] = []): string {
+  return runsOf(values, Number.isFinite)
+    .map((run) => `M${[...pointsOf(values, run, top), ...pointsOf(base, run, top).reverse()].join(" ")}Z`)
+    .join("");
+}
+
+/** Extends the line to both edges of the run, so that even a single value is visible. */
+function pointsOf(values: readonly number[], { start, end }: Run, top: number): string[] {
+  const point = (x: number, index: number): string =>
+    `${x},${(100 - ((values[index] || 0) / top) * 100).toFixed(1)}`;
+  const centers = Array.from({ length: end - start }, (_, offset) =>
+    point(start + offset + 0.5, start + offset),
+  );
+  return [point(start, start), ...centers, point(end, end - 1)];
+}

@@ -1,0 +1,54 @@
+import type { VNode } from "preact";
+import { useRef } from "preact/hooks";
+
+import { formatFilters, parseFilters, removeFilter, type Filter } from "../selection/filters.ts";
+import { FilterMenu, type FilterMenuProps } from "./filter-menu.tsx";
+import { Icon, IconButton } from "./icon.tsx";
+import { MenuButton } from "./menu.tsx";
+
+const OPERATOR_WORDS = { "=": "is", "!=": "is not", "=~": "matches", "!~": "does not match" } as const;
+
+/** Shows filters as removable chips, followed by a button for adding and editing filters. */
+export function FilterChips(props: FilterMenuProps): VNode {
+  const ref = useRef<HTMLDivElement>(null);
+  const { filters, error } = parseFilters(props.value);
+  const remove = (filter: Filter): void => {
+    // The chip is about to disappear, and would take the keyboard focus with it.
+    ref.current?.querySelector<HTMLElement>("[aria-haspopup]")?.focus();
+    props.onChange(formatFilters(removeFilter(filters, filter)));
+  };
+  return (
+    <div ref={ref} class="chips">
+      {filters.map((filter) => (
+        <span class="chip">
+          <span class="cut" title={formatFilters([filter])}>
+            {filter.name} {OPERATOR_WORDS[filter.operator]} <b>{filter.value || "empty"}</b>
+          </span>
+          <IconButton
+            class=""
+            icon="close"
+            label={`Remove the ${filter.name} filter`}
+            onClick={() => remove(filter)}
+          />
+        </span>
+      ))}
+      <MenuButton
+        label="Filter by label"
+        hasFields
+        class={error ? "button bad" : "button bare"}
+        button={
+          error ? (
+            "Fix the filter"
+          ) : (
+            <>
+              <Icon name="plus" />
+              Filter
+            </>
+          )
+        }
+      >
+        <FilterMenu {...props} />
+      </MenuButton>
+    </div>
+  );
+}

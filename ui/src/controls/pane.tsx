@@ -1,0 +1,60 @@
+import type { ComponentChildren, VNode } from "preact";
+
+import { ApiError } from "../api/http.ts";
+import type { Query } from "../api/use-query.ts";
+
+export interface PaneProps<T> {
+  readonly query: Query<T>;
+  readonly class?: string;
+  readonly children: (data: T) => ComponentChildren;
+}
+
+/** Shows a query's result or error. During a reload, the old result stays under a loading line. */
+export function Pane<T>({ query, class: className, children }: PaneProps<T>): VNode {
+  const { data, error, isLoading, retry } = query;
+  return (
+    <div class={className} aria-busy={isLoading}>
+      {error ? <ErrorState error={error} onRetry={retry} /> : data !== undefined && children(data)}
+    </div>
+  );
+}
+
+/** Explains why there is nothing to show. The children should offer a way out. */
+export function EmptyState({
+  title,
+  children,
+}: {
+  readonly title: string;
+  readonly children?: ComponentChildren;
+}): VNode {
+  return (
+    <div class="state">
+      <h2>{title}</h2>
+      {children}
+    </div>
+  );
+}
+
+export function ErrorState({
+  error,
+  onRetry,
+}: {
+  readonly error: Error;
+  readonly onRetry: () => void;
+}): VNode {
+  return (
+    <div class="state" role="alert">
+      <h2>This could not be loaded</h2>
+      <p>{error.message}</p>
+      {error instanceof ApiError && (
+        <p class="quiet">
+          Code: {error.code}
+          {error.requestId && ` · Request ID: ${error.requestId}`}
+        </p>
+      )}
+      <button class="button" onClick={onRetry}>
+        Try again
+      </button>
+    </div>
+  );
+}

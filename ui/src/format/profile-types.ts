@@ -1,0 +1,83 @@
+import { isGauge as isGaugeType } from "@hearth/analysis";
+
+import { formatBytes, formatCount, formatNanos, formatNumber, type Format } from "./numbers.ts";
+
+export const CPU_TYPE_ID = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
+
+/**
+ * Describes how to show a profile type. A *total* is a sum of sample values, as in a flame graph. A
+ * *level* is the height of a chart: the total per second, or for a gauge the mean per instance.
+ */
+export interface ProfileType {
+  readonly id: string;
+  readonly name: string;
+  /** Whether each profile is a snapshot, such as the live heap, instead of covering a period. */
+  readonly isGauge: boolean;
+  readonly formatTotal: Format;
+  /** Formats a level, given in the sample's unit. For CPU, 2e9 becomes "2.00 cores". */
+  readonly formatLevel: Format;
+  /** Formats a level without the word in `levelUnit`, for axes and table columns. */
+  readonly formatShortLevel: Format;
+  /** "cores" or "threads" if the type measures time, and otherwise empty. */
+  readonly levelUnit: string;
+}
+
+/** Display names in menu order. Each pattern is matched against `name:sample type`. */
+const NAMES: readonly (readonly [RegExp, string])[] = [
+  [/^process_cpu:cpu$/u, "CPU"],
+  [/:cpu$/u, "CPU"],
+  [/:wall$/u, "Wall time"],
+  [/:alloc_(?:space|size|in_new_tlab_bytes)$/u, "Allocated bytes"],
+  [/:alloc_(?:objects|samples|in_new_tlab_objects)$/u, "Allocated objects"],
+  [/:inuse_space$/u, "Live heap"],
+  [/:(?:inuse_objects|live)$/u, "Live objects"],
+  [/:goroutines?$/u, "Goroutines"],
+  [/^mutex:delay$/u, "Lock wait time"],
+  [/^mutex:contentions$/u, "Lock contentions"],
+  [/^block:delay$/u, "Blocked time"],
+  [/^block:contentions$/u, "Blocking events"],
+  [/^process_cpu:samples$/u, "CPU samples"],
+];
+
+const NANOS_PER_UNIT = new Map([
+  ["nanoseconds", 1],
+  ["microseconds", 1e3],
+  ["milliseconds", 1e6],
+  ["seconds", 1e9],
+]);
+
+export function profileType(id: string): ProfileType {
+  const [group = "", sampleType = "", unit = ""] = id.split(":");
+  const name = NAMES[rankOf(id)]?.[1] ?? [...new Set([group, sampleType])].join(" ").replaceAll("_", " ");
+  const isGauge = isGaugeType(id);
+  const formatTotal = formatterFor(unit);
+  const nanos = isGauge ? undefined : NANOS_PER_UNIT.get(unit);
+  const levelUnit = nanos ? (name === "CPU" ? "cores" : "threads") : "";
+  const formatShortLevel: Format = (level) =>
+    nanos ? formatNumber((level * nanos) / 1e9) : formatTotal(level) + (isGauge ? "" : "/s");
+  const formatLevel: Format = (level) => `${formatShortLevel(level)} ${levelUnit}`.trimEnd();
+  return { id, name, isGauge, formatTotal, formatLevel, formatShortLevel, levelUnit };
+}
+
+/** Returns the format for totals in a pprof unit, such as `bytes`. */
+export function formatterFor(unit: string): Format {
+  const nanos = NANOS_PER_UNIT.get(unit);
+  if (nanos) return (value) => formatNanos(value * nanos);
+  return unit === "bytes" ? formatBytes : formatCount;
+}
+
+/** Removes duplicates, and puts the most commonly used types first. */
+export function sortTypeIds(ids: Iterable<string>): string[] {
+  return [...new Set(ids)].sort((a, b) => rankOf(a) - rankOf(b) || a.localeCompare(b));
+}
+
+/** Returns the value of the `type` parameter. Links omit the default type. */
+export function typeParam(id: string): string {
+  return id === CPU_TYPE_ID ? "" : id;
+}
+
+function rankOf(id: string): number {
+  const key = id.split(":", 2).join(":");
+  const index = NAMES.findIndex(([pattern]) => pattern.test(key));
+  return index < 0 ? NAMES.length : index;
+}

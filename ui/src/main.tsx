@@ -1,0 +1,16 @@
+// Shared styles come first, so that the styles of components can override them.
+import "./styles/tokens.css";
+import "./styles/base.css";
+import "./controls/controls.css";
+
+import { render } from "preact";
+
+import { startRouter } from "./address/router.ts";
+import { App } from "./app/app.tsx";
+import { startTheme } from "./browser/theme.ts";
+import { advanceNowBetweenViews } from "./time/use-time-range.ts";
+
+startTheme();
+startRouter();
+advanceNowBetweenViews();
+render(<App />, document.body);

@@ -1,0 +1,25 @@
+import type { TimeRange } from "../time/time-range.ts";
+import { equals, formatFilters, type Filter } from "./filters.ts";
+
+/** Identifies the profiles that a view shows. */
+export interface Selection extends TimeRange {
+  readonly typeId: string;
+  /** A label selector with braces, such as `{service_name="checkout",region="eu"}`. */
+  readonly selector: string;
+}
+
+export interface SelectionFields {
+  readonly profileTypeID: string;
+  readonly labelSelector: string;
+  readonly start: number;
+  readonly end: number;
+}
+
+export function selectorOf(service: string, filters: readonly Filter[] = []): string {
+  return `{${formatFilters([equals("service_name", service), ...filters])}}`;
+}
+
+/** Converts a selection to the fields of a querier.v1 request, whose range includes both ends. */
+export function selectionFields({ typeId, selector, fromMs, toMs }: Selection): SelectionFields {
+  return { profileTypeID: typeId, labelSelector: selector, start: fromMs, end: toMs - 1 };
+}

@@ -1,0 +1,2 @@
+// Components import their style sheets, and esbuild collects them into one file.
+declare module "*.css";

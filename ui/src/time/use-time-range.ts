@@ -1,0 +1,48 @@
+import { currentAddress, setParams, useAddress } from "../address/router.ts";
+import { useConfig } from "../api/config.ts";
+import { useProfileStats } from "../api/profile-stats.ts";
+import { nowMs } from "../browser/clock.ts";
+import { Store, useStore } from "../browser/store.ts";
+import { defaultFrom, resolveRange, type RangeText, type TimeRange } from "./time-range.ts";
+
+/** When the user opens another view, `now` moves to the present if it is older than this. */
+const MAX_NOW_AGE_MS = 60_000;
+
+/**
+ * The meaning of `now` in time ranges. It stands still while the user explores, so that all panes
+ * show the same profiles and numbers do not change with every click.
+ */
+const pinnedNowMs = new Store(nowMs());
+
+export function useNow(): number {
+  return useStore(pinnedNowMs);
+}
+
+export function advanceNow(): void {
+  pinnedNowMs.set(nowMs());
+}
+
+export function advanceNowBetweenViews(): void {
+  let { view } = currentAddress.value;
+  currentAddress.subscribe(() => {
+    if (view !== currentAddress.value.view && nowMs() - pinnedNowMs.value > MAX_NOW_AGE_MS) advanceNow();
+    view = currentAddress.value.view;
+  });
+}
+
+/** Returns the `from` and `to` parameters, with defaults filled in. */
+export function useRangeText(): RangeText {
+  const { get } = useAddress();
+  const from = defaultFrom(useProfileStats()?.oldestMs ?? 0, useNow(), useConfig());
+  return { from: get("from", from), to: get("to", "now") };
+}
+
+/** Returns the page's time range. Views that use the range are shown only if it is valid. */
+export function useTimeRange(): TimeRange {
+  return resolveRange(useRangeText(), useNow());
+}
+
+export function setTimeRange({ from, to }: RangeText): void {
+  if (to === "now") advanceNow();
+  setParams({ from, to: to === "now" ? "" : to, window: "" });
+}

@@ -57,6 +57,8 @@ export function rpcRoutes(options: RpcRoutesOptions): (app: FastifyInstance) => 
     app.addHook("onRequest", (request, reply, done) => {
       const handler = handlers.get(request.routeOptions.url ?? "");
       if (handler === undefined) return done();
+      // The UI shows this ID with an error, so that operators can find the request in the log.
+      if (request.headers.origin !== undefined) reply.raw.setHeader("X-Request-Id", request.id);
       if (refuse(request, reply, handler)) return;
       if (handler.method.methodKind !== "unary" || !isShortCall(request.raw)) return done();
       void answerShortCall(handler, { request, reply, contextValues: contextOf(request) }, done);

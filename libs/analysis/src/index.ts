@@ -50,3 +50,4 @@ export {
   type TimeGrid,
   type Usage,
 } from "./usage/usage.ts";
+export { VERSION_LABELS } from "./usage/version-labels.ts";

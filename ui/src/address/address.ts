@@ -26,7 +26,8 @@ export function viewAt(path: string): View | undefined {
 
 export function parseAddress(path: string, search: string): Address {
   const params = Object.fromEntries(new URLSearchParams(search));
-  return { view: viewAt(path) ?? "services", params, get: (name, fallback = "") => params[name] || fallback };
+  const view = path === VIEW_PATHS.service && !params["service"] ? undefined : viewAt(path);
+  return { view: view ?? "services", params, get: (name, fallback = "") => params[name] || fallback };
 }
 
 /** Returns a URL that is relative to the base path. */

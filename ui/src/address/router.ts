@@ -1,5 +1,6 @@
 import { Store, useStore } from "../browser/store.ts";
 import { formatAddress, parseAddress, viewAt, type Address, type Params, type View } from "./address.ts";
+import { translatePyroscopeLink } from "./pyroscope-links.ts";
 
 export interface NavigateOptions {
   /** Replaces the current history entry instead of adding one. Use it for typing and sorting. */
@@ -12,6 +13,9 @@ export const currentAddress = new Store(parseAddress("", ""));
 export function startRouter(): void {
   addEventListener("popstate", readLocation);
   document.addEventListener("click", followLink);
+  const path = relativePath(location);
+  const translated = translatePyroscopeLink(path, parseAddress(path, location.search));
+  if (translated) history.replaceState(null, "", translated);
   readLocation();
 }
 

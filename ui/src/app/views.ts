@@ -1,6 +1,8 @@
 import type { ComponentType } from "preact";
 
 import type { View } from "../address/address.ts";
+import { ServiceView } from "../service/service-view.tsx";
+import { ServicesView } from "../services/services-view.tsx";
 
 export interface ViewDefinition {
   readonly title: string;
@@ -11,8 +13,8 @@ export interface ViewDefinition {
 }
 
 export const VIEWS: Readonly<Record<View, ViewDefinition>> = {
-  services: { title: "Services", usesTimeRange: true, fillsWindow: false },
-  service: { title: "Service", usesTimeRange: true, fillsWindow: true },
+  services: { title: "Services", component: ServicesView, usesTimeRange: true, fillsWindow: false },
+  service: { title: "Service", component: ServiceView, usesTimeRange: true, fillsWindow: true },
 
   compare: { title: "Compare", usesTimeRange: true, fillsWindow: true },
 

@@ -1,11 +1,12 @@
-import type { TimeRange } from "../time/time-range.ts";
 import { equals, formatFilters, type Filter } from "./filters.ts";
 
 /** Identifies the profiles that a view shows. */
-export interface Selection extends TimeRange {
+export interface Selection {
   readonly typeId: string;
   /** A label selector with braces, such as `{service_name="checkout",region="eu"}`. */
   readonly selector: string;
+  readonly fromMs: number;
+  readonly toMs: number;
 }
 
 export interface SelectionFields {

@@ -5,6 +5,7 @@ import {
   ASSET_PATH,
   BundleLoader,
   CONTENT_SECURITY_POLICY,
+  PYROSCOPE_PATHS,
   renderUiPage,
   VIEW_PATHS,
   type Bundle,
@@ -42,7 +43,7 @@ export function registerUiRoutes(app: FastifyInstance, options: UiOptions): void
   const loader = new BundleLoader();
   // All views are directly below the root, so a relative base works behind any proxy.
   const baseHref = options.baseUrl ? `${options.baseUrl.replace(/\/+$/u, "")}${app.prefix}/` : "./";
-  for (const path of Object.values(VIEW_PATHS)) {
+  for (const path of [...Object.values(VIEW_PATHS), ...PYROSCOPE_PATHS]) {
     app.get(`/${path}`, async (request, reply) => {
       const withSlash = path === "" ? redirectToSlash(request.url) : undefined;
       if (withSlash !== undefined) return reply.redirect(withSlash);

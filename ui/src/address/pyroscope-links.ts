@@ -1,0 +1,44 @@
+import { formatFilters, parseFilters } from "../selection/filters.ts";
+import { formatAddress, type Address } from "./address.ts";
+
+/** The paths of Pyroscope's own pages, which bookmarks and dashboards may still link to. */
+export const PYROSCOPE_PATHS: readonly string[] = ["explore", "comparison", "comparison-diff"];
+
+/** Returns our equivalent of a link to Pyroscope's UI, or undefined for any other link. */
+export function translatePyroscopeLink(path: string, { get }: Address): string | undefined {
+  if (!PYROSCOPE_PATHS.includes(path) && !(path === "" && get("query"))) return undefined;
+  const time = { from: timeOf(get("from")), to: timeOf(get("until", get("to"))) };
+  if (!path.startsWith("comparison")) {
+    const { service, type, filters } = splitQuery(get("query"));
+    return service
+      ? formatAddress("service", { service, type, q: filters, by: get("groupBy"), ...time })
+      : formatAddress("services", { type, ...time });
+  }
+  const left = splitQuery(get("leftQuery", get("query")));
+  return formatAddress("compare", {
+    service: left.service,
+    type: left.type,
+    a: left.filters,
+    b: splitQuery(get("rightQuery", get("query"))).filters,
+    afrom: timeOf(get("leftFrom")),
+    ato: timeOf(get("leftUntil")),
+    bfrom: timeOf(get("rightFrom")),
+    bto: timeOf(get("rightUntil")),
+    ...time,
+  });
+}
+
+/** Splits a query of the form `type{service_name="checkout",region="eu"}`. */
+function splitQuery(query: string): { service: string; type: string; filters: string } {
+  const [, type = "", matchers = ""] = /^([^{]*)(?:\{(.*)\})?$/su.exec(query.trim()) ?? [];
+  const { filters, error } = parseFilters(matchers);
+  const service = filters.find(({ name, operator }) => name === "service_name" && operator === "=");
+  // Text that we cannot parse is passed on, so that the view reports the error.
+  const rest = error ? matchers : formatFilters(filters.filter((filter) => filter !== service));
+  return { service: service?.value ?? "", type, filters: rest };
+}
+
+/** Pyroscope also accepts Unix times in microseconds and nanoseconds. */
+function timeOf(text: string): string {
+  return /^\d{14,}$/u.test(text) ? text.slice(0, 13) : text;
+}

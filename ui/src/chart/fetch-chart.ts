@@ -1,0 +1,77 @@
+import type { TimeGrid } from "@hearth/analysis";
+
+import { querier } from "../api/client.ts";
+import { profileType } from "../format/profile-types.ts";
+import { selectionFields, type Selection } from "../selection/selection.ts";
+import { gridFor } from "./grid.ts";
+import {
+  colorByName,
+  dropIncompleteSteps,
+  remainderOf,
+  spreadSparse,
+  type ChartData,
+  type NamedLevels,
+} from "./series.ts";
+
+const MAX_SERIES = 7;
+
+/** The name that is shown for profiles that lack a label. */
+export const NO_VALUE = "(not set)";
+
+export interface ChartRequest {
+  readonly selection: Selection;
+  /** The label that splits the chart, or "" for a single series. */
+  readonly splitBy: string;
+  readonly intervalMs: number;
+  readonly nowMs: number;
+}
+
+export async function fetchChart(
+  { selection, splitBy, intervalMs, nowMs }: ChartRequest,
+  signal: AbortSignal,
+): Promise<ChartData> {
+  const { name, isGauge } = profileType(selection.typeId);
+  const grid = gridFor(selection, intervalMs);
+  const [[whole], parts] = await Promise.all([
+    fetchLevels(selection, grid, [], signal),
+    splitBy ? fetchLevels(selection, grid, [splitBy], signal) : [],
+  ]);
+  const overall = whole?.levels ?? emptyLevels(grid);
+  const series = colorByName(splitBy ? parts.slice(0, MAX_SERIES) : [{ name, levels: overall }]);
+  if (parts.length > MAX_SERIES && !isGauge) series.push(remainderOf(overall, series));
+  // A profile carries the time at which it began, and arrives one interval later.
+  return dropIncompleteSteps({ grid, series, overall }, Math.min(selection.toMs, nowMs - intervalMs));
+}
+
+/** Returns the largest series first, and one more than fits, to reveal whether there are others. */
+async function fetchLevels(
+  selection: Selection,
+  grid: TimeGrid,
+  groupBy: readonly string[],
+  signal: AbortSignal,
+): Promise<NamedLevels[]> {
+  const { isGauge } = profileType(selection.typeId);
+  const { startMs, stepMs, stepCount } = grid;
+  // SelectSeries identifies each step by its last millisecond.
+  const start = startMs + stepMs - 1;
+  const request = {
+    ...selectionFields(selection),
+    start,
+    end: start + (stepCount - 1) * stepMs,
+    step: stepMs / 1000,
+    groupBy,
+    limit: MAX_SERIES + 1,
+    aggregation: `TIME_SERIES_AGGREGATION_TYPE_${isGauge ? "AVERAGE" : "SUM"}`,
+  };
+  const { series = [] } = await querier("selectSeries", request, signal);
+  return series.map(({ labels, points = [] }) => {
+    const levels = emptyLevels(grid);
+    for (const { timestamp, value = 0 } of points)
+      levels[Math.round((Number(timestamp) - start) / stepMs)] = isGauge ? value : value / request.step;
+    return { name: labels?.[0]?.value ?? NO_VALUE, levels: spreadSparse(levels, isGauge) };
+  });
+}
+
+function emptyLevels({ stepCount }: TimeGrid): number[] {
+  return Array<number>(stepCount).fill(NaN);
+}

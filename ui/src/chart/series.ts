@@ -1,0 +1,92 @@
+import type { TimeGrid } from "@hearth/analysis";
+
+import { compareNames } from "../format/names.ts";
+import { runsOf, type Run } from "./paths.ts";
+
+export interface NamedLevels {
+  readonly name: string;
+  /** The level in each step, or NaN if the step has no profiles. */
+  readonly levels: readonly number[];
+}
+
+export interface Series extends NamedLevels {
+  readonly color: string;
+}
+
+export interface ChartData {
+  readonly grid: TimeGrid;
+  readonly series: readonly Series[];
+  /** The level of all series together. For a gauge, this is the mean per instance. */
+  readonly overall: readonly number[];
+}
+
+export interface Layer extends Series {
+  /** The upper edge of the layer below. */
+  readonly base: readonly number[];
+}
+
+/**
+ * Fills the steps between profiles that are usually several steps apart. Each profile then counts
+ * for the time since the previous one. Pauses of more than twice the usual distance stay empty.
+ */
+export function spreadSparse(levels: readonly number[], isGauge: boolean): number[] {
+  const filled = levels.flatMap((level, step) => (Number.isNaN(level) ? [] : step));
+  const distances = filled.slice(1).map((step, index) => step - filled[index]!);
+  const usual = distances.toSorted((a, b) => a - b)[Math.floor(distances.length * 0.7)] ?? 1;
+  const spread = [...levels];
+  if (filled.length < 4 || usual < 2) return spread;
+  filled.forEach((step, index) => {
+    const distance = distances[index - 1] ?? usual;
+    const width = distance > 2 * usual ? usual : distance;
+    spread.fill(levels[step]! / (isGauge ? 1 : width), Math.max(0, step + 1 - width), step + 1);
+  });
+  return spread;
+}
+
+/** Assigns colors in order of name, so that a series keeps its color when its size changes. */
+export function colorByName(series: readonly NamedLevels[]): Series[] {
+  return series
+    .toSorted((a, b) => compareNames(a.name, b.name))
+    .map((each, index) => ({ ...each, color: `var(--series-${index})` }));
+}
+
+/** Returns the part of the overall level that the given series do not account for. */
+export function remainderOf(overall: readonly number[], series: readonly NamedLevels[]): Series {
+  const levels = overall.map((total, step) =>
+    Math.max(
+      0,
+      series.reduce((rest, each) => rest - (each.levels[step] || 0), total),
+    ),
+  );
+  return { name: "All others", color: "var(--edge)", levels };
+}
+
+/**
+ * Removes the steps that end after `completeMs`, because they would look like a drop. If only those
+ * steps have profiles, as on a new server, they are kept.
+ */
+export function dropIncompleteSteps(chart: ChartData, completeMs: number): ChartData {
+  const { grid, series } = chart;
+  const overall = chart.overall.slice(0, Math.max(0, Math.floor((completeMs - grid.startMs) / grid.stepMs)));
+  if (overall.every(Number.isNaN)) return chart;
+  const stepCount = overall.length;
+  return {
+    grid: { ...grid, stepCount },
+    series: series.map((each) => ({ ...each, levels: each.levels.slice(0, stepCount) })),
+    overall,
+  };
+}
+
+/** Puts each series on top of the previous one. Steps without any profile stay NaN. */
+export function stack({ series, overall }: ChartData): Layer[] {
+  let top = overall.map((level): number => (Number.isNaN(level) ? NaN : 0));
+  return series.map((each) => {
+    const base = top;
+    top = base.map((level, step) => level + (each.levels[step] || 0));
+    return { ...each, base, levels: top };
+  });
+}
+
+export function gapsOf({ overall }: ChartData): Run[] {
+  return runsOf(overall, Number.isNaN);
+}

@@ -1,0 +1,128 @@
+import type { VNode } from "preact";
+import { useRef } from "preact/hooks";
+
+import { useSize } from "../browser/layout.ts";
+import { Store, useStore } from "../browser/store.ts";
+import { Tooltip } from "../controls/tooltip.tsx";
+import type { ProfileType } from "../format/profile-types.ts";
+import { formatRange } from "../format/times.ts";
+import type { TimeRange } from "../time/time-range.ts";
+import { useNow } from "../time/use-time-range.ts";
+import { Band, Gaps, Markers, TimeAxis, type Marker } from "./annotations.tsx";
+import { rangeOfSteps } from "./grid.ts";
+import { areaPath, linePath, maxOf } from "./paths.ts";
+import { stack, type ChartData, type Layer, type Series } from "./series.ts";
+import { trimZeros, valueTicks } from "./ticks.ts";
+import { useBrush } from "./use-brush.ts";
+import "./time-chart.css";
+
+export interface TimeChartProps {
+  readonly chart: ChartData;
+  readonly type: ProfileType;
+  readonly markers: readonly Marker[];
+  readonly window: TimeRange | undefined;
+  readonly onSelect: (window: TimeRange | undefined) => void;
+}
+
+/** The name of the series whose legend entry is under the pointer. */
+export const pointedSeries = new Store("");
+
+/** Draws levels over time. Rates are stacked. Gauges do not add up, so they are drawn as lines. */
+export function TimeChart({ chart, type, markers, window, onSelect }: TimeChartProps): VNode {
+  const { grid } = chart;
+  const ref = useRef<HTMLDivElement>(null);
+  const { width } = useSize(ref);
+  const { cursor, handlers } = useBrush(grid, onSelect);
+  const layers = type.isGauge ? chart.series : stack(chart);
+  const max = maxOf(layers.flatMap(({ levels }) => levels));
+  const top = max * 1.06 || 1;
+  const ticks = (max > 0 ? valueTicks(top) : []).map((value) => ({
+    value,
+    label: trimZeros(type.formatShortLevel(value)),
+  }));
+  const step = cursor?.step ?? grid.stepCount - 1;
+  const pointed = rangeOfSteps(grid, cursor?.anchor ?? step, step);
+  const pointedText = formatRange(pointed, useNow());
+  const isSelecting = cursor?.anchor !== undefined;
+  const selected = isSelecting ? pointed : window;
+  return (
+    <div
+      ref={ref}
+      class="chart"
+      style={{ marginLeft: `${maxOf(ticks.map(({ label }) => label.length)) + 1.5}ch` }}
+      tabIndex={0}
+      role="slider"
+      aria-label={`${type.name} over time. To select a window, use Shift with the arrow keys, then press Enter.`}
+      aria-valuemax={grid.stepCount - 1}
+      aria-valuenow={step}
+      aria-valuetext={`${pointedText}: ${isSelecting ? "selected" : type.formatLevel(chart.overall[step] ?? NaN)}`}
+      {...handlers}
+    >
+      {ticks.map(({ value, label }) => (
+        <div class="chart-gridline" style={{ bottom: `${(value / top) * 100}%` }}>
+          <span>{label}</span>
+        </div>
+      ))}
+      <Layers layers={layers} top={top} stepCount={grid.stepCount} />
+      {selected && (
+        <div class="chart-mask">
+          <Band class="chart-window" grid={grid} range={selected} />
+        </div>
+      )}
+      <Gaps chart={chart} width={width} />
+      <TimeAxis chart={chart} width={width} />
+      <Markers chart={chart} width={width} markers={markers} />
+      {cursor && !isSelecting && <Band class="chart-cursor" grid={grid} range={pointed} />}
+      {cursor && (
+        <Tooltip at={cursor.at}>
+          <b>{pointedText}</b>
+          {!isSelecting && <StepValues chart={chart} type={type} step={step} />}
+        </Tooltip>
+      )}
+    </div>
+  );
+}
+
+interface LayersProps {
+  readonly layers: readonly (Series | Layer)[];
+  readonly top: number;
+  readonly stepCount: number;
+}
+
+function Layers({ layers, top, stepCount }: LayersProps): VNode {
+  const pointed = useStore(pointedSeries);
+  const hasPointed = layers.some(({ name }) => name === pointed);
+  // Lower layers are drawn last, so that an empty layer does not cover the line below it.
+  return (
+    <svg viewBox={`0 0 ${stepCount} 100`} preserveAspectRatio="none" aria-hidden="true">
+      {layers.toReversed().map((layer) => (
+        <g style={{ color: layer.color }} opacity={hasPointed && layer.name !== pointed ? 0.25 : 1}>
+          {"base" in layer && <path class="chart-area" d={areaPath(layer.levels, top, layer.base)} />}
+          <path class="chart-line" d={linePath(layer.levels, top)} />
+        </g>
+      ))}
+    </svg>
+  );
+}
+
+function StepValues({
+  chart,
+  type,
+  step,
+}: Pick<TimeChartProps, "chart" | "type"> & { readonly step: number }): VNode {
+  const rows = chart.series.filter(({ levels }) => Number.isFinite(levels[step])).reverse();
+  if (rows.length === 0) return <p>No profiles</p>;
+  if (rows.length > 1)
+    rows.push({ name: type.isGauge ? "Mean per instance" : "Total", color: "none", levels: chart.overall });
+  return (
+    <div class="chart-values">
+      {rows.map(({ name, color, levels }) => (
+        <>
+          <i class="swatch" style={{ background: color }} />
+          <span class="cut">{name}</span>
+          <b class="num">{type.formatLevel(levels[step] ?? NaN)}</b>
+        </>
+      ))}
+    </div>
+  );
+}

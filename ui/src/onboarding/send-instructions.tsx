@@ -1,0 +1,37 @@
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+
+import { useConfig } from "../api/config.ts";
+import { serverUrl } from "../api/http.ts";
+import { Icon } from "../controls/icon.tsx";
+import { copyText } from "../controls/toast.tsx";
+import { snippetsFor } from "./snippets.ts";
+import "./send-instructions.css";
+
+/** Shows five ways to send profiles, with this server's URL and the tenant filled in. */
+export function SendInstructions(): VNode {
+  const { multitenancyEnabled, tenant } = useConfig();
+  const [chosen, setChosen] = useState(0);
+  // A query may name several tenants, but a push names exactly one.
+  const snippets = snippetsFor(serverUrl(), multitenancyEnabled ? tenant.replace(/\|.*/u, "") : "");
+  const { code, hint } = snippets[chosen]!;
+  return (
+    <div class="send">
+      <div class="seg">
+        {snippets.map(({ name }, index) => (
+          <button key={name} aria-pressed={index === chosen} onClick={() => setChosen(index)}>
+            {name}
+          </button>
+        ))}
+      </div>
+      <button class="button" onClick={() => copyText(code)}>
+        <Icon name="copy" />
+        Copy
+      </button>
+      <pre tabIndex={0} data-volatile>
+        {code}
+      </pre>
+      <p>{hint}</p>
+    </div>
+  );
+}

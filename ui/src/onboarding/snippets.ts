@@ -1,0 +1,70 @@
+export interface Snippet {
+  readonly name: string;
+  readonly code: string;
+  readonly hint: string;
+}
+
+/**
+ * Returns examples of sending profiles to the server at `url`.
+ *
+ * @param tenant - the tenant that senders must name, or "" if multi-tenancy is off.
+ */
+export function snippetsFor(url: string, tenant: string): Snippet[] {
+  const withTenant = (text: string): string => tenant && text;
+  return [
+    {
+      name: "curl",
+      hint: "Any pprof file from the last hour will do. It appears within seconds.",
+      code: `# Record a profile of a Go program.
+curl -o cpu.pb.gz \\
+  'http://localhost:6060/debug/pprof/profile?seconds=10'
+
+# Send the profile.
+curl --data-binary @cpu.pb.gz ${withTenant(`-H "X-Scope-OrgID: ${tenant}" `)}\\
+  '${url}/ingest?name=my-service&format=pprof'`,
+    },
+    {
+      name: "Go",
+      hint: "The first profiles arrive after 15 seconds. The version label lets you compare releases.",
+      code: `import "github.com/grafana/pyroscope-go"
+
+pyroscope.Start(pyroscope.Config{
+  ApplicationName: "my-service",
+  ServerAddress:   "${url}",${withTenant(`\n  TenantID:        "${tenant}",`)}
+  Tags:            map[string]string{"version": "1.0.0"},
+})`,
+    },
+    {
+      name: "Node.js",
+      hint: "The first profiles arrive after 60 seconds.",
+      code: `const Pyroscope = require("@pyroscope/nodejs");
+
+Pyroscope.init({
+  appName: "my-service",
+  serverAddress: "${url}",${withTenant(`\n  tenantID: "${tenant}",`)}
+  wall: { collectCpuTime: true },
+});
+Pyroscope.start();`,
+    },
+    {
+      name: "Python",
+      hint: "Install the pyroscope-io package. The first profiles arrive after 10 seconds.",
+      code: `import pyroscope
+
+pyroscope.configure(
+  application_name="my-service",
+  server_address="${url}",${withTenant(`\n  tenant_id="${tenant}",`)}
+)`,
+    },
+    {
+      name: "OpenTelemetry",
+      hint: "Start the Collector with --feature-gates=+service.profilesSupport.",
+      code: `exporters:
+  otlphttp:
+    endpoint: ${url}${withTenant(`\n    headers: { X-Scope-OrgID: "${tenant}" }`)}
+service:
+  pipelines:
+    profiles: { receivers: [otlp], exporters: [otlphttp] }`,
+    },
+  ];
+}

@@ -1,0 +1,83 @@
+import type { VNode } from "preact";
+
+import { linkTo, linkWith, setParams, useAddress } from "../address/router.ts";
+import { useConfig } from "../api/config.ts";
+import { querier } from "../api/client.ts";
+import { useQuery } from "../api/use-query.ts";
+import { FilterError } from "../controls/filter-menu.tsx";
+import { EmptyState, Pane } from "../controls/pane.tsx";
+import { RangeSuggestions } from "../controls/range-suggestions.tsx";
+import { profileType, typeParam } from "../format/profile-types.ts";
+import { formatDuration } from "../format/times.ts";
+import { selectorOf } from "../selection/selection.ts";
+import { useNow } from "../time/use-time-range.ts";
+import type { ServiceProps, Totals } from "./use-service.ts";
+
+const DAY_MS = 86_400_000;
+
+export function InvalidFilters(): VNode {
+  return (
+    <EmptyState title="The filters have a syntax error">
+      <FilterError text={useAddress().get("q")} />
+      <RemoveFilters />
+    </EmptyState>
+  );
+}
+
+/** Says why the selection has no profiles, and offers a way out. */
+export function NoProfiles({ service, totals }: ServiceProps & { readonly totals: Totals }): VNode {
+  if (service.filters.length > 0)
+    return (
+      <EmptyState title="No profiles match the filters">
+        <RemoveFilters />
+      </EmptyState>
+    );
+  if (totals.typeIds.length === 0) return <SilentService service={service} />;
+  return (
+    <EmptyState title={`No “${totals.type.name}” profiles from ${service.name}`}>
+      <p>In this time range, the service sent these types:</p>
+      {totals.typeIds.map((id) => (
+        <a key={id} class="button" href={linkWith({ type: typeParam(id) })}>
+          {profileType(id).name}
+        </a>
+      ))}
+    </EmptyState>
+  );
+}
+
+function SilentService({ service: { name } }: ServiceProps): VNode {
+  const end = useNow();
+  const lengthMs = Math.min(DAY_MS, useConfig().maxQueryLengthMs || DAY_MS);
+  const request = { matchers: [selectorOf(name)], labelNames: ["service_name"], start: end - lengthMs, end };
+  const recent = useQuery(["recent series", request], (signal) => querier("series", request, signal));
+  return (
+    <Pane class="fill" query={recent}>
+      {({ labelsSet }) => (
+        <EmptyState title={`No profiles from ${name} in this time range`}>
+          <p>
+            The service has sent {labelsSet ? "profiles" : "nothing"} in the last {formatDuration(lengthMs)}.{" "}
+            <a class="link" href={linkTo("status")}>
+              See what the server has received
+            </a>
+            .
+          </p>
+          {labelsSet ? (
+            <RangeSuggestions />
+          ) : (
+            <a class="button" href={linkTo("services")}>
+              Show all services
+            </a>
+          )}
+        </EmptyState>
+      )}
+    </Pane>
+  );
+}
+
+function RemoveFilters(): VNode {
+  return (
+    <button class="button" onClick={() => setParams({ q: "" })}>
+      Remove the filters
+    </button>
+  );
+}

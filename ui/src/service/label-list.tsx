@@ -1,0 +1,151 @@
+import type { LabelTotals, LabelValueTotal } from "@hearth/analysis";
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+
+import { setParams } from "../address/router.ts";
+import { NO_VALUE } from "../chart/fetch-chart.ts";
+import { maxOf } from "../chart/paths.ts";
+import { pointedSeries } from "../chart/time-chart.tsx";
+import { Icon } from "../controls/icon.tsx";
+import { Pane } from "../controls/pane.tsx";
+import { formatShare } from "../format/numbers.ts";
+import { addFilter, equals, formatFilters, hasFilter, removeFilter } from "../selection/filters.ts";
+import { groupLabels } from "./labels.ts";
+import type { ServiceProps, Totals } from "./use-service.ts";
+
+const MAX_UNFOLDED_VALUES = 8;
+const FOLDED_VALUES = 5;
+
+/** Long values are shortened in the middle, because pod names differ only at the end. */
+const KEPT_SUFFIX_LENGTH = 6;
+
+interface LabelProps extends ServiceProps {
+  readonly totals: Totals;
+  readonly label: LabelTotals;
+}
+
+export function LabelList({ service }: ServiceProps): VNode {
+  return (
+    <Pane query={service.selectionTotals}>{(totals) => <Sections service={service} totals={totals} />}</Pane>
+  );
+}
+
+function Sections({ service, totals }: Omit<LabelProps, "label">): VNode {
+  const { varying, constant } = groupLabels(totals.labels, service.filters, service.chart.data?.splitBy);
+  return (
+    <>
+      {varying.map((label) => (
+        <LabelSection key={label.name} service={service} totals={totals} label={label} />
+      ))}
+      {constant.length > 0 && (
+        <section>
+          <h2 class="label-head">Same everywhere</h2>
+          {constant.map(({ name, values }) => (
+            <p key={name} class="label-note">
+              <span class="quiet">{name}</span> {values[0]?.value}
+            </p>
+          ))}
+        </section>
+      )}
+      {totals.usage && varying.length + constant.length === 0 && (
+        <section>
+          <h2 class="label-head">No labels</h2>
+          <p class="label-note quiet">
+            Add labels such as version or region in your agent to filter and compare by them.
+          </p>
+        </section>
+      )}
+    </>
+  );
+}
+
+function LabelSection(props: LabelProps): VNode {
+  const { name, values, valueCount } = props.label;
+  const [isExpanded, setExpanded] = useState(false);
+  const chart = props.service.chart.data;
+  const isSplit = chart?.splitBy === name;
+  const colorOf = ({ value }: LabelValueTotal): string | undefined =>
+    isSplit ? chart.series.find((series) => series.name === (value || NO_VALUE))?.color : undefined;
+  const canFold = values.length > MAX_UNFOLDED_VALUES;
+  // The section is also the chart's legend, so values with a color are never hidden.
+  const shown = values.filter(
+    (value, index) => !canFold || isExpanded || index < FOLDED_VALUES || colorOf(value),
+  );
+  const hiddenCount = valueCount - shown.length;
+  const action = `Split the chart by ${name}`;
+  return (
+    <section>
+      <div class="label-head">
+        <h2 class="cut" title={name}>
+          {name}
+        </h2>
+        <small class="quiet">{valueCount > 1 && valueCount}</small>
+        <button
+          aria-pressed={isSplit}
+          aria-label={action}
+          title={action}
+          onClick={() => setParams({ by: isSplit ? "none" : name })}
+        >
+          <Icon name="split" />
+          {isSplit && "Split"}
+        </button>
+      </div>
+      {shown.map((value) => (
+        <ValueButton key={value.value} {...props} entry={value} color={colorOf(value)} />
+      ))}
+      {isExpanded && hiddenCount > 0 && (
+        <p class="label-note quiet">Use Filter to find the other {hiddenCount}.</p>
+      )}
+      {canFold && (
+        <button class="label-value quiet" aria-expanded={isExpanded} onClick={() => setExpanded(!isExpanded)}>
+          {isExpanded ? "Show fewer" : `Show ${values.length - shown.length} more`}
+        </button>
+      )}
+    </section>
+  );
+}
+
+interface ValueProps extends LabelProps {
+  readonly entry: LabelValueTotal;
+  readonly color: string | undefined;
+}
+
+function ValueButton({
+  service: { filters },
+  totals: { type, usage },
+  label,
+  entry,
+  color,
+}: ValueProps): VNode {
+  const filter = equals(label.name, entry.value);
+  const isActive = hasFilter(filters, filter);
+  const text = entry.value || NO_VALUE;
+  const fullLevel = type.isGauge ? maxOf(label.values.map(({ level }) => level)) : usage?.level;
+  const share = fullLevel ? entry.level / fullLevel : 0;
+  const onClick = ({ shiftKey }: MouseEvent): void => {
+    const next =
+      isActive && !shiftKey
+        ? removeFilter(filters, filter)
+        : addFilter(filters, { ...filter, operator: shiftKey ? "!=" : "=" });
+    pointedSeries.set("");
+    setParams({ q: formatFilters(next) });
+  };
+  const amount = type.isGauge ? type.formatShortLevel(entry.level) : formatShare(share);
+  return (
+    <button
+      class="label-value"
+      style={{ "--share": share }}
+      aria-pressed={isActive}
+      aria-label={`${text} ${amount}`}
+      title={`${text}: ${type.formatLevel(entry.level)}\nClick to filter. Shift-click to exclude.`}
+      onClick={onClick}
+      onPointerEnter={() => pointedSeries.set(color ? text : "")}
+      onPointerLeave={() => pointedSeries.set("")}
+    >
+      {color && <i class="swatch" style={{ background: color }} />}
+      <span class="cut">{text.slice(0, -KEPT_SUFFIX_LENGTH)}</span>
+      <span>{text.slice(-KEPT_SUFFIX_LENGTH)}</span>
+      <small>{amount}</small>
+    </button>
+  );
+}

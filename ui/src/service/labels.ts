@@ -1,0 +1,36 @@
+import { VERSION_LABELS, type LabelTotals } from "@hearth/analysis";
+
+import { compareNames } from "../format/names.ts";
+import { isUserLabel, type Filter } from "../selection/filters.ts";
+
+export interface LabelGroups {
+  /** The labels that have several values, have a filter, or split the chart. */
+  readonly varying: readonly LabelTotals[];
+  readonly constant: readonly LabelTotals[];
+}
+
+/** Within each group, version labels come first, followed by the labels with the fewest values. */
+export function groupLabels(
+  labels: readonly LabelTotals[],
+  filters: readonly Filter[],
+  splitBy = "",
+): LabelGroups {
+  const rankOf = (label: LabelTotals): number => (VERSION_LABELS.includes(label.name) ? 0 : label.valueCount);
+  const sorted = labels
+    .filter(({ name }) => isUserLabel(name))
+    .sort((a, b) => rankOf(a) - rankOf(b) || compareNames(a.name, b.name));
+  const { varying = [], constant = [] } = Object.groupBy(sorted, ({ name, valueCount }) =>
+    valueCount > 1 || name === splitBy || filters.some((filter) => filter.name === name)
+      ? "varying"
+      : "constant",
+  );
+  return { varying, constant };
+}
+
+/** Interprets the `by` parameter. By default, the chart is split if several versions ran. */
+export function splitLabel(by: string, labels: readonly LabelTotals[]): string {
+  if (by) return by === "none" ? "" : by;
+  return (
+    VERSION_LABELS.find((name) => labels.some((label) => label.name === name && label.valueCount > 1)) ?? ""
+  );
+}

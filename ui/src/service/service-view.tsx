@@ -1,0 +1,82 @@
+import type { VNode } from "preact";
+import { useLayoutEffect } from "preact/hooks";
+
+import { linkTo, setParams, useAddress } from "../address/router.ts";
+import { FilterChips } from "../controls/filter-chips.tsx";
+import { Icon } from "../controls/icon.tsx";
+import { ErrorState } from "../controls/pane.tsx";
+import { TypePicker } from "../controls/type-picker.tsx";
+import { languageOf } from "../format/names.ts";
+import { typeParam } from "../format/profile-types.ts";
+import { ChangeNotice } from "./change-notice.tsx";
+import { ChartPane } from "./chart-pane.tsx";
+import { InvalidFilters, NoProfiles } from "./empty-states.tsx";
+import { LabelList } from "./label-list.tsx";
+import { MissingSymbols } from "./missing-symbols.tsx";
+import { useService, type ServiceProps } from "./use-service.ts";
+import "./service.css";
+
+export function ServiceView(): VNode {
+  const service = useService();
+  const { data: totals, isLoading } = service.rangeTotals;
+  const hasChosen = useAddress().get("type") !== "" || service.filters.length > 0;
+  // A link without a type should also work for a service that sends no CPU profiles.
+  const fallbackType = hasChosen || isLoading || totals?.usage ? undefined : totals?.typeIds[0];
+  useLayoutEffect(() => {
+    if (fallbackType) setParams({ type: fallbackType }, { replace: true });
+  }, [fallbackType]);
+  return (
+    <>
+      <ContextBar service={service} />
+      <Content key={service.name} service={service} />
+    </>
+  );
+}
+
+function ContextBar({ service }: ServiceProps): VNode {
+  const { name, range, selection } = service;
+  const { get } = useAddress();
+  const totals = service.rangeTotals.data;
+  const spy = totals?.labels.find((label) => label.name === "pyroscope_spy")?.values[0]?.value;
+  return (
+    <div class="context">
+      <h1 class="cut">{name}</h1>
+      <span class="quiet hide-phone">{languageOf(spy)}</span>
+      <TypePicker
+        value={selection.typeId}
+        typeIds={totals?.typeIds ?? []}
+        onChange={(id) => setParams({ type: typeParam(id), focus: "", fn: "" })}
+      />
+      <FilterChips value={get("q")} onChange={(q) => setParams({ q })} service={name} range={range} />
+      <span class="grow hide-phone" />
+      {service.chart.data && <MissingSymbols service={service} />}
+      <a
+        class="button"
+        href={linkTo("compare", { service: name, type: get("type"), a: get("q"), b: get("q") })}
+      >
+        <Icon name="compare" />
+        Compare
+      </a>
+    </div>
+  );
+}
+
+function Content({ service }: ServiceProps): VNode {
+  const { rangeTotals } = service;
+  const panes = useAddress().get("panes");
+  if (!service.hasValidFilters) return <InvalidFilters />;
+  if (rangeTotals.error) return <ErrorState error={rangeTotals.error} onRetry={rangeTotals.retry} />;
+  if (rangeTotals.data && !rangeTotals.data.usage && !rangeTotals.isLoading)
+    return <NoProfiles service={service} totals={rangeTotals.data} />;
+  return (
+    <div class="service">
+      <div class="fill">
+        <ChartPane service={service} />
+        <ChangeNotice service={service} />
+      </div>
+      <section class={panes === "labels" ? "labels" : "labels hide-phone"} aria-label="Labels">
+        <LabelList service={service} />
+      </section>
+    </div>
+  );
+}

@@ -1,0 +1,119 @@
+import type { LabelTotalsReport, ProfileTypeUsage, ServiceChanges } from "@hearth/analysis";
+
+import { useAddress } from "../address/router.ts";
+import { analysis } from "../api/analysis.ts";
+import { useQuery, type Query } from "../api/use-query.ts";
+import { fetchChart } from "../chart/fetch-chart.ts";
+import type { ChartData } from "../chart/series.ts";
+import { CPU_TYPE_ID, profileType, sortTypeIds, type ProfileType } from "../format/profile-types.ts";
+import { parseFilters, type Filter } from "../selection/filters.ts";
+import { selectorOf, type Selection } from "../selection/selection.ts";
+import type { TimeRange } from "../time/time-range.ts";
+import { useNow, useTimeRange } from "../time/use-time-range.ts";
+import { splitLabel } from "./labels.ts";
+import { parseWindow } from "./window.ts";
+
+/** Results carry their profile type, because they stay on screen while another type is loading. */
+export interface Totals extends LabelTotalsReport {
+  readonly selection: Selection;
+  readonly type: ProfileType;
+  readonly typeIds: readonly string[];
+  /** Undefined if the selection has no profiles of its type. */
+  readonly usage: ProfileTypeUsage | undefined;
+}
+
+export interface ServiceChart extends ChartData {
+  readonly type: ProfileType;
+  readonly splitBy: string;
+}
+
+export interface Changes extends Partial<ServiceChanges> {
+  readonly type: ProfileType;
+}
+
+/** The state of the Service view, and the data that its upper half shows. */
+export interface Service {
+  readonly name: string;
+  readonly filters: readonly Filter[];
+  readonly hasValidFilters: boolean;
+  readonly range: TimeRange;
+  readonly window: TimeRange | undefined;
+  /** The profiles in the window, or in the whole range if there is no window. */
+  readonly selection: Selection;
+  readonly selectionTotals: Query<Totals>;
+  readonly rangeTotals: Query<Totals>;
+  readonly chart: Query<ServiceChart>;
+  readonly changes: Query<Changes>;
+}
+
+export interface ServiceProps {
+  readonly service: Service;
+}
+
+export function useService(): Service {
+  const { get } = useAddress();
+  const name = get("service");
+  const range = useTimeRange();
+  const window = parseWindow(get("window"), range);
+  const { filters, error } = parseFilters(get("q"));
+  const whole = { typeId: get("type", CPU_TYPE_ID), selector: selectorOf(name, filters), ...range };
+  const selection = { ...whole, ...window };
+  const rangeTotals = useTotals(whole);
+  const windowTotals = useTotals(window && selection);
+  return {
+    name,
+    filters,
+    hasValidFilters: !error,
+    range,
+    window,
+    selection,
+    selectionTotals: window ? { ...windowTotals, data: windowTotals.data ?? rangeTotals.data } : rangeTotals,
+    rangeTotals,
+    chart: useChart(rangeTotals, get("by")),
+    changes: useChanges(name, whole),
+  };
+}
+
+function useTotals(wanted: Selection | undefined): Query<Totals> {
+  return useQuery(wanted && ["label totals", wanted], async (signal) => {
+    const selection = wanted!;
+    const { typeId, selector, fromMs, toMs } = selection;
+    const request = { profileTypeId: typeId, labelSelector: selector, start: fromMs, end: toMs };
+    const report = await analysis("getLabelTotals", request, signal);
+    return {
+      ...report,
+      selection,
+      type: profileType(typeId),
+      typeIds: sortTypeIds(report.profileTypes.map(({ profileTypeId }) => profileTypeId)),
+      usage: report.profileTypes.find(({ profileTypeId }) => profileTypeId === typeId),
+    };
+  });
+}
+
+/** Loads the chart after the totals, which determine its step and its default split. */
+function useChart({ data: totals, isLoading }: Query<Totals>, by: string): Query<ServiceChart> {
+  const nowMs = useNow();
+  const request = totals?.usage && {
+    selection: totals.selection,
+    splitBy: splitLabel(by, totals.labels),
+    intervalMs: totals.usage.intervalMs,
+  };
+  const query = useQuery(request && ["chart", request], async (signal) => {
+    const { splitBy, selection } = request!;
+    return {
+      ...(await fetchChart({ ...request!, nowMs }, signal)),
+      splitBy,
+      type: profileType(selection.typeId),
+    };
+  });
+  return { ...query, isLoading: isLoading || query.isLoading };
+}
+
+/** Ignores the filters, so that an event has the same numbers as in the list of services. */
+function useChanges(serviceName: string, { typeId, fromMs, toMs }: Selection): Query<Changes> {
+  const request = { serviceName, profileTypeId: typeId, start: fromMs, end: toMs };
+  return useQuery(["service changes", request], async (signal) => {
+    const { services } = await analysis("listChanges", request, signal);
+    return { ...services[0], type: profileType(typeId) };
+  });
+}

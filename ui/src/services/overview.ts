@@ -1,0 +1,108 @@
+import type { ChangeReport, ServiceChanges } from "@hearth/analysis";
+
+import { compareNames, languageOf } from "../format/names.ts";
+import { profileType, sortTypeIds } from "../format/profile-types.ts";
+
+/** Smaller changes count as noise, and get no color. */
+export const MIN_CHANGE = 0.05;
+const FULL_COLOR_CHANGE = 0.35;
+
+export interface ServiceInfo {
+  readonly serviceName: string;
+  /** The language and namespace, as far as the labels reveal them. */
+  readonly description: string;
+  readonly typeIds: readonly string[];
+}
+
+export interface ServiceRow extends ServiceInfo, ServiceChanges {
+  /** The profile type that the numbers belong to. */
+  readonly typeId: string;
+}
+
+export interface Overview {
+  readonly rows: readonly ServiceRow[];
+  /** The services that sent only other types of profiles. */
+  readonly others: readonly ServiceInfo[];
+  readonly fleetChange: number;
+}
+
+export function describeServices(labelSets: readonly Readonly<Record<string, string>>[]): ServiceInfo[] {
+  return Array.from(
+    Map.groupBy(labelSets, (labels) => labels["service_name"] ?? ""),
+    ([serviceName, sets]) => {
+      const valuesOf = (name: string): string[] => [...new Set(sets.flatMap((labels) => labels[name] ?? []))];
+      const description = [...valuesOf("pyroscope_spy").map(languageOf), ...valuesOf("namespace")];
+      return {
+        serviceName,
+        description: description.filter(Boolean).join(" · "),
+        typeIds: sortTypeIds(valuesOf("__profile_type__")),
+      };
+    },
+  );
+}
+
+/** Returns whether two types measure the same thing. For example, SDKs have several IDs for CPU. */
+export function isEquivalentType(a: string, b: string): boolean {
+  return profileType(a).name === profileType(b).name && a.split(":")[2] === b.split(":")[2];
+}
+
+/**
+ * Combines the reports of equivalent profile types into one row per service.
+ *
+ * @param reports - keyed by profile type. If a service is active in several, the first one wins.
+ */
+export function buildOverview(
+  services: readonly ServiceInfo[],
+  reports: ReadonlyMap<string, ChangeReport>,
+): Overview {
+  const infos = new Map(services.map((info) => [info.serviceName, info]));
+  const rows = new Map<string, ServiceRow>();
+  for (const [typeId, report] of reports) {
+    for (const changes of report.services) {
+      const name = changes.serviceName;
+      if (!rows.get(name)?.level)
+        rows.set(name, { description: "", typeIds: [], ...infos.get(name), ...changes, typeId });
+    }
+  }
+  const [first] = reports.values();
+  return {
+    rows: [...rows.values()],
+    others: services.filter(({ serviceName }) => !rows.has(serviceName)),
+    fleetChange: first?.fleetChange ?? 0,
+  };
+}
+
+/** Returns how strongly a service moved against the others, from −1 (less) to 1 (more). */
+export function heatOf({ changeAgainstFleet = 0 }: ServiceChanges): number {
+  if (Math.abs(changeAgainstFleet) < MIN_CHANGE) return 0;
+  return Math.max(-1, Math.min(1, changeAgainstFleet / FULL_COLOR_CHANGE));
+}
+
+/** Sorts by `name`, by `level`, or otherwise by the size of the change and then by level. */
+export function sortRows(rows: readonly ServiceRow[], order: string): ServiceRow[] {
+  const byName = rows.toSorted((a, b) => compareNames(a.serviceName, b.serviceName));
+  if (order === "name") return byName;
+  const byLevel = byName.sort((a, b) => b.level - a.level);
+  return order === "level"
+    ? byLevel
+    : byLevel.sort((a, b) => rankOf(b) - rankOf(a) || movementOf(b) - movementOf(a));
+}
+
+export function matchesSearch({ serviceName, description }: ServiceInfo, search: string): boolean {
+  return `${serviceName} ${description}`.toLowerCase().includes(search.trim().toLowerCase());
+}
+
+/** Ranks lasting changes above events that are over, and those above no event at all. */
+function rankOf({ events: [event] }: ServiceRow): number {
+  return event ? (event.isOver ? 1 : 2) : 0;
+}
+
+function movementOf(row: ServiceRow): number {
+  const {
+    events: [event],
+    changeAgainstFleet = 0,
+    previousLevel = 0,
+  } = row;
+  if (event) return Math.abs(event.after.level - event.before.level);
+  return heatOf(row) === 0 ? 0 : Math.abs(changeAgainstFleet * previousLevel);
+}

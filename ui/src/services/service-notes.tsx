@@ -1,0 +1,44 @@
+import type { VNode } from "preact";
+
+import type { ServiceInfo } from "./overview.ts";
+import { serviceLink } from "./service-link.ts";
+
+interface NoteProps {
+  readonly services: readonly ServiceInfo[];
+}
+
+/** Names the services that are missing from the table because they lack its profile type. */
+export function OtherServices({
+  services,
+  typeName,
+}: NoteProps & { readonly typeName: string }): VNode | null {
+  if (services.length === 0) return null;
+  return (
+    <p class="services-note">
+      No “{typeName}” profiles from{" "}
+      {services.map((service, index) => (
+        <>
+          {index > 0 && ", "}
+          <a class="link" href={serviceLink(service)}>
+            {service.serviceName}
+          </a>
+        </>
+      ))}
+      .
+    </p>
+  );
+}
+
+export function UnnamedServiceHint({ services }: NoteProps): VNode | null {
+  const unnamed = services.find(({ serviceName }) => serviceName.startsWith("unknown_service"));
+  if (!unnamed) return null;
+  return (
+    <p class="services-note">
+      Some profiles arrive without a service name and appear as <code>{unnamed.serviceName}</code>. To name
+      them, set <code>OTEL_SERVICE_NAME</code> for the profiled process, or set the resource attribute{" "}
+      <code>service.name</code>. On Kubernetes, add the <code>k8sattributes</code> processor to your
+      OpenTelemetry Collector. For the Java agent in OTLP mode, append <code>?name=my-service</code> to its
+      server address. Other senders set the <code>service_name</code> label.
+    </p>
+  );
+}

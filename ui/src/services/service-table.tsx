@@ -1,0 +1,140 @@
+import { NO_PROFILES } from "@hearth/analysis";
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+
+import { linkTo, navigate, setParams, useAddress } from "../address/router.ts";
+import { describeEvent, sidesOfEvent } from "../changes/events.ts";
+import { Sparkline } from "../chart/sparkline.tsx";
+import { formatChange, formatSigned } from "../format/numbers.ts";
+import { typeParam } from "../format/profile-types.ts";
+import { formatDuration } from "../format/times.ts";
+import { useNow } from "../time/use-time-range.ts";
+import type { LoadedOverview } from "./fetch-overview.ts";
+import { heatOf, MIN_CHANGE, type ServiceRow } from "./overview.ts";
+import { serviceLink } from "./service-link.ts";
+import { pointedService } from "./share-bar.tsx";
+import { summarizeTypes } from "./summary.ts";
+
+/** More rows would make typing in the search field sluggish. */
+const INITIAL_ROWS = 100;
+
+interface RowProps {
+  readonly overview: LoadedOverview;
+  readonly row: ServiceRow;
+}
+
+export function ServiceTable({ overview }: Pick<RowProps, "overview">): VNode {
+  const { rows, type, range } = overview;
+  const [maxRows, setMaxRows] = useState(INITIAL_ROWS);
+  const period = formatDuration(range.toMs - range.fromMs);
+  return (
+    <>
+      <table class="plain service-table">
+        <thead class="hide-phone">
+          <tr>
+            <SortHeader order="name" label="Service" />
+            <th class="column-trend cut">Trend (previous {period} in gray)</th>
+            <SortHeader order="level" label={type.isGauge ? "Per instance" : type.levelUnit || "Rate"} />
+            <SortHeader order="delta" label={`Vs. previous ${period}`} />
+            <th class="column-event">What happened</th>
+            <th class="column-types hide-medium">Profiles</th>
+          </tr>
+        </thead>
+        <tbody onPointerLeave={() => pointedService.set("")}>
+          {rows.slice(0, maxRows).map((row) => (
+            <Row key={row.serviceName} overview={overview} row={row} />
+          ))}
+        </tbody>
+      </table>
+      {rows.length > maxRows && (
+        <p class="services-note">
+          <button class="button" onClick={() => setMaxRows(Infinity)}>
+            Show all {rows.length} services
+          </button>
+        </p>
+      )}
+    </>
+  );
+}
+
+function SortHeader({ order, label }: { readonly order: string; readonly label: string }): VNode {
+  const isCurrent = useAddress().get("sort", "delta") === order;
+  const direction = order === "name" ? "ascending" : "descending";
+  return (
+    <th class={`column-${order}`} aria-sort={isCurrent ? direction : undefined}>
+      <button onClick={() => setParams({ sort: order === "delta" ? "" : order }, { replace: true })}>
+        {label}
+      </button>
+    </th>
+  );
+}
+
+function Row({ overview, row }: RowProps): VNode {
+  const link = serviceLink(row);
+  const open = ({ target }: Event): void => {
+    pointedService.set("");
+    if (!(target as Element).closest("a")) navigate(link);
+  };
+  return (
+    <tr onClick={open} onPointerEnter={() => pointedService.set(row.serviceName)}>
+      <td class="column-name">
+        <a class="cut" href={link} title={row.serviceName}>
+          {row.serviceName}
+        </a>
+        <small class="quiet cut">{row.description}</small>
+      </td>
+      <td>
+        <Sparkline values={withGaps(row.points)} previous={withGaps(row.previousPoints)} />
+      </td>
+      <td class="column-level">{overview.type.formatShortLevel(row.level)}</td>
+      <td class="column-delta">
+        <PeriodChange overview={overview} row={row} />
+      </td>
+      <td class="column-event">
+        <EventLink overview={overview} row={row} />
+      </td>
+      <td class="quiet cut hide-medium">{summarizeTypes(row.typeIds)}</td>
+    </tr>
+  );
+}
+
+function PeriodChange({ overview, row }: RowProps): VNode {
+  const { level, previousLevel = 0, periodChange } = row;
+  const heat = heatOf(row);
+  if (level === 0 && !row.typeIds.includes(row.typeId)) return <span class="quiet">stopped</span>;
+  if (periodChange === undefined) return <span class="quiet hide-phone">no earlier data</span>;
+  if (heat === 0 && Math.abs(periodChange) < MIN_CHANGE) return <span class="quiet">steady</span>;
+  // A service that fell less than the others did not grow, so its number stays gray.
+  const color = heat * periodChange > 0 ? (heat > 0 ? "more" : "less") : "quiet";
+  return (
+    <span class={color}>
+      <span class="hide-phone">{formatSigned(level - previousLevel, overview.type.formatShortLevel)}</span>{" "}
+      <span class="period-change">{formatChange(periodChange)}</span>
+    </span>
+  );
+}
+
+function EventLink({ overview, row }: RowProps): VNode | null {
+  const nowMs = useNow();
+  const [event] = row.events;
+  if (!event) return null;
+  const { headline, detail } = describeEvent(event, overview.type, nowMs);
+  const link = linkTo("compare", {
+    service: row.serviceName,
+    type: typeParam(row.typeId),
+    ...sidesOfEvent(event, overview.range),
+  });
+  return (
+    <a class={event.totalChange > 0 ? "more" : "less"} href={link} title="See which code is responsible">
+      <i class="swatch hide-phone" />
+      <span class="link">
+        {headline}
+        {detail}
+      </span>
+    </a>
+  );
+}
+
+function withGaps(points: readonly number[]): number[] {
+  return points.map((level) => (level === NO_PROFILES ? NaN : level));
+}

@@ -1,0 +1,91 @@
+import type { VNode } from "preact";
+import { useEffect } from "preact/hooks";
+
+import { linkTo, navigate, setParams, useAddress } from "../address/router.ts";
+import { useProfileStats } from "../api/profile-stats.ts";
+import { useQuery } from "../api/use-query.ts";
+import { every } from "../browser/clock.ts";
+import { EmptyState, Pane } from "../controls/pane.tsx";
+import { RangeSuggestions } from "../controls/range-suggestions.tsx";
+import { SearchField } from "../controls/search-field.tsx";
+import { TypePicker } from "../controls/type-picker.tsx";
+import { typeParam } from "../format/profile-types.ts";
+import { formatDuration } from "../format/times.ts";
+import { FirstProfile } from "../onboarding/first-profile.tsx";
+import { advanceNow, useRangeText, useTimeRange } from "../time/use-time-range.ts";
+import { fetchOverview, type LoadedOverview } from "./fetch-overview.ts";
+import { matchesSearch, sortRows } from "./overview.ts";
+import { serviceLink } from "./service-link.ts";
+import { OtherServices, UnnamedServiceHint } from "./service-notes.tsx";
+import { ServiceTable } from "./service-table.tsx";
+import { ShareBar } from "./share-bar.tsx";
+import { summarizeChange, summarizeLevel } from "./summary.ts";
+import "./services.css";
+
+/** A range that ends now is refreshed this often per range length, which is about once per step. */
+const REFRESHES_PER_RANGE = 90;
+const MIN_REFRESH_MS = 10_000;
+
+export function ServicesView(): VNode {
+  return useProfileStats()?.hasProfiles === false ? <FirstProfile /> : <ServiceList />;
+}
+
+function ServiceList(): VNode {
+  const typeId = useAddress().get("type");
+  const range = useTimeRange();
+  const query = useQuery(["services", typeId, range], (signal) => fetchOverview(typeId, range, signal));
+  const refreshMs = Math.max(MIN_REFRESH_MS, (range.toMs - range.fromMs) / REFRESHES_PER_RANGE);
+  const shouldRefresh = useRangeText().to === "now" && !query.isLoading;
+  useEffect(() => (shouldRefresh ? every(refreshMs, advanceNow) : undefined), [shouldRefresh, refreshMs]);
+  return (
+    <>
+      {!query.data && <h1 class="sr">Services</h1>}
+      <Pane class="page" query={query}>
+        {(overview) => <Services overview={overview} />}
+      </Pane>
+    </>
+  );
+}
+
+function Services({ overview }: { readonly overview: LoadedOverview }): VNode {
+  const { get } = useAddress();
+  const { type, range } = overview;
+  const search = get("find");
+  const rows = sortRows(overview.rows, get("sort")).filter((row) => matchesSearch(row, search));
+  const others = overview.others.filter((service) => matchesSearch(service, search));
+  const matches = [...rows, ...others];
+  const best = matches.find(({ serviceName }) => serviceName === search) ?? matches[0];
+  const isActive = overview.rows.some(({ level }) => level > 0);
+  return (
+    <>
+      <div class="page-head services-head">
+        <div>
+          <h1>{isActive ? summarizeLevel(overview, type) : "Services"}</h1>
+          {isActive && <p>{summarizeChange(overview, type, formatDuration(range.toMs - range.fromMs))}</p>}
+        </div>
+        <SearchField label="Filter services" onEnter={() => best && navigate(serviceLink(best))} />
+        <TypePicker
+          value={type.id}
+          typeIds={overview.typeIds}
+          onChange={(id) => setParams({ type: typeParam(id) })}
+        />
+      </div>
+      {isActive && <ShareBar overview={overview} search={search} />}
+      {rows.length > 0 && <ServiceTable overview={{ ...overview, rows }} />}
+      {!best && (
+        <EmptyState title={search ? `No service matches “${search}”` : "No profiles in this time range"}>
+          <p>
+            Is a service missing?{" "}
+            <a class="link" href={linkTo("status")}>
+              See what the server has received
+            </a>
+            .
+          </p>
+          <RangeSuggestions />
+        </EmptyState>
+      )}
+      <OtherServices services={others} typeName={type.name} />
+      <UnnamedServiceHint services={matches} />
+    </>
+  );
+}

@@ -1,0 +1,71 @@
+import type { VNode } from "preact";
+
+import { navigate } from "../address/router.ts";
+import { Store, useStore } from "../browser/store.ts";
+import { formatChange, plural } from "../format/numbers.ts";
+import type { LoadedOverview } from "./fetch-overview.ts";
+import { heatOf, matchesSearch, sortRows } from "./overview.ts";
+import { serviceLink } from "./service-link.ts";
+
+/** Services with a smaller share are too narrow to see, so they are drawn as one segment. */
+const MIN_SHARE = 0.004;
+
+/** The service whose table row is under the pointer. */
+export const pointedService = new Store("");
+
+/**
+ * Draws all services like one row of a flame graph. The table has the same numbers and links, so
+ * keyboards and screen readers skip the bar.
+ */
+export function ShareBar({
+  overview: { rows, type },
+  search,
+}: {
+  readonly overview: LoadedOverview;
+  readonly search: string;
+}): VNode {
+  const pointed = useStore(pointedService);
+  const total = rows.reduce((sum, { level }) => sum + level, 0);
+  const { wide = [], narrow = [] } = Object.groupBy(
+    sortRows(rows, "level").filter(({ level }) => level > 0),
+    ({ level }) => (level / total < MIN_SHARE ? "narrow" : "wide"),
+  );
+  return (
+    <div aria-hidden="true">
+      <div class="share-bar">
+        {wide.map((row) => (
+          <div
+            key={row.serviceName}
+            class={row.serviceName === pointed ? "pointed" : undefined}
+            title={`${row.serviceName}: ${type.formatLevel(row.level)}`}
+            style={{ width: `${(row.level / total) * 100}%`, background: heatColor(heatOf(row)) }}
+            data-dimmed={!matchesSearch(row, search) || undefined}
+            onClick={() => navigate(serviceLink(row))}
+          >
+            <b>{row.serviceName}</b>
+            <small>
+              {type.formatShortLevel(row.level)}
+              {heatOf(row) !== 0 && <span>{formatChange(row.periodChange ?? 0)}</span>}
+            </small>
+          </div>
+        ))}
+        {narrow.length > 0 && (
+          <div class="grow">
+            <small>{plural(narrow.length, "small service")}</small>
+          </div>
+        )}
+      </div>
+      <div class="share-legend">
+        Less than before
+        <i style={{ background: `linear-gradient(90deg, ${[-1, 0, 1].map(heatColor).join()})` }} />
+        More than before
+        <span class="hide-phone">· Width shows each service’s share</span>
+      </div>
+    </div>
+  );
+}
+
+function heatColor(heat: number): string {
+  const percent = heat === 0 ? 0 : 10 + 90 * Math.abs(heat);
+  return `color-mix(in oklab, var(${heat > 0 ? "--hottest" : "--coldest"}) ${percent}%, var(--bar))`;
+}

@@ -1,0 +1,56 @@
+import { plural } from "../format/numbers.ts";
+import type { ProfileType } from "../format/profile-types.ts";
+import { MIN_CHANGE, type Overview, type ServiceRow } from "./overview.ts";
+
+const GROUP_NAMES = new Map([
+  ["process_cpu", "CPU"],
+  ["mutex", "locks"],
+  ["block", "blocking"],
+  ["goroutine", "goroutines"],
+  ["wall", "wall time"],
+]);
+
+/** Returns the page's title, such as "11 services use 26.1 cores". */
+export function summarizeLevel({ rows }: Overview, type: ProfileType): string {
+  const count = rows.filter(({ typeIds, typeId }) => typeIds.includes(typeId)).length;
+  const services = plural(count, "service");
+  // Each gauge is a mean per instance, so the sum over services would mean nothing.
+  if (type.isGauge) return `${type.name} per instance in ${services}`;
+  const total = type.formatLevel(sumOf(rows, "level"));
+  if (type.levelUnit === "cores") return `${services} ${count === 1 ? "uses" : "use"} ${total}`;
+  return `${type.name}: ${total} in ${services}`;
+}
+
+/** Compares the services that have earlier data with the previous period, such as "3 h". */
+export function summarizeChange({ rows, fleetChange }: Overview, type: ProfileType, period: string): string {
+  const comparable = rows.filter(({ previousLevel }) => previousLevel !== undefined);
+  if (comparable.length === 0) return "No earlier data to compare with";
+  const previous = sumOf(comparable, "previousLevel");
+  const difference = sumOf(comparable, "level") - previous;
+  const amount =
+    Math.abs(difference) <= previous * 0.01
+      ? "About the same as"
+      : `${type.formatLevel(Math.abs(difference))} ${moreOrLess(difference)} than`;
+  const newCount = rows.length - comparable.length;
+  const caveat = newCount > 0 ? `, not counting ${plural(newCount, "service")} without earlier data` : "";
+  const sentence = type.isGauge
+    ? `Compared with the previous ${period}`
+    : `${amount} in the previous ${period}${caveat}`;
+  if (Math.abs(fleetChange) < MIN_CHANGE) return sentence;
+  const trend = `${Math.round(Math.abs(fleetChange) * 100)}% ${moreOrLess(fleetChange)}`;
+  return `${sentence}. Most services use ${trend}; colors show which ones differ from that trend.`;
+}
+
+/** Lists profile types in a few words, such as "CPU, memory, locks". */
+export function summarizeTypes(typeIds: readonly string[]): string {
+  const groups = typeIds.map((id) => id.replace(/:.*/u, ""));
+  return [...new Set(groups.map((group) => GROUP_NAMES.get(group) ?? group))].join(", ");
+}
+
+function sumOf(rows: readonly ServiceRow[], field: "level" | "previousLevel"): number {
+  return rows.reduce((sum, row) => sum + (row[field] ?? 0), 0);
+}
+
+function moreOrLess(difference: number): string {
+  return difference > 0 ? "more" : "less";
+}

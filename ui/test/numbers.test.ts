@@ -1,0 +1,168 @@
+import type { ChangeEvent, ChangeReport, ServiceChanges } from "@hearth/analysis";
+import { describe, expect, it } from "@jest/globals";
+
+import { describeEvent, sidesOfEvent } from "../src/changes/events.ts";
+import { stepFor } from "../src/chart/grid.ts";
+import { linePath } from "../src/chart/paths.ts";
+import { colorByName, dropIncompleteSteps, remainderOf, spreadSparse, stack } from "../src/chart/series.ts";
+import { formatBytes, formatChange, formatCount, formatNumber } from "../src/format/numbers.ts";
+import { CPU_TYPE_ID, profileType } from "../src/format/profile-types.ts";
+import {
+  buildOverview,
+  describeServices,
+  isEquivalentType,
+  sortRows,
+  type Overview,
+} from "../src/services/overview.ts";
+import { summarizeChange, summarizeLevel } from "../src/services/summary.ts";
+
+const CPU = profileType(CPU_TYPE_ID);
+const NODE_CPU_ID = "process_cpu:cpu:nanoseconds:wall:nanoseconds";
+const HEAP_ID = "memory:inuse_space:bytes:space:bytes";
+
+const at = (hour: number): number => new Date(2026, 1, 10, hour).getTime();
+const STEP: ChangeEvent = {
+  type: "step",
+  timeMs: at(12),
+  totalChange: 0.46,
+  isOver: false,
+  before: { startMs: at(8), endMs: at(12), level: 100 },
+  after: { startMs: at(13), endMs: at(14), level: 146 },
+};
+const RELEASED = {
+  ...STEP,
+  release: { label: "version", version: "2", previousVersion: "1", timeMs: at(12) },
+};
+
+it.each([
+  [formatNumber(9.996), "10.0"],
+  [formatNumber(-0.0042), "−0.0042"],
+  [formatBytes(999_600), "1.00 MB"],
+  [formatCount(12), "12"],
+  [formatChange(-0.456), "−46%"],
+  [formatChange(Infinity), "new"],
+  [CPU.formatLevel(2e9), "2.00 cores"],
+  [profileType(HEAP_ID).formatLevel(7e7), "70.0 MB"],
+  [profileType("memory:alloc_space:bytes::").formatLevel(7e7), "70.0 MB/s"],
+])("formats %s", (text, want) => {
+  expect(text.replace("\u2009", " ")).toBe(want);
+});
+
+describe("charts", () => {
+  const grid = { startMs: 0, stepMs: 10, stepCount: 3 };
+
+  it.each([
+    [3, 15, 120],
+    [3, 300, 300],
+    [8, 120, 360],
+    [0.25, 10.02, 10],
+    [720, 15, 86_400],
+  ])("%d h of profiles every %d s have steps of %d s", (hours, intervalSeconds, want) => {
+    expect(stepFor(hours * 3_600_000, intervalSeconds * 1000)).toBe(want * 1000);
+  });
+
+  it("spreads sparse profiles over the time between them, but does not fill an outage", () => {
+    const sparse = [NaN, 4, NaN, 4, NaN, 6, NaN, 4];
+    expect(spreadSparse(sparse, false)).toEqual([2, 2, 2, 2, 3, 3, 2, 2]);
+    expect(spreadSparse(sparse, true)).toEqual([4, 4, 4, 4, 6, 6, 4, 4]);
+    const outage = [1, 1, 1, NaN, NaN, 1, 1, 1];
+    expect(spreadSparse(outage, false)).toEqual(outage);
+  });
+
+  it("stacks versions in order, with the remainder on top and gaps left open", () => {
+    const overall = [5, NaN, 7];
+    const series = colorByName([
+      { name: "2.10", levels: [NaN, NaN, 4] },
+      { name: "2.9", levels: [3, NaN, 1] },
+    ]);
+    const layers = stack({ grid, overall, series: [...series, remainderOf(overall, series)] });
+    expect(layers.map(({ levels }) => levels)).toEqual([[3, NaN, 1], [3, NaN, 5], overall]);
+    expect(linePath(overall, 10).match(/M/gu)).toHaveLength(2);
+  });
+
+  it("hides the incomplete step, unless it has the only profiles", () => {
+    expect(dropIncompleteSteps({ grid, series: [], overall: [4, 4, 1] }, 29).grid.stepCount).toBe(2);
+    expect(dropIncompleteSteps({ grid, series: [], overall: [NaN, NaN, 1] }, 29).grid.stepCount).toBe(3);
+  });
+});
+
+describe("events", () => {
+  it.each([
+    ["+46% CPU in total since 2 arrived at 12:00", RELEASED],
+    ["+46% CPU in total after 12:00, until 14:00", { ...STEP, isOver: true }],
+    ["3× CPU from 13:00 to 14:00", { ...STEP, type: "spike" as const, totalChange: 2.02 }],
+  ])("says %s", (want, event) => {
+    const { headline, detail } = describeEvent(event, CPU, at(15));
+    expect(headline + detail).toBe(want);
+  });
+
+  it("gives the sides their own times only if the old version ran before the page's range", () => {
+    expect(sidesOfEvent(RELEASED, { fromMs: at(11), toMs: at(14) })).toEqual({
+      a: 'version="1"',
+      b: 'version="2"',
+    });
+    expect(sidesOfEvent(RELEASED, { fromMs: at(13), toMs: at(16) })).toMatchObject({
+      afrom: at(9),
+      ato: at(12),
+    });
+  });
+});
+
+describe("the list of services", () => {
+  it("combines the IDs of CPU time, and keeps services that have none", () => {
+    const types = Object.entries({ go: CPU_TYPE_ID, node: NODE_CPU_ID, cache: HEAP_ID });
+    const services = describeServices(
+      types.map(([name, id]) => ({ service_name: name, __profile_type__: id })),
+    );
+    const overview = buildOverview(
+      services,
+      new Map([
+        [CPU_TYPE_ID, report({ go: {} })],
+        [NODE_CPU_ID, report({ node: {} })],
+      ]),
+    );
+    expect(types.map(([, id]) => isEquivalentType(id, CPU_TYPE_ID))).toEqual([true, true, false]);
+    expect(summarizeLevel(overview, CPU)).toBe("2 services use 2.00 cores");
+    expect(overview.others).toMatchObject([{ serviceName: "cache" }]);
+  });
+
+  it("puts events first, then services that moved against the others, then large ones", () => {
+    const { rows } = overviewOf({
+      little: {},
+      vast: { level: 9e9, previousLevel: 2e10, changeAgainstFleet: 0.01 },
+      moved: { previousLevel: 5e8, changeAgainstFleet: 1 },
+      released: { events: [RELEASED] },
+    });
+    expect(sortRows(rows, "delta").map(({ serviceName }) => serviceName)).toEqual([
+      "released",
+      "moved",
+      "vast",
+      "little",
+    ]);
+  });
+
+  it("compares only services that have earlier data", () => {
+    expect(summarizeChange(overviewOf({ a: {} }), CPU, "3 h")).toBe("No earlier data to compare with");
+    expect(summarizeChange(overviewOf({ a: {}, b: { previousLevel: 3e9 } }), CPU, "3 h")).toBe(
+      "2.00 cores less than in the previous 3 h, not counting 1 service without earlier data",
+    );
+  });
+});
+
+function overviewOf(services: Record<string, Partial<ServiceChanges>>): Overview {
+  return buildOverview([], new Map([[CPU_TYPE_ID, report(services)]]));
+}
+
+function report(services: Record<string, Partial<ServiceChanges>>): ChangeReport {
+  const defaults = { level: 1e9, events: [], releases: [], points: [], previousPoints: [], intervalMs: 1 };
+  return {
+    isGauge: false,
+    startMs: 0,
+    stepMs: 1,
+    services: Object.entries(services).map(([serviceName, fields]) => ({
+      serviceName,
+      ...defaults,
+      ...fields,
+    })),
+  };
+}

@@ -15,7 +15,7 @@ import { FeatureFlagsService } from "@hearth/proto/capabilities/v1";
 import { DebuginfoService } from "@hearth/proto/debuginfo/v1alpha1";
 import { IndexService, MetadataQueryService, TenantService } from "@hearth/proto/hearth/metastore/v1";
 import { QueryBackendService } from "@hearth/proto/hearth/query/v1";
-import { BinariesService } from "@hearth/proto/hearth/v1";
+import { AnalysisService, BinariesService } from "@hearth/proto/hearth/v1";
 import { SegmentWriterService } from "@hearth/proto/hearth/segmentwriter/v1";
 import { ProfilesService } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 import { PusherService } from "@hearth/proto/push/v1";
@@ -56,6 +56,7 @@ const MAX_BODY_BYTES = 60_000;
 
 const SERVICES: readonly DescService[] = [
   AdHocProfileService,
+  AnalysisService,
   BinariesService,
   DebuginfoService,
   FeatureFlagsService,
@@ -99,6 +100,7 @@ const FIXED_PAGES = [
 /** Matches the paths of recorded requests that deliberately target a nonexistent endpoint. */
 const UNKNOWN = /nothing$|\.v9\./iu;
 const PAGES = [
+  "/api/v1/changes?from=now-1h&until=now&service=app&selector=%7B%7D",
   "/pyroscope/label-values?label=service_name",
   "/pyroscope/render?query=process_cpu%3Acpu%3Ananoseconds%3Acpu%3Ananoseconds%7Bservice_name%3D%22app%22%7D&from=now-1h&until=now&max-nodes=100&format=json",
   "/pyroscope/render-diff?leftQuery=process_cpu%3Acpu%3Ananoseconds%3Acpu%3Ananoseconds%7B%7D&leftFrom=now-2h&leftUntil=now-1h&rightQuery=process_cpu%3Acpu%3Ananoseconds%3Acpu%3Ananoseconds%7B%7D&rightFrom=now-1h&rightUntil=now",

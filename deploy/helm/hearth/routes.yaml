@@ -15,6 +15,7 @@ routes:
     grpc: true
   - { path: /debuginfo.v1alpha1.DebuginfoService, service: distributor, grpc: true }
   - { path: /querier.v1.QuerierService, service: query-frontend, grpc: true }
+  - { path: /hearth.v1.AnalysisService, service: query-frontend, grpc: true }
   - { path: /hearth.v1.BinariesService, service: query-frontend, grpc: true }
   - { path: /capabilities.v1.FeatureFlagsService, service: query-frontend, grpc: true }
   - { path: /settings.v1.SettingsService, service: query-frontend, grpc: true }

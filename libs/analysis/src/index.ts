@@ -7,6 +7,7 @@ export {
   type Release,
   type ServiceChanges,
 } from "./changes/change-report.ts";
+export { reportChanges, type ChangeOptions } from "./changes/report-changes.ts";
 export {
   analyzeProfile,
   type CallPairTotal,
@@ -33,21 +34,9 @@ export { coverageOf } from "./usage/coverage.ts";
 export { isGauge } from "./usage/gauge.ts";
 export {
   reportLabelTotals,
-  type LabelTally,
   type LabelTotals,
-  type LabelTotalsOptions,
   type LabelTotalsReport,
   type LabelValueTotal,
   type ProfileTypeUsage,
 } from "./usage/label-totals.ts";
-export {
-  addTally,
-  emptyTally,
-  measureUsage,
-  mergeUsage,
-  tallyOf,
-  type SeriesProfiles,
-  type TimeGrid,
-  type Usage,
-} from "./usage/usage.ts";
 export { VERSION_LABELS } from "./usage/version-labels.ts";

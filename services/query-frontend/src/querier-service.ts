@@ -1,5 +1,6 @@
+import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
 import type { HandlerContext, ServiceImpl } from "@connectrpc/connect";
-import { BinariesService } from "@hearth/proto/hearth/v1";
+import { AnalysisService, BinariesService } from "@hearth/proto/hearth/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import {
   allowUtf8LabelNames,
@@ -9,7 +10,11 @@ import {
   tenantsKey,
 } from "@hearth/rpc";
 
+import type { AnalysisFrontend } from "./analysis/analysis-frontend.ts";
+import { fetchChangesTask } from "./analysis/changes-task.ts";
+import { fetchComparisonTask, fetchLabelTotalsTask, fetchProfileTask } from "./analysis/profile-tasks.ts";
 import { AnswerWarnings, WARNING_HEADER } from "./answer-warnings.ts";
+import type { AnalysisTask } from "./merge/analysis-task.ts";
 import type { QueryCall, QueryFrontend } from "./query-frontend.ts";
 import { analyzeQuery } from "./rpc/analyze-query.ts";
 import { diff } from "./rpc/diff.ts";
@@ -24,6 +29,7 @@ import { selectMergeSpanProfile } from "./rpc/select-merge-span-profile.ts";
 import { selectMergeStacktraces } from "./rpc/select-merge-stacktraces.ts";
 import { selectSeries } from "./rpc/select-series.ts";
 import { series } from "./rpc/series.ts";
+import { writtenAnswer } from "./rpc/written-answer.ts";
 
 /**
  * The maximum request size. It is kept small because requests are parsed on the main thread, but it
@@ -37,6 +43,29 @@ const READ_MAX_BYTES = 2 * 2 ** 20;
  */
 export function querierService(frontend: QueryFrontend): ServiceRegistration {
   return implement(QuerierService, implementation(frontend), { readMaxBytes: READ_MAX_BYTES });
+}
+
+/** Creates the RPC service for function totals, comparisons, label totals and changes. */
+export function analysisService(frontend: AnalysisFrontend): ServiceRegistration {
+  const analyzing =
+    <Request, Output extends DescMessage>(
+      { output }: { readonly output: Output },
+      fetchTask: (frontend: AnalysisFrontend, request: Request, call: QueryCall) => Promise<AnalysisTask>,
+    ) =>
+    async (request: Request, context: HandlerContext): Promise<MessageShape<Output>> => {
+      const call = callOf(context);
+      const task = await fetchTask(frontend, request, call);
+      warn(context, call.warnings);
+      return writtenAnswer(output, call, (format) => frontend.merger.analysis(task, format, call));
+    };
+  const { method } = AnalysisService;
+  const methods: ServiceImpl<typeof AnalysisService> = {
+    analyzeProfile: analyzing(method.analyzeProfile, fetchProfileTask),
+    compareProfiles: analyzing(method.compareProfiles, fetchComparisonTask),
+    getLabelTotals: analyzing(method.getLabelTotals, fetchLabelTotalsTask),
+    listChanges: analyzing(method.listChanges, fetchChangesTask),
+  };
+  return implement(AnalysisService, methods, { readMaxBytes: READ_MAX_BYTES });
 }
 
 /** Creates the RPC service that lists binaries without symbols. */

@@ -1,9 +1,11 @@
 import type { ListUnsymbolizedBinariesResponse } from "@hearth/proto/hearth/v1";
 import type { ServiceRegistration } from "@hearth/rpc";
-import type { Clock } from "@hearth/runtime";
+import { type Clock, TaskGroup } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import type { FastifyInstance } from "fastify";
 
+import type { AnalysisFrontend } from "./analysis/analysis-frontend.ts";
+import { ChangeMonitor, type ChangeMonitorDeps } from "./analysis/change-monitor.ts";
 import { AnswerWarnings } from "./answer-warnings.ts";
 import type { QueryFrontendSettings } from "./config.ts";
 import { type DamagedBlock, DamagedBlocks } from "./damage/damaged-blocks.ts";
@@ -13,7 +15,7 @@ import type { BackendClient, MetadataClient } from "./clients.ts";
 import { QueryExecutor } from "./execute/query-executor.ts";
 import { Merger } from "./merge/merger.ts";
 import { queryFrontendMetrics } from "./metrics.ts";
-import { binariesService, querierService } from "./querier-service.ts";
+import { analysisService, binariesService, querierService } from "./querier-service.ts";
 import { registerRenderRoutes, type RenderRoutesDeps } from "./render/routes.ts";
 import type { QueryLimits } from "./request/query-limits.ts";
 import {
@@ -30,8 +32,10 @@ export interface BinariesAnswer extends ListUnsymbolizedBinariesResponse {
 export interface QueryFrontendServiceDeps {
   readonly metadata: MetadataClient;
   readonly deletions: DeletionClient;
+  readonly listTenants: ChangeMonitorDeps["listTenants"];
   readonly backend: BackendClient;
   readonly hasDebugInfo: BinariesFrontend["hasDebugInfo"];
+  readonly tenantSetting: AnalysisFrontend["tenantSetting"];
   /** Returns the limits for a query that spans the given tenants. */
   readonly limitsFor: (tenants: readonly string[]) => QueryLimits;
   readonly resolveTenants: RenderRoutesDeps["resolveTenants"];
@@ -51,9 +55,11 @@ export const BLOCK_COST_BYTES = 2 ** 20;
  * its merge threads.
  */
 export class QueryFrontendService implements AsyncDisposable {
-  readonly #frontend: BinariesFrontend;
+  readonly #frontend: BinariesFrontend & AnalysisFrontend;
   readonly #resolveTenants: RenderRoutesDeps["resolveTenants"];
   readonly #merger: Merger;
+  readonly #changeMonitor: ChangeMonitor | undefined;
+  readonly #tasks: TaskGroup;
   readonly #deletions: DeletionClient;
   readonly #damagedBlocks: DamagedBlocks;
 
@@ -71,15 +77,28 @@ export class QueryFrontendService implements AsyncDisposable {
       merger: this.#merger,
       metadata: deps.metadata,
       hasDebugInfo: deps.hasDebugInfo,
+      tenantSetting: deps.tenantSetting,
       limitsFor: deps.limitsFor,
       clock: deps.clock,
       settings,
     };
+    this.#tasks = new TaskGroup((task, error) =>
+      deps.logger.error("background task failed", { task, error }),
+    );
+    if (settings.changeCheckIntervalMs > 0) {
+      this.#changeMonitor = new ChangeMonitor(settings, { ...measured, frontend: this.#frontend });
+    }
+  }
+
+  /** Starts the periodic checks for lasting changes. */
+  start(): void {
+    const monitor = this.#changeMonitor;
+    if (monitor) this.#tasks.spawn("change checks", (stop) => monitor.run(stop));
   }
 
   /** The RPC services that provide the query API over Connect and gRPC. */
   get services(): readonly ServiceRegistration[] {
-    return [querierService(this.#frontend), binariesService(this.#frontend)];
+    return [querierService(this.#frontend), binariesService(this.#frontend), analysisService(this.#frontend)];
   }
 
   /** The RPC services for operators. They provide the profile deletion API. */
@@ -109,6 +128,7 @@ export class QueryFrontendService implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.#tasks.stop();
     await this.#merger[Symbol.asyncDispose]();
   }
 }

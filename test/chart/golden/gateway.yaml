@@ -340,6 +340,7 @@ spec:
     - backendRefs: [{ name: hearth, port: 4040 }]
       matches:
         - path: { type: PathPrefix, value: /profiles/querier.v1.QuerierService }
+        - path: { type: PathPrefix, value: /profiles/hearth.v1.AnalysisService }
         - path: { type: PathPrefix, value: /profiles/hearth.v1.BinariesService }
         - path: { type: PathPrefix, value: /profiles/capabilities.v1.FeatureFlagsService }
         - path: { type: PathPrefix, value: /profiles/settings.v1.SettingsService }

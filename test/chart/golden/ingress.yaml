@@ -1410,6 +1410,9 @@ spec:
           - path: /querier.v1.QuerierService
             pathType: ImplementationSpecific
             backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
+          - path: /hearth.v1.AnalysisService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
           - path: /hearth.v1.BinariesService
             pathType: ImplementationSpecific
             backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }

@@ -301,6 +301,9 @@ spec:
           - path: /querier.v1.QuerierService
             pathType: Prefix
             backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /hearth.v1.AnalysisService
+            pathType: Prefix
+            backend: { service: { name: hearth, port: { number: 4040 } } }
           - path: /hearth.v1.BinariesService
             pathType: Prefix
             backend: { service: { name: hearth, port: { number: 4040 } } }

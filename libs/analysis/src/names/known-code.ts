@@ -68,7 +68,7 @@ export function knownOwner(name: FunctionName): Owner | undefined {
     case "go":
       return goOwner(pkg);
     case "java":
-      return listedOwner(pkg, JAVA_STANDARD, JAVA_LIBRARY);
+      return PYTHON_LIBRARY.test(pkg) ? "library" : listedOwner(pkg, JAVA_STANDARD, JAVA_LIBRARY);
     case "dotnet":
       return listedOwner(pkg, DOTNET_STANDARD, DOTNET_LIBRARY);
     case "scoped":
@@ -94,6 +94,8 @@ function goOwner(path: string): Owner | undefined {
 function scriptOwner(file: string): Owner {
   if (file === "") return "runtime";
   if (/(?:^|\/)(?:node_modules|(?:site|dist)-packages|gems|vendor)\//u.test(file)) return "library";
+  // The production bundles of React are often reported without their folder.
+  if (/^react[\w.-]*\.production\b/u.test(file)) return "library";
   if (/^node:|^<|^internal\/.*\.js$|\/lib(?:64)?\/(?:python\d|ruby\/)/u.test(file)) return "standard";
   // py-spy removes the installation folder from paths.
   return (file.endsWith(".py") ? listedOwner(file, PYTHON_STANDARD, PYTHON_LIBRARY) : undefined) ?? "own";

@@ -25,6 +25,10 @@ export interface Usage extends Readonly<Tally> {
   readonly counts: readonly number[];
 }
 
+export interface LabeledUsage extends Usage {
+  readonly labels: Readonly<Record<string, string>>;
+}
+
 /** The profiles of one series, in any order. */
 export interface SeriesProfiles {
   readonly timesMs: readonly number[];

@@ -10,6 +10,7 @@ import type {
   SampleSelector,
   TimeSeriesQuery,
   TreeQuery,
+  UsageQuery,
 } from "./leaf-request.ts";
 import { DistinctByBlock } from "./distinct-by-block.ts";
 import { wantsWholeRows } from "./usable-rollups.ts";
@@ -19,6 +20,7 @@ import type { SharedTables } from "./shared-tables.ts";
 import type { SharedTree } from "./shared-tree.ts";
 import { StackSum } from "./stack-sum.ts";
 import { TimeSeriesSum } from "./time-series-query.ts";
+import { UsageSum } from "./usage-query.ts";
 
 /** Specifies which parts of a dataset a query needs to read, besides the series. */
 export interface Needs {
@@ -96,6 +98,8 @@ export function accumulatorOf(query: LeafQuery, tables: SharedTables, blockCount
       return timeSeriesAccumulator(query, tables);
     case "tree":
       return treeAccumulator(query, tables);
+    case "usage":
+      return usageAccumulator(query);
     case "pprof":
       return pprofAccumulator(query, tables);
     default:
@@ -165,6 +169,18 @@ function treeAccumulator({ selector }: TreeQuery, tables: SharedTables): Accumul
     needs: { ...stackNeeds(selector), nodesIn },
     add: (selection) => addStacks(sum, selection, selection.nodes, selector),
     report: () => ({ type: "tree", tree: sum.encode() }),
+  };
+}
+
+function usageAccumulator(query: UsageQuery): Accumulator {
+  const sum = new UsageSum(query);
+  return {
+    needs: { rows: true },
+    add({ index, rows, selected }) {
+      if (rows) sum.add(index, rows, selected);
+      return 0;
+    },
+    report: () => ({ type: "usage", usage: sum.report() }),
   };
 }
 

@@ -1,3 +1,4 @@
+import type { LabeledUsage, LabelTally, TimeGrid } from "@hearth/analysis/usage";
 import type { BlockMeta } from "@hearth/block";
 import type { CompiledDeletion } from "@hearth/deletions";
 import type { LabelMatcher } from "@hearth/series-index";
@@ -52,6 +53,7 @@ export type LeafQuery =
   | { readonly type: "series"; readonly labelNames: readonly string[] }
   | TimeSeriesQuery
   | TreeQuery
+  | UsageQuery
   | PprofQuery;
 
 export interface TimeSeriesQuery {
@@ -75,6 +77,19 @@ export interface TimeSeriesQuery {
 export interface TreeQuery {
   readonly type: "tree";
   readonly selector: SampleSelector;
+}
+
+export interface UsageQuery {
+  readonly type: "usage";
+  readonly grid: TimeGrid;
+  readonly groupBy: readonly string[];
+  /** The ID of the profile type whose label values are tallied, or an empty string for none. */
+  readonly talliedType: string;
+}
+
+export interface UsageReport {
+  readonly groups: readonly LabeledUsage[];
+  readonly tallies: readonly LabelTally[];
 }
 
 export interface PprofQuery {
@@ -111,6 +126,7 @@ export type LeafReport =
   | { readonly type: "timeSeries"; readonly series: readonly TimeSeries[] }
   /** A tree encoded by `@hearth/tree`. */
   | { readonly type: "tree"; readonly tree: Uint8Array }
+  | { readonly type: "usage"; readonly usage: UsageReport }
   /**
    * The merged profile, encoded by `@hearth/profile` as columns with a single row. `columns` is
    * empty if no series matched.

@@ -9,10 +9,12 @@ import {
   ReportSchema,
   SeriesReportSchema,
   TimeSeriesReportSchema,
+  UsageReportSchema,
   type InvokeRequest,
   type InvokeResponse,
   type Query,
   type SampleSelector as WireSelector,
+  type UsageQuery as WireUsageQuery,
 } from "@hearth/proto/hearth/query/v1";
 import type { LeafAnswer } from "../leaf/execute-leaf.ts";
 import type {
@@ -22,6 +24,7 @@ import type {
   LeafRequest,
   SampleSelector,
   TimeSeries,
+  UsageReport,
 } from "../leaf/leaf-request.ts";
 
 /**
@@ -94,6 +97,8 @@ function queryFromWire({ query }: Query): LeafQuery {
       };
     case "tree":
       return { type: "tree", selector: selectorFromWire(query.value.selector) };
+    case "usage":
+      return usageQueryFromWire(query.value);
     case "pprof":
       return { type: "pprof", selector: selectorFromWire(query.value.selector) };
     case undefined:
@@ -102,6 +107,11 @@ function queryFromWire({ query }: Query): LeafQuery {
         "unknown query type: upgrade the query backends before the query frontends",
       );
   }
+}
+
+function usageQueryFromWire({ startMs, stepMs, stepCount, groupBy, talliedType }: WireUsageQuery): LeafQuery {
+  if (!(stepMs > 0)) throw new InvalidArgumentError(`step_ms must be positive: got ${stepMs}`);
+  return { type: "usage", grid: { startMs, stepMs, stepCount }, groupBy, talliedType };
 }
 
 function selectorFromWire(wire: WireSelector | undefined): SampleSelector {
@@ -135,6 +145,8 @@ function reportToWire(report: LeafReport): MessageInitShape<typeof ReportSchema>
       return { report: { case: "timeSeries", value: encodeTimeSeries(report.series) } };
     case "tree":
       return { report: { case: "tree", value: { tree: report.tree } } };
+    case "usage":
+      return { report: { case: "usage", value: encodeUsage(report.usage) } };
     case "pprof":
       return { report: { case: "pprof", value: { columns: report.columns } } };
     default:
@@ -145,6 +157,14 @@ function reportToWire(report: LeafReport): MessageInitShape<typeof ReportSchema>
 function encodeLabelSets(labelSets: readonly LabelSet[]): Uint8Array<ArrayBuffer> {
   const report = create(SeriesReportSchema, { labelSets: labelSets.map((set) => ({ labels: [...set] })) });
   return toBinary(SeriesReportSchema, report);
+}
+
+function encodeUsage({ groups, tallies }: UsageReport): Uint8Array<ArrayBuffer> {
+  const report = create(UsageReportSchema, {
+    groups: groups.map((group) => ({ ...group, sums: [...group.sums], counts: [...group.counts] })),
+    tallies: [...tallies],
+  });
+  return toBinary(UsageReportSchema, report);
 }
 
 function encodeTimeSeries(series: readonly TimeSeries[]): Uint8Array<ArrayBuffer> {

@@ -280,11 +280,11 @@ export class QueryExecutor {
  * `wholeEndMs` to include all of the leaf's final millisecond.
  */
 function leafRange(
-  { startMs, endMs }: TimeRange,
+  { startMs, endMs, wholeEndMs }: TimeRange,
   { fromMs, beforeMs }: Pick<QueryLeaf<PlannedBlock>, "fromMs" | "beforeMs">,
 ): { startTimeMs: bigint; endTimeMs: bigint; wholeEndMs?: boolean } {
   const from = Math.max(startMs, fromMs);
-  if (beforeMs > endMs) return wireRange({ startMs: from, endMs });
+  if (beforeMs > endMs) return { ...wireRange({ startMs: from, endMs }), ...(wholeEndMs && { wholeEndMs }) };
   return { ...wireRange({ startMs: from, endMs: beforeMs - 1 }), wholeEndMs: true };
 }
 

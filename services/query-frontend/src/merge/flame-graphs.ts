@@ -76,7 +76,7 @@ function mergeTrees(trees: EncodedTrees): { tree: Tree; isCut: boolean } {
   return { tree: isCut ? { ...tree, self: column } : tree, isCut };
 }
 
-function sumTrees([first, ...others]: EncodedTrees): Tree {
+export function sumTrees([first, ...others]: EncodedTrees): Tree {
   if (!first) return emptyTree();
   const tree = decodeTree(first);
   if (others.length === 0) return tree;

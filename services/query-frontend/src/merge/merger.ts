@@ -5,6 +5,8 @@ import { OVERFLOW_WARNING, type QueryContext } from "../answer-warnings.ts";
 import { mergeThreads } from "../config.ts";
 import { queryError } from "../execute/query-errors.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
+import { analysisParts, type AnalysisTask } from "./analysis-task.ts";
+import type * as analysisTasks from "./analysis-worker.ts";
 import type { EncodedTrees } from "./flame-graphs.ts";
 import type { EncodedLabelSets, LabelSetOptions } from "./label-sets-answer.ts";
 import { type MergeTask, runMergeTask, taskCost, taskParts } from "./merge-task.ts";
@@ -50,6 +52,9 @@ export interface GraphOptions {
  */
 const TASKS_WAITING_PER_THREAD = 16;
 
+/** An analysis with more input than this is stopped when its caller cancels. */
+const CANCELED_ANALYSIS_BYTES = 4 * 2 ** 20;
+
 /**
  * Merges the backends' partial results into a final response. Large merges run on a worker thread.
  * The input buffers may be transferred to that thread, so callers must not use them afterwards.
@@ -59,6 +64,7 @@ export class Merger implements AsyncDisposable {
   readonly #settings: MergerSettings;
   readonly #threads: Threads;
   readonly #pool: WorkerPool<typeof tasks>;
+  readonly #analysisPool: WorkerPool<typeof analysisTasks>;
 
   constructor(settings: MergerSettings, deps: MergerDeps) {
     this.#settings = settings;
@@ -70,6 +76,11 @@ export class Merger implements AsyncDisposable {
     const entry = new URL("merge-worker.ts", import.meta.url);
     const maxQueued = maxThreads * TASKS_WAITING_PER_THREAD;
     this.#pool = new WorkerPool({ endsAbandonedTasks: true, entry, maxQueued }, this.#threads);
+    const analysisEntry = new URL("analysis-worker.ts", import.meta.url);
+    this.#analysisPool = new WorkerPool(
+      { endsAbandonedTasks: true, entry: analysisEntry, maxQueued },
+      this.#threads,
+    );
   }
 
   /** Merges the trees into an encoded `querier.v1.FlameGraph`. */
@@ -159,7 +170,36 @@ export class Merger implements AsyncDisposable {
     return this.#run({ type: "render-diff", parts }, call);
   }
 
+  /** Builds a response of `hearth.v1.AnalysisService`, always on a worker thread. */
+  async analysis(
+    task: AnalysisTask,
+    format: MessageFormat,
+    call: MergeCall,
+  ): Promise<Uint8Array<ArrayBuffer>> {
+    const { clock, metrics } = this.#deps;
+    const parts = analysisParts(task);
+    // The UI cancels calls while the user types. Finishing a small task is cheaper than replacing
+    // its thread.
+    const isLarge = parts.reduce((sum, part) => sum + part.length, 0) > CANCELED_ANALYSIS_BYTES;
+    using limit = deadline(this.#settings.queryTimeoutMs, clock, isLarge ? call.signal : undefined);
+    const startMs = clock.monotonicMs();
+    try {
+      return await this.#analysisPool.run(
+        "analyze",
+        { task, format },
+        ownBuffers(parts),
+        limit.signal,
+        call.tenants[0],
+      );
+    } catch (error) {
+      throw queryError(error, limit.signal);
+    } finally {
+      metrics.mergeSeconds.observe({ place: "worker" }, (clock.monotonicMs() - startMs) / 1000);
+    }
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.#analysisPool[Symbol.asyncDispose]();
     await this.#pool[Symbol.asyncDispose]();
     await this.#threads[Symbol.asyncDispose]();
   }

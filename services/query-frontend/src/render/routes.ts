@@ -4,6 +4,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { AnswerWarnings, WARNING_HEADER } from "../answer-warnings.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
+import { changes } from "./changes.ts";
 import { labelValuesOfLastHour } from "./label-values.ts";
 import { renderDiff } from "./render-diff.ts";
 import { render, renderDot } from "./render.ts";
@@ -29,14 +30,15 @@ type Answer = (
 ) => Promise<string | Uint8Array | readonly string[] | null>;
 
 /**
- * Registers the HTTP query routes that older clients use. The handlers throw on failure and rely on
- * the server to turn the error into a JSON response.
+ * Registers the query routes for older clients and scripts. The handlers throw on failure and rely
+ * on the server to turn the error into a JSON response.
  */
 export function registerRenderRoutes(app: FastifyInstance, deps: RenderRoutesDeps): void {
   const answers: readonly (readonly [path: string, answer: Answer])[] = [
     ["/pyroscope/render", renderInFormat],
     ["/pyroscope/render-diff", renderDiff],
     ["/pyroscope/label-values", labelValuesOfLastHour],
+    ["/api/v1/changes", changes],
   ];
   for (const [path, answer] of answers) {
     app.get(path, (request, reply) => respond(deps, answer, request, reply));

@@ -7,6 +7,8 @@ import type { QueryLimits } from "./query-limits.ts";
 export interface TimeRange {
   readonly startMs: number;
   readonly endMs: number;
+  /** Whether the range includes all of its last millisecond, rather than only the start of it. */
+  readonly wholeEndMs?: true;
 }
 
 /**

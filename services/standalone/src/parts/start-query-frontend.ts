@@ -32,16 +32,19 @@ export async function startQueryFrontend(context: ProcessContext, limits: Limits
       getBlocks: (request, signal) => metastore.index.getBlocks(request, { signal }),
       getTenant: (request, signal) => metastore.tenants.getTenant(request, { signal }),
     },
+    listTenants: async (signal) => (await metastore.tenants.getTenants({}, { signal })).tenants,
     deletions: {
       requestDeletion: (request, signal) => metastore.deletions.requestDeletion(request, { signal }),
       listDeletions: (request, signal) => metastore.deletions.listDeletions(request, { signal }),
     },
     backend: { invoke: (request, signal) => backend.invoke(request, { signal }) },
     hasDebugInfo: (build, signal) => context.debugInfo.has(build, signal),
+    tenantSetting: () => Promise.resolve(undefined),
     limitsFor: (tenants) => combineQueryLimits(tenants.map((tenant) => limits.limitsFor(tenant))),
     logger: context.logger.child("query-frontend"),
   });
   context.resources.use(frontend);
+  frontend.start();
   const collector = await openArrivalCollector(context);
   return {
     publicServices: [...frontend.services, collector.service],

@@ -16,7 +16,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file hearth/query/v1/query.proto.
  */
 export const file_hearth_query_v1_query: GenFile = /*@__PURE__*/
-  fileDesc("ChtoZWFydGgvcXVlcnkvdjEvcXVlcnkucHJvdG8SD2hlYXJ0aC5xdWVyeS52MSKeAwoNSW52b2tlUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchInCgdxdWVyaWVzGAUgAygLMhYuaGVhcnRoLnF1ZXJ5LnYxLlF1ZXJ5EioKBmJsb2NrcxgGIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAcgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SPAoPYmxvY2tfZGVsZXRpb25zGAggAygLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja0RlbGV0aW9ucxIUCgx3aG9sZV9lbmRfbXMYCSABKAgSPAoRYWxsb3dlZF9vbWlzc2lvbnMYCiABKA4yIS5oZWFydGgucXVlcnkudjEuQWxsb3dlZE9taXNzaW9ucyLHAgoFUXVlcnkSNwoLbGFiZWxfbmFtZXMYASABKAsyIC5oZWFydGgucXVlcnkudjEuTGFiZWxOYW1lc1F1ZXJ5SAASOQoMbGFiZWxfdmFsdWVzGAIgASgLMiEuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsVmFsdWVzUXVlcnlIABIuCgZzZXJpZXMYAyABKAsyHC5oZWFydGgucXVlcnkudjEuU2VyaWVzUXVlcnlIABI3Cgt0aW1lX3NlcmllcxgEIAEoCzIgLmhlYXJ0aC5xdWVyeS52MS5UaW1lU2VyaWVzUXVlcnlIABIqCgR0cmVlGAUgASgLMhouaGVhcnRoLnF1ZXJ5LnYxLlRyZWVRdWVyeUgAEiwKBXBwcm9mGAYgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlBwcm9mUXVlcnlIAEIHCgVxdWVyeSIRCg9MYWJlbE5hbWVzUXVlcnkiIAoQTGFiZWxWYWx1ZXNRdWVyeRIMCgRuYW1lGAEgASgJIiIKC1Nlcmllc1F1ZXJ5EhMKC2xhYmVsX25hbWVzGAEgAygJIoEBCg9UaW1lU2VyaWVzUXVlcnkSDwoHc3RlcF9tcxgBIAEoAxIQCghncm91cF9ieRgCIAMoCRIRCgljYWxsX3NpdGUYAyADKAkSEQoJZXhlbXBsYXJzGAQgASgIEhEKCW9yaWdpbl9tcxgFIAEoAxISCgptYXhfc2VyaWVzGAYgASgNIl0KDlNhbXBsZVNlbGVjdG9yEhAKCHNwYW5faWRzGAEgAygMEhEKCXRyYWNlX2lkcxgCIAMoDBITCgtwcm9maWxlX2lkcxgDIAMoDBIRCgljYWxsX3NpdGUYBCADKAkiUQoJVHJlZVF1ZXJ5EhEKCW1heF9ub2RlcxgBIAEoAxIxCghzZWxlY3RvchgCIAEoCzIfLmhlYXJ0aC5xdWVyeS52MS5TYW1wbGVTZWxlY3RvciKKAQoKUHByb2ZRdWVyeRIxCghzZWxlY3RvchgBIAEoCzIfLmhlYXJ0aC5xdWVyeS52MS5TYW1wbGVTZWxlY3RvchIbCg5rZWVwX2xvY2F0aW9ucxgCIAEoA0gAiAEBEhkKEWFnZ3JlZ2F0ZV9jYWxsZWVzGAMgASgIQhEKD19rZWVwX2xvY2F0aW9ucyKPAQoOSW52b2tlUmVzcG9uc2USKAoHcmVwb3J0cxgBIAMoCzIXLmhlYXJ0aC5xdWVyeS52MS5SZXBvcnQSJQoFdXNhZ2UYAiABKAsyFi5oZWFydGgucXVlcnkudjEuVXNhZ2USLAoJb21pc3Npb25zGAMgAygLMhkuaGVhcnRoLnF1ZXJ5LnYxLk9taXNzaW9uIk4KCE9taXNzaW9uEg0KBWJsb2NrGAEgASgNEg8KB2RhdGFzZXQYAiABKA0SEgoKaXNfbWlzc2luZxgDIAEoCBIOCgZyZWFzb24YBCABKAkijQIKBlJlcG9ydBI4CgtsYWJlbF9uYW1lcxgBIAEoCzIhLmhlYXJ0aC5xdWVyeS52MS5MYWJlbE5hbWVzUmVwb3J0SAASOgoMbGFiZWxfdmFsdWVzGAIgASgLMiIuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsVmFsdWVzUmVwb3J0SAASEAoGc2VyaWVzGAMgASgMSAASFQoLdGltZV9zZXJpZXMYBCABKAxIABIrCgR0cmVlGAUgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlRyZWVSZXBvcnRIABItCgVwcHJvZhgGIAEoCzIcLmhlYXJ0aC5xdWVyeS52MS5QcHJvZlJlcG9ydEgAQggKBnJlcG9ydCIzChBMYWJlbE5hbWVzUmVwb3J0Eg0KBW5hbWVzGAEgAygJEhAKCGJ5X2Jsb2NrGAIgAygNIjUKEUxhYmVsVmFsdWVzUmVwb3J0Eg4KBnZhbHVlcxgBIAMoCRIQCghieV9ibG9jaxgCIAMoDSJBCgxTZXJpZXNSZXBvcnQSMQoKbGFiZWxfc2V0cxgBIAMoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxTZXQiPwoQVGltZVNlcmllc1JlcG9ydBIrCgZzZXJpZXMYASADKAsyGy5oZWFydGgucXVlcnkudjEuVGltZVNlcmllcyLIAQoKVGltZVNlcmllcxIuCgZsYWJlbHMYASADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpchIOCgZidWNrZXQYAiADKAMSCwoDc3VtGAMgAygBEg0KBWNvdW50GAQgAygDEjAKC2Fubm90YXRpb25zGAUgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLkFubm90YXRpb24SLAoJZXhlbXBsYXJzGAYgAygLMhkuaGVhcnRoLnF1ZXJ5LnYxLkV4ZW1wbGFyIjgKCkFubm90YXRpb24SDgoGYnVja2V0GAEgASgDEgsKA2tleRgCIAEoCRINCgV2YWx1ZRgDIAEoCSJ+CghFeGVtcGxhchIOCgZidWNrZXQYASABKAMSDwoHdGltZV9tcxgCIAEoAxISCgpwcm9maWxlX2lkGAMgASgMEg0KBXZhbHVlGAQgASgBEi4KBmxhYmVscxgFIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyIhoKClRyZWVSZXBvcnQSDAoEdHJlZRgBIAEoDCIeCgtQcHJvZlJlcG9ydBIPCgdjb2x1bW5zGAEgASgMIksKBVVzYWdlEhUKDWZldGNoZWRfYnl0ZXMYASABKAQSFQoNcHJvZmlsZV9jb3VudBgCIAEoBBIUCgxzYW1wbGVfY291bnQYAyABKAQqdwoQQWxsb3dlZE9taXNzaW9ucxIaChZBTExPV0VEX09NSVNTSU9OU19OT05FEAASHQoZQUxMT1dFRF9PTUlTU0lPTlNfREFNQUdFRBABEigKJEFMTE9XRURfT01JU1NJT05TX0RBTUFHRURfT1JfTUlTU0lORxACMmIKE1F1ZXJ5QmFja2VuZFNlcnZpY2USSwoGSW52b2tlEh4uaGVhcnRoLnF1ZXJ5LnYxLkludm9rZVJlcXVlc3QaHy5oZWFydGgucXVlcnkudjEuSW52b2tlUmVzcG9uc2UiAGIGcHJvdG8z", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
+  fileDesc("ChtoZWFydGgvcXVlcnkvdjEvcXVlcnkucHJvdG8SD2hlYXJ0aC5xdWVyeS52MSKeAwoNSW52b2tlUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchInCgdxdWVyaWVzGAUgAygLMhYuaGVhcnRoLnF1ZXJ5LnYxLlF1ZXJ5EioKBmJsb2NrcxgGIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAcgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SPAoPYmxvY2tfZGVsZXRpb25zGAggAygLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja0RlbGV0aW9ucxIUCgx3aG9sZV9lbmRfbXMYCSABKAgSPAoRYWxsb3dlZF9vbWlzc2lvbnMYCiABKA4yIS5oZWFydGgucXVlcnkudjEuQWxsb3dlZE9taXNzaW9ucyL1AgoFUXVlcnkSNwoLbGFiZWxfbmFtZXMYASABKAsyIC5oZWFydGgucXVlcnkudjEuTGFiZWxOYW1lc1F1ZXJ5SAASOQoMbGFiZWxfdmFsdWVzGAIgASgLMiEuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsVmFsdWVzUXVlcnlIABIuCgZzZXJpZXMYAyABKAsyHC5oZWFydGgucXVlcnkudjEuU2VyaWVzUXVlcnlIABI3Cgt0aW1lX3NlcmllcxgEIAEoCzIgLmhlYXJ0aC5xdWVyeS52MS5UaW1lU2VyaWVzUXVlcnlIABIqCgR0cmVlGAUgASgLMhouaGVhcnRoLnF1ZXJ5LnYxLlRyZWVRdWVyeUgAEiwKBXBwcm9mGAYgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlBwcm9mUXVlcnlIABIsCgV1c2FnZRgHIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5Vc2FnZVF1ZXJ5SABCBwoFcXVlcnkiEQoPTGFiZWxOYW1lc1F1ZXJ5IiAKEExhYmVsVmFsdWVzUXVlcnkSDAoEbmFtZRgBIAEoCSIiCgtTZXJpZXNRdWVyeRITCgtsYWJlbF9uYW1lcxgBIAMoCSKBAQoPVGltZVNlcmllc1F1ZXJ5Eg8KB3N0ZXBfbXMYASABKAMSEAoIZ3JvdXBfYnkYAiADKAkSEQoJY2FsbF9zaXRlGAMgAygJEhEKCWV4ZW1wbGFycxgEIAEoCBIRCglvcmlnaW5fbXMYBSABKAMSEgoKbWF4X3NlcmllcxgGIAEoDSJdCg5TYW1wbGVTZWxlY3RvchIQCghzcGFuX2lkcxgBIAMoDBIRCgl0cmFjZV9pZHMYAiADKAwSEwoLcHJvZmlsZV9pZHMYAyADKAwSEQoJY2FsbF9zaXRlGAQgAygJImsKClVzYWdlUXVlcnkSEAoIc3RhcnRfbXMYASABKAESDwoHc3RlcF9tcxgCIAEoARISCgpzdGVwX2NvdW50GAMgASgNEhAKCGdyb3VwX2J5GAQgAygJEhQKDHRhbGxpZWRfdHlwZRgFIAEoCSJRCglUcmVlUXVlcnkSEQoJbWF4X25vZGVzGAEgASgDEjEKCHNlbGVjdG9yGAIgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yIooBCgpQcHJvZlF1ZXJ5EjEKCHNlbGVjdG9yGAEgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhsKDmtlZXBfbG9jYXRpb25zGAIgASgDSACIAQESGQoRYWdncmVnYXRlX2NhbGxlZXMYAyABKAhCEQoPX2tlZXBfbG9jYXRpb25zIo8BCg5JbnZva2VSZXNwb25zZRIoCgdyZXBvcnRzGAEgAygLMhcuaGVhcnRoLnF1ZXJ5LnYxLlJlcG9ydBIlCgV1c2FnZRgCIAEoCzIWLmhlYXJ0aC5xdWVyeS52MS5Vc2FnZRIsCglvbWlzc2lvbnMYAyADKAsyGS5oZWFydGgucXVlcnkudjEuT21pc3Npb24iTgoIT21pc3Npb24SDQoFYmxvY2sYASABKA0SDwoHZGF0YXNldBgCIAEoDRISCgppc19taXNzaW5nGAMgASgIEg4KBnJlYXNvbhgEIAEoCSKeAgoGUmVwb3J0EjgKC2xhYmVsX25hbWVzGAEgASgLMiEuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsTmFtZXNSZXBvcnRIABI6CgxsYWJlbF92YWx1ZXMYAiABKAsyIi5oZWFydGgucXVlcnkudjEuTGFiZWxWYWx1ZXNSZXBvcnRIABIQCgZzZXJpZXMYAyABKAxIABIVCgt0aW1lX3NlcmllcxgEIAEoDEgAEisKBHRyZWUYBSABKAsyGy5oZWFydGgucXVlcnkudjEuVHJlZVJlcG9ydEgAEi0KBXBwcm9mGAYgASgLMhwuaGVhcnRoLnF1ZXJ5LnYxLlBwcm9mUmVwb3J0SAASDwoFdXNhZ2UYByABKAxIAEIICgZyZXBvcnQiMwoQTGFiZWxOYW1lc1JlcG9ydBINCgVuYW1lcxgBIAMoCRIQCghieV9ibG9jaxgCIAMoDSI1ChFMYWJlbFZhbHVlc1JlcG9ydBIOCgZ2YWx1ZXMYASADKAkSEAoIYnlfYmxvY2sYAiADKA0iQQoMU2VyaWVzUmVwb3J0EjEKCmxhYmVsX3NldHMYASADKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsU2V0Ij8KEFRpbWVTZXJpZXNSZXBvcnQSKwoGc2VyaWVzGAEgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLlRpbWVTZXJpZXMiyAEKClRpbWVTZXJpZXMSLgoGbGFiZWxzGAEgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFBhaXISDgoGYnVja2V0GAIgAygDEgsKA3N1bRgDIAMoARINCgVjb3VudBgEIAMoAxIwCgthbm5vdGF0aW9ucxgFIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5Bbm5vdGF0aW9uEiwKCWV4ZW1wbGFycxgGIAMoCzIZLmhlYXJ0aC5xdWVyeS52MS5FeGVtcGxhciI4CgpBbm5vdGF0aW9uEg4KBmJ1Y2tldBgBIAEoAxILCgNrZXkYAiABKAkSDQoFdmFsdWUYAyABKAkifgoIRXhlbXBsYXISDgoGYnVja2V0GAEgASgDEg8KB3RpbWVfbXMYAiABKAMSEgoKcHJvZmlsZV9pZBgDIAEoDBINCgV2YWx1ZRgEIAEoARIuCgZsYWJlbHMYBSADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpciIaCgpUcmVlUmVwb3J0EgwKBHRyZWUYASABKAwiaAoLVXNhZ2VSZXBvcnQSKwoGZ3JvdXBzGAEgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLkdyb3VwVXNhZ2USLAoHdGFsbGllcxgCIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5MYWJlbFRhbGx5IvABCgpHcm91cFVzYWdlEjcKBmxhYmVscxgBIAMoCzInLmhlYXJ0aC5xdWVyeS52MS5Hcm91cFVzYWdlLkxhYmVsc0VudHJ5Eg0KBXRvdGFsGAIgASgBEhUKDXByb2ZpbGVfY291bnQYAyABKAESEAoIZmlyc3RfbXMYBCABKAESDwoHbGFzdF9tcxgFIAEoARITCgtpbnRlcnZhbF9tcxgGIAEoARIMCgRzdW1zGAcgAygBEg4KBmNvdW50cxgIIAMoARotCgtMYWJlbHNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBInIKCkxhYmVsVGFsbHkSDAoEbmFtZRgBIAEoCRINCgV2YWx1ZRgCIAEoCRINCgV0b3RhbBgDIAEoARIVCg1wcm9maWxlX2NvdW50GAQgASgBEhAKCGZpcnN0X21zGAUgASgBEg8KB2xhc3RfbXMYBiABKAEiHgoLUHByb2ZSZXBvcnQSDwoHY29sdW1ucxgBIAEoDCJLCgVVc2FnZRIVCg1mZXRjaGVkX2J5dGVzGAEgASgEEhUKDXByb2ZpbGVfY291bnQYAiABKAQSFAoMc2FtcGxlX2NvdW50GAMgASgEKncKEEFsbG93ZWRPbWlzc2lvbnMSGgoWQUxMT1dFRF9PTUlTU0lPTlNfTk9ORRAAEh0KGUFMTE9XRURfT01JU1NJT05TX0RBTUFHRUQQARIoCiRBTExPV0VEX09NSVNTSU9OU19EQU1BR0VEX09SX01JU1NJTkcQAjJiChNRdWVyeUJhY2tlbmRTZXJ2aWNlEksKBkludm9rZRIeLmhlYXJ0aC5xdWVyeS52MS5JbnZva2VSZXF1ZXN0Gh8uaGVhcnRoLnF1ZXJ5LnYxLkludm9rZVJlc3BvbnNlIgBiBnByb3RvMw", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
 
 /**
  * @generated from message hearth.query.v1.InvokeRequest
@@ -138,6 +138,12 @@ export type Query = Message<"hearth.query.v1.Query"> & {
      */
     value: PprofQuery;
     case: "pprof";
+  } | {
+    /**
+     * @generated from field: hearth.query.v1.UsageQuery usage = 7;
+     */
+    value: UsageQuery;
+    case: "usage";
   } | { case: undefined; value?: undefined };
 };
 
@@ -294,6 +300,49 @@ export const SampleSelectorSchema: GenMessage<SampleSelector> = /*@__PURE__*/
   messageDesc(file_hearth_query_v1_query, 6);
 
 /**
+ * Measures groups of series over time, together with the interval between their profiles.
+ *
+ * @generated from message hearth.query.v1.UsageQuery
+ */
+export type UsageQuery = Message<"hearth.query.v1.UsageQuery"> & {
+  /**
+   * Step `i` starts at `start_ms + i * step_ms`.
+   *
+   * @generated from field: double start_ms = 1;
+   */
+  startMs: number;
+
+  /**
+   * @generated from field: double step_ms = 2;
+   */
+  stepMs: number;
+
+  /**
+   * @generated from field: uint32 step_count = 3;
+   */
+  stepCount: number;
+
+  /**
+   * @generated from field: repeated string group_by = 4;
+   */
+  groupBy: string[];
+
+  /**
+   * The ID of the profile type whose label values are tallied, or an empty string for none.
+   *
+   * @generated from field: string tallied_type = 5;
+   */
+  talliedType: string;
+};
+
+/**
+ * Describes the message hearth.query.v1.UsageQuery.
+ * Use `create(UsageQuerySchema)` to create a new message.
+ */
+export const UsageQuerySchema: GenMessage<UsageQuery> = /*@__PURE__*/
+  messageDesc(file_hearth_query_v1_query, 7);
+
+/**
  * @generated from message hearth.query.v1.TreeQuery
  */
 export type TreeQuery = Message<"hearth.query.v1.TreeQuery"> & {
@@ -316,7 +365,7 @@ export type TreeQuery = Message<"hearth.query.v1.TreeQuery"> & {
  * Use `create(TreeQuerySchema)` to create a new message.
  */
 export const TreeQuerySchema: GenMessage<TreeQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 7);
+  messageDesc(file_hearth_query_v1_query, 8);
 
 /**
  * @generated from message hearth.query.v1.PprofQuery
@@ -346,7 +395,7 @@ export type PprofQuery = Message<"hearth.query.v1.PprofQuery"> & {
  * Use `create(PprofQuerySchema)` to create a new message.
  */
 export const PprofQuerySchema: GenMessage<PprofQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 8);
+  messageDesc(file_hearth_query_v1_query, 9);
 
 /**
  * @generated from message hearth.query.v1.InvokeResponse
@@ -379,7 +428,7 @@ export type InvokeResponse = Message<"hearth.query.v1.InvokeResponse"> & {
  * Use `create(InvokeResponseSchema)` to create a new message.
  */
 export const InvokeResponseSchema: GenMessage<InvokeResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 9);
+  messageDesc(file_hearth_query_v1_query, 10);
 
 /**
  * A dataset that could not be read.
@@ -417,7 +466,7 @@ export type Omission = Message<"hearth.query.v1.Omission"> & {
  * Use `create(OmissionSchema)` to create a new message.
  */
 export const OmissionSchema: GenMessage<Omission> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 10);
+  messageDesc(file_hearth_query_v1_query, 11);
 
 /**
  * The backend's answer to one query. Series reports and time series reports can be large, so they
@@ -469,6 +518,14 @@ export type Report = Message<"hearth.query.v1.Report"> & {
      */
     value: PprofReport;
     case: "pprof";
+  } | {
+    /**
+     * An encoded `UsageReport`.
+     *
+     * @generated from field: bytes usage = 7;
+     */
+    value: Uint8Array;
+    case: "usage";
   } | { case: undefined; value?: undefined };
 };
 
@@ -477,7 +534,7 @@ export type Report = Message<"hearth.query.v1.Report"> & {
  * Use `create(ReportSchema)` to create a new message.
  */
 export const ReportSchema: GenMessage<Report> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 11);
+  messageDesc(file_hearth_query_v1_query, 12);
 
 /**
  * The label names that were found, broken down by block. A block's labels never change, so the
@@ -507,7 +564,7 @@ export type LabelNamesReport = Message<"hearth.query.v1.LabelNamesReport"> & {
  * Use `create(LabelNamesReportSchema)` to create a new message.
  */
 export const LabelNamesReportSchema: GenMessage<LabelNamesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 12);
+  messageDesc(file_hearth_query_v1_query, 13);
 
 /**
  * @generated from message hearth.query.v1.LabelValuesReport
@@ -534,7 +591,7 @@ export type LabelValuesReport = Message<"hearth.query.v1.LabelValuesReport"> & {
  * Use `create(LabelValuesReportSchema)` to create a new message.
  */
 export const LabelValuesReportSchema: GenMessage<LabelValuesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 13);
+  messageDesc(file_hearth_query_v1_query, 14);
 
 /**
  * @generated from message hearth.query.v1.SeriesReport
@@ -551,7 +608,7 @@ export type SeriesReport = Message<"hearth.query.v1.SeriesReport"> & {
  * Use `create(SeriesReportSchema)` to create a new message.
  */
 export const SeriesReportSchema: GenMessage<SeriesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 14);
+  messageDesc(file_hearth_query_v1_query, 15);
 
 /**
  * @generated from message hearth.query.v1.TimeSeriesReport
@@ -568,7 +625,7 @@ export type TimeSeriesReport = Message<"hearth.query.v1.TimeSeriesReport"> & {
  * Use `create(TimeSeriesReportSchema)` to create a new message.
  */
 export const TimeSeriesReportSchema: GenMessage<TimeSeriesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 15);
+  messageDesc(file_hearth_query_v1_query, 16);
 
 /**
  * @generated from message hearth.query.v1.TimeSeries
@@ -615,7 +672,7 @@ export type TimeSeries = Message<"hearth.query.v1.TimeSeries"> & {
  * Use `create(TimeSeriesSchema)` to create a new message.
  */
 export const TimeSeriesSchema: GenMessage<TimeSeries> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 16);
+  messageDesc(file_hearth_query_v1_query, 17);
 
 /**
  * @generated from message hearth.query.v1.Annotation
@@ -642,7 +699,7 @@ export type Annotation = Message<"hearth.query.v1.Annotation"> & {
  * Use `create(AnnotationSchema)` to create a new message.
  */
 export const AnnotationSchema: GenMessage<Annotation> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 17);
+  messageDesc(file_hearth_query_v1_query, 18);
 
 /**
  * @generated from message hearth.query.v1.Exemplar
@@ -679,7 +736,7 @@ export type Exemplar = Message<"hearth.query.v1.Exemplar"> & {
  * Use `create(ExemplarSchema)` to create a new message.
  */
 export const ExemplarSchema: GenMessage<Exemplar> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 18);
+  messageDesc(file_hearth_query_v1_query, 19);
 
 /**
  * @generated from message hearth.query.v1.TreeReport
@@ -698,7 +755,127 @@ export type TreeReport = Message<"hearth.query.v1.TreeReport"> & {
  * Use `create(TreeReportSchema)` to create a new message.
  */
 export const TreeReportSchema: GenMessage<TreeReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 19);
+  messageDesc(file_hearth_query_v1_query, 20);
+
+/**
+ * @generated from message hearth.query.v1.UsageReport
+ */
+export type UsageReport = Message<"hearth.query.v1.UsageReport"> & {
+  /**
+   * @generated from field: repeated hearth.query.v1.GroupUsage groups = 1;
+   */
+  groups: GroupUsage[];
+
+  /**
+   * @generated from field: repeated hearth.query.v1.LabelTally tallies = 2;
+   */
+  tallies: LabelTally[];
+};
+
+/**
+ * Describes the message hearth.query.v1.UsageReport.
+ * Use `create(UsageReportSchema)` to create a new message.
+ */
+export const UsageReportSchema: GenMessage<UsageReport> = /*@__PURE__*/
+  messageDesc(file_hearth_query_v1_query, 21);
+
+/**
+ * See `Usage` in `@hearth/analysis`.
+ *
+ * @generated from message hearth.query.v1.GroupUsage
+ */
+export type GroupUsage = Message<"hearth.query.v1.GroupUsage"> & {
+  /**
+   * @generated from field: map<string, string> labels = 1;
+   */
+  labels: { [key: string]: string };
+
+  /**
+   * @generated from field: double total = 2;
+   */
+  total: number;
+
+  /**
+   * @generated from field: double profile_count = 3;
+   */
+  profileCount: number;
+
+  /**
+   * @generated from field: double first_ms = 4;
+   */
+  firstMs: number;
+
+  /**
+   * @generated from field: double last_ms = 5;
+   */
+  lastMs: number;
+
+  /**
+   * @generated from field: double interval_ms = 6;
+   */
+  intervalMs: number;
+
+  /**
+   * @generated from field: repeated double sums = 7;
+   */
+  sums: number[];
+
+  /**
+   * @generated from field: repeated double counts = 8;
+   */
+  counts: number[];
+};
+
+/**
+ * Describes the message hearth.query.v1.GroupUsage.
+ * Use `create(GroupUsageSchema)` to create a new message.
+ */
+export const GroupUsageSchema: GenMessage<GroupUsage> = /*@__PURE__*/
+  messageDesc(file_hearth_query_v1_query, 22);
+
+/**
+ * The profiles that have one value of one label.
+ *
+ * @generated from message hearth.query.v1.LabelTally
+ */
+export type LabelTally = Message<"hearth.query.v1.LabelTally"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * @generated from field: string value = 2;
+   */
+  value: string;
+
+  /**
+   * @generated from field: double total = 3;
+   */
+  total: number;
+
+  /**
+   * @generated from field: double profile_count = 4;
+   */
+  profileCount: number;
+
+  /**
+   * @generated from field: double first_ms = 5;
+   */
+  firstMs: number;
+
+  /**
+   * @generated from field: double last_ms = 6;
+   */
+  lastMs: number;
+};
+
+/**
+ * Describes the message hearth.query.v1.LabelTally.
+ * Use `create(LabelTallySchema)` to create a new message.
+ */
+export const LabelTallySchema: GenMessage<LabelTally> = /*@__PURE__*/
+  messageDesc(file_hearth_query_v1_query, 23);
 
 /**
  * @generated from message hearth.query.v1.PprofReport
@@ -718,7 +895,7 @@ export type PprofReport = Message<"hearth.query.v1.PprofReport"> & {
  * Use `create(PprofReportSchema)` to create a new message.
  */
 export const PprofReportSchema: GenMessage<PprofReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 20);
+  messageDesc(file_hearth_query_v1_query, 24);
 
 /**
  * @generated from message hearth.query.v1.Usage
@@ -745,7 +922,7 @@ export type Usage = Message<"hearth.query.v1.Usage"> & {
  * Use `create(UsageSchema)` to create a new message.
  */
 export const UsageSchema: GenMessage<Usage> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 21);
+  messageDesc(file_hearth_query_v1_query, 25);
 
 /**
  * @generated from enum hearth.query.v1.AllowedOmissions

@@ -1,0 +1,66 @@
+/*
+ * Real load drifts and swings, so a difference between two periods proves little. A jump counts
+ * only if it is far larger than the service's usual movement over the same amount of time.
+ */
+import { median } from "../statistics.ts";
+import { pointsIn, type Span, type Timeline } from "./timeline.ts";
+
+/** Each scale compares two windows that are `ramp` minutes apart, from sudden to gradual. */
+const SCALES = [
+  { window: 5, ramp: 2, minProfiles: 2 },
+  { window: 15, ramp: 4, minProfiles: 4 },
+  { window: 20, ramp: 15, minProfiles: 5 },
+  { window: 20, ramp: 35, minProfiles: 6 },
+];
+
+const MIN_JUMP = Math.log(1.08);
+
+/** For normally distributed movements, this multiple of their median is four deviations. */
+const MIN_RELATIVE_JUMP = 6;
+const MAX_JUMPS_PER_SCALE = 12;
+
+/** Returns the spans in which the level moved unusually fast. */
+export function findJumps(line: Timeline): Span[] {
+  const jumps: Span[] = [];
+  for (const scale of SCALES) {
+    const window = Math.min(
+      pointsIn(line, scale.window, scale.minProfiles),
+      Math.floor(line.values.length / 3),
+    );
+    const ramp = pointsIn(line, scale.ramp, 1);
+    if (window < 2) break;
+    const sizes = movements(line, window, ramp);
+    const hide = ({ start, end }: Span): unknown =>
+      sizes.fill(NaN, Math.max(0, start - ramp - window + 1), end + window);
+    for (const jump of jumps) hide(jump);
+    for (let count = 0; count < MAX_JUMPS_PER_SCALE; count++) {
+      const size = sizes.reduce((largest, next) => (next > largest ? next : largest), 0);
+      if (size < MIN_JUMP) break;
+      const start = sizes.indexOf(size);
+      hide({ start, end: start + ramp });
+      if (size < MIN_RELATIVE_JUMP * usualMovement(line, sizes, window, ramp)) break;
+      jumps.push({ start, end: start + ramp });
+    }
+  }
+  return jumps;
+}
+
+/** For each point, measures how far the mean moves across a ramp that starts there. */
+function movements({ values }: Timeline, window: number, ramp: number): number[] {
+  const sums = [0];
+  for (const value of values) sums.push(sums.at(-1)! + value);
+  return values.map((_, start) => {
+    const end = start + ramp;
+    if (start < window || end + window > values.length) return NaN;
+    return Math.abs(sums[end + window]! - sums[end]! - (sums[start]! - sums[start - window]!)) / window;
+  });
+}
+
+function usualMovement(line: Timeline, sizes: readonly number[], window: number, ramp: number): number {
+  const { values, pointsPerProfile } = line;
+  const noise = median(values.slice(pointsPerProfile).map((value, i) => Math.abs(value - values[i]!)));
+  const hasHistory = sizes.filter((size) => size >= 0).length >= 2 * (window + ramp);
+  // Without enough history, we assume that the movements between neighbors add up at random.
+  if (!hasHistory) return noise * Math.sqrt((ramp + window / 2) / pointsPerProfile);
+  return Math.max(median(sizes), noise * Math.sqrt(pointsPerProfile / window));
+}

@@ -1,0 +1,168 @@
+/*
+ * A lasting change is a transition between two steady levels. Jumps and rollouts are the
+ * candidates. Each candidate is judged by the hour before it and the hour after it.
+ */
+import { mean, median } from "../statistics.ts";
+import type { ChangeEvent } from "./change-report.ts";
+import { findJumps } from "./jumps.ts";
+import { MAX_ROLLOUT_MS, type Rollout } from "./releases.ts";
+import { measure, pointAt, pointsIn, type Span, type Timeline, timeOf } from "./timeline.ts";
+
+interface Transition extends Span {
+  /** False if only a rollout suggests that the level changed. */
+  readonly hasJump: boolean;
+}
+
+interface Surroundings {
+  readonly before: Span;
+  readonly after: Span;
+}
+
+const MIN_CHANGE = 0.12;
+const MIN_CHANGE_WITH_RELEASE = 0.1;
+const MIN_LASTING_MINUTES = 15;
+const MEASURED_MINUTES = 60;
+
+/** This share of the points on each side must be closer to their own level than to the other. */
+const MIN_AGREEMENT = 0.85;
+
+/** Returns the lasting changes of a timeline without spikes, oldest first. */
+export function findLastingChanges(line: Timeline, rollouts: readonly Rollout[]): ChangeEvent[] {
+  // A service with a short history gets an early verdict.
+  const minLength = Math.min(
+    pointsIn(line, MIN_LASTING_MINUTES, 3),
+    Math.max(3 * line.pointsPerProfile, Math.floor(line.values.length / 4)),
+  );
+  const candidates = joinNearby(transitionsOf(line, rollouts, minLength), minLength);
+  const lasting = candidates.filter(({ hasJump }, i) => {
+    const around = surroundings(line, candidates, i);
+    return isLasting(line, around, minLength) && (hasJump || exceedsDrift(line, around));
+  });
+  const events = lasting
+    .map((_, i) => eventOf(line, surroundings(line, lasting, i), rollouts))
+    .filter(
+      ({ totalChange, release }) => Math.abs(totalChange) >= (release ? MIN_CHANGE_WITH_RELEASE : MIN_CHANGE),
+    );
+  return markOver(events);
+}
+
+function markOver(events: readonly ChangeEvent[]): ChangeEvent[] {
+  let hasReturned = false;
+  return events.map((event, i) => {
+    // After a rollback, shipping the slow release again is a new change rather than a return.
+    hasReturned = !hasReturned && isReturn(event, events[i - 1]);
+    return { ...event, isOver: hasReturned || isUndone(event, events.slice(i + 1)) };
+  });
+}
+
+function transitionsOf(line: Timeline, rollouts: readonly Rollout[], minLength: number): Transition[] {
+  const jumps = findJumps(line).map((span) => ({ ...span, hasJump: true }));
+  const released = rollouts
+    .map(({ release, settledMs }) => ({
+      start: pointAt(line, release.timeMs),
+      end: pointAt(line, settledMs),
+      hasJump: false,
+    }))
+    // Releases in quick succession would join into one endless transition and hide the jumps.
+    .filter(
+      ({ start, end }, i, all) =>
+        start - (all[i - 1]?.end ?? -Infinity) >= minLength &&
+        (all[i + 1]?.start ?? Infinity) - end >= minLength,
+    );
+  return [...jumps, ...released].sort((a, b) => a.start - b.start);
+}
+
+/** Joins the stages of a rollout into one transition, and likewise the two ends of a short dip. */
+function joinNearby(transitions: readonly Transition[], minLength: number): Transition[] {
+  const joined: Transition[] = [];
+  for (const next of transitions) {
+    const last = joined.at(-1);
+    if (!last || next.start - last.end >= minLength) joined.push(next);
+    else
+      joined[joined.length - 1] = {
+        start: last.start,
+        end: Math.max(last.end, next.end),
+        hasJump: last.hasJump || next.hasJump,
+      };
+  }
+  return joined;
+}
+
+function surroundings(line: Timeline, transitions: readonly Transition[], index: number): Surroundings {
+  const { start, end } = transitions[index]!;
+  const reach = pointsIn(line, MEASURED_MINUTES, 6);
+  return {
+    before: { start: Math.max(start - reach, transitions[index - 1]?.end ?? 0), end: start },
+    after: { start: end, end: Math.min(end + reach, transitions[index + 1]?.start ?? line.values.length) },
+  };
+}
+
+function isLasting(line: Timeline, around: Surroundings, minLength: number): boolean {
+  const [before, after] = [valuesIn(line, around.before), valuesIn(line, around.after)];
+  if (before.length < minLength || after.length < minLength) return false;
+  const change = median(after) - median(before);
+  const middle = median(before) + change / 2;
+  const shareMoved = (values: number[]): number =>
+    mean(values.map((value) => Number((value - middle) * change > 0)));
+  // The actual level must move too. A steady service is no news when the whole fleet moves.
+  const actualChange = measure(line, around.after).level - measure(line, around.before).level;
+  return (
+    Math.abs(change) >= Math.log(1 + MIN_CHANGE_WITH_RELEASE) &&
+    change * actualChange > 0 &&
+    Math.min(1 - shareMoved(before), shareMoved(after)) >= MIN_AGREEMENT
+  );
+}
+
+/** Keeps a harmless release from being blamed for a slope that it happened to arrive on. */
+function exceedsDrift(line: Timeline, { before, after }: Surroundings): boolean {
+  const slopeOf = (span: Span): number => {
+    const values = valuesIn(line, span);
+    const half = values.length >> 1;
+    return (mean(values.slice(-half)) - mean(values.slice(0, half))) / (values.length - half);
+  };
+  const distance = (after.start + after.end - before.start - before.end) / 2;
+  const drift = (distance * (slopeOf(before) + slopeOf(after))) / 2;
+  const change = mean(valuesIn(line, after)) - mean(valuesIn(line, before));
+  return (
+    Math.sign(change) * (change - drift) >=
+    Math.max(Math.abs(change) / 2, Math.log(1 + MIN_CHANGE_WITH_RELEASE))
+  );
+}
+
+function eventOf(line: Timeline, around: Surroundings, rollouts: readonly Rollout[]): ChangeEvent {
+  const [before, after] = [measure(line, around.before), measure(line, around.after)];
+  const halfwayMs = timeOf(line, halfwayPoint(line, around));
+  const release = rollouts.findLast(
+    ({ release: { timeMs } }) =>
+      timeMs >= before.endMs - MAX_ROLLOUT_MS && timeMs < halfwayMs + 2 * line.grid.stepMs,
+  )?.release;
+  const timeMs = release && release.timeMs >= before.endMs ? release.timeMs : halfwayMs;
+  const totalChange = after.level / before.level - 1;
+  return { type: "step", timeMs, totalChange, before, after, ...(release && { release }), isOver: false };
+}
+
+/** Returns the first point of the transition that is closer to the new level than to the old. */
+function halfwayPoint(line: Timeline, { before, after }: Surroundings): number {
+  const [from, to] = [median(valuesIn(line, before)), median(valuesIn(line, after))];
+  const offset = line.values
+    .slice(before.end, after.start)
+    .findIndex((value) => Math.abs(value - to) < Math.abs(value - from));
+  return offset < 0 ? after.start : before.end + offset;
+}
+
+/** A change is undone once later changes have taken back two thirds of it. */
+function isUndone(event: ChangeEvent, later: readonly ChangeEvent[]): boolean {
+  let sum = 0;
+  return later.some(
+    ({ totalChange }) => (sum += Math.log1p(totalChange)) / Math.log1p(event.totalChange) <= -2 / 3,
+  );
+}
+
+/** A return to the earlier level, such as the recovery from an outage, is not a regression. */
+function isReturn(event: ChangeEvent, previous: ChangeEvent | undefined): boolean {
+  return previous !== undefined && isUndone(previous, [event]) && isUndone(event, [previous]);
+}
+
+function valuesIn({ values }: Timeline, { start, end }: Span): number[] {
+  return values.slice(start, end);
+}

@@ -1,0 +1,41 @@
+import { deadline, throwIfAborted, untilAborted } from "@hearth/runtime";
+
+import type { QueryCall } from "../query-frontend.ts";
+import type { AnalysisFrontend } from "./analysis-frontend.ts";
+
+const SETTING = "hearth.own-code-prefixes";
+
+/** Every function name is compared with every prefix. */
+const MAX_PREFIXES = 200;
+const TIMEOUT_MS = 2000;
+
+/** Returns the prefixes of all queried tenants. An unusable setting only causes a warning. */
+export async function fetchOwnCodePrefixes(frontend: AnalysisFrontend, call: QueryCall): Promise<string[]> {
+  using limit = deadline(TIMEOUT_MS, frontend.clock, call.signal);
+  const ignore = (reason: string): string[] => {
+    call.warnings.add(`the setting ${SETTING} was ignored: ${reason}`);
+    return [];
+  };
+  try {
+    const reads = call.tenants.map((tenant) => frontend.tenantSetting(tenant, SETTING, limit.signal));
+    const values = await untilAborted(Promise.all(reads), limit.signal);
+    const prefixes = values.flatMap(
+      (value) => parse(value || "[]") ?? ignore(`expected a JSON array of at most ${MAX_PREFIXES} strings`),
+    );
+    return [...new Set(prefixes)];
+  } catch {
+    throwIfAborted(call.signal);
+    return ignore("the query frontend cannot read it from the bucket");
+  }
+}
+
+function parse(json: string): string[] | undefined {
+  try {
+    const list: unknown = JSON.parse(json);
+    const isValid =
+      Array.isArray(list) && list.length <= MAX_PREFIXES && list.every((item) => typeof item === "string");
+    return isValid ? list.filter((prefix) => prefix !== "") : undefined;
+  } catch {
+    return undefined;
+  }
+}

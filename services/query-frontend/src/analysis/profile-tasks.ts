@@ -1,0 +1,136 @@
+import { create } from "@bufbuild/protobuf";
+import type { AnalysisOptions } from "@hearth/analysis";
+import { InvalidArgumentError } from "@hearth/errors";
+import { formatProfileType } from "@hearth/labels";
+import {
+  AnalysisOptionsSchema,
+  type AnalyzeProfileRequest,
+  type CompareProfilesRequest,
+  type GetLabelTotalsRequest,
+} from "@hearth/proto/hearth/v1";
+
+import type { AnalysisTask, ComparedParts } from "../merge/analysis-task.ts";
+import { fetchTrees } from "../queries/tree-query.ts";
+import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
+import { allowedMaxNodes } from "../request/max-nodes.ts";
+import {
+  labelMatchers,
+  type Matcher,
+  NOT_STRIPPED,
+  parseProfileType,
+  PROFILE_TYPE_LABEL,
+  profileSelection,
+} from "../request/selectors.ts";
+import type { RequestedTimes, TimeRange } from "../request/time-range.ts";
+import type { AnalysisFrontend } from "./analysis-frontend.ts";
+import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
+import { fetchUsage, halfOpenRange } from "./usage-query.ts";
+
+const DEFAULT_MAX_ROWS = 2000;
+const DEFAULT_MAX_VALUES = 100;
+const MAX_VALUES = 10_000;
+
+interface Selection {
+  readonly range: TimeRange | undefined;
+  readonly matchers: readonly Matcher[];
+}
+
+/** Fetches the inputs of `AnalyzeProfile`. */
+export async function fetchProfileTask(
+  frontend: AnalysisFrontend,
+  request: AnalyzeProfileRequest,
+  call: QueryCall,
+): Promise<AnalysisTask> {
+  const options = optionsOf(frontend, call, request.options);
+  const [trees, prefixes] = await Promise.all([
+    fetchWholeTrees(frontend, selectionOf(frontend, request, call), call),
+    fetchOwnCodePrefixes(frontend, call),
+  ]);
+  return { type: "profile", trees, options: { ...options, prefixes } };
+}
+
+/** Fetches the inputs of `CompareProfiles`. Each side is a query with limits of its own. */
+export async function fetchComparisonTask(
+  frontend: AnalysisFrontend,
+  request: CompareProfilesRequest,
+  call: QueryCall,
+): Promise<AnalysisTask> {
+  if (!request.a || !request.b) {
+    throw new InvalidArgumentError(
+      'a comparison needs two sides: set "a" and "b", each with labelSelector, start and end',
+    );
+  }
+  const { profileTypeId } = request;
+  const options = optionsOf(frontend, call, request.options);
+  const selectionA = selectionOf(frontend, { ...request.a, profileTypeId }, call);
+  const selectionB = selectionOf(frontend, { ...request.b, profileTypeId }, call);
+  const [a, b, prefixes] = await Promise.all([
+    fetchSide(frontend, selectionA, call),
+    fetchSide(frontend, selectionB, call),
+    fetchOwnCodePrefixes(frontend, call),
+  ]);
+  return { type: "comparison", profileTypeId, a, b, options: { ...options, prefixes } };
+}
+
+/** Fetches the inputs of `GetLabelTotals`. */
+export async function fetchLabelTotalsTask(
+  frontend: QueryFrontend,
+  request: GetLabelTotalsRequest,
+  call: QueryCall,
+): Promise<AnalysisTask> {
+  if (request.maxValues > MAX_VALUES) {
+    throw new InvalidArgumentError(`max_values must be at most ${MAX_VALUES}: got ${request.maxValues}`);
+  }
+  const profileTypeId = request.profileTypeId && formatProfileType(parseProfileType(request.profileTypeId));
+  const query = {
+    range: halfOpenRange(frontend, request, call),
+    matchers: labelMatchers([request.labelSelector || "{}"], "parsing label selector"),
+    groupBy: [PROFILE_TYPE_LABEL],
+    talliedType: profileTypeId,
+  };
+  const usage = await fetchUsage(frontend, query, call);
+  return { type: "label-totals", profileTypeId, usage, maxValues: request.maxValues || DEFAULT_MAX_VALUES };
+}
+
+function selectionOf(
+  frontend: QueryFrontend,
+  request: RequestedTimes & { readonly profileTypeId: string; readonly labelSelector: string },
+  call: QueryCall,
+): Selection {
+  const { matchers } = profileSelection(request.profileTypeId, request.labelSelector || "{}");
+  return { range: halfOpenRange(frontend, request, call), matchers };
+}
+
+function optionsOf(
+  frontend: QueryFrontend,
+  call: QueryCall,
+  options = create(AnalysisOptionsSchema),
+): AnalysisOptions {
+  return {
+    ...options,
+    maxNodes: allowedMaxNodes(BigInt(options.maxNodes), frontend.limitsFor(call.tenants)),
+    maxRows: Math.max(0, options.maxRows || DEFAULT_MAX_ROWS),
+  };
+}
+
+/** A node limit of 0 forbids the backends to truncate, which would falsify the totals. */
+async function fetchWholeTrees(
+  frontend: QueryFrontend,
+  { range, matchers }: Selection,
+  call: QueryCall,
+): Promise<Uint8Array[]> {
+  return range ? fetchTrees(frontend, { range, matchers, selector: {}, maxNodes: 0 }, call) : [];
+}
+
+/** The usage is a separate query, because a query that needs rows cannot use rollups. */
+async function fetchSide(
+  frontend: QueryFrontend,
+  selection: Selection,
+  call: QueryCall,
+): Promise<ComparedParts> {
+  const [trees, usage] = await Promise.all([
+    fetchWholeTrees(frontend, selection, call),
+    fetchUsage(frontend, { ...selection, matchers: [...selection.matchers, NOT_STRIPPED] }, call),
+  ]);
+  return { trees, usage };
+}

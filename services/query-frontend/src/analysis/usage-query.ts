@@ -1,0 +1,53 @@
+import type { TimeGrid } from "@hearth/analysis/usage";
+
+import { TIME_SERIES_SECTIONS } from "../execute/planned-blocks.ts";
+import type { UsageParts } from "../merge/analysis-task.ts";
+import type { MergeCall } from "../merge/merger.ts";
+import type { QueryFrontend } from "../query-frontend.ts";
+import { type Matcher, NOT_STRIPPED } from "../request/selectors.ts";
+import { queriedRange, type RequestedTimes, type TimeRange } from "../request/time-range.ts";
+
+export interface UsageQuery {
+  /** Undefined if there is nothing to read. */
+  readonly range: TimeRange | undefined;
+  readonly matchers: readonly Matcher[];
+  /** By default, the grid divides the range into enough steps to find the gaps in it. */
+  readonly grid?: TimeGrid;
+  readonly groupBy?: readonly string[];
+  readonly talliedType?: string;
+}
+
+const DEFAULT_STEP_COUNT = 720;
+
+/** Like {@link queriedRange}, but excludes the end, so that adjacent periods share no profile. */
+export function halfOpenRange(
+  frontend: QueryFrontend,
+  times: RequestedTimes,
+  call: MergeCall,
+): TimeRange | undefined {
+  const range = queriedRange(times, frontend.limitsFor(call.tenants), frontend.clock.nowMs());
+  if (!range || range.startMs === range.endMs) return undefined;
+  return { startMs: range.startMs, endMs: range.endMs - 1, wholeEndMs: true };
+}
+
+/** Fetches the totals of profiles over time, which costs as little as a time series. */
+export async function fetchUsage(
+  frontend: QueryFrontend,
+  query: UsageQuery,
+  call: MergeCall,
+): Promise<UsageParts> {
+  const { range, grid = gridOver(range), groupBy = [], talliedType = "" } = query;
+  if (!range) return { reports: [], grid };
+  const { includeStrippedProfiles } = frontend.limitsFor(call.tenants);
+  const matchers = includeStrippedProfiles ? query.matchers : [...query.matchers, NOT_STRIPPED];
+  const reports = await frontend.executor.run(
+    { tenants: call.tenants, range, matchers, sections: TIME_SERIES_SECTIONS },
+    { case: "usage", value: { ...grid, groupBy: [...groupBy], talliedType } },
+    call,
+  );
+  return { reports: reports.flatMap(({ report }) => (report.case === "usage" ? [report.value] : [])), grid };
+}
+
+function gridOver({ startMs, endMs }: TimeRange = { startMs: 0, endMs: 0 }): TimeGrid {
+  return { startMs, stepMs: (endMs + 1 - startMs) / DEFAULT_STEP_COUNT, stepCount: DEFAULT_STEP_COUNT };
+}

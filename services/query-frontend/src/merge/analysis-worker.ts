@@ -1,0 +1,10 @@
+import { transferring, workerTask } from "@hearth/worker-pool";
+
+import { encodeAnalysis } from "./analysis-answers.ts";
+import type { AnalysisTask } from "./analysis-task.ts";
+import type { MessageFormat } from "./message-format.ts";
+
+export const analyze = workerTask(({ task, format }: { task: AnalysisTask; format: MessageFormat }) => {
+  const bytes = encodeAnalysis(task, format);
+  return transferring(bytes, [bytes.buffer]);
+});

@@ -1,4 +1,3 @@
-import type { ListUnsymbolizedBinariesResponse } from "@hearth/proto/hearth/v1";
 import type { ServiceRegistration } from "@hearth/rpc";
 import { type Clock, TaskGroup } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
@@ -6,7 +5,6 @@ import type { FastifyInstance } from "fastify";
 
 import type { AnalysisFrontend } from "./analysis/analysis-frontend.ts";
 import { ChangeMonitor, type ChangeMonitorDeps } from "./analysis/change-monitor.ts";
-import { AnswerWarnings } from "./answer-warnings.ts";
 import type { QueryFrontendSettings } from "./config.ts";
 import { type DamagedBlock, DamagedBlocks } from "./damage/damaged-blocks.ts";
 import type { DeletionClient } from "./deletions/deletion-client.ts";
@@ -18,16 +16,7 @@ import { queryFrontendMetrics } from "./metrics.ts";
 import { analysisService, binariesService, querierService } from "./querier-service.ts";
 import { registerRenderRoutes, type RenderRoutesDeps } from "./render/routes.ts";
 import type { QueryLimits } from "./request/query-limits.ts";
-import {
-  listUnsymbolizedBinaries,
-  type BinariesFrontend,
-  type BinariesRequest,
-} from "./rpc/list-unsymbolized-binaries.ts";
-
-export interface BinariesAnswer extends ListUnsymbolizedBinariesResponse {
-  /** Explains why the answer may be incomplete. */
-  readonly warning: string | undefined;
-}
+import type { BinariesFrontend } from "./rpc/list-unsymbolized-binaries.ts";
 
 export interface QueryFrontendServiceDeps {
   readonly metadata: MetadataClient;
@@ -109,17 +98,6 @@ export class QueryFrontendService implements AsyncDisposable {
   /** Returns the blocks that queries have recently failed to read, for display to operators. */
   damagedBlocks(): readonly DamagedBlock[] {
     return this.#damagedBlocks.list();
-  }
-
-  /** Answers `ListUnsymbolizedBinaries` for the pages of this process. */
-  async unsymbolizedBinaries(
-    tenants: readonly string[],
-    request: BinariesRequest,
-    signal: AbortSignal,
-  ): Promise<BinariesAnswer> {
-    const warnings = new AnswerWarnings();
-    const response = await listUnsymbolizedBinaries(this.#frontend, request, { tenants, signal, warnings });
-    return { ...response, warning: warnings.header };
   }
 
   /** Adds the HTTP query API for older clients. */

@@ -3,6 +3,9 @@ import { Store } from "../browser/store.ts";
 /** The tenant from the tenant dialog. It is empty if the server or a proxy decides the tenant. */
 export const chosenTenant = new Store("");
 
+/** The latest warning that came with a response, for example about a damaged block. */
+export const serverWarning = new Store("");
+
 export class ApiError extends Error {
   override readonly name = "ApiError";
   /** A Connect error code such as `invalid_argument`, or the HTTP status if a proxy responded. */
@@ -31,6 +34,8 @@ export async function request(path: string, init: RequestInit = {}): Promise<Res
     throw new ApiError("The server could not be reached.", { code: "unavailable" });
   });
   if (!response.ok) throw await errorOf(response);
+  const warning = response.headers.get("X-Hearth-Warning");
+  if (warning) serverWarning.set(warning);
   return response;
 }
 

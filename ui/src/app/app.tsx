@@ -10,6 +10,7 @@ import { Toasts } from "../controls/toast.tsx";
 import { rangeProblem } from "../time/time-range.ts";
 import { useNow, useRangeText } from "../time/use-time-range.ts";
 import { Header } from "./header.tsx";
+import { ServerWarning } from "./server-warning.tsx";
 import { TenantRequired } from "./tenant.tsx";
 import { VIEWS } from "./views.ts";
 import "./app.css";
@@ -36,6 +37,7 @@ export function App(): VNode {
     <div class={VIEWS[view].fillsWindow ? "app fills-window" : "app"}>
       <Header />
       <main ref={main} class="fill" tabIndex={-1}>
+        <ServerWarning />
         <Pane class="fill" query={config}>
           {() => (tenant || view === "file" ? <CurrentView key={`${view} ${tenant}`} /> : <TenantRequired />)}
         </Pane>

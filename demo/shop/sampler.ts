@@ -1,0 +1,47 @@
+import type { Profiler } from "./profilers.ts";
+import type { Stack } from "./stacks.ts";
+
+export interface Sample {
+  readonly frames: readonly string[];
+  /** The sample's value as a fraction of the total of a profile from the old release. */
+  readonly share: number;
+}
+
+const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
+
+/**
+ * Picks the stack traces for the profiles of one release.
+ *
+ * A few dozen random samples per profile would make comparisons noisy. The sampler therefore lines
+ * up the stack traces by weight and picks at even distances (systematic sampling). The starting
+ * point advances by the golden ratio, so that each profile fills the gaps of the previous ones.
+ */
+export class Sampler {
+  readonly #stacks: readonly Sample[];
+  readonly #distance: number;
+
+  constructor(stacks: readonly Stack[], profiler: Profiler, release: "oldShare" | "newShare") {
+    const oldTotal = stacks.reduce((sum, stack) => sum + stack.oldShare * profiler.weigh(stack.frames), 0);
+    this.#stacks = stacks
+      .map((stack) => ({
+        frames: stack.frames,
+        share: (stack[release] * profiler.weigh(stack.frames)) / oldTotal,
+      }))
+      .filter(({ share }) => share > 0);
+    this.#distance = this.#stacks.reduce((sum, { share }) => sum + share, 0) / profiler.samplesPerProfile;
+  }
+
+  /** Returns the samples of a pod's `index`th profile. Pods differ in their `phase`. */
+  sample(index: number, phase: number): Sample[] {
+    const start = index * GOLDEN_RATIO + phase;
+    const samples: Sample[] = [];
+    let position = start - Math.floor(start);
+    for (const { frames, share } of this.#stacks) {
+      position += share / this.#distance;
+      const hitCount = Math.floor(position);
+      if (hitCount > 0) samples.push({ frames, share: hitCount * this.#distance });
+      position -= hitCount;
+    }
+    return samples;
+  }
+}

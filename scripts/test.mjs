@@ -15,6 +15,7 @@ const steps = [
   { name: "generated code is fresh", command: "node", args: ["scripts/generate-proto.mjs", "--check"] },
   { name: "types", command: "tsc", args: ["--noEmit"] },
   { name: "types of the UI", command: "tsc", args: ["--noEmit", "--project", "ui"] },
+  { name: "types of the browser tests", command: "tsc", args: ["--noEmit", "--project", "test/ui"] },
   { name: "lint", command: "oxlint", args: ["--type-aware", "--deny-warnings"] },
   { name: "format", command: "oxfmt", args: ["--check"] },
   { name: "bundle", command: "node", args: ["deploy/image/bundle.mjs"] },

@@ -1,0 +1,37 @@
+import { afterAll, expect, it } from "@jest/globals";
+import type { Browser } from "playwright-core";
+
+import { CHROMIUM_MISSING, findChromium, launchChromium } from "./chromium.ts";
+import { screenshotPath } from "./screenshots.ts";
+import { UiDriver } from "./ui-driver.ts";
+
+const TEST_TIMEOUT_MS = 180_000;
+
+/** The tests of one file share a browser, which is launched by the first test that runs. */
+let browser: Promise<Browser> | undefined;
+afterAll(async () => (await browser)?.close());
+
+/** Declares a test that also fails if a page reports an error or contacts a third party. */
+export function browserTest(name: string, run: (ui: UiDriver) => Promise<void>): void {
+  const hasChromium = findChromium() !== undefined;
+  if (!hasChromium) process.stderr.write(`Skipped the browser test "${name}": ${CHROMIUM_MISSING}\n`);
+  const declare = hasChromium ? it : it.skip;
+  declare(name, () => runTest(name, run), TEST_TIMEOUT_MS);
+}
+
+async function runTest(name: string, run: (ui: UiDriver) => Promise<void>): Promise<void> {
+  browser ??= launchChromium();
+  await using ui = new UiDriver(await browser);
+  try {
+    await run(ui);
+  } catch (error) {
+    const path = screenshotPath(`failed-${name.replaceAll(/\W+/gu, "-").slice(0, 80)}`);
+    const image = await ui.pages
+      .at(-1)
+      ?.screenshot({ path, caret: "initial" })
+      .catch(() => undefined);
+    if (image !== undefined) process.stderr.write(`${[`Screenshot: ${path}`, ...ui.errors].join("\n")}\n`);
+    throw error;
+  }
+  expect(ui.errors).toEqual([]);
+}

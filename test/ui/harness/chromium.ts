@@ -1,0 +1,26 @@
+import { existsSync } from "node:fs";
+
+import type { Browser } from "playwright-core";
+
+import { findProgram } from "../../support/commands.ts";
+
+export const CHROMIUM_MISSING =
+  "Chromium was not found on the PATH. Install it (Debian: apt-get install chromium), or set CHROMIUM_PATH.";
+
+export function findChromium(): string | undefined {
+  const configured = process.env["CHROMIUM_PATH"];
+  if (!configured) return ["chromium", "chromium-browser", "google-chrome"].map(findProgram).find(Boolean);
+  if (!existsSync(configured)) throw new Error(`CHROMIUM_PATH is "${configured}", but there is no such file`);
+  return configured;
+}
+
+export async function launchChromium(): Promise<Browser> {
+  const executablePath = findChromium();
+  if (executablePath === undefined) throw new Error(CHROMIUM_MISSING);
+  const { chromium } = await import("playwright-core");
+  return chromium.launch({
+    executablePath,
+    // The text options make screenshots independent of the system's font settings.
+    args: ["--disable-gpu", "--disable-quic", "--font-render-hinting=none", "--disable-lcd-text"],
+  });
+}

@@ -1,0 +1,94 @@
+import { createHash } from "node:crypto";
+import { cpSync, existsSync, globSync, readFileSync, renameSync } from "node:fs";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+
+import { RECENT_HOURS } from "../../../demo/options.ts";
+import { BACKFILL_FLAGS, pushFaultyProfiles, pushProfiles } from "../../../demo/push.ts";
+import { HOUR_MS, MINUTE_MS, Shop } from "../../../demo/shop/shop.ts";
+import { ServerProcess } from "../../support/server-process.ts";
+import { temporaryFolder } from "../../support/temporary-folder.ts";
+
+/** The browser's clock is frozen at this time, and the clock of every test server starts here. */
+export const NOW_UNIX_MS = Date.parse("2026-03-10T19:00:00Z");
+
+const ROOT = join(import.meta.dirname, "..", "..", "..");
+
+export interface TestServer extends AsyncDisposable {
+  readonly url: string;
+  /** The data directory, which is removed when the server is disposed of. */
+  readonly dir: string;
+  readonly process: ServerProcess;
+}
+
+/** Starts a server that accepts profiles of any age. It is empty unless `copyOf` names its data. */
+export async function startServer(
+  flags: readonly string[] = [],
+  { copyOf, clockUnixMs = NOW_UNIX_MS }: { copyOf?: string; clockUnixMs?: number } = {},
+): Promise<TestServer> {
+  const folder = temporaryFolder("ui");
+  if (copyOf !== undefined) cpSync(copyOf, folder.path, { recursive: true });
+  const server = await ServerProcess.start({
+    dir: folder.path,
+    flags: [...BACKFILL_FLAGS, ...flags],
+    env: {
+      NODE_OPTIONS: `--import=${pathToFileURL(join(import.meta.dirname, "shifted-clock.mjs")).href}`,
+      CLOCK_SHIFT_MS: String(clockUnixMs - Date.now()),
+    },
+  });
+  return {
+    url: server.url,
+    dir: folder.path,
+    process: server,
+    async [Symbol.asyncDispose]() {
+      await server.kill("SIGTERM");
+      folder.remove();
+    },
+  };
+}
+
+/** Starts a server with the shop's last six hours, and with yesterday's CPU time of checkout. */
+export async function startShopServer(flags: readonly string[] = []): Promise<TestServer> {
+  const shop = new Shop(NOW_UNIX_MS);
+  const server = await startServer(flags, { copyOf: await cachedShopData(shop) });
+  // A server forgets its arrivals when it stops, so the latest profiles are not part of the cache.
+  const latest = shop.profilesBetween(CACHE_END_UNIX_MS, NOW_UNIX_MS);
+  try {
+    await pushProfiles(server.url, latest);
+    for (const profile of latest.slice(-1)) await pushFaultyProfiles(server.url, profile.generate());
+    return server;
+  } catch (error) {
+    await server[Symbol.asyncDispose]();
+    throw error;
+  }
+}
+
+const CACHE_END_UNIX_MS = NOW_UNIX_MS - 2 * MINUTE_MS;
+
+/** Returns a data directory with the shop's history, which is kept until the shop is edited. */
+async function cachedShopData(shop: Shop): Promise<string> {
+  const hash = createHash("sha256");
+  for (const path of globSync("demo/shop/**/*.{ts,txt}", { cwd: ROOT }).sort())
+    hash.update(readFileSync(join(ROOT, path)));
+  const dir = join(
+    ROOT,
+    "node_modules",
+    ".cache",
+    "shop",
+    `${NOW_UNIX_MS}-${hash.digest("hex").slice(0, 12)}`,
+  );
+  if (existsSync(dir)) return dir;
+
+  process.stderr.write("Loading the shop's profiles. Later runs will reuse them.\n");
+  const recent = shop.profilesBetween(NOW_UNIX_MS - RECENT_HOURS * HOUR_MS, CACHE_END_UNIX_MS);
+  const yesterday = shop
+    .profilesBetween(NOW_UNIX_MS - 27.25 * HOUR_MS, NOW_UNIX_MS - 24 * HOUR_MS)
+    .filter(({ service, profiler }) => service === "checkout" && profiler === "process_cpu");
+  // This server's clock starts early, so that time does not run backwards for the next server.
+  await using server = await startServer([], { clockUnixMs: NOW_UNIX_MS - 5 * MINUTE_MS });
+  await pushProfiles(server.url, [...yesterday, ...recent]);
+  await server.process.kill("SIGTERM");
+  cpSync(server.dir, `${dir}.${process.pid}`, { recursive: true });
+  renameSync(`${dir}.${process.pid}`, dir);
+  return dir;
+}

@@ -1,0 +1,59 @@
+// The entry point of `npm run test:ui`. Starts the shop's server once, and runs Jest against it.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+
+import { CHROMIUM_MISSING, findChromium } from "./harness/chromium.ts";
+import { startShopServer } from "./harness/servers.ts";
+
+const USAGE = `Usage: npm run test:ui -- [part of a file name] [-t "part of a test name"] [options]
+
+Runs the browser tests, and saves their screenshots in test/ui/screenshots.
+
+  --update   accept the screenshots as the new baselines
+  --serve    only run the shop's server, until Ctrl-C
+  --help     print this text
+
+Other arguments are passed to Jest.
+
+  CHROMIUM_PATH   the browser (default: chromium, chromium-browser or google-chrome on the PATH)
+  SHOP_URL        use the server that --serve has started, which makes reruns faster
+`;
+
+async function serve(): Promise<number> {
+  await using server = await startShopServer();
+  process.stdout.write(`export SHOP_URL=${server.url}\n`);
+  await interrupted;
+  return 0;
+}
+
+async function runTests(args: readonly string[]): Promise<number> {
+  if (findChromium() === undefined) {
+    process.stderr.write(`Skipped all browser tests: ${CHROMIUM_MISSING}\n`);
+    return 1;
+  }
+  await using server = process.env["SHOP_URL"] === undefined ? await startShopServer() : undefined;
+  const jest = spawn(
+    process.execPath,
+    [
+      "--experimental-vm-modules",
+      "--no-warnings",
+      "node_modules/jest/bin/jest.js",
+      "--testMatch=**/test/ui/*.{ui,test}.ts",
+      "--runInBand",
+      "--verbose=true",
+      ...args.filter((arg) => arg !== "--update"),
+    ],
+    {
+      stdio: "inherit",
+      env: { SHOP_URL: server?.url, ...process.env, UPDATE_BASELINES: String(args.includes("--update")) },
+    },
+  );
+  void interrupted.then(() => jest.kill("SIGINT"));
+  await once(jest, "exit");
+  return jest.exitCode ?? 1;
+}
+
+const interrupted = new Promise((resolve) => process.on("SIGINT", resolve).on("SIGTERM", resolve));
+const args = process.argv.slice(2);
+if (args.includes("--help")) process.stdout.write(USAGE);
+else process.exitCode = await (args.includes("--serve") ? serve() : runTests(args));

@@ -4,7 +4,7 @@ import { describe, expect, it } from "@jest/globals";
 import { describeEvent, sidesOfEvent } from "../src/changes/events.ts";
 import { stepFor } from "../src/chart/grid.ts";
 import { linePath } from "../src/chart/paths.ts";
-import { colorByName, dropIncompleteSteps, remainderOf, spreadSparse, stack } from "../src/chart/series.ts";
+import { dropIncompleteSteps, limitSeries, spreadSparse, stack } from "../src/chart/series.ts";
 import { formatBytes, formatChange, formatCount, formatNumber } from "../src/format/numbers.ts";
 import { CPU_TYPE_ID, profileType } from "../src/format/profile-types.ts";
 import {
@@ -69,15 +69,22 @@ describe("charts", () => {
     expect(spreadSparse(outage, false)).toEqual(outage);
   });
 
-  it("stacks versions in order, with the remainder on top and gaps left open", () => {
-    const overall = [5, NaN, 7];
-    const series = colorByName([
+  it("stacks versions in order, and leaves gaps open", () => {
+    const overall = [3, NaN, 5];
+    const parts = [
       { name: "2.10", levels: [NaN, NaN, 4] },
       { name: "2.9", levels: [3, NaN, 1] },
-    ]);
-    const layers = stack({ grid, overall, series: [...series, remainderOf(overall, series)] });
-    expect(layers.map(({ levels }) => levels)).toEqual([[3, NaN, 1], [3, NaN, 5], overall]);
+    ];
+    const layers = stack({ grid, overall, series: limitSeries(parts, overall, false) });
+    expect(layers.map(({ levels }) => levels)).toEqual([[3, NaN, 1], overall]);
     expect(linePath(overall, 10).match(/M/gu)).toHaveLength(2);
+  });
+
+  it("combines all but seven series, and keeps a large new instance of a gauge", () => {
+    const old = Array.from({ length: 8 }, (_, index) => ({ name: `old-${index}`, levels: [2, 2] }));
+    const parts = [...old, { name: "new", levels: [NaN, 3] }];
+    expect(limitSeries(parts, [16, 19], false).slice(7)).toMatchObject([{ levels: [2, 5] }]);
+    expect(limitSeries(parts, [2, 2.1], true).slice(7)).toMatchObject([{ levels: [2, 2] }]);
   });
 
   it("hides the incomplete step, unless it has the only profiles", () => {

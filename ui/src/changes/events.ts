@@ -26,8 +26,8 @@ export function describeEvent(event: ChangeEvent, type: ProfileType, nowMs: numb
   const end = event.isOver ? `, until ${formatTime(after.endMs, nowMs)}` : "";
   return release
     ? {
-        headline: `${change} ${shortVersion(release.version)}`,
-        detail: ` arrived at ${formatTime(release.timeMs, nowMs)}${end}`,
+        headline: `${change} ${shortVersion(release.version)} arrived`,
+        detail: ` at ${formatTime(release.timeMs, nowMs)}${end}`,
       }
     : { headline: `${change} ${formatTime(event.timeMs, nowMs)}`, detail: end };
 }

@@ -5,15 +5,16 @@ import { profileType } from "../format/profile-types.ts";
 import { selectionFields, type Selection } from "../selection/selection.ts";
 import { gridFor } from "./grid.ts";
 import {
-  colorByName,
   dropIncompleteSteps,
-  remainderOf,
+  limitSeries,
+  MAX_SERIES,
   spreadSparse,
   type ChartData,
   type NamedLevels,
 } from "./series.ts";
 
-const MAX_SERIES = 7;
+/** The server ranks series by their sums, so ranking gauges by their means needs a wider choice. */
+const MAX_GAUGE_SERIES = 100;
 
 /** The name that is shown for profiles that lack a label. */
 export const NO_VALUE = "(not set)";
@@ -37,13 +38,12 @@ export async function fetchChart(
     splitBy ? fetchLevels(selection, grid, [splitBy], signal) : [],
   ]);
   const overall = whole?.levels ?? emptyLevels(grid);
-  const series = colorByName(splitBy ? parts.slice(0, MAX_SERIES) : [{ name, levels: overall }]);
-  if (parts.length > MAX_SERIES && !isGauge) series.push(remainderOf(overall, series));
+  const series = limitSeries(splitBy ? parts : [{ name, levels: overall }], overall, isGauge);
   // A profile carries the time at which it began, and arrives one interval later.
   return dropIncompleteSteps({ grid, series, overall }, Math.min(selection.toMs, nowMs - intervalMs));
 }
 
-/** Returns the largest series first, and one more than fits, to reveal whether there are others. */
+/** Returns the largest series first, and more than the chart shows, to reveal any others. */
 async function fetchLevels(
   selection: Selection,
   grid: TimeGrid,
@@ -60,7 +60,7 @@ async function fetchLevels(
     end: start + (stepCount - 1) * stepMs,
     step: stepMs / 1000,
     groupBy,
-    limit: MAX_SERIES + 1,
+    limit: isGauge ? MAX_GAUGE_SERIES : MAX_SERIES + 1,
     aggregation: `TIME_SERIES_AGGREGATION_TYPE_${isGauge ? "AVERAGE" : "SUM"}`,
   };
   const { series = [] } = await querier("selectSeries", request, signal);

@@ -3,6 +3,8 @@ import type { TimeGrid } from "@hearth/analysis";
 import { compareNames } from "../format/names.ts";
 import { runsOf, type Run } from "./paths.ts";
 
+export const MAX_SERIES = 7;
+
 export interface NamedLevels {
   readonly name: string;
   /** The level in each step, or NaN if the step has no profiles. */
@@ -43,22 +45,39 @@ export function spreadSparse(levels: readonly number[], isGauge: boolean): numbe
   return spread;
 }
 
+/**
+ * Keeps the largest series, and combines the rest into one. Gauges are ranked by their mean, so
+ * that a large instance is shown even if it started only recently.
+ *
+ * @param parts - sorted by their sums, largest first.
+ */
+export function limitSeries(
+  parts: readonly NamedLevels[],
+  overall: readonly number[],
+  isGauge: boolean,
+): Series[] {
+  const ranked = isGauge ? parts.toSorted((a, b) => meanOf(b.levels) - meanOf(a.levels)) : parts;
+  const shown = colorByName(ranked.slice(0, MAX_SERIES));
+  const rest = ranked.slice(MAX_SERIES);
+  if (rest.length === 0) return shown;
+  const levels = overall.map((total, step) =>
+    isGauge
+      ? meanOf(rest.map((each) => each.levels[step] ?? NaN))
+      : Math.max(0, total - shown.reduce((sum, each) => sum + (each.levels[step] || 0), 0)),
+  );
+  return [...shown, { name: "Others", color: "var(--edge)", levels }];
+}
+
 /** Assigns colors in order of name, so that a series keeps its color when its size changes. */
-export function colorByName(series: readonly NamedLevels[]): Series[] {
+function colorByName(series: readonly NamedLevels[]): Series[] {
   return series
     .toSorted((a, b) => compareNames(a.name, b.name))
     .map((each, index) => ({ ...each, color: `var(--series-${index})` }));
 }
 
-/** Returns the part of the overall level that the given series do not account for. */
-export function remainderOf(overall: readonly number[], series: readonly NamedLevels[]): Series {
-  const levels = overall.map((total, step) =>
-    Math.max(
-      0,
-      series.reduce((rest, each) => rest - (each.levels[step] || 0), total),
-    ),
-  );
-  return { name: "All others", color: "var(--edge)", levels };
+function meanOf(levels: readonly number[]): number {
+  const known = levels.filter(Number.isFinite);
+  return known.reduce((sum, level) => sum + level, 0) / known.length;
 }
 
 /**

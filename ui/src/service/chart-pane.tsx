@@ -27,7 +27,8 @@ export function ChartPane({ service }: ServiceProps): VNode {
           <strong>{totals.usage ? totals.type.formatLevel(totals.usage.level) : "No profiles"}</strong>
         )}
         <span class="quiet">
-          {totals?.usage && (totals.type.isGauge ? "per instance, on average" : "in total, on average")}
+          {totals?.usage &&
+            (totals.type.isGauge ? "per instance, on average" : "for all instances, on average")}
           {window && ` from ${formatRange(window, nowMs)}`}
         </span>
         <div>

@@ -96,7 +96,7 @@ function LabelSection(props: LabelProps): VNode {
       {isExpanded && hiddenCount > 0 && (
         <p class="label-note quiet">Use Filter to find the other {hiddenCount}.</p>
       )}
-      {canFold && (
+      {(isExpanded || shown.length < values.length) && (
         <button class="label-value quiet" aria-expanded={isExpanded} onClick={() => setExpanded(!isExpanded)}>
           {isExpanded ? "Show fewer" : `Show ${values.length - shown.length} more`}
         </button>

@@ -34,6 +34,7 @@ export const LAYERS = {
     "telemetry",
     "tenancy",
     "tenant-limits",
+    "tenant-store",
     "worker-pool",
   ],
   test: ["testing"],

@@ -98,7 +98,7 @@ const IGNORED: readonly CompatRule[] = [
     reason: "because the feature is not available yet",
     flags: [
       "storage.{swift,cos}.*",
-      "{symbolizer,valdation.symbolizer,tenant-settings,recording-rules}.*",
+      "{symbolizer,valdation.symbolizer}.*",
       "compaction-worker.metrics-exporter.*",
       "embedded-grafana.*",
       "adaptive-placement.{export-*,placement-rules-*,stats-*}",
@@ -110,7 +110,7 @@ const IGNORED: readonly CompatRule[] = [
     ],
     yaml: [
       "storage.{swift,cos}",
-      "{symbolizer,tenant_settings,compaction_worker.metrics_exporter,embedded_grafana}",
+      "{symbolizer,compaction_worker.metrics_exporter,embedded_grafana}",
       "adaptive_placement.{export_*,placement_rules_*,stats_*}",
       "metastore.index.cleanup_max_partitions",
       "metastore.raft.{advertise_address,auto_join,bootstrap_*,log_store_timeout,transport_timeout}",
@@ -118,8 +118,13 @@ const IGNORED: readonly CompatRule[] = [
       "self_profiling.{block_profile_rate,mutex_profile_fraction,use_k6_middleware,tenant_id}",
       "tracing.profiling_enabled",
       "distributor.{debug_info,adaptive_placement}",
-      "limits.{recording_rules,max_recording_rules}",
+      "limits.recording_rules",
     ],
+  },
+  {
+    reason: "because recording rules can always be stored, although they are not evaluated yet",
+    flags: ["tenant-settings.*"],
+    yaml: ["tenant_settings"],
   },
   {
     reason: "because queued blocks are never dropped, and blocks of all levels are deleted in the same way",

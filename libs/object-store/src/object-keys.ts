@@ -11,6 +11,7 @@
  *     metastore/owner.json                              identifies the metastore that owns the bucket
  *     metastore/retention.json                          the retention cutoff last applied to each tenant
  *     debug-info/{tenant}/{build ID}/…                  uploaded files; see @hearth/debug-info
+ *     tenants/{tenant}/…                                settings and more; see @hearth/tenant-store
  *     checks/{ulid}                                     temporary objects written by access checks
  */
 import { InvalidArgumentError } from "@hearth/errors";
@@ -28,6 +29,7 @@ const MAX_SHARD = 0xffff_ffff;
 export const SEGMENTS_PREFIX = "segments/";
 export const BLOCKS_PREFIX = "blocks/";
 export const DEBUG_INFO_PREFIX = "debug-info/";
+export const TENANTS_PREFIX = "tenants/";
 export const DEAD_LETTERS_PREFIX = "dlq/";
 export const REFUSED_LETTERS_PREFIX = "dlq-refused/";
 export const METASTORE_SNAPSHOTS_PREFIX = "metastore/snapshots/";
@@ -214,4 +216,22 @@ export function parseDebugInfoKey(key: string): (BuildLocation & { readonly name
   const [buildId = "", name, ...rest] = key.split("/").slice(2);
   if (tenant === undefined || name === undefined || rest.length > 0) return undefined;
   return normalizeBuildId(buildId) === buildId ? { tenant, buildId, name } : undefined;
+}
+
+export type DocumentName = "settings" | "recording-rules";
+
+/** Returns the prefix of all versions of a tenant's document. */
+export function documentPrefix(tenant: string, name: DocumentName): string {
+  return `${TENANTS_PREFIX}${checkTenant(tenant)}/${name}/`;
+}
+
+/** Returns the key of one version of a document. The keys sort by version. */
+export function documentKey(tenant: string, name: DocumentName, version: number): string {
+  return `${documentPrefix(tenant, name)}${String(version).padStart(12, "0")}.json`;
+}
+
+/** Returns the version in a {@link documentKey}, or undefined for any other key. */
+export function parseDocumentVersion(key: string): number | undefined {
+  const match = /^tenants\/[^/]+\/(?:settings|recording-rules)\/(\d{12})\.json$/.exec(key);
+  return match ? Number(match[1]) : undefined;
 }

@@ -25,6 +25,7 @@ export { decodeRetryInfo, encodeRetryInfo, RETRY_INFO_TYPE } from "./retry-info.
 export { serverInterceptors, type ServerInterceptorOptions } from "./server-interceptors.ts";
 export {
   implement,
+  implementOnDemand,
   methodPath,
   mountServices,
   unimplementedServices,

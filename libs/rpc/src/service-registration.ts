@@ -1,5 +1,5 @@
 import type { DescMethod, DescService } from "@bufbuild/protobuf";
-import type { ConnectRouter, ServiceImpl } from "@connectrpc/connect";
+import type { ConnectRouter, HandlerContext, ServiceImpl } from "@connectrpc/connect";
 
 import { jsonOptions } from "./codec-options.ts";
 
@@ -59,6 +59,27 @@ export function implement<S extends DescService>(
     jsonToBinary: options.jsonToBinary,
     decompressesZstd: options.decompressesZstd,
   };
+}
+
+/**
+ * Like {@link implement}, but loads the implementation when the first call arrives. All methods of
+ * the service must be unary.
+ */
+export function implementOnDemand<S extends DescService>(
+  service: S,
+  load: () => Promise<ServiceImpl<S>>,
+  options: Parameters<typeof implement>[2] = {},
+): ServiceRegistration {
+  type Handlers = Record<string, (request: unknown, context: HandlerContext) => unknown>;
+  let loaded: Promise<unknown> | undefined;
+  const handlers: Handlers = {};
+  for (const { localName } of service.methods) {
+    handlers[localName] = async (request, context) => {
+      loaded ??= load();
+      return ((await loaded) as Handlers)[localName]?.(request, context);
+    };
+  }
+  return implement(service, handlers as Partial<ServiceImpl<S>>, options);
 }
 
 /**

@@ -453,6 +453,16 @@ const querying = {
   }),
 };
 
+const storing = {
+  maxRecordingRules: setting.int({
+    flag: "recording-rules.max-rules-per-tenant",
+    yaml: "limits.max_recording_rules",
+    default: 25,
+    min: 0,
+    doc: "Maximum number of recording rules that a tenant can store. 0: no limit.",
+  }),
+};
+
 /**
  * The definitions of all per-tenant limits. The values configured for the process act as defaults,
  * which an overrides file can change for individual tenants.
@@ -462,4 +472,5 @@ export const limitsSettings = defineSettings("Limits", {
   ...validation,
   ...placement,
   ...querying,
+  ...storing,
 });

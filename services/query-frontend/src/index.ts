@@ -3,3 +3,4 @@ export type { BackendClient, MetadataClient } from "./clients.ts";
 export type { QueryLimits } from "./request/query-limits.ts";
 export { QueryFrontendService, type QueryFrontendServiceDeps } from "./service.ts";
 export { ownersOf, type DamagedBlock } from "./damage/damaged-blocks.ts";
+export { drilldownServices } from "./drilldown-services.ts";

@@ -1,24 +1,19 @@
 import { FeatureFlagsService } from "@hearth/proto/capabilities/v1";
-import { RecordingRulesService, SettingsService } from "@hearth/proto/settings/v1";
 import { Version } from "@hearth/proto/version/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
 
-/**
- * Returns stubs for the non-query services that Grafana's Profiles Drilldown calls. Drilldown shows
- * an error if any of these calls fails, so the stubs return valid responses: no saved settings, no
- * recording rules and a fixed list of feature flags. Methods that modify state still return
- * `unimplemented`.
- */
+/** Returns the services that tell clients which features and API version the server supports. */
 export function clientFeatures(): readonly ServiceRegistration[] {
   return [
-    implement(SettingsService, { get: () => ({}) }),
-    implement(RecordingRulesService, { listRecordingRules: () => ({}) }),
     implement(FeatureFlagsService, { getFeatureFlags: () => ({ featureFlags: [...FEATURE_FLAGS] }) }),
     implement(Version, { version: () => ({ QuerierAPI: 1n }) }),
   ];
 }
 
-/** The feature flags that are reported to clients, sorted by name. */
+/**
+ * The feature flags that are reported to clients, sorted by name. The ruler flags are off because
+ * recording rules are stored but not evaluated.
+ */
 const FEATURE_FLAGS = [
   {
     name: "pyroscopeRuler",

@@ -25,6 +25,7 @@ import { buildThreads } from "@hearth/segment-writer";
 import { MetricRegistry, type RootLogger } from "@hearth/telemetry";
 import { TENANT_HEADER, tenantResolver } from "@hearth/tenancy";
 import { RuntimeLimits } from "@hearth/tenant-limits";
+import { TenantSettings } from "@hearth/tenant-store";
 import { Threads } from "@hearth/worker-pool";
 import { readInternalTls } from "./internal-tls.ts";
 import { MetastoreGroup } from "./metastore-group.ts";
@@ -59,6 +60,7 @@ export class ProcessContext {
    */
   readonly services: ServiceRegistration[] = [];
   readonly debugInfo: DebugInfoStore = new DebugInfoStore(this);
+  readonly tenantSettings: TenantSettings = new TenantSettings(this);
   /** Owns the object store, so that it outlives all parts even if it is opened after them. */
   readonly #storage = new AsyncDisposableStack();
   readonly #pools = new Map<string, ServicePool>();
@@ -158,7 +160,7 @@ export class ProcessContext {
     const store = this.#storage.use(await openObjectStore(storage, this, this.tasks.signal));
     const writes = this.runs("segment-writer") || this.runs("compaction-worker") || this.runs("metastore");
     if (storage.backend !== "filesystem") {
-      // The remaining parts need the bucket only for debug information, and open it on demand.
+      // The remaining parts can work without the bucket, and open it on demand.
       if (writes || this.runs("query-backend"))
         await checkAtStartup(store, writes ? "write" : "read", this, this.tasks.signal);
     } else if (storage.s3BucketName || storage.gcsBucketName || storage.azureContainerName)

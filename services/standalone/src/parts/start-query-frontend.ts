@@ -1,6 +1,6 @@
 import { metastoreClients, queryBackendClient } from "@hearth/clients";
 import { QueryBackendService } from "@hearth/proto/hearth/query/v1";
-import { QueryFrontendService } from "@hearth/query-frontend";
+import { drilldownServices, QueryFrontendService } from "@hearth/query-frontend";
 import { combineQueryLimits, type LimitsSource } from "@hearth/tenant-limits";
 import { registerArrivalsRoute } from "../arrivals-page/arrivals-routes.ts";
 import { registerDamagedBlocksRoute } from "../damage-page/damaged-blocks-routes.ts";
@@ -39,7 +39,7 @@ export async function startQueryFrontend(context: ProcessContext, limits: Limits
     },
     backend: { invoke: (request, signal) => backend.invoke(request, { signal }) },
     hasDebugInfo: (build, signal) => context.debugInfo.has(build, signal),
-    tenantSetting: () => Promise.resolve(undefined),
+    tenantSetting: (tenant, name, signal) => context.tenantSettings.cachedValue(tenant, name, signal),
     limitsFor: (tenants) => combineQueryLimits(tenants.map((tenant) => limits.limitsFor(tenant))),
     logger: context.logger.child("query-frontend"),
   });
@@ -47,7 +47,7 @@ export async function startQueryFrontend(context: ProcessContext, limits: Limits
   frontend.start();
   const collector = await openArrivalCollector(context);
   return {
-    publicServices: [...frontend.services, collector.service],
+    publicServices: [...frontend.services, ...openDrilldownServices(context, limits), collector.service],
     routes: [
       (app) => frontend.registerRoutes(app),
       (app) =>
@@ -66,4 +66,13 @@ export async function startQueryFrontend(context: ProcessContext, limits: Limits
     ],
     checks: pool ? [partCheck(pool, { ...QUERY_BACKEND, address: addresses.queryBackend })] : [],
   };
+}
+
+function openDrilldownServices(context: ProcessContext, limits: LimitsSource): Part["publicServices"] {
+  return drilldownServices({
+    ...context.shared,
+    tenantSettings: context.tenantSettings,
+    openObjectStore: () => context.openObjectStore(),
+    maxRulesOf: (tenant) => limits.limitsFor(tenant).maxRecordingRules,
+  });
 }

@@ -3,8 +3,8 @@
 /* eslint-disable */
 
 // The API for fetching source code from GitHub on behalf of the user, so that it can be shown next
-// to a flame graph. The session is kept in the `pyroscope_git_session` cookie. Hearth does not
-// support this service, so every call fails with `unimplemented`.
+// to a flame graph. The session is kept in the `pyroscope_git_session` cookie. Public
+// repositories can be read without a session.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";

@@ -1,0 +1,2 @@
+export { TenantSettings, type TenantSetting } from "./tenant-settings.ts";
+export { VersionedDocument, type TenantStoreDeps } from "./versioned-document.ts";

@@ -1,0 +1,90 @@
+import { describe, expect, it, jest } from "@jest/globals";
+import { Code, UnavailableError } from "@hearth/errors";
+import { documentKey, MemoryObjectStore } from "@hearth/object-store";
+import { seededRandom } from "@hearth/runtime";
+import { ManualClock } from "@hearth/testing";
+import { z } from "zod";
+
+import { TenantSettings } from "./tenant-settings.ts";
+import { KEPT_VERSIONS, VersionedDocument } from "./versioned-document.ts";
+
+const { signal } = new AbortController();
+
+function setUp() {
+  const clock = new ManualClock();
+  const bucket = new MemoryObjectStore({ clock });
+  const deps = { clock, random: seededRandom(1), openObjectStore: async () => bucket };
+  const countObjects = async () => (await Array.fromAsync(bucket.list("", {}, signal))).length;
+  const openDocument = () => new VersionedDocument("settings", z.number(), deps);
+  return { clock, bucket, deps, countObjects, openDocument };
+}
+
+const append = (document: VersionedDocument<number>, entry: number) =>
+  document.update("a", (old) => [...old, entry], signal);
+
+describe("VersionedDocument", () => {
+  it("applies each update of competing processes once, and removes old versions", async () => {
+    const { clock, openDocument, countObjects } = setUp();
+    const backoff = jest.spyOn(clock, "sleep").mockResolvedValue();
+    const processes = [openDocument(), openDocument(), openDocument()];
+    const entries = Array.from({ length: 24 }, (_, index) => index);
+    await Promise.all(entries.map((entry) => append(processes[entry % 3]!, entry)));
+
+    expect(backoff).toHaveBeenCalled();
+    expect((await openDocument().read("a", signal)).toSorted((a, b) => a - b)).toEqual(entries);
+    expect(await countObjects()).toBe(KEPT_VERSIONS);
+  });
+
+  it("does not acknowledge a stalled update that recreates a removed version", async () => {
+    const { bucket, openDocument } = setUp();
+    jest.spyOn(bucket, "put").mockImplementationOnce(async (...call) => {
+      for (let entry = 0; entry <= KEPT_VERSIONS; entry++) await append(openDocument(), entry);
+      await bucket.put(...call);
+    });
+    await expect(append(openDocument(), -1)).rejects.toMatchObject({ code: Code.Unavailable });
+    expect(await openDocument().read("a", signal)).not.toContain(-1);
+  });
+
+  it("names a damaged version instead of overwriting it", async () => {
+    const { bucket, openDocument } = setUp();
+    await bucket.put(documentKey("a", "settings", 7), Buffer.from("{"), {}, signal);
+    await expect(append(openDocument(), 1)).rejects.toThrow("key=tenants/a/settings/000000000007.json");
+  });
+});
+
+describe("TenantSettings", () => {
+  const setting = (value: string, modifiedUnixMs = 0) => ({ name: "x", value, modifiedUnixMs });
+
+  it("rejects an older write, but never a write without a time", async () => {
+    const { deps, clock } = setUp();
+    const settings = new TenantSettings(deps);
+    const futureMs = clock.nowMs() + 5000;
+    await settings.set("a", setting("1", futureMs), signal);
+    await expect(settings.set("a", setting("2", futureMs - 1), signal)).rejects.toThrow("newer update");
+    expect(await settings.set("a", setting("3"), signal)).toEqual(setting("3", futureMs));
+  });
+
+  it("limits the stored size", async () => {
+    const write = new TenantSettings(setUp().deps).set("a", setting("x".repeat(2 ** 20)), signal);
+    await expect(write).rejects.toMatchObject({ code: Code.ResourceExhausted });
+  });
+
+  it("caches values for ten seconds, and for as long as the bucket fails", async () => {
+    const { deps, clock, bucket } = setUp();
+    const [own, other] = [new TenantSettings(deps), new TenantSettings(deps)];
+    const read = () => own.cachedValue("a", "x", signal);
+    const list = jest.spyOn(bucket, "list");
+    expect(await Promise.all([read(), read()])).toEqual([undefined, undefined]);
+    expect(list).toHaveBeenCalledTimes(1);
+
+    await own.set("a", setting("1"), signal);
+    await other.set("a", setting("2"), signal);
+    expect(await read()).toBe("1");
+    await clock.advance(10_000);
+    expect(await read()).toBe("2");
+
+    jest.spyOn(bucket, "get").mockRejectedValue(new UnavailableError("down"));
+    await clock.advance(10_000);
+    expect(await read()).toBe("2");
+  });
+});

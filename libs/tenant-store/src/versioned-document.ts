@@ -1,0 +1,160 @@
+/**
+ * Compare-and-swap for a small JSON document per tenant. Not every storage backend can replace an
+ * object conditionally, but all of them can create an object only if its key is unused. Each change
+ * therefore creates the next numbered version, and the highest version is the current one. Of two
+ * writers that started from the same version, one fails to create the object and starts over.
+ */
+import { DataLossError, ResourceExhaustedError, UnavailableError } from "@hearth/errors";
+import {
+  documentKey,
+  documentPrefix,
+  ObjectExistsError,
+  ObjectNotFoundError,
+  parseDocumentVersion,
+  type DocumentName,
+  type ObjectStore,
+} from "@hearth/object-store";
+import { retry, Semaphore, type Clock, type Random, type RetryPolicy } from "@hearth/runtime";
+import { z } from "zod";
+
+/** Version `n` is removed only after version `n + KEPT_VERSIONS` has been written. */
+export const KEPT_VERSIONS = 16;
+const MAX_DOCUMENT_BYTES = 2 ** 20;
+
+const CONFLICT_RETRIES: RetryPolicy = {
+  attempts: 30,
+  minBackoffMs: 5,
+  maxBackoffMs: 500,
+  isRetryable: (error) => error instanceof ObjectExistsError || error instanceof ObjectNotFoundError,
+};
+
+export interface TenantStoreDeps {
+  readonly openObjectStore: () => Promise<ObjectStore>;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+/** A list of entries that each tenant keeps in the bucket. Any process may change the list. */
+export class VersionedDocument<Entry> {
+  readonly #name: DocumentName;
+  readonly #schema: z.ZodType<{ entries: Entry[] }>;
+  readonly #deps: TenantStoreDeps;
+  /** A tenant's writers in this process take turns, so that they don't conflict with each other. */
+  readonly #queues = new Map<string, { readonly turn: Semaphore; writerCount: number }>();
+
+  constructor(name: DocumentName, entry: z.ZodType<Entry>, deps: TenantStoreDeps) {
+    this.#name = name;
+    this.#schema = z.object({ entries: z.array(entry) });
+    this.#deps = deps;
+  }
+
+  /** Returns the current entries, which include every acknowledged update. */
+  async read(tenant: string, signal: AbortSignal): Promise<readonly Entry[]> {
+    return (await this.#retrying((bucket) => this.#readLatest(bucket, tenant, signal), signal)).entries;
+  }
+
+  /**
+   * Replaces the entries atomically, and returns the new entries.
+   *
+   * @param change - computes the new entries, or throws to reject the update. The function runs
+   *   again after a conflict. If it returns its argument, nothing is written.
+   * @throws {UnavailableError} if it is unknown whether the update was stored.
+   */
+  async update(
+    tenant: string,
+    change: (entries: readonly Entry[]) => readonly Entry[],
+    signal: AbortSignal,
+  ): Promise<readonly Entry[]> {
+    const attempt = async (bucket: ObjectStore): Promise<readonly Entry[]> => {
+      const latest = await this.#readLatest(bucket, tenant, signal);
+      const entries = change(latest.entries);
+      if (entries !== latest.entries)
+        await this.#write(bucket, tenant, { version: latest.version + 1, entries }, signal);
+      return entries;
+    };
+    const queue = this.#queues.get(tenant) ?? { turn: new Semaphore(1), writerCount: 0 };
+    this.#queues.set(tenant, queue);
+    queue.writerCount++;
+    try {
+      return await queue.turn.run(() => this.#retrying(attempt, signal), signal);
+    } finally {
+      if (--queue.writerCount === 0) this.#queues.delete(tenant);
+    }
+  }
+
+  async #retrying<T>(attempt: (bucket: ObjectStore) => Promise<T>, signal: AbortSignal): Promise<T> {
+    const bucket = await this.#deps.openObjectStore();
+    try {
+      return await retry(() => attempt(bucket), CONFLICT_RETRIES, this.#deps, signal);
+    } catch (error) {
+      throw CONFLICT_RETRIES.isRetryable(error) ? this.#contended() : error;
+    }
+  }
+
+  async #readLatest(bucket: ObjectStore, tenant: string, signal: AbortSignal): Promise<Versioned<Entry>> {
+    const version = (await this.#listVersions(bucket, tenant, signal)).at(-1);
+    if (version === undefined) return { version: 0, entries: [] };
+    const key = documentKey(tenant, this.#name, version);
+    const text = new TextDecoder().decode(await bucket.get(key, signal));
+    try {
+      return { version, entries: this.#schema.parse(JSON.parse(text)).entries };
+    } catch (cause) {
+      throw new DataLossError(
+        `the stored ${this.#name} are damaged: key=${key}; remove this object to restore the previous version`,
+        { cause },
+      );
+    }
+  }
+
+  async #write(
+    bucket: ObjectStore,
+    tenant: string,
+    { version, entries }: Versioned<Entry>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    await bucket.put(
+      documentKey(tenant, this.#name, version),
+      this.#encode(entries),
+      { ifNoneMatch: "*" },
+      signal,
+    );
+    const versions = await this.#listVersions(bucket, tenant, signal);
+    // After a long stall, the key may have been unused only because that version had already been
+    // removed. Newer versions then lack our change, so we must not acknowledge the change.
+    if (versions.some((other) => other >= version + KEPT_VERSIONS)) throw this.#contended();
+    // The next update retries any removal that fails.
+    await Promise.allSettled(
+      versions
+        .filter((old) => old <= version - KEPT_VERSIONS)
+        .map((old) => bucket.delete(documentKey(tenant, this.#name, old), signal)),
+    );
+  }
+
+  #encode(entries: readonly Entry[]): Uint8Array {
+    // A retried put that finds identical bytes assumes that it wrote them. The random ID keeps two
+    // writers with the same change from both succeeding.
+    const writeId = Buffer.from(this.#deps.random.fill(new Uint8Array(12))).toString("hex");
+    const bytes = new TextEncoder().encode(JSON.stringify({ writeId, entries }));
+    if (bytes.length <= MAX_DOCUMENT_BYTES) return bytes;
+    throw new ResourceExhaustedError(
+      `the tenant's ${this.#name} are too large: size_bytes=${bytes.length} limit_bytes=${MAX_DOCUMENT_BYTES} (not configurable); delete or shorten some`,
+    );
+  }
+
+  /** Returns the stored versions in ascending order. */
+  async #listVersions(bucket: ObjectStore, tenant: string, signal: AbortSignal): Promise<number[]> {
+    const listed = await Array.fromAsync(bucket.list(documentPrefix(tenant, this.#name), {}, signal));
+    return listed.flatMap((entry) =>
+      entry.type === "object" ? (parseDocumentVersion(entry.key) ?? []) : [],
+    );
+  }
+
+  #contended(): UnavailableError {
+    return new UnavailableError(`too many concurrent changes to the tenant's ${this.#name}; retry`);
+  }
+}
+
+interface Versioned<Entry> {
+  readonly version: number;
+  readonly entries: readonly Entry[];
+}

@@ -1,0 +1,31 @@
+import { RecordingRulesService, SettingsService } from "@hearth/proto/settings/v1";
+import { implementOnDemand, type ServiceRegistration } from "@hearth/rpc";
+import type { TenantSettings } from "@hearth/tenant-store";
+
+import type { RecordingRulesDeps } from "./settings/recording-rules-service.ts";
+
+const MAX_SETTING_BYTES = 2 ** 20;
+const MAX_SMALL_REQUEST_BYTES = 32 * 2 ** 10;
+
+export interface DrilldownDeps extends RecordingRulesDeps {
+  readonly tenantSettings: TenantSettings;
+}
+
+/**
+ * Returns the services that Grafana's Profiles Drilldown needs besides queries. Many installations
+ * never call them, so each service loads its code on first use.
+ */
+export function drilldownServices(deps: DrilldownDeps): ServiceRegistration[] {
+  return [
+    implementOnDemand(
+      SettingsService,
+      async () => (await import("./settings/settings-service.ts")).settingsService(deps.tenantSettings),
+      { readMaxBytes: MAX_SETTING_BYTES },
+    ),
+    implementOnDemand(
+      RecordingRulesService,
+      async () => (await import("./settings/recording-rules-service.ts")).recordingRulesService(deps),
+      { readMaxBytes: MAX_SMALL_REQUEST_BYTES },
+    ),
+  ];
+}

@@ -1,0 +1,79 @@
+import { AlreadyExistsError, InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
+import { briefQuote, isClassicLabelName, MatcherBudget, parseSelector } from "@hearth/labels";
+import type { UpsertRecordingRuleRequest } from "@hearth/proto/settings/v1";
+import { z } from "zod";
+
+export const storedRule = z.object({
+  id: z.string(),
+  generation: z.int(),
+  metricName: z.string(),
+  profileType: z.string(),
+  matchers: z.array(z.string()),
+  groupBy: z.array(z.string()),
+  externalLabels: z.array(z.object({ name: z.string(), value: z.string() })),
+  functionName: z.string().optional(),
+});
+
+export type RecordingRule = z.infer<typeof storedRule>;
+
+/** Validates a request. The result has the generation that the client expects to replace. */
+export function parseRule(request: UpsertRecordingRuleRequest): RecordingRule {
+  const { id, matchers, groupBy } = request;
+  const metricName = request.metricName.trim();
+  const externalLabels = request.externalLabels.map(({ name, value }) => ({ name, value }));
+  if (!/^[a-zA-Z]+$/.test(id)) throw invalid(`id ${briefQuote(id)} may contain only letters`);
+  if (request.generation < 0n) throw invalid(`generation ${request.generation} is negative`);
+  if (!/^profiles_recorded_[\w:]*$/.test(metricName)) {
+    throw invalid(
+      `metric_name ${briefQuote(metricName)} must start with profiles_recorded_ and contain only letters, digits, _ and :`,
+    );
+  }
+  for (const name of [...groupBy, ...externalLabels.map((label) => label.name)]) {
+    if (!isClassicLabelName(name))
+      throw invalid(`label name ${briefQuote(name)} must match [a-zA-Z_][a-zA-Z0-9_]*`);
+  }
+  return {
+    id,
+    generation: Number(request.generation),
+    metricName,
+    profileType: profileTypeOf(matchers),
+    matchers,
+    groupBy,
+    externalLabels,
+    functionName: request.stacktraceFilter?.functionName?.functionName,
+  };
+}
+
+/** Adds a rule, or replaces the rule that has the same ID and generation. */
+export function withRule(
+  rules: readonly RecordingRule[],
+  rule: RecordingRule,
+  maxRules: number,
+): RecordingRule[] {
+  const stored = rules.find(({ id }) => id === rule.id);
+  if (stored === undefined) {
+    if (maxRules === 0 || rules.length < maxRules) return [...rules, { ...rule, generation: 1 }];
+    throw new ResourceExhaustedError(
+      `too many recording rules: limit=${maxRules}; delete one, or raise max_recording_rules (-recording-rules.max-rules-per-tenant)`,
+    );
+  }
+  if (stored.generation !== rule.generation) {
+    throw new AlreadyExistsError(
+      `conflicting update: generation=${rule.generation} stored=${stored.generation}; read the rule again and retry`,
+    );
+  }
+  return rules.with(rules.indexOf(stored), { ...rule, generation: stored.generation + 1 });
+}
+
+function profileTypeOf(selectors: readonly string[]): string {
+  const budget = MatcherBudget.ofUser();
+  const [matcher, ...others] = selectors
+    .flatMap((selector) => parseSelector(selector, budget))
+    .filter(({ name }) => name === "__profile_type__");
+  if (matcher?.operator === "=" && others.length === 0) return matcher.value;
+  throw invalid('matchers must contain __profile_type__="…" exactly once');
+}
+
+function invalid(problem: string): InvalidArgumentError {
+  return new InvalidArgumentError(`invalid recording rule: ${problem}`);
+}

@@ -9,7 +9,7 @@ const NAME_COUNT = 20_000;
  * Builds a tree that is shaped like the profile of a large program. The parent of each new node is
  * picked at random from a few hundred recently added nodes.
  */
-function largeTree(seed: number): Tree {
+export function largeTree(seed: number): Tree {
   const random = seededRandom(seed);
   const builder = new TreeBuilder(NODE_COUNT);
   const names = Array.from({ length: NAME_COUNT }, (_, i) =>

@@ -6,6 +6,7 @@ import { ADDRESS, LIST_BINARIES, pushNative, uploadDebugInfo } from "../support/
 import { goldenFlags, ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { waitUntil } from "../support/wait-until.ts";
+import { checkFunctionTotals, pushRound, ROUND_COUNT } from "./function-totals.ts";
 
 const START_TIMEOUT_MS = 90_000;
 const SUMMED_TIMEOUT_MS = 90_000;
@@ -28,6 +29,7 @@ const QUICK = `metastore:
 `;
 const OVERRIDES = `overrides:
   acme: { compaction_downsample_5m_after: 1d }
+  random-5m: { compaction_downsample_5m_after: 1d }
   ebpf: { compaction_downsample_5m_after: 1d }
   archive: { compaction_downsample_5m_after: 1d, compaction_downsample_1h_after: 2d }
 `;
@@ -65,6 +67,8 @@ interface Report {
 describe("days that are due for a tier", () => {
   const folder = temporaryFolder("tiers");
   let server: ServerProcess;
+  /** The checks that ran on the first server, where nothing was compacted yet. */
+  const beforeCompaction: PromiseSettledResult<void>[] = [];
 
   beforeAll(async () => {
     const config = join(folder.path, "quick.yaml");
@@ -96,6 +100,12 @@ describe("days that are due for a tier", () => {
     const ebpf = { url: writing.url, tenant: "ebpf" };
     await uploadDebugInfo(ebpf, "aa11");
     await Promise.all(BINARIES.map((binary) => pushNative(ebpf, binary)));
+    const random = new Tenant(writing.url, "random");
+    for (let round = 0; round < ROUND_COUNT; round++) {
+      await Promise.all([random, new Tenant(writing.url, "random-5m")].map((one) => pushRound(one, round)));
+      if (round > 0 && round < ROUND_COUNT - 1) continue;
+      beforeCompaction.push(...(await Promise.allSettled([checkFunctionTotals(random, round + 1)])));
+    }
     for (const name of ["acme", "archive", "other"]) {
       for (const [pod, minutes] of Object.entries(TAKEN)) {
         for (const minute of minutes)
@@ -104,14 +114,18 @@ describe("days that are due for a tier", () => {
     }
   }
 
+  const reportOf = async (tenant: string): Promise<Report["tenants"][number] | undefined> => {
+    const response = await fetch(`${server.url}/compaction`, { headers: { accept: "application/json" } });
+    const { tenants } = (await response.json()) as Report;
+    return tenants.find((one) => one.tenant === tenant);
+  };
+
   /**
    * Returns the levels of the tiers that hold a tenant's blocks, or undefined if some of the blocks
    * have not reached a tier yet.
    */
   const tiersOf = async (tenant: string): Promise<number[] | undefined> => {
-    const response = await fetch(`${server.url}/compaction`, { headers: { accept: "application/json" } });
-    const { tenants } = (await response.json()) as Report;
-    const found = tenants.find((one) => one.tenant === tenant);
+    const found = await reportOf(tenant);
     const tiers = (found?.tiers ?? []).filter(({ blockCount = 0 }) => blockCount > 0);
     const summed = tiers.reduce((sum, { blockCount = 0 }) => sum + blockCount, 0);
     return found && summed === found.blockCount ? tiers.map(({ level }) => level) : undefined;
@@ -140,6 +154,29 @@ describe("days that are due for a tier", () => {
       });
       // The six original profiles have been summed into one point per pod and interval.
       expect(JSON.stringify(series).match(/"timestamp"/gu)).toHaveLength(points);
+    },
+    SUMMED_TIMEOUT_MS + 30_000,
+  );
+
+  it("have exact function totals before compaction, in one segment and in many", () => {
+    expect(beforeCompaction).toEqual([{ status: "fulfilled" }, { status: "fulfilled" }]);
+  });
+
+  it.each([
+    {
+      tenant: "random",
+      state: "compacted",
+      isReady: async () => (await reportOf("random"))?.blockCount === 1,
+    },
+    { tenant: "random-5m", state: "summed", isReady: async () => String(await tiersOf("random-5m")) === "5" },
+  ])(
+    "have exact function totals once they are $state",
+    async ({ tenant, state, isReady }) => {
+      await waitUntil(isReady, {
+        timeoutMs: SUMMED_TIMEOUT_MS,
+        what: () => `${tenant} is ${state}\n${server.logs}`,
+      });
+      await checkFunctionTotals(new Tenant(server.url, tenant), ROUND_COUNT);
     },
     SUMMED_TIMEOUT_MS + 30_000,
   );

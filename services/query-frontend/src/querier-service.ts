@@ -54,6 +54,7 @@ export function analysisService(frontend: AnalysisFrontend): ServiceRegistration
     ) =>
     async (request: Request, context: HandlerContext): Promise<MessageShape<Output>> => {
       const call = callOf(context);
+      frontend.merger.warmUpAnalysis();
       const task = await fetchTask(frontend, request, call);
       warn(context, call.warnings);
       return writtenAnswer(output, call, (format) => frontend.merger.analysis(task, format, call));

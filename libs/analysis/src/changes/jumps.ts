@@ -60,7 +60,7 @@ function usualMovement(line: Timeline, sizes: readonly number[], window: number,
   const { values, pointsPerProfile } = line;
   const noise = median(values.slice(pointsPerProfile).map((value, i) => Math.abs(value - values[i]!)));
   const hasHistory = sizes.filter((size) => size >= 0).length >= 2 * (window + ramp);
-  // Without enough history, we assume that the movements between neighbors add up at random.
-  if (!hasHistory) return noise * Math.sqrt((ramp + window / 2) / pointsPerProfile);
+  // Without enough history, we assume that half of the noise adds up like a random walk.
+  if (!hasHistory) return (noise / 2) * Math.sqrt((ramp + window / 2) / pointsPerProfile);
   return Math.max(median(sizes), noise * Math.sqrt(pointsPerProfile / window));
 }

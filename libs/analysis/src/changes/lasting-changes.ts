@@ -2,7 +2,7 @@
  * A lasting change is a transition between two steady levels. Jumps and rollouts are the
  * candidates. Each candidate is judged by the hour before it and the hour after it.
  */
-import { mean, median } from "../statistics.ts";
+import { between, deviation, mean, median } from "../statistics.ts";
 import type { ChangeEvent } from "./change-report.ts";
 import { findJumps } from "./jumps.ts";
 import { MAX_ROLLOUT_MS, type Rollout } from "./releases.ts";
@@ -33,10 +33,10 @@ export function findLastingChanges(line: Timeline, rollouts: readonly Rollout[])
     pointsIn(line, MIN_LASTING_MINUTES, 3),
     Math.max(3 * line.pointsPerProfile, Math.floor(line.values.length / 4)),
   );
-  const candidates = joinNearby(transitionsOf(line, rollouts, minLength), minLength);
+  const candidates = joinNearby(line, transitionsOf(line, rollouts, minLength), minLength);
   const lasting = candidates.filter(({ hasJump }, i) => {
     const around = surroundings(line, candidates, i);
-    return isLasting(line, around, minLength) && (hasJump || exceedsDrift(line, around));
+    return isLasting(line, around, minLength) && exceedsDrift(line, around, hasJump);
   });
   const events = lasting
     .map((_, i) => eventOf(line, surroundings(line, lasting, i), rollouts))
@@ -73,11 +73,16 @@ function transitionsOf(line: Timeline, rollouts: readonly Rollout[], minLength: 
 }
 
 /** Joins the stages of a rollout into one transition, and likewise the two ends of a short dip. */
-function joinNearby(transitions: readonly Transition[], minLength: number): Transition[] {
+function joinNearby(line: Timeline, transitions: readonly Transition[], minLength: number): Transition[] {
   const joined: Transition[] = [];
+  const direction = ({ start, end }: Span): number =>
+    Math.sign(
+      mean(between(line.values, end, end + minLength)) - mean(between(line.values, start - minLength, start)),
+    );
   for (const next of transitions) {
     const last = joined.at(-1);
-    if (!last || next.start - last.end >= minLength) joined.push(next);
+    const isNextStage = last?.hasJump && next.hasJump && direction(last) === direction(next);
+    if (!last || next.start - last.end >= (isNextStage ? 2 : 1) * minLength) joined.push(next);
     else
       joined[joined.length - 1] = {
         start: last.start,
@@ -113,20 +118,22 @@ function isLasting(line: Timeline, around: Surroundings, minLength: number): boo
   );
 }
 
-/** Keeps a harmless release from being blamed for a slope that it happened to arrive on. */
-function exceedsDrift(line: Timeline, { before, after }: Surroundings): boolean {
-  const slopeOf = (span: Span): number => {
-    const values = valuesIn(line, span);
-    const half = values.length >> 1;
-    return (mean(values.slice(-half)) - mean(values.slice(0, half))) / (values.length - half);
-  };
-  const distance = (after.start + after.end - before.start - before.end) / 2;
-  const drift = (distance * (slopeOf(before) + slopeOf(after))) / 2;
-  const change = mean(valuesIn(line, after)) - mean(valuesIn(line, before));
-  return (
-    Math.sign(change) * (change - drift) >=
-    Math.max(Math.abs(change) / 2, Math.log(1 + MIN_CHANGE_WITH_RELEASE))
-  );
+/** Keeps a harmless release or a blip from being blamed for the slope that it happened on. */
+function exceedsDrift(line: Timeline, around: Surroundings, hasJump: boolean): boolean {
+  const [before, after] = [valuesIn(line, around.before), valuesIn(line, around.after)];
+  // The precision of a slope grows with the cube of its length.
+  const weight = before.length ** 3 / (before.length ** 3 + after.length ** 3);
+  const slope = weight * slopeOf(before) + (1 - weight) * slopeOf(after);
+  const distance = around.after.start - around.before.end + (before.length + after.length) / 2;
+  const change = mean(after) - mean(before);
+  const excess = Math.sign(change) * (change - slope * distance);
+  const noise = (hasJump ? 1 : 1.5) * (deviation(before) + deviation(after));
+  return excess >= Math.max(Math.abs(change) / 3, noise, Math.log(1 + MIN_CHANGE_WITH_RELEASE));
+}
+
+function slopeOf(values: readonly number[]): number {
+  const half = values.length >> 1;
+  return (median(values.slice(-half)) - median(values.slice(0, half))) / (values.length - half);
 }
 
 function eventOf(line: Timeline, around: Surroundings, rollouts: readonly Rollout[]): ChangeEvent {
@@ -141,13 +148,11 @@ function eventOf(line: Timeline, around: Surroundings, rollouts: readonly Rollou
   return { type: "step", timeMs, totalChange, before, after, ...(release && { release }), isOver: false };
 }
 
-/** Returns the first point of the transition that is closer to the new level than to the old. */
+/** Estimates the point at which the transition is half done. */
 function halfwayPoint(line: Timeline, { before, after }: Surroundings): number {
   const [from, to] = [median(valuesIn(line, before)), median(valuesIn(line, after))];
-  const offset = line.values
-    .slice(before.end, after.start)
-    .findIndex((value) => Math.abs(value - to) < Math.abs(value - from));
-  return offset < 0 ? after.start : before.end + offset;
+  const transition = line.values.slice(before.end, after.start);
+  return before.end + transition.filter((value) => Math.abs(value - from) < Math.abs(value - to)).length;
 }
 
 /** A change is undone once later changes have taken back two thirds of it. */

@@ -47,11 +47,14 @@ function spikeAt({ values }: Timeline, start: number, baseline: number, reach: n
 
 /** Describes the spikes that are news: no routine, no warm-up after a restart, no single blip. */
 export function spikeEvents(line: Timeline, spikes: readonly Spike[]): ChangeEvent[] {
-  const minLength = Math.ceil((3 * 60_000) / line.grid.stepMs);
+  const minLength = Math.max(
+    Math.ceil((3 * 60_000) / line.grid.stepMs),
+    Math.ceil(1.5 * line.pointsPerProfile),
+  );
   const long = spikes.filter(({ start, end }) => end - start >= minLength);
   return long.flatMap((spike) => {
     const isRoutine = countRises(line, 0.6 * spike.height, minLength) >= ROUTINE_COUNT;
-    const followsGap = line.steps[spike.start]! - line.steps[spike.start - 1]! > 1;
+    const followsGap = line.steps[spike.start]! - line.steps[spike.start - 3]! > 3;
     if (isRoutine || followsGap) return [];
     const before = measure(line, {
       start: Math.max(0, spike.start - pointsIn(line, MAX_MINUTES, 3)),

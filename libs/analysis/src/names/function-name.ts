@@ -20,7 +20,7 @@ const SCRIPT_FILE = String.raw`(?<file>node:[\w/.-]+|<(?:frozen |internal:)[^>]*
 
 /** Profilers for scripting languages put the file before or after the function. */
 const SCRIPT_PATTERNS = [
-  new RegExp(String.raw`^${SCRIPT_FILE}(?::\d+ - |:| )(?<name>.*?)(?::\d+)?$`, "u"),
+  new RegExp(String.raw`^(?!JS:)${SCRIPT_FILE}(?::\d+ - |:| )(?<name>.*?)(?::\d+)?$`, "u"),
   new RegExp(String.raw`^(?:JS:[~^*+]?)?(?<name>.*?) (?:- |\()?${SCRIPT_FILE}(?::\d+){0,2}\)?$`, "u"),
   /^(?<file>):(?<name>[^:].*):\d+$/u,
 ];

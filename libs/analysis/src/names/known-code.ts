@@ -57,7 +57,8 @@ const PYTHON_STANDARD_FUNCTION = startsWithAny(String.raw`(?:Thread Event Condit
 
 const NATIVE_RUNTIME = startsWithAny(String.raw`__\w+(?<!__) _start start_thread clone3? unknown
   (?:_?Py _int_ _IO_ _dl_ _M_ je_ pthread_ epoll_ futex uv_ Builtins_ JVM_ entry_SYSCALL do_syscall
-  asm_ ksys_ vfs_ ret_from_)\w* [mc]alloc realloc c?free mem(?:cpy move set cmp) syscall 0x\w+`);
+  asm_ ksys_ vfs_ ret_from_)\w* [mc]alloc realloc c?free mem(?:cpy move set cmp) syscall 0x\w+
+  operator.(?:new delete)`);
 
 /** Returns the owner of a function, or undefined if the name alone does not tell. */
 export function knownOwner(name: FunctionName): Owner | undefined {
@@ -85,7 +86,8 @@ function listedOwner(text: string, standard: RegExp, library: RegExp): Owner | u
 
 function goOwner(path: string): Owner | undefined {
   if (/^[^/]*\./u.test(path)) return GO_LIBRARY.test(path) ? "library" : undefined;
-  if (GO_RUNTIME.test(path)) return "runtime";
+  // async-profiler reports the JVM's launcher as `java.main`.
+  if (GO_RUNTIME.test(path) || path === "java") return "runtime";
   // Go cannot download a module without a host name, so such a module is local. The functions of
   // Python extensions, such as `numpy.dot`, have the same syntax.
   return listedOwner(path, GO_STANDARD, PYTHON_LIBRARY) ?? "own";

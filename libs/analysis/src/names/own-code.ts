@@ -58,7 +58,7 @@ function describe(tree: CallTree, used: Uint8Array): Described[] {
     const name = parseFunctionName(used[i] === 1 ? text : "", tree.files?.[i]);
     return { name, known: text.endsWith("_[k]") ? "runtime" : knownOwner(name) };
   });
-  const isManaged = functions.some(({ name, known }) => !isNative(name) && isEvidence(name, known));
+  const isManaged = functions.some(({ name }) => !isNative(name) && revealsLanguage(name));
   const inKernel = kernelFunctions(tree);
   const isJava = functions.some(({ name }) => name.syntax === "java");
   return functions.map(({ name, known }, i) => {
@@ -79,8 +79,8 @@ function isNative({ syntax }: FunctionName): boolean {
 }
 
 /** Any `word.word` parses as Go, so such a name proves nothing about the profile's language. */
-function isEvidence(name: FunctionName, known: Owner | undefined): boolean {
-  return name.syntax !== "go" || known === "runtime" || name.package.includes("/");
+function revealsLanguage(name: FunctionName): boolean {
+  return name.syntax !== "go" || name.package === "runtime" || name.package.includes("/");
 }
 
 /** Flags the names that appear below an entry point of the Linux kernel. */
@@ -121,8 +121,7 @@ function organizationOf({ syntax, package: pkg }: FunctionName): string {
     case "dotnet":
       return pkg.replace(/\..*/u, "");
     case "scoped":
-      // A capital letter marks a C++ class outside any namespace. The crates of one Rust workspace
-      // tend to share their first word, but so do unrelated crates, so each crate stands alone.
+      // A capital letter marks a C++ class outside any namespace.
       return /^[a-z]/u.test(pkg) ? `${pkg}::` : "";
     default:
       return "";

@@ -170,6 +170,13 @@ export class Merger implements AsyncDisposable {
     return this.#run({ type: "render-diff", parts }, call);
   }
 
+  /** Starts a thread for an upcoming analysis, so that the thread loads while the backends read. */
+  warmUpAnalysis(): void {
+    if (this.#threads.count > 0) return;
+    // If the thread cannot start, the analysis itself reports the error.
+    this.#analysisPool.run("warmUp", undefined, [], new AbortController().signal).catch(() => {});
+  }
+
   /** Builds a response of `hearth.v1.AnalysisService`, always on a worker thread. */
   async analysis(
     task: AnalysisTask,

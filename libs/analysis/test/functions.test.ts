@@ -1,0 +1,158 @@
+import { describe, expect, it } from "@jest/globals";
+
+import {
+  analyzeProfile,
+  type CallTree,
+  CallTreeBuilder,
+  compareProfiles,
+  parseFunctionName,
+  rankCauses,
+} from "../src/index.ts";
+
+function treeOf(stacks: Readonly<Record<string, number>>): CallTree {
+  const builder = new CallTreeBuilder();
+  for (const [stack, value] of Object.entries(stacks)) builder.addStack(stack.split(";"), value);
+  return builder.build();
+}
+
+describe("parseFunctionName", () => {
+  it.each([
+    ["github.com/go-chi/chi/v5.(*Mux).ServeHTTP", "github.com/go-chi/chi/v5", "chi.(*Mux).ServeHTTP"],
+    ["gopkg.in/yaml%2ev3.Unmarshal", "gopkg.in/yaml.v3", "yaml.Unmarshal"],
+    ["slices.SortFunc[go.shape.[]net/url.URL]", "slices", "slices.SortFunc[...]"],
+    ["time.Time.Add", "time", "time.Time.Add"],
+    ["java/util/HashMap.get_[j]", "java.util", "HashMap.get"],
+    ["shop.app.Work$$Lambda$4.0x00007f70dd001400.run", "shop.app", "Work$$Lambda$4.run"],
+    ["libjvm.so.Matcher::match_tree", "Matcher", "Matcher::match_tree"],
+    ["./node_modules/@scope/lib/index.js:measure:47", "@scope/lib", "measure"],
+    ["node:net:Socket.connect:1202", "node:net", "Socket.connect"],
+    ["JS:~Module._extensions..js node:internal/loader:1604:37", "node:internal", "Module._extensions..js"],
+    ["<module> (json/encoder.py:200)", "json", "<module> encoder.py"],
+    ["app/models/till.rb block in total", "app/models", "block in total"],
+    ["call - /usr/lib/gems/3.1.0/gems/rack-3.0/lib/rack.rb:12", "rack-3.0", "call"],
+    ["<alloc::vec::Vec<T> as core::ops::Drop>::drop::h0123456789abcdef", "alloc", "Vec::drop"],
+    ["<F as core::future::Future>::poll", "core", "Future::poll"],
+    ["void std::map<int, std::less<int> >::operator[](int const&)", "std", "map::operator[]"],
+    ["System.Threading!ThreadPoolWorkQueue.Dispatch", "System.Threading", "ThreadPoolWorkQueue.Dispatch"],
+    ["Shop.Orders.Store.Save(System.String)", "Shop.Orders", "Store.Save"],
+    ["|lm:Shop |ns:Shop.Orders |ct:Store |cg: |fn:Save |fg: |sg:()", "Shop.Orders", "Store.Save"],
+    ["free_bulk.part.0", "", "free_bulk.part.0"],
+    ["", "", ""],
+  ])("reads %s", (name, pkg, short) => {
+    expect(parseFunctionName(name)).toMatchObject({ package: pkg, short });
+  });
+
+  it("orders the forms from longest to shortest", () => {
+    expect(parseFunctionName("shop/pricing.(*Engine).Quote.func1").forms).toEqual([
+      "shop/pricing.(*Engine).Quote.func1",
+      "pricing.(*Engine).Quote.func1",
+      "(*Engine).Quote.func1",
+      "Quote.func1",
+    ]);
+  });
+});
+
+describe("owners", () => {
+  const GO =
+    "net/http.serve;github.com/gin-gonic/gin.Next;github.com/acme/shop.Buy;github.com/rare/lib.Do;runtime.memmove";
+  const NODE = "node:events:emit:1;/app/node_modules/koa/a.js:next:1;/app/shop.js:buy:1;:parse:0";
+
+  it.each<[string, string[], string]>([
+    [GO, [], "standard library own library runtime"],
+    [GO, ["github.com/rare/"], "standard library library own runtime"],
+    [GO, ["com.elsewhere."], "standard library own library runtime"],
+    [NODE, [], "standard library own runtime"],
+    [NODE, ["/app/"], "standard library own runtime"],
+    [
+      "java/lang/Thread.run;io/netty/Loop.run;com/acme/Shop.buy;org/rare/Lib.run;Heap::allocate",
+      [],
+      "standard library own library runtime",
+    ],
+    ["com/acme/Shop.buy;org/rare/Lib.run", ["org.rare"], "library own"],
+    ["run (threading.py:1);get (django/views.py:1);buy (shop/views.py:1)", [], "standard library own"],
+    [
+      "std::rt::start;tokio::task::poll;shop::buy;rare::run;malloc",
+      [],
+      "standard library own library runtime",
+    ],
+    [
+      "System.Threading!Thread.Run;Microsoft.AspNetCore!Host.Run;Shop.Web!Cart.Buy",
+      [],
+      "standard library own",
+    ],
+    ["_start;main;entry_SYSCALL_64;schedule", [], "runtime own runtime runtime"],
+  ])("of %s with the prefixes %j", (stack, prefixes, owners) => {
+    expect(
+      analyzeProfile(treeOf({ [stack]: 1 }), { prefixes })
+        .graph?.owners.slice(2)
+        .join(" "),
+    ).toBe(owners);
+  });
+});
+
+// The totals themselves are compared with a model in test/tiers/function-totals.ts.
+describe("analyzeProfile", () => {
+  const tree = treeOf({ "a;big": 100, "a;b;c": 3, "a;b;d": 2, "a;b;e": 1 });
+
+  it("spends the node limit on the focused stacks, and keeps the totals whole", () => {
+    expect(analyzeProfile(tree, { focus: ["a", "b"], maxNodes: 3 })).toMatchObject({
+      total: 106,
+      graph: { names: ["total", "other", "a", "b", "c"], name: [0, 2, 3, 4, 1], self: [0, 0, 0, 3, 3] },
+    });
+  });
+
+  it("keeps the largest self values and the largest totals in a limited list", () => {
+    expect(analyzeProfile(tree, { maxRows: 2 })).toMatchObject({
+      functionCount: 6,
+      functions: [{ name: "big" }, { name: "a" }],
+    });
+  });
+
+  it("handles stacks that are deeper than the JavaScript stack", () => {
+    expect(analyzeProfile(treeOf({ [`${"a;".repeat(15_000)}a`]: 1 })).functions).toMatchObject([
+      { total: 1 },
+    ]);
+  });
+});
+
+describe("compareProfiles", () => {
+  function compare(a: number[], b: number[], coveredMs = 1000) {
+    const nodes = treeOf({ "main.x": 0, "main.y": 0, "main.z": 0 });
+    return compareProfiles({
+      ...nodes,
+      a: { self: [0, ...a], profileCount: 1, coveredMs: 1000 },
+      b: { self: [0, ...b], profileCount: 1, coveredMs },
+      isGauge: false,
+    });
+  }
+
+  it.each([
+    { name: "double load", b: [80, 60, 60], ms: 1000, load: 1, work: 0, more: [] },
+    { name: "a longer recording", b: [80, 60, 60], ms: 2000, load: 0, work: 0, more: [] },
+    {
+      name: "a slow function under double load",
+      b: [280, 60, 60],
+      ms: 1000,
+      load: 1,
+      work: 1,
+      more: ["main.x"],
+    },
+    {
+      name: "a slow function on a canary",
+      b: [45, 15, 15],
+      ms: 1000,
+      load: -0.5,
+      work: 0.5,
+      more: ["main.x"],
+    },
+  ])("recognizes $name", ({ b, ms, load, work, more }) => {
+    const result = compare([40, 30, 30], b, ms);
+    expect([result.loadChange, result.sameWorkChange]).toEqual([expect.closeTo(load), expect.closeTo(work)]);
+    expect(rankCauses(result, "work")).toMatchObject({ more: more.map((caller) => ({ caller })), less: [] });
+    expect(compare(b, [40, 30, 30]).scales.work).toBeCloseTo(1 / result.scales.work);
+  });
+
+  it("reports no change against an empty side", () => {
+    expect(compare([0, 0, 0], [1, 2, 3])).toMatchObject({ totalChange: 0, loadChange: 0, sameWorkChange: 0 });
+  });
+});

@@ -1,0 +1,135 @@
+import { create, toBinary } from "@bufbuild/protobuf";
+import { createClient, type Interceptor } from "@connectrpc/connect";
+import { defaultsOf } from "@hearth/config";
+import { type UsageQuery, UsageReportSchema } from "@hearth/proto/hearth/query/v1";
+import { AnalysisService } from "@hearth/proto/hearth/v1";
+import { errorInterceptor, inProcessTransport, tenantsKey } from "@hearth/rpc";
+import { MetricRegistry, noopLogger } from "@hearth/telemetry";
+import { encodeTree, TreeBuilder } from "@hearth/tree";
+import { describe, expect, it } from "@jest/globals";
+
+import { ChangeMonitor } from "../src/analysis/change-monitor.ts";
+import { queryFrontendSettings } from "../src/config.ts";
+import { encodeAnalysis } from "../src/merge/analysis-answers.ts";
+import { queryFrontendMetrics } from "../src/metrics.ts";
+import { analysisService } from "../src/querier-service.ts";
+import { changes } from "../src/render/changes.ts";
+import type { QueryLimits } from "../src/request/query-limits.ts";
+import { callOf, NOW_MS, type Report, testFrontend } from "./fakes.ts";
+
+const HOUR_MS = 3_600_000;
+const profileTypeId = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
+const hoursAgo = (from: number, to: number) => ({
+  start: BigInt(NOW_MS - from * HOUR_MS),
+  end: BigInt(NOW_MS - to * HOUR_MS),
+});
+
+/** Reports 25 services that rise by half in the last 40 steps, among 30 steady ones. */
+function usageReport({ startMs, stepMs, stepCount }: UsageQuery): Report {
+  const groups = Array.from({ length: 55 }, (_, i) => ({
+    labels: { service_name: `service-${i}` },
+    profileCount: stepCount,
+    firstMs: startMs,
+    lastMs: startMs + stepCount * stepMs,
+    intervalMs: stepMs,
+    sums: Array.from({ length: stepCount }, (_, step) => (i < 25 && step >= stepCount - 40 ? 90 : 60)),
+    counts: Array<number>(stepCount).fill(1),
+  }));
+  return { case: "usage", value: toBinary(UsageReportSchema, create(UsageReportSchema, { groups })) };
+}
+
+function treeReport(): Report {
+  const tree = new TreeBuilder();
+  tree.addSelf(tree.child(tree.child(0, tree.name("a.io/x.Run")), tree.name("b.io/y.Run")), 5);
+  return { case: "tree", value: { tree: encodeTree(tree.build()) } };
+}
+
+function setUp(limits: Partial<QueryLimits> = {}, tenantSetting = async () => "[]") {
+  const test = testFrontend({ maxQueryLengthMs: HOUR_MS, ...limits });
+  // The analysis runs on this thread. The worker thread is covered by test/tiers.
+  test.frontend.merger.warmUpAnalysis = () => {};
+  test.frontend.merger.analysis = async (task, format) => encodeAnalysis(task, format);
+  test.backend.answer = ({ queries: [first] = [] }) =>
+    first?.query?.case === "usage" ? usageReport(first.query.value as UsageQuery) : treeReport();
+  const asTenant: Interceptor = (next) => (request) => {
+    request.contextValues.set(tenantsKey, ["acme"]);
+    return next(request);
+  };
+  const service = analysisService({ ...test.frontend, tenantSetting });
+  const transport = inProcessTransport([service], [errorInterceptor(noopLogger), asTenant]);
+  return { ...test, client: createClient(AnalysisService, transport) };
+}
+
+describe("AnalysisService", () => {
+  it("limits the length of each side of a comparison separately", async () => {
+    const { client } = setUp();
+    const request = { profileTypeId, a: hoursAgo(169, 168), b: hoursAgo(1, 0) };
+    expect((await client.compareProfiles(request)).b?.total).toBe(5);
+    await expect(client.compareProfiles({ ...request, a: hoursAgo(170, 168) })).rejects.toThrow(
+      "exceeds the limit",
+    );
+  });
+
+  it("looks for changes only within the length and lookback limits", async () => {
+    const { client, metastore } = setUp({ maxQueryLookbackMs: 1.5 * HOUR_MS });
+    expect((await client.listChanges({ includePoints: true })).services).toHaveLength(55);
+    expect(metastore.queries[0]?.startTimeMs).toBe(hoursAgo(1.5, 0).start);
+    await expect(client.listChanges(hoursAgo(1.5, 0))).rejects.toThrow("exceeds the limit");
+  });
+
+  it.each([
+    { name: "stored", read: async () => '["b.io/"]', caller: "b.io/y.Run", warning: /^$/u },
+    { name: "malformed", read: async () => "[1]", caller: "a.io/x.Run", warning: /JSON array/u },
+    {
+      name: "unreadable",
+      read: () => Promise.reject(new Error("down")),
+      caller: "a.io/x.Run",
+      warning: /bucket/u,
+    },
+  ])("works with $name own-code prefixes", async ({ read, caller, warning }) => {
+    let headers = new Headers();
+    const request = { profileTypeId, ...hoursAgo(1, 0) };
+    const { calls } = await setUp({}, read).client.analyzeProfile(request, {
+      onHeader: (all) => (headers = all),
+    });
+    expect(calls).toMatchObject([{ caller }]);
+    expect(headers.get("x-hearth-warning") ?? "").toMatch(warning);
+  });
+
+  it("serves changes to a plain GET", async () => {
+    const json = await changes(setUp().frontend, new URLSearchParams("service=service-3"), callOf());
+    expect(JSON.parse(Buffer.from(json).toString())).toMatchObject({
+      services: [{ events: [{ totalChange: 0.5 }] }],
+    });
+  });
+});
+
+describe("ChangeMonitor", () => {
+  it("exports a bounded number of changes, survives a failure, and leaves idle tenants alone", async () => {
+    const { frontend, metastore, backend, clock } = setUp();
+    const registry = new MetricRegistry();
+    const monitor = new ChangeMonitor(
+      { ...defaultsOf(queryFrontendSettings), changeCheckProfileTypes: [profileTypeId] },
+      {
+        frontend,
+        listTenants: async () => ["acme"],
+        metrics: queryFrontendMetrics(registry),
+        logger: noopLogger,
+      },
+    );
+    const check = async (): Promise<string[]> => {
+      await monitor.checkAll(callOf().signal);
+      return (await registry.expose()).body.match(/^pyroscope_service_change_ratio.*acme.* 0.5$/gmu) ?? [];
+    };
+    metastore.tenant = { newestProfileTimeMs: BigInt(NOW_MS) };
+    expect(await check()).toHaveLength(20);
+
+    metastore.failure = new Error("down");
+    expect(await check()).toHaveLength(20);
+
+    metastore.failure = undefined;
+    await clock.advance(2 * HOUR_MS);
+    expect(await check()).toEqual([]);
+    expect(backend.requests).toHaveLength(1);
+  });
+});

@@ -22,6 +22,7 @@ export const LAYERS = {
     "series-index",
     "symbols",
     "tree",
+    "usage",
   ],
   io: [
     "clients",

@@ -106,11 +106,10 @@ describe("days that are due for a tier", () => {
       if (round > 0 && round < ROUND_COUNT - 1) continue;
       beforeCompaction.push(...(await Promise.allSettled([checkFunctionTotals(random, round + 1)])));
     }
-    for (const name of ["acme", "archive", "other"]) {
-      for (const [pod, minutes] of Object.entries(TAKEN)) {
-        for (const minute of minutes)
-          await new Tenant(writing.url, name).push("shop", pod, ORIGIN_MS + minute * MINUTE_MS);
-      }
+    const tenants = ["acme", "archive", "other"].map((name) => new Tenant(writing.url, name));
+    for (const [pod, minutes] of Object.entries(TAKEN)) {
+      for (const minute of minutes)
+        await Promise.all(tenants.map((one) => one.push("shop", pod, ORIGIN_MS + minute * MINUTE_MS)));
     }
   }
 

@@ -39,4 +39,4 @@ export {
   type LabelValueTotal,
   type ProfileTypeUsage,
 } from "./usage/label-totals.ts";
-export { VERSION_LABELS } from "./usage/version-labels.ts";
+export { VERSION_LABELS } from "@hearth/usage";

@@ -12,8 +12,36 @@ export function mean(values: readonly number[]): number {
 
 /** Returns the median of the values that are not NaN, or NaN if there are none. */
 export function median(values: readonly number[]): number {
-  const sorted = new Float64Array(present(values)).sort();
-  return sorted.length === 0 ? NaN : (sorted[(sorted.length - 1) >> 1]! + sorted[sorted.length >> 1]!) / 2;
+  const copy = values.some(Number.isNaN) ? present(values) : values.slice();
+  if (copy.length === 0) return NaN;
+  const middle = copy.length >> 1;
+  partitionAt(copy, middle);
+  if (copy.length % 2 === 1) return copy[middle]!;
+  let lower = -Infinity;
+  for (let i = 0; i < middle; i++) lower = Math.max(lower, copy[i]!);
+  return (lower + copy[middle]!) / 2;
+}
+
+/**
+ * Reorders the values so that none before `rank` is larger than the one at `rank`, and none after
+ * it is smaller (Hoare's quickselect). Sorting would dominate the cost of change detection.
+ */
+function partitionAt(values: number[], rank: number): void {
+  for (let low = 0, high = values.length - 1; low < high;) {
+    const pivot = values[rank]!;
+    let left = low;
+    let right = high;
+    while (left <= right) {
+      while (values[left]! < pivot) left++;
+      while (values[right]! > pivot) right--;
+      if (left > right) break;
+      const moved = values[left]!;
+      values[left++] = values[right]!;
+      values[right--] = moved;
+    }
+    if (right < rank) low = left;
+    if (rank < left) high = right;
+  }
 }
 
 export function present(values: readonly number[]): number[] {

@@ -1,7 +1,9 @@
+import { measureUsage } from "@hearth/usage";
 import { describe, expect, it } from "@jest/globals";
+import fc from "fast-check";
 
 import { coverageOf, NO_PROFILES } from "../src/index.ts";
-import { measureUsage } from "../src/usage/index.ts";
+import { median } from "../src/statistics.ts";
 import {
   during,
   GRID,
@@ -53,6 +55,19 @@ describe("reportChanges", () => {
     expect(report(usages, { isGauge: true }).services).toMatchObject([
       { level: expect.closeTo(30), events: [] },
     ]);
+  });
+});
+
+describe("median", () => {
+  it("equals the middle of the sorted values", () => {
+    fc.assert(
+      fc.property(fc.array(fc.nat(9), { minLength: 1 }), (values) => {
+        const sorted = values.toSorted((a, b) => a - b);
+        expect(median([NaN, ...values])).toBe(
+          (sorted[(sorted.length - 1) >> 1]! + sorted[sorted.length >> 1]!) / 2,
+        );
+      }),
+    );
   });
 });
 

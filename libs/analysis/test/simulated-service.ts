@@ -1,7 +1,7 @@
+import { type LabeledUsage, measureUsage } from "@hearth/usage";
 import { seededRandom } from "@hearth/runtime";
 
 import { type ChangeOptions, type ChangeReport, reportChanges } from "../src/index.ts";
-import { type LabeledUsage, measureUsage } from "../src/usage/index.ts";
 
 export const MINUTE_MS = 60_000;
 

@@ -21,6 +21,10 @@ const MAX_JUMPS_PER_SCALE = 12;
 
 /** Returns the spans in which the level moved unusually fast. */
 export function findJumps(line: Timeline): Span[] {
+  const { values, pointsPerProfile } = line;
+  const noise = median(values.slice(pointsPerProfile).map((value, i) => Math.abs(value - values[i]!)));
+  const sums = [0];
+  for (const value of values) sums.push(sums.at(-1)! + value);
   const jumps: Span[] = [];
   for (const scale of SCALES) {
     const window = Math.min(
@@ -29,7 +33,7 @@ export function findJumps(line: Timeline): Span[] {
     );
     const ramp = pointsIn(line, scale.ramp, 1);
     if (window < 2) break;
-    const sizes = movements(line, window, ramp);
+    const sizes = movements(sums, window, ramp);
     const hide = ({ start, end }: Span): unknown =>
       sizes.fill(NaN, Math.max(0, start - ramp - window + 1), end + window);
     for (const jump of jumps) hide(jump);
@@ -38,27 +42,28 @@ export function findJumps(line: Timeline): Span[] {
       if (size < MIN_JUMP) break;
       const start = sizes.indexOf(size);
       hide({ start, end: start + ramp });
-      if (size < MIN_RELATIVE_JUMP * usualMovement(line, sizes, window, ramp)) break;
+      if (size < MIN_RELATIVE_JUMP * usualMovement({ noise, pointsPerProfile }, sizes, window, ramp)) break;
       jumps.push({ start, end: start + ramp });
     }
   }
   return jumps;
 }
 
-/** For each point, measures how far the mean moves across a ramp that starts there. */
-function movements({ values }: Timeline, window: number, ramp: number): number[] {
-  const sums = [0];
-  for (const value of values) sums.push(sums.at(-1)! + value);
-  return values.map((_, start) => {
+/** Uses running sums to measure how far the mean moves across a ramp that starts at each point. */
+function movements(sums: readonly number[], window: number, ramp: number): number[] {
+  return sums.map((_, start) => {
     const end = start + ramp;
-    if (start < window || end + window > values.length) return NaN;
+    if (start < window || end + window >= sums.length) return NaN;
     return Math.abs(sums[end + window]! - sums[end]! - (sums[start]! - sums[start - window]!)) / window;
   });
 }
 
-function usualMovement(line: Timeline, sizes: readonly number[], window: number, ramp: number): number {
-  const { values, pointsPerProfile } = line;
-  const noise = median(values.slice(pointsPerProfile).map((value, i) => Math.abs(value - values[i]!)));
+function usualMovement(
+  { noise, pointsPerProfile }: { noise: number; pointsPerProfile: number },
+  sizes: readonly number[],
+  window: number,
+  ramp: number,
+): number {
   const hasHistory = sizes.filter((size) => size >= 0).length >= 2 * (window + ramp);
   // Without enough history, we assume that half of the noise adds up like a random walk.
   if (!hasHistory) return (noise / 2) * Math.sqrt((ramp + window / 2) / pointsPerProfile);

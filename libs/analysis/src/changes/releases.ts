@@ -1,6 +1,6 @@
+import { type LabeledUsage, mergeUsage, type TimeGrid, type Usage, VERSION_LABELS } from "@hearth/usage";
+
 import { between, mean } from "../statistics.ts";
-import { type LabeledUsage, mergeUsage, type TimeGrid, type Usage } from "../usage/usage.ts";
-import { VERSION_LABELS } from "../usage/version-labels.ts";
 import type { Release } from "./change-report.ts";
 
 export interface Rollout {

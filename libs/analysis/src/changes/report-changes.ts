@@ -1,7 +1,8 @@
+import { type LabeledUsage, levelOf, mergeUsage, type TimeGrid, type Usage } from "@hearth/usage";
+
 import { compareText } from "../compare-text.ts";
 import { between, mean, median, present } from "../statistics.ts";
 import { coverageOf, levelsOf } from "../usage/coverage.ts";
-import { type LabeledUsage, levelOf, mergeUsage, type TimeGrid, type Usage } from "../usage/usage.ts";
 import { type ChangeEvent, type ChangeReport, NO_PROFILES, type ServiceChanges } from "./change-report.ts";
 import { fleetTrend, MIN_FLEET_SIZE } from "./fleet-trend.ts";
 import { findLastingChanges } from "./lasting-changes.ts";

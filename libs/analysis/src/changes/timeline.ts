@@ -1,5 +1,6 @@
+import type { TimeGrid } from "@hearth/usage";
+
 import { mean } from "../statistics.ts";
-import type { TimeGrid } from "../usage/usage.ts";
 import type { MeasuredPeriod } from "./change-report.ts";
 
 /** A half-open range of a timeline's points. */

@@ -1,7 +1,8 @@
+import { type Coverage, levelOf } from "@hearth/usage";
+
 import type { CallNodes } from "../call-tree.ts";
 import type { Owner } from "../names/known-code.ts";
 import type { OwnCode } from "../names/own-code.ts";
-import { type Coverage, levelOf } from "../usage/usage.ts";
 import { buildGraphs } from "./build-graphs.ts";
 import { estimateLoad } from "./estimate-load.ts";
 import {

@@ -1,4 +1,4 @@
-import type { Coverage, TimeGrid, Usage } from "./usage.ts";
+import type { Coverage, TimeGrid, Usage } from "@hearth/usage";
 
 /** A shorter pause counts as idle time, because an idle process has no samples to send. */
 const MIN_GAP_MS = 5 * 60_000;

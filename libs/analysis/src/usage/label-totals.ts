@@ -1,16 +1,18 @@
-import { compareText } from "../compare-text.ts";
-import { coverageOf } from "./coverage.ts";
-import { isGauge } from "./gauge.ts";
 import {
   addTally,
   type Coverage,
   emptyTally,
+  type LabelTally,
   levelOf,
   mergeUsage,
   type Tally,
   type TimeGrid,
   type Usage,
-} from "./usage.ts";
+} from "@hearth/usage";
+
+import { compareText } from "../compare-text.ts";
+import { coverageOf } from "./coverage.ts";
+import { isGauge } from "./gauge.ts";
 
 /** The JSON form of `hearth.v1.GetLabelTotalsResponse`, which documents the fields. */
 export interface LabelTotalsReport {
@@ -38,11 +40,6 @@ export interface LabelValueTotal {
   readonly level: number;
   readonly firstMs: number;
   readonly lastMs: number;
-}
-
-export interface LabelTally extends Tally {
-  readonly name: string;
-  readonly value: string;
 }
 
 export interface LabelTotalsOptions {

@@ -1,4 +1,4 @@
-import type { LabeledUsage, LabelTally, TimeGrid } from "@hearth/analysis/usage";
+import type { LabeledUsage, LabelTally, TimeGrid } from "@hearth/usage";
 import type { BlockMeta } from "@hearth/block";
 import type { CompiledDeletion } from "@hearth/deletions";
 import type { LabelMatcher } from "@hearth/series-index";

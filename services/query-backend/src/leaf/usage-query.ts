@@ -1,4 +1,4 @@
-import { addTally, emptyTally, type LabelTally, measureUsage, tallyOf } from "@hearth/analysis/usage";
+import { addTally, emptyTally, type LabelTally, measureUsage, tallyOf } from "@hearth/usage";
 import { PROFILE_TYPE_LABEL } from "@hearth/block";
 import { InvalidArgumentError } from "@hearth/errors";
 import { WORD } from "@hearth/exact-integers";

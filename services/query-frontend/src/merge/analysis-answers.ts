@@ -8,7 +8,7 @@ import {
   reportChanges,
   reportLabelTotals,
 } from "@hearth/analysis";
-import { type LabeledUsage, type LabelTally, mergeUsage } from "@hearth/analysis/usage";
+import { type LabeledUsage, type LabelTally, mergeUsage } from "@hearth/usage";
 import { assertNever } from "@hearth/errors";
 import { WORD } from "@hearth/exact-integers";
 import { UsageReportSchema } from "@hearth/proto/hearth/query/v1";

@@ -780,7 +780,7 @@ export const UsageReportSchema: GenMessage<UsageReport> = /*@__PURE__*/
   messageDesc(file_hearth_query_v1_query, 21);
 
 /**
- * See `Usage` in `@hearth/analysis`.
+ * See `Usage` in `@hearth/usage`.
  *
  * @generated from message hearth.query.v1.GroupUsage
  */

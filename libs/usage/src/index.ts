@@ -1,13 +1,15 @@
-/* Servers import this small entry point at start-up, and the rest of the library on demand. */
-export type { LabelTally } from "./label-totals.ts";
 export {
   addTally,
   emptyTally,
+  levelOf,
   measureUsage,
   mergeUsage,
   tallyOf,
+  type Coverage,
   type LabeledUsage,
+  type LabelTally,
   type SeriesProfiles,
+  type Tally,
   type TimeGrid,
   type Usage,
 } from "./usage.ts";

@@ -1,5 +1,3 @@
-import { median } from "../statistics.ts";
-
 /** Equal steps of time. Step `i` starts at `startMs + i * stepMs`. */
 export interface TimeGrid {
   readonly startMs: number;
@@ -13,6 +11,11 @@ export interface Tally {
   profileCount: number;
   firstMs: number;
   lastMs: number;
+}
+
+export interface LabelTally extends Tally {
+  readonly name: string;
+  readonly value: string;
 }
 
 /** The totals of a group of series over time. */
@@ -73,8 +76,9 @@ export function tallyOf({ timesMs, totals }: SeriesProfiles): Tally {
  *   series has two profiles.
  */
 export function measureUsage(series: readonly SeriesProfiles[], grid: TimeGrid, durationMs = 0): Usage {
+  const intervalsMs = new Float64Array(series.flatMap(intervalsOf)).sort();
   const intervalMs =
-    median(series.flatMap(intervalsOf)) || (durationMs >= 1 ? durationMs : DEFAULT_INTERVAL_MS);
+    intervalsMs[intervalsMs.length >> 1] ?? (durationMs >= 1 ? durationMs : DEFAULT_INTERVAL_MS);
   const width = intervalMs / grid.stepMs;
   const [sums, counts] = [zeros(grid), zeros(grid)];
   for (const { timesMs, totals } of series) {

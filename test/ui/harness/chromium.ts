@@ -7,6 +7,27 @@ import { findProgram } from "../../support/commands.ts";
 export const CHROMIUM_MISSING =
   "Chromium was not found on the PATH. Install it (Debian: apt-get install chromium), or set CHROMIUM_PATH.";
 
+const DISABLED_FEATURES = [
+  // Even headless Chromium renders parts of its toolbar as web pages, once for every test.
+  "InitialWebUI",
+  "PreloadTopChromeWebUI",
+  "WebUIOmniboxAimPopup",
+  "WebUIOmniboxFullPopup",
+  "WebUIOmniboxPopup",
+  "WebUIReloadButton",
+  "SpareRendererForSitePerProcess",
+  // This list replaces Playwright's own, so it repeats the entries that matter here.
+  "AimEnabled",
+  "DestroyProfileOnBrowserClose",
+  "HttpsUpgrades",
+  "LensOverlay",
+  "MediaRouter",
+  "NetworkTimeServiceQuerying",
+  "OptimizationHints",
+  "PaintHolding",
+  "Translate",
+];
+
 export function findChromium(): string | undefined {
   const configured = process.env["CHROMIUM_PATH"];
   if (!configured) return ["chromium", "chromium-browser", "google-chrome"].map(findProgram).find(Boolean);
@@ -21,6 +42,12 @@ export async function launchChromium(): Promise<Browser> {
   return chromium.launch({
     executablePath,
     // The text options make screenshots independent of the system's font settings.
-    args: ["--disable-gpu", "--disable-quic", "--font-render-hinting=none", "--disable-lcd-text"],
+    args: [
+      "--disable-gpu",
+      "--disable-quic",
+      "--font-render-hinting=none",
+      "--disable-lcd-text",
+      `--disable-features=${DISABLED_FEATURES.join(",")}`,
+    ],
   });
 }

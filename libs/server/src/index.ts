@@ -17,3 +17,4 @@ export { plainErrorHandler, sendPlainError } from "./plain-errors.ts";
 export { readBody } from "./read-body.ts";
 export { replaceReadTimeout } from "./read-timeout.ts";
 export { Readiness, type CheckResult, type ReadinessCheck, type ReadinessScope } from "./readiness.ts";
+export { acceptsEncoding } from "./response-gzip.ts";

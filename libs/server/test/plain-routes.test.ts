@@ -6,7 +6,7 @@ import { describe, expect, it } from "@jest/globals";
 import { Code, InvalidArgumentError, UnavailableError } from "@hearth/errors";
 
 import { type Routes, sendPlainError } from "../src/index.ts";
-import { acceptsGzip } from "../src/response-gzip.ts";
+import { acceptsEncoding } from "../src/response-gzip.ts";
 import { routeLabel } from "../src/http-metrics.ts";
 import { startServer } from "./support/start-server.ts";
 
@@ -195,8 +195,8 @@ describe("compression of responses", () => {
     { header: "GZIP;Q=0.5", want: true },
     { header: "gzip;q=0", want: false },
     { header: "*;q=0, gzip", want: true },
-  ])("acceptsGzip($header) is $want", ({ header, want }) => {
-    expect(acceptsGzip(header)).toBe(want);
+  ])("$header accepts gzip: $want", ({ header, want }) => {
+    expect(acceptsEncoding(header, "gzip")).toBe(want);
   });
 });
 

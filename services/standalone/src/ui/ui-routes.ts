@@ -1,5 +1,7 @@
 import { extname } from "node:path";
 
+import { NotFoundError } from "@hearth/errors";
+import { acceptsEncoding } from "@hearth/server";
 import { combineQueryLimits, type LimitsSource } from "@hearth/tenant-limits";
 import {
   ASSET_PATH,
@@ -77,12 +79,12 @@ export function redirectToSlash(url: string): string | undefined {
 
 function sendAsset(reply: FastifyReply, { files }: Bundle, name: string): FastifyReply {
   const type = CONTENT_TYPES[extname(name)];
-  if (type === undefined || !files.has(name)) {
-    reply.callNotFound();
-    return reply;
-  }
-  const accepted = acceptedEncodings(reply.request);
-  const encoding = ENCODINGS.find((each) => accepted.includes(each.name) && files.has(name + each.extension));
+  if (type === undefined || !files.has(name))
+    throw new NotFoundError("this version of the UI has no such file; reload the page");
+  const accepted = reply.request.headers["accept-encoding"];
+  const encoding = ENCODINGS.find(
+    (each) => acceptsEncoding(accepted, each.name) && files.has(name + each.extension),
+  );
   if (encoding) void reply.header("Content-Encoding", encoding.name);
   return reply
     .type(type)
@@ -90,13 +92,6 @@ function sendAsset(reply: FastifyReply, { files }: Bundle, name: string): Fastif
     .header("Vary", "Accept-Encoding")
     .header("X-Content-Type-Options", "nosniff")
     .send(files.get(name + (encoding?.extension ?? "")));
-}
-
-function acceptedEncodings({ headers }: FastifyRequest): string[] {
-  return (headers["accept-encoding"] ?? "")
-    .split(",")
-    .filter((entry) => !/;\s*q=0(?:\.0*)?\s*$/u.test(entry))
-    .map((entry) => entry.replace(/;.*/u, "").trim());
 }
 
 function configFor(request: FastifyRequest, { limits, multitenancyEnabled }: UiOptions): UiConfig {

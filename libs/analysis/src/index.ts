@@ -40,3 +40,4 @@ export {
   type ProfileTypeUsage,
 } from "./usage/label-totals.ts";
 export { VERSION_LABELS } from "@hearth/usage";
+export type { TimeGrid } from "@hearth/usage";

@@ -30,7 +30,7 @@ export function Header(): VNode {
   return (
     <header class="top">
       <a class="brand" href={linkTo("services")} aria-label="Hearth">
-        <span class="hide-phone">Hearth</span>
+        <span>Hearth</span>
       </a>
       <nav aria-label="Views">
         {TABS.map((tab) => (

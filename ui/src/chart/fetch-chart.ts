@@ -24,18 +24,18 @@ export interface ChartRequest {
   /** The label that splits the chart, or "" for a single series. */
   readonly splitBy: string;
   readonly intervalMs: number;
+  /** The time for which the selection has profiles. */
+  readonly coveredMs: number;
   readonly nowMs: number;
 }
 
-export async function fetchChart(
-  { selection, splitBy, intervalMs, nowMs }: ChartRequest,
-  signal: AbortSignal,
-): Promise<ChartData> {
+export async function fetchChart(request: ChartRequest, signal: AbortSignal): Promise<ChartData> {
+  const { selection, splitBy, intervalMs, nowMs } = request;
   const { name, isGauge } = profileType(selection.typeId);
   const grid = gridFor(selection, intervalMs);
   const [[whole], parts] = await Promise.all([
-    fetchLevels(selection, grid, [], signal),
-    splitBy ? fetchLevels(selection, grid, [splitBy], signal) : [],
+    fetchLevels(request, grid, [], signal),
+    splitBy ? fetchLevels(request, grid, [splitBy], signal) : [],
   ]);
   const overall = whole?.levels ?? emptyLevels(grid);
   const series = limitSeries(splitBy ? parts : [{ name, levels: overall }], overall, isGauge);
@@ -45,7 +45,7 @@ export async function fetchChart(
 
 /** Returns the largest series first, and more than the chart shows, to reveal any others. */
 async function fetchLevels(
-  selection: Selection,
+  { selection, coveredMs }: ChartRequest,
   grid: TimeGrid,
   groupBy: readonly string[],
   signal: AbortSignal,
@@ -64,10 +64,12 @@ async function fetchLevels(
     aggregation: `TIME_SERIES_AGGREGATION_TYPE_${isGauge ? "AVERAGE" : "SUM"}`,
   };
   const { series = [] } = await querier("selectSeries", request, signal);
+  // A single short recording fills only a part of its step.
+  const seconds = Math.min(stepMs, coveredMs) / 1000;
   return series.map(({ labels, points = [] }) => {
     const levels = emptyLevels(grid);
     for (const { timestamp, value = 0 } of points)
-      levels[Math.round((Number(timestamp) - start) / stepMs)] = isGauge ? value : value / request.step;
+      levels[Math.round((Number(timestamp) - start) / stepMs)] = isGauge ? value : value / seconds;
     return { name: labels?.[0]?.value ?? NO_VALUE, levels: spreadSparse(levels, isGauge) };
   });
 }

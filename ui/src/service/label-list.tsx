@@ -136,15 +136,17 @@ function ValueButton({
       class="label-value"
       style={{ "--share": share }}
       aria-pressed={isActive}
-      aria-label={`${text} ${amount}`}
       title={`${text}: ${type.formatLevel(entry.level)}\nClick to filter. Shift-click to exclude.`}
       onClick={onClick}
       onPointerEnter={() => pointedSeries.set(color ? text : "")}
       onPointerLeave={() => pointedSeries.set("")}
     >
       {color && <i class="swatch" style={{ background: color }} />}
-      <span class="cut">{text.slice(0, -KEPT_SUFFIX_LENGTH)}</span>
-      <span>{text.slice(-KEPT_SUFFIX_LENGTH)}</span>
+      <span class="sr">{text}</span>
+      <span class="cut" aria-hidden="true">
+        {text.slice(0, -KEPT_SUFFIX_LENGTH)}
+      </span>
+      <span aria-hidden="true">{text.slice(-KEPT_SUFFIX_LENGTH)}</span>
       <small>{amount}</small>
     </button>
   );

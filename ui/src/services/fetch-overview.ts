@@ -12,6 +12,8 @@ import {
   type ServiceInfo,
 } from "./overview.ts";
 
+const MAX_LABEL_VALUES = 10_000;
+
 export interface LoadedOverview extends Overview {
   readonly type: ProfileType;
   /** The types to offer, with only one of each group of equivalent types. */
@@ -25,21 +27,20 @@ export async function fetchOverview(
   range: TimeRange,
   signal: AbortSignal,
 ): Promise<LoadedOverview> {
-  const fetchReport = (profileTypeId: string): Promise<ChangeReport> =>
-    analysis(
-      "listChanges",
-      { profileTypeId, start: range.fromMs, end: range.toMs, includePoints: true },
-      signal,
-    );
   const likelyId = chosenId || CPU_TYPE_ID;
-  const [services, likelyReport] = await Promise.all([fetchServices(range, signal), fetchReport(likelyId)]);
+  const [services, likelyReport] = await Promise.all([
+    fetchServices(range, signal),
+    fetchReport(likelyId, range, signal),
+  ]);
   const available = sortTypeIds(services.flatMap(({ typeIds }) => typeIds));
   const typeId = chosenId || (available[0] ?? CPU_TYPE_ID);
   const ids = [...new Set([typeId, ...available])];
   const reports = await Promise.all(
     ids
       .filter((id) => isEquivalentType(id, typeId))
-      .map(async (id) => [id, id === likelyId ? likelyReport : await fetchReport(id)] as const),
+      .map(
+        async (id) => [id, id === likelyId ? likelyReport : await fetchReport(id, range, signal)] as const,
+      ),
   );
   return {
     ...buildOverview(services, new Map(reports)),
@@ -47,6 +48,31 @@ export async function fetchOverview(
     typeIds: ids.filter((id) => ids.find((other) => isEquivalentType(id, other)) === id),
     range,
   };
+}
+
+/**
+ * ListChanges averages a gauge over time, but the other views average it over profiles. Using their
+ * figure here too gives a service the same live heap on every screen.
+ */
+async function fetchReport(
+  profileTypeId: string,
+  range: TimeRange,
+  signal: AbortSignal,
+): Promise<ChangeReport> {
+  const request = { profileTypeId, labelSelector: "{}", start: range.fromMs, end: range.toMs };
+  const [report, totals] = await Promise.all([
+    analysis("listChanges", { ...request, includePoints: true }, signal),
+    profileType(profileTypeId).isGauge
+      ? analysis("getLabelTotals", { ...request, maxValues: MAX_LABEL_VALUES }, signal)
+      : undefined,
+  ]);
+  const values = totals?.labels.find(({ name }) => name === "service_name")?.values;
+  const levels = new Map(values?.map(({ value, level }) => [value, level]));
+  const services = report.services.map((each) => ({
+    ...each,
+    level: levels.get(each.serviceName) ?? each.level,
+  }));
+  return { ...report, services };
 }
 
 async function fetchServices({ fromMs, toMs }: TimeRange, signal: AbortSignal): Promise<ServiceInfo[]> {

@@ -92,9 +92,11 @@ export function matchesSearch({ serviceName, description }: ServiceInfo, search:
   return `${serviceName} ${description}`.toLowerCase().includes(search.trim().toLowerCase());
 }
 
-/** Ranks lasting changes above events that are over, and those above no event at all. */
+/** Ranks ongoing rises highest, then ongoing falls, then events that are over. */
 function rankOf({ events: [event] }: ServiceRow): number {
-  return event ? (event.isOver ? 1 : 2) : 0;
+  if (!event) return 0;
+  if (event.isOver) return 1;
+  return event.totalChange > 0 ? 3 : 2;
 }
 
 function movementOf(row: ServiceRow): number {

@@ -71,6 +71,7 @@ function SortHeader({ order, label }: { readonly order: string; readonly label: 
 
 function Row({ overview, row }: RowProps): VNode {
   const link = serviceLink(row);
+  const hasTrend = [...row.points, ...row.previousPoints].some((level) => level !== NO_PROFILES);
   const open = ({ target }: Event): void => {
     pointedService.set("");
     if (!(target as Element).closest("a")) navigate(link);
@@ -84,7 +85,11 @@ function Row({ overview, row }: RowProps): VNode {
         <small class="quiet cut">{row.description}</small>
       </td>
       <td>
-        <Sparkline values={withGaps(row.points)} previous={withGaps(row.previousPoints)} />
+        {hasTrend ? (
+          <Sparkline values={withGaps(row.points)} previous={withGaps(row.previousPoints)} />
+        ) : (
+          <small class="quiet">too few profiles</small>
+        )}
       </td>
       <td class="column-level">{overview.type.formatShortLevel(row.level)}</td>
       <td class="column-delta">

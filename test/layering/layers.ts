@@ -71,6 +71,10 @@ export const AMBIENT_EXCEPTIONS: readonly { readonly path: RegExp; readonly reas
     path: /^libs\/object-store\/src\/s3\/aws-environment\.ts$/u,
     reason: "must agree with the AWS SDK, which reads the environment itself",
   },
+  {
+    path: /^libs\/symbols\/src\/hash\.ts$/u,
+    reason: "also runs in browsers, and its random key never affects a result",
+  },
   { path: /^ui\/src\/browser\/clock\.ts$/u, reason: "provides them to the rest of the UI" },
   { path: /^libs\/testing\/src\//u, reason: "runs only in tests" },
   {

@@ -1,5 +1,3 @@
-import { systemRandom } from "@hearth/runtime";
-
 /**
  * The secret key for hashing client data. Each thread generates its own key at startup and uses it
  * for all such hash tables. Without a secret key, an attacker could craft names or numbers that all
@@ -21,7 +19,7 @@ export interface HashKey {
 
 /** Generates a random key. */
 export function newHashKey(): HashKey {
-  const [low, high] = new Int32Array(systemRandom.fill(new Uint8Array(8)).buffer);
+  const [low, high] = crypto.getRandomValues(new Int32Array(2));
   return { low: low!, high: high! };
 }
 

@@ -260,18 +260,6 @@ describe("an invalid request is refused before anything is read", () => {
   });
 });
 
-describe("unimplemented features have their own error code", () => {
-  it.each<{ name: string; call: Call }>([
-    { name: "heatmaps", call: (c) => c.selectHeatmap({ ...points, queryType: HeatmapQueryType.INDIVIDUAL }) },
-    {
-      name: "exemplars of spans",
-      call: (c) => c.selectSeries({ ...points, exemplarType: ExemplarType.SPAN }),
-    },
-  ])("$name", async ({ call }) => {
-    await expect(call(querierClient(testFrontend()))).rejects.toMatchObject({ code: Code.Unimplemented });
-  });
-});
-
 describe("a range that is too old for the tenant", () => {
   it("gives an empty response for every call", async () => {
     const test = testFrontend({ maxQueryLookbackMs: 1 });

@@ -3,6 +3,7 @@ import { assertNever } from "@hearth/errors";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
 import { distinctLabelSets, labelNames, labelValues, type SeriesIndex } from "@hearth/series-index";
 import type {
+  HeatmapQuery,
   LabelSet,
   LeafQuery,
   LeafReport,
@@ -13,6 +14,9 @@ import type {
   UsageQuery,
 } from "./leaf-request.ts";
 import { DistinctByBlock } from "./distinct-by-block.ts";
+import { heatmapReport } from "./heatmap-query.ts";
+import { Observations } from "./observations.ts";
+import { stacktracesBelowCallSite } from "./select-samples.ts";
 import { wantsWholeRows } from "./usable-rollups.ts";
 import { selectProfiles } from "./select-rows.ts";
 import type { SharedSymbols } from "./shared-symbols.ts";
@@ -96,6 +100,8 @@ export function accumulatorOf(query: LeafQuery, tables: SharedTables, blockCount
       return seriesAccumulator(query.labelNames);
     case "timeSeries":
       return timeSeriesAccumulator(query, tables);
+    case "heatmap":
+      return heatmapAccumulator(query, tables);
     case "tree":
       return treeAccumulator(query, tables);
     case "usage":
@@ -148,18 +154,35 @@ function seriesAccumulator(names: readonly string[]): Accumulator {
 
 function timeSeriesAccumulator(query: TimeSeriesQuery, tables: SharedTables): Accumulator {
   const sum = new TimeSeriesSum(query);
-  const readsStacks = query.callSite.length > 0;
+  const hasCallSite = query.callSite.length > 0;
   return {
-    // We request `nodesIn` only to learn how many stack traces the dataset has. The samples cannot
-    // be decoded without that count.
-    needs: readsStacks ? { rows: true, tree: true, nodesIn: tables.tree() } : { rows: true },
+    needs: { ...rowNeeds(hasCallSite || query.exemplars === "span", tables), tree: hasCallSite },
     add({ index, rows, selected, samples, tree }) {
-      const stacks = samples && tree ? { samples, tree } : undefined;
-      if (rows && (stacks || !readsStacks)) sum.add({ series: index, rows, stacks }, selected);
+      const below = stacktracesBelowCallSite(tree, query.callSite);
+      const includes = below && samples && ((sample: number) => below[samples.stacktrace[sample]!] === 1);
+      if (rows) sum.add({ index, rows, samples, includes }, selected);
       return 0;
     },
     report: () => ({ type: "timeSeries", series: sum.report() }),
   };
+}
+
+function heatmapAccumulator(query: HeatmapQuery, tables: SharedTables): Accumulator {
+  const observations = new Observations(query.kind, query.groupBy);
+  return {
+    needs: rowNeeds(query.kind === "span", tables),
+    add({ index, rows, selected, samples }) {
+      if (rows) observations.add({ index, rows, samples, includes: undefined }, selected);
+      return 0;
+    },
+    report: () => heatmapReport(observations, query),
+  };
+}
+
+function rowNeeds(readsSamples: boolean, tables: SharedTables): Needs {
+  // We request `nodesIn` only to learn how many stack traces the dataset has. The samples cannot be
+  // decoded without that count.
+  return readsSamples ? { rows: true, nodesIn: tables.tree() } : { rows: true };
 }
 
 function treeAccumulator({ selector }: TreeQuery, tables: SharedTables): Accumulator {

@@ -61,7 +61,7 @@ const QUERIES: readonly LeafQuery[] = [
     stepMs: 3,
     groupBy: ["pod"],
     callSite: [],
-    exemplars: true,
+    exemplars: "profile",
     maxSeries: 0,
   },
 ];

@@ -280,7 +280,7 @@ describe("executeLeaf", () => {
       stepMs: 9,
       groupBy: [],
       callSite: [],
-      exemplars: true,
+      exemplars: "profile",
       maxSeries: 0,
     } as const;
     const report = (await runQueries(blocks, query)) as Extract<LeafReport, { type: "timeSeries" }>;

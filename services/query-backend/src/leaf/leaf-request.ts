@@ -52,6 +52,7 @@ export type LeafQuery =
   | { readonly type: "labelValues"; readonly name: string }
   | { readonly type: "series"; readonly labelNames: readonly string[] }
   | TimeSeriesQuery
+  | HeatmapQuery
   | TreeQuery
   | UsageQuery
   | PprofQuery;
@@ -66,12 +67,22 @@ export interface TimeSeriesQuery {
   readonly stepMs: number;
   readonly groupBy: readonly string[];
   readonly callSite: readonly string[];
-  readonly exemplars: boolean;
+  readonly exemplars: ObservationKind | false;
   /**
    * The maximum number of series to report, or 0 for no limit. The series with the largest sums are
    * kept.
    */
   readonly maxSeries: number;
+}
+
+export type ObservationKind = "profile" | "span";
+
+/** See `HeatmapQuery` in `query.proto`. */
+export interface HeatmapQuery extends Pick<TimeSeriesQuery, "originMs" | "stepMs" | "groupBy"> {
+  readonly type: "heatmap";
+  readonly kind: ObservationKind;
+  readonly exemplars: boolean;
+  readonly lowerBounds: readonly number[];
 }
 
 export interface TreeQuery {
@@ -124,6 +135,7 @@ export type LeafReport =
   | { readonly type: "labelValues"; readonly values: readonly string[]; readonly byBlock: readonly number[] }
   | { readonly type: "series"; readonly labelSets: readonly LabelSet[] }
   | { readonly type: "timeSeries"; readonly series: readonly TimeSeries[] }
+  | { readonly type: "valueRange"; readonly min: number; readonly max: number }
   /** A tree encoded by `@hearth/tree`. */
   | { readonly type: "tree"; readonly tree: Uint8Array }
   | { readonly type: "usage"; readonly usage: UsageReport }
@@ -151,8 +163,10 @@ export interface TimeSeries {
 export interface Exemplar {
   readonly bucket: number;
   readonly timeMs: number;
-  /** The 16-byte ID of the profile. */
-  readonly profileId: Uint8Array;
+  /** An exemplar has either a profile ID, or a span ID and possibly a trace ID. */
+  readonly profileId?: Uint8Array;
+  readonly spanId?: Uint8Array;
+  readonly traceId?: Uint8Array;
   readonly value: number;
   /** The profile's labels, excluding the labels that the query groups by. */
   readonly labels: LabelSet;

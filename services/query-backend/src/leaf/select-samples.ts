@@ -39,7 +39,7 @@ function idPredicate(
  *
  * @returns a mask with a 1 for each such node, or undefined if `callSite` is empty.
  */
-export function nodesBelowCallSite(tree: CallTree, callSite: readonly string[]): Uint8Array | undefined {
+function nodesBelowCallSite(tree: CallTree, callSite: readonly string[]): Uint8Array | undefined {
   if (callSite.length === 0) return undefined;
   const wanted = callSite.map((name) => new TextEncoder().encode(name));
   const { parent, name, names } = tree;

@@ -1,40 +1,17 @@
-import type { CallTree } from "@hearth/block";
-import { WORD } from "@hearth/exact-integers";
-import type { RowColumns, SampleColumns } from "@hearth/profile";
 import { labelsOf, type SeriesIndex } from "@hearth/series-index";
-import type { Exemplar, LabelSet, TimeSeries, TimeSeriesQuery } from "./leaf-request.ts";
-import { sameBytes } from "./select-rows.ts";
-import { nodesBelowCallSite } from "./select-samples.ts";
+import type { LabelSet, TimeSeries, TimeSeriesQuery } from "./leaf-request.ts";
+import { Observations, rowValue, type ObservedDataset } from "./observations.ts";
 
 interface Bucket {
   sum: number;
   count: number;
-  /**
-   * The candidate exemplars for this bucket. Rows with the same profile ID and millisecond
-   * timestamp are summed into one candidate.
-   */
-  readonly exemplars: ExemplarSum[];
-}
-
-interface ExemplarSum {
-  readonly timeMs: number;
-  readonly profileId: Uint8Array;
-  value: number;
-  labels: LabelSet;
+  /** The observation that serves as the bucket's exemplar. */
+  best?: number;
 }
 
 interface Group {
   readonly labels: LabelSet;
   readonly buckets: Map<number, Bucket>;
-}
-
-interface TimeSeriesDataset {
-  readonly series: SeriesIndex;
-  readonly rows: RowColumns;
-  /**
-   * The dataset's call tree and samples. They are needed only for queries that filter by call site.
-   */
-  readonly stacks: { readonly tree: CallTree; readonly samples: SampleColumns } | undefined;
 }
 
 /**
@@ -44,24 +21,28 @@ interface TimeSeriesDataset {
 export class TimeSeriesSum {
   readonly #query: TimeSeriesQuery;
   readonly #groups = new Map<string, Group>();
+  readonly #candidates: Observations | undefined;
 
   constructor(query: TimeSeriesQuery) {
     this.#query = query;
+    if (query.exemplars) this.#candidates = new Observations(query.exemplars, query.groupBy);
   }
 
-  add(dataset: TimeSeriesDataset, selected: Uint32Array): void {
+  add(dataset: ObservedDataset, selected: Uint32Array): void {
     const groupOf = new Map<number, Group>();
-    const valueOf = rowValues(dataset, this.#query.callSite);
+    this.#candidates?.add(dataset, selected);
     for (const row of selected) {
       const series = dataset.rows.series[row]!;
       let group = groupOf.get(series);
-      if (!group) groupOf.set(series, (group = this.#group(dataset.series, series)));
-      const value = valueOf(row);
-      if (value > 0) this.#addValue(group, dataset, row, value);
+      if (!group) groupOf.set(series, (group = this.#group(dataset.index, series)));
+      const value = rowValue(dataset, row);
+      if (value > 0) this.#addValue(group, dataset.rows.timeMs[row]!, value);
     }
   }
 
   report(): TimeSeries[] {
+    const candidates = this.#candidates;
+    if (candidates) this.#chooseExemplars(candidates);
     return Array.from(this.#reported(), ({ labels, buckets }) => {
       const ascending = [...buckets].sort(([a], [b]) => a - b);
       return {
@@ -69,7 +50,9 @@ export class TimeSeriesSum {
         buckets: ascending.map(([index]) => index),
         sums: ascending.map(([, bucket]) => bucket.sum),
         counts: ascending.map(([, bucket]) => bucket.count),
-        exemplars: ascending.flatMap(([index, bucket]) => highest(index, bucket.exemplars)),
+        exemplars: ascending.flatMap(([index, { best }]) =>
+          candidates && best !== undefined ? [candidates.exemplar(best, index)] : [],
+        ),
       };
     });
   }
@@ -92,16 +75,20 @@ export class TimeSeriesSum {
     return group;
   }
 
-  #addValue(group: Group, { series, rows }: TimeSeriesDataset, row: number, value: number): void {
-    const { originMs, stepMs, exemplars, groupBy } = this.#query;
-    const index = Math.max(0, Math.ceil((rows.timeMs[row]! - originMs) / stepMs));
+  #addValue(group: Group, timeMs: number, value: number): void {
+    const index = timeBucket(timeMs, this.#query);
     let bucket = group.buckets.get(index);
-    if (!bucket) group.buckets.set(index, (bucket = { sum: 0, count: 0, exemplars: [] }));
+    if (!bucket) group.buckets.set(index, (bucket = { sum: 0, count: 0 }));
     bucket.sum += value;
     bucket.count++;
-    if (!exemplars) return;
-    const labels = labelsOf(series, rows.series[row]!).filter(({ name }) => !groupBy.includes(name));
-    addExemplar(bucket.exemplars, rows, row, value, labels);
+  }
+
+  #chooseExemplars(candidates: Observations): void {
+    for (const candidate of candidates.values.keys()) {
+      const { buckets } = this.#groups.get(JSON.stringify(candidates.groupOf(candidate)))!;
+      const bucket = buckets.get(timeBucket(candidates.timeMsOf(candidate), this.#query))!;
+      bucket.best = candidates.better(bucket.best ?? candidate, candidate);
+    }
   }
 }
 
@@ -111,60 +98,10 @@ function sumOf({ buckets }: Group): number {
   return total;
 }
 
-/**
- * Returns a function that computes a row's value. The value is normally the row's total. If the
- * query specifies a call site, only the samples at or below that call site are counted.
- */
-function rowValues(
-  { rows, stacks }: TimeSeriesDataset,
-  callSite: readonly string[],
-): (row: number) => number {
-  const below = stacks && nodesBelowCallSite(stacks.tree, callSite);
-  if (!stacks || !below) {
-    const { low, high } = rows.total;
-    return (row) => low[row]! + (high ? high[row]! * WORD : 0);
-  }
-  const { samples, tree } = stacks;
-  const { low, high } = samples.value;
-  return (row) => {
-    let sum = 0;
-    for (let sample = rows.firstSample[row]!; sample < rows.firstSample[row + 1]!; sample++) {
-      if (below[tree.nodeOf[samples.stacktrace[sample]!]!] === 1)
-        sum += low[sample]! + (high ? high[sample]! * WORD : 0);
-    }
-    return sum;
-  };
-}
-
-function addExemplar(
-  sums: ExemplarSum[],
-  rows: RowColumns,
-  row: number,
-  value: number,
-  labels: LabelSet,
-): void {
-  const timeMs = rows.timeMs[row]!;
-  const same = sums.find(
-    (sum) => sum.timeMs === timeMs && sameBytes(sum.profileId, 0, rows.profileId, row * 16, 16),
-  );
-  if (!same) {
-    sums.push({ timeMs, profileId: rows.profileId.slice(row * 16, row * 16 + 16), value, labels });
-    return;
-  }
-  same.value += value;
-  same.labels = same.labels.filter((label) =>
-    labels.some((other) => other.name === label.name && other.value === label.value),
-  );
-}
-
-/**
- * Returns a list containing only the exemplar with the highest value, or an empty list if there are
- * no exemplars. In a tie, the first exemplar wins.
- */
-function highest(bucket: number, sums: readonly ExemplarSum[]): Exemplar[] {
-  const best = sums.reduce<ExemplarSum | undefined>(
-    (top, sum) => (top && top.value >= sum.value ? top : sum),
-    undefined,
-  );
-  return best ? [{ bucket, ...best }] : [];
+/** Returns the index of the time bucket that contains `timeMs`. */
+export function timeBucket(
+  timeMs: number,
+  { originMs, stepMs }: Pick<TimeSeriesQuery, "originMs" | "stepMs">,
+): number {
+  return Math.max(0, Math.ceil((timeMs - originMs) / stepMs));
 }

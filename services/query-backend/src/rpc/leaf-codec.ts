@@ -84,16 +84,20 @@ function queryFromWire({ query }: Query): LeafQuery {
     case "series":
       return { type: "series", labelNames: query.value.labelNames };
     case "timeSeries":
-      if (query.value.stepMs < 1n)
-        throw new InvalidArgumentError(`step_ms must be at least 1: got ${query.value.stepMs}`);
       return {
         type: "timeSeries",
+        ...groupingFromWire(query.value),
         maxSeries: query.value.maxSeries,
-        originMs: Number(query.value.originMs),
-        stepMs: Number(query.value.stepMs),
-        groupBy: query.value.groupBy,
         callSite: query.value.callSite,
+        exemplars: query.value.exemplars && (query.value.spanExemplars ? "span" : "profile"),
+      };
+    case "heatmap":
+      return {
+        type: "heatmap",
+        ...groupingFromWire(query.value),
+        kind: query.value.spans ? "span" : "profile",
         exemplars: query.value.exemplars,
+        lowerBounds: query.value.lowerBounds,
       };
     case "tree":
       return { type: "tree", selector: selectorFromWire(query.value.selector) };
@@ -112,6 +116,11 @@ function queryFromWire({ query }: Query): LeafQuery {
 function usageQueryFromWire({ startMs, stepMs, stepCount, groupBy, talliedType }: WireUsageQuery): LeafQuery {
   if (!(stepMs > 0)) throw new InvalidArgumentError(`step_ms must be positive: got ${stepMs}`);
   return { type: "usage", grid: { startMs, stepMs, stepCount }, groupBy, talliedType };
+}
+
+function groupingFromWire(wire: { originMs: bigint; stepMs: bigint; groupBy: string[] }) {
+  if (wire.stepMs < 1n) throw new InvalidArgumentError(`step_ms must be at least 1: got ${wire.stepMs}`);
+  return { originMs: Number(wire.originMs), stepMs: Number(wire.stepMs), groupBy: wire.groupBy };
 }
 
 function selectorFromWire(wire: WireSelector | undefined): SampleSelector {
@@ -143,6 +152,8 @@ function reportToWire(report: LeafReport): MessageInitShape<typeof ReportSchema>
       return { report: { case: "series", value: encodeLabelSets(report.labelSets) } };
     case "timeSeries":
       return { report: { case: "timeSeries", value: encodeTimeSeries(report.series) } };
+    case "valueRange":
+      return { report: { case: "valueRange", value: { min: report.min, max: report.max } } };
     case "tree":
       return { report: { case: "tree", value: { tree: report.tree } } };
     case "usage":
@@ -179,10 +190,9 @@ function timeSeriesToWire(series: TimeSeries) {
     sum: [...series.sums],
     count: series.counts.map(BigInt),
     exemplars: series.exemplars.map((exemplar) => ({
+      ...exemplar,
       bucket: BigInt(exemplar.bucket),
       timeMs: BigInt(exemplar.timeMs),
-      profileId: exemplar.profileId,
-      value: exemplar.value,
       labels: [...exemplar.labels],
     })),
   };

@@ -7,6 +7,7 @@ import { encodeBinariesAnswer } from "./binaries-answer.ts";
 import { drawDiff, drawFlameGraph, encodeMergedTree, type EncodedTrees } from "./flame-graphs.ts";
 import type { EncodedAnswer } from "./encoded-answer.ts";
 import { encodeLabelSetsAnswer, type EncodedLabelSets, type LabelSetOptions } from "./label-sets-answer.ts";
+import { encodeHeatmapAnswer, type HeatmapOptions } from "./heatmap-answer.ts";
 import type { MessageFormat } from "./message-format.ts";
 import { mergePprof, type PprofOptions } from "./merge-pprof.ts";
 import { encodeRender, encodeRenderDiff, type RenderDiffParts, type RenderParts } from "./render-answers.ts";
@@ -51,6 +52,12 @@ export type MergeTask =
       readonly format: MessageFormat;
     }
   | {
+      readonly type: "heatmap";
+      readonly reports: EncodedTimeSeries;
+      readonly options: HeatmapOptions;
+      readonly format: MessageFormat;
+    }
+  | {
       readonly type: "label-sets";
       readonly reports: EncodedLabelSets;
       readonly options: LabelSetOptions;
@@ -87,6 +94,8 @@ export function runMergeTask(task: MergeTask): EncodedAnswer {
       return drawDot(task.columns, task.options, task.maxNodes);
     case "time-series":
       return encodeSeriesAnswer(task.reports, task.options, task.format);
+    case "heatmap":
+      return encodeHeatmapAnswer(task.reports, task.options, task.format);
     case "label-sets":
       return encodeLabelSetsAnswer(task.reports, task.options, task.format);
     case "strings":
@@ -115,6 +124,7 @@ export function taskParts(task: MergeTask): readonly Uint8Array[] {
     case "binaries":
       return task.columns;
     case "time-series":
+    case "heatmap":
     case "label-sets":
       return task.reports;
     case "strings":
@@ -145,6 +155,7 @@ export function taskCost(task: MergeTask): number {
 }
 
 function byteWeight(task: MergeTask): number {
+  if (task.type === "heatmap") return 100;
   if (task.type === "render" && task.parts.options.groupBy.length > 0) return 100;
   return task.type === "time-series" || task.type === "label-sets" || task.type === "dot" ? 8 : 1;
 }

@@ -8,6 +8,7 @@ import type { QueryFrontendMetrics } from "../metrics.ts";
 import { analysisParts, type AnalysisTask } from "./analysis-task.ts";
 import type * as analysisTasks from "./analysis-worker.ts";
 import type { EncodedTrees } from "./flame-graphs.ts";
+import type { HeatmapOptions } from "./heatmap-answer.ts";
 import type { EncodedLabelSets, LabelSetOptions } from "./label-sets-answer.ts";
 import { type MergeTask, runMergeTask, taskCost, taskParts } from "./merge-task.ts";
 import type * as tasks from "./merge-worker.ts";
@@ -137,6 +138,15 @@ export class Merger implements AsyncDisposable {
     call: MergeCall,
   ): Promise<Uint8Array<ArrayBuffer>> {
     return this.#run({ type: "time-series", reports, options, format }, call);
+  }
+
+  /** Merges the cells into an encoded `querier.v1.SelectHeatmapResponse`. */
+  async heatmap(
+    reports: readonly Uint8Array[],
+    { format, ...options }: HeatmapOptions & { readonly format: MessageFormat },
+    call: MergeCall,
+  ): Promise<Uint8Array<ArrayBuffer>> {
+    return this.#run({ type: "heatmap", reports, options, format }, call);
   }
 
   /** Merges the label sets into an encoded `querier.v1.SeriesResponse`. */

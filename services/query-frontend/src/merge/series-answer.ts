@@ -1,11 +1,11 @@
-import { create, fromBinary, type MessageInitShape, toBinary, toJsonString } from "@bufbuild/protobuf";
+import { create, fromBinary, type MessageInitShape } from "@bufbuild/protobuf";
 import { LARGEST } from "@hearth/exact-integers";
 import { TimeSeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 import { SelectSeriesResponseSchema } from "@hearth/proto/querier/v1";
-import type { SeriesSchema } from "@hearth/proto/types/v1";
+import type { ExemplarSchema, SeriesSchema } from "@hearth/proto/types/v1";
 
 import type { EncodedAnswer } from "./encoded-answer.ts";
-import type { MessageFormat } from "./message-format.ts";
+import { encodeMessage, type MessageFormat } from "./message-format.ts";
 import {
   type MergedExemplar,
   type MergedSeries,
@@ -47,11 +47,7 @@ export function encodeSeriesAnswer(
 ): EncodedAnswer {
   const { series, isCut } = mergeReports(reports, options);
   const answer = create(SelectSeriesResponseSchema, { series: series.map(wireSeries) });
-  const bytes =
-    format === "binary"
-      ? toBinary(SelectSeriesResponseSchema, answer)
-      : new TextEncoder().encode(toJsonString(SelectSeriesResponseSchema, answer));
-  return { bytes, isCut };
+  return { bytes: encodeMessage(SelectSeriesResponseSchema, answer, format), isCut };
 }
 
 function wireSeries({ labels, points }: MergedSeries): MessageInitShape<typeof SeriesSchema> {
@@ -66,10 +62,13 @@ function wireSeries({ labels, points }: MergedSeries): MessageInitShape<typeof S
   };
 }
 
-function wireExemplar({ timeMs, profileId, value, labels }: MergedExemplar) {
+export function wireExemplar(exemplar: MergedExemplar): MessageInitShape<typeof ExemplarSchema> {
+  const { timeMs, profileId, spanId, traceId, value, labels } = exemplar;
   return {
     timestamp: BigInt(timeMs),
-    profileId: uuid(profileId),
+    profileId: profileId.length > 0 ? uuid(profileId) : "",
+    spanId: Buffer.from(spanId).toString("hex"),
+    traceId: Buffer.from(traceId).toString("hex"),
     // Clamp the value when converting it back to an integer. As a double, the largest int64 rounds
     // up to 2^63, which would overflow an int64.
     value: value < Number(LARGEST) ? BigInt(Math.round(value)) : LARGEST,
@@ -77,7 +76,7 @@ function wireExemplar({ timeMs, profileId, value, labels }: MergedExemplar) {
   };
 }
 
-function uuid(bytes: Uint8Array): string {
+export function uuid(bytes: Uint8Array): string {
   const hex = Buffer.from(bytes).toString("hex");
   return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join("-");
 }

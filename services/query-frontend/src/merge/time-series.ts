@@ -37,8 +37,10 @@ export interface MergedPoint {
 
 export interface MergedExemplar {
   readonly timeMs: number;
-  /** The 16-byte ID of the profile. */
+  /** An exemplar is either a profile or a span. The IDs that don't apply are empty. */
   readonly profileId: Uint8Array;
+  readonly spanId: Uint8Array;
+  readonly traceId: Uint8Array;
   readonly value: number;
   readonly labels: readonly Label[];
 }
@@ -68,7 +70,7 @@ interface PointSums {
   count: number;
   /** The point's annotations, keyed by their (key, value) pair so that duplicates are removed. */
   readonly annotations: Map<string, { readonly key: string; readonly value: string }>;
-  /** The point's candidate exemplars, keyed by timestamp and profile ID. */
+  /** The point's candidate exemplars, keyed by timestamp and ID. */
   readonly exemplars: Map<string, MergedExemplar>;
 }
 
@@ -89,8 +91,8 @@ class SeriesSums {
     for (const { bucket, key, value } of part.annotations) {
       this.#point(bucket).annotations.set(JSON.stringify([key, value]), { key, value });
     }
-    for (const { bucket, timeMs, profileId, value, labels } of part.exemplars) {
-      addExemplar(this.#point(bucket).exemplars, { timeMs: Number(timeMs), profileId, value, labels });
+    for (const { bucket, timeMs, ...exemplar } of part.exemplars) {
+      addExemplar(this.#point(bucket).exemplars, { ...exemplar, timeMs: Number(timeMs) });
     }
   }
 
@@ -120,7 +122,7 @@ class SeriesSums {
  * in common.
  */
 function addExemplar(exemplars: Map<string, MergedExemplar>, added: MergedExemplar): void {
-  const key = `${added.timeMs} ${added.profileId.join(" ")}`;
+  const key = `${added.timeMs} ${idsOf(added).toString("hex")}`;
   const known = exemplars.get(key);
   if (!known) {
     exemplars.set(key, added);
@@ -131,11 +133,15 @@ function addExemplar(exemplars: Map<string, MergedExemplar>, added: MergedExempl
   exemplars.set(key, { ...(added.value > known.value ? added : known), labels });
 }
 
-/** Returns the exemplar with the highest value. Ties are broken by time, then by profile ID. */
+/** Returns the exemplar with the highest value. Ties are broken by time, then by ID. */
 function highest(exemplars: readonly MergedExemplar[]): MergedExemplar[] {
   return exemplars
-    .toSorted((a, b) => b.value - a.value || a.timeMs - b.timeMs || Buffer.compare(a.profileId, b.profileId))
+    .toSorted((a, b) => b.value - a.value || a.timeMs - b.timeMs || idsOf(a).compare(idsOf(b)))
     .slice(0, 1);
+}
+
+function idsOf({ profileId, traceId, spanId }: MergedExemplar): Buffer {
+  return Buffer.concat([Buffer.concat([profileId, traceId], 16), spanId]);
 }
 
 function withoutLabels(exemplar: MergedExemplar, groupBy: readonly string[]): MergedExemplar {

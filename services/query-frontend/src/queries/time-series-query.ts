@@ -25,7 +25,7 @@ export interface TimeSeriesQuery {
    * this prefix are counted. An empty list matches all stacks.
    */
   readonly callSite: readonly string[];
-  readonly exemplars: boolean;
+  readonly exemplars: "profile" | "span" | false;
   /** The maximum number of series to return, or 0 for no limit. */
   readonly limit: number;
   /**
@@ -54,7 +54,7 @@ export async function fetchTimeSeries(
       tenants: call.tenants,
       range: { startMs: range.startMs - stepMs, endMs: range.endMs },
       matchers: includeStrippedProfiles ? matchers : [...matchers, NOT_STRIPPED],
-      sections: callSite.length > 0 ? TREE_SECTIONS : TIME_SERIES_SECTIONS,
+      sections: callSite.length > 0 || exemplars === "span" ? TREE_SECTIONS : TIME_SERIES_SECTIONS,
     },
     {
       case: "timeSeries",
@@ -63,7 +63,8 @@ export async function fetchTimeSeries(
         stepMs: BigInt(stepMs),
         groupBy,
         callSite: [...callSite],
-        exemplars,
+        exemplars: exemplars !== false,
+        spanExemplars: exemplars === "span",
         maxSeries: maxReported,
       },
     },
@@ -79,7 +80,7 @@ export async function fetchTimeSeries(
  * Enforces the limit on `group_by` labels and removes duplicate names, which would otherwise appear
  * twice in every series in the response.
  */
-function distinctGroupLabels(names: readonly string[]): string[] {
+export function distinctGroupLabels(names: readonly string[]): string[] {
   if (names.length <= MAX_GROUP_LABELS) return [...new Set(names)];
   throw new InvalidArgumentError(
     `group_by has ${names.length} labels, and the limit is ${MAX_GROUP_LABELS}; group by fewer labels`,

@@ -1,21 +1,25 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import { InvalidArgumentError, UnimplementedError } from "@hearth/errors";
+import { InvalidArgumentError } from "@hearth/errors";
+import type { Report } from "@hearth/proto/hearth/query/v1";
 import {
   HeatmapQueryType,
   type SelectHeatmapRequest,
-  type SelectHeatmapResponseSchema,
+  SelectHeatmapResponseSchema,
 } from "@hearth/proto/querier/v1";
 import { ExemplarType } from "@hearth/proto/types/v1";
 
-import { TIME_SERIES_SECTIONS } from "../execute/planned-blocks.ts";
-import { queryError } from "../execute/query-errors.ts";
+import { TIME_SERIES_SECTIONS, TREE_SECTIONS } from "../execute/planned-blocks.ts";
+import { rowBounds } from "../merge/heatmap-answer.ts";
+import { distinctGroupLabels } from "../queries/time-series-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
+import { checkPointCount, queriedStepMs } from "../request/query-step.ts";
 import { NOT_STRIPPED, profileSelection } from "../request/selectors.ts";
 import { queriedRange } from "../request/time-range.ts";
+import { writtenAnswer } from "./written-answer.ts";
 
 /**
- * Handles `SelectHeatmap`. Heatmaps are not implemented, so we only validate the request. If no
- * data matches, the response is empty; otherwise the call fails with `Unimplemented`.
+ * Counts profiles or spans by time and value. The backends first report the range of the values,
+ * which determines the rows. A second round then fills the cells.
  */
 export async function selectHeatmap(
   frontend: QueryFrontend,
@@ -27,26 +31,41 @@ export async function selectHeatmap(
   if (!range) return {};
   const { matchers } = profileSelection(request.profileTypeID, request.labelSelector);
   checkTypes(request);
+  const stepMs = queriedStepMs(request.step);
+  checkPointCount(range, stepMs, frontend.settings.maxPointsPerSeries);
+  const groupBy = distinctGroupLabels(request.groupBy);
+  const spans = request.queryType === HeatmapQueryType.SPAN;
+  const exemplars = request.exemplarType === (spans ? ExemplarType.SPAN : ExemplarType.INDIVIDUAL);
   const scope = {
     tenants: call.tenants,
-    range,
+    range: { startMs: range.startMs - stepMs, endMs: range.endMs },
     matchers: [...matchers, NOT_STRIPPED],
-    sections: TIME_SERIES_SECTIONS,
+    sections: spans ? TREE_SECTIONS : TIME_SERIES_SECTIONS,
   };
-  if (await matchesNothing(frontend, scope, call)) return {};
-  throw new UnimplementedError("heatmaps are not implemented: query time series (SelectSeries) instead");
+  const query = { originMs: BigInt(range.startMs), stepMs: BigInt(stepMs), groupBy, spans, exemplars };
+  const run = (lowerBounds: number[]): Promise<Report[]> =>
+    frontend.executor.run(scope, { case: "heatmap", value: { ...query, lowerBounds } }, call);
+
+  const values = valueRange(await run([]));
+  if (values.min > values.max) return {};
+  const lowerBounds = rowBounds(values);
+  const reports = await run(lowerBounds);
+  const cells = reports.flatMap(({ report }) => (report.case === "timeSeries" ? [report.value] : []));
+  const options = {
+    originMs: range.startMs,
+    stepMs,
+    groupBy,
+    lowerBounds,
+    limit: Number(request.limit ?? 0n),
+  };
+  return writtenAnswer(SelectHeatmapResponseSchema, call, (format) =>
+    frontend.merger.heatmap(cells, { ...options, format }, call),
+  );
 }
 
-async function matchesNothing(
-  frontend: QueryFrontend,
-  scope: Parameters<QueryFrontend["executor"]["plan"]>[0],
-  call: QueryCall,
-): Promise<boolean> {
-  try {
-    return (await frontend.executor.plan(scope, call)).leaves.length === 0;
-  } catch (error) {
-    throw queryError(error, call.signal);
-  }
+function valueRange(reports: readonly Report[]): { min: number; max: number } {
+  const ranges = reports.flatMap(({ report }) => (report.case === "valueRange" ? [report.value] : []));
+  return { min: Math.min(...ranges.map(({ min }) => min)), max: Math.max(...ranges.map(({ max }) => max)) };
 }
 
 /**

@@ -1,10 +1,9 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import { UnimplementedError } from "@hearth/errors";
 import { type SelectSeriesRequest, SelectSeriesResponseSchema } from "@hearth/proto/querier/v1";
 import { ExemplarType, TimeSeriesAggregationType } from "@hearth/proto/types/v1";
 
 import type { MessageFormat } from "../merge/message-format.ts";
-import { fetchTimeSeries } from "../queries/time-series-query.ts";
+import { fetchTimeSeries, type TimeSeriesQuery } from "../queries/time-series-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { queriedStepMs, wholeSteps } from "../request/query-step.ts";
 import { callSite } from "../request/sample-selector.ts";
@@ -34,7 +33,7 @@ export async function selectSeries(
       groupBy: request.groupBy,
       aggregation: request.aggregation === TimeSeriesAggregationType.AVERAGE ? "average" : "sum",
       callSite: callSite(request.stackTraceSelector),
-      exemplars: wantsExemplars(request.exemplarType),
+      exemplars: exemplarKind(request.exemplarType),
       limit: Math.max(0, Number(request.limit ?? 0n)),
       maxReported: 0,
     },
@@ -45,13 +44,7 @@ export async function selectSeries(
   return writtenAnswer(SelectSeriesResponseSchema, call, merge);
 }
 
-/**
- * Returns whether the client asked for individual profile exemplars.
- *
- * @throws {UnimplementedError} if the client asked for span exemplars.
- */
-function wantsExemplars(type: ExemplarType): boolean {
-  if (type === ExemplarType.SPAN)
-    throw new UnimplementedError("span exemplars are not implemented: request individual exemplars, or none");
-  return type === ExemplarType.INDIVIDUAL;
+function exemplarKind(type: ExemplarType): TimeSeriesQuery["exemplars"] {
+  if (type === ExemplarType.INDIVIDUAL) return "profile";
+  return type === ExemplarType.SPAN && "span";
 }

@@ -1,0 +1,59 @@
+import { ResourceExhaustedError } from "@hearth/errors";
+import type { HeatmapQuery, LabelSet, LeafReport, TimeSeries } from "./leaf-request.ts";
+import type { Observations } from "./observations.ts";
+import { timeBucket } from "./time-series-query.ts";
+
+/** The limit per leaf. No screen can show more cells. */
+const MAX_CELLS = 250_000;
+
+interface Cell {
+  count: number;
+  /** The observation that serves as the cell's exemplar. */
+  best: number;
+}
+
+/** Reports the range of the values, or counts the observations if the rows are already chosen. */
+export function heatmapReport(observations: Observations, query: HeatmapQuery): LeafReport {
+  if (query.lowerBounds.length === 0) {
+    const { values } = observations;
+    const min = values.reduce((a, b) => Math.min(a, b), Infinity);
+    return { type: "valueRange", min, max: values.reduce((a, b) => Math.max(a, b), -Infinity) };
+  }
+  const series = Array.from(cellsByGroup(observations, query), ([labels, cells]): TimeSeries => {
+    const ascending = [...cells].sort(([a], [b]) => a - b);
+    const counts = ascending.map(([, { count }]) => count);
+    const exemplars = query.exemplars
+      ? ascending.map(([number, { best }]) => observations.exemplar(best, number))
+      : [];
+    return { labels, buckets: ascending.map(([number]) => number), sums: counts, counts, exemplars };
+  });
+  return { type: "timeSeries", series };
+}
+
+function cellsByGroup(observations: Observations, query: HeatmapQuery): Map<LabelSet, Map<number, Cell>> {
+  const { lowerBounds } = query;
+  const groups = new Map<LabelSet, Map<number, Cell>>();
+  let cellCount = 0;
+  for (const [observation, value] of observations.values.entries()) {
+    const labels = observations.groupOf(observation);
+    let cells = groups.get(labels);
+    if (!cells) groups.set(labels, (cells = new Map()));
+    // A profile that arrived after the rows were chosen may be below the lowest bound.
+    const row = Math.max(
+      0,
+      lowerBounds.findLastIndex((bound) => bound <= value),
+    );
+    const number = timeBucket(observations.timeMsOf(observation), query) * lowerBounds.length + row;
+    const cell = cells.get(number);
+    if (cell) {
+      cell.count++;
+      if (query.exemplars) cell.best = observations.better(cell.best, observation);
+    } else if (++cellCount <= MAX_CELLS) cells.set(number, { count: 1, best: observation });
+    else {
+      throw new ResourceExhaustedError(
+        `the heatmap has too many cells: limit=${MAX_CELLS}; use a larger step or group by fewer labels`,
+      );
+    }
+  }
+  return groups;
+}

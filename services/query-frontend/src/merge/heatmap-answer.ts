@@ -1,0 +1,59 @@
+import { create } from "@bufbuild/protobuf";
+import { ResourceExhaustedError } from "@hearth/errors";
+import { SelectHeatmapResponseSchema } from "@hearth/proto/querier/v1";
+
+import type { EncodedAnswer } from "./encoded-answer.ts";
+import { encodeMessage, type MessageFormat } from "./message-format.ts";
+import { type EncodedTimeSeries, mergeReports, wireExemplar } from "./series-answer.ts";
+import type { MergedPoint, TimeSeriesOptions } from "./time-series.ts";
+
+const ROW_COUNT = 20;
+/** Every slot repeats all bounds, so this many slots take about 30 MB as JSON. */
+const MAX_SLOTS = 100_000;
+
+export interface HeatmapOptions extends Omit<TimeSeriesOptions, "aggregation"> {
+  readonly lowerBounds: number[];
+}
+
+/** Divides a range of values into rows of equal height, and returns their lower bounds. */
+export function rowBounds({ min, max }: { min: number; max: number }): number[] {
+  const height = (max - min) / ROW_COUNT;
+  return Array.from({ length: ROW_COUNT }, (_, row) => min + Math.trunc(row * height));
+}
+
+/** Merges the backends' cells into an encoded `querier.v1.SelectHeatmapResponse`. */
+export function encodeHeatmapAnswer(
+  reports: EncodedTimeSeries,
+  options: HeatmapOptions,
+  format: MessageFormat,
+): EncodedAnswer {
+  // Cells merge just like points. With this origin and step, a timestamp is a cell number.
+  const merged = mergeReports(reports, { ...options, aggregation: "sum", originMs: 0, stepMs: 1 });
+  let slotCount = 0;
+  const series = merged.series.map(({ labels, points }) => {
+    const slots = Map.groupBy(points, ({ timestampMs: cell }) => Math.floor(cell / ROW_COUNT));
+    slotCount += slots.size;
+    if (slotCount > MAX_SLOTS) {
+      throw new ResourceExhaustedError(
+        `the heatmap has too many time slots: limit=${MAX_SLOTS}; use a larger step or limit the number of series`,
+      );
+    }
+    return {
+      labels: [...labels],
+      slots: Array.from(slots, ([slot, cells]) => wireSlot(slot, cells, options)),
+    };
+  });
+  const schema = SelectHeatmapResponseSchema;
+  return { bytes: encodeMessage(schema, create(schema, { series }), format), isCut: false };
+}
+
+function wireSlot(slot: number, cells: readonly MergedPoint[], options: HeatmapOptions) {
+  const counts = options.lowerBounds.map(() => 0);
+  for (const { timestampMs: cell, value } of cells) counts[cell % ROW_COUNT] = value;
+  return {
+    timestamp: BigInt(options.originMs + slot * options.stepMs),
+    yMin: options.lowerBounds,
+    counts,
+    exemplars: cells.flatMap(({ exemplars }) => exemplars.map(wireExemplar)),
+  };
+}

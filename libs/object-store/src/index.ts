@@ -12,6 +12,8 @@ export {
 export { compareKeys } from "./key.ts";
 export { MemoryObjectStore } from "./memory-object-store.ts";
 export {
+  ASYNC_QUERIES_PREFIX,
+  asyncQueriesFolder,
   blockKeyOfLetter,
   blockObjectKey,
   BLOCKS_PREFIX,

@@ -7,6 +7,7 @@
  *     blocks/{shard}/{tenant}/{ulid}/block.bin          blocks of level 1 and above, one tenant each
  *     dlq/{shard}/{tenant}/{ulid}/meta.pb               dead letters: metadata of blocks that are not registered yet
  *     dlq-refused/{shard}/{tenant}/{ulid}/meta.pb       dead letters whose blocks cannot be registered
+ *     async-queries/{hash of tenants}/{uuid}.…          asynchronous queries and their results
  *     metastore/snapshots/{cluster}/{index}-{term}.bin  metastore backups
  *     metastore/owner.json                              identifies the metastore that owns the bucket
  *     metastore/retention.json                          the retention cutoff last applied to each tenant
@@ -14,6 +15,7 @@
  *     tenants/{tenant}/…                                settings and more; see @hearth/tenant-store
  *     checks/{ulid}                                     temporary objects written by access checks
  */
+import { hash } from "node:crypto";
 import { InvalidArgumentError } from "@hearth/errors";
 import { isUlid } from "@hearth/runtime";
 
@@ -26,6 +28,7 @@ const TENANT_PATTERN = /^[A-Za-z0-9!_.*'()-]{1,150}$/;
 const SHARD_PATTERN = /^[1-9][0-9]{0,9}$/;
 const MAX_SHARD = 0xffff_ffff;
 
+export const ASYNC_QUERIES_PREFIX = "async-queries/";
 export const SEGMENTS_PREFIX = "segments/";
 export const BLOCKS_PREFIX = "blocks/";
 export const DEBUG_INFO_PREFIX = "debug-info/";
@@ -175,6 +178,11 @@ function isTenant(text: string): boolean {
 function parseShard(text: string): number | undefined {
   const shard = SHARD_PATTERN.test(text) ? Number(text) : 0;
   return shard >= 1 && shard <= MAX_SHARD ? shard : undefined;
+}
+
+/** A query may span more tenants than fit into a key, so the folder is named after their hash. */
+export function asyncQueriesFolder(tenants: readonly string[]): string {
+  return `${ASYNC_QUERIES_PREFIX}${hash("sha256", tenants.join("|"))}/`;
 }
 
 export function accessCheckKey(ulid: string): string {

@@ -18,3 +18,4 @@ export { sumRowsByTime } from "./sum-by-time.ts";
 export { sumRows } from "./sum-rows.ts";
 export { excessiveTypeText, MAX_PROFILE_TYPES_BYTES } from "./type-text.ts";
 export { xxHash64 } from "./xx-hash.ts";
+export { plainBuildId, withSourceVersion } from "./source-version.ts";

@@ -416,7 +416,7 @@ const querying = {
     yaml: "limits.max_async_query_concurrency",
     default: 5,
     min: 0,
-    doc: "Has no effect yet. Maximum number of asynchronous queries of a tenant that run at once. 0: none are allowed.",
+    doc: "Maximum number of asynchronous queries of a tenant that run at once, across all query frontends. 0: none are allowed.",
   }),
   includeStrippedProfiles: setting.bool({
     flag: "query-backend.include-stripped-profiles",

@@ -34,6 +34,12 @@ export const queryFrontendSettings = defineSettings("Query frontend", {
     min: 1,
     doc: "Maximum number of queries that one tenant runs concurrently. Further queries are refused, so that no tenant can take all threads and memory. A flame graph with a timeline counts as two.",
   }),
+  asyncQueriesEnabled: setting.bool({
+    flag: "query-frontend.async-queries-enabled",
+    yaml: "frontend.async_queries_enabled",
+    default: true,
+    doc: "Let clients submit a query and poll for its result. Results stay in the bucket for 30 minutes.",
+  }),
   maxReadBytes: setting.sizeBytes({
     flag: "query-frontend.max-read-bytes-per-query",
     default: 0,

@@ -14,6 +14,8 @@ import type { AnalysisFrontend } from "./analysis/analysis-frontend.ts";
 import { fetchChangesTask } from "./analysis/changes-task.ts";
 import { fetchComparisonTask, fetchLabelTotalsTask, fetchProfileTask } from "./analysis/profile-tasks.ts";
 import { AnswerWarnings, WARNING_HEADER } from "./answer-warnings.ts";
+import type { AsyncQueries } from "./async/async-queries.ts";
+import { selectWithAsync } from "./async/select-async.ts";
 import type { AnalysisTask } from "./merge/analysis-task.ts";
 import type { QueryCall, QueryFrontend } from "./query-frontend.ts";
 import { analyzeQuery } from "./rpc/analyze-query.ts";
@@ -26,7 +28,6 @@ import { profileTypes } from "./rpc/profile-types.ts";
 import { selectHeatmap } from "./rpc/select-heatmap.ts";
 import { selectMergeProfile } from "./rpc/select-merge-profile.ts";
 import { selectMergeSpanProfile } from "./rpc/select-merge-span-profile.ts";
-import { selectMergeStacktraces } from "./rpc/select-merge-stacktraces.ts";
 import { selectSeries } from "./rpc/select-series.ts";
 import { series } from "./rpc/series.ts";
 import { writtenAnswer } from "./rpc/written-answer.ts";
@@ -41,8 +42,8 @@ const READ_MAX_BYTES = 2 * 2 ** 20;
  * Creates the RPC service for the query API. The server must add the caller's tenant IDs to the
  * context of every call.
  */
-export function querierService(frontend: QueryFrontend): ServiceRegistration {
-  return implement(QuerierService, implementation(frontend), { readMaxBytes: READ_MAX_BYTES });
+export function querierService(frontend: QueryFrontend, asyncQueries?: AsyncQueries): ServiceRegistration {
+  return implement(QuerierService, implementation(frontend, asyncQueries), { readMaxBytes: READ_MAX_BYTES });
 }
 
 /** Creates the RPC service for function totals, comparisons, label totals and changes. */
@@ -82,7 +83,10 @@ export function binariesService(frontend: BinariesFrontend): ServiceRegistration
   return implement(BinariesService, methods, { readMaxBytes: READ_MAX_BYTES });
 }
 
-function implementation(frontend: QueryFrontend): ServiceImpl<typeof QuerierService> {
+function implementation(
+  frontend: QueryFrontend,
+  asyncQueries?: AsyncQueries,
+): ServiceImpl<typeof QuerierService> {
   /** Wraps a query function as an RPC handler that attaches any warnings to the response. */
   const answering =
     <Request, Response>(
@@ -99,7 +103,7 @@ function implementation(frontend: QueryFrontend): ServiceImpl<typeof QuerierServ
     labelValues: answering(labelValues),
     labelNames: answering(labelNames),
     series: answering(series),
-    selectMergeStacktraces: answering(selectMergeStacktraces),
+    selectMergeStacktraces: answering(selectWithAsync(asyncQueries)),
     selectMergeSpanProfile: answering(selectMergeSpanProfile),
     selectMergeProfile: answering(selectMergeProfile),
     selectSeries: answering(selectSeries),

@@ -5,6 +5,7 @@ import type { FastifyInstance } from "fastify";
 
 import type { AnalysisFrontend } from "./analysis/analysis-frontend.ts";
 import { ChangeMonitor, type ChangeMonitorDeps } from "./analysis/change-monitor.ts";
+import { AsyncQueries, type AsyncQueriesDeps } from "./async/async-queries.ts";
 import type { QueryFrontendSettings } from "./config.ts";
 import { type DamagedBlock, DamagedBlocks } from "./damage/damaged-blocks.ts";
 import type { DeletionClient } from "./deletions/deletion-client.ts";
@@ -18,7 +19,7 @@ import { registerRenderRoutes, type RenderRoutesDeps } from "./render/routes.ts"
 import type { QueryLimits } from "./request/query-limits.ts";
 import type { BinariesFrontend } from "./rpc/list-unsymbolized-binaries.ts";
 
-export interface QueryFrontendServiceDeps {
+export interface QueryFrontendServiceDeps extends AsyncQueriesDeps {
   readonly metadata: MetadataClient;
   readonly deletions: DeletionClient;
   readonly listTenants: ChangeMonitorDeps["listTenants"];
@@ -49,6 +50,7 @@ export class QueryFrontendService implements AsyncDisposable {
   readonly #merger: Merger;
   readonly #changeMonitor: ChangeMonitor | undefined;
   readonly #tasks: TaskGroup;
+  readonly #asyncQueries: AsyncQueries | undefined;
   readonly #deletions: DeletionClient;
   readonly #damagedBlocks: DamagedBlocks;
 
@@ -71,6 +73,7 @@ export class QueryFrontendService implements AsyncDisposable {
       clock: deps.clock,
       settings,
     };
+    if (settings.asyncQueriesEnabled) this.#asyncQueries = new AsyncQueries(this.#frontend, deps);
     this.#tasks = new TaskGroup((task, error) =>
       deps.logger.error("background task failed", { task, error }),
     );
@@ -79,15 +82,20 @@ export class QueryFrontendService implements AsyncDisposable {
     }
   }
 
-  /** Starts the periodic checks for lasting changes. */
+  /** Starts the background tasks. */
   start(): void {
     const monitor = this.#changeMonitor;
     if (monitor) this.#tasks.spawn("change checks", (stop) => monitor.run(stop));
+    this.#asyncQueries?.start();
   }
 
   /** The RPC services that provide the query API over Connect and gRPC. */
   get services(): readonly ServiceRegistration[] {
-    return [querierService(this.#frontend), binariesService(this.#frontend), analysisService(this.#frontend)];
+    return [
+      querierService(this.#frontend, this.#asyncQueries),
+      binariesService(this.#frontend),
+      analysisService(this.#frontend),
+    ];
   }
 
   /** The RPC services for operators. They provide the profile deletion API. */
@@ -107,6 +115,7 @@ export class QueryFrontendService implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#tasks.stop();
+    await this.#asyncQueries?.[Symbol.asyncDispose]();
     await this.#merger[Symbol.asyncDispose]();
   }
 }

@@ -15,6 +15,7 @@ import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { ManualClock } from "@hearth/testing";
 
 import { AnswerWarnings } from "../src/answer-warnings.ts";
+import type { AsyncQueries } from "../src/async/async-queries.ts";
 import { queryFrontendSettings, type QueryFrontendSettings } from "../src/config.ts";
 import { DamagedBlocks } from "../src/damage/damaged-blocks.ts";
 import type { BackendClient, MetadataClient } from "../src/clients.ts";
@@ -39,6 +40,7 @@ export const noLimits: QueryLimits = {
   maxFlamegraphNodesDefault: 8192,
   maxFlamegraphNodesMax: 1_048_576,
   maxFlamegraphNodesOnSelectMergeProfile: false,
+  maxAsyncQueryConcurrency: 5,
   includeStrippedProfiles: false,
 };
 
@@ -203,13 +205,17 @@ export function blockMeta(overrides: MessageInitShape<typeof BlockMetaSchema> = 
 export function querierClient(
   { frontend }: TestFrontend,
   tenants: readonly string[] = ["acme"],
+  asyncQueries?: AsyncQueries,
 ): Client<typeof QuerierService> {
   const asTenants: Interceptor = (next) => (request) => {
     request.contextValues.set(tenantsKey, tenants);
     return next(request);
   };
   const interceptors = [errorInterceptor(noopLogger), asTenants];
-  return createClient(QuerierService, inProcessTransport([querierService(frontend)], interceptors));
+  return createClient(
+    QuerierService,
+    inProcessTransport([querierService(frontend, asyncQueries)], interceptors),
+  );
 }
 
 type BackendAnswer = ReturnType<TestFrontend["backend"]["answer"]>;

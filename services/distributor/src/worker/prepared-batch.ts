@@ -1,5 +1,5 @@
 import { labelValue } from "@hearth/labels";
-import { encodeProfileColumns, type ProfileColumns } from "@hearth/profile";
+import { encodeProfileColumns, withSourceVersion, type ProfileColumns } from "@hearth/profile";
 import { stringAt, unsymbolizedMappings, type Symbols } from "@hearth/symbols";
 import type { Batch } from "../batch.ts";
 
@@ -38,7 +38,7 @@ export function encodeBatches(
       labelNames: [...new Set(profile.series.flatMap(({ labels }) => labels.map(({ name }) => name)))],
       profileTypes: [...new Set(profile.series.map(({ labels }) => labelValue(labels, "__profile_type__")))],
       buildIds: unsymbolizedBuildIds(profile.symbols),
-      columns: encodeProfileColumns(profile),
+      columns: encodeProfileColumns(withSourceVersion(profile)),
     }));
 }
 

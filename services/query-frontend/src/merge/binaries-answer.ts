@@ -1,6 +1,6 @@
 import { create, toBinary } from "@bufbuild/protobuf";
 import { compareBytes } from "@hearth/labels";
-import { decodeProfileColumns } from "@hearth/profile";
+import { decodeProfileColumns, plainBuildId } from "@hearth/profile";
 import { ListUnsymbolizedBinariesResponseSchema } from "@hearth/proto/hearth/v1";
 import { stringAt, unsymbolizedMappings } from "@hearth/symbols";
 
@@ -18,11 +18,9 @@ export function encodeBinariesAnswer(columns: readonly Uint8Array[]): EncodedAns
   const found = new Map<string, { buildId: string; fileName: string }>();
   for (const encoded of columns) {
     const { symbols } = decodeProfileColumns(encoded);
-    const text = (index: number): string =>
-      stringAt(symbols.strings, index).slice(-MAX_TEXT_LENGTH).toWellFormed();
     for (const mapping of unsymbolizedMappings(symbols)) {
-      const buildId = text(symbols.mappings.buildId[mapping]!);
-      const fileName = text(symbols.mappings.filename[mapping]!);
+      const buildId = shortened(plainBuildId(stringAt(symbols.strings, symbols.mappings.buildId[mapping]!)));
+      const fileName = shortened(stringAt(symbols.strings, symbols.mappings.filename[mapping]!));
       if (buildId === "" && fileName === "") continue;
       const key = buildId === "" ? `path ${fileName}` : `id ${buildId.toLowerCase()}`;
       const known = found.get(key);
@@ -34,4 +32,8 @@ export function encodeBinariesAnswer(columns: readonly Uint8Array[]): EncodedAns
     .slice(0, MAX_BINARIES);
   const schema = ListUnsymbolizedBinariesResponseSchema;
   return { bytes: toBinary(schema, create(schema, { binaries, totalCount: found.size })), isCut: false };
+}
+
+function shortened(text: string): string {
+  return text.slice(-MAX_TEXT_LENGTH).toWellFormed();
 }

@@ -1,6 +1,7 @@
 import { fromBinary } from "@bufbuild/protobuf";
 import { assertNever } from "@hearth/errors";
 import { ProfileSchema } from "@hearth/proto/google/v1";
+import { SelectMergeStacktracesResponseSchema } from "@hearth/proto/querier/v1";
 
 import { profileToDot } from "../dot/dot-text.ts";
 import { encodeBinariesAnswer } from "./binaries-answer.ts";
@@ -8,7 +9,7 @@ import { drawDiff, drawFlameGraph, encodeMergedTree, type EncodedTrees } from ".
 import type { EncodedAnswer } from "./encoded-answer.ts";
 import { encodeLabelSetsAnswer, type EncodedLabelSets, type LabelSetOptions } from "./label-sets-answer.ts";
 import { encodeHeatmapAnswer, type HeatmapOptions } from "./heatmap-answer.ts";
-import type { MessageFormat } from "./message-format.ts";
+import { encodeMessage, type MessageFormat } from "./message-format.ts";
 import { mergePprof, type PprofOptions } from "./merge-pprof.ts";
 import { encodeRender, encodeRenderDiff, type RenderDiffParts, type RenderParts } from "./render-answers.ts";
 import { encodeSeriesAnswer, type EncodedTimeSeries } from "./series-answer.ts";
@@ -26,6 +27,7 @@ export type MergeTask =
       readonly maxNodes: number;
       readonly format: MessageFormat;
     }
+  | { readonly type: "stacktraces-json"; readonly response: Uint8Array }
   | { readonly type: "tree"; readonly trees: EncodedTrees; readonly maxNodes: number }
   | {
       readonly type: "diff";
@@ -86,6 +88,8 @@ export function runMergeTask(task: MergeTask): EncodedAnswer {
       return drawFlameGraph(task.trees, task.maxNodes, task.format);
     case "tree":
       return encodeMergedTree(task.trees, task.maxNodes);
+    case "stacktraces-json":
+      return stacktracesJson(task.response);
     case "diff":
       return drawDiff(task.left, task.right, task.maxNodes, task.format);
     case "pprof":
@@ -117,6 +121,8 @@ export function taskParts(task: MergeTask): readonly Uint8Array[] {
     case "flame-graph":
     case "tree":
       return task.trees;
+    case "stacktraces-json":
+      return [task.response];
     case "diff":
       return [...task.left, ...task.right];
     case "pprof":
@@ -155,9 +161,15 @@ export function taskCost(task: MergeTask): number {
 }
 
 function byteWeight(task: MergeTask): number {
+  if (task.type === "stacktraces-json") return 16;
   if (task.type === "heatmap") return 100;
   if (task.type === "render" && task.parts.options.groupBy.length > 0) return 100;
   return task.type === "time-series" || task.type === "label-sets" || task.type === "dot" ? 8 : 1;
+}
+
+function stacktracesJson(response: Uint8Array): EncodedAnswer {
+  const schema = SelectMergeStacktracesResponseSchema;
+  return { bytes: encodeMessage(schema, fromBinary(schema, response), "json"), isCut: false };
 }
 
 function drawDot(

@@ -97,6 +97,11 @@ export class Merger implements AsyncDisposable {
     return this.#run({ type: "tree", trees, maxNodes }, call);
   }
 
+  /** Converts an encoded `querier.v1.SelectMergeStacktracesResponse` to JSON. */
+  async stacktracesJson(response: Uint8Array, call: MergeCall): Promise<Uint8Array<ArrayBuffer>> {
+    return this.#run({ type: "stacktraces-json", response }, call);
+  }
+
   /** Compares the left and right trees and returns an encoded `querier.v1.FlameGraphDiff`. */
   async diff(
     { left, right }: { left: EncodedTrees; right: EncodedTrees },

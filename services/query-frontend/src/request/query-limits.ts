@@ -18,6 +18,8 @@ export interface QueryLimits {
    * return a pprof profile.
    */
   readonly maxFlamegraphNodesOnSelectMergeProfile: boolean;
+  /** How many asynchronous queries may run at once. With 0, none are allowed. */
+  readonly maxAsyncQueryConcurrency: number;
   /** Whether time series include profiles whose stacks were stripped by sampling. */
   readonly includeStrippedProfiles: boolean;
 }

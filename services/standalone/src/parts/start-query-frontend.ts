@@ -38,6 +38,7 @@ export async function startQueryFrontend(context: ProcessContext, limits: Limits
       listDeletions: (request, signal) => metastore.deletions.listDeletions(request, { signal }),
     },
     backend: { invoke: (request, signal) => backend.invoke(request, { signal }) },
+    openBucket: () => context.openObjectStore(),
     hasDebugInfo: (build, signal) => context.debugInfo.has(build, signal),
     tenantSetting: (tenant, name, signal) => context.tenantSettings.cachedValue(tenant, name, signal),
     limitsFor: (tenants) => combineQueryLimits(tenants.map((tenant) => limits.limitsFor(tenant))),

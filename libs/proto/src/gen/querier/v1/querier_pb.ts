@@ -169,7 +169,7 @@ export type SelectMergeStacktracesRequest = Message<"querier.v1.SelectMergeStack
 
   /**
    * Asks the server to run the query in the background, so that the client can poll for the result
-   * by request ID. Hearth ignores this field and runs the query normally.
+   * by request ID. A poll ignores all other fields.
    *
    * @generated from field: optional querier.v1.AsyncQueryRequest async = 9;
    */

@@ -16,7 +16,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file hearth/query/v1/query.proto.
  */
 export const file_hearth_query_v1_query: GenFile = /*@__PURE__*/
-  fileDesc("ChtoZWFydGgvcXVlcnkvdjEvcXVlcnkucHJvdG8SD2hlYXJ0aC5xdWVyeS52MSKeAwoNSW52b2tlUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchInCgdxdWVyaWVzGAUgAygLMhYuaGVhcnRoLnF1ZXJ5LnYxLlF1ZXJ5EioKBmJsb2NrcxgGIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAcgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SPAoPYmxvY2tfZGVsZXRpb25zGAggAygLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja0RlbGV0aW9ucxIUCgx3aG9sZV9lbmRfbXMYCSABKAgSPAoRYWxsb3dlZF9vbWlzc2lvbnMYCiABKA4yIS5oZWFydGgucXVlcnkudjEuQWxsb3dlZE9taXNzaW9ucyL1AgoFUXVlcnkSNwoLbGFiZWxfbmFtZXMYASABKAsyIC5oZWFydGgucXVlcnkudjEuTGFiZWxOYW1lc1F1ZXJ5SAASOQoMbGFiZWxfdmFsdWVzGAIgASgLMiEuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsVmFsdWVzUXVlcnlIABIuCgZzZXJpZXMYAyABKAsyHC5oZWFydGgucXVlcnkudjEuU2VyaWVzUXVlcnlIABI3Cgt0aW1lX3NlcmllcxgEIAEoCzIgLmhlYXJ0aC5xdWVyeS52MS5UaW1lU2VyaWVzUXVlcnlIABIqCgR0cmVlGAUgASgLMhouaGVhcnRoLnF1ZXJ5LnYxLlRyZWVRdWVyeUgAEiwKBXBwcm9mGAYgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlBwcm9mUXVlcnlIABIsCgV1c2FnZRgHIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5Vc2FnZVF1ZXJ5SABCBwoFcXVlcnkiEQoPTGFiZWxOYW1lc1F1ZXJ5IiAKEExhYmVsVmFsdWVzUXVlcnkSDAoEbmFtZRgBIAEoCSIiCgtTZXJpZXNRdWVyeRITCgtsYWJlbF9uYW1lcxgBIAMoCSKBAQoPVGltZVNlcmllc1F1ZXJ5Eg8KB3N0ZXBfbXMYASABKAMSEAoIZ3JvdXBfYnkYAiADKAkSEQoJY2FsbF9zaXRlGAMgAygJEhEKCWV4ZW1wbGFycxgEIAEoCBIRCglvcmlnaW5fbXMYBSABKAMSEgoKbWF4X3NlcmllcxgGIAEoDSJdCg5TYW1wbGVTZWxlY3RvchIQCghzcGFuX2lkcxgBIAMoDBIRCgl0cmFjZV9pZHMYAiADKAwSEwoLcHJvZmlsZV9pZHMYAyADKAwSEQoJY2FsbF9zaXRlGAQgAygJImsKClVzYWdlUXVlcnkSEAoIc3RhcnRfbXMYASABKAESDwoHc3RlcF9tcxgCIAEoARISCgpzdGVwX2NvdW50GAMgASgNEhAKCGdyb3VwX2J5GAQgAygJEhQKDHRhbGxpZWRfdHlwZRgFIAEoCSJRCglUcmVlUXVlcnkSEQoJbWF4X25vZGVzGAEgASgDEjEKCHNlbGVjdG9yGAIgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yIooBCgpQcHJvZlF1ZXJ5EjEKCHNlbGVjdG9yGAEgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhsKDmtlZXBfbG9jYXRpb25zGAIgASgDSACIAQESGQoRYWdncmVnYXRlX2NhbGxlZXMYAyABKAhCEQoPX2tlZXBfbG9jYXRpb25zIo8BCg5JbnZva2VSZXNwb25zZRIoCgdyZXBvcnRzGAEgAygLMhcuaGVhcnRoLnF1ZXJ5LnYxLlJlcG9ydBIlCgV1c2FnZRgCIAEoCzIWLmhlYXJ0aC5xdWVyeS52MS5Vc2FnZRIsCglvbWlzc2lvbnMYAyADKAsyGS5oZWFydGgucXVlcnkudjEuT21pc3Npb24iTgoIT21pc3Npb24SDQoFYmxvY2sYASABKA0SDwoHZGF0YXNldBgCIAEoDRISCgppc19taXNzaW5nGAMgASgIEg4KBnJlYXNvbhgEIAEoCSKeAgoGUmVwb3J0EjgKC2xhYmVsX25hbWVzGAEgASgLMiEuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsTmFtZXNSZXBvcnRIABI6CgxsYWJlbF92YWx1ZXMYAiABKAsyIi5oZWFydGgucXVlcnkudjEuTGFiZWxWYWx1ZXNSZXBvcnRIABIQCgZzZXJpZXMYAyABKAxIABIVCgt0aW1lX3NlcmllcxgEIAEoDEgAEisKBHRyZWUYBSABKAsyGy5oZWFydGgucXVlcnkudjEuVHJlZVJlcG9ydEgAEi0KBXBwcm9mGAYgASgLMhwuaGVhcnRoLnF1ZXJ5LnYxLlBwcm9mUmVwb3J0SAASDwoFdXNhZ2UYByABKAxIAEIICgZyZXBvcnQiMwoQTGFiZWxOYW1lc1JlcG9ydBINCgVuYW1lcxgBIAMoCRIQCghieV9ibG9jaxgCIAMoDSI1ChFMYWJlbFZhbHVlc1JlcG9ydBIOCgZ2YWx1ZXMYASADKAkSEAoIYnlfYmxvY2sYAiADKA0iQQoMU2VyaWVzUmVwb3J0EjEKCmxhYmVsX3NldHMYASADKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsU2V0Ij8KEFRpbWVTZXJpZXNSZXBvcnQSKwoGc2VyaWVzGAEgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLlRpbWVTZXJpZXMiyAEKClRpbWVTZXJpZXMSLgoGbGFiZWxzGAEgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFBhaXISDgoGYnVja2V0GAIgAygDEgsKA3N1bRgDIAMoARINCgVjb3VudBgEIAMoAxIwCgthbm5vdGF0aW9ucxgFIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5Bbm5vdGF0aW9uEiwKCWV4ZW1wbGFycxgGIAMoCzIZLmhlYXJ0aC5xdWVyeS52MS5FeGVtcGxhciI4CgpBbm5vdGF0aW9uEg4KBmJ1Y2tldBgBIAEoAxILCgNrZXkYAiABKAkSDQoFdmFsdWUYAyABKAkifgoIRXhlbXBsYXISDgoGYnVja2V0GAEgASgDEg8KB3RpbWVfbXMYAiABKAMSEgoKcHJvZmlsZV9pZBgDIAEoDBINCgV2YWx1ZRgEIAEoARIuCgZsYWJlbHMYBSADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpciIaCgpUcmVlUmVwb3J0EgwKBHRyZWUYASABKAwiaAoLVXNhZ2VSZXBvcnQSKwoGZ3JvdXBzGAEgAygLMhsuaGVhcnRoLnF1ZXJ5LnYxLkdyb3VwVXNhZ2USLAoHdGFsbGllcxgCIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5MYWJlbFRhbGx5IvABCgpHcm91cFVzYWdlEjcKBmxhYmVscxgBIAMoCzInLmhlYXJ0aC5xdWVyeS52MS5Hcm91cFVzYWdlLkxhYmVsc0VudHJ5Eg0KBXRvdGFsGAIgASgBEhUKDXByb2ZpbGVfY291bnQYAyABKAESEAoIZmlyc3RfbXMYBCABKAESDwoHbGFzdF9tcxgFIAEoARITCgtpbnRlcnZhbF9tcxgGIAEoARIMCgRzdW1zGAcgAygBEg4KBmNvdW50cxgIIAMoARotCgtMYWJlbHNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBInIKCkxhYmVsVGFsbHkSDAoEbmFtZRgBIAEoCRINCgV2YWx1ZRgCIAEoCRINCgV0b3RhbBgDIAEoARIVCg1wcm9maWxlX2NvdW50GAQgASgBEhAKCGZpcnN0X21zGAUgASgBEg8KB2xhc3RfbXMYBiABKAEiHgoLUHByb2ZSZXBvcnQSDwoHY29sdW1ucxgBIAEoDCJLCgVVc2FnZRIVCg1mZXRjaGVkX2J5dGVzGAEgASgEEhUKDXByb2ZpbGVfY291bnQYAiABKAQSFAoMc2FtcGxlX2NvdW50GAMgASgEKncKEEFsbG93ZWRPbWlzc2lvbnMSGgoWQUxMT1dFRF9PTUlTU0lPTlNfTk9ORRAAEh0KGUFMTE9XRURfT01JU1NJT05TX0RBTUFHRUQQARIoCiRBTExPV0VEX09NSVNTSU9OU19EQU1BR0VEX09SX01JU1NJTkcQAjJiChNRdWVyeUJhY2tlbmRTZXJ2aWNlEksKBkludm9rZRIeLmhlYXJ0aC5xdWVyeS52MS5JbnZva2VSZXF1ZXN0Gh8uaGVhcnRoLnF1ZXJ5LnYxLkludm9rZVJlc3BvbnNlIgBiBnByb3RvMw", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
+  fileDesc("ChtoZWFydGgvcXVlcnkvdjEvcXVlcnkucHJvdG8SD2hlYXJ0aC5xdWVyeS52MSKeAwoNSW52b2tlUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchInCgdxdWVyaWVzGAUgAygLMhYuaGVhcnRoLnF1ZXJ5LnYxLlF1ZXJ5EioKBmJsb2NrcxgGIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAcgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SPAoPYmxvY2tfZGVsZXRpb25zGAggAygLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja0RlbGV0aW9ucxIUCgx3aG9sZV9lbmRfbXMYCSABKAgSPAoRYWxsb3dlZF9vbWlzc2lvbnMYCiABKA4yIS5oZWFydGgucXVlcnkudjEuQWxsb3dlZE9taXNzaW9ucyKnAwoFUXVlcnkSNwoLbGFiZWxfbmFtZXMYASABKAsyIC5oZWFydGgucXVlcnkudjEuTGFiZWxOYW1lc1F1ZXJ5SAASOQoMbGFiZWxfdmFsdWVzGAIgASgLMiEuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsVmFsdWVzUXVlcnlIABIuCgZzZXJpZXMYAyABKAsyHC5oZWFydGgucXVlcnkudjEuU2VyaWVzUXVlcnlIABI3Cgt0aW1lX3NlcmllcxgEIAEoCzIgLmhlYXJ0aC5xdWVyeS52MS5UaW1lU2VyaWVzUXVlcnlIABIqCgR0cmVlGAUgASgLMhouaGVhcnRoLnF1ZXJ5LnYxLlRyZWVRdWVyeUgAEiwKBXBwcm9mGAYgASgLMhsuaGVhcnRoLnF1ZXJ5LnYxLlBwcm9mUXVlcnlIABIsCgV1c2FnZRgHIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5Vc2FnZVF1ZXJ5SAASMAoHaGVhdG1hcBgKIAEoCzIdLmhlYXJ0aC5xdWVyeS52MS5IZWF0bWFwUXVlcnlIAEIHCgVxdWVyeSIRCg9MYWJlbE5hbWVzUXVlcnkiIAoQTGFiZWxWYWx1ZXNRdWVyeRIMCgRuYW1lGAEgASgJIiIKC1Nlcmllc1F1ZXJ5EhMKC2xhYmVsX25hbWVzGAEgAygJIpkBCg9UaW1lU2VyaWVzUXVlcnkSDwoHc3RlcF9tcxgBIAEoAxIQCghncm91cF9ieRgCIAMoCRIRCgljYWxsX3NpdGUYAyADKAkSEQoJZXhlbXBsYXJzGAQgASgIEhEKCW9yaWdpbl9tcxgFIAEoAxISCgptYXhfc2VyaWVzGAYgASgNEhYKDnNwYW5fZXhlbXBsYXJzGAcgASgIInwKDEhlYXRtYXBRdWVyeRIRCglvcmlnaW5fbXMYASABKAMSDwoHc3RlcF9tcxgCIAEoAxIQCghncm91cF9ieRgDIAMoCRIRCglleGVtcGxhcnMYBCABKAgSDQoFc3BhbnMYBSABKAgSFAoMbG93ZXJfYm91bmRzGAYgAygBIiYKClZhbHVlUmFuZ2USCwoDbWluGAEgASgBEgsKA21heBgCIAEoASJdCg5TYW1wbGVTZWxlY3RvchIQCghzcGFuX2lkcxgBIAMoDBIRCgl0cmFjZV9pZHMYAiADKAwSEwoLcHJvZmlsZV9pZHMYAyADKAwSEQoJY2FsbF9zaXRlGAQgAygJImsKClVzYWdlUXVlcnkSEAoIc3RhcnRfbXMYASABKAESDwoHc3RlcF9tcxgCIAEoARISCgpzdGVwX2NvdW50GAMgASgNEhAKCGdyb3VwX2J5GAQgAygJEhQKDHRhbGxpZWRfdHlwZRgFIAEoCSJRCglUcmVlUXVlcnkSEQoJbWF4X25vZGVzGAEgASgDEjEKCHNlbGVjdG9yGAIgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yIooBCgpQcHJvZlF1ZXJ5EjEKCHNlbGVjdG9yGAEgASgLMh8uaGVhcnRoLnF1ZXJ5LnYxLlNhbXBsZVNlbGVjdG9yEhsKDmtlZXBfbG9jYXRpb25zGAIgASgDSACIAQESGQoRYWdncmVnYXRlX2NhbGxlZXMYAyABKAhCEQoPX2tlZXBfbG9jYXRpb25zIo8BCg5JbnZva2VSZXNwb25zZRIoCgdyZXBvcnRzGAEgAygLMhcuaGVhcnRoLnF1ZXJ5LnYxLlJlcG9ydBIlCgV1c2FnZRgCIAEoCzIWLmhlYXJ0aC5xdWVyeS52MS5Vc2FnZRIsCglvbWlzc2lvbnMYAyADKAsyGS5oZWFydGgucXVlcnkudjEuT21pc3Npb24iTgoIT21pc3Npb24SDQoFYmxvY2sYASABKA0SDwoHZGF0YXNldBgCIAEoDRISCgppc19taXNzaW5nGAMgASgIEg4KBnJlYXNvbhgEIAEoCSLSAgoGUmVwb3J0EjgKC2xhYmVsX25hbWVzGAEgASgLMiEuaGVhcnRoLnF1ZXJ5LnYxLkxhYmVsTmFtZXNSZXBvcnRIABI6CgxsYWJlbF92YWx1ZXMYAiABKAsyIi5oZWFydGgucXVlcnkudjEuTGFiZWxWYWx1ZXNSZXBvcnRIABIQCgZzZXJpZXMYAyABKAxIABIVCgt0aW1lX3NlcmllcxgEIAEoDEgAEisKBHRyZWUYBSABKAsyGy5oZWFydGgucXVlcnkudjEuVHJlZVJlcG9ydEgAEi0KBXBwcm9mGAYgASgLMhwuaGVhcnRoLnF1ZXJ5LnYxLlBwcm9mUmVwb3J0SAASDwoFdXNhZ2UYByABKAxIABIyCgt2YWx1ZV9yYW5nZRgKIAEoCzIbLmhlYXJ0aC5xdWVyeS52MS5WYWx1ZVJhbmdlSABCCAoGcmVwb3J0IjMKEExhYmVsTmFtZXNSZXBvcnQSDQoFbmFtZXMYASADKAkSEAoIYnlfYmxvY2sYAiADKA0iNQoRTGFiZWxWYWx1ZXNSZXBvcnQSDgoGdmFsdWVzGAEgAygJEhAKCGJ5X2Jsb2NrGAIgAygNIkEKDFNlcmllc1JlcG9ydBIxCgpsYWJlbF9zZXRzGAEgAygLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFNldCI/ChBUaW1lU2VyaWVzUmVwb3J0EisKBnNlcmllcxgBIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5UaW1lU2VyaWVzIsgBCgpUaW1lU2VyaWVzEi4KBmxhYmVscxgBIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyEg4KBmJ1Y2tldBgCIAMoAxILCgNzdW0YAyADKAESDQoFY291bnQYBCADKAMSMAoLYW5ub3RhdGlvbnMYBSADKAsyGy5oZWFydGgucXVlcnkudjEuQW5ub3RhdGlvbhIsCglleGVtcGxhcnMYBiADKAsyGS5oZWFydGgucXVlcnkudjEuRXhlbXBsYXIiOAoKQW5ub3RhdGlvbhIOCgZidWNrZXQYASABKAMSCwoDa2V5GAIgASgJEg0KBXZhbHVlGAMgASgJIqEBCghFeGVtcGxhchIOCgZidWNrZXQYASABKAMSDwoHdGltZV9tcxgCIAEoAxISCgpwcm9maWxlX2lkGAMgASgMEg0KBXZhbHVlGAQgASgBEi4KBmxhYmVscxgFIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxQYWlyEg8KB3NwYW5faWQYBiABKAwSEAoIdHJhY2VfaWQYByABKAwiGgoKVHJlZVJlcG9ydBIMCgR0cmVlGAEgASgMImgKC1VzYWdlUmVwb3J0EisKBmdyb3VwcxgBIAMoCzIbLmhlYXJ0aC5xdWVyeS52MS5Hcm91cFVzYWdlEiwKB3RhbGxpZXMYAiADKAsyGy5oZWFydGgucXVlcnkudjEuTGFiZWxUYWxseSLwAQoKR3JvdXBVc2FnZRI3CgZsYWJlbHMYASADKAsyJy5oZWFydGgucXVlcnkudjEuR3JvdXBVc2FnZS5MYWJlbHNFbnRyeRINCgV0b3RhbBgCIAEoARIVCg1wcm9maWxlX2NvdW50GAMgASgBEhAKCGZpcnN0X21zGAQgASgBEg8KB2xhc3RfbXMYBSABKAESEwoLaW50ZXJ2YWxfbXMYBiABKAESDAoEc3VtcxgHIAMoARIOCgZjb3VudHMYCCADKAEaLQoLTGFiZWxzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASJyCgpMYWJlbFRhbGx5EgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAkSDQoFdG90YWwYAyABKAESFQoNcHJvZmlsZV9jb3VudBgEIAEoARIQCghmaXJzdF9tcxgFIAEoARIPCgdsYXN0X21zGAYgASgBIh4KC1Bwcm9mUmVwb3J0Eg8KB2NvbHVtbnMYASABKAwiSwoFVXNhZ2USFQoNZmV0Y2hlZF9ieXRlcxgBIAEoBBIVCg1wcm9maWxlX2NvdW50GAIgASgEEhQKDHNhbXBsZV9jb3VudBgDIAEoBCp3ChBBbGxvd2VkT21pc3Npb25zEhoKFkFMTE9XRURfT01JU1NJT05TX05PTkUQABIdChlBTExPV0VEX09NSVNTSU9OU19EQU1BR0VEEAESKAokQUxMT1dFRF9PTUlTU0lPTlNfREFNQUdFRF9PUl9NSVNTSU5HEAIyYgoTUXVlcnlCYWNrZW5kU2VydmljZRJLCgZJbnZva2USHi5oZWFydGgucXVlcnkudjEuSW52b2tlUmVxdWVzdBofLmhlYXJ0aC5xdWVyeS52MS5JbnZva2VSZXNwb25zZSIAYgZwcm90bzM", [file_hearth_block_v1_block, file_hearth_metastore_v1_metastore]);
 
 /**
  * @generated from message hearth.query.v1.InvokeRequest
@@ -144,6 +144,12 @@ export type Query = Message<"hearth.query.v1.Query"> & {
      */
     value: UsageQuery;
     case: "usage";
+  } | {
+    /**
+     * @generated from field: hearth.query.v1.HeatmapQuery heatmap = 10;
+     */
+    value: HeatmapQuery;
+    case: "heatmap";
   } | { case: undefined; value?: undefined };
 };
 
@@ -247,6 +253,13 @@ export type TimeSeriesQuery = Message<"hearth.query.v1.TimeSeriesQuery"> & {
    * @generated from field: uint32 max_series = 6;
    */
   maxSeries: number;
+
+  /**
+   * Whether the exemplars are spans rather than profiles.
+   *
+   * @generated from field: bool span_exemplars = 7;
+   */
+  spanExemplars: boolean;
 };
 
 /**
@@ -255,6 +268,82 @@ export type TimeSeriesQuery = Message<"hearth.query.v1.TimeSeriesQuery"> & {
  */
 export const TimeSeriesQuerySchema: GenMessage<TimeSeriesQuery> = /*@__PURE__*/
   messageDesc(file_hearth_query_v1_query, 5);
+
+/**
+ * Counts profiles or spans by time and value. A heatmap takes two rounds, so that no report grows
+ * with the number of spans. Without `lower_bounds`, the backend reports a `ValueRange`. With them,
+ * it reports time series of counts, in which a bucket is a cell: `time bucket * row count + row`.
+ *
+ * @generated from message hearth.query.v1.HeatmapQuery
+ */
+export type HeatmapQuery = Message<"hearth.query.v1.HeatmapQuery"> & {
+  /**
+   * These four fields have the same meaning as in `TimeSeriesQuery`.
+   *
+   * @generated from field: int64 origin_ms = 1;
+   */
+  originMs: bigint;
+
+  /**
+   * @generated from field: int64 step_ms = 2;
+   */
+  stepMs: bigint;
+
+  /**
+   * @generated from field: repeated string group_by = 3;
+   */
+  groupBy: string[];
+
+  /**
+   * @generated from field: bool exemplars = 4;
+   */
+  exemplars: boolean;
+
+  /**
+   * Whether to count spans rather than profiles.
+   *
+   * @generated from field: bool spans = 5;
+   */
+  spans: boolean;
+
+  /**
+   * The lowest value of each row, in ascending order.
+   *
+   * @generated from field: repeated double lower_bounds = 6;
+   */
+  lowerBounds: number[];
+};
+
+/**
+ * Describes the message hearth.query.v1.HeatmapQuery.
+ * Use `create(HeatmapQuerySchema)` to create a new message.
+ */
+export const HeatmapQuerySchema: GenMessage<HeatmapQuery> = /*@__PURE__*/
+  messageDesc(file_hearth_query_v1_query, 6);
+
+/**
+ * The smallest and largest value. If there are no values, `min` is greater than `max`.
+ *
+ * @generated from message hearth.query.v1.ValueRange
+ */
+export type ValueRange = Message<"hearth.query.v1.ValueRange"> & {
+  /**
+   * @generated from field: double min = 1;
+   */
+  min: number;
+
+  /**
+   * @generated from field: double max = 2;
+   */
+  max: number;
+};
+
+/**
+ * Describes the message hearth.query.v1.ValueRange.
+ * Use `create(ValueRangeSchema)` to create a new message.
+ */
+export const ValueRangeSchema: GenMessage<ValueRange> = /*@__PURE__*/
+  messageDesc(file_hearth_query_v1_query, 7);
 
 /**
  * Restricts a tree or pprof query to a subset of the samples.
@@ -297,7 +386,7 @@ export type SampleSelector = Message<"hearth.query.v1.SampleSelector"> & {
  * Use `create(SampleSelectorSchema)` to create a new message.
  */
 export const SampleSelectorSchema: GenMessage<SampleSelector> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 6);
+  messageDesc(file_hearth_query_v1_query, 8);
 
 /**
  * Measures groups of series over time, together with the interval between their profiles.
@@ -340,7 +429,7 @@ export type UsageQuery = Message<"hearth.query.v1.UsageQuery"> & {
  * Use `create(UsageQuerySchema)` to create a new message.
  */
 export const UsageQuerySchema: GenMessage<UsageQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 7);
+  messageDesc(file_hearth_query_v1_query, 9);
 
 /**
  * @generated from message hearth.query.v1.TreeQuery
@@ -365,7 +454,7 @@ export type TreeQuery = Message<"hearth.query.v1.TreeQuery"> & {
  * Use `create(TreeQuerySchema)` to create a new message.
  */
 export const TreeQuerySchema: GenMessage<TreeQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 8);
+  messageDesc(file_hearth_query_v1_query, 10);
 
 /**
  * @generated from message hearth.query.v1.PprofQuery
@@ -395,7 +484,7 @@ export type PprofQuery = Message<"hearth.query.v1.PprofQuery"> & {
  * Use `create(PprofQuerySchema)` to create a new message.
  */
 export const PprofQuerySchema: GenMessage<PprofQuery> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 9);
+  messageDesc(file_hearth_query_v1_query, 11);
 
 /**
  * @generated from message hearth.query.v1.InvokeResponse
@@ -428,7 +517,7 @@ export type InvokeResponse = Message<"hearth.query.v1.InvokeResponse"> & {
  * Use `create(InvokeResponseSchema)` to create a new message.
  */
 export const InvokeResponseSchema: GenMessage<InvokeResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 10);
+  messageDesc(file_hearth_query_v1_query, 12);
 
 /**
  * A dataset that could not be read.
@@ -466,7 +555,7 @@ export type Omission = Message<"hearth.query.v1.Omission"> & {
  * Use `create(OmissionSchema)` to create a new message.
  */
 export const OmissionSchema: GenMessage<Omission> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 11);
+  messageDesc(file_hearth_query_v1_query, 13);
 
 /**
  * The backend's answer to one query. Series reports and time series reports can be large, so they
@@ -526,6 +615,12 @@ export type Report = Message<"hearth.query.v1.Report"> & {
      */
     value: Uint8Array;
     case: "usage";
+  } | {
+    /**
+     * @generated from field: hearth.query.v1.ValueRange value_range = 10;
+     */
+    value: ValueRange;
+    case: "valueRange";
   } | { case: undefined; value?: undefined };
 };
 
@@ -534,7 +629,7 @@ export type Report = Message<"hearth.query.v1.Report"> & {
  * Use `create(ReportSchema)` to create a new message.
  */
 export const ReportSchema: GenMessage<Report> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 12);
+  messageDesc(file_hearth_query_v1_query, 14);
 
 /**
  * The label names that were found, broken down by block. A block's labels never change, so the
@@ -564,7 +659,7 @@ export type LabelNamesReport = Message<"hearth.query.v1.LabelNamesReport"> & {
  * Use `create(LabelNamesReportSchema)` to create a new message.
  */
 export const LabelNamesReportSchema: GenMessage<LabelNamesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 13);
+  messageDesc(file_hearth_query_v1_query, 15);
 
 /**
  * @generated from message hearth.query.v1.LabelValuesReport
@@ -591,7 +686,7 @@ export type LabelValuesReport = Message<"hearth.query.v1.LabelValuesReport"> & {
  * Use `create(LabelValuesReportSchema)` to create a new message.
  */
 export const LabelValuesReportSchema: GenMessage<LabelValuesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 14);
+  messageDesc(file_hearth_query_v1_query, 16);
 
 /**
  * @generated from message hearth.query.v1.SeriesReport
@@ -608,7 +703,7 @@ export type SeriesReport = Message<"hearth.query.v1.SeriesReport"> & {
  * Use `create(SeriesReportSchema)` to create a new message.
  */
 export const SeriesReportSchema: GenMessage<SeriesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 15);
+  messageDesc(file_hearth_query_v1_query, 17);
 
 /**
  * @generated from message hearth.query.v1.TimeSeriesReport
@@ -625,7 +720,7 @@ export type TimeSeriesReport = Message<"hearth.query.v1.TimeSeriesReport"> & {
  * Use `create(TimeSeriesReportSchema)` to create a new message.
  */
 export const TimeSeriesReportSchema: GenMessage<TimeSeriesReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 16);
+  messageDesc(file_hearth_query_v1_query, 18);
 
 /**
  * @generated from message hearth.query.v1.TimeSeries
@@ -672,7 +767,7 @@ export type TimeSeries = Message<"hearth.query.v1.TimeSeries"> & {
  * Use `create(TimeSeriesSchema)` to create a new message.
  */
 export const TimeSeriesSchema: GenMessage<TimeSeries> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 17);
+  messageDesc(file_hearth_query_v1_query, 19);
 
 /**
  * @generated from message hearth.query.v1.Annotation
@@ -699,7 +794,7 @@ export type Annotation = Message<"hearth.query.v1.Annotation"> & {
  * Use `create(AnnotationSchema)` to create a new message.
  */
 export const AnnotationSchema: GenMessage<Annotation> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 18);
+  messageDesc(file_hearth_query_v1_query, 20);
 
 /**
  * @generated from message hearth.query.v1.Exemplar
@@ -729,6 +824,18 @@ export type Exemplar = Message<"hearth.query.v1.Exemplar"> & {
    * @generated from field: repeated hearth.metastore.v1.LabelPair labels = 5;
    */
   labels: LabelPair[];
+
+  /**
+   * A span exemplar has these IDs instead of `profile_id`. The trace ID is empty if it is unknown.
+   *
+   * @generated from field: bytes span_id = 6;
+   */
+  spanId: Uint8Array;
+
+  /**
+   * @generated from field: bytes trace_id = 7;
+   */
+  traceId: Uint8Array;
 };
 
 /**
@@ -736,7 +843,7 @@ export type Exemplar = Message<"hearth.query.v1.Exemplar"> & {
  * Use `create(ExemplarSchema)` to create a new message.
  */
 export const ExemplarSchema: GenMessage<Exemplar> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 19);
+  messageDesc(file_hearth_query_v1_query, 21);
 
 /**
  * @generated from message hearth.query.v1.TreeReport
@@ -755,7 +862,7 @@ export type TreeReport = Message<"hearth.query.v1.TreeReport"> & {
  * Use `create(TreeReportSchema)` to create a new message.
  */
 export const TreeReportSchema: GenMessage<TreeReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 20);
+  messageDesc(file_hearth_query_v1_query, 22);
 
 /**
  * @generated from message hearth.query.v1.UsageReport
@@ -777,7 +884,7 @@ export type UsageReport = Message<"hearth.query.v1.UsageReport"> & {
  * Use `create(UsageReportSchema)` to create a new message.
  */
 export const UsageReportSchema: GenMessage<UsageReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 21);
+  messageDesc(file_hearth_query_v1_query, 23);
 
 /**
  * See `Usage` in `@hearth/usage`.
@@ -831,7 +938,7 @@ export type GroupUsage = Message<"hearth.query.v1.GroupUsage"> & {
  * Use `create(GroupUsageSchema)` to create a new message.
  */
 export const GroupUsageSchema: GenMessage<GroupUsage> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 22);
+  messageDesc(file_hearth_query_v1_query, 24);
 
 /**
  * The profiles that have one value of one label.
@@ -875,7 +982,7 @@ export type LabelTally = Message<"hearth.query.v1.LabelTally"> & {
  * Use `create(LabelTallySchema)` to create a new message.
  */
 export const LabelTallySchema: GenMessage<LabelTally> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 23);
+  messageDesc(file_hearth_query_v1_query, 25);
 
 /**
  * @generated from message hearth.query.v1.PprofReport
@@ -895,7 +1002,7 @@ export type PprofReport = Message<"hearth.query.v1.PprofReport"> & {
  * Use `create(PprofReportSchema)` to create a new message.
  */
 export const PprofReportSchema: GenMessage<PprofReport> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 24);
+  messageDesc(file_hearth_query_v1_query, 26);
 
 /**
  * @generated from message hearth.query.v1.Usage
@@ -922,7 +1029,7 @@ export type Usage = Message<"hearth.query.v1.Usage"> & {
  * Use `create(UsageSchema)` to create a new message.
  */
 export const UsageSchema: GenMessage<Usage> = /*@__PURE__*/
-  messageDesc(file_hearth_query_v1_query, 25);
+  messageDesc(file_hearth_query_v1_query, 27);
 
 /**
  * @generated from enum hearth.query.v1.AllowedOmissions

@@ -1,0 +1,209 @@
+/*
+ * The frontend that receives a query runs it. If that frontend disappears, its heartbeat stops, and
+ * the frontend that receives the next poll takes over. Nobody has to scan the bucket for abandoned
+ * queries. Queries only read, so running one twice is harmless.
+ */
+import { NotFoundError, ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
+import type { ObjectStore } from "@hearth/object-store";
+import { childController, type Clock, deadline, type Random, TaskGroup } from "@hearth/runtime";
+import type { Logger } from "@hearth/telemetry";
+
+import { uuid } from "../merge/series-answer.ts";
+import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
+import { failedResult, runQuery } from "./run-query.ts";
+import {
+  QUERY_LIFETIME_MS,
+  QueryFolder,
+  type QueryResult,
+  removeExpired,
+  type StoredQuery,
+} from "./query-folder.ts";
+
+const HEARTBEAT_MS = 10_000;
+const LEASE_MS = 3 * HEARTBEAT_MS;
+const RELEASE_TIMEOUT_MS = 1000;
+const SWEEP_INTERVAL_MS = 5 * 60_000;
+/** A query that crashes its frontend must not go on to crash all the others. */
+const MAX_ATTEMPTS = 3;
+const MAX_RUNNING_PER_PROCESS = 100;
+/** Beyond these limits per tenant, the oldest results make room for new queries. */
+const MAX_KEPT = { count: 100, sizeBytes: 256 * 2 ** 20 };
+
+export interface AsyncQueriesDeps {
+  readonly openBucket: () => Promise<ObjectStore>;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+interface Attempt {
+  readonly folder: QueryFolder;
+  readonly id: string;
+  readonly number: number;
+  readonly request: Uint8Array;
+}
+
+/** Runs queries in the background, and keeps their results in the bucket until they expire. */
+export class AsyncQueries implements AsyncDisposable {
+  readonly #frontend: QueryFrontend;
+  readonly #deps: AsyncQueriesDeps;
+  readonly #tasks: TaskGroup;
+  readonly #running = new Set<Attempt>();
+  /** The first sweep removes the objects that an earlier process left behind. */
+  #needsSweep = true;
+
+  constructor(frontend: QueryFrontend, deps: AsyncQueriesDeps) {
+    this.#frontend = frontend;
+    this.#deps = deps;
+    this.#tasks = new TaskGroup((task, error) =>
+      deps.logger.warn("an asynchronous query was interrupted", { task, error }),
+    );
+  }
+
+  start(): void {
+    this.#tasks.spawn("sweep", (stop) => this.#sweepUntil(stop));
+  }
+
+  /** Starts an encoded `SelectMergeStacktracesRequest`, and returns its ID. */
+  async submit(request: Uint8Array, { tenants, signal }: QueryCall): Promise<string> {
+    const folder = new QueryFolder(await this.#deps.openBucket(), tenants);
+    const stored = await folder.list("", signal);
+    const refusal = this.#refusal(folder, stored);
+    if (refusal !== undefined) throw new ResourceExhaustedError(refusal, { retryAfterMs: RETRY_AFTER_MS });
+    const id = randomUuid(this.#deps.random);
+    await this.#launch({ folder, id, number: 1, request }, async () => {
+      for (const query of surplus(stored.filter((each) => !this.#isRunning(each))))
+        await folder.remove(query, signal);
+      // Claim first. Otherwise, a concurrent submission could take the query for abandoned.
+      await folder.renew(id, 1, signal);
+      await folder.putRequest(id, request, signal);
+      return true;
+    });
+    return id;
+  }
+
+  /** Returns the result of a query, or undefined if the query is still in progress. */
+  async poll(id: string, { tenants, signal }: QueryCall): Promise<QueryResult | undefined> {
+    const folder = new QueryFolder(await this.#deps.openBucket(), tenants);
+    const [query] = await folder.list(id, signal);
+    if (!query || this.#deps.clock.nowMs() - query.submittedMs >= QUERY_LIFETIME_MS) {
+      throw new NotFoundError(
+        `async query not found: request_id=${id}; it has expired or belongs to another tenant, so submit it again`,
+      );
+    }
+    if (query.isFinished) return folder.getResult(id, signal);
+    if (this.#isRunning(query)) return undefined;
+    if (query.attemptCount >= MAX_ATTEMPTS)
+      return failedResult(
+        id,
+        `the query was interrupted ${MAX_ATTEMPTS} times; check the query frontends' logs`,
+      );
+    const [request, stored] = await Promise.all([folder.getRequest(id, signal), folder.list("", signal)]);
+    const number = query.attemptCount + 1;
+    if (this.#refusal(folder, stored) === undefined)
+      await this.#launch({ folder, id, number, request }, () => folder.claim(id, number, signal));
+    return undefined;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#tasks.stop();
+  }
+
+  #isRunning({ isFinished, heartbeatMs }: StoredQuery): boolean {
+    return !isFinished && this.#deps.clock.nowMs() - heartbeatMs < LEASE_MS;
+  }
+
+  /** Explains why no further query may start. A listing can lack our newest queries. */
+  #refusal({ prefix, tenants }: QueryFolder, stored: readonly StoredQuery[]): string | undefined {
+    if (this.#running.size >= MAX_RUNNING_PER_PROCESS)
+      return `too many asynchronous queries in this query frontend: limit=${MAX_RUNNING_PER_PROCESS}; retry in a moment`;
+    const ids = new Set(
+      [...this.#running].filter(({ folder }) => folder.prefix === prefix).map(({ id }) => id),
+    );
+    for (const query of stored) {
+      if (query.isFinished) ids.delete(query.id);
+      else if (this.#isRunning(query)) ids.add(query.id);
+    }
+    const limit = this.#frontend.limitsFor(tenants).maxAsyncQueryConcurrency;
+    if (ids.size < limit) return undefined;
+    return `too many asynchronous queries of this tenant: limit=${limit} (max_async_query_concurrency); wait for one to finish or raise the limit`;
+  }
+
+  /** Counts the attempt against the limits at once, and runs it if `claim` succeeds. */
+  async #launch(attempt: Attempt, claim: () => Promise<boolean>): Promise<void> {
+    const forget = (): boolean => this.#running.delete(attempt);
+    this.#running.add(attempt);
+    let isClaimed = false;
+    try {
+      isClaimed = await claim();
+    } finally {
+      this.#needsSweep = true;
+      if (isClaimed) this.#tasks.spawn("query", (stop) => this.#run(attempt, stop).finally(forget));
+      else forget();
+    }
+  }
+
+  async #run(attempt: Attempt, stop: AbortSignal): Promise<void> {
+    const { folder, id, number, request } = attempt;
+    using finished = childController(stop);
+    const heartbeat = this.#renewUntil(attempt, finished.signal);
+    try {
+      const result = await runQuery(this.#frontend, { id, request, tenants: folder.tenants }, stop);
+      await folder.putResult(id, result, stop);
+    } catch (error) {
+      if (!stop.aborted) throw error;
+      // On shutdown, let the next poll take over without waiting for the lease to end.
+      using limit = deadline(RELEASE_TIMEOUT_MS, this.#deps.clock);
+      await folder.release(id, number, limit.signal);
+    } finally {
+      finished.abort();
+      await heartbeat;
+    }
+  }
+
+  async #renewUntil({ folder, id, number }: Attempt, stop: AbortSignal): Promise<void> {
+    while (!stop.aborted) {
+      try {
+        await this.#deps.clock.sleep(HEARTBEAT_MS, stop);
+        await folder.renew(id, number, stop);
+      } catch (error) {
+        if (!stop.aborted) this.#deps.logger.warn("the heartbeat of an asynchronous query failed", { error });
+      }
+    }
+  }
+
+  /** Sweeps only while objects remain, so an idle frontend sends no requests to the bucket. */
+  async #sweepUntil(stop: AbortSignal): Promise<void> {
+    const { clock, logger, openBucket } = this.#deps;
+    for (let waitMs = QUERY_LIFETIME_MS; ; waitMs = SWEEP_INTERVAL_MS) {
+      await clock.sleep(waitMs, stop);
+      if (!this.#needsSweep) continue;
+      this.#needsSweep = false;
+      try {
+        if ((await removeExpired(await openBucket(), clock.nowMs(), stop)) > 0) this.#needsSweep = true;
+      } catch (error) {
+        this.#needsSweep = true;
+        if (!stop.aborted) logger.warn("removing expired asynchronous queries failed; will retry", { error });
+      }
+    }
+  }
+}
+
+/** Returns the oldest queries that have to go to make room for one more. */
+function surplus(queries: readonly StoredQuery[]): StoredQuery[] {
+  let sizeBytes = 0;
+  return queries
+    .toSorted((a, b) => b.submittedMs - a.submittedMs)
+    .filter((query, index) => {
+      sizeBytes += query.sizeBytes;
+      return index + 1 >= MAX_KEPT.count || sizeBytes > MAX_KEPT.sizeBytes;
+    });
+}
+
+/** Returns a version 4 UUID (RFC 9562 §5.4). */
+function randomUuid(random: Random): string {
+  const bytes = random.fill(new Uint8Array(16));
+  bytes[6] = (bytes[6]! & 0x0f) | 0x40;
+  bytes[8] = (bytes[8]! & 0x3f) | 0x80;
+  return uuid(bytes);
+}

@@ -1,0 +1,148 @@
+/*
+ * Asynchronous queries live in the bucket, so that any query frontend can answer a poll:
+ *
+ *     {id}.request       the encoded request
+ *     {id}.attempt-{n}   empty; the frontend that runs the query rewrites it as a heartbeat
+ *     {id}.result        one line of warnings, followed by the encoded response
+ */
+import {
+  ASYNC_QUERIES_PREFIX,
+  asyncQueriesFolder,
+  ObjectExistsError,
+  type ObjectStore,
+} from "@hearth/object-store";
+
+export const QUERY_LIFETIME_MS = 30 * 60_000;
+const NO_BYTES = new Uint8Array(0);
+
+/** The state of a query according to a listing. Times are in Unix milliseconds, or 0 if unknown. */
+export interface StoredQuery {
+  readonly id: string;
+  readonly keys: string[];
+  submittedMs: number;
+  attemptCount: number;
+  heartbeatMs: number;
+  isFinished: boolean;
+  sizeBytes: number;
+}
+
+export interface QueryResult {
+  /** An encoded `SelectMergeStacktracesResponse`. */
+  readonly response: Uint8Array;
+  readonly warning: string;
+}
+
+/** The asynchronous queries of one tenant, or of one combination of tenants. */
+export class QueryFolder {
+  readonly prefix: string;
+  readonly tenants: readonly string[];
+  readonly #bucket: ObjectStore;
+
+  constructor(bucket: ObjectStore, tenants: readonly string[]) {
+    this.prefix = asyncQueriesFolder(tenants);
+    this.tenants = tenants;
+    this.#bucket = bucket;
+  }
+
+  /** Lists the queries whose ID starts with `idPrefix`. */
+  async list(idPrefix: string, signal: AbortSignal): Promise<StoredQuery[]> {
+    const queries: StoredQuery[] = [];
+    for await (const entry of this.#bucket.list(this.prefix + idPrefix, {}, signal)) {
+      if (entry.type !== "object") continue;
+      const [id = "", name = ""] = entry.key.slice(this.prefix.length).split(".");
+      if (queries.at(-1)?.id !== id)
+        queries.push({
+          id,
+          keys: [],
+          submittedMs: 0,
+          attemptCount: 0,
+          heartbeatMs: 0,
+          isFinished: false,
+          sizeBytes: 0,
+        });
+      const query = queries.at(-1)!;
+      query.keys.push(entry.key);
+      query.sizeBytes += entry.sizeBytes;
+      if (name === "request") query.submittedMs = entry.modifiedUnixMs;
+      else if (name === "result") query.isFinished = true;
+      else if (name.startsWith("attempt-")) {
+        query.attemptCount = Number(name.slice("attempt-".length));
+        query.heartbeatMs = entry.modifiedUnixMs;
+      }
+    }
+    return queries;
+  }
+
+  putRequest(id: string, request: Uint8Array, signal: AbortSignal): Promise<void> {
+    return this.#bucket.put(this.#key(id, "request"), request, {}, signal);
+  }
+
+  getRequest(id: string, signal: AbortSignal): Promise<Uint8Array> {
+    return this.#bucket.get(this.#key(id, "request"), signal);
+  }
+
+  /** Returns false if another frontend has already claimed the attempt. */
+  claim(id: string, attempt: number, signal: AbortSignal): Promise<boolean> {
+    return this.#create(this.#key(id, `attempt-${attempt}`), NO_BYTES, signal);
+  }
+
+  renew(id: string, attempt: number, signal: AbortSignal): Promise<void> {
+    return this.#bucket.put(this.#key(id, `attempt-${attempt}`), NO_BYTES, {}, signal);
+  }
+
+  release(id: string, attempt: number, signal: AbortSignal): Promise<void> {
+    return this.#bucket.delete(this.#key(id, `attempt-${attempt}`), signal);
+  }
+
+  /** If two attempts finish, the first result stays, so that all polls agree. */
+  async putResult(id: string, { response, warning }: QueryResult, signal: AbortSignal): Promise<void> {
+    await this.#create(
+      this.#key(id, "result"),
+      Buffer.concat([Buffer.from(`${warning}\n`), response]),
+      signal,
+    );
+  }
+
+  async getResult(id: string, signal: AbortSignal): Promise<QueryResult> {
+    const bytes = await this.#bucket.get(this.#key(id, "result"), signal);
+    const lineEnd = bytes.indexOf(0x0a);
+    return {
+      warning: new TextDecoder().decode(bytes.subarray(0, lineEnd)),
+      response: bytes.subarray(lineEnd + 1),
+    };
+  }
+
+  /** Keys are sorted, so the request goes before the result and no poll can restart the query. */
+  async remove({ keys }: StoredQuery, signal: AbortSignal): Promise<void> {
+    for (const key of keys) await this.#bucket.delete(key, signal);
+  }
+
+  #key(id: string, name: string): string {
+    return `${this.prefix}${id}.${name}`;
+  }
+
+  async #create(key: string, bytes: Uint8Array, signal: AbortSignal): Promise<boolean> {
+    try {
+      await this.#bucket.put(key, bytes, { ifNoneMatch: "*" }, signal);
+      return true;
+    } catch (error) {
+      if (error instanceof ObjectExistsError) return false;
+      throw error;
+    }
+  }
+}
+
+/** Removes the expired objects of all tenants, and returns how many objects remain. */
+export async function removeExpired(
+  bucket: ObjectStore,
+  nowMs: number,
+  signal: AbortSignal,
+): Promise<number> {
+  let remaining = 0;
+  for await (const entry of bucket.list(ASYNC_QUERIES_PREFIX, {}, signal)) {
+    if (entry.type !== "object") continue;
+    if (nowMs - entry.modifiedUnixMs < QUERY_LIFETIME_MS) remaining++;
+    else await bucket.delete(entry.key, signal);
+  }
+  return remaining;
+}

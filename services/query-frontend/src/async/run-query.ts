@@ -1,0 +1,56 @@
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { ConnectError } from "@connectrpc/connect";
+import { DomainError } from "@hearth/errors";
+import {
+  AsyncQueryResponseSchema,
+  AsyncQueryStatus,
+  SelectMergeStacktracesRequestSchema as RequestSchema,
+  SelectMergeStacktracesResponseSchema as ResponseSchema,
+} from "@hearth/proto/querier/v1";
+
+import { AnswerWarnings } from "../answer-warnings.ts";
+import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
+import { selectMergeStacktraces } from "../rpc/select-merge-stacktraces.ts";
+import type { QueryResult } from "./query-folder.ts";
+
+const MAX_RESULT_BYTES = 16 * 2 ** 20;
+
+/** Runs a stored request. Operational errors become part of the result. */
+export async function runQuery(
+  frontend: QueryFrontend,
+  { id, request, tenants }: { id: string; request: Uint8Array; tenants: readonly string[] },
+  signal: AbortSignal,
+): Promise<QueryResult> {
+  const warnings = new AnswerWarnings();
+  const call: QueryCall = {
+    tenants,
+    signal,
+    warnings,
+    acceptsUtf8LabelNames: true,
+    answerForm: { type: "binary" },
+  };
+  try {
+    const message = create(
+      ResponseSchema,
+      await selectMergeStacktraces(frontend, fromBinary(RequestSchema, request), call),
+    );
+    message.async = create(AsyncQueryResponseSchema, { requestId: id, status: AsyncQueryStatus.SUCCESS });
+    const response = toBinary(ResponseSchema, message);
+    if (response.length <= MAX_RESULT_BYTES) return { response, warning: warnings.header ?? "" };
+    return failedResult(
+      id,
+      `the result is too large to store: size_bytes=${response.length} limit_bytes=${MAX_RESULT_BYTES}; ` +
+        "lower max_nodes, or run the query without async",
+    );
+  } catch (error) {
+    if (signal.aborted || !(error instanceof DomainError || error instanceof ConnectError)) throw error;
+    return failedResult(id, error.message);
+  }
+}
+
+export function failedResult(requestId: string, errorMessage: string): QueryResult {
+  const message = create(ResponseSchema, {
+    async: { requestId, status: AsyncQueryStatus.FAILURE, errorMessage },
+  });
+  return { response: toBinary(ResponseSchema, message), warning: "" };
+}

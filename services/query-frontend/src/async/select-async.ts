@@ -1,0 +1,56 @@
+import { type MessageInitShape, toBinary } from "@bufbuild/protobuf";
+import { FailedPreconditionError, InvalidArgumentError } from "@hearth/errors";
+import {
+  AsyncQueryStatus,
+  AsyncQueryType,
+  type SelectMergeStacktracesRequest,
+  SelectMergeStacktracesRequestSchema as RequestSchema,
+  SelectMergeStacktracesResponseSchema as ResponseSchema,
+} from "@hearth/proto/querier/v1";
+
+import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
+import { selectMergeStacktraces, treeQuery } from "../rpc/select-merge-stacktraces.ts";
+import { writtenAnswer } from "../rpc/written-answer.ts";
+import type { AsyncQueries } from "./async-queries.ts";
+
+type Response = MessageInitShape<typeof ResponseSchema>;
+
+const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/u;
+
+/**
+ * Returns a handler for `SelectMergeStacktraces` that can also submit and poll queries.
+ *
+ * @param queries - undefined if asynchronous queries are disabled.
+ */
+export function selectWithAsync(queries: AsyncQueries | undefined): typeof selectMergeStacktraces {
+  return async (frontend: QueryFrontend, request: SelectMergeStacktracesRequest, call: QueryCall) => {
+    const id = request.async?.requestId.toLowerCase() ?? "";
+    if (id === "" && request.async?.type !== AsyncQueryType.FORCE)
+      return selectMergeStacktraces(frontend, request, call);
+    if (!queries) {
+      throw new FailedPreconditionError(
+        "asynchronous queries are disabled: omit async, or set -query-frontend.async-queries-enabled",
+      );
+    }
+    if (id === "") {
+      // Reject invalid requests at once. The node limit depends on the format and is checked later.
+      treeQuery(frontend, { ...request, maxNodes: 1n }, call);
+      return inProgress(await queries.submit(toBinary(RequestSchema, request), call));
+    }
+    if (!UUID.test(id)) {
+      throw new InvalidArgumentError(
+        `invalid async.request_id: got ${JSON.stringify(id.slice(0, 64))}, expected the UUID of a submitted query`,
+      );
+    }
+    const result = await queries.poll(id, call);
+    if (!result) return inProgress(id);
+    if (result.warning !== "") call.warnings.add(result.warning);
+    return writtenAnswer(ResponseSchema, call, async (format) =>
+      format === "binary" ? result.response : frontend.merger.stacktracesJson(result.response, call),
+    );
+  };
+}
+
+function inProgress(requestId: string): Response {
+  return { async: { requestId, status: AsyncQueryStatus.IN_PROGRESS } };
+}

@@ -8,9 +8,11 @@ import { render } from "preact";
 import { startRouter } from "./address/router.ts";
 import { App } from "./app/app.tsx";
 import { startTheme } from "./browser/theme.ts";
+import { acceptDroppedFiles } from "./file/open-file.ts";
 import { advanceNowBetweenViews } from "./time/use-time-range.ts";
 
 startTheme();
 startRouter();
 advanceNowBetweenViews();
+acceptDroppedFiles();
 render(<App />, document.body);

@@ -30,7 +30,8 @@ it("a checkout is rebuilt only after an edit, and recovers from a syntax error",
     writeFileSync(main, code);
     utimesSync(main, timeSeconds, timeSeconds);
   };
-  mkdirSync(join(dir, "src"));
+  mkdirSync(join(dir, "src", "local-profile"), { recursive: true });
+  writeFileSync(join(dir, "src", "local-profile", "worker.ts"), "");
   const loader = new BundleLoader(dir);
 
   edit("alert(1)", 1);

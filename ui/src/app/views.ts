@@ -1,6 +1,8 @@
 import type { ComponentType } from "preact";
 
 import type { View } from "../address/address.ts";
+import { CompareView } from "../compare/compare-view.tsx";
+import { FileView } from "../file/file-view.tsx";
 import { ServiceView } from "../service/service-view.tsx";
 import { ServicesView } from "../services/services-view.tsx";
 
@@ -16,9 +18,9 @@ export const VIEWS: Readonly<Record<View, ViewDefinition>> = {
   services: { title: "Services", component: ServicesView, usesTimeRange: true, fillsWindow: false },
   service: { title: "Service", component: ServiceView, usesTimeRange: true, fillsWindow: true },
 
-  compare: { title: "Compare", usesTimeRange: true, fillsWindow: true },
+  compare: { title: "Compare", component: CompareView, usesTimeRange: true, fillsWindow: true },
 
-  file: { title: "Open a file", usesTimeRange: false, fillsWindow: true },
+  file: { title: "Open a file", component: FileView, usesTimeRange: false, fillsWindow: true },
 
   status: { title: "Server", usesTimeRange: false, fillsWindow: false },
 };

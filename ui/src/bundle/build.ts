@@ -12,6 +12,7 @@ export interface Build extends Bundle {
 }
 
 const ENTRY_POINT = "src/main.tsx";
+const WORKER_ENTRY_POINT = "src/local-profile/worker.ts";
 
 const OPTIONS = {
   entryPoints: [ENTRY_POINT],
@@ -37,20 +38,25 @@ const OPTIONS = {
  */
 export async function buildBundle(packageDir: string, mode: "development" | "package"): Promise<Build> {
   try {
+    const options = { ...OPTIONS, absWorkingDir: packageDir, sourcemap: mode === "development" };
+    // The worker is built first, because the page needs the hash in the worker's name.
+    const worker = await build({ ...options, entryPoints: [WORKER_ENTRY_POINT], splitting: false });
+    const workerScript = basename(worker.outputFiles.find(({ path }) => path.endsWith(".js"))!.path);
     const { outputFiles, metafile } = await build({
-      ...OPTIONS,
-      absWorkingDir: packageDir,
-      sourcemap: mode === "development",
+      ...options,
+      define: { WORKER_SCRIPT: JSON.stringify(workerScript) },
     });
     const files = new Map<string, Uint8Array>();
-    for (const { path, contents } of outputFiles) {
+    for (const { path, contents } of [...outputFiles, ...worker.outputFiles]) {
       const name = basename(path);
       files.set(name, contents);
       if (!/\.(?:js|css)$/u.test(name)) continue;
       files.set(`${name}.gz`, await promisify(gzip)(contents, { level: 9 }));
       if (mode === "package") files.set(`${name}.br`, await promisify(brotliCompress)(contents));
     }
-    const inputs = Object.keys(metafile.inputs).map((path) => resolve(packageDir, path));
+    const inputs = Object.keys({ ...metafile.inputs, ...worker.metafile.inputs }).map((path) =>
+      resolve(packageDir, path),
+    );
     return { files, manifest: manifestOf(metafile), inputs };
   } finally {
     // Otherwise, esbuild's child process would stay in memory for as long as the server runs.

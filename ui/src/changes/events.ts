@@ -2,7 +2,7 @@ import type { ChangeEvent } from "@hearth/analysis";
 
 import type { Params } from "../address/address.ts";
 import { formatChange } from "../format/numbers.ts";
-import type { ProfileType } from "../format/profile-types.ts";
+import { typeNoun, type ProfileType } from "../format/profile-types.ts";
 import { formatRange, formatTime } from "../format/times.ts";
 import { equals, formatFilters } from "../selection/filters.ts";
 import type { TimeRange } from "../time/time-range.ts";
@@ -16,7 +16,7 @@ export interface EventText {
 /** Describes an event with the same words and numbers on every screen. */
 export function describeEvent(event: ChangeEvent, type: ProfileType, nowMs: number): EventText {
   const { totalChange, release, after } = event;
-  const subject = type.name.replace(/^[A-Z][a-z]/u, (start) => start.toLowerCase());
+  const subject = typeNoun(type);
   const scope = type.isGauge ? "per instance" : "in total";
   if (event.type === "spike") {
     const period = formatRange({ fromMs: after.startMs, toMs: after.endMs }, nowMs);

@@ -11,6 +11,8 @@ export const CPU_TYPE_ID = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 export interface ProfileType {
   readonly id: string;
   readonly name: string;
+  /** The pprof unit of the sample values, such as `nanoseconds`. */
+  readonly unit: string;
   /** Whether each profile is a snapshot, such as the live heap, instead of covering a period. */
   readonly isGauge: boolean;
   readonly formatTotal: Format;
@@ -56,7 +58,12 @@ export function profileType(id: string): ProfileType {
   const formatShortLevel: Format = (level) =>
     nanos ? formatNumber((level * nanos) / 1e9) : formatTotal(level) + (isGauge ? "" : "/s");
   const formatLevel: Format = (level) => `${formatShortLevel(level)} ${levelUnit}`.trimEnd();
-  return { id, name, isGauge, formatTotal, formatLevel, formatShortLevel, levelUnit };
+  return { id, name, unit, isGauge, formatTotal, formatLevel, formatShortLevel, levelUnit };
+}
+
+/** Returns a type's name as it is written within a sentence, such as "live heap" or "CPU". */
+export function typeNoun({ name }: ProfileType): string {
+  return name.replace(/^[A-Z][a-z]/u, (start) => start.toLowerCase());
 }
 
 /** Returns the format for totals in a pprof unit, such as `bytes`. */

@@ -6,8 +6,12 @@ import { FilterChips } from "../controls/filter-chips.tsx";
 import { Icon } from "../controls/icon.tsx";
 import { ErrorState } from "../controls/pane.tsx";
 import { TypePicker } from "../controls/type-picker.tsx";
+import { ExportMenu, SelectionExports } from "../export/export-menu.tsx";
+import { ALL_ROWS, functionTable } from "../export/tables.ts";
 import { languageOf } from "../format/names.ts";
-import { typeParam } from "../format/profile-types.ts";
+import { profileType, typeParam } from "../format/profile-types.ts";
+import { ProfilePanel } from "../profile/profile-panel.tsx";
+import { serverSource } from "../profile/server-source.ts";
 import { ChangeNotice } from "./change-notice.tsx";
 import { ChartPane } from "./chart-pane.tsx";
 import { InvalidFilters, NoProfiles } from "./empty-states.tsx";
@@ -57,22 +61,41 @@ function ContextBar({ service }: ServiceProps): VNode {
         <Icon name="compare" />
         Compare
       </a>
+      <ExportMenu
+        name={name}
+        hasGraph
+        loadTable={async () =>
+          functionTable(await serverSource(selection).load(ALL_ROWS), profileType(selection.typeId).unit)
+        }
+      >
+        <SelectionExports name={name} selection={selection} />
+      </ExportMenu>
     </div>
   );
 }
 
 function Content({ service }: ServiceProps): VNode {
-  const { rangeTotals } = service;
+  const { selection, rangeTotals, selectionTotals } = service;
   const panes = useAddress().get("panes");
   if (!service.hasValidFilters) return <InvalidFilters />;
   if (rangeTotals.error) return <ErrorState error={rangeTotals.error} onRetry={rangeTotals.retry} />;
   if (rangeTotals.data && !rangeTotals.data.usage && !rangeTotals.isLoading)
     return <NoProfiles service={service} totals={rangeTotals.data} />;
+  const type = profileType(selection.typeId);
+  const level = selectionTotals.data?.profileTypes.find(
+    ({ profileTypeId }) => profileTypeId === type.id,
+  )?.level;
   return (
     <div class="service">
       <div class="fill">
         <ChartPane service={service} />
         <ChangeNotice service={service} />
+        <ProfilePanel
+          source={serverSource(selection)}
+          format={type.formatTotal}
+          gaugeTotal={type.isGauge ? (level ?? NaN) : undefined}
+          hasLabelsTab
+        />
       </div>
       <section class={panes === "labels" ? "labels" : "labels hide-phone"} aria-label="Labels">
         <LabelList service={service} />

@@ -1,7 +1,7 @@
 import type { ChangeReport } from "@hearth/analysis";
 
 import { analysis } from "../api/analysis.ts";
-import { querier } from "../api/client.ts";
+import { fetchLabelSets } from "../api/label-sets.ts";
 import { CPU_TYPE_ID, profileType, sortTypeIds, type ProfileType } from "../format/profile-types.ts";
 import type { TimeRange } from "../time/time-range.ts";
 import {
@@ -75,12 +75,7 @@ async function fetchReport(
   return { ...report, services };
 }
 
-async function fetchServices({ fromMs, toMs }: TimeRange, signal: AbortSignal): Promise<ServiceInfo[]> {
+async function fetchServices(range: TimeRange, signal: AbortSignal): Promise<ServiceInfo[]> {
   const labelNames = ["service_name", "pyroscope_spy", "namespace", "__profile_type__"];
-  const { labelsSet = [] } = await querier("series", { labelNames, start: fromMs, end: toMs - 1 }, signal);
-  return describeServices(
-    labelsSet.map(({ labels = [] }) =>
-      Object.fromEntries(labels.map(({ name = "", value = "" }) => [name, value])),
-    ),
-  );
+  return describeServices(await fetchLabelSets(labelNames, range, signal));
 }

@@ -9,6 +9,8 @@ import { EmptyState, Pane } from "../controls/pane.tsx";
 import { RangeSuggestions } from "../controls/range-suggestions.tsx";
 import { SearchField } from "../controls/search-field.tsx";
 import { TypePicker } from "../controls/type-picker.tsx";
+import { ExportMenu, SelectionExports } from "../export/export-menu.tsx";
+import { serviceTable } from "../export/tables.ts";
 import { typeParam } from "../format/profile-types.ts";
 import { formatDuration } from "../format/times.ts";
 import { FirstProfile } from "../onboarding/first-profile.tsx";
@@ -69,6 +71,9 @@ function Services({ overview }: { readonly overview: LoadedOverview }): VNode {
           typeIds={overview.typeIds}
           onChange={(id) => setParams({ type: typeParam(id) })}
         />
+        <ExportMenu name="services" loadTable={() => serviceTable(rows, type)}>
+          <SelectionExports name="all-services" selection={{ typeId: type.id, selector: "{}", ...range }} />
+        </ExportMenu>
       </div>
       {isActive && <ShareBar overview={overview} search={search} />}
       {rows.length > 0 && <ServiceTable overview={{ ...overview, rows }} />}

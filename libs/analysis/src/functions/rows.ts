@@ -12,7 +12,7 @@ export function topRows<Row>(
   secondary: (row: Row) => number = primary,
 ): Row[] {
   const sorted = rows.toSorted((a, b) => primary(b) - primary(a));
-  if (!maxRows || rows.length <= maxRows) return sorted;
+  if (!maxRows || maxRows < 0 || rows.length <= maxRows) return sorted;
   const half = Math.ceil(maxRows / 2);
   const rest = sorted.slice(half).sort((a, b) => secondary(b) - secondary(a));
   return [...sorted.slice(0, half), ...topRows(rest.slice(0, maxRows - half), 0, primary)];

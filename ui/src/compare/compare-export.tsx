@@ -1,0 +1,34 @@
+import type { VNode } from "preact";
+
+import { ExportMenu, SelectionExports } from "../export/export-menu.tsx";
+import { ALL_ROWS, comparisonTable } from "../export/tables.ts";
+import { profileType } from "../format/profile-types.ts";
+import { comparisonSource } from "../profile/server-source.ts";
+import type { Sides } from "./use-sides.ts";
+
+export function CompareExport({
+  service,
+  sides: { a, b },
+}: {
+  readonly service: string;
+  readonly sides: Sides;
+}): VNode {
+  const { load } = comparisonSource(a.selection, b.selection);
+  const { unit } = profileType(a.selection.typeId);
+  return (
+    <ExportMenu
+      name={`${service}-comparison`}
+      hasGraph
+      loadTable={async () => comparisonTable(await load(ALL_ROWS), unit)}
+    >
+      <div class="side-exports">
+        {[a, b].map(({ key, name, selection }) => (
+          <div key={key} role="group" aria-label={`Side ${name}`}>
+            <b aria-hidden="true">Side {name}</b>
+            <SelectionExports name={`${service}-${key}`} selection={selection} />
+          </div>
+        ))}
+      </div>
+    </ExportMenu>
+  );
+}

@@ -1,0 +1,167 @@
+import type { VNode } from "preact";
+import { useLayoutEffect, useState } from "preact/hooks";
+
+import { linkTo, linkWith, navigate, setParams, useAddress } from "../address/router.ts";
+import { analysis } from "../api/analysis.ts";
+import { useQuery } from "../api/use-query.ts";
+import { FilterChips } from "../controls/filter-chips.tsx";
+import { Icon, IconButton } from "../controls/icon.tsx";
+import { MenuButton, MenuItem } from "../controls/menu.tsx";
+import { EmptyState } from "../controls/pane.tsx";
+import { TimePicker } from "../controls/time-picker.tsx";
+import { TypePicker } from "../controls/type-picker.tsx";
+import { sortTypeIds, typeParam } from "../format/profile-types.ts";
+import { hasFilter } from "../selection/filters.ts";
+import { selectorOf } from "../selection/selection.ts";
+import { useTimeRange } from "../time/use-time-range.ts";
+import { CompareExport } from "./compare-export.tsx";
+import { ComparisonPane } from "./comparison-pane.tsx";
+import { PairList } from "./pair-list.tsx";
+import { releasePair, timePairs, type Pair } from "./pairs.ts";
+import { useEarliestMs, useSides, type Side, type Sides } from "./use-sides.ts";
+import "./compare.css";
+
+interface Choices {
+  readonly pairs: readonly Pair[];
+  readonly typeIds: readonly string[];
+  readonly isLoading: boolean;
+}
+
+export function CompareView(): VNode {
+  const service = useAddress().get("service");
+  return service ? <ServiceComparison key={service} service={service} /> : <PairList />;
+}
+
+function ServiceComparison({ service }: { readonly service: string }): VNode {
+  const { get } = useAddress();
+  const sides = useSides();
+  const choices = useChoices(service, sides);
+  const swapped = ["", "from", "to"].flatMap((suffix) => [
+    [`a${suffix}`, get(`b${suffix}`)],
+    [`b${suffix}`, get(`a${suffix}`)],
+  ]);
+  return (
+    <>
+      <div class="context">
+        <h1 class="cut">
+          <a class="link" href={linkTo("service", { service, type: get("type") })}>
+            {service}
+          </a>
+        </h1>
+        <TypePicker
+          value={sides.a.selection.typeId}
+          typeIds={choices.typeIds}
+          onChange={(id) => setParams({ type: typeParam(id), focus: "", fn: "" })}
+        />
+        <MenuButton
+          label="What to compare"
+          button={
+            <>
+              What to compare
+              <Icon name="chevron" />
+            </>
+          }
+        >
+          {choices.pairs.map(({ label, params }) => (
+            <MenuItem key={label} onSelect={() => setParams(params)}>
+              {label}
+            </MenuItem>
+          ))}
+          <hr />
+          <MenuItem onSelect={() => navigate(linkTo("compare"))}>Another service…</MenuItem>
+        </MenuButton>
+        <span class="grow hide-phone" />
+        <CompareExport service={service} sides={sides} />
+      </div>
+      <div class="sides">
+        <SideControls service={service} side={sides.a} />
+        <IconButton icon="swap" label="Swap A and B" onClick={() => setParams(Object.fromEntries(swapped))} />
+        <SideControls service={service} side={sides.b} />
+      </div>
+      <Content sides={sides} choices={choices} />
+    </>
+  );
+}
+
+function SideControls({ service, side }: { readonly service: string; readonly side: Side }): VNode {
+  const {
+    key,
+    name,
+    rangeText,
+    selection: { fromMs, toMs },
+  } = side;
+  return (
+    <section class={`side ${key}`} aria-label={`Side ${name}`}>
+      <b class={key === "a" ? "less" : "more"}>{name}</b>
+      <FilterChips
+        value={useAddress().get(key)}
+        onChange={(text) => setParams({ [key]: text })}
+        service={service}
+        range={{ fromMs, toMs }}
+      />
+      <TimePicker
+        class="button bare side-time"
+        label={`Time range of ${name}`}
+        value={rangeText}
+        onChange={({ from, to }) => setParams({ [`${key}from`]: from, [`${key}to`]: to })}
+      />
+    </section>
+  );
+}
+
+function Content({
+  sides,
+  choices: { pairs, isLoading },
+}: {
+  readonly sides: Sides;
+  readonly choices: Choices;
+}): VNode {
+  const invalid = [sides.a, sides.b].find(({ problem }) => problem);
+  const areSame = !invalid && JSON.stringify(sides.a.selection) === JSON.stringify(sides.b.selection);
+  // Pick a pair only on arrival. Later, equal sides are just a step in editing them.
+  const [needsPair, setNeedsPair] = useState(areSame);
+  useLayoutEffect(() => {
+    if (!needsPair || isLoading) return;
+    setParams(pairs[0]!.params, { replace: true });
+    setNeedsPair(false);
+  }, [isLoading]);
+  if (needsPair) return <div aria-busy="true" />;
+  if (invalid)
+    return (
+      <EmptyState title={`Side ${invalid.name} cannot be shown`}>
+        <p>{invalid.problem}</p>
+      </EmptyState>
+    );
+  if (!areSame) return <ComparisonPane sides={sides} />;
+  return (
+    <EmptyState title="A and B are the same">
+      <p>Change the filters or the time of one side, or choose a pair:</p>
+      {pairs.map(({ label, params }) => (
+        <a key={label} class="button" href={linkWith(params)}>
+          {label}
+        </a>
+      ))}
+    </EmptyState>
+  );
+}
+
+function useChoices(service: string, { a, b }: Sides): Choices {
+  const page = useTimeRange();
+  const filters = a.filters.filter((filter) => hasFilter(b.filters, filter));
+  const request = {
+    profileTypeId: a.selection.typeId,
+    labelSelector: selectorOf(service, filters),
+    start: page.fromMs,
+    end: page.toMs,
+  };
+  const { data, isLoading } = useQuery(["choices", request], (signal) =>
+    analysis("getLabelTotals", request, signal),
+  );
+  const releases = releasePair(data?.labels ?? [], filters);
+  const periods = timePairs({ filters, range: b.problem ? page : b.selection }, useEarliestMs());
+  return {
+    pairs: releases ? [releases, ...periods] : periods,
+    typeIds: sortTypeIds(data?.profileTypes.map(({ profileTypeId }) => profileTypeId) ?? []),
+    isLoading,
+  };
+}

@@ -1,0 +1,61 @@
+import type { Comparison } from "@hearth/analysis";
+import type { VNode } from "preact";
+import { useMemo } from "preact/hooks";
+
+import { setParams, useAddress } from "../address/router.ts";
+import { formatShare, formatSigned } from "../format/numbers.ts";
+import { ChoiceButtons } from "../profile/choice-buttons.tsx";
+import { FunctionName } from "../profile/function-names.tsx";
+import { VirtualList } from "../profile/virtual-list.tsx";
+import { changeClass } from "./findings.tsx";
+
+/** Lists each function's total on both sides, as shares of A. `scale` is the factor for B. */
+export function ComparedFunctions({
+  listed,
+  scale,
+}: {
+  readonly listed: Comparison;
+  readonly scale: number;
+}): VNode {
+  const { get } = useAddress();
+  const [list, sort] = [get("list", "all"), get("sort", "delta")];
+  const rows = useMemo(() => {
+    const shares = listed.functions
+      .filter(({ owner }) => list !== "own" || owner === "own")
+      .map(({ name, owner, totalA, totalB }) => ({
+        name,
+        owner,
+        a: totalA / listed.a.total,
+        b: (totalB * scale) / listed.a.total,
+      }));
+    return shares.toSorted((x, y) =>
+      sort === "a" || sort === "b" ? y[sort] - x[sort] : Math.abs(y.b - y.a) - Math.abs(x.b - x.a),
+    );
+  }, [listed, scale, list, sort]);
+  return (
+    <section class="functions fill" aria-label="Functions">
+      <div class="function-row list-head">
+        <span class="list-tabs">
+          <ChoiceButtons parameter="list" value={list} labels={{ all: "All code", own: "Your code" }} />
+        </span>
+        <ChoiceButtons parameter="sort" value={sort} labels={{ a: "A", b: "B", delta: "Change" }} />
+      </div>
+      <VirtualList
+        rows={rows}
+        omittedCount={listed.functionCount - listed.functions.length}
+        rowHeightPx={24}
+        functionOf={(row) => row.name}
+        onSelect={(row) => setParams({ fn: row.name, focus: "" })}
+      >
+        {({ a, b, ...row }) => (
+          <>
+            <FunctionName {...row} />
+            <span>{formatShare(a)} </span>
+            <span>{formatShare(b)} </span>
+            <span class={changeClass(b - a)}>{formatSigned(b - a, formatShare)}</span>
+          </>
+        )}
+      </VirtualList>
+    </section>
+  );
+}

@@ -1,0 +1,103 @@
+import type { Comparison, Normalization } from "@hearth/analysis";
+import type { VNode } from "preact";
+import { useRef } from "preact/hooks";
+
+import { setParams, useAddress } from "../address/router.ts";
+import { EmptyState, Pane } from "../controls/pane.tsx";
+import { SearchField } from "../controls/search-field.tsx";
+import { formatShare } from "../format/numbers.ts";
+import { profileType } from "../format/profile-types.ts";
+import { formatRange } from "../format/times.ts";
+import { ChoiceButtons } from "../profile/choice-buttons.tsx";
+import { GraphPane } from "../profile/graph-pane.tsx";
+import { comparisonSource } from "../profile/server-source.ts";
+import { useAnalysis, useSearch, type Analysis } from "../profile/use-analysis.ts";
+import { formatFilters } from "../selection/filters.ts";
+import { useNow } from "../time/use-time-range.ts";
+import { ComparedFunctions } from "./compared-functions.tsx";
+import { Findings } from "./findings.tsx";
+import type { Side, Sides } from "./use-sides.ts";
+
+const NORMALIZATIONS: Record<Normalization, string> = { work: "Same work", rate: "Totals", share: "Shares" };
+
+export function ComparisonPane({ sides }: { readonly sides: Sides }): VNode {
+  const query = useAnalysis(comparisonSource(sides.a.selection, sides.b.selection));
+  // The previous result stays on screen during a reload, and must keep its own sides and units.
+  const shown = useRef(sides);
+  if (!query.isLoading) shown.current = sides;
+  return (
+    <Pane class="fill" query={query}>
+      {(analysis) => {
+        const empty = [shown.current.a, shown.current.b].find(({ key }) => analysis.result[key].total === 0);
+        return empty ? <EmptySide side={empty} /> : <Result analysis={analysis} sides={shown.current} />;
+      }}
+    </Pane>
+  );
+}
+
+function Result({
+  analysis,
+  sides,
+}: {
+  readonly analysis: Analysis<Comparison>;
+  readonly sides: Sides;
+}): VNode {
+  const { a, b, scales } = analysis.result;
+  const type = profileType(sides.a.selection.typeId);
+  const search = useSearch(analysis);
+  const norm = useAddress().get("norm");
+  const normalization = norm === "rate" || norm === "share" ? norm : "work";
+  const scale = scales[normalization];
+  return (
+    <div class="comparison">
+      <div class="comparison-lists fill">
+        <Findings analysis={analysis} sides={sides} type={type} normalization={normalization} />
+        <Pane class="fill hide-phone" query={{ ...search, data: search.data ?? analysis.result }}>
+          {(listed) => <ComparedFunctions listed={listed} scale={scale} />}
+        </Pane>
+      </div>
+      <div class="fill">
+        <div class="tools">
+          <SearchField label="Find a function">
+            {search.data && describeMatches(search.data, scale)}
+          </SearchField>
+          <span class="diff-legend quiet hide-medium">
+            less <i /> more in B
+          </span>
+          <span class="grow hide-phone" />
+          <div class="seg" role="group" aria-label="How B is scaled">
+            <ChoiceButtons parameter="norm" value={normalization} labels={NORMALIZATIONS} />
+          </div>
+        </div>
+        <GraphPane
+          analysis={analysis}
+          scale={scale}
+          rootLabel={`All  A ${type.formatLevel(a.level)}, B ${type.formatLevel(b.level)}`}
+          format={(value) => type.formatLevel((value / a.total) * a.level)}
+        />
+      </div>
+    </div>
+  );
+}
+
+function describeMatches({ a, b }: Comparison, scale: number): string {
+  if (a.matched + b.matched === 0) return "No matches";
+  return `${formatShare(a.matched / a.total)} to ${formatShare((b.matched * scale) / a.total)}`;
+}
+
+function EmptySide({ side: { key, name, filters, selection } }: { readonly side: Side }): VNode {
+  const period = formatRange(selection, useNow());
+  return (
+    <EmptyState title={`${name} has no profiles`}>
+      <p>
+        {filters.length > 0 ? `Nothing matches ${formatFilters(filters)}` : "There is no data to compare"}{" "}
+        from {period}. Choose another time for {name} above.
+      </p>
+      {filters.length > 0 && (
+        <button class="button" onClick={() => setParams({ [key]: "" })}>
+          Remove the filters of {name}
+        </button>
+      )}
+    </EmptyState>
+  );
+}

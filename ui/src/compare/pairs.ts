@@ -1,0 +1,76 @@
+import { VERSION_LABELS, type LabelTotals } from "@hearth/analysis";
+
+import type { Params } from "../address/address.ts";
+import { shortVersion } from "../changes/events.ts";
+import { compareNames } from "../format/names.ts";
+import { formatDuration } from "../format/times.ts";
+import { addFilter, equals, formatFilters, type Filter } from "../selection/filters.ts";
+import type { TimeRange } from "../time/time-range.ts";
+
+/** A ready-made choice of sides A and B. */
+export interface Pair {
+  readonly label: string;
+  readonly params: Params;
+}
+
+export interface PairContext {
+  /** The filters that both sides keep. */
+  readonly filters: readonly Filter[];
+  readonly range: TimeRange;
+}
+
+const DAY_MS = 86_400_000;
+/** Releases that first appear this close together are ordered by name, not by time. */
+const SAME_START_MS = 5 * 60_000;
+
+/** Pairs the two newest releases, if at least two ran. */
+export function releasePair(labels: readonly LabelTotals[], filters: readonly Filter[]): Pair | undefined {
+  for (const name of VERSION_LABELS) {
+    const [newer, older] = (labels.find((label) => label.name === name)?.values ?? [])
+      .filter(({ value }) => value !== "")
+      .toSorted(
+        (x, y) => Math.trunc((y.firstMs - x.firstMs) / SAME_START_MS) || compareNames(y.value, x.value),
+      );
+    if (!newer || !older) continue;
+    const [a, b] = [older, newer].map(({ value }) => formatFilters(addFilter(filters, equals(name, value))));
+    return {
+      label: `${shortVersion(older.value)} with ${shortVersion(newer.value)}`,
+      params: { a, b, afrom: "", ato: "", bfrom: "", bto: "" },
+    };
+  }
+  return undefined;
+}
+
+/**
+ * Pairs the range with earlier periods, or else its second half with its first.
+ *
+ * @param earliestMs - the oldest time that has profiles and may be queried.
+ */
+export function timePairs({ filters, range: { fromMs, toMs } }: PairContext, earliestMs: number): Pair[] {
+  const both = { a: formatFilters(filters), b: formatFilters(filters) };
+  const lengthMs = toMs - fromMs;
+  const earlier = (
+    [
+      [`the ${formatDuration(lengthMs)} before`, lengthMs],
+      ["the day before", DAY_MS],
+      ["the week before", 7 * DAY_MS],
+    ] as const
+  )
+    .filter(
+      ([, shiftMs], index) =>
+        (index === 0 || shiftMs > lengthMs) && toMs - shiftMs - lengthMs / 2 >= earliestMs,
+    )
+    .map(([period, shiftMs]) => ({
+      label: `This period with ${period}`,
+      params: { ...both, afrom: fromMs - shiftMs, ato: toMs - shiftMs, bfrom: fromMs, bto: toMs },
+    }));
+  if (earlier.length > 0) return earlier;
+  const afrom = earliestMs > fromMs && earliestMs < toMs ? earliestMs : fromMs;
+  const middleMs = Math.round((afrom + toMs) / 2);
+  return [
+    {
+      label: "The two halves of this period",
+      params: { ...both, afrom, ato: middleMs, bfrom: middleMs, bto: toMs },
+    },
+  ];
+}

@@ -1,0 +1,54 @@
+import { useAddress } from "../address/router.ts";
+import { useConfig } from "../api/config.ts";
+import { useProfileStats } from "../api/profile-stats.ts";
+import { CPU_TYPE_ID } from "../format/profile-types.ts";
+import { parseFilters, type Filter } from "../selection/filters.ts";
+import { selectorOf, type Selection } from "../selection/selection.ts";
+import { rangeProblem, resolveRange, type RangeText } from "../time/time-range.ts";
+import { useNow, useRangeText } from "../time/use-time-range.ts";
+
+export interface Side {
+  /** The side's URL parameter, which is also the prefix of its time parameters. */
+  readonly key: "a" | "b";
+  readonly name: string;
+  readonly filters: readonly Filter[];
+  readonly rangeText: RangeText;
+  readonly selection: Selection;
+  /** Explains why the side cannot be queried. */
+  readonly problem: string | undefined;
+}
+
+export interface Sides {
+  readonly a: Side;
+  readonly b: Side;
+}
+
+export function useSides(): Sides {
+  const { get } = useAddress();
+  const page = useRangeText();
+  const nowMs = useNow();
+  // The server trims ranges that start too far back.
+  const limits = { ...useConfig(), maxQueryLookbackMs: 0 };
+  const sideOf = (key: Side["key"]): Side => {
+    const { filters, error } = parseFilters(get(key));
+    const rangeText = { from: get(`${key}from`, page.from), to: get(`${key}to`, page.to) };
+    return {
+      key,
+      name: key.toUpperCase(),
+      filters,
+      rangeText,
+      selection: {
+        typeId: get("type", CPU_TYPE_ID),
+        selector: selectorOf(get("service"), filters),
+        ...resolveRange(rangeText, nowMs),
+      },
+      problem: error ? "The filters have a syntax error." : rangeProblem(rangeText, nowMs, limits)?.message,
+    };
+  };
+  return { a: sideOf("a"), b: sideOf("b") };
+}
+
+/** Returns the oldest time that has profiles and may be queried. */
+export function useEarliestMs(): number {
+  return Math.max(useProfileStats()?.oldestMs ?? 0, useNow() - (useConfig().maxQueryLookbackMs || Infinity));
+}

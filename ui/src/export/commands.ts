@@ -1,0 +1,40 @@
+import { selectionFields, type Selection } from "../selection/selection.ts";
+
+export interface Target {
+  readonly url: string;
+  /** The tenant to send, or an empty string if the server or a proxy decides. */
+  readonly tenant: string;
+}
+
+/** Returns a POSIX shell command that prints the selection's flame graph as JSON. */
+export function curlCommand(selection: Selection, { url, tenant }: Target): string {
+  return command([
+    `curl ${quote(`${url}/querier.v1.QuerierService/SelectMergeStacktraces`)}`,
+    tenant && `-H ${quote(`X-Scope-OrgID: ${tenant}`)}`,
+    "-H 'Content-Type: application/json'",
+    `-d ${quote(JSON.stringify(selectionFields(selection)))}`,
+  ]);
+}
+
+/** Returns a POSIX shell command that saves the selection as a pprof file. */
+export function profilecliCommand(
+  { typeId, selector, fromMs, toMs }: Selection,
+  { url, tenant }: Target,
+): string {
+  return command([
+    `profilecli query profile --url=${quote(url)}`,
+    tenant && `--tenant-id=${quote(tenant)}`,
+    `--profile-type=${quote(typeId)}`,
+    `--query=${quote(selector)}`,
+    `--from=${new Date(fromMs).toISOString()} --to=${new Date(toMs - 1).toISOString()}`,
+    "--output=pprof=profile.pb.gz",
+  ]);
+}
+
+function command(lines: readonly string[]): string {
+  return lines.filter(Boolean).join(" \\\n  ");
+}
+
+function quote(text: string): string {
+  return `'${text.replaceAll("'", String.raw`'\''`)}'`;
+}

@@ -1,0 +1,14 @@
+export type Table = readonly (readonly (string | number | undefined)[])[];
+
+/** Encodes a table according to RFC 4180. */
+export function toCsv(table: Table): string {
+  return table
+    .map((row) => `${row.map((cell) => (typeof cell === "string" ? textCell(cell) : cell)).join(",")}\r\n`)
+    .join("");
+}
+
+function textCell(text: string): string {
+  // Senders choose the names in a profile, and a spreadsheet would run these as formulas.
+  const safe = /^[=+\-@\t\r]/u.test(text) ? `'${text}` : text;
+  return /[",;\r\n]/u.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
+}

@@ -1,0 +1,82 @@
+import type { ComponentChildren, VNode } from "preact";
+
+import { chosenTenant, serverUrl } from "../api/http.ts";
+import { Icon } from "../controls/icon.tsx";
+import { MenuButton, MenuItem } from "../controls/menu.tsx";
+import { copyText } from "../controls/toast.tsx";
+import { CPU_TYPE_ID } from "../format/profile-types.ts";
+import type { OutputFormat } from "../local-profile/write-profile.ts";
+import type { Selection } from "../selection/selection.ts";
+import { curlCommand, profilecliCommand } from "./commands.ts";
+import { toCsv, type Table } from "./csv.ts";
+import type { SelectionFormat } from "./fetch-profile.ts";
+import { saveFile } from "./save-file.ts";
+
+interface Named {
+  /** The name of the exported files, without an extension. */
+  readonly name: string;
+}
+
+export interface ExportMenuProps extends Named {
+  readonly loadTable: () => Promise<Table> | Table;
+  readonly hasGraph?: boolean;
+  /** The items that export the profile itself. */
+  readonly children: ComponentChildren;
+}
+
+export function ExportMenu({ name, loadTable, hasGraph, children }: ExportMenuProps): VNode {
+  return (
+    <MenuButton
+      label="Export"
+      button={
+        <>
+          <Icon name="save" />
+          <span class="hide-phone">Export</span>
+        </>
+      }
+    >
+      {download("Table as CSV", `${name}.csv`, async () => new Blob([toCsv(await loadTable())]))}
+      {hasGraph && download("Flame graph as PNG", `${name}.png`, () => drawImage("png"))}
+      {hasGraph && download("Flame graph as SVG", `${name}.svg`, () => drawImage("svg"))}
+      <hr />
+      {children}
+    </MenuButton>
+  );
+}
+
+/** The formats that stored profiles and local files have in common. */
+export function StackExports({
+  name,
+  write,
+}: Named & { readonly write: (format: OutputFormat) => Promise<Blob> }): VNode {
+  return (
+    <>
+      {download("pprof", `${name}.pb.gz`, () => write("pprof"))}
+      {download("Collapsed stacks", `${name}.folded`, () => write("collapsed"))}
+      {download("speedscope", `${name}.speedscope.json`, () => write("speedscope"))}
+    </>
+  );
+}
+
+export function SelectionExports({ name, selection }: Named & { readonly selection: Selection }): VNode {
+  const write = async (format: SelectionFormat): Promise<Blob> =>
+    (await import("./fetch-profile.ts")).fetchProfile(selection, format);
+  const target = { url: serverUrl(), tenant: chosenTenant.value };
+  return (
+    <>
+      <StackExports name={name} write={write} />
+      {download("Call graph as DOT", `${name}.dot`, () => write("dot"))}
+      {selection.typeId === CPU_TYPE_ID && download("Go PGO", "default.pgo", () => write("pgo"))}
+      <MenuItem onSelect={() => copyText(curlCommand(selection, target))}>Copy as curl</MenuItem>
+      <MenuItem onSelect={() => copyText(profilecliCommand(selection, target))}>Copy as profilecli</MenuItem>
+    </>
+  );
+}
+
+function download(label: string, fileName: string, create: () => Promise<Blob>): VNode {
+  return <MenuItem onSelect={() => void saveFile(fileName, create)}>{label}</MenuItem>;
+}
+
+async function drawImage(format: "png" | "svg"): Promise<Blob> {
+  return (await import("../flame/image.ts")).flameGraphImage(format);
+}

@@ -1,0 +1,59 @@
+import { WireWriter } from "@hearth/protobuf-wire";
+
+import { querier } from "../api/client.ts";
+import { request } from "../api/http.ts";
+import { ProfileWorker } from "../local-profile/profile-worker.ts";
+import type { OutputFormat } from "../local-profile/write-profile.ts";
+import { selectionFields, type Selection } from "../selection/selection.ts";
+
+export type SelectionFormat = OutputFormat | "dot" | "pgo";
+
+/** The number of frames per stack that `profilecli query go-pgo` keeps by default. */
+const PGO_FRAMES = 5;
+
+/**
+ * Fetches a selection as a file. Only DOT leaves out small functions, and says so in its legend.
+ */
+export async function fetchProfile(selection: Selection, format: SelectionFormat): Promise<Blob> {
+  if (format === "dot") {
+    const { dot } = await querier("selectMergeStacktraces", {
+      ...selectionFields(selection),
+      format: "PROFILE_FORMAT_DOT",
+    });
+    if (!dot) throw new Error("There are no samples.");
+    return new Blob([dot]);
+  }
+  const response = await request("querier.v1.QuerierService/SelectMergeProfile", {
+    method: "POST",
+    headers: { "Content-Type": "application/proto" },
+    body: encodeRequest(selection, format),
+  });
+  const pprof = await response.blob();
+  if (format === "pprof" || format === "pgo") return pprof;
+  const worker = new ProfileWorker();
+  try {
+    await worker.run("open", pprof, "pprof");
+    return await worker.run("write", 0, format);
+  } finally {
+    worker.stop();
+  }
+}
+
+/** Encodes a `SelectMergeProfileRequest`. Only a binary request gets a pprof file in response. */
+function encodeRequest(selection: Selection, format: SelectionFormat): Uint8Array<ArrayBuffer> {
+  const { profileTypeID, labelSelector, start, end } = selectionFields(selection);
+  const out = new WireWriter();
+  out.bytes(1, new TextEncoder().encode(profileTypeID));
+  out.bytes(2, new TextEncoder().encode(labelSelector));
+  out.number(3, start);
+  out.number(4, end);
+  if (format === "pgo") {
+    const stackTraceSelector = out.begin(6);
+    const goPgo = out.begin(2);
+    out.number(1, PGO_FRAMES);
+    out.number(2, 1); // aggregate_callees
+    out.end(goPgo);
+    out.end(stackTraceSelector);
+  }
+  return out.finish();
+}

@@ -1,0 +1,38 @@
+import type { Comparison, ProfileAnalysis, ServiceChanges } from "@hearth/analysis";
+
+import type { ProfileType } from "../format/profile-types.ts";
+import type { Table } from "./csv.ts";
+
+/** The analysis options that return every function. */
+export const ALL_ROWS = { maxRows: -1, omitGraph: true };
+
+export function functionTable({ functions }: ProfileAnalysis, unit: string): Table {
+  return [
+    ["function", "owner", "self", "total", "unit"],
+    ...functions.map(({ name, owner, self, total }) => [name, owner, self, total, unit]),
+  ];
+}
+
+export function comparisonTable({ functions }: Comparison, unit: string): Table {
+  return [
+    ["function", "owner", "self_a", "self_b", "total_a", "total_b", "unit", "same_work_change"],
+    ...functions.map((row) => [
+      row.name,
+      row.owner,
+      row.selfA,
+      row.selfB,
+      row.totalA,
+      row.totalB,
+      unit,
+      row.sameWorkChange,
+    ]),
+  ];
+}
+
+export function serviceTable(rows: readonly ServiceChanges[], { unit, isGauge }: ProfileType): Table {
+  const levelUnit = `${unit} per ${isGauge ? "instance" : "second"}`;
+  return [
+    ["service", "level", "previous_level", "unit", "change"],
+    ...rows.map((row) => [row.serviceName, row.level, row.previousLevel, levelUnit, row.periodChange]),
+  ];
+}

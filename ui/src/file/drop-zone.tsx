@@ -1,0 +1,78 @@
+import type { VNode } from "preact";
+import { useRef } from "preact/hooks";
+
+import { useStore } from "../browser/store.ts";
+import { Icon } from "../controls/icon.tsx";
+import { MenuButton, MenuItem } from "../controls/menu.tsx";
+import { isDraggingFile, openFile, type OpenFile } from "./open-file.ts";
+
+const INVITATION =
+  "pprof, JFR, collapsed stacks, speedscope, perf script, gperftools, .cpuprofile or .heapprofile, gzipped or not. The file stays in this browser.";
+
+/** The formats that cannot be recognized by their content. */
+const UNDETECTABLE = [
+  ["lines", "Stacks without counts"],
+  ["tree", "Pyroscope tree"],
+  ["trie", "Pyroscope trie"],
+] as const;
+
+/** Asks for a file, and shows the state of a file that is being read or is unreadable. */
+export function DropZone({ opened }: { readonly opened: OpenFile | undefined }): VNode {
+  const hasFailed = opened?.problem !== undefined;
+  const status =
+    opened && (hasFailed ? `${opened.file.name} could not be read` : `Reading ${opened.file.name}…`);
+  return (
+    <div class={useStore(isDraggingFile) ? "drop-zone over" : "drop-zone"} aria-busy={opened && !hasFailed}>
+      <Icon name="file" />
+      <div role="status">
+        <h1>{status ?? "Drop a profile here"}</h1>
+        <p>{opened?.problem ?? INVITATION}</p>
+      </div>
+      <div class="drop-actions">
+        <FileButton class="button main" label="Choose a file" />
+        {hasFailed && (
+          <MenuButton
+            label="Read as another format"
+            button={
+              <>
+                Read as
+                <Icon name="chevron" />
+              </>
+            }
+          >
+            {UNDETECTABLE.map(([format, label]) => (
+              <MenuItem key={format} onSelect={() => void openFile(opened.file, format)}>
+                {label}
+              </MenuItem>
+            ))}
+          </MenuButton>
+        )}
+      </div>
+    </div>
+  );
+}
+
+export function FileButton({
+  class: className,
+  label,
+}: {
+  readonly class: string;
+  readonly label: string;
+}): VNode {
+  const input = useRef<HTMLInputElement>(null);
+  return (
+    <>
+      <button class={className} onClick={() => input.current?.click()}>
+        {label}
+      </button>
+      <input ref={input} type="file" hidden onChange={(event) => openChosen(event.currentTarget)} />
+    </>
+  );
+}
+
+function openChosen(input: HTMLInputElement): void {
+  const file = input.files?.[0];
+  if (file) void openFile(file);
+  // Otherwise, choosing the same file again would not trigger a change.
+  input.value = "";
+}

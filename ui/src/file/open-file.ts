@@ -1,0 +1,49 @@
+import { currentAddress, linkTo, navigate } from "../address/router.ts";
+import { Store } from "../browser/store.ts";
+import { ProfileWorker, type TaskResult } from "../local-profile/profile-worker.ts";
+import type { FileFormat } from "../local-profile/read-file.ts";
+
+/** A file is still being read if it has neither content nor a problem. */
+export interface OpenFile {
+  readonly id: number;
+  readonly file: File;
+  readonly worker: ProfileWorker;
+  readonly content?: TaskResult<"open">;
+  readonly problem?: string;
+}
+
+/** The file stays open while the user visits other views. */
+export const currentFile = new Store<OpenFile | undefined>(undefined);
+export const isDraggingFile = new Store(false);
+
+/** Replaces the current file, and switches to the File view. */
+export async function openFile(file: File, format?: FileFormat): Promise<void> {
+  const previous = currentFile.value;
+  const opening = { id: (previous?.id ?? 0) + 1, file, worker: new ProfileWorker() };
+  previous?.worker.stop();
+  currentFile.set(opening);
+  // After a reload, keep the URL, so that choosing the same file again restores the screen.
+  if (previous || currentAddress.value.view !== "file") navigate(linkTo("file"));
+  const outcome = await opening.worker.run("open", file, format).then(
+    (content) => ({ content }),
+    (error: unknown) => ({ problem: (error as Error).message }),
+  );
+  if (currentFile.value === opening) currentFile.set({ ...opening, ...outcome });
+}
+
+/** Lets the user drop a file anywhere, in any view. */
+export function acceptDroppedFiles(): void {
+  addEventListener("dragover", (event) => {
+    if (!event.dataTransfer?.types.includes("Files")) return;
+    event.preventDefault();
+    isDraggingFile.set(true);
+  });
+  addEventListener("dragleave", () => isDraggingFile.set(false));
+  addEventListener("drop", (event) => {
+    isDraggingFile.set(false);
+    const file = event.dataTransfer?.files[0];
+    if (!file) return;
+    event.preventDefault();
+    void openFile(file);
+  });
+}

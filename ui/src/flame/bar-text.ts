@@ -1,0 +1,35 @@
+/** Returns the width of a text in pixels. */
+export type Measure = (text: string) => number;
+
+const MIN_PREFIX_LENGTH = 3;
+
+/**
+ * Returns the first of `forms` that fits. If none does, returns the beginning of the last form, or
+ * nothing when that beginning would be too short to read.
+ */
+export function fitText(forms: readonly string[], roomPx: number, measure: Measure): string {
+  const whole = forms.find((form) => measure(form) <= roomPx);
+  if (whole !== undefined) return whole;
+  let prefix = "";
+  let usedPx = measure("…");
+  for (const character of forms.at(-1) ?? "") {
+    usedPx += measure(character);
+    if (usedPx > roomPx) break;
+    prefix += character;
+  }
+  return prefix.length < MIN_PREFIX_LENGTH ? "" : `${prefix}…`;
+}
+
+/** Returns the texts for a folded chain, from the longest to the shortest. */
+export function chainForms(
+  ends: { first: readonly string[]; last: readonly string[] },
+  length: number,
+): string[] {
+  const [first, last] = [ends.first, ends.last].map((forms) => forms.at(forms.length > 2 ? 2 : -1));
+  return [
+    `${first}  ··· ${length - 2} more ···  ${last}`,
+    `${first} ··· ${last}`,
+    `${first} ··· ${length - 1} more`,
+    `${ends.first.at(-1)} ···`,
+  ];
+}

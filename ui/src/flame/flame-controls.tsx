@@ -1,0 +1,201 @@
+import type { VNode } from "preact";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+
+import { Menu, MenuItem } from "../controls/menu.tsx";
+import type { Point } from "../controls/placement.ts";
+import { copyText } from "../controls/toast.tsx";
+import { Tooltip } from "../controls/tooltip.tsx";
+import type { Format } from "../format/numbers.ts";
+import { FrameDetails, spokenDetails } from "./frame-details.tsx";
+import { type FrameTree, nameOf, ROOT } from "./frame-tree.ts";
+import { barAt, barHasName, barOf, type Direction, neighborOf, paintedWidth } from "./layout.ts";
+import { pointedInGraph } from "./pointed-function.ts";
+import { barTopPx, isOtherBar, lineOf, type Scene } from "./scene.ts";
+import { useLongPress } from "./use-long-press.ts";
+
+const MAX_OUTLINES = 100;
+
+export interface FrameActions {
+  readonly onFocus: (frame: number) => void;
+  readonly onShowCallers: (name: string) => void;
+  readonly onFind: (name: string) => void;
+}
+
+interface FlameControlsProps extends FrameActions {
+  readonly title: string;
+  readonly scene: Scene;
+  readonly format: Format;
+  /** Called for a click or Enter. */
+  readonly onActivate: (bar: number) => void;
+}
+
+interface BarAtPoint extends Point {
+  readonly bar: number;
+}
+
+/** A layer over the canvas that handles input. Its outlines move without repainting the canvas. */
+export function FlameControls(props: FlameControlsProps): VNode {
+  const { scene, format } = props;
+  const ref = useRef<HTMLDivElement>(null);
+  const [pointed, setPointed] = useBarState(scene);
+  const [menu, setMenu] = useBarState(scene);
+  const { cursor, onKeyDown } = useCursor(props);
+  const outlines = useMemo(() => pointed && outlinesFor(scene, pointed.bar), [scene, pointed?.bar]);
+  const pointedName = pointed && functionOf(scene, pointed.bar);
+  useLayoutEffect(() => {
+    pointedInGraph.set(pointedName);
+    return () => pointedInGraph.set(undefined);
+  }, [pointedName]);
+
+  const locate = ({ clientX: x, clientY: y }: MouseEvent): BarAtPoint | undefined => {
+    const { left, top } = ref.current!.getBoundingClientRect();
+    const bar = barAt(scene.layout, {
+      xPx: x - left,
+      row: lineOf(scene, Math.floor((y - top) / scene.rowHeightPx)),
+    });
+    return bar === undefined ? undefined : { bar, x, y };
+  };
+  const openMenu = (event: MouseEvent): void => {
+    // The menu key reports no button, and a position in the middle of the element.
+    const isKey = event.button < 0 && (event as PointerEvent).pointerType !== "touch";
+    const target = isKey ? { bar: cursor, x: event.clientX, y: event.clientY } : locate(event);
+    if (!target || functionOf(scene, target.bar) === undefined) return;
+    event.preventDefault();
+    setMenu(target);
+  };
+  const onClick = (event: MouseEvent): void => {
+    const target = locate(event);
+    if (target) props.onActivate(target.bar);
+  };
+  return (
+    <>
+      <div
+        ref={ref}
+        class={pointed ? "flame-controls pointing" : "flame-controls"}
+        role="application"
+        aria-label={props.title}
+        aria-description="Arrow keys move between frames, and Enter zooms in. The function list has the same numbers."
+        tabIndex={0}
+        onPointerMove={(event) => setPointed(event.pointerType === "touch" ? undefined : locate(event))}
+        onPointerLeave={() => setPointed(undefined)}
+        onClick={onClick}
+        onContextMenu={openMenu}
+        onKeyDown={onKeyDown}
+        {...useLongPress(openMenu)}
+      >
+        <Cursor scene={scene} bar={cursor} />
+        {outlines}
+        <p class="sr" aria-live="polite">
+          {spokenDetails({ scene, bar: cursor, format })}
+        </p>
+      </div>
+      {menu && <FrameMenu {...props} target={menu} onClose={() => setMenu(undefined)} />}
+      {!menu && pointed && pointed.bar !== ROOT && (
+        <Tooltip at={pointed}>
+          <FrameDetails scene={scene} bar={pointed.bar} format={format} />
+        </Tooltip>
+      )}
+    </>
+  );
+}
+
+/** Remembers a bar until the layout changes, because a new layout numbers its bars differently. */
+function useBarState({ layout }: Scene): [BarAtPoint | undefined, (target: BarAtPoint | undefined) => void] {
+  const [state, setState] = useState({ layout, target: undefined as BarAtPoint | undefined });
+  return [state.layout === layout ? state.target : undefined, (target) => setState({ layout, target })];
+}
+
+/** Tracks the bar that the keys act on. The cursor returns to the focused bar after each zoom. */
+function useCursor({ scene, ...actions }: FlameControlsProps): {
+  cursor: number;
+  onKeyDown: (event: KeyboardEvent) => void;
+} {
+  const { layout, growsUp } = scene;
+  const { tree, first, focusBar } = layout;
+  const focus = first[focusBar]!;
+  const [moved, setMoved] = useState<{ tree: FrameTree; focus: number; frame: number } | undefined>(
+    undefined,
+  );
+  const bar =
+    (moved?.tree === tree && moved.focus === focus ? barOf(layout, moved.frame) : undefined) ?? focusBar;
+  const cursor = growsUp && bar === ROOT ? neighborOf(layout, bar, "child") : bar;
+  const name = functionOf(scene, cursor);
+  const move = (direction: Direction) => () =>
+    setMoved({ tree, focus, frame: first[neighborOf(layout, cursor, direction)]! });
+  const keys: Record<string, (() => void) | undefined> = {
+    ArrowDown: move(growsUp ? "parent" : "child"),
+    ArrowUp: move(growsUp ? "child" : "parent"),
+    ArrowLeft: move("left"),
+    ArrowRight: move("right"),
+    Enter: () => actions.onActivate(cursor),
+    Escape: () => actions.onFocus(ROOT),
+    ...(name !== undefined && { s: () => actions.onShowCallers(name), c: () => copyName(name) }),
+  };
+  const onKeyDown = (event: KeyboardEvent): void => {
+    const action = keys[event.key];
+    if (!action || event.ctrlKey || event.metaKey || event.altKey) return;
+    event.preventDefault();
+    action();
+  };
+  return { cursor, onKeyDown };
+}
+
+function Cursor({ scene, bar }: { scene: Scene; bar: number }): VNode {
+  const ref = useRef<HTMLElement>(null);
+  // The cursor is displayed only while the graph has the keyboard focus. Otherwise nothing scrolls.
+  useLayoutEffect(() => void ref.current?.scrollIntoView({ block: "nearest" }), [bar]);
+  return <i ref={ref} class="flame-cursor" style={boxOf(scene, bar)} />;
+}
+
+function FrameMenu(props: FlameControlsProps & { target: BarAtPoint; onClose: () => void }): VNode {
+  const { scene, target } = props;
+  const frame = scene.layout.first[target.bar]!;
+  const name = nameOf(scene.layout.tree, frame);
+  // Touch screens have no tooltip, so the menu repeats the name and the numbers.
+  return (
+    <Menu anchor={target} label="Frame" onClose={props.onClose}>
+      <p class="frame-summary quiet">{spokenDetails({ ...props, bar: target.bar })}</p>
+      <MenuItem hint={<kbd>Enter</kbd>} onSelect={() => props.onFocus(frame)}>
+        Zoom in
+      </MenuItem>
+      <MenuItem hint={<kbd>s</kbd>} onSelect={() => props.onShowCallers(name)}>
+        Callers and callees
+      </MenuItem>
+      <MenuItem hint={<kbd>c</kbd>} onSelect={() => copyName(name)}>
+        Copy name
+      </MenuItem>
+      <MenuItem onSelect={() => props.onFind(name)}>Find everywhere</MenuItem>
+    </Menu>
+  );
+}
+
+/** Outlines a bar, and the other bars of the same function that are wide enough to see. */
+function outlinesFor(scene: Scene, pointed: number): VNode[] {
+  const { layout } = scene;
+  const bars = [pointed];
+  const name =
+    functionOf(scene, pointed) === undefined ? undefined : layout.tree.name[layout.first[pointed]!];
+  for (let bar = 1; bar < layout.barCount && bars.length < MAX_OUTLINES; bar++) {
+    if (layout.width[bar]! > 3 && barHasName(layout, bar, (other) => other === name)) bars.push(bar);
+  }
+  return bars.map((bar) => <i style={boxOf(scene, bar)} />);
+}
+
+function boxOf(scene: Scene, bar: number): Record<string, string> {
+  return {
+    left: `${scene.layout.x[bar]}px`,
+    top: `${barTopPx(scene, bar)}px`,
+    width: `${paintedWidth(scene.layout.width[bar]!)}px`,
+    height: `${scene.rowHeightPx - 1}px`,
+  };
+}
+
+function functionOf(scene: Scene, bar: number): string | undefined {
+  return bar === ROOT || isOtherBar(scene, bar)
+    ? undefined
+    : nameOf(scene.layout.tree, scene.layout.first[bar]!);
+}
+
+function copyName(name: string): void {
+  copyText(name, "Copied the function name");
+}

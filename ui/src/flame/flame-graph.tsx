@@ -1,0 +1,59 @@
+import type { VNode } from "preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+
+import { useSize } from "../browser/layout.ts";
+import type { Format } from "../format/numbers.ts";
+import { FlameCanvas } from "./flame-canvas.tsx";
+import { type FrameActions, FlameControls } from "./flame-controls.tsx";
+import { isOther } from "./frame-tree.ts";
+import { barTopPx, sceneHeightPx } from "./scene.ts";
+import { type SceneInputs, useScene } from "./use-scene.ts";
+import "./flame-graph.css";
+
+const TITLES = { profile: "Flame graph", callers: "Callers", callees: "Callees" } as const;
+
+export interface FlameGraphProps extends SceneInputs, FrameActions {
+  readonly format: Format;
+  /** Called for a click on `other`, with the frame whose children were left out. */
+  readonly onLoadMore: (parent: number) => void;
+}
+
+export function FlameGraph(props: FlameGraphProps): VNode {
+  const { tree, focus, onFocus } = props;
+  const scroller = useRef<HTMLDivElement>(null);
+  const size = useSize(scroller);
+  const [scrollTopPx, setScrollTopPx] = useState(0);
+  const [unfolded, setUnfolded] = useState<ReadonlySet<string>>(new Set());
+  const scene = useScene(props, size.width, unfolded);
+
+  useLayoutEffect(() => {
+    // The focused bar is placed so that most of the pane shows its descendants.
+    const top = barTopPx(scene, scene.layout.focusBar) - size.height * (scene.growsUp ? 0.6 : 0.4);
+    scroller.current?.scrollTo({ top });
+  }, [tree.names, focus, size.width > 0]);
+
+  const activate = (bar: number): void => {
+    const frame = scene.layout.first[bar]!;
+    const chain = Array.from(
+      tree.name.subarray(frame, scene.layout.last[bar]! + 1),
+      (name) => tree.names[name]!,
+    );
+    if (chain.length > 1) setUnfolded(new Set([...unfolded, ...chain]));
+    else if (isOther(tree, frame)) props.onLoadMore(tree.parent[frame]!);
+    else onFocus(frame === focus ? tree.parent[frame]! : frame);
+  };
+  return (
+    <div
+      ref={scroller}
+      class={`flame ${props.kind}`}
+      onScroll={(event) => setScrollTopPx(event.currentTarget.scrollTop)}
+    >
+      {size.width > 0 && (
+        <div class="flame-rows" style={{ height: `${sceneHeightPx(scene)}px` }}>
+          <FlameCanvas scene={scene} scrollTopPx={scrollTopPx} heightPx={size.height} />
+          <FlameControls {...props} title={TITLES[props.kind]} scene={scene} onActivate={activate} />
+        </div>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,56 @@
+/**
+ * The URL names the focused frame as `hash~function`, where the hash covers the frame's whole path.
+ * Such an ID stays short and survives new data. If the path is gone, the name still finds a frame.
+ */
+import { type FrameTree, isFunction, isOther, largestOf, nameOf, pathOf, ROOT } from "./frame-tree.ts";
+import { hashText } from "./hash.ts";
+
+/** Returns the ID of a frame. The root has the empty ID. */
+export function focusId(tree: FrameTree, frame: number): string {
+  return frame === ROOT ? "" : pathId(pathOf(tree, frame));
+}
+
+export function focusedName(id: string): string {
+  return id.slice(id.indexOf("~") + 1);
+}
+
+/** Returns the frame with this ID, or else the largest frame of the same function. */
+export function findFocus(tree: FrameTree, id: string): number | undefined {
+  if (id === "") return ROOT;
+  const frames = framesNamed(tree, focusedName(id));
+  return frames.find((frame) => focusId(tree, frame) === id) ?? largestOf(tree, frames);
+}
+
+/** Returns the ID of the frame of `caller` that spends the most in `callee`, or else in itself. */
+export function callFocusId(tree: FrameTree, { caller, callee }: { caller: string; callee: string }): string {
+  const name = caller || callee;
+  const calls = framesNamed(tree, callee).filter((frame) => nameOf(tree, tree.parent[frame]!) === caller);
+  const call = caller === "" ? undefined : largestOf(tree, calls);
+  const frame = call === undefined ? largestOf(tree, framesNamed(tree, name)) : tree.parent[call];
+  return frame === undefined ? `~${name}` : focusId(tree, frame);
+}
+
+/**
+ * Recovers the path behind an ID from the function's tree of callers. This finds frames that were
+ * left out of a truncated graph. Without a matching hash, the result is the largest path.
+ */
+export function pathFromCallers(callers: FrameTree, id: string): string[] | undefined {
+  const pathTo = (frame: number): string[] => [...pathOf(callers, frame).reverse(), focusedName(id)];
+  const selfOf = (frame: number): number => callers.self[frame]! + (callers.baseline?.self[frame] ?? 0);
+  // A stack begins at each caller that has a self value.
+  const starts = [...callers.self.keys()].filter((at) => selfOf(at) > 0 && !isOther(callers, at));
+  const start = starts.find((frame) => pathId(pathTo(frame)) === id) ?? largestOf(callers, starts);
+  return start === undefined ? undefined : pathTo(start);
+}
+
+function pathId(path: readonly string[]): string {
+  return `${hashText(path.join("\n")).toString(36)}~${path.at(-1)}`;
+}
+
+function framesNamed(tree: FrameTree, name: string): number[] {
+  const frames = [];
+  for (let frame = 1; frame < tree.name.length; frame++) {
+    if (isFunction(tree, frame, name)) frames.push(frame);
+  }
+  return frames;
+}

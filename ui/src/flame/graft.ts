@@ -1,0 +1,71 @@
+import { type Graph, OTHER_NAME, type Owner } from "@hearth/analysis";
+
+import { framesAlong, frameTree, type FrameTree, isOther, ROOT } from "./frame-tree.ts";
+
+/**
+ * Replaces the subtree at `path` with the more detailed one from `detail`. If the last frame of the
+ * path was left out of `tree`, its value is taken from the `other` frame that stood for it.
+ *
+ * @returns `tree` itself if the path is missing in `detail`, or its parent is missing in `tree`.
+ */
+export function graft(tree: FrameTree, path: readonly string[], detail: FrameTree): FrameTree {
+  const [host, replaced] = framesAlong(tree, path).slice(path.length - 1);
+  const top = framesAlong(detail, path)[path.length];
+  if (host === undefined || top === undefined) return tree;
+  // The frames in [start, end) are replaced. A new frame goes before `other`, the last child.
+  const lastFrame = tree.end[host]! - 1;
+  const hasOther = isOther(tree, lastFrame) && tree.parent[lastFrame] === host;
+  const start = replaced ?? (hasOther ? lastFrame : lastFrame + 1);
+  const end = replaced === undefined ? start : tree.end[replaced]!;
+  const growth = detail.end[top]! - top - (end - start);
+
+  const graph = new GrowingGraph(tree);
+  for (let frame = ROOT; frame < start; frame++) graph.copy(tree, frame, tree.parent[frame]!);
+  for (let frame = top; frame < detail.end[top]!; frame++) {
+    graph.copy(detail, frame, frame === top ? host : detail.parent[frame]! - top + start);
+  }
+  for (let frame = end; frame < tree.end[ROOT]!; frame++) {
+    const parent = tree.parent[frame]!;
+    graph.copy(tree, frame, parent < start ? parent : parent + growth);
+  }
+  if (replaced === undefined && hasOther) graph.subtract(lastFrame + growth, detail, top);
+  return frameTree(graph);
+}
+
+class GrowingGraph implements Graph {
+  readonly names: string[];
+  readonly owners: Owner[];
+  readonly name: number[] = [];
+  readonly parent: number[] = [];
+  readonly self: number[] = [];
+  readonly selfB: number[] = [];
+  readonly #nameIndexes = new Map<string, number>();
+
+  constructor({ names, owners }: FrameTree) {
+    this.names = names.slice(0, OTHER_NAME + 1);
+    this.owners = owners.slice(0, OTHER_NAME + 1);
+  }
+
+  copy(tree: FrameTree, frame: number, parent: number): void {
+    this.name.push(this.#intern(tree, tree.name[frame]!));
+    this.parent.push(parent);
+    this.self.push((tree.baseline ?? tree).self[frame]!);
+    if (tree.baseline) this.selfB.push(tree.self[frame]!);
+  }
+
+  /** Stops at zero, because `tree` was queried later and may include more profiles. */
+  subtract(node: number, tree: FrameTree, frame: number): void {
+    this.self[node] = Math.max(0, this.self[node]! - (tree.baseline ?? tree).total[frame]!);
+    if (tree.baseline) this.selfB[node] = Math.max(0, this.selfB[node]! - tree.total[frame]!);
+  }
+
+  #intern({ names, owners }: FrameTree, index: number): number {
+    if (index <= OTHER_NAME) return index;
+    const text = names[index]!;
+    if (!this.#nameIndexes.has(text)) {
+      this.#nameIndexes.set(text, this.names.push(text) - 1);
+      this.owners.push(owners[index]!);
+    }
+    return this.#nameIndexes.get(text)!;
+  }
+}

@@ -1,0 +1,37 @@
+import { hexColor } from "./colors.ts";
+import { paint, scratchContext, selectFont } from "./paint.ts";
+import { type Scene, sceneHeightPx } from "./scene.ts";
+import { svgDocument } from "./svg.ts";
+import { visibleScenes } from "./visible-scenes.ts";
+
+/** Browsers refuse much taller canvases, so a very deep graph gets a lower resolution. */
+const MAX_PNG_HEIGHT_PX = 16_000;
+
+/** Draws all rows of the flame graph on the page, with its current focus, search and theme. */
+export async function flameGraphImage(format: "png" | "svg"): Promise<Blob> {
+  const [top, ...rest] = [...visibleScenes].sort((a, b) => Number(b.growsUp) - Number(a.growsUp));
+  if (!top) throw new Error("There is no flame graph on this page to export.");
+  if (format === "png") return png([top, ...rest]);
+  const measure = selectFont(scratchContext({ width: 1, height: 1 }));
+  return new Blob([svgDocument([top, ...rest], measure)], { type: "image/svg+xml" });
+}
+
+async function png(scenes: readonly [Scene, ...Scene[]]): Promise<Blob> {
+  const heightPx = scenes.reduce((sum, scene) => sum + sceneHeightPx(scene), 0);
+  const pixelRatio = Math.min(2, MAX_PNG_HEIGHT_PX / heightPx);
+  const image = scratchContext({
+    width: scenes[0].layout.widthPx * pixelRatio,
+    height: heightPx * pixelRatio,
+  });
+  image.fillStyle = hexColor(scenes[0].palette.paper);
+  image.fillRect(0, 0, image.canvas.width, image.canvas.height);
+  const part = document.createElement("canvas");
+  for (const scene of scenes.filter((candidate) => sceneHeightPx(candidate) > 0)) {
+    paint(part, scene, { firstLine: 0, lineCount: sceneHeightPx(scene) / scene.rowHeightPx, pixelRatio });
+    image.drawImage(part, 0, 0);
+    image.translate(0, part.height);
+  }
+  const blob = await new Promise<Blob | null>((resolve) => image.canvas.toBlob(resolve));
+  if (!blob) throw new Error("The flame graph is too large for a PNG. Export it as SVG instead.");
+  return blob;
+}

@@ -1,0 +1,131 @@
+import { formatChange, formatShare } from "../format/numbers.ts";
+import { chainForms, fitText, type Measure } from "./bar-text.ts";
+import { diffFill, LIGHT, type Palette, type Rgb } from "./colors.ts";
+import { type FrameTree, isOther, ROOT } from "./frame-tree.ts";
+import type { FunctionStyles } from "./function-styles.ts";
+import { barHasName, type Layout } from "./layout.ts";
+
+const MIN_LABELED_PX = 24;
+const PADDING_PX = 5;
+const ROOM_FOR_SHARE_PX = 64;
+const MIN_LABELED_SHARE = 0.02;
+/** Changes below this share of side A stay gray. */
+const MIN_COLORED_CHANGE = 0.01;
+const FADED_OPACITY = 0.28;
+const ANCESTOR_OPACITY = 0.55;
+
+/** Everything that decides how a flame graph looks. The canvas and the exports both draw scenes. */
+export interface Scene {
+  readonly layout: Layout;
+  readonly styles: FunctionStyles;
+  readonly palette: Palette;
+  readonly rowHeightPx: number;
+  /** Callers grow upwards. Their root is not drawn, because the graph of callees starts with it. */
+  readonly growsUp: boolean;
+  readonly rootLabel: string;
+  /** The value that counts as 100%. */
+  readonly whole: number;
+  /** Tells by name index which functions match the search. All others fade. */
+  readonly isMatch: ((nameIndex: number) => boolean) | undefined;
+  /** Tells by name index which function is pointed at in a list. All others fade. */
+  readonly isMarked: ((nameIndex: number) => boolean) | undefined;
+}
+
+export interface Label {
+  readonly text: string;
+  readonly xPx: number;
+  readonly color: Rgb;
+  readonly opacity: number;
+}
+
+export function sceneHeightPx({ layout, growsUp, rowHeightPx }: Scene): number {
+  return (layout.rowCount - Number(growsUp)) * rowHeightPx;
+}
+
+/** Converts a row to its line, counted from the top. The same call converts a line to its row. */
+export function lineOf({ layout, growsUp }: Scene, row: number): number {
+  return growsUp ? layout.rowCount - 1 - row : row;
+}
+
+export function barTopPx(scene: Scene, bar: number): number {
+  return lineOf(scene, scene.layout.row[bar]!) * scene.rowHeightPx;
+}
+
+export function isOtherBar({ layout }: Scene, bar: number): boolean {
+  return isOther(layout.tree, layout.first[bar]!);
+}
+
+export function barFill(scene: Scene, bar: number): Rgb {
+  const { layout, palette } = scene;
+  if (bar === ROOT) return palette.neutral;
+  if (isOtherBar(scene, bar)) return palette.other;
+  if (matchesSearch(scene, bar)) return palette.match;
+  if (layout.tree.baseline) return diffFill(heatOf(layout.tree, layout.first[bar]!), palette);
+  return scene.styles.fill(layout.tree.name[layout.last[bar]!]!);
+}
+
+export function barOpacity(scene: Scene, bar: number): number {
+  if (isFaded(scene, bar)) return FADED_OPACITY;
+  return bar < scene.layout.focusBar && !matchesSearch(scene, bar) ? ANCESTOR_OPACITY : 1;
+}
+
+export function hasLabel({ layout }: Scene, bar: number): boolean {
+  return layout.width[bar]! >= MIN_LABELED_PX;
+}
+
+/** Returns the name of a bar and, if there is room, its share at the right end. */
+export function barLabels(scene: Scene, bar: number, measure: Measure): Label[] {
+  const xPx = scene.layout.x[bar]! + PADDING_PX;
+  const roomPx = scene.layout.width[bar]! - 2 * PADDING_PX;
+  const text = fitText(formsOf(scene, bar), roomPx, measure);
+  if (text === "") return [];
+  const name = { text, xPx, color: textColor(scene, bar), opacity: isFaded(scene, bar) ? 0.55 : 1 };
+  const share = bar !== ROOT && roomPx - measure(text) > ROOM_FOR_SHARE_PX ? shareText(scene, bar) : "";
+  if (share === "") return [name];
+  return [name, { ...name, text: share, xPx: xPx + roomPx - measure(share), opacity: name.opacity * 0.85 }];
+}
+
+/**
+ * Rates the change of a frame from -1 to 1, relative to the frame's own size. An absolute scale
+ * would color every ancestor as strongly as the cause.
+ */
+export function heatOf({ total, baseline }: FrameTree, frame: number): number {
+  if (!baseline) return 0;
+  const change = total[frame]! - baseline.total[frame]!;
+  if (Math.abs(change) <= MIN_COLORED_CHANGE * baseline.total[ROOT]!) return 0;
+  const relative = Math.abs(change) / Math.max(total[frame]!, baseline.total[frame]!);
+  return Math.sign(change) * Math.max(0.12, relative ** 0.8);
+}
+
+function matchesSearch({ layout, isMatch }: Scene, bar: number): boolean {
+  return isMatch !== undefined && bar !== ROOT && barHasName(layout, bar, isMatch);
+}
+
+function isFaded({ layout, isMarked, isMatch }: Scene, bar: number): boolean {
+  const standsOut = isMarked ?? isMatch;
+  return standsOut !== undefined && bar !== ROOT && !barHasName(layout, bar, standsOut);
+}
+
+function textColor(scene: Scene, bar: number): Rgb {
+  if (matchesSearch(scene, bar) && !isFaded(scene, bar)) return LIGHT.ink;
+  return bar < scene.layout.focusBar || isOtherBar(scene, bar) ? scene.palette.quietInk : scene.palette.ink;
+}
+
+function formsOf(scene: Scene, bar: number): readonly string[] {
+  if (bar === ROOT) return [scene.rootLabel];
+  if (isOtherBar(scene, bar)) return ["other"];
+  const { layout, styles } = scene;
+  const [first, last] = [layout.first[bar]!, layout.last[bar]!];
+  const forms = (frame: number): readonly string[] => styles.describe(layout.tree.name[frame]!).forms;
+  return first === last
+    ? forms(first)
+    : chainForms({ first: forms(first), last: forms(last) }, last - first + 1);
+}
+
+function shareText({ layout, whole }: Scene, bar: number): string {
+  const { tree } = layout;
+  const frame = layout.first[bar]!;
+  const share = tree.total[frame]! / whole;
+  if (!tree.baseline) return share > MIN_LABELED_SHARE ? formatShare(share) : "";
+  return heatOf(tree, frame) === 0 ? "" : formatChange(share - tree.baseline.total[frame]! / whole);
+}

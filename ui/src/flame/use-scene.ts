@@ -1,0 +1,64 @@
+import { OTHER_NAME } from "@hearth/analysis";
+import { useLayoutEffect, useMemo } from "preact/hooks";
+
+import { useMediaQuery } from "../browser/layout.ts";
+import { useStore } from "../browser/store.ts";
+import { type FrameTree, nameOf } from "./frame-tree.ts";
+import { FunctionStyles } from "./function-styles.ts";
+import { layOut } from "./layout.ts";
+import { usePalette } from "./owner-swatch.tsx";
+import { pointedInList } from "./pointed-function.ts";
+import type { Scene } from "./scene.ts";
+import { visibleScenes } from "./visible-scenes.ts";
+
+/** A hidden graph has no width, but can still be exported. */
+const HIDDEN_WIDTH_PX = 1200;
+
+export interface SceneInputs extends Pick<Scene, "rootLabel" | "whole"> {
+  readonly tree: FrameTree;
+  readonly kind: "profile" | "callers" | "callees";
+  readonly focus: number;
+  readonly search: string;
+}
+
+/** @param unfolded - the functions whose chains the user has unfolded. */
+export function useScene(inputs: SceneInputs, widthPx: number, unfolded: ReadonlySet<string>): Scene {
+  const { tree, kind, focus, search, rootLabel, whole } = inputs;
+  const palette = usePalette();
+  const rowHeightPx = useMediaQuery("(pointer: coarse)") ? 26 : 20;
+  const marked = useStore(pointedInList);
+  const styles = useMemo(() => new FunctionStyles(tree, palette), [tree.names, palette]);
+  const layout = useMemo(() => {
+    const canFold = (frame: number): boolean =>
+      kind === "profile" && tree.owners[tree.name[frame]!] !== "own" && !unfolded.has(nameOf(tree, frame));
+    return layOut(tree, { widthPx: widthPx || HIDDEN_WIDTH_PX, focus, canFold });
+  }, [tree, kind, focus, widthPx, unfolded]);
+  const isMatch = useMemo(() => searchTest(tree.names, search.toLowerCase()), [tree.names, search]);
+  const scene = useMemo((): Scene => {
+    const isMarked = marked === undefined ? undefined : (name: number) => tree.names[name] === marked;
+    return {
+      layout,
+      styles,
+      palette,
+      rowHeightPx,
+      growsUp: kind === "callers",
+      rootLabel,
+      whole,
+      isMatch,
+      isMarked,
+    };
+  }, [layout, styles, rowHeightPx, rootLabel, whole, isMatch, marked]);
+  useLayoutEffect(() => {
+    visibleScenes.add(scene);
+    return () => void visibleScenes.delete(scene);
+  }, [scene]);
+  return scene;
+}
+
+function searchTest(names: readonly string[], lowercaseText: string): Scene["isMatch"] {
+  if (lowercaseText === "") return undefined;
+  const matches = names.map(
+    (name, index) => index > OTHER_NAME && name.toLowerCase().includes(lowercaseText),
+  );
+  return (nameIndex) => matches[nameIndex]!;
+}

@@ -1,0 +1,82 @@
+import type { CallTree } from "@hearth/analysis";
+import { WireWriter } from "@hearth/protobuf-wire";
+
+import type { LocalProfile } from "./read-file.ts";
+
+const WRITERS = { pprof: writePprof, collapsed: writeCollapsed, speedscope: writeSpeedscope };
+const SPEEDSCOPE_UNITS = new Set(["nanoseconds", "microseconds", "milliseconds", "seconds", "bytes"]);
+const TWO_32 = 2 ** 32;
+
+export type OutputFormat = keyof typeof WRITERS;
+
+/** Encodes all stacks of a profile. The output has no line numbers or labels. */
+export function writeProfile(profile: LocalProfile, format: OutputFormat): Blob {
+  return new Blob(WRITERS[format](profile));
+}
+
+function writeCollapsed({ tree }: LocalProfile): BlobPart[] {
+  // The format cannot escape its separators.
+  const names = tree.names.map((name) => name.replaceAll(";", ":").replaceAll(/[\r\n]/gu, " "));
+  return stacksOf(tree).map(({ stack, value }) => `${stack.map((name) => names[name]).join(";")} ${value}\n`);
+}
+
+function writeSpeedscope({ tree, type, unit }: LocalProfile): BlobPart[] {
+  const stacks = stacksOf(tree);
+  const profile = {
+    type: "sampled",
+    name: type,
+    unit: SPEEDSCOPE_UNITS.has(unit) ? unit : "none",
+    startValue: 0,
+    endValue: stacks.reduce((sum, { value }) => sum + value, 0),
+    samples: stacks.map(({ stack }) => stack),
+    weights: stacks.map(({ value }) => value),
+  };
+  const frames = tree.names.map((name, index) => ({ name, file: tree.files?.[index] || undefined }));
+  const $schema = "https://www.speedscope.app/file-format-schema.json";
+  return [JSON.stringify({ $schema, exporter: "Hearth", shared: { frames }, profiles: [profile] })];
+}
+
+/** A name's index also serves as its string index, function ID and location ID. */
+function writePprof({ tree, type, unit }: LocalProfile): BlobPart[] {
+  const { names, files = names.map(() => "") } = tree;
+  const out = new WireWriter();
+  const nested = (field: number, write: () => void): void => {
+    const start = out.begin(field);
+    write();
+    out.end(start);
+  };
+  const encoder = new TextEncoder();
+  for (const text of [...names, ...files, type, unit]) out.bytes(6, encoder.encode(text)); // string_table
+  nested(1, () => {
+    out.number(1, 2 * names.length); // sample_type.type
+    out.number(2, 2 * names.length + 1); // sample_type.unit
+  });
+  for (let id = 1; id < names.length; id++) {
+    nested(5, () => {
+      out.number(1, id); // function.id
+      out.number(2, id); // function.name
+      out.number(4, names.length + id); // function.filename
+    });
+    nested(4, () => {
+      out.number(1, id); // location.id
+      nested(4, () => out.number(1, id)); // location.line.function_id
+    });
+  }
+  for (const { stack, value } of stacksOf(tree)) {
+    nested(2, () => {
+      for (const id of stack.toReversed()) out.number(1, id); // sample.location_id
+      out.wide(2, value % TWO_32, Math.floor(value / TWO_32)); // sample.value
+    });
+  }
+  return [out.finish()];
+}
+
+/** Lists the stacks that have a value, each as indexes of names with the root first. */
+function stacksOf({ parent, name, self }: CallTree): { stack: number[]; value: number }[] {
+  return Array.from(self).flatMap((value, leaf) => {
+    if (value === 0) return [];
+    const stack: number[] = [];
+    for (let node = leaf; node !== 0; node = parent[node]!) stack.push(name[node]!);
+    return { stack: stack.toReversed(), value };
+  });
+}

@@ -1,0 +1,123 @@
+import type { ProfileAnalysis } from "@hearth/analysis";
+import type { VNode } from "preact";
+import { useMemo } from "preact/hooks";
+
+import type { Params } from "../address/address.ts";
+import { currentAddress, setParams, useAddress } from "../address/router.ts";
+import { useMediaQuery } from "../browser/layout.ts";
+import { callFocusId } from "../flame/focus-id.ts";
+import { type Format, formatShare } from "../format/numbers.ts";
+import { ChoiceButtons } from "./choice-buttons.tsx";
+import { CallName, FunctionName } from "./function-names.tsx";
+import type { Analysis } from "./use-analysis.ts";
+import { VirtualList } from "./virtual-list.tsx";
+
+/** The list opens on "Your code" only if own code is on at least this share of the stacks. */
+const MIN_OWN_SHARE = 0.05;
+
+export interface FunctionListProps {
+  readonly analysis: Analysis<ProfileAnalysis>;
+  /** The result whose rows are listed. During a search, it holds only the matches. */
+  readonly listed: ProfileAnalysis;
+  readonly format: Format;
+}
+
+export function FunctionList(props: FunctionListProps): VNode {
+  const { get } = useAddress();
+  const { calls, total } = props.analysis.result;
+  const ownTotal = calls.reduce((sum, call) => sum + (call.caller ? call.value : 0), 0);
+  const opensOnCalls = ownTotal >= MIN_OWN_SHARE * total && props.listed.calls.length > 0;
+  const list = get("list", opensOnCalls ? "calls" : "all");
+  const sort = get("sort") === "total" ? "total" : "self";
+  return (
+    <section class="functions fill" aria-label="Functions">
+      <div class="function-row list-head">
+        <span class="list-tabs">
+          <ChoiceButtons
+            parameter="list"
+            value={list}
+            labels={{ calls: "Your code", all: "All functions" }}
+          />
+        </span>
+        {list === "calls" ? (
+          <span>Share</span>
+        ) : (
+          <ChoiceButtons parameter="sort" value={sort} labels={{ self: "Self", total: "Total" }} />
+        )}
+      </div>
+      {list === "calls" ? <Calls {...props} /> : <Functions {...props} sort={sort} />}
+    </section>
+  );
+}
+
+function Calls({ analysis, listed, format }: FunctionListProps): VNode {
+  const { calls, callCount, total } = listed;
+  return (
+    <VirtualList
+      rows={calls}
+      omittedCount={callCount - calls.length}
+      rowHeightPx={42}
+      functionOf={(call) => call.callee || call.caller}
+      onSelect={(call) => showInGraph({ focus: callFocusId(analysis.tree, call), fn: "" })}
+    >
+      {(call) => (
+        <>
+          <CallName {...call} />
+          <Amount value={call.value} largest={calls[0]!.value} total={total} format={format} />
+        </>
+      )}
+    </VirtualList>
+  );
+}
+
+function Functions({ listed, format, sort }: FunctionListProps & { sort: "self" | "total" }): VNode {
+  const { functions, functionCount, total } = listed;
+  const rows = useMemo(() => functions.toSorted((a, b) => b[sort] - a[sort]), [functions, sort]);
+  return (
+    <VirtualList
+      rows={rows}
+      omittedCount={functionCount - rows.length}
+      rowHeightPx={useMediaQuery("(pointer: coarse)") ? 36 : 24}
+      functionOf={(row) => row.name}
+      onSelect={(row) => showInGraph({ fn: row.name, focus: "" })}
+    >
+      {(row) => (
+        <>
+          <FunctionName {...row} />
+          <Amount label="self" value={row.self} largest={functions[0]!.self} total={total} format={format} />
+          <Amount label="total" value={row.total} largest={total} total={total} format={format} />
+        </>
+      )}
+    </VirtualList>
+  );
+}
+
+function Amount({
+  label,
+  value,
+  largest,
+  total,
+  format,
+}: {
+  label?: string;
+  value: number;
+  largest: number;
+  total: number;
+  format: Format;
+}): VNode {
+  return (
+    <span
+      class="amount"
+      title={format(value)}
+      style={{ backgroundSize: `${(100 * value) / (largest || 1)}%` }}
+    >
+      {label && <span class="sr">{label} </span>}
+      {formatShare(value / total)}
+    </span>
+  );
+}
+
+/** Changes the graph's parameters, and reveals the graph if the list hides it. */
+function showInGraph(changes: Params): void {
+  setParams({ ...changes, ...(currentAddress.value.get("panes") === "table" && { panes: "" }) });
+}

@@ -1,0 +1,27 @@
+import { type CallPair, type Owner, parseFunctionName } from "@hearth/analysis";
+import type { VNode } from "preact";
+
+import { OwnerSwatch } from "../flame/owner-swatch.tsx";
+
+export function FunctionName({ name, owner }: { name: string; owner: Owner }): VNode {
+  const parsed = parseFunctionName(name);
+  return (
+    <span class="function-name cut" title={name}>
+      <OwnerSwatch owner={owner} packageName={parsed.package} />
+      {parsed.short}{" "}
+    </span>
+  );
+}
+
+/** Names a call pair on two lines, such as "promo.(*Rule).Matches", "calls regexp.MustCompile". */
+export function CallName({ caller, callee, owner }: CallPair): VNode {
+  const call = callee ? `calls ${parseFunctionName(callee).short}` : "in the function itself";
+  return (
+    <span class="call-name">
+      <FunctionName name={caller || callee} owner={owner} />
+      <small class="quiet cut" title={callee}>
+        {caller ? call : "not called by your code"}{" "}
+      </small>
+    </span>
+  );
+}

@@ -1,0 +1,164 @@
+import { parseFunctionName } from "@hearth/analysis";
+import type { VNode } from "preact";
+import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
+
+import { setParams, useAddress } from "../address/router.ts";
+import { type Query, useQuery } from "../api/use-query.ts";
+import { useShortcut } from "../browser/shortcuts.ts";
+import { Icon } from "../controls/icon.tsx";
+import { EmptyState, ErrorState, Pane } from "../controls/pane.tsx";
+import { showToast } from "../controls/toast.tsx";
+import { FlameGraph } from "../flame/flame-graph.tsx";
+import { findFocus, focusId } from "../flame/focus-id.ts";
+import {
+  childrenOf,
+  type FrameTree,
+  functionTree,
+  nameOf,
+  ROOT,
+  scaleTree,
+  truncatedWeight,
+} from "../flame/frame-tree.ts";
+import { type Format, formatChange, formatShare, plural } from "../format/numbers.ts";
+import { loadFocus } from "./load-focus.ts";
+import type { Graphs } from "./source.ts";
+import { type Analysis, useSearchText } from "./use-analysis.ts";
+
+/** A click on `other` raises the node limit up to this value, if zooming in cannot help. */
+const MAX_NODES = 65_536;
+/** Starts a `focus` parameter that refers to the graph of callers. */
+const CALLERS_PREFIX = "-";
+
+export interface GraphPaneProps {
+  readonly analysis: Analysis<Graphs>;
+  readonly rootLabel: string;
+  readonly format: Format;
+  /** The factor for side B of a comparison. */
+  readonly scale?: number;
+}
+
+/** Shows the flame graph, or the callers and callees of the function that the URL names. */
+export function GraphPane(props: GraphPaneProps): VNode {
+  const functionName = useAddress().get("fn");
+  const ref = useRef<HTMLDivElement>(null);
+  const hadFocus = ref.current?.contains(document.activeElement);
+  useShortcut("r", showWholeGraph);
+  useLayoutEffect(() => {
+    // The focused element has just been replaced. From here, Tab leads into the new graph.
+    if (hadFocus && document.activeElement === document.body) ref.current?.focus({ preventScroll: true });
+  }, [functionName]);
+  return (
+    <div ref={ref} class="graph-pane fill" tabIndex={-1}>
+      {functionName ? (
+        <CallersAndCallees {...props} functionName={functionName} />
+      ) : (
+        <WholeGraph {...props} />
+      )}
+    </div>
+  );
+}
+
+function WholeGraph(props: GraphPaneProps): VNode {
+  const { serial, source, maxNodes, tree: initial } = props.analysis;
+  const id = useAddress().get("focus");
+  const mayNeedMore = id !== "" && truncatedWeight(initial, ROOT) > 0;
+  const detail: Query<{ serial: number; tree: FrameTree }> = useQuery(
+    mayNeedMore ? ["focus", serial, id] : undefined,
+    async (signal) => ({
+      serial,
+      tree: await loadFocus(tree, { id, maxNodes, load: (options) => source.load(options, signal) }),
+    }),
+  );
+  const tree = detail.data?.serial === serial ? detail.data.tree : initial;
+  return (
+    <div class="fill" aria-busy={detail.isLoading}>
+      {detail.error && <ErrorState error={detail.error} onRetry={detail.retry} />}
+      <LinkedGraph {...props} tree={tree} kind="profile" />
+    </div>
+  );
+}
+
+function CallersAndCallees({ functionName, ...props }: GraphPaneProps & { functionName: string }): VNode {
+  const { serial, source, maxNodes } = props.analysis;
+  const query = useQuery(["callers", serial, functionName], async (signal) => {
+    const result = await source.load({ functionName, maxNodes, omitGraph: true, maxRows: 1 }, signal);
+    return { callers: functionTree(result.callers), callees: functionTree(result.callees) };
+  });
+  const shown = query.data?.callers;
+  const name = parseFunctionName(shown ? nameOf(shown, ROOT) : functionName).short;
+  return (
+    <>
+      <div class="callers-head">
+        <button class="button" onClick={showWholeGraph}>
+          <Icon name="back" />
+          Whole graph
+        </button>
+        <b class="cut" title={functionName}>
+          {name}
+        </b>
+        <span class="quiet">{shown && summaryOf(shown, props)}</span>
+      </div>
+      <Pane class="fill" query={query}>
+        {({ callers, callees }) =>
+          callers && callees ? (
+            <>
+              {callers.end.length > 1 && <LinkedGraph {...props} tree={callers} kind="callers" />}
+              <LinkedGraph {...props} rootLabel={name} tree={callees} kind="callees" />
+            </>
+          ) : (
+            <EmptyState title="This function has no samples here" />
+          )
+        }
+      </Pane>
+    </>
+  );
+}
+
+/** A flame graph whose state is in the URL. Each zoom adds a history entry for Back to undo. */
+function LinkedGraph(
+  props: GraphPaneProps & { tree: FrameTree; kind: "profile" | "callers" | "callees" },
+): VNode {
+  const { analysis, kind, scale = 1 } = props;
+  const tree = useMemo(() => scaleTree(props.tree, scale), [props.tree, scale]);
+  const parameter = useAddress().get("focus");
+  const prefix = kind === "callers" ? CALLERS_PREFIX : "";
+  const id =
+    parameter.startsWith(CALLERS_PREFIX) === (kind === "callers") ? parameter.slice(prefix.length) : "";
+  const focus = useMemo(() => findFocus(tree, id) ?? ROOT, [tree, id]);
+  const onFocus = (frame: number): void =>
+    setParams({ focus: frame === ROOT ? "" : prefix + focusId(tree, frame) });
+  const onLoadMore = (parent: number): void => {
+    if (kind === "profile" && parent !== focus) onFocus(parent);
+    else if (analysis.maxNodes < MAX_NODES) setParams({ nodes: Math.min(MAX_NODES, 4 * analysis.maxNodes) });
+    else showToast("No more frames fit in this graph. The search covers all of them.");
+  };
+  return (
+    <FlameGraph
+      {...props}
+      tree={tree}
+      focus={focus}
+      search={useSearchText()}
+      whole={wholeOf(analysis)}
+      onFocus={onFocus}
+      onLoadMore={onLoadMore}
+      onShowCallers={(fn) => setParams({ fn, focus: "" })}
+      onFind={(find) => setParams({ find, focus: "", fn: "" })}
+    />
+  );
+}
+
+function summaryOf(callers: FrameTree, { analysis, format, scale = 1 }: GraphPaneProps): string {
+  const total = callers.total[ROOT]! * scale;
+  const amount = callers.baseline
+    ? formatChange((total - callers.baseline.total[ROOT]!) / wholeOf(analysis))
+    : `${format(total)}, ${formatShare(total / wholeOf(analysis))}`;
+  return `${amount}, ${plural(childrenOf(callers, ROOT).length, "caller")}`;
+}
+
+function wholeOf({ tree }: Analysis<Graphs>): number {
+  return (tree.baseline ?? tree).total[ROOT]!;
+}
+
+function showWholeGraph(): void {
+  setParams({ focus: "", fn: "" });
+}

@@ -1,0 +1,23 @@
+import type { SettingsService } from "@hearth/proto/settings/v1";
+
+import { createClient } from "../api/client.ts";
+import { useConfig } from "../api/config.ts";
+import { invalidateQueries, useQuery } from "../api/use-query.ts";
+
+const SETTING_NAME = "hearth.own-code-prefixes";
+
+const settings = createClient<typeof SettingsService>("settings.v1.SettingsService");
+
+/** Returns the tenant's prefixes, or undefined if they are not available. Files work without. */
+export function useOwnCodePrefixes(): readonly string[] | undefined {
+  return useQuery(useConfig().tenant ? ["own-code prefixes"] : undefined, async (signal) => {
+    const stored = (await settings("get", {}, signal)).settings?.find(({ name }) => name === SETTING_NAME);
+    return (JSON.parse(stored?.value ?? "[]") as unknown[]).filter((prefix) => typeof prefix === "string");
+  }).data;
+}
+
+/** Stores the prefixes for the whole tenant, and reloads the data on the screen. */
+export async function saveOwnCodePrefixes(prefixes: readonly string[]): Promise<void> {
+  await settings("set", { setting: { name: SETTING_NAME, value: JSON.stringify(prefixes) } });
+  invalidateQueries();
+}

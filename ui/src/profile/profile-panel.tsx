@@ -1,0 +1,104 @@
+import type { ProfileAnalysis } from "@hearth/analysis";
+import type { VNode } from "preact";
+
+import { setParams, useAddress } from "../address/router.ts";
+import { useIsPhone } from "../browser/layout.ts";
+import { useShortcut } from "../browser/shortcuts.ts";
+import { Icon } from "../controls/icon.tsx";
+import { EmptyState, Pane } from "../controls/pane.tsx";
+import { SearchField } from "../controls/search-field.tsx";
+import { type Format, formatShare } from "../format/numbers.ts";
+import { ChoiceButtons } from "./choice-buttons.tsx";
+import { FunctionList } from "./function-list.tsx";
+import { GraphPane } from "./graph-pane.tsx";
+import { OwnerLegend } from "./owner-legend.tsx";
+import type { Source } from "./source.ts";
+import { type Analysis, useAnalysis, useSearch } from "./use-analysis.ts";
+import "./profile-panel.css";
+
+const PANES = [
+  { value: "graph", label: "Flame graph only", icon: "flame" },
+  { value: "", label: "Flame graph and functions", icon: "both" },
+  { value: "table", label: "Functions only", icon: "table" },
+] as const;
+
+export interface ProfilePanelProps {
+  readonly source: Source;
+  readonly format: Format;
+  /** For a gauge, the mean per instance. A sum of snapshots is scaled to this value. */
+  readonly gaugeTotal?: number | undefined;
+  /** Adds a "Labels" tab on phones. The view shows the labels while `panes` is `labels`. */
+  readonly hasLabelsTab?: boolean;
+}
+
+/** Shows one profile as a flame graph and a function list, with a search and a legend. */
+export function ProfilePanel({ source, format, gaugeTotal, hasLabelsTab }: ProfilePanelProps): VNode {
+  const query = useAnalysis(source);
+  const isPhone = useIsPhone();
+  const tabs = { graph: "Flame graph", table: "Functions", ...(hasLabelsTab && { labels: "Labels" }) };
+  const choices: string[] = isPhone ? Object.keys(tabs) : ["", "graph", "table"];
+  const index = Math.max(0, choices.indexOf(useAddress().get("panes")));
+  const panes = choices[index]!;
+  useShortcut("t", () => setParams({ panes: choices[(index + 1) % choices.length] }, { replace: true }));
+  return (
+    <div class={`profile-panel fill shows-${panes || "both"}`}>
+      <div class="seg pane-tabs only-phone">
+        <ChoiceButtons parameter="panes" value={panes} labels={tabs} />
+      </div>
+      <Pane class="fill" query={query}>
+        {(analysis) =>
+          analysis.result.total > 0 ? (
+            <Profile analysis={analysis} format={format} gaugeTotal={gaugeTotal} panes={panes} />
+          ) : (
+            <EmptyState title="No samples">
+              <p>Nothing was measured in this selection. Try another profile type or time range.</p>
+            </EmptyState>
+          )
+        }
+      </Pane>
+    </div>
+  );
+}
+
+interface ProfileProps extends Pick<ProfilePanelProps, "format" | "gaugeTotal"> {
+  readonly analysis: Analysis<ProfileAnalysis>;
+  readonly panes: string;
+}
+
+function Profile({ analysis, gaugeTotal, panes, format: formatValue }: ProfileProps): VNode {
+  const search = useSearch(analysis);
+  const { total } = analysis.result;
+  const format: Format = (value) =>
+    formatValue(gaugeTotal === undefined ? value : (value / total) * gaugeTotal);
+  const rootLabel = `All  ${format(total)}${gaugeTotal === undefined ? "" : " per instance"}`;
+  return (
+    <>
+      <div class="tools">
+        <SearchField label="Find a function">
+          {search.data &&
+            (search.data.matched > 0 ? formatShare(search.data.matched / search.data.total) : "No matches")}
+        </SearchField>
+        <OwnerLegend {...analysis} />
+        <div class="seg hide-phone">
+          {PANES.map(({ value, label, icon }) => (
+            <button
+              key={value}
+              title={label}
+              aria-label={label}
+              aria-pressed={value === panes}
+              onClick={() => setParams({ panes: value }, { replace: true })}
+            >
+              <Icon name={icon} />
+            </button>
+          ))}
+        </div>
+      </div>
+      <div class="panes">
+        <GraphPane analysis={analysis} rootLabel={rootLabel} format={format} />
+        <Pane class="list-pane fill" query={{ ...search, data: search.data ?? analysis.result }}>
+          {(listed) => <FunctionList analysis={analysis} listed={listed} format={format} />}
+        </Pane>
+      </div>
+    </>
+  );
+}

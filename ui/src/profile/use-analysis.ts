@@ -1,0 +1,48 @@
+import { useLayoutEffect, useState } from "preact/hooks";
+
+import { useAddress } from "../address/router.ts";
+import { type Query, useQuery } from "../api/use-query.ts";
+import { after } from "../browser/clock.ts";
+import { frameTree, type FrameTree } from "../flame/frame-tree.ts";
+import type { Graphs, Source } from "./source.ts";
+
+const DEFAULT_MAX_NODES = 8192;
+/** A search merges all profiles again, so it waits for a pause in typing. */
+const SEARCH_DELAY_MS = 150;
+
+/** A result together with its inputs. An old result stays on screen while the inputs change. */
+export interface Analysis<Result extends Graphs> {
+  /** Distinguishes this result from all others in the keys of follow-up queries. */
+  readonly serial: number;
+  readonly source: Source<Result>;
+  readonly maxNodes: number;
+  readonly result: Result;
+  readonly tree: FrameTree;
+}
+
+let analysisCount = 0;
+
+export function useAnalysis<Result extends Graphs>(source: Source<Result>): Query<Analysis<Result>> {
+  const requested = Math.floor(Number(useAddress().get("nodes")));
+  const maxNodes = requested > 0 ? requested : DEFAULT_MAX_NODES;
+  return useQuery(["analysis", source.key, maxNodes], async (signal) => {
+    const result = await source.load({ maxNodes }, signal);
+    if (!result.graph) throw new Error("The response contains no flame graph.");
+    return { serial: analysisCount++, source, maxNodes, result, tree: frameTree(result.graph) };
+  });
+}
+
+export function useSearchText(): string {
+  return useAddress().get("find").trim();
+}
+
+/** Searches the whole profile, including frames beyond the node limit. No search has no data. */
+export function useSearch<Result extends Graphs>({ serial, source }: Analysis<Result>): Query<Result> {
+  const typed = useSearchText();
+  const [search, setSearch] = useState(typed);
+  useLayoutEffect(() => (typed ? after(SEARCH_DELAY_MS, () => setSearch(typed)) : setSearch("")), [typed]);
+  const query = useQuery(search ? ["search", serial, search] : undefined, (signal) =>
+    source.load({ search, omitGraph: true }, signal),
+  );
+  return { ...query, isLoading: query.isLoading || typed !== search };
+}

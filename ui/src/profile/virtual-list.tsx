@@ -1,0 +1,109 @@
+import type { VNode } from "preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+
+import { setParams } from "../address/router.ts";
+import { useSize } from "../browser/layout.ts";
+import { useStore } from "../browser/store.ts";
+import { EmptyState } from "../controls/pane.tsx";
+import { pointedInGraph, pointedInList } from "../flame/pointed-function.ts";
+import { plural } from "../format/numbers.ts";
+import { useSearchText } from "./use-analysis.ts";
+
+/** This many rows are rendered beyond each edge, so that arrow keys always find a next row. */
+const OVERSCAN = 6;
+
+export interface VirtualListProps<Row> {
+  /** The list scrolls back to the top when this array changes. */
+  readonly rows: readonly Row[];
+  /** The number of rows beyond the server's row limit. */
+  readonly omittedCount: number;
+  readonly rowHeightPx: number;
+  /** Returns the function that a row marks in the flame graph. */
+  readonly functionOf: (row: Row) => string;
+  readonly onSelect: (row: Row) => void;
+  readonly children: (row: Row) => VNode;
+}
+
+/** A list of functions that renders only the rows in view. The whole list is one tab stop. */
+export function VirtualList<Row>(props: VirtualListProps<Row>): VNode {
+  const { rows, rowHeightPx, functionOf, omittedCount } = props;
+  const ref = useRef<HTMLDivElement>(null);
+  const [topRow, setTopRow] = useState(0);
+  const [focusedRow, setFocusedRow] = useState(0);
+  const pointed = useStore(pointedInGraph);
+  const start = Math.max(0, topRow - OVERSCAN);
+  const end = Math.min(rows.length, topRow + Math.ceil(useSize(ref).height / rowHeightPx) + OVERSCAN);
+  const tabStop = focusedRow >= start && focusedRow < end ? focusedRow : topRow;
+  useLayoutEffect(() => {
+    if (topRow > 0) ref.current?.scrollTo({ top: 0 });
+    return () => pointedInList.set(undefined);
+  }, [rows]);
+  return (
+    <div
+      ref={ref}
+      class="function-rows"
+      onScroll={(event) => setTopRow(Math.floor(event.currentTarget.scrollTop / rowHeightPx))}
+    >
+      <ul
+        style={{ height: `${rows.length * rowHeightPx}px`, paddingTop: `${start * rowHeightPx}px` }}
+        onKeyDown={moveFocus}
+      >
+        {rows.slice(start, end).map((row, i) => (
+          <li key={start + i} aria-posinset={start + i + 1} aria-setsize={rows.length}>
+            <button
+              class={functionOf(row) === pointed ? "function-row pointed" : "function-row"}
+              style={{ height: `${rowHeightPx}px` }}
+              tabIndex={start + i === tabStop ? 0 : -1}
+              onFocus={() => setFocusedRow(start + i)}
+              {...rowHandlers(functionOf(row), () => props.onSelect(row))}
+            >
+              {props.children(row)}
+            </button>
+          </li>
+        ))}
+      </ul>
+      {omittedCount > 0 && (
+        <p class="list-note">Search to see {plural(omittedCount, "smaller entry", "smaller entries")}.</p>
+      )}
+      {rows.length === 0 && <NoRows />}
+    </div>
+  );
+}
+
+/** Marks a function in the graph while the mouse is over a row, until the row is clicked. */
+export function rowHandlers(
+  name: string,
+  select: () => void,
+): { onPointerEnter: (event: PointerEvent) => void; onPointerLeave: () => void; onClick: () => void } {
+  return {
+    onPointerEnter: ({ pointerType }) => pointedInList.set(pointerType === "touch" ? undefined : name),
+    onPointerLeave: () => pointedInList.set(undefined),
+    onClick() {
+      pointedInList.set(undefined);
+      select();
+    },
+  };
+}
+
+function NoRows(): VNode {
+  const search = useSearchText();
+  if (!search) return <EmptyState title="This list is empty" />;
+  return (
+    <EmptyState title={`Nothing in this list matches “${search}”`}>
+      <button class="button" onClick={() => setParams({ find: "" }, { replace: true })}>
+        Clear the search
+      </button>
+    </EmptyState>
+  );
+}
+
+function moveFocus(event: KeyboardEvent): void {
+  if (event.key !== "ArrowDown" && event.key !== "ArrowUp") return;
+  event.preventDefault();
+  const item = (event.target as Element).closest("li");
+  const next = (
+    event.key === "ArrowDown" ? item?.nextElementSibling : item?.previousElementSibling
+  )?.querySelector("button");
+  next?.focus({ preventScroll: true });
+  next?.scrollIntoView({ block: "nearest" });
+}

@@ -226,6 +226,12 @@ export function parseDebugInfoKey(key: string): (BuildLocation & { readonly name
   return normalizeBuildId(buildId) === buildId ? { tenant, buildId, name } : undefined;
 }
 
+/** Parses the key of an object that Hearth stores below {@link TENANTS_PREFIX}. */
+export function parseTenantObjectKey(key: string): { tenant: string; isAdHocProfile: boolean } | undefined {
+  const [, tenant = "", folder] = /^tenants\/([^/]+)\/(settings|recording-rules|ad-hoc)\//.exec(key) ?? [];
+  return isTenant(tenant) ? { tenant, isAdHocProfile: folder === "ad-hoc" } : undefined;
+}
+
 export type DocumentName = "settings" | "recording-rules";
 
 /** Returns the prefix of all versions of a tenant's document. */

@@ -11,6 +11,7 @@ import { sweepUntil } from "./orphans/sweep-loop.ts";
 import type { BlockRegistry } from "./proposals/block-registry.ts";
 import type { CommandProposer } from "./proposals/command-proposer.ts";
 import { expireDebugInfoUntil, type DebugInfoRetentionDeps } from "./retention/debug-info-retention.ts";
+import { expireTenantObjectsUntil } from "./retention/tenant-object-retention.ts";
 import { expireBlocksUntil } from "./retention/retention.ts";
 import { planTiersUntil } from "./tier-planner.ts";
 
@@ -49,6 +50,8 @@ export function startLeaderLoops(tasks: TaskGroup, deps: LeaderLoopDeps, setting
     onRemoved: (reason, sizeBytes) => metrics.removedDebugInfo.inc({ reason }, sizeBytes),
   };
   tasks.spawn("debug information", (stop) => expireDebugInfoUntil(debugInfo, settings, stop));
+  const tenantObjects = { ...debugInfo, lastDeletionNumber: () => state().deletions.table.lastNumber };
+  tasks.spawn("tenant objects", (stop) => expireTenantObjectsUntil(tenantObjects, settings, stop));
   const tiers = { ...deps, state, gatherDatasetBytes };
   tasks.spawn("tiers", (stop) => planTiersUntil(tiers, cleanupIntervalMs, stop));
   if (orphanSweepIntervalMs > 0) {

@@ -4,6 +4,7 @@ import { noopLogger } from "@hearth/telemetry";
 import { ManualClock } from "@hearth/testing";
 import { writeCutoffs } from "./cutoff-record.ts";
 import { expireDebugInfoUntil } from "./debug-info-retention.ts";
+import { expireTenantObjectsUntil } from "./tenant-object-retention.ts";
 
 const HOUR_MS = 3_600_000;
 const NOW_MS = new ManualClock().nowMs();
@@ -58,4 +59,40 @@ describe("ten hours after an upload, debug information is", () => {
       expect(keys.filter((key) => key === "debug-info/acme/")).toHaveLength(sweeps);
     },
   );
+});
+
+describe("the sweep of tenants' objects", () => {
+  it("expires ad hoc profiles daily, and removes a deleted tenant's settings promptly", async () => {
+    const clock = new ManualClock();
+    const stop = new AbortController();
+    const objectStore = new MemoryObjectStore({ clock });
+    for (const key of ["a/ad-hoc/x", "a/settings/x", "b/foreign/x", "b/settings/x"])
+      await objectStore.put(`tenants/${key}`, new Uint8Array(1), {}, stop.signal);
+    const keysAfter = async (hours: number) => {
+      await clock.advance(hours * HOUR_MS);
+      const entries = await Array.fromAsync(objectStore.list("", {}, stop.signal));
+      return entries.map((entry) => (entry.type === "object" ? entry.key.slice("tenants/".length) : ""));
+    };
+    const deletions: (typeof ALL)[] = [];
+    const deps = {
+      objectStore,
+      clock,
+      logger: noopLogger,
+      retentionMsOf: () => 4 * HOUR_MS,
+      deletionsOf: (tenant: string) => (tenant === "b" ? deletions : []),
+      lastDeletionNumber: () => deletions.length,
+      mayCleanUp: async () => true,
+    };
+    const running = expireTenantObjectsUntil(
+      deps,
+      { cleanupIntervalMs: HOUR_MS, cleanupGraceMs: 0 },
+      stop.signal,
+    );
+    expect(await keysAfter(10)).toHaveLength(4);
+    expect(await keysAfter(16)).toEqual(["a/settings/x", "b/foreign/x", "b/settings/x"]);
+    deletions.push(ALL);
+    expect(await keysAfter(2)).toEqual(["a/settings/x", "b/foreign/x"]);
+    stop.abort();
+    await Promise.allSettled([running]);
+  });
 });

@@ -60,12 +60,7 @@ async function sweepIfDue(
 ): Promise<LastSweep> {
   const atMs = clock.monotonicMs();
   const precisionMs = usePrecisionMs(retentionMsOf(tenant));
-  const deletedBeforeMs = Math.max(
-    0,
-    ...deletionsOf(tenant)
-      .filter(deletesAll)
-      .map(({ endMs }) => endMs),
-  );
+  const deletedBeforeMs = tenantDeletedBeforeMs(deletionsOf(tenant));
   if (last?.deletedBeforeMs === deletedBeforeMs && atMs - last.atMs < precisionMs) return last;
   const nowMs = clock.nowMs();
   const wantedMs = wantedCutoffs([tenant], { nowMs, graceMs, retentionMsOf }).get(tenant) ?? 0;
@@ -75,6 +70,11 @@ async function sweepIfDue(
   for await (const { reason, entries } of sweepTenant(objectStore, tenant, rules, signal))
     for (const { sizeBytes } of entries) onRemoved(reason, sizeBytes);
   return { atMs, deletedBeforeMs };
+}
+
+/** Returns the time before which all of a tenant's data is deleted, or 0 if there is none. */
+export function tenantDeletedBeforeMs(deletions: readonly DeletionExtent[]): number {
+  return Math.max(0, ...deletions.filter(deletesAll).map(({ endMs }) => endMs));
 }
 
 function deletesAll({ matchers, startMs, endMs, requestedMs }: DeletionExtent): boolean {

@@ -1,0 +1,55 @@
+import { parseTenantObjectKey, TENANTS_PREFIX } from "@hearth/object-store";
+import { readCutoffs } from "./cutoff-record.ts";
+import { tenantDeletedBeforeMs, type DebugInfoRetentionDeps } from "./debug-info-retention.ts";
+import { wantedCutoffs } from "./retention.ts";
+
+const SWEEP_INTERVAL_MS = 24 * 3_600_000;
+
+export interface TenantObjectRetentionDeps extends Omit<DebugInfoRetentionDeps, "onRemoved"> {
+  /** Returns a number that changes whenever a deletion is requested. */
+  readonly lastDeletionNumber: () => number;
+}
+
+/**
+ * Removes expired ad hoc profiles, and everything that a deleted tenant has below `tenants/`. To
+ * keep an idle bucket quiet, the leader sweeps only once a day and after each new deletion.
+ */
+export async function expireTenantObjectsUntil(
+  deps: TenantObjectRetentionDeps,
+  { cleanupIntervalMs, cleanupGraceMs }: { cleanupIntervalMs: number; cleanupGraceMs: number },
+  stop: AbortSignal,
+): Promise<void> {
+  let last = { atMs: -Infinity, deletionNumber: 0 };
+  for (;;) {
+    await deps.clock.sleep(cleanupIntervalMs, stop);
+    const now = { atMs: deps.clock.monotonicMs(), deletionNumber: deps.lastDeletionNumber() };
+    const isDue = now.deletionNumber !== last.deletionNumber || now.atMs - last.atMs >= SWEEP_INTERVAL_MS;
+    if (!isDue || !(await deps.mayCleanUp(stop))) continue;
+    try {
+      await sweep(deps, cleanupGraceMs, stop);
+      last = now;
+    } catch (error) {
+      if (stop.aborted) throw error;
+      deps.logger.warn("removing old settings and ad hoc profiles failed; will retry", { error });
+    }
+  }
+}
+
+async function sweep(
+  { objectStore, clock, retentionMsOf, deletionsOf }: TenantObjectRetentionDeps,
+  graceMs: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const applied = await readCutoffs(objectStore, signal);
+  for await (const entry of objectStore.list(TENANTS_PREFIX, {}, signal)) {
+    const parsed = entry.type === "object" ? parseTenantObjectKey(entry.key) : undefined;
+    if (entry.type !== "object" || parsed === undefined) continue;
+    const { tenant, isAdHocProfile } = parsed;
+    const wantedMs =
+      wantedCutoffs([tenant], { nowMs: clock.nowMs(), graceMs, retentionMsOf }).get(tenant) ?? 0;
+    // Never get ahead of the profiles, whose cutoff is held back for a day after a sudden jump.
+    const cutoffMs = isAdHocProfile ? Math.min(wantedMs, applied?.get(tenant)?.cutoffMs ?? wantedMs) : 0;
+    if (entry.modifiedUnixMs < Math.max(cutoffMs, tenantDeletedBeforeMs(deletionsOf(tenant))))
+      await objectStore.delete(entry.key, signal);
+  }
+}

@@ -1,14 +1,17 @@
 import { RecordingRulesService, SettingsService } from "@hearth/proto/settings/v1";
-import { implementOnDemand, type ServiceRegistration } from "@hearth/rpc";
+import { VCSService } from "@hearth/proto/vcs/v1";
+import { implementOnDemand, unimplementedServices, type ServiceRegistration } from "@hearth/rpc";
 import type { TenantSettings } from "@hearth/tenant-store";
 
 import type { RecordingRulesDeps } from "./settings/recording-rules-service.ts";
+import type { VcsSettings } from "./vcs/config.ts";
 
 const MAX_SETTING_BYTES = 2 ** 20;
 const MAX_SMALL_REQUEST_BYTES = 32 * 2 ** 10;
 
 export interface DrilldownDeps extends RecordingRulesDeps {
   readonly tenantSettings: TenantSettings;
+  readonly vcs: VcsSettings;
 }
 
 /**
@@ -16,7 +19,13 @@ export interface DrilldownDeps extends RecordingRulesDeps {
  * never call them, so each service loads its code on first use.
  */
 export function drilldownServices(deps: DrilldownDeps): ServiceRegistration[] {
+  const vcs = implementOnDemand(
+    VCSService,
+    async () => (await import("./vcs/vcs-service.ts")).vcsService(deps.vcs, { ...deps, fetch }),
+    { readMaxBytes: MAX_SMALL_REQUEST_BYTES },
+  );
   return [
+    ...(deps.vcs.enabled ? [vcs] : unimplementedServices([VCSService])),
     implementOnDemand(
       SettingsService,
       async () => (await import("./settings/settings-service.ts")).settingsService(deps.tenantSettings),

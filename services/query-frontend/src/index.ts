@@ -4,3 +4,4 @@ export type { QueryLimits } from "./request/query-limits.ts";
 export { QueryFrontendService, type QueryFrontendServiceDeps } from "./service.ts";
 export { ownersOf, type DamagedBlock } from "./damage/damaged-blocks.ts";
 export { drilldownServices } from "./drilldown-services.ts";
+export { vcsSettings } from "./vcs/config.ts";

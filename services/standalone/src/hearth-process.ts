@@ -2,7 +2,6 @@ import { renderSettings } from "@hearth/config";
 import { adaptationLimitsOf } from "@hearth/distributor";
 import { diskErrorOf, type DiskError } from "@hearth/errors";
 import { AdaptivePlacement } from "@hearth/placement";
-import { VCSService } from "@hearth/proto/vcs/v1";
 import { AdHocProfileService } from "@hearth/proto/adhocprofiles/v1";
 import { unimplementedServices } from "@hearth/rpc";
 import { systemClock } from "@hearth/runtime";
@@ -50,7 +49,7 @@ const BUILD = { version, revision: "", branch: "", buildUser: "", buildDate: "" 
  * The Pyroscope RPC services that Hearth does not implement yet. We register stubs for them so that
  * clients get an `unimplemented` error instead of a 404.
  */
-const UNSUPPORTED_SERVICES = [AdHocProfileService, VCSService];
+const UNSUPPORTED_SERVICES = [AdHocProfileService];
 
 /** The services and routes that one listener serves, and how it identifies tenants. */
 type ListenerContent = Pick<ServerDeps, "services" | "routes" | "resolveTenants" | "observer"> & {

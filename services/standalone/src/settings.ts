@@ -3,7 +3,7 @@ import { compactionWorkerSettings } from "@hearth/compaction-worker";
 import { debugInfoSettings, distributorSettings } from "@hearth/distributor";
 import { metastoreSettings } from "@hearth/metastore";
 import { queryBackendSettings } from "@hearth/query-backend";
-import { queryFrontendSettings } from "@hearth/query-frontend";
+import { queryFrontendSettings, vcsSettings } from "@hearth/query-frontend";
 import { segmentWriterSettings } from "@hearth/segment-writer";
 import { limitsSettings, runtimeConfigSettings } from "@hearth/tenant-limits";
 import { addressSettings } from "./address-settings.ts";
@@ -23,6 +23,7 @@ export const schemas = {
   metastore: metastoreSettings,
   compactionWorker: compactionWorkerSettings,
   queryFrontend: queryFrontendSettings,
+  vcs: vcsSettings,
   queryBackend: queryBackendSettings,
   limits: limitsSettings,
   runtimeConfig: runtimeConfigSettings,

@@ -72,6 +72,7 @@ export async function startQueryFrontend(context: ProcessContext, limits: Limits
 function openDrilldownServices(context: ProcessContext, limits: LimitsSource): Part["publicServices"] {
   return drilldownServices({
     ...context.shared,
+    vcs: context.settings.vcs,
     tenantSettings: context.tenantSettings,
     openObjectStore: () => context.openObjectStore(),
     maxRulesOf: (tenant) => limits.limitsFor(tenant).maxRecordingRules,

@@ -1,0 +1,115 @@
+import { InvalidArgumentError } from "@hearth/errors";
+import { briefQuote } from "@hearth/labels";
+
+/** Each candidate costs a request to GitHub. */
+const MAX_CANDIDATES = 12;
+const MAX_PATH_LENGTH = 1024;
+const REPOSITORY =
+  /^(?:(?:https?|ssh|git):\/\/)?(?:git@|www\.)?github\.com[:/]([\w-]+\/[\w.-]+?)(?:\.git)?\/?$/i;
+const GO_ROOT =
+  /^(?:\$GOROOT|\/usr\/(?:local|lib)\/go|.*\/(?:go[-/]?|toolchain@v0\.0\.1-go)(1\.\d+(?:\.\d+)?)[^/]*(?:\/(?:x64|arm64|libexec))?)\/src\/(.+\.(?:go|s))$/;
+const GO_MODULE = /^(?:.*\/pkg\/mod\/)?([^@]+)@(v\d[^/]*)\/(.+\.(?:go|s))$/;
+const GO_HOSTS = Object.entries({
+  "github.com/": "",
+  "golang.org/x/": "golang/",
+  "go.uber.org/": "uber-go/",
+  "k8s.io/": "kubernetes/",
+  "google.golang.org/grpc": "grpc/grpc-go",
+  "google.golang.org/protobuf": "protocolbuffers/protobuf-go",
+});
+
+export interface Revision {
+  /** The repository on GitHub, as `owner/name`. */
+  readonly repository: string;
+  readonly ref: string;
+}
+
+export interface SourceLocation extends Revision {
+  readonly path: string;
+}
+
+export interface ProfiledFile {
+  readonly localPath: string;
+  readonly rootPath: string;
+  readonly functionName: string;
+}
+
+/** Keeps only the owner and name of a repository URL, so clients cannot choose the host to call. */
+export function parseRevision(url: string, ref: string): Revision {
+  const repository = REPOSITORY.exec(url)?.[1];
+  if (repository !== undefined) return { repository, ref: ref || "HEAD" };
+  throw new InvalidArgumentError(
+    `unsupported repository ${briefQuote(url)}: expected https://github.com/OWNER/NAME`,
+  );
+}
+
+/** Joins and escapes the parts of a URL path. No part can climb out of the parts before it. */
+export function urlPath(...parts: readonly string[]): string {
+  const segments = parts
+    .flatMap((part) => part.toWellFormed().split("/"))
+    .filter((segment) => segment !== "");
+  if (segments.some((segment) => segment === "." || segment === ".."))
+    throw new InvalidArgumentError(`invalid path ${briefQuote(parts.join("/"))}: it contains . or ..`);
+  return segments.map(encodeURIComponent).join("/");
+}
+
+/**
+ * Returns the places where a file may be, most specific first. Profiles contain paths of the build
+ * machine, and don't say which of the leading folders are outside the repository.
+ */
+export function candidateLocations(revision: Revision, file: ProfiledFile): SourceLocation[] {
+  const path = file.localPath.replaceAll("\\", "/");
+  if (path.length > MAX_PATH_LENGTH)
+    throw new InvalidArgumentError(`localPath is too long: length=${path.length} limit=${MAX_PATH_LENGTH}`);
+  // A dependency's file must not be mistaken for a file of the same name in the repository.
+  if (/(?:^|\/)(?:node_modules|site-packages|dist-packages|\.cargo)\//.test(path)) return [];
+  const root = foldersOf(file.rootPath);
+  const own = (javaPaths(path, file.functionName) ?? suffixesOf(path)).map((suffix) => ({
+    ...revision,
+    path: [...root, suffix].join("/"),
+  }));
+  return goStandardLibrary(path) ?? goModule(path) ?? own;
+}
+
+function foldersOf(path: string): string[] {
+  return path.split("/").filter((folder) => folder !== "" && folder !== ".");
+}
+
+function suffixesOf(path: string): string[] {
+  const all = foldersOf(path);
+  const folders = all.slice(all.lastIndexOf("..") + 1).slice(-MAX_CANDIDATES);
+  return folders.map((_, start) => folders.slice(start).join("/"));
+}
+
+/** Java profiles have no folders, but the class name implies them. */
+function javaPaths(path: string, functionName: string): string[] | undefined {
+  if (!/^(?:[^/]+\.java)?$/.test(path) || !functionName.includes(".")) return undefined;
+  const [outerClass = ""] = functionName.slice(0, functionName.lastIndexOf(".")).split("$");
+  return ["src/main/java/", "src/", ""].map((root) => `${root}${outerClass.replaceAll(".", "/")}.java`);
+}
+
+function goStandardLibrary(path: string): SourceLocation[] | undefined {
+  const [, version, file] = GO_ROOT.exec(path) ?? [];
+  if (file === undefined) return undefined;
+  const refs = version === undefined ? ["HEAD"] : [`go${version}`, `release-branch.go${version}`];
+  return refs.map((ref) => ({ repository: "golang/go", ref, path: `src/${file}` }));
+}
+
+function goModule(path: string): SourceLocation[] | undefined {
+  const [, module, version = "", file = ""] = GO_MODULE.exec(path) ?? [];
+  if (module === undefined) return undefined;
+  const host = GO_HOSTS.find(([prefix]) => module.startsWith(prefix));
+  if (host === undefined) return [];
+  // The module cache writes capital letters as `!x`.
+  const hosted = module.replace(...host).replaceAll(/!(.)/g, (_, letter: string) => letter.toUpperCase());
+  const [owner, name, ...folders] = hosted.split("/");
+  // A major version such as `/v2` may or may not be a folder, and is never part of the tag.
+  const base = /^v\d+$/.test(folders.at(-1) ?? "") ? folders.slice(0, -1) : folders;
+  const commit = /\d{14}-([\da-f]{12})/.exec(version)?.[1];
+  const ref = commit ?? [...base, version.replace("+incompatible", "")].join("/");
+  return [...new Set([folders, base])].map((root) => ({
+    repository: `${owner}/${name}`,
+    ref,
+    path: [...root, file].join("/"),
+  }));
+}

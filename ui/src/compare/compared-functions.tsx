@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 
 import { setParams, useAddress } from "../address/router.ts";
-import { formatShare, formatSigned } from "../format/numbers.ts";
+import { formatChange, formatShare } from "../format/numbers.ts";
 import { ChoiceButtons } from "../profile/choice-buttons.tsx";
 import { FunctionName } from "../profile/function-names.tsx";
 import { VirtualList } from "../profile/virtual-list.tsx";
@@ -52,7 +52,7 @@ export function ComparedFunctions({
             <FunctionName {...row} />
             <span>{formatShare(a)} </span>
             <span>{formatShare(b)} </span>
-            <span class={changeClass(b - a)}>{formatSigned(b - a, formatShare)}</span>
+            <span class={changeClass(b - a)}>{formatChange(b - a)}</span>
           </>
         )}
       </VirtualList>

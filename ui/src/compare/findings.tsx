@@ -9,7 +9,7 @@ import type { VNode } from "preact";
 
 import { linkWith, setParams } from "../address/router.ts";
 import { callFocusId } from "../flame/focus-id.ts";
-import { formatChange, formatShare, formatSigned, plural } from "../format/numbers.ts";
+import { formatChange, formatShare, plural } from "../format/numbers.ts";
 import type { ProfileType } from "../format/profile-types.ts";
 import { CallName } from "../profile/function-names.tsx";
 import type { Analysis } from "../profile/use-analysis.ts";
@@ -111,7 +111,7 @@ function CauseList({ title, causes, analysis, largest }: CauseListProps): VNode 
             setParams({ focus: callFocusId(analysis.tree, cause), fn: "" }),
           )}
         >
-          <b class={changeClass(cause.change)}>{formatSigned(cause.change, formatShare)} </b>
+          <b class={changeClass(cause.change)}>{formatChange(cause.change)} </b>
           <CallName {...cause} />
           <i
             class={changeClass(cause.change)}

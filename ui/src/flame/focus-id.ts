@@ -32,7 +32,8 @@ export function callFocusId(tree: FrameTree, { caller, callee }: { caller: strin
 
 /**
  * Recovers the path behind an ID from the function's tree of callers. This finds frames that were
- * left out of a truncated graph. Without a matching hash, the result is the largest path.
+ * left out of a truncated graph. Without a matching hash, the result is the largest path. That
+ * also happens for an inner recursive call, because the tree of callers has only outermost calls.
  */
 export function pathFromCallers(callers: FrameTree, id: string): string[] | undefined {
   const pathTo = (frame: number): string[] => [...pathOf(callers, frame).reverse(), focusedName(id)];

@@ -1,0 +1,47 @@
+// Runs in the browser, and times the layout and painting of generated flame graphs.
+import { analyzeProfile, CallTreeBuilder } from "@hearth/analysis";
+
+import { LIGHT } from "../../../ui/src/flame/colors.ts";
+import { frameTree, ROOT, type FrameTree } from "../../../ui/src/flame/frame-tree.ts";
+import { FunctionStyles } from "../../../ui/src/flame/function-styles.ts";
+import { layOut } from "../../../ui/src/flame/layout.ts";
+import { FONT, paint } from "../../../ui/src/flame/paint.ts";
+
+const ROWS = 45;
+const RUNS = 15;
+
+/** Returns the milliseconds for each of several paints of a graph that fills 1440 by 900 pixels. */
+export async function timePaints(frameCount: number): Promise<number[]> {
+  await document.fonts.load(FONT);
+  const tree = generateTree(frameCount);
+  const look = { styles: new FunctionStyles(tree, LIGHT), palette: LIGHT, rowHeightPx: 20, growsUp: false };
+  const content = { rootLabel: "All", whole: tree.total[ROOT]!, isMatch: undefined, isMarked: undefined };
+  const canvas = document.createElement("canvas");
+  const times: number[] = [];
+  for (let run = 0; run < RUNS; run++) {
+    await new Promise(requestAnimationFrame);
+    const startMs = performance.now();
+    const layout = layOut(tree, { widthPx: 1440, focus: ROOT, canFold: () => false });
+    paint(canvas, { ...look, ...content, layout }, { firstLine: 0, lineCount: ROWS, pixelRatio: 1 });
+    // Reading a pixel makes the browser finish drawing.
+    canvas.getContext("2d")!.getImageData(0, 0, 1, 1);
+    times.push(performance.now() - startMs);
+  }
+  return times;
+}
+
+/** Each stack reaches the bottom row, and branches off the previous one at some depth. */
+function generateTree(frameCount: number): FrameTree {
+  const builder = new CallTreeBuilder();
+  const path = [ROOT];
+  for (let stack = 0, count = 0; count < frameCount; stack++) {
+    const evenlySpread = (stack * 0.618_034) % 1;
+    path.length = 1 + Math.floor(evenlySpread ** 0.4 * (ROWS - 1));
+    for (; path.length < ROWS; count++)
+      path.push(
+        builder.child(path.at(-1)!, `example.com/app/package${count % 50}.(*Type).method${count % 5000}`),
+      );
+    builder.addSelf(path.at(-1)!, 1 + (stack % 7));
+  }
+  return frameTree(analyzeProfile(builder.build(), {}).graph!);
+}

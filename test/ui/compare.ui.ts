@@ -1,0 +1,83 @@
+import { expect } from "@jest/globals";
+import type { Page } from "playwright-core";
+
+import { accessibilityFindings, browserTest, NOW_UNIX_MS, saveScreenshot, settle } from "./harness/index.ts";
+import { choose, paramOf } from "./page-actions.ts";
+
+const verdict = (page: Page): Promise<string> => page.locator(".findings header").innerText();
+const causes = (page: Page, name: string): Promise<string[]> =>
+  page.getByRole("group", { name }).getByRole("button").allTextContents();
+
+/** Tells whether the flame graph has more orange or more blue in it. */
+function dominantColor(page: Page): Promise<string> {
+  return page.locator(".flame canvas").evaluate((canvas: HTMLCanvasElement) => {
+    const { data } = canvas.getContext("2d")!.getImageData(0, 0, canvas.width, canvas.height);
+    let balance = 0;
+    for (let at = 0; at < data.length; at += 4) balance += Math.trunc((data[at]! - data[at + 2]!) / 30);
+    return balance > 0 ? "orange" : balance < 0 ? "blue" : "gray";
+  });
+}
+
+browserTest("the slow call is the only cause, and swapping mirrors numbers and colors", async (ui) => {
+  const page = await ui.open("compare?service=checkout");
+  expect([paramOf(page, "a"), paramOf(page, "b")]).toEqual(['version="2.13.2"', 'version="2.14.0"']);
+  expect(await verdict(page)).toMatch(/B needs 6[34]% more CPU\s+for the same work/u);
+  expect(await causes(page, "Takes")).toEqual([
+    expect.stringMatching(/^\+6[34]% promo.*Matches calls regexp.MustCompile/u),
+  ]);
+  expect(await dominantColor(page)).toBe("orange");
+
+  await choose(page, "Swap A and B");
+  expect(await verdict(page)).toContain("B needs 39% less CPU");
+  expect(await causes(page, "Takes less")).toEqual([expect.stringMatching(/^−39% promo/u)]);
+  expect(await dominantColor(page)).toBe("blue");
+
+  await choose(page, /calls regexp.MustCompile/u);
+  expect(paramOf(page, "focus")).toMatch(/Matches$/u);
+});
+
+browserTest("twice the load without a slow function is not a regression", async (ui) => {
+  const page = await ui.open(
+    'compare?service=checkout&from=13:30&to=16:30&a=region="ap-south-1"&b=region="us-east-1"',
+  );
+  expect(await verdict(page)).toContain("No function stands out");
+  await choose(page, "Totals");
+  expect(await verdict(page)).toMatch(/B uses \d{3}% more CPU/u);
+});
+
+browserTest("an empty side is named together with its filter", async (ui) => {
+  const page = await ui.open('compare?service=checkout&b=version="9"');
+  expect(await page.locator(".state").innerText()).toMatch(
+    /B has no profiles\s+Nothing matches version="9"/u,
+  );
+  await choose(page, "Remove the filters of B");
+  expect(await page.locator(".state").innerText()).toContain("A and B are the same");
+});
+
+browserTest("every pair that is offered works, and each side has its own time", async (ui) => {
+  const page = await ui.open("compare");
+  expect(await accessibilityFindings(page)).toEqual([]);
+  await saveScreenshot(page, "compare-pairs");
+  await choose(page, "2.13.2 with 2.14.0");
+  for (const pair of [/3.h before/u, /the day before/u]) {
+    await choose(page, "What to compare");
+    expect(await page.getByRole("menu").innerText()).not.toContain("week");
+    await choose(page, pair);
+    expect(await verdict(page)).toMatch(/In total.*Load.*For the same work/su);
+  }
+  await saveScreenshot(page, "compare-periods");
+  await page.getByTitle("Time range of B").click();
+  await choose(page, "Last hour");
+  await settle(page);
+  expect([paramOf(page, "ato"), paramOf(page, "bfrom")]).toEqual([
+    String(NOW_UNIX_MS - 86_400_000),
+    "now-1h",
+  ]);
+});
+
+browserTest("a service with one release is compared with the period before a fixed range", async (ui) => {
+  const page = await ui.open("service?service=gateway&from=17:00&to=18:00");
+  await page.getByRole("main").getByRole("link", { name: "Compare" }).click();
+  await settle(page);
+  expect(await page.locator(".side-time").allInnerTexts()).toEqual(["16:00 to 17:00", "17:00 to 18:00"]);
+});

@@ -1,0 +1,64 @@
+import { execSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+
+import { expect } from "@jest/globals";
+import type { Page } from "playwright-core";
+
+import { readFile } from "../../ui/src/local-profile/read-file.ts";
+import { accessibilityFindings, browserTest, saveScreenshot } from "./harness/index.ts";
+import { choose } from "./page-actions.ts";
+
+async function exported(page: Page, item: string): Promise<Buffer<ArrayBuffer>> {
+  await choose(page, "Export");
+  const [download] = await Promise.all([
+    page.waitForEvent("download"),
+    page.getByRole("menuitem", { name: item }).first().click(),
+  ]);
+  return readFileSync(await download.path());
+}
+
+async function totalOf(file: Buffer<ArrayBuffer>): Promise<number> {
+  const { profiles } = await readFile(new Blob([file]));
+  return Array.from(profiles[0]!.tree.self).reduce((a, b) => a + b);
+}
+
+browserTest("all exports of a selection have the same total, whatever the node limit", async (ui) => {
+  const page = await ui.open('service?service=checkout&q=region="eu-west-1"&nodes=20');
+  await choose(page, "Export");
+  await choose(page, "Copy as curl");
+  const command = await page.evaluate(() => navigator.clipboard.readText());
+  expect(command).toContain("eu-west-1");
+  const total = Number(JSON.parse(execSync(`${command} --silent`).toString()).flamegraph.total);
+
+  for (const item of ["pprof", "Collapsed stacks", "speedscope", "Go PGO"])
+    expect([item, await totalOf(await exported(page, item))]).toEqual([item, total]);
+  const rows = String(await exported(page, "CSV"))
+    .trim()
+    .split("\r\n")
+    .slice(1);
+  expect(rows.reduce((sum, row) => sum + Number(row.split(",").at(-3)), 0)).toBe(total);
+  expect(String(await exported(page, "DOT"))).toMatch(/^digraph.*MustCompile/su);
+  expect(String(await exported(page, "SVG"))).toMatch(/<svg.*\(\*conn\)\.serve/su);
+  expect((await exported(page, "PNG")).toString("latin1", 1, 4)).toBe("PNG");
+});
+
+browserTest("the other views export their tables and profiles", async (ui) => {
+  const page = await ui.open("");
+  expect(String(await exported(page, "CSV"))).toMatch(/^service,level.*\r\ncheckout,\d/u);
+
+  await choose(page, /since 2.14.0/u);
+  expect(String(await exported(page, "CSV"))).toMatch(
+    /\nregexp.MustCompile,\w+,0,\d+,0,\d+,nanoseconds,0.6/u,
+  );
+  const sideA = await exported(page, "Collapsed stacks");
+  expect(String(sideA)).not.toContain("MustCompile");
+  await choose(page, "Export");
+  expect(await accessibilityFindings(page)).toEqual([]);
+  await saveScreenshot(page, "compare-export");
+
+  await choose(page, "Open a file");
+  await page
+    .locator("input[type=file]")
+    .setInputFiles({ name: "a.folded", mimeType: "text/plain", buffer: sideA });
+  expect(await totalOf(await exported(page, "pprof"))).toBe(await totalOf(sideA));
+});

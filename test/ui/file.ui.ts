@@ -1,0 +1,50 @@
+import { gzipSync } from "node:zlib";
+
+import { expect } from "@jest/globals";
+import type { Page } from "playwright-core";
+
+import { realFile, realFileNames } from "../../libs/formats/test/real-files.ts";
+import { accessibilityFindings, browserTest, requestsOf, saveScreenshot, settle } from "./harness/index.ts";
+import { choose } from "./page-actions.ts";
+
+async function open(page: Page, name: string, buffer: Buffer): Promise<string> {
+  await page
+    .locator("input[type=file]")
+    .setInputFiles({ name, buffer, mimeType: "application/octet-stream" });
+  await page.locator(".flame-controls, .drop-zone[aria-busy=false]").waitFor();
+  return page.getByRole("heading", { level: 1 }).innerText();
+}
+
+browserTest("every real file opens or is rejected by name, and nothing leaves the browser", async (ui) => {
+  const page = await ui.open("file");
+  const requestCount = requestsOf(page).length;
+  const rejected: string[] = [];
+  for (const name of realFileNames(/./u)) {
+    const title = await open(page, name, realFile(name));
+    if (title !== name) rejected.push(title.replace(" could not be read", ""));
+  }
+  expect(rejected).toEqual(["ap44-empty.jfr", "broken-ap44-killed.jfr", "broken-jdk17-first-second.jfr"]);
+  expect(await open(page, "cpu.pb.gz", gzipSync(realFile("go-cpu-labels.pprof")))).toBe("cpu.pb.gz");
+  const sent = requestsOf(page)
+    .slice(requestCount)
+    .map((request) => `${request.method()} ${request.url()}`);
+  expect(sent.filter((line) => !/^GET .*\/worker-\w+\.js$/u.test(line))).toEqual([]);
+});
+
+browserTest("a file can be dropped on any view, and its format can be chosen", async (ui) => {
+  const page = await ui.open("");
+  await page.evaluate(() => {
+    const dataTransfer = new DataTransfer();
+    dataTransfer.items.add(new File(["main.run;os.Read\nmain.run\n"], "stacks.txt"));
+    document.body.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true, cancelable: true }));
+  });
+  await settle(page);
+  expect(await page.locator(".drop-zone").innerText()).toMatch(
+    /stacks.txt could not be read\s+folded: line 1/u,
+  );
+  expect(await accessibilityFindings(page)).toEqual([]);
+  await saveScreenshot(page, "file-rejected");
+  await choose(page, "Read as");
+  await choose(page, "Stacks without counts");
+  expect(await page.locator(".owners").innerText()).toMatch(/Your code\s+50.0%\s+Standard library\s+50.0%/u);
+});

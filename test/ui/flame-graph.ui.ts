@@ -1,0 +1,118 @@
+import { expect } from "@jest/globals";
+import type { Locator, Page } from "playwright-core";
+
+import {
+  accessibilityFindings,
+  browserTest,
+  eventually,
+  NOW_UNIX_MS,
+  saveScreenshot,
+  settle,
+} from "./harness/index.ts";
+import { choose, paramOf, press } from "./page-actions.ts";
+
+const STACKS = "main.run;main.walk;main.walk;os.Read 300\nmain.run;main.walk 100\nmain.run;sort.Sort 600";
+const graph = (page: Page): Locator => page.getByRole("application", { name: "Flame graph" });
+const spoken = (page: Page): Promise<string | null> => graph(page).locator("[aria-live]").textContent();
+
+async function push(url: string, body: string): Promise<void> {
+  const response = await fetch(`${url}/ingest?name=app&from=${NOW_UNIX_MS / 1000 - 60}`, {
+    method: "POST",
+    body,
+  });
+  expect(response.status).toBe(200);
+}
+
+browserTest("all keys work, Back undoes one zoom, and the focus survives new data", async (ui) => {
+  const server = await ui.startServer();
+  await push(server.url, STACKS);
+  const page = await ui.open("service?service=app", { server });
+  await graph(page).focus();
+  for (const [key, frame] of [
+    ["ArrowDown", "main.run"],
+    ["ArrowDown", "sort.Sort"],
+    ["ArrowLeft", "main.walk"],
+    ["ArrowRight", "sort.Sort"],
+    ["ArrowUp", "main.run"],
+  ] as const) {
+    await press(page, key);
+    expect(await spoken(page)).toContain(frame);
+  }
+  await press(page, "Enter", "ArrowDown", "Enter", "c");
+  expect(await page.evaluate(() => navigator.clipboard.readText())).toBe("sort.Sort");
+
+  await push(server.url, "main.init;sort.Sort 1000");
+  await page.reload();
+  await settle(page);
+  expect(await spoken(page)).toMatch(/^sort.Sort, 6.00.s, 30.0%/u);
+  await page.goBack();
+  await settle(page);
+  expect(await spoken(page)).toMatch(/^main.run/u);
+
+  await graph(page).focus();
+  await press(page, "Escape");
+  expect(paramOf(page, "focus")).toBeNull();
+  await press(page, "ArrowDown", "ArrowDown", "s");
+  expect(await page.locator(".callers-head").innerText()).toMatch(/sort.Sort.*80.0%, 2 callers/su);
+  await press(page, "r", "t");
+  expect([paramOf(page, "fn"), paramOf(page, "panes")]).toEqual([null, "graph"]);
+});
+
+browserTest("a search counts each stack once, and a team can say which code is theirs", async (ui) => {
+  const server = await ui.startServer();
+  await push(server.url, STACKS);
+  const page = await ui.open("service?service=app&nodes=2", { server });
+  await press(page, "/", "w", "a", "l", "k");
+  expect(await page.locator(".tools output").innerText()).toBe("40.0%");
+  await press(page, "x");
+  expect(await page.locator(".tools output").innerText()).toBe("No matches");
+
+  await choose(page, /Your code 10.0%/u);
+  expect(await accessibilityFindings(page)).toEqual([]);
+  await page.getByRole("dialog").getByRole("textbox").fill("main.\nsort.");
+  await choose(page, "Save for everyone");
+  const colleague = await ui.open("service?service=app", { server });
+  expect(await colleague.locator(".owners").innerText()).toMatch(/Your code\s+70.0%/u);
+});
+
+browserTest("a truncated graph loads the frames below its focus", async (ui) => {
+  const page = await ui.open("service?service=checkout&nodes=12");
+  expect(await page.locator(".owners").innerText()).toContain("Left out");
+  await saveScreenshot(page, "flame-truncated");
+  await choose(page, /calls regexp.MustCompile/u);
+  await graph(page).focus();
+  await press(page, "ArrowDown");
+  expect(await spoken(page)).toMatch(/^regexp.MustCompile/u);
+});
+
+browserTest("a window changes the graph and the list", async (ui) => {
+  const endSeconds = NOW_UNIX_MS / 1000 - 9000;
+  const page = await ui.open("service?service=checkout");
+  const whole = await spoken(page);
+  expect(await page.locator(".functions").innerText()).toContain("MustCompile");
+  await page.goto(`service?service=checkout&window=${endSeconds - 1200}-${endSeconds}`);
+  await settle(page);
+  expect(await spoken(page)).not.toBe(whole);
+  expect(await page.locator(".functions").innerText()).not.toContain("MustCompile");
+});
+
+browserTest("the pointer shows details, zooms, and opens a menu", async (ui) => {
+  const page = await ui.open("service?service=checkout");
+  const position = { x: 300, y: 70 };
+  await graph(page).hover({ position });
+  expect(await page.locator(".frame-details").innerText()).toMatch(/Recoverer.*Your code.*Total/su);
+  await graph(page).click({ position });
+  expect(paramOf(page, "focus")).toContain("Recoverer");
+  await graph(page).click({ position, button: "right" });
+  await choose(page, /Callers and callees/u);
+  expect(paramOf(page, "fn")).toContain("Recoverer");
+  expect(await accessibilityFindings(page)).toEqual([]);
+  await saveScreenshot(page, "flame-callers");
+});
+
+browserTest("a long press opens the menu on a phone", async (ui) => {
+  const page = await ui.open("service?service=checkout", { size: "phone" });
+  const { y } = (await graph(page).boundingBox())!;
+  await graph(page).dispatchEvent("pointerdown", { pointerType: "touch", clientX: 100, clientY: y + 39 });
+  await eventually(async () => expect(await page.getByRole("menu").innerText()).toContain("(*conn).serve"));
+});

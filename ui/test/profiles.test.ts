@@ -1,0 +1,141 @@
+import { execFileSync } from "node:child_process";
+
+import { analyzeProfile, CallTreeBuilder, type AnalysisOptions, type CallTree } from "@hearth/analysis";
+import { describe, expect, it } from "@jest/globals";
+import fc from "fast-check";
+
+import { releasePair, timePairs } from "../src/compare/pairs.ts";
+import { profilecliCommand } from "../src/export/commands.ts";
+import { toCsv } from "../src/export/csv.ts";
+import { findFocus, focusId } from "../src/flame/focus-id.ts";
+import { frameTree, pathOf, ROOT, truncatedWeight, type FrameTree } from "../src/flame/frame-tree.ts";
+import { barAt, layOut } from "../src/flame/layout.ts";
+import { readFile } from "../src/local-profile/read-file.ts";
+import { writeProfile } from "../src/local-profile/write-profile.ts";
+import { loadFocus } from "../src/profile/load-focus.ts";
+
+const anyStack = fc.array(fc.constantFrom("a", "b", "other", "ü x"), { minLength: 1, maxLength: 6 });
+const anyTree = fc
+  .array(fc.tuple(anyStack, fc.integer({ min: 1, max: 9 })), { minLength: 1 })
+  .map((stacks) => {
+    const builder = new CallTreeBuilder();
+    for (const [stack, value] of stacks) builder.addStack(stack, value * 1e9);
+    return builder.build();
+  });
+
+function framesOf(tree: CallTree, options: AnalysisOptions = {}): FrameTree {
+  return frameTree(analyzeProfile(tree, options).graph!);
+}
+
+describe("the flame graph", () => {
+  it("gives each bar its share of the focus, and finds the bar under the pointer", () => {
+    fc.assert(
+      fc.property(anyTree, fc.nat(), fc.boolean(), (calls, pick, folds) => {
+        const tree = framesOf(calls);
+        const focus = pick % tree.end.length;
+        const layout = layOut(tree, { widthPx: 1000, focus, canFold: () => folds });
+        let frameCount = 0;
+        for (let bar = layout.focusBar; bar < layout.barCount; bar++) {
+          frameCount += layout.last[bar]! - layout.first[bar]! + 1;
+          expect(layout.width[bar]).toBeCloseTo(
+            (1000 * tree.total[layout.first[bar]!]!) / tree.total[focus]!,
+          );
+          expect(barAt(layout, { xPx: layout.x[bar]! + layout.width[bar]! / 2, row: layout.row[bar]! })).toBe(
+            bar,
+          );
+        }
+        expect(frameCount).toBe(tree.end[focus]! - focus);
+      }),
+    );
+  });
+
+  it("loads any outermost call into a truncated graph without changing the totals", async () => {
+    await fc.assert(
+      fc.asyncProperty(anyTree, fc.nat(), async (calls, pick) => {
+        const whole = framesOf(calls);
+        const wanted = 1 + (pick % (whole.end.length - 1));
+        const path = pathOf(whole, wanted);
+        fc.pre(path.indexOf(path.at(-1)!) === path.length - 1);
+        const id = focusId(whole, wanted);
+        const tree = await loadFocus(framesOf(calls, { maxNodes: 3 }), {
+          id,
+          maxNodes: 100,
+          load: async (options) => analyzeProfile(calls, options),
+        });
+        const found = findFocus(tree, id)!;
+        expect(pathOf(tree, found)).toEqual(path);
+        expect([tree.total[ROOT], tree.total[found], truncatedWeight(tree, found)]).toEqual([
+          whole.total[ROOT],
+          whole.total[wanted],
+          0,
+        ]);
+      }),
+    );
+  });
+});
+
+describe("exports", () => {
+  it.each(["pprof", "collapsed", "speedscope"] as const)(
+    "%s reads back as the same graph",
+    async (format) => {
+      await fc.assert(
+        fc.asyncProperty(anyTree, async (tree) => {
+          const { profiles } = await readFile(
+            writeProfile({ group: "", type: "space", unit: "bytes", tree }, format),
+          );
+          expect(framesOf(profiles[0]!.tree)).toEqual(framesOf(tree));
+        }),
+        { numRuns: 20 },
+      );
+    },
+  );
+
+  it("CSV quotes separators and defuses formulas", () => {
+    expect(toCsv([['f<"a",b>', "=cmd()", -1, undefined]])).toBe(`"f<""a"",b>",'=cmd(),-1,\r\n`);
+  });
+
+  it("a shell passes any selector on unchanged", () => {
+    const selector = `{a="it's $(id) \`id\` \\"}`;
+    const command = profilecliCommand(
+      { typeId: "cpu", selector, fromMs: 1, toMs: 2 },
+      { url: "u", tenant: "a|b" },
+    );
+    const args = execFileSync("sh", [
+      "-c",
+      command.replace("profilecli", String.raw`printf '%s\n'`),
+    ]).toString();
+    expect(args).toContain(`--tenant-id=a|b\n--profile-type=cpu\n--query=${selector}\n`);
+  });
+});
+
+describe("ready-made pairs", () => {
+  const HOUR_MS = 3_600_000;
+
+  it.each([
+    [{ "1.10": 0, "1.9": 1000 }, "1.9 with 1.10"],
+    [{ f00: 0, c00: HOUR_MS, a00: 2 * HOUR_MS }, "c00 with a00"],
+    [{ "": 0, "1.0": HOUR_MS }, undefined],
+  ])("orders the releases %j as %s", (firstSeen, label) => {
+    const values = Object.entries(firstSeen).map(([value, firstMs]) => ({
+      value,
+      firstMs,
+      lastMs: 0,
+      total: 1,
+      level: 1,
+    }));
+    expect(releasePair([{ name: "version", values, valueCount: values.length }], [])?.label).toBe(label);
+  });
+
+  it.each([
+    [0, [199, 176, 32]],
+    [100, [199, 176]],
+    [199, [199]],
+    [200.5, [200.5]],
+  ])("with profiles since hour %d, starts A at hours %j", (earliest, starts) => {
+    const pairs = timePairs(
+      { filters: [], range: { fromMs: 200 * HOUR_MS, toMs: 201 * HOUR_MS } },
+      earliest * HOUR_MS,
+    );
+    expect(pairs.map(({ params }) => Number(params["afrom"]) / HOUR_MS)).toEqual(starts);
+  });
+});

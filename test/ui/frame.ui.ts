@@ -1,0 +1,116 @@
+import { expect } from "@jest/globals";
+
+import {
+  accessibilityFindings,
+  browserTest,
+  NOW_UNIX_MS,
+  requestsOf,
+  saveScreenshot,
+  settle,
+} from "./harness/index.ts";
+import { choose, paramOf, press, pushOneCore } from "./page-actions.ts";
+
+const HOUR_MS = 3_600_000;
+
+browserTest("the time picker refuses invalid times, and applies valid ones with Enter", async (ui) => {
+  const page = await ui.open("?unknown=kept");
+  await choose(page, "Last 3 hours");
+  expect(await page.innerText(".menu")).not.toContain("days");
+  const from = page.getByRole("textbox", { name: "From" });
+  for (const [text, reason] of Object.entries({
+    soon: "not a valid time",
+    "23:00": "after the start",
+    "now-30d": "at most 24 h",
+  })) {
+    await from.fill(text);
+    await press(page, "Enter");
+    expect(await page.innerText("[role=alert]")).toContain(reason);
+  }
+  expect(await accessibilityFindings(page)).toEqual([]);
+  await saveScreenshot(page, "time-picker");
+  await from.fill("17:00");
+  await press(page, "Enter", "[");
+  expect(await page.innerText(":focus")).toBe("16:00 to 18:00");
+  await press(page, "]");
+  expect([paramOf(page, "from"), paramOf(page, "unknown")]).toEqual(["now-2h", "kept"]);
+});
+
+browserTest("a Pyroscope link opens its service, and the copied link has fixed times", async (ui) => {
+  const page = await ui.open('explore?query={service_name="cart"}&from=now-1h');
+  await choose(page, "Copy link");
+  expect(await page.evaluate(() => navigator.clipboard.readText())).toBe(
+    `${ui.shopUrl}/service?service=cart&from=${NOW_UNIX_MS - HOUR_MS}&to=${NOW_UNIX_MS}`,
+  );
+});
+
+browserTest("the help returns the focus, and the theme is remembered", async (ui) => {
+  const page = await ui.open("");
+  await choose(page, "Switch to the dark theme");
+  await press(page, "?");
+  expect(await page.innerText("dialog")).toContain("Keyboard shortcuts");
+  expect(await accessibilityFindings(page)).toEqual([]);
+  await saveScreenshot(page, "shortcuts");
+  await press(page, "Escape");
+  expect(await page.getAttribute(":focus", "aria-label")).toBe("Switch to the light theme");
+  await page.reload();
+  expect(await page.getAttribute("html", "data-theme")).toBe("dark");
+});
+
+browserTest("the tenant comes from a dialog, unless a proxy sets it", async (ui) => {
+  ui.allowErrors(/status of 40[01]/u);
+  const server = await ui.startServer(["-auth.multitenancy-enabled=true"]);
+  await Promise.all([pushOneCore(server.url, "anvils", "acme"), pushOneCore(server.url, "lasers", "globex")]);
+  const page = await ui.open("", { server });
+  const enter = async (tenant: string): Promise<void> => {
+    await page.getByLabel("Tenant ID").fill(tenant);
+    await press(page, "Enter");
+  };
+  await enter("a/b");
+  expect(await page.innerText("dialog [role=alert]")).toContain("tenant");
+  await saveScreenshot(page, "tenant-dialog");
+  await enter("acme");
+  await page.reload();
+  expect(await page.innerText("tbody")).toContain("anvils");
+  await choose(page, "Tenant acme");
+  await enter("globex");
+  expect(await page.locator("tbody a").allInnerTexts()).toEqual(["lasers"]);
+  expect(page.url()).toBe(`${server.url}/`);
+
+  const proxied = await ui.open("", { server, context: { extraHTTPHeaders: { "X-Scope-OrgID": "acme" } } });
+  expect(await proxied.innerText("tbody")).toContain("anvils");
+  expect(await proxied.innerText("body")).not.toMatch(/tenant/iu);
+});
+
+browserTest("every request stays under the prefix that a proxy removes", async (ui) => {
+  const base = `${ui.shopUrl}/tools/hearth/`;
+  const page = await ui.open(base, {
+    prepare: (each) =>
+      each.route(`${base}**`, (route) =>
+        route.continue({ url: route.request().url().replace("/tools/hearth", "") }),
+      ),
+  });
+  await page.route(
+    (url) => !url.href.startsWith(base),
+    (route) => route.abort(),
+  );
+  await choose(page, "checkout");
+  await page.reload();
+  await settle(page);
+  expect(page.url()).toBe(`${base}service?service=checkout`);
+  expect(await page.getByRole("slider").count()).toBe(1);
+});
+
+browserTest("assets are compressed and immutable, and the page has a strict policy", async (ui) => {
+  const requests = requestsOf(await ui.open(""));
+  const headersOf = async (type: string): Promise<Record<string, string> | undefined> =>
+    (await requests.find((request) => request.resourceType() === type)?.response())?.allHeaders();
+  expect(await headersOf("script")).toMatchObject({
+    "content-encoding": "gzip",
+    "cache-control": expect.stringContaining("immutable"),
+  });
+  expect(await headersOf("font")).not.toHaveProperty("content-encoding");
+  expect((await fetch(`${ui.shopUrl}/ui/assets/main-OUTDATED.js`)).status).toBe(404);
+  expect((await headersOf("document"))?.["content-security-policy"]).toMatch(
+    /^default-src 'none'(?!.*'unsafe-)/u,
+  );
+});

@@ -1,0 +1,124 @@
+import { expect } from "@jest/globals";
+import type { Page } from "playwright-core";
+
+import { accessibilityFindings, browserTest, requestsOf, saveScreenshot, settle } from "./harness/index.ts";
+import { choose, paramOf, press } from "./page-actions.ts";
+
+const CHECKOUT = "service?service=checkout";
+
+browserTest("two filters are both in every query of the selection", async (ui) => {
+  const page = await ui.open(CHECKOUT);
+  await choose(page, "Filter");
+  await choose(page, "version");
+  await choose(page, "2.14.0");
+  const sentCount = requestsOf(page).length;
+  await page.getByRole("button", { name: "eu-west-1" }).click({ modifiers: ["Shift"] });
+  await settle(page);
+
+  const selectors = requestsOf(page)
+    .slice(sentCount)
+    .flatMap((request) => request.postData()?.match(/\{service_name.*?\}/gu) ?? []);
+  expect(selectors.length).toBeGreaterThanOrEqual(3);
+  expect([...new Set(selectors)]).toEqual([
+    String.raw`{service_name=\"checkout\",version=\"2.14.0\",region!=\"eu-west-1\"}`,
+  ]);
+});
+
+browserTest("dragging selects a window, which survives a reload and is undone by Back", async (ui) => {
+  const page = await ui.open(CHECKOUT);
+  const whole = await panesOf(page);
+  const { x, y } = (await page.getByRole("slider").boundingBox())!;
+  await page.mouse.move(x + 10, y + 40);
+  await page.mouse.down();
+  await page.mouse.move(x + 120, y + 40);
+  await page.mouse.up();
+  await settle(page);
+  const windowed = await panesOf(page);
+  expect(paramOf(page, "window")).toMatch(/^\d{10}-\d{10}$/u);
+  expect(windowed.filter((text) => whole.includes(text))).toEqual([]);
+  await saveScreenshot(page, "service-window");
+
+  await page.reload();
+  expect(await panesOf(page)).toEqual(windowed);
+  await page.goBack();
+  expect(await panesOf(page)).toEqual(whole);
+});
+
+browserTest("the keyboard selects a window, which can be compared with the time before", async (ui) => {
+  const page = await ui.open(CHECKOUT);
+  await page.getByRole("slider").focus();
+  await press(page, "Home", "Shift+ArrowRight", "Shift+ArrowRight", "Enter");
+  expect(await page.innerText(".chart-head")).toContain("from 16:00 to 16:06");
+  await choose(page, "Compare with the previous 6 min");
+  expect(Number(paramOf(page, "afrom"))).toBe(Date.parse("2026-03-10T15:54Z"));
+});
+
+browserTest("the live heap has one figure, however the chart is split", async (ui) => {
+  const page = await ui.open("?type=memory:inuse_space:bytes:space:bytes&find=checkout");
+  const figure = await page.innerText("td.column-level");
+  await choose(page, "checkout");
+  await choose(page, "Split the chart by pod");
+  expect(await page.innerText(".chart-head")).toContain(`${figure}\nper instance`);
+  await page.getByRole("slider").hover();
+  await saveScreenshot(page, "service-heap");
+});
+
+browserTest("a syntax error is marked, and filters that exclude everything can be removed", async (ui) => {
+  const page = await ui.open(CHECKOUT);
+  await choose(page, "Filter");
+  await page.keyboard.type("region=moon\n");
+  expect(await page.innerText("mark")).toBe("moon");
+  expect(await accessibilityFindings(page)).toEqual([]);
+  await saveScreenshot(page, "service-filter-error");
+  await page.keyboard.type('"moon"\n');
+  expect(await page.innerText(".chip")).toBe("region is moon");
+  await choose(page, "Remove the filters");
+  expect(await page.getByRole("slider").count()).toBe(1);
+});
+
+browserTest("an empty time range offers a longer one, which shows the gap", async (ui) => {
+  const page = await ui.open("service?service=cart&from=now-20h&to=now-19h");
+  await choose(page, "Show the last 24 hours");
+  expect(await page.innerText(".chart-gap")).toBe("No profiles");
+  await saveScreenshot(page, "service-gap");
+});
+
+browserTest("an error shows its code and request ID", async (ui) => {
+  ui.allowErrors(/status of 400/u);
+  const page = await ui.open(`${CHECKOUT}&q=pod=~"("`);
+  expect(await page.innerText("[role=alert]")).toMatch(/Code: invalid_argument · Request ID: \d+/u);
+});
+
+browserTest("the old chart stays while loading, and a newer query aborts the older one", async (ui) => {
+  const page = await ui.open(CHECKOUT);
+  // The handler never responds, so the requests stay pending.
+  await page.route("**/SelectSeries", () => undefined);
+  await Promise.all([
+    page.waitForRequest("**/SelectSeries"),
+    page.getByLabel("Split the chart by pod").click(),
+  ]);
+  expect(await page.locator("[aria-busy=true] .chart-line").count()).toBe(2);
+  const [aborted] = await Promise.all([page.waitForEvent("requestfailed"), page.goBack()]);
+  expect(aborted.url()).toContain("SelectSeries");
+});
+
+browserTest("binaries without symbols and warnings about incomplete results are shown", async (ui) => {
+  const json = {
+    totalCount: 3,
+    binaries: [{ fileName: "<jit>", buildId: "aa11", debugInfo: "DEBUG_INFO_STATE_MISSING" }],
+  };
+  const headers = { "X-Hearth-Warning": "a block is damaged" };
+  const page = await ui.open(CHECKOUT, {
+    prepare: (each) => each.route("**/ListUnsymbolizedBinaries", (route) => route.fulfill({ json, headers })),
+  });
+  expect(await page.innerText(".server-warning")).toContain("a block is damaged");
+  await choose(page, "3 binaries without symbols");
+  expect(await page.innerText("dialog")).toMatch(/<jit>\s+aa11\s+not uploaded.*2 more/su);
+});
+
+async function panesOf(page: Page): Promise<string[]> {
+  await settle(page);
+  return Promise.all(
+    [".chart-head", ".labels", ".profile-panel"].map((selector) => page.innerText(selector)),
+  );
+}

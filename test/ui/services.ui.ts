@@ -1,0 +1,110 @@
+import { expect } from "@jest/globals";
+
+import { pushProfiles } from "../../demo/push.ts";
+import { HOUR_MS, Shop } from "../../demo/shop/shop.ts";
+import {
+  NOW_UNIX_MS,
+  accessibilityFindings,
+  browserTest,
+  saveScreenshot,
+  settle,
+  sidewaysScrollers,
+} from "./harness/index.ts";
+import { choose, paramOf, press, pushOneCore } from "./page-actions.ts";
+
+browserTest("the changed service comes first, and its sentence opens the comparison", async (ui) => {
+  const page = await ui.open("");
+  expect(await page.innerText("h1")).toMatch(/^11 services use [\d.]+ cores$/u);
+  expect(await page.innerText("tbody tr")).toMatch(/^checkout/u);
+  expect(await page.innerText("tr:has-text('notifications')")).toMatch(/× CPU from \d\d:\d\d to \d\d:\d\d/u);
+  const sentence = await page.innerText("tbody .column-event a");
+
+  await choose(page, "checkout");
+  expect(await page.innerText(".change-notice")).toContain(sentence);
+  await page.goBack();
+  await choose(page, sentence);
+  expect(["service", "a", "b"].map((name) => paramOf(page, name))).toEqual([
+    "checkout",
+    'version="2.13.2"',
+    'version="2.14.0"',
+  ]);
+});
+
+browserTest("the changed service stays first while all others decline in the evening", async (ui) => {
+  const server = await ui.startServer();
+  const profiles = new Shop(NOW_UNIX_MS, { peakMinute: -540 }).profilesBetween(
+    NOW_UNIX_MS - 6 * HOUR_MS,
+    NOW_UNIX_MS,
+  );
+  await pushProfiles(
+    server.url,
+    profiles.filter(({ profiler }) => profiler === "process_cpu"),
+  );
+  const page = await ui.open("", { server });
+  await saveScreenshot(page, "services-evening");
+  expect(await page.innerText(".page-head")).toMatch(/Most services use \d+% less/u);
+  expect(await page.locator("tr:has(.column-event a) .column-name a").allInnerTexts()).toEqual([
+    "checkout",
+    "search",
+    "notifications",
+  ]);
+  expect(await page.innerText("tbody tr")).toMatch(/^checkout/u);
+});
+
+browserTest("the longest range works, and says that there is no earlier data", async (ui) => {
+  const page = await ui.open("?from=now-24h");
+  expect(await page.innerText(".page-head")).toContain("No earlier data to compare with");
+  expect(await page.innerText("tbody tr")).toMatch(/^checkout/u);
+});
+
+browserTest("searching opens a service with Enter, or points to the Server view", async (ui) => {
+  const page = await ui.open("?from=now-1h");
+  await press(page, "/", "z", "z");
+  expect(await page.innerText(".state")).toContain("No service matches “zz”");
+  expect(await page.getAttribute(".state a", "href")).toContain("status");
+  await press(page, "Escape", "/", "l", "e", "d", "Enter");
+  expect([paramOf(page, "service"), paramOf(page, "from")]).toEqual(["ledger", "now-1h"]);
+});
+
+browserTest("services without the chosen profile type are named", async (ui) => {
+  const page = await ui.open("");
+  await choose(page, "CPU");
+  await choose(page, "Goroutines");
+  expect(await page.innerText(".services-note")).toMatch(/No “Goroutines” profiles from .*storefront/u);
+});
+
+browserTest("an empty server shows its first profile without a reload", async (ui) => {
+  const server = await ui.startServer();
+  const page = await ui.open("", { server });
+  expect(await page.innerText("pre")).toContain(`${server.url}/ingest`);
+  expect(await accessibilityFindings(page)).toEqual([]);
+
+  await pushOneCore(server.url, "unknown_service");
+  await page.getByRole("heading", { name: "1 service uses" }).waitFor();
+  expect(await page.innerText("header")).toContain("Last 15 minutes");
+  expect(await page.innerText("main")).toContain("OTEL_SERVICE_NAME");
+  await saveScreenshot(page, "services-first-profile");
+  await choose(page, "unknown_service");
+  expect(await page.getAttribute(".chart-line", "d")).not.toBe("");
+  await saveScreenshot(page, "service-first-profile");
+});
+
+browserTest("500 services and a hostile name fit on the page", async (ui) => {
+  const server = await ui.startServer();
+  const hostile = `<img src>"&#\\${"long".repeat(60)}`;
+  await pushOneCore(server.url, `app{service_name=${hostile},pod=${hostile}}`);
+  for (let batch = 0; batch < 5; batch++)
+    await Promise.all(
+      Array.from({ length: 100 }, (_, index) => pushOneCore(server.url, `job-${batch}-${index}`)),
+    );
+  const page = await ui.open("", { server, size: "medium" });
+  await saveScreenshot(page, "services-many");
+  await choose(page, "Show all 501 services");
+  expect(await page.locator("tbody tr").count()).toBe(501);
+  expect(await sidewaysScrollers(page)).toEqual([]);
+
+  await page.locator("tbody").getByText(hostile).click();
+  await settle(page);
+  expect(await page.innerText(".labels")).toContain(hostile);
+  expect(await sidewaysScrollers(page)).toEqual([]);
+});

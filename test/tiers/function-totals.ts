@@ -25,10 +25,16 @@ const NAMES = ["main.a", "main.b", "shop/c.Run", "regexp.Compile", "runtime.mall
 const isOwn = (name: string): boolean => /^(?:main|shop)/u.test(name);
 const PODS = ["a", "b", "c"];
 
+/** Compaction writes rollups only if stacks repeat, so all profiles draw from one pool. */
+const STACKS = fc.sample(fc.array(fc.constantFrom(...NAMES), { minLength: 1, maxLength: 8 }), {
+  seed: 1,
+  numRuns: 80,
+});
+
 const anySample = fc.record({
   round: fc.nat(ROUND_COUNT - 1),
   pod: fc.constantFrom(...PODS),
-  stack: fc.array(fc.constantFrom(...NAMES), { minLength: 1, maxLength: 8 }),
+  stack: fc.constantFrom(...STACKS),
   value: fc.integer({ min: 1, max: 2 ** 40 }),
 });
 

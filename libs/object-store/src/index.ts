@@ -22,6 +22,7 @@ export {
   DEBUG_INFO_PREFIX,
   debugInfoFolder,
   debugInfoPrefix,
+  adHocPrefix,
   documentKey,
   documentPrefix,
   METASTORE_OWNER_KEY,

@@ -232,6 +232,11 @@ export function parseTenantObjectKey(key: string): { tenant: string; isAdHocProf
   return isTenant(tenant) ? { tenant, isAdHocProfile: folder === "ad-hoc" } : undefined;
 }
 
+/** Returns the prefix of the files that a tenant has uploaded as ad hoc profiles. */
+export function adHocPrefix(tenant: string): string {
+  return `${TENANTS_PREFIX}${checkTenant(tenant)}/ad-hoc/`;
+}
+
 export type DocumentName = "settings" | "recording-rules";
 
 /** Returns the prefix of all versions of a tenant's document. */

@@ -5,6 +5,7 @@ import { seededRandom } from "@hearth/runtime";
 import { ManualClock } from "@hearth/testing";
 import { z } from "zod";
 
+import { AdHocFiles, MAX_AD_HOC_FILES } from "./ad-hoc-files.ts";
 import { TenantSettings } from "./tenant-settings.ts";
 import { KEPT_VERSIONS, VersionedDocument } from "./versioned-document.ts";
 
@@ -86,5 +87,16 @@ describe("TenantSettings", () => {
     jest.spyOn(bucket, "get").mockRejectedValue(new UnavailableError("down"));
     await clock.advance(10_000);
     expect(await read()).toBe("2");
+  });
+});
+
+describe("AdHocFiles", () => {
+  it("keeps each tenant's newest files under safe names", async () => {
+    const files = new AdHocFiles(setUp().deps);
+    const planned = Array.from({ length: MAX_AD_HOC_FILES + 1 }, () => files.plan("../ä.pprof"));
+    for (const file of planned) await files.put("a", file, Uint8Array.of(7), signal);
+    expect(await files.list("a", signal)).toEqual(planned.slice(1).reverse());
+    expect(await files.get("a", planned[1]!.id, signal)).toMatchObject({ name: "..__.pprof" });
+    await expect(files.get("b", planned[1]!.id, signal)).rejects.toMatchObject({ code: Code.NotFound });
   });
 });

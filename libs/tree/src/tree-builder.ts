@@ -112,13 +112,14 @@ export class TreeBuilder {
 
   /**
    * Returns the tree accumulated so far. Nodes with a total of 0 are left out, so the remaining
-   * nodes may be renumbered. The builder can still be used afterward.
+   * nodes may be renumbered, unless `keepsZeros` is set. The builder can still be used afterward.
    */
-  build(): Tree {
+  build({ keepsZeros = false }: { readonly keepsZeros?: boolean } = {}): Tree {
     const self = this.#self.build(this.#nodes.count);
     self.low[0] = 0;
     if (self.high) self.high[0] = 0;
-    return withoutZeros({ ...this.nodes(), self });
+    const tree = { ...this.nodes(), self };
+    return keepsZeros ? tree : withoutZeros(tree);
   }
 
   #merge(nodes: TreeNodes, used: Uint8Array | undefined): Uint32Array {

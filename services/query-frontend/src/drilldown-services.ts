@@ -1,15 +1,21 @@
+import { AdHocProfileService } from "@hearth/proto/adhocprofiles/v1";
 import { RecordingRulesService, SettingsService } from "@hearth/proto/settings/v1";
 import { VCSService } from "@hearth/proto/vcs/v1";
 import { implementOnDemand, unimplementedServices, type ServiceRegistration } from "@hearth/rpc";
 import type { TenantSettings } from "@hearth/tenant-store";
+import { type Threads, WorkerPool } from "@hearth/worker-pool";
 
+import type { AdHocDeps, AdHocPool } from "./ad-hoc/ad-hoc-service.ts";
 import type { RecordingRulesDeps } from "./settings/recording-rules-service.ts";
 import type { VcsSettings } from "./vcs/config.ts";
 
+/** Uploads are decoded on the main thread. In base64, this limit allows a file of 6 MiB. */
+const MAX_UPLOAD_BYTES = 8 * 2 ** 20;
 const MAX_SETTING_BYTES = 2 ** 20;
 const MAX_SMALL_REQUEST_BYTES = 32 * 2 ** 10;
 
-export interface DrilldownDeps extends RecordingRulesDeps {
+export interface DrilldownDeps extends RecordingRulesDeps, AdHocDeps {
+  readonly threads: Threads;
   readonly tenantSettings: TenantSettings;
   readonly vcs: VcsSettings;
 }
@@ -24,6 +30,8 @@ export function drilldownServices(deps: DrilldownDeps): ServiceRegistration[] {
     async () => (await import("./vcs/vcs-service.ts")).vcsService(deps.vcs, { ...deps, fetch }),
     { readMaxBytes: MAX_SMALL_REQUEST_BYTES },
   );
+  const entry = new URL("ad-hoc/ad-hoc-worker.ts", import.meta.url);
+  const pool: AdHocPool = new WorkerPool({ entry, endsAbandonedTasks: true, maxQueued: 16 }, deps.threads);
   return [
     ...(deps.vcs.enabled ? [vcs] : unimplementedServices([VCSService])),
     implementOnDemand(
@@ -35,6 +43,14 @@ export function drilldownServices(deps: DrilldownDeps): ServiceRegistration[] {
       RecordingRulesService,
       async () => (await import("./settings/recording-rules-service.ts")).recordingRulesService(deps),
       { readMaxBytes: MAX_SMALL_REQUEST_BYTES },
+    ),
+    implementOnDemand(
+      AdHocProfileService,
+      async () => (await import("./ad-hoc/ad-hoc-service.ts")).adHocService(deps, pool),
+      {
+        readMaxBytes: MAX_UPLOAD_BYTES,
+        jsonToBinary: (json, tenant, signal) => pool.run("uploadToBinary", json, [], signal, tenant),
+      },
     ),
   ];
 }

@@ -1,6 +1,7 @@
 import type { ServiceRegistration } from "@hearth/rpc";
 import { type Clock, TaskGroup } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
+import type { Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
 
 import type { AnalysisFrontend } from "./analysis/analysis-frontend.ts";
@@ -80,6 +81,11 @@ export class QueryFrontendService implements AsyncDisposable {
     if (settings.changeCheckIntervalMs > 0) {
       this.#changeMonitor = new ChangeMonitor(settings, { ...measured, frontend: this.#frontend });
     }
+  }
+
+  /** The merge threads, which other services may use until this service is disposed of. */
+  get threads(): Threads {
+    return this.#merger.threads;
   }
 
   /** Starts the background tasks. */

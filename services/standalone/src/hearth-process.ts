@@ -2,8 +2,6 @@ import { renderSettings } from "@hearth/config";
 import { adaptationLimitsOf } from "@hearth/distributor";
 import { diskErrorOf, type DiskError } from "@hearth/errors";
 import { AdaptivePlacement } from "@hearth/placement";
-import { AdHocProfileService } from "@hearth/proto/adhocprofiles/v1";
-import { unimplementedServices } from "@hearth/rpc";
 import { systemClock } from "@hearth/runtime";
 import {
   createServer,
@@ -44,12 +42,6 @@ import { schemas, type HearthSettings } from "./settings.ts";
 import { version } from "./version.ts";
 
 const BUILD = { version, revision: "", branch: "", buildUser: "", buildDate: "" };
-
-/**
- * The Pyroscope RPC services that Hearth does not implement yet. We register stubs for them so that
- * clients get an `unimplemented` error instead of a 404.
- */
-const UNSUPPORTED_SERVICES = [AdHocProfileService];
 
 /** The services and routes that one listener serves, and how it identifies tenants. */
 type ListenerContent = Pick<ServerDeps, "services" | "routes" | "resolveTenants" | "observer"> & {
@@ -294,7 +286,6 @@ export class HearthProcess implements AsyncDisposable {
         ...parts.flatMap((part) => part.publicServices),
         ...(hasMoved ? movedServices(operatorServices, httpListenPort) : operatorServices),
         ...clientFeatures(),
-        ...unimplementedServices(UNSUPPORTED_SERVICES),
       ],
       routes: [
         ...parts.flatMap((part) => part.routes),

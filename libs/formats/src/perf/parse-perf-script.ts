@@ -49,12 +49,14 @@ class SampleReader {
   readonly #tree = new CallTree();
   readonly #names = new FrameNames(this.#tree);
   readonly #profiles: EventProfiles;
+  readonly #keepsRawFrames: boolean;
   /** The header and the frames, leaf first, of the sample that is being read. */
   #header: SampleHeader | undefined;
   #frames: number[] = [];
 
   constructor(options: ParseOptions) {
     this.#profiles = new EventProfiles(options);
+this.#keepsRawFrames = options.keepsRawFrames === true;
   }
 
   /** Returns whether the line was understood. */
@@ -95,7 +97,7 @@ class SampleReader {
     if (symbol === undefined) return false;
     if (this.#frames.length >= MAX_TABLE_ENTRIES) throw tooMany("frames in one stack");
     this.#header ??= EMPTY_HEADER;
-    this.#frames.push(this.#names.frame(symbol.bytes, symbol.start, nameEnd(symbol)));
+    this.#frames.push(this.#names.frame(symbol.bytes, symbol.start, this.#keepsRawFrames ? symbol.end : nameEnd(symbol)));
     return true;
   }
 
@@ -106,6 +108,10 @@ class SampleReader {
       const bytes = encoder.encode(header.frame);
       this.#readFrame({ bytes, start: 0, end: bytes.length });
     }
+if (this.#keepsRawFrames && header.command !== "") {
+const command = encoder.encode(header.command);
+this.#frames.push(this.#names.frame(command, 0, command.length));
+}
     const stack = this.#frames.reduceRight((caller, frame) => this.#tree.child(caller, frame), ROOT);
     this.#profiles.add(header, stack);
     this.#header = undefined;

@@ -31,7 +31,7 @@ export interface Flamebearer {
 }
 
 export interface Timelines {
-  readonly timeline: Timeline;
+  readonly timeline: Timeline | null;
   /**
    * One timeline for each value of the first group-by label, or null if the query is not grouped.
    */

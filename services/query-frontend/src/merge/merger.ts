@@ -84,6 +84,10 @@ export class Merger implements AsyncDisposable {
     );
   }
 
+  get threads(): Threads {
+    return this.#threads;
+  }
+
   /** Merges the trees into an encoded `querier.v1.FlameGraph`. */
   async flameGraph(
     trees: EncodedTrees,

@@ -48,7 +48,11 @@ export async function startQueryFrontend(context: ProcessContext, limits: Limits
   frontend.start();
   const collector = await openArrivalCollector(context);
   return {
-    publicServices: [...frontend.services, ...openDrilldownServices(context, limits), collector.service],
+    publicServices: [
+      ...frontend.services,
+      ...openDrilldownServices(context, limits, frontend),
+      collector.service,
+    ],
     routes: [
       (app) => frontend.registerRoutes(app),
       (app) =>
@@ -69,12 +73,18 @@ export async function startQueryFrontend(context: ProcessContext, limits: Limits
   };
 }
 
-function openDrilldownServices(context: ProcessContext, limits: LimitsSource): Part["publicServices"] {
+function openDrilldownServices(
+  context: ProcessContext,
+  limits: LimitsSource,
+  { threads }: QueryFrontendService,
+): Part["publicServices"] {
   return drilldownServices({
     ...context.shared,
     vcs: context.settings.vcs,
     tenantSettings: context.tenantSettings,
     openObjectStore: () => context.openObjectStore(),
+    threads,
+    queryLimitsOf: (tenant) => combineQueryLimits([limits.limitsFor(tenant)]),
     maxRulesOf: (tenant) => limits.limitsFor(tenant).maxRecordingRules,
   });
 }

@@ -19,7 +19,7 @@ export const file_adhocprofiles_v1_adhocprofiles: GenFile = /*@__PURE__*/
  */
 export type AdHocProfilesUploadRequest = Message<"adhocprofiles.v1.AdHocProfilesUploadRequest"> & {
   /**
-   * File name. The format is detected from its extension or, failing that, from the content.
+   * File name. The format is detected from the content, not from the extension.
    *
    * @generated from field: string name = 1;
    */

@@ -1,0 +1,79 @@
+import { InvalidArgumentError, NotFoundError } from "@hearth/errors";
+import { adHocPrefix, ObjectNotFoundError } from "@hearth/object-store";
+import { isUlid, UlidFactory, ulidTimeMs } from "@hearth/runtime";
+
+import type { TenantStoreDeps } from "./versioned-document.ts";
+
+export interface AdHocFile {
+  /** A ULID, a hyphen and the name. IDs sort by upload time. */
+  readonly id: string;
+  readonly name: string;
+  readonly uploadedUnixMs: number;
+}
+
+/** The API cannot delete files, so an upload beyond this count replaces the oldest file. */
+export const MAX_AD_HOC_FILES = 100;
+const MAX_NAME_LENGTH = 128;
+const ULID_LENGTH = 26;
+
+/** Stores the profile files that users upload for viewing. */
+export class AdHocFiles {
+  readonly #deps: TenantStoreDeps;
+  readonly #ulids: UlidFactory;
+
+  constructor(deps: TenantStoreDeps) {
+    this.#deps = deps;
+    this.#ulids = new UlidFactory(deps);
+  }
+
+  /** Chooses the ID of a new file, and a name that is safe in an object key. */
+  plan(name: string): AdHocFile {
+    return fileOf(`${this.#ulids.next()}-${name.slice(-MAX_NAME_LENGTH).replaceAll(/[^\w.-]/gu, "_")}`);
+  }
+
+  async put(tenant: string, { id }: AdHocFile, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
+    const bucket = await this.#deps.openObjectStore();
+    await bucket.put(keyOf(tenant, id), bytes, {}, signal);
+    const surplus = (await this.list(tenant, signal)).slice(MAX_AD_HOC_FILES);
+    // The next upload retries any removal that fails.
+    await Promise.allSettled(surplus.map((old) => bucket.delete(keyOf(tenant, old.id), signal)));
+  }
+
+  async get(tenant: string, id: string, signal: AbortSignal): Promise<AdHocFile & { bytes: Uint8Array }> {
+    const shown = id.slice(0, ULID_LENGTH + 1 + MAX_NAME_LENGTH);
+    if (/[^\w.-]/u.test(id))
+      throw new InvalidArgumentError(`id '${shown}' is invalid: can only contain [a-zA-Z0-9_-.]`);
+    const missing = new NotFoundError(`profile ${shown} not found`);
+    if (shown !== id || !isUlid(id.slice(0, ULID_LENGTH))) throw missing;
+    const bucket = await this.#deps.openObjectStore();
+    try {
+      return { ...fileOf(id), bytes: await bucket.get(keyOf(tenant, id), signal) };
+    } catch (error) {
+      throw error instanceof ObjectNotFoundError ? missing : error;
+    }
+  }
+
+  /** Returns the tenant's files, newest first. */
+  async list(tenant: string, signal: AbortSignal): Promise<AdHocFile[]> {
+    const prefix = adHocPrefix(tenant);
+    const entries = await Array.fromAsync((await this.#deps.openObjectStore()).list(prefix, {}, signal));
+    const ids = entries.flatMap((entry) =>
+      entry.type === "object" ? entry.key.slice(prefix.length, -SUFFIX.length) : [],
+    );
+    return ids
+      .filter((id) => isUlid(id.slice(0, ULID_LENGTH)))
+      .map(fileOf)
+      .reverse();
+  }
+}
+
+/** A fixed suffix keeps the user's extension from having a meaning to the storage backend. */
+const SUFFIX = ".bin";
+
+function keyOf(tenant: string, id: string): string {
+  return `${adHocPrefix(tenant)}${id}${SUFFIX}`;
+}
+
+function fileOf(id: string): AdHocFile {
+  return { id, name: id.slice(ULID_LENGTH + 1), uploadedUnixMs: ulidTimeMs(id) };
+}

@@ -1,0 +1,77 @@
+import { fromBinary } from "@bufbuild/protobuf";
+import { InvalidArgumentError } from "@hearth/errors";
+import { briefQuote } from "@hearth/labels";
+import { FlameGraphDiffSchema, FlameGraphSchema } from "@hearth/proto/querier/v1";
+import { encodeTree } from "@hearth/tree";
+
+import { drawDiff, drawFlameGraph } from "../merge/flame-graphs.ts";
+import { doubleFlamebearer, singleFlamebearer } from "../merge/flamebearer.ts";
+import { type FileProfile, type NamedFile, readFile, treeOf } from "./read-file.ts";
+
+export interface DrawTask {
+  readonly left: NamedFile;
+  /** With a second file, the result is a diff. */
+  readonly right?: NamedFile;
+  /** Defaults to the first type that all files have. */
+  readonly profileType?: string | undefined;
+  readonly maxNodes: number;
+}
+
+export interface Drawing {
+  readonly profileType: string;
+  readonly profileTypes: string[];
+  readonly flamebearerProfile: string;
+}
+
+/** The main thread has to encode the drawing, so its size is limited. */
+const MAX_DRAWING_LENGTH = 8 * 2 ** 20;
+
+export function drawFiles(task: DrawTask): Drawing {
+  const left = readFile(task.left);
+  const right = task.right && readFile(task.right);
+  const profileTypes = [...left.keys()].filter((type) => right?.has(type) ?? true);
+  if (right && profileTypes.length === 0) {
+    throw new InvalidArgumentError(
+      `no common profile types between left (${listed(left.keys())}) and right (${listed(right.keys())})`,
+    );
+  }
+  const profileType = task.profileType || profileTypes[0]!;
+  if (!profileTypes.includes(profileType)) {
+    throw new InvalidArgumentError(
+      `unknown profile type ${briefQuote(profileType)}: expected one of ${listed(profileTypes)}`,
+    );
+  }
+  const flamebearerProfile = JSON.stringify(
+    draw(profileType, left.get(profileType)!, right?.get(profileType), task.maxNodes),
+  );
+  if (flamebearerProfile.length > MAX_DRAWING_LENGTH) {
+    throw new InvalidArgumentError(
+      `the flame graph exceeds ${MAX_DRAWING_LENGTH} characters; set a lower max_nodes`,
+    );
+  }
+  return { profileType, profileTypes, flamebearerProfile };
+}
+
+function draw(
+  sampleType: string,
+  left: FileProfile,
+  right: FileProfile | undefined,
+  maxNodes: number,
+): object {
+  const type = { name: "", sampleType, sampleUnit: left.unit, periodType: "", periodUnit: "" };
+  const trees = [encodeTree(treeOf(left, maxNodes))];
+  if (right) {
+    const { bytes } = drawDiff(trees, [encodeTree(treeOf(right, maxNodes))], maxNodes, "binary");
+    return doubleFlamebearer(type, fromBinary(FlameGraphDiffSchema, bytes));
+  }
+  const graph = fromBinary(FlameGraphSchema, drawFlameGraph(trees, maxNodes, "binary").bytes);
+  const single = singleFlamebearer(type, graph, { timeline: null, groups: null });
+  // Pyroscope describes collapsed stacks slightly differently.
+  return left.unit === ""
+    ? { ...single, metadata: { ...single.metadata, spyName: "unknown" }, groups: {} }
+    : single;
+}
+
+function listed(types: Iterable<string>): string {
+  return `[${[...types].join(" ").slice(0, 500)}]`;
+}

@@ -1,0 +1,39 @@
+/**
+ * The form in which converted recordings are stored: a magic line, then the kind and the pprof
+ * encoding of each profile. Both are preceded by their length as a little-endian 32-bit integer.
+ */
+import { InvalidArgumentError } from "@hearth/errors";
+
+const MAGIC = Buffer.from("\0hearth pprof bundle 1\n");
+const LENGTH_BYTES = 4;
+
+export interface EncodedProfile {
+  readonly kind: string;
+  readonly encoded: Uint8Array;
+}
+
+export function isBundle(bytes: Uint8Array): boolean {
+  return MAGIC.equals(bytes.subarray(0, MAGIC.length));
+}
+
+export function encodeBundle(profiles: Iterable<EncodedProfile>): Uint8Array {
+  const fields = [...profiles].flatMap(({ kind, encoded }) => [Buffer.from(kind), encoded]);
+  const framed = fields.flatMap((field) => {
+    const length = Buffer.alloc(LENGTH_BYTES);
+    length.writeUInt32LE(field.length);
+    return [length, field];
+  });
+  return Buffer.concat([MAGIC, ...framed]);
+}
+
+export function* decodeBundle(bytes: Uint8Array): Generator<EncodedProfile> {
+  let rest = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).subarray(MAGIC.length);
+  const nextField = (): Buffer => {
+    const end = LENGTH_BYTES + (rest.length < LENGTH_BYTES ? 0 : rest.readUInt32LE());
+    if (end > rest.length) throw new InvalidArgumentError("the file is truncated; upload it again");
+    const field = rest.subarray(LENGTH_BYTES, end);
+    rest = rest.subarray(end);
+    return field;
+  };
+  while (rest.length > 0) yield { kind: nextField().toString(), encoded: nextField() };
+}

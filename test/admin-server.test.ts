@@ -6,12 +6,15 @@ import { temporaryFolder } from "./support/temporary-folder.ts";
 
 const PROBES = ["/ready", "/live"];
 const OPERATOR_PAGES = ["/metrics", "/metastore-nodes", "/compaction", "/api/v1/status/config"];
-const DELETIONS = "/hearth.deletion.v1.ProfileDeletionService/ListDeletions";
+const OPERATOR_CALLS = [
+  "/hearth.deletion.v1.ProfileDeletionService/ListDeletions",
+  "/hearth.v1.ClusterService/ListProcesses",
+];
 
 describe.each([
-  { mode: "additional", pages: 200, deletions: 200 },
-  { mode: "exclusive", pages: 404, deletions: 501 },
-])("-admin-server.mode=$mode", ({ mode, pages, deletions }) => {
+  { mode: "additional", pages: 200, calls: 200 },
+  { mode: "exclusive", pages: 404, calls: 501 },
+])("-admin-server.mode=$mode", ({ mode, pages, calls }) => {
   const folder = temporaryFolder("admin-server");
   let server: ServerProcess;
   let adminUrl: string;
@@ -41,11 +44,14 @@ describe.each([
     },
   );
 
-  it(`deletion requests are accepted on the admin port, and return ${deletions} on the public port`, async () => {
-    const call = { method: "POST", headers: { "content-type": "application/json" }, body: "{}" };
-    expect((await fetch(adminUrl + DELETIONS, call)).status).toBe(200);
-    expect((await fetch(server.url + DELETIONS, call)).status).toBe(deletions);
-  });
+  it.each(OPERATOR_CALLS)(
+    `%s works on the admin port, and returns ${calls} on the public port`,
+    async (path) => {
+      const call = { method: "POST", headers: { "content-type": "application/json" }, body: "{}" };
+      expect((await fetch(adminUrl + path, call)).status).toBe(200);
+      expect((await fetch(server.url + path, call)).status).toBe(calls);
+    },
+  );
 
   it("the public port does not report the health of services that it does not serve", async () => {
     const body = JSON.stringify({ service: "hearth.query.v1.QueryBackendService" });

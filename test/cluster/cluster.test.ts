@@ -1,4 +1,7 @@
+import { createClient } from "@connectrpc/connect";
+import { createConnectTransport } from "@connectrpc/connect-node";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
+import { ArrivalsService, ClusterService, ProcessState } from "@hearth/proto/hearth/v1";
 import { S3TestServer } from "@hearth/testing";
 
 import { Tenant } from "../deletion/deletion-client.ts";
@@ -23,6 +26,7 @@ describe("separate processes with mutual TLS", () => {
   let s3: S3TestServer;
   let cluster: Cluster;
   const urlOf = (path: string): string => cluster.members(routeOf(routes, path).service)[0]!.url;
+  const frontend = () => createConnectTransport({ baseUrl: urlOf("/"), httpVersion: "1.1" });
 
   beforeAll(async () => {
     s3 = await S3TestServer.start();
@@ -87,6 +91,27 @@ describe("separate processes with mutual TLS", () => {
   );
 
   it(
+    "list each other, and combine their metrics",
+    async () => {
+      const client = createClient(ClusterService, frontend());
+      const allAreReady = async (): Promise<boolean> =>
+        (await client.listProcesses({})).processes.filter(({ state }) => state === ProcessState.READY)
+          .length === 7;
+      await waitUntil(allAreReady, { timeoutMs: 60_000, what: () => "seven ready processes" });
+      const { points, current } = await client.getMetricHistory({});
+      const keys = [
+        "acceptedProfilesPerSecond",
+        "receivedBytesPerSecond",
+        "writesPerSecond",
+        "blocks",
+        "readsPerSecond",
+      ] as const;
+      expect(keys.filter((key) => [...points, current].some((point) => point?.[key]))).toEqual(keys);
+    },
+    TIMEOUT_MS,
+  );
+
+  it(
     "return each profile once while placement adapts and processes are replaced",
     async () => {
       await using load = SteadyLoad.start({ url: urlOf("/ingest"), queryUrl: urlOf("/") });
@@ -110,11 +135,15 @@ describe("separate processes with mutual TLS", () => {
   );
 
   it(
-    "say which distributor is missing from the arrivals",
+    "say which distributor is missing from the stream of arrivals",
     async () => {
       await cluster.members("distributor")[0]!.kill("SIGKILL");
-      const { missingDistributors } = await listArrivals(urlOf("/"), "arriving");
-      expect(missingDistributors).toMatchObject([{ address: expect.stringMatching(/:\d+$/) }]);
+      const stop = new AbortController();
+      const options = { headers: { "x-scope-orgid": "arriving" }, signal: stop.signal };
+      const stream = createClient(ArrivalsService, frontend()).watchArrivals({}, options);
+      const { value } = await stream[Symbol.asyncIterator]().next();
+      stop.abort();
+      expect(value).toMatchObject({ missingDistributors: [{ address: expect.stringMatching(/:\d+$/) }] });
     },
     TIMEOUT_MS,
   );

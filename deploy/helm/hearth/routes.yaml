@@ -25,6 +25,8 @@ routes:
   - { path: /version.v1.Version, service: query-frontend, grpc: true }
   - { path: /hearth.deletion.v1.ProfileDeletionService, service: query-frontend, grpc: true }
   - { path: /hearth.v1.ArrivalsService, service: query-frontend, grpc: true }
+  - { path: /hearth.v1.LimitsService, service: query-frontend, grpc: true }
+  - { path: /hearth.v1.ClusterService, service: query-frontend, grpc: true }
   - { path: /grpc.health.v1.Health, service: query-frontend, grpc: true }
-  # The UI, /arrivals, /pyroscope/render and its relatives, and the operator pages.
+  # The UI, /pyroscope/render and its relatives, and the operator pages.
   - { path: /, service: query-frontend }

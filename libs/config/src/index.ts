@@ -5,7 +5,7 @@ export { formatDuration, parseDuration } from "./duration.ts";
 export { loadSettings, SettingsError, sourceSettings, type LoadInput, type LoadOutcome } from "./load.ts";
 export { modulesText } from "./modules.ts";
 export { settingsReference } from "./reference.ts";
-export { renderSettings, settingsObject, type RenderMode } from "./render.ts";
+export { changedSettings, renderSettings, settingsObject, type RenderMode } from "./render.ts";
 export {
   defaultsOf,
   defineSettings,

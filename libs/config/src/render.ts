@@ -38,6 +38,24 @@ export function settingsObject<S extends Schemas>(
   return root;
 }
 
+/** Lists the settings that differ from their defaults, by flag or YAML key. Secrets are masked. */
+export function changedSettings<S extends Schemas>(
+  schemas: S,
+  settings: AllSettings<S>,
+): { name: string; value: string }[] {
+  const values = settings as Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+  return buildCatalog(schemas).entries.flatMap((entry) => {
+    const { kind, flag, yaml, default: byDefault } = entry.setting;
+    const value = valueOf(values, entry);
+    if (yaml === undefined || isDeepStrictEqual(value, byDefault)) return [];
+    const masked = kind.toYaml(value);
+    return {
+      name: flag ? `-${flag}` : yaml,
+      value: typeof masked === "string" ? masked : JSON.stringify(masked),
+    };
+  });
+}
+
 function valueOf(values: Readonly<Record<string, Readonly<Record<string, unknown>>>>, entry: Entry): unknown {
   return values[entry.schema]?.[entry.field];
 }

@@ -10,7 +10,11 @@ import { toConnectError } from "./error-mapping.ts";
 export type TenantResolver = (header: Headers) => Tenants;
 
 /** The RPC services that can be called without a tenant ID. */
-const WITHOUT_TENANT: ReadonlySet<string> = new Set(["grpc.health.v1.Health", "version.v1.Version"]);
+const WITHOUT_TENANT: ReadonlySet<string> = new Set([
+  "grpc.health.v1.Health",
+  "version.v1.Version",
+  "hearth.v1.ClusterService",
+]);
 
 /**
  * Returns a function for Connect's `requestGate` option, which validates a call before its body is

@@ -15,6 +15,7 @@ export {
   gauge,
   histogram,
   MetricRegistry,
+  type MetricSelector,
   unprefixed,
   type Counter,
   type Exposition,

@@ -110,6 +110,14 @@ export interface Exposition {
   readonly body: string;
 }
 
+export interface MetricSelector {
+  /** The metric name, without the `pyroscope_` prefix. */
+  readonly name: string;
+  /** Selects the sum or the count of a histogram. */
+  readonly suffix?: "_sum" | "_count";
+  readonly labels?: Readonly<Record<string, string>>;
+}
+
 const DEFAULT_MAX_TENANTS = 500;
 
 /**
@@ -161,6 +169,25 @@ export class MetricRegistry {
   /** Adds prom-client's standard `process_…` and `nodejs_…` metrics. */
   collectProcessMetrics(): void {
     prom.collectDefaultMetrics({ register: this.#registry });
+  }
+
+  /** Returns the current sum of the series that each selector matches, or 0 if it matches none. */
+  async sums<K extends string>(selectors: Readonly<Record<K, MetricSelector>>): Promise<Record<K, number>> {
+    for (const collect of this.#collectors) collect();
+    const sums: Record<string, number> = {};
+    for (const [key, selector] of Object.entries<MetricSelector>(selectors))
+      sums[key] = await this.#sum(selector);
+    return sums;
+  }
+
+  async #sum({ name, suffix, labels = {} }: MetricSelector): Promise<number> {
+    const metric = await this.#registry.getSingleMetric(METRIC_PREFIX + name)?.get();
+    const series: readonly prom.MetricValueWithName<string>[] = metric?.values ?? [];
+    const wanted = Object.entries(labels);
+    return series
+      .filter(({ metricName }) => suffix === undefined || metricName?.endsWith(suffix))
+      .filter((each) => wanted.every(([label, value]) => each.labels[label] === value))
+      .reduce((sum, { value }) => sum + value, 0);
   }
 
   /**

@@ -41,7 +41,7 @@ export const distributorSettings = defineSettings(
       flag: "distributor.arrivals-memory",
       default: 64 << 20,
       min: 16 << 20,
-      doc: "Memory limit for the latest arrivals of all tenants, which /arrivals shows. When it is reached, the tenants that have been idle longest are forgotten.",
+      doc: "Memory limit for the latest arrivals of all tenants, which the Server view (/status) shows. When it is reached, the tenants that have been idle longest are forgotten.",
     }),
     mirrorUrl: setting.secret({
       flag: "distributor.mirror.url",

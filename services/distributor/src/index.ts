@@ -1,4 +1,5 @@
-export { ArrivalCollector, type KnownDistributors } from "./arrivals/arrival-collector.ts";
+export type { KnownDistributors } from "./arrivals/arrival-collector.ts";
+export { arrivalsService } from "./arrivals/arrivals-service.ts";
 export { decodingThreads, distributorSettings, type DistributorSettings } from "./config.ts";
 export { debugInfoSettings } from "./debug-info/config.ts";
 export { DebugInfoReceiver } from "./debug-info/service.ts";

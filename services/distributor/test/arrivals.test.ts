@@ -20,7 +20,8 @@ import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { parseTenants, TENANT_HEADER } from "@hearth/tenancy";
 import type { TenantLimits } from "@hearth/tenant-limits";
 
-import { ArrivalCollector, DistributorService, distributorSettings } from "../src/index.ts";
+import { ArrivalCollector } from "../src/arrivals/arrival-collector.ts";
+import { DistributorService, distributorSettings } from "../src/index.ts";
 import type { PushedProfile } from "../src/prepare/index.ts";
 import {
   defaultTenantLimits,
@@ -157,7 +158,7 @@ async function arrivalsOf(
     if (!client.signal.aborted) throw error;
   });
   await ended.promise;
-  return (await collector.list([tenant])).arrivals;
+  return (await collector.list(tenant)).arrivals;
 }
 
 async function send({ path, type, ...sent }: Sent, tenant: string, signal: AbortSignal): Promise<void> {
@@ -366,7 +367,7 @@ describe("arrivals", () => {
     const sent = { path: PUSH, type: "application/proto", body: pushOf(pushedCpu("a")) };
     await arrivalsOf({ ...sent, headers: { [TENANT_HEADER]: "one|two" } });
     for (const tenant of ["", "one", "anonymous"])
-      expect((await collector.list([tenant])).arrivals).toEqual([]);
+      expect((await collector.list(tenant)).arrivals).toEqual([]);
     expect((await registry.expose()).body).toContain(
       'pyroscope_distributor_arrivals_total{outcome="rejected",reason="no_tenant",tenant=""} 1\n',
     );

@@ -35,10 +35,12 @@ import type { Part } from "./parts/part.ts";
 import { startCompactionWorker } from "./parts/start-compaction-worker.ts";
 import { startDistributor } from "./parts/start-distributor.ts";
 import { startQueryFrontend } from "./parts/start-query-frontend.ts";
+import { startStatusApis } from "./parts/start-status-apis.ts";
 import { startMetastore, startQueryBackend, startSegmentWriter } from "./parts/start-storage-parts.ts";
 import { ProcessContext } from "./process-context.ts";
 import { dependencyChecks } from "./parts/dependency-checks.ts";
 import { schemas, type HearthSettings } from "./settings.ts";
+import { ProcessStatus } from "./status/process-status.ts";
 import { version } from "./version.ts";
 
 const BUILD = { version, revision: "", branch: "", buildUser: "", buildDate: "" };
@@ -123,12 +125,15 @@ export class HearthProcess implements AsyncDisposable {
   async start(): Promise<void> {
     for (const warning of this.#options.warnings) this.#logger.warn(warning);
     await this.#startTracing();
+    const status = new ProcessStatus(this.#context, () => this.#readiness);
+    this.#context.services.push(status.service);
     const parts = await this.#startParts();
     const checks = [...parts.flatMap((part) => part.checks), ...(await dependencyChecks(this.#context))];
     this.#readiness = new Readiness(checks, this.#context.clock);
     await this.#options.beforeListening?.();
     const publicServer = await this.#listen(PUBLIC_FLAGS, this.#publicListener(), this.#publicContent(parts));
     this.#publicServer = publicServer;
+    await status.start(publicServer.port);
     const adminServer =
       this.#settings.adminServer.mode === "disabled"
         ? undefined
@@ -268,7 +273,7 @@ export class HearthProcess implements AsyncDisposable {
     if (context.runs("compaction-worker")) parts.push(await startCompactionWorker(context, this.#fail));
     if (context.runs("distributor")) parts.push(await startDistributor(context, limits));
     if (context.runs("query-frontend")) {
-      parts.push(await startQueryFrontend(context, limits));
+      parts.push(await startQueryFrontend(context, limits), await startStatusApis(context, limits));
     }
     return parts;
   }

@@ -350,6 +350,8 @@ spec:
         - path: { type: PathPrefix, value: /profiles/version.v1.Version }
         - path: { type: PathPrefix, value: /profiles/hearth.deletion.v1.ProfileDeletionService }
         - path: { type: PathPrefix, value: /profiles/hearth.v1.ArrivalsService }
+        - path: { type: PathPrefix, value: /profiles/hearth.v1.LimitsService }
+        - path: { type: PathPrefix, value: /profiles/hearth.v1.ClusterService }
         - path: { type: PathPrefix, value: /profiles/grpc.health.v1.Health }
         - path: { type: PathPrefix, value: /profiles/ }
       timeouts:

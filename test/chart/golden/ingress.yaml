@@ -1440,6 +1440,12 @@ spec:
           - path: /hearth.v1.ArrivalsService
             pathType: ImplementationSpecific
             backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
+          - path: /hearth.v1.LimitsService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
+          - path: /hearth.v1.ClusterService
+            pathType: ImplementationSpecific
+            backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }
           - path: /grpc.health.v1.Health
             pathType: ImplementationSpecific
             backend: { service: { name: hearth-query-frontend, port: { number: 4040 } } }

@@ -331,6 +331,12 @@ spec:
           - path: /hearth.v1.ArrivalsService
             pathType: Prefix
             backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /hearth.v1.LimitsService
+            pathType: Prefix
+            backend: { service: { name: hearth, port: { number: 4040 } } }
+          - path: /hearth.v1.ClusterService
+            pathType: Prefix
+            backend: { service: { name: hearth, port: { number: 4040 } } }
           - path: /grpc.health.v1.Health
             pathType: Prefix
             backend: { service: { name: hearth, port: { number: 4040 } } }

@@ -1,12 +1,14 @@
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
-import { describe, expect, it } from "@jest/globals";
+import { describe, expect, it, jest } from "@jest/globals";
 import { UnavailableError } from "@hearth/errors";
 import { ArrivalLogService } from "@hearth/proto/hearth/distributor/v1";
 import { ArrivalOutcome, ListArrivalsRequestSchema } from "@hearth/proto/hearth/v1";
 import { errorInterceptor, implement, inProcessTransport } from "@hearth/rpc";
 import { noopLogger } from "@hearth/telemetry";
+import { ManualClock } from "@hearth/testing";
 import { ArrivalCollector } from "./arrival-collector.ts";
 import { ArrivalLog } from "./arrival-log.ts";
+import { ArrivalStreams } from "./arrival-streams.ts";
 import { groupProfiles } from "./group-profiles.ts";
 
 interface Sent {
@@ -51,8 +53,8 @@ function twoDistributors() {
     distributors: () => ({ members: [a, b] }),
   });
   const list = (request: MessageInitShape<typeof ListArrivalsRequestSchema> = {}) =>
-    collector.list(["acme"], create(ListArrivalsRequestSchema, request));
-  return { a, b, list };
+    collector.list("acme", create(ListArrivalsRequestSchema, request));
+  return { a, b, list, collector };
 }
 
 const RARE = { service: "rare", reason: "invalid_labels", message: "label has no value" };
@@ -142,5 +144,57 @@ describe("collected arrivals", () => {
     const { a, list } = twoDistributors();
     for (const sent of [{ service: "first" }, RARE, { service: "last" }]) a.receive(sent);
     expect((await list(request)).arrivals).toMatchObject([{ serviceName: want }]);
+  });
+});
+
+describe("streamed arrivals", () => {
+  function streaming() {
+    const { a, b, collector } = twoDistributors();
+    const clock = new ManualClock();
+    const closing = new AbortController();
+    const streams = new ArrivalStreams({ collector, clock, closing: closing.signal });
+    const disconnect = jest.fn();
+    const request = create(ListArrivalsRequestSchema);
+    const watch = (tenant = "acme") =>
+      streams.watch({ tenant, request, disconnect }, new AbortController().signal);
+    return { a, b, clock, closing, disconnect, watch, collect: jest.spyOn(collector, "collect") };
+  }
+
+  it("start with everything, and continue with the changes at any distributor", async () => {
+    const { a, b, clock, watch } = streaming();
+    a.receive({ service: "old" });
+    const stream = watch();
+    expect((await stream.next()).value).toMatchObject({ arrivals: [{ serviceName: "old" }] });
+    b.receive({ service: "new" });
+    const [{ value }] = await Promise.all([stream.next(), clock.advance(2000)]);
+    const changed = [{ serviceName: "new" }];
+    expect(value).toMatchObject({ arrivals: changed, services: changed, profilesPerMinute: 2n });
+  });
+
+  it("share polls within a tenant, but not between tenants", async () => {
+    const { watch, collect } = streaming();
+    for (const tenant of ["acme", "acme", "zoo"]) await watch(tenant).next();
+    expect(collect.mock.calls.map(([tenant]) => tenant)).toEqual(["acme", "zoo"]);
+  });
+
+  it("are limited per tenant, and cut off clients that have stopped reading", async () => {
+    const { watch, clock, disconnect } = streaming();
+    for (let n = 0; n < 32; n++) await watch().next();
+    await expect(watch().next()).rejects.toThrow("too many arrival streams");
+    await clock.advance(300_000);
+    expect(disconnect).toHaveBeenCalledTimes(32);
+    expect((await watch().next()).done).toBe(false);
+  });
+
+  it("end as soon as the server closes", async () => {
+    const { watch, clock, closing, disconnect } = streaming();
+    const stream = watch();
+    await stream.next();
+    const next = stream.next();
+    await clock.advance(1);
+    closing.abort();
+    expect((await next).done).toBe(true);
+    expect(disconnect).not.toHaveBeenCalled();
+    expect(clock.sleeperCount).toBe(0);
   });
 });

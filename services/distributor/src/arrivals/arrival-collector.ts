@@ -1,18 +1,16 @@
 import { create } from "@bufbuild/protobuf";
 import { createClient, type Transport } from "@connectrpc/connect";
-import { InvalidArgumentError } from "@hearth/errors";
 import { ArrivalLogService, type ReadLogResponse } from "@hearth/proto/hearth/distributor/v1";
 import {
-  ArrivalsService,
   ListArrivalsRequestSchema,
   ListArrivalsResponseSchema,
   type ListArrivalsRequest,
   type ListArrivalsResponse,
 } from "@hearth/proto/hearth/v1";
-import { implement, tenantsKey, toConnectError, type ServiceRegistration } from "@hearth/rpc";
+import { toConnectError } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import { decodeCursor, encodeCursor } from "./cursor.ts";
-import { mergeLogs } from "./merge-logs.ts";
+import { selectArrivals, summarizeLogs, type LogSummary } from "./merge-logs.ts";
 
 export interface KnownDistributors {
   readonly members: readonly { readonly address: string; readonly transport: Transport }[];
@@ -25,9 +23,10 @@ export interface ArrivalCollectorDeps {
   readonly clock: Pick<Clock, "nowMs">;
 }
 
-interface Collected {
-  /** The logs by ID, so that a distributor that is known under two addresses counts only once. */
-  readonly logs: Map<string, ReadLogResponse>;
+export interface Collected {
+  readonly logs: readonly ReadLogResponse[];
+  readonly summary: LogSummary;
+  readonly nowMs: number;
   readonly missing: { address: string; problem: string }[];
 }
 
@@ -42,42 +41,21 @@ export class ArrivalCollector {
     this.#deps = deps;
   }
 
-  get service(): ServiceRegistration {
-    return implement(ArrivalsService, {
-      listArrivals: (request, { values, signal }) => this.list(values.get(tenantsKey), request, signal),
-    });
-  }
-
   /**
    * Lists the arrivals at all distributors that respond in time, and names those that do not.
    *
-   * @throws {InvalidArgumentError} if the cursor is invalid, or if there are several tenants.
+   * @throws {InvalidArgumentError} if the cursor is invalid.
    */
   async list(
-    tenants: readonly string[],
+    tenant: string,
     request: ListArrivalsRequest = create(ListArrivalsRequestSchema),
     signal?: AbortSignal,
   ): Promise<ListArrivalsResponse> {
-    const [tenant] = tenants;
-    if (tenant === undefined || tenants.length > 1)
-      throw new InvalidArgumentError(
-        `arrivals are listed per tenant: tenants=${tenants.length}; name one in X-Scope-OrgID`,
-      );
-    const cursor = decodeCursor(request.cursor);
-    const { logs, missing } = await this.#collect(tenant, signal);
-    // Keep the positions in the logs that we could not read, so that their arrivals are not listed
-    // again when the distributors return.
-    const next = new Map(missing.length > 0 ? cursor : []);
-    for (const { logId, sequence } of logs.values()) next.set(logId, sequence);
-    return create(ListArrivalsResponseSchema, {
-      ...mergeLogs([...logs.values()], { ...request, cursor }),
-      cursor: encodeCursor(next),
-      missingDistributors: missing,
-      nowMs: BigInt(this.#deps.clock.nowMs()),
-    });
+    return listCollected(await this.collect(tenant, signal), request);
   }
 
-  async #collect(tenant: string, signal: AbortSignal | undefined): Promise<Collected> {
+  /** Reads the tenant's log at every distributor. Failed calls are part of the result. */
+  async collect(tenant: string, signal: AbortSignal | undefined): Promise<Collected> {
     const { members, problem } = this.#deps.distributors();
     const options = { timeoutMs: TIMEOUT_MS, ...(signal && { signal }) };
     const results = await Promise.all(
@@ -87,11 +65,41 @@ export class ArrivalCollector {
           .catch((error: unknown) => ({ address, problem: toConnectError(error).rawMessage })),
       ),
     );
-    const collected: Collected = { logs: new Map(), missing: problem ? [{ address: "", problem }] : [] };
+    // A distributor that is known under two addresses must count only once.
+    const logsById = new Map<string, ReadLogResponse>();
+    const missing = problem ? [{ address: "", problem }] : [];
     for (const result of results) {
-      if ("problem" in result) collected.missing.push(result);
-      else if (result.logId !== "") collected.logs.set(result.logId, result);
+      if ("problem" in result) missing.push(result);
+      else if (result.logId !== "") logsById.set(result.logId, result);
     }
-    return collected;
+    const logs = [...logsById.values()];
+    return { logs, summary: summarizeLogs(logs), missing, nowMs: this.#deps.clock.nowMs() };
   }
+}
+
+/**
+ * Answers `request` from logs that have already been collected.
+ *
+ * @throws {InvalidArgumentError} if the cursor is invalid.
+ */
+export function listCollected(
+  { logs, summary, missing, nowMs }: Collected,
+  request: ListArrivalsRequest,
+): ListArrivalsResponse {
+  const cursor = decodeCursor(request.cursor);
+  // Keep the positions in the logs that we could not read, so that their arrivals are not listed
+  // again when the distributors return.
+  const next = new Map(missing.length > 0 ? cursor : []);
+  for (const { logId, sequence } of logs) {
+    // Streams share collected logs, which may therefore be older than the client's cursor.
+    const seen = cursor.get(logId) ?? 0n;
+    next.set(logId, seen > sequence ? seen : sequence);
+  }
+  return create(ListArrivalsResponseSchema, {
+    ...summary,
+    arrivals: selectArrivals(logs, { ...request, cursor }),
+    cursor: encodeCursor(next),
+    missingDistributors: missing,
+    nowMs: BigInt(nowMs),
+  });
 }

@@ -15,16 +15,12 @@ interface Selection extends Pick<ListArrivalsRequest, "serviceName" | "outcome" 
   readonly cursor: Cursor;
 }
 
-type MergedLogs = Pick<
-  ListArrivalsResponse,
-  "arrivals" | "profilesPerMinute" | "counts" | "minutes" | "services"
->;
+export type LogSummary = Pick<ListArrivalsResponse, "profilesPerMinute" | "counts" | "minutes" | "services">;
 
-/** Merges a tenant's logs from several distributors, without changing them. */
-export function mergeLogs(logs: readonly ReadLogResponse[], selection: Selection): MergedLogs {
+/** Merges the counts and services in a tenant's logs from several distributors. */
+export function summarizeLogs(logs: readonly ReadLogResponse[]): LogSummary {
   const minutes = mergeMinutes(logs.flatMap((log) => log.minutes));
   return {
-    arrivals: selectArrivals(logs, selection),
     profilesPerMinute: logs.reduce((sum, log) => sum + log.profilesPerMinute, 0n),
     counts: sumCounts(minutes),
     minutes,
@@ -32,7 +28,8 @@ export function mergeLogs(logs: readonly ReadLogResponse[], selection: Selection
   };
 }
 
-function selectArrivals(
+/** Returns the selected arrivals of all logs, newest first. */
+export function selectArrivals(
   logs: readonly ReadLogResponse[],
   { cursor, serviceName, outcome, limit }: Selection,
 ): Arrival[] {

@@ -2,9 +2,7 @@ import { metastoreClients, queryBackendClient } from "@hearth/clients";
 import { QueryBackendService } from "@hearth/proto/hearth/query/v1";
 import { drilldownServices, QueryFrontendService } from "@hearth/query-frontend";
 import { combineQueryLimits, type LimitsSource } from "@hearth/tenant-limits";
-import { registerArrivalsRoute } from "../arrivals-page/arrivals-routes.ts";
 import { registerDamagedBlocksRoute } from "../damage-page/damaged-blocks-routes.ts";
-import { openArrivalCollector } from "./collect-arrivals.ts";
 import { metastorePages } from "./metastore-pages.ts";
 import type { ProcessContext } from "../process-context.ts";
 import { partCheck } from "../readiness-checks.ts";
@@ -17,7 +15,7 @@ const QUERY_BACKEND = {
   flag: "-query-backend.address",
 };
 
-/** Starts the query frontend, and adds the arrivals API, the UI and operator pages. */
+/** Starts the query frontend, and adds the UI and operator pages. */
 export async function startQueryFrontend(context: ProcessContext, limits: LimitsSource): Promise<Part> {
   const { addresses, process, queryFrontend, server } = context.settings;
   const metastore = metastoreClients(await context.transportTo("metastore", addresses.metastore));
@@ -46,13 +44,8 @@ export async function startQueryFrontend(context: ProcessContext, limits: Limits
   });
   context.resources.use(frontend);
   frontend.start();
-  const collector = await openArrivalCollector(context);
   return {
-    publicServices: [
-      ...frontend.services,
-      ...openDrilldownServices(context, limits, frontend),
-      collector.service,
-    ],
+    publicServices: [...frontend.services, ...openDrilldownServices(context, limits, frontend)],
     routes: [
       (app) => frontend.registerRoutes(app),
       (app) =>
@@ -61,7 +54,6 @@ export async function startQueryFrontend(context: ProcessContext, limits: Limits
           multitenancyEnabled: process.multitenancyEnabled,
           baseUrl: server.baseUrl,
         }),
-      (app) => registerArrivalsRoute(app, { collector, multitenancyEnabled: process.multitenancyEnabled }),
     ],
     operatorServices: frontend.operatorServices,
     operatorRoutes: [

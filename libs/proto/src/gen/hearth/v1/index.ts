@@ -3,3 +3,5 @@
 export * from "./analysis_pb.ts";
 export * from "./arrivals_pb.ts";
 export * from "./binaries_pb.ts";
+export * from "./cluster_pb.ts";
+export * from "./limits_pb.ts";

@@ -1,14 +1,10 @@
-import { ArrivalCollector, type KnownDistributors } from "@hearth/distributor";
+import type { KnownDistributors } from "@hearth/distributor";
 import type { ProcessContext } from "../process-context.ts";
 
 const NO_ADDRESS = "distributors in other processes were not asked; set -distributor.address";
 
-/** Creates a collector that asks this process's distributor and those at `-distributor.address`. */
-export async function openArrivalCollector(context: ProcessContext): Promise<ArrivalCollector> {
-  return new ArrivalCollector({ clock: context.clock, distributors: await discoverDistributors(context) });
-}
-
-async function discoverDistributors(context: ProcessContext): Promise<() => KnownDistributors> {
+/** Finds this process's distributor and those at `-distributor.address`. */
+export async function discoverDistributors(context: ProcessContext): Promise<() => KnownDistributors> {
   const address = context.settings.addresses.distributor;
   const own = context.runs("distributor") ? [{ address: "in process", transport: context.inProcess() }] : [];
   if (address === "") {

@@ -1,0 +1,134 @@
+import { ResourceExhaustedError } from "@hearth/errors";
+import type {
+  ArrivalMinute,
+  ListArrivalsRequest,
+  ListArrivalsResponse,
+  ServiceArrival,
+} from "@hearth/proto/hearth/v1";
+import { deadline, type Clock } from "@hearth/runtime";
+import { listCollected, type ArrivalCollector, type Collected } from "./arrival-collector.ts";
+
+export interface ArrivalStreamsDeps {
+  readonly collector: ArrivalCollector;
+  readonly clock: Clock;
+  /** Aborts when the server closes, and ends all streams. */
+  readonly closing: AbortSignal;
+}
+
+export interface Watcher {
+  readonly tenant: string;
+  readonly request: ListArrivalsRequest;
+  /** Cuts off the client. This is the only way to end a stream whose client has stopped reading. */
+  readonly disconnect: () => void;
+}
+
+/** The state that all streams of a tenant share. */
+interface Feed {
+  streamCount: number;
+  collected?: Promise<Collected>;
+  expiresMs: number;
+}
+
+/** Updates are sent even if nothing has arrived, so that proxies keep the connection open. */
+const UPDATE_INTERVAL_MS = 2000;
+/** Clients have to reconnect after this time, which lets a proxy authenticate them again. */
+const MAX_STREAM_MS = 5 * 60_000;
+const SHARING_MS = 1000;
+const MAX_STREAMS = 256;
+const MAX_STREAMS_PER_TENANT = 32;
+
+/**
+ * Streams arrivals by polling the distributors. The streams of a tenant share their polls, so that
+ * each distributor gets at most one call per second and tenant. Updates are never queued.
+ */
+export class ArrivalStreams {
+  readonly #deps: ArrivalStreamsDeps;
+  readonly #feeds = new Map<string, Feed>();
+  #streamCount = 0;
+
+  constructor(deps: ArrivalStreamsDeps) {
+    this.#deps = deps;
+  }
+
+  /**
+   * Yields a full list, followed by updates.
+   *
+   * @throws {ResourceExhaustedError} if too many streams are open.
+   */
+  async *watch(
+    { tenant, request, disconnect }: Watcher,
+    signal: AbortSignal,
+  ): AsyncGenerator<ListArrivalsResponse> {
+    const { clock, closing } = this.#deps;
+    using limit = deadline(MAX_STREAM_MS, clock, AbortSignal.any([signal, closing]));
+    using subscription = this.#subscribe(tenant);
+    // A generator that is suspended at `yield` may never resume, so `using` alone is not enough.
+    const abandon = (): void => {
+      subscription[Symbol.dispose]();
+      disconnect();
+    };
+    let previous: ListArrivalsResponse | undefined;
+    while (!limit.signal.aborted) {
+      const collected = await this.#poll(tenant, subscription.feed);
+      if (limit.signal.aborted) return;
+      const list = listCollected(collected, { ...request, cursor: (previous ?? request).cursor });
+      limit.signal.addEventListener("abort", abandon);
+      try {
+        yield previous ? changesOf({ list, previous }) : list;
+      } finally {
+        limit.signal.removeEventListener("abort", abandon);
+      }
+      previous = list;
+      await clock.sleep(UPDATE_INTERVAL_MS, limit.signal).catch(() => undefined);
+    }
+  }
+
+  #subscribe(tenant: string): Disposable & { readonly feed: Feed } {
+    const feed = this.#feeds.get(tenant) ?? { streamCount: 0, expiresMs: 0 };
+    if (this.#streamCount >= MAX_STREAMS || feed.streamCount >= MAX_STREAMS_PER_TENANT)
+      throw new ResourceExhaustedError(
+        `too many arrival streams: tenant_limit=${MAX_STREAMS_PER_TENANT} process_limit=${MAX_STREAMS}; call ListArrivals instead`,
+      );
+    this.#feeds.set(tenant, feed);
+    this.#streamCount++;
+    feed.streamCount++;
+    const cleanup = new DisposableStack();
+    cleanup.defer(() => {
+      this.#streamCount--;
+      if (--feed.streamCount === 0) this.#feeds.delete(tenant);
+    });
+    return Object.assign(cleanup, { feed });
+  }
+
+  #poll(tenant: string, feed: Feed): Promise<Collected> {
+    const { clock, closing, collector } = this.#deps;
+    if (feed.collected && clock.monotonicMs() < feed.expiresMs) return feed.collected;
+    feed.expiresMs = Infinity;
+    feed.collected = collector.collect(tenant, closing).finally(() => {
+      feed.expiresMs = clock.monotonicMs() + SHARING_MS;
+    });
+    return feed.collected;
+  }
+}
+
+/** Removes the services and minutes that the client already has. */
+function changesOf({
+  list,
+  previous,
+}: Record<"list" | "previous", ListArrivalsResponse>): ListArrivalsResponse {
+  const services = new Set(previous.services.map(serviceKey));
+  const minutes = new Set(previous.minutes.map(minuteKey));
+  return {
+    ...list,
+    services: list.services.filter((service) => !services.has(serviceKey(service))),
+    minutes: list.minutes.filter((minute) => !minutes.has(minuteKey(minute))),
+  };
+}
+
+function serviceKey({ timeMs, acceptedTimeMs, reason, serviceName }: ServiceArrival): string {
+  return `${timeMs} ${acceptedTimeMs} ${reason} ${serviceName}`;
+}
+
+function minuteKey({ startMs, counts }: ArrivalMinute): string {
+  return `${startMs} ${counts.map(({ reason, profileCount }) => `${reason}=${profileCount}`).join()}`;
+}

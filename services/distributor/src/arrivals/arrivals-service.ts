@@ -1,0 +1,42 @@
+import type { ContextValues } from "@connectrpc/connect";
+import { InvalidArgumentError } from "@hearth/errors";
+import { ArrivalsService } from "@hearth/proto/hearth/v1";
+import { implement, tenantsKey, type ServiceRegistration } from "@hearth/rpc";
+import { incomingRequestKey } from "@hearth/server";
+import { ArrivalCollector, type ArrivalCollectorDeps } from "./arrival-collector.ts";
+import { ArrivalStreams, type ArrivalStreamsDeps } from "./arrival-streams.ts";
+
+/** The limit leaves room for a cursor of 1,000 distributors. */
+const MAX_REQUEST_BYTES = 64 * 1024;
+
+/** Implements `hearth.v1.ArrivalsService`, which runs next to the query frontend. */
+export function arrivalsService(
+  deps: ArrivalCollectorDeps & Omit<ArrivalStreamsDeps, "collector">,
+): ServiceRegistration {
+  const collector = new ArrivalCollector(deps);
+  const streams = new ArrivalStreams({ ...deps, collector });
+  const registration = implement(ArrivalsService, {
+    listArrivals: (request, { values, signal }) => collector.list(tenantOf(values), request, signal),
+    watchArrivals(request, { values, signal, responseHeader }) {
+      // These headers ask nginx and compressing proxies not to buffer the stream.
+      responseHeader.set("X-Accel-Buffering", "no");
+      responseHeader.set("Cache-Control", "no-store, no-transform");
+      // With HTTP/2, the socket stands for this request's stream, not for the whole connection.
+      const socket = values.get(incomingRequestKey)?.socket;
+      return streams.watch(
+        { tenant: tenantOf(values), request, disconnect: () => socket?.destroy() },
+        signal,
+      );
+    },
+  });
+  return { ...registration, readMaxBytes: MAX_REQUEST_BYTES };
+}
+
+function tenantOf(values: ContextValues): string {
+  const tenants = values.get(tenantsKey);
+  const [tenant] = tenants;
+  if (tenant !== undefined && tenants.length === 1) return tenant;
+  throw new InvalidArgumentError(
+    `arrivals are listed per tenant: tenants=${tenants.length}; name one in X-Scope-OrgID`,
+  );
+}

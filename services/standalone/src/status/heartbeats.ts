@@ -1,0 +1,88 @@
+import { create } from "@bufbuild/protobuf";
+import { createClient, type Transport } from "@connectrpc/connect";
+import {
+  LastHeartbeatSchema,
+  ProcessService,
+  type HeartbeatRequest,
+  type LastHeartbeat,
+} from "@hearth/proto/hearth/process/v1";
+import type { Process } from "@hearth/proto/hearth/v1";
+import { untilAborted, type Clock } from "@hearth/runtime";
+import type { ReadinessScope } from "@hearth/server";
+
+const INTERVAL_MS = 5000;
+/** A process counts as unreachable when its last heartbeat is older than this. */
+export const MAX_SILENCE_MS = 4 * INTERVAL_MS;
+/** A crashed process may be replaced under another name, so we eventually stop listing it. */
+const FORGET_AFTER_MS = 5 * 60_000;
+const WATCHED_FOR_MS = 30_000;
+const MAX_SENDERS = 1000;
+/** The last heartbeat has a short timeout, so that a hanging metastore hardly delays a shutdown. */
+const LAST_TIMEOUT_MS = 250;
+
+/** Keeps the last heartbeat of each sender in memory. Nothing here is replicated or stored. */
+export class HeartbeatTable {
+  readonly #clock: Pick<Clock, "monotonicMs">;
+  /** The heartbeats by process name, oldest first. */
+  readonly #entries = new Map<string, { process: Process; isStopping: boolean; receivedMs: number }>();
+  #readMs = -Infinity;
+
+  constructor(clock: Pick<Clock, "monotonicMs">) {
+    this.#clock = clock;
+  }
+
+  record({ process, isStopping }: HeartbeatRequest): { isWatched: boolean } {
+    const receivedMs = this.#clock.monotonicMs();
+    if (process) {
+      this.#entries.delete(process.name);
+      this.#entries.set(process.name, { process, isStopping, receivedMs });
+    }
+    this.#trim(receivedMs);
+    return { isWatched: receivedMs - this.#readMs < WATCHED_FOR_MS };
+  }
+
+  read(): LastHeartbeat[] {
+    this.#readMs = this.#clock.monotonicMs();
+    this.#trim(this.#readMs);
+    return Array.from(this.#entries.values(), ({ receivedMs, ...heartbeat }) =>
+      create(LastHeartbeatSchema, { ...heartbeat, ageMs: Math.round(this.#readMs - receivedMs) }),
+    );
+  }
+
+  #trim(nowMs: number): void {
+    for (const [name, { receivedMs }] of this.#entries) {
+      if (this.#entries.size <= MAX_SENDERS && nowMs - receivedMs < FORGET_AFTER_MS) return;
+      this.#entries.delete(name);
+    }
+  }
+}
+
+export interface HeartbeatDeps {
+  readonly metastore: { readonly members: readonly Transport[] };
+  readonly describe: (scope: ReadinessScope) => Promise<Process>;
+  readonly clock: Pick<Clock, "sleep">;
+}
+
+/** Sends heartbeats to every metastore node, and tells the nodes when this process stops. */
+export async function sendHeartbeatsUntil(
+  { metastore, describe, clock }: HeartbeatDeps,
+  stop: AbortSignal,
+): Promise<void> {
+  const clients = () => metastore.members.map((member) => createClient(ProcessService, member));
+  try {
+    for (let isWatched = false; ;) {
+      const process: Process = await untilAborted(describe(isWatched ? "all" : "process"), stop);
+      const options = { timeoutMs: INTERVAL_MS, signal: stop };
+      const results = await Promise.allSettled(
+        clients().map((client) => client.heartbeat({ process }, options)),
+      );
+      isWatched = results.some((result) => result.status === "fulfilled" && result.value.isWatched);
+      await clock.sleep(INTERVAL_MS, stop);
+    }
+  } finally {
+    const last = { process: await describe("process"), isStopping: true };
+    await Promise.allSettled(
+      clients().map((client) => client.heartbeat(last, { timeoutMs: LAST_TIMEOUT_MS })),
+    );
+  }
+}

@@ -1,0 +1,57 @@
+import { formatDuration } from "@hearth/config";
+import { LimitsService } from "@hearth/proto/hearth/v1";
+import { implement, tenantsKey, type ServiceRegistration } from "@hearth/rpc";
+import {
+  combineQueryLimits,
+  limitsSettings,
+  type LimitsSource,
+  type TenantLimits,
+} from "@hearth/tenant-limits";
+
+type Format = (value: number) => string;
+
+const mebibytes: Format = (value) => `${Number(value.toFixed(2))} MiB`;
+const size: Format = (bytes) => (bytes < 2 ** 20 ? `${bytes} bytes` : mebibytes(bytes / 2 ** 20));
+
+/** The limits that tenants may see. Relabeling rules and placement are the operator's business. */
+const SHOWN = [
+  ["ingestionRateMb", "Ingestion rate", orUnlimited((value) => `${mebibytes(value)}/s`)],
+  ["ingestionBurstSizeMb", "Ingestion burst", mebibytes],
+  ["maxProfileSizeBytes", "Profile size", orUnlimited(size)],
+  ["maxProfileStacktraceSamples", "Samples per profile", orUnlimited(String)],
+  ["maxLabelNamesPerSeries", "Labels per series", String],
+  ["maxLabelValueLengthBytes", "Label value length", size],
+  ["maxActiveSeriesPerTenant", "Active series", orUnlimited(String)],
+  ["rejectOlderThanMs", "Profile age on arrival", orUnlimited(formatDuration)],
+  ["rejectNewerThanMs", "Profile time in the future", orUnlimited(formatDuration)],
+  ["retentionPeriodMs", "Retention", orUnlimited(formatDuration)],
+  ["maxQueryLengthMs", "Query time range", orUnlimited(formatDuration)],
+  ["maxQueryLookbackMs", "Query lookback", orUnlimited(formatDuration)],
+] as const satisfies readonly (readonly [keyof TenantLimits, string, Format])[];
+
+/** Implements `hearth.v1.LimitsService`. */
+export function limitsService(source: LimitsSource): ServiceRegistration {
+  return implement(LimitsService, {
+    getLimits(_, { values }) {
+      const perTenant = values.get(tenantsKey).map((tenant) => source.limitsFor(tenant));
+      const { maxQueryLengthMs, maxQueryLookbackMs } = combineQueryLimits(perTenant);
+      return {
+        maxQueryLengthMs: BigInt(Math.ceil(maxQueryLengthMs)),
+        maxQueryLookbackMs: BigInt(Math.ceil(maxQueryLookbackMs)),
+        limits: perTenant.length === 1 ? perTenant.flatMap(describeLimits) : [],
+      };
+    },
+  });
+}
+
+function describeLimits(limits: TenantLimits) {
+  return SHOWN.map(([key, title, format]) => ({
+    title,
+    setting: `-${limitsSettings.fields[key].flag}`,
+    value: format(limits[key]),
+  }));
+}
+
+function orUnlimited(format: Format): Format {
+  return (value) => (value === 0 ? "unlimited" : format(value));
+}

@@ -30,8 +30,13 @@ it("a checkout is rebuilt only after an edit, and recovers from a syntax error",
     writeFileSync(main, code);
     utimesSync(main, timeSeconds, timeSeconds);
   };
-  mkdirSync(join(dir, "src", "local-profile"), { recursive: true });
-  writeFileSync(join(dir, "src", "local-profile", "worker.ts"), "");
+  for (const [folder, file] of [
+    ["local-profile", "worker.ts"],
+    ["operator", "operator.tsx"],
+  ] as const) {
+    mkdirSync(join(dir, "src", folder), { recursive: true });
+    writeFileSync(join(dir, "src", folder, file), "");
+  }
   const loader = new BundleLoader(dir);
 
   edit("alert(1)", 1);

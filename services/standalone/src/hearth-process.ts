@@ -26,9 +26,9 @@ import {
   type RootLogger,
   type TracingPlan,
 } from "@hearth/telemetry";
+import type { LimitsSource } from "@hearth/tenant-limits";
 import { clientFeatures } from "./client-features.ts";
 import { startupMessage } from "./startup-message.ts";
-import { registerAdminHome } from "./home/admin-home.ts";
 import { readInternalTls } from "./internal-tls.ts";
 import { movedServices } from "./moved-services.ts";
 import type { Part } from "./parts/part.ts";
@@ -41,6 +41,7 @@ import { ProcessContext } from "./process-context.ts";
 import { dependencyChecks } from "./parts/dependency-checks.ts";
 import { schemas, type HearthSettings } from "./settings.ts";
 import { ProcessStatus } from "./status/process-status.ts";
+import { uiRoutes } from "./ui/ui-listeners.ts";
 import { version } from "./version.ts";
 
 const BUILD = { version, revision: "", branch: "", buildUser: "", buildDate: "" };
@@ -127,17 +128,23 @@ export class HearthProcess implements AsyncDisposable {
     await this.#startTracing();
     const status = new ProcessStatus(this.#context, () => this.#readiness);
     this.#context.services.push(status.service);
-    const parts = await this.#startParts();
+    const limits = await this.#context.openLimits();
+    const parts = await this.#startParts(limits);
+    const ui = uiRoutes(this.#context, limits);
     const checks = [...parts.flatMap((part) => part.checks), ...(await dependencyChecks(this.#context))];
     this.#readiness = new Readiness(checks, this.#context.clock);
     await this.#options.beforeListening?.();
-    const publicServer = await this.#listen(PUBLIC_FLAGS, this.#publicListener(), this.#publicContent(parts));
+    const publicServer = await this.#listen(
+      PUBLIC_FLAGS,
+      this.#publicListener(),
+      this.#publicContent(parts, ui.public),
+    );
     this.#publicServer = publicServer;
     await status.start(publicServer.port);
     const adminServer =
       this.#settings.adminServer.mode === "disabled"
         ? undefined
-        : await this.#listen(ADMIN_FLAGS, this.#adminListener(), this.#adminContent(parts));
+        : await this.#listen(ADMIN_FLAGS, this.#adminListener(), this.#adminContent(parts, ui.admin));
     const internalServer = this.#hasInternalListener
       ? await this.#listen(INTERNAL_FLAGS, await this.#internalListener(), {
           services: this.#context.services,
@@ -253,9 +260,8 @@ export class HearthProcess implements AsyncDisposable {
     );
   }
 
-  async #startParts(): Promise<Part[]> {
+  async #startParts(limits: LimitsSource): Promise<Part[]> {
     const context = this.#context;
-    const limits = await context.openLimits();
     const parts: Part[] = [];
     if (context.runs("metastore")) {
       const retentionMsOf = (tenant: string): number => limits.limitsFor(tenant).retentionPeriodMs;
@@ -282,7 +288,7 @@ export class HearthProcess implements AsyncDisposable {
    * Returns the services and routes to serve on the public port. They include the operator services
    * and pages, unless `-admin-server.mode` is `exclusive`.
    */
-  #publicContent(parts: readonly Part[]): ListenerContent {
+  #publicContent(parts: readonly Part[], ui: Routes): ListenerContent {
     const { mode, httpListenPort } = this.#settings.adminServer;
     const hasMoved = mode === "exclusive";
     const operatorServices = parts.flatMap((part) => part.operatorServices);
@@ -293,6 +299,7 @@ export class HearthProcess implements AsyncDisposable {
         ...clientFeatures(),
       ],
       routes: [
+        ui,
         ...parts.flatMap((part) => part.routes),
         ...(hasMoved ? [] : parts.flatMap((part) => part.operatorRoutes)),
         this.#operations({ probesOnly: hasMoved }),
@@ -302,14 +309,10 @@ export class HearthProcess implements AsyncDisposable {
     };
   }
 
-  #adminContent(parts: readonly Part[]): ListenerContent {
+  #adminContent(parts: readonly Part[], ui: Routes): ListenerContent {
     return {
       services: parts.flatMap((part) => part.operatorServices),
-      routes: [
-        registerAdminHome,
-        ...parts.flatMap((part) => part.operatorRoutes),
-        this.#operations({ probesOnly: false }),
-      ],
+      routes: [ui, ...parts.flatMap((part) => part.operatorRoutes), this.#operations({ probesOnly: false })],
       resolveTenants: this.#context.resolveTenants,
     };
   }

@@ -51,7 +51,6 @@ function CurrentView(): ComponentChildren {
   const { component: Content, usesTimeRange } = VIEWS[useAddress().view];
   const [error, reset] = useErrorBoundary(reportError);
   if (error) return <ErrorState error={error as Error} onRetry={reset} />;
-  if (!Content) return null;
   return usesTimeRange ? (
     <WithTimeRange>
       <Content />

@@ -12,7 +12,8 @@ export interface Build extends Bundle {
 }
 
 const ENTRY_POINT = "src/main.tsx";
-const WORKER_ENTRY_POINT = "src/local-profile/worker.ts";
+/** These share no chunks with the main script, which would split it into more requests. */
+const SEPARATE_ENTRY_POINTS = ["src/local-profile/worker.ts", "src/operator/operator.tsx"];
 
 const OPTIONS = {
   entryPoints: [ENTRY_POINT],
@@ -39,32 +40,37 @@ const OPTIONS = {
 export async function buildBundle(packageDir: string, mode: "development" | "package"): Promise<Build> {
   try {
     const options = { ...OPTIONS, absWorkingDir: packageDir, sourcemap: mode === "development" };
-    // The worker is built first, because the page needs the hash in the worker's name.
-    const worker = await build({ ...options, entryPoints: [WORKER_ENTRY_POINT], splitting: false });
-    const workerScript = basename(worker.outputFiles.find(({ path }) => path.endsWith(".js"))!.path);
+    // These are built first, because the page needs the hash in the worker's name.
+    const separate = await build({ ...options, entryPoints: SEPARATE_ENTRY_POINTS, splitting: false });
+    const nameLike = (pattern: RegExp): string =>
+      separate.outputFiles.map(({ path }) => basename(path)).find((name) => pattern.test(name)) ?? "";
+    const operator = {
+      operatorScript: nameLike(/^operator-\w+\.js$/u),
+      operatorStyle: nameLike(/^operator-\w+\.css$/u),
+    };
     const { outputFiles, metafile } = await build({
       ...options,
-      define: { WORKER_SCRIPT: JSON.stringify(workerScript) },
+      define: { WORKER_SCRIPT: JSON.stringify(nameLike(/^worker-\w+\.js$/u)) },
     });
     const files = new Map<string, Uint8Array>();
-    for (const { path, contents } of [...outputFiles, ...worker.outputFiles]) {
+    for (const { path, contents } of [...outputFiles, ...separate.outputFiles]) {
       const name = basename(path);
       files.set(name, contents);
       if (!/\.(?:js|css)$/u.test(name)) continue;
       files.set(`${name}.gz`, await promisify(gzip)(contents, { level: 9 }));
       if (mode === "package") files.set(`${name}.br`, await promisify(brotliCompress)(contents));
     }
-    const inputs = Object.keys({ ...metafile.inputs, ...worker.metafile.inputs }).map((path) =>
+    const inputs = Object.keys({ ...metafile.inputs, ...separate.metafile.inputs }).map((path) =>
       resolve(packageDir, path),
     );
-    return { files, manifest: manifestOf(metafile), inputs };
+    return { files, manifest: { ...manifestOf(metafile), ...operator }, inputs };
   } finally {
     // Otherwise, esbuild's child process would stay in memory for as long as the server runs.
     await stop();
   }
 }
 
-function manifestOf({ outputs }: Metafile): Manifest {
+function manifestOf({ outputs }: Metafile): Omit<Manifest, `operator${string}`> {
   const paths = Object.keys(outputs);
   const entry = paths.find((path) => outputs[path]?.entryPoint === ENTRY_POINT) ?? "";
   const scripts = new Set([entry]);

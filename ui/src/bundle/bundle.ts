@@ -18,4 +18,6 @@ export interface Manifest {
   readonly style: string;
   readonly font: string;
   readonly icon: string;
+  readonly operatorScript: string;
+  readonly operatorStyle: string;
 }

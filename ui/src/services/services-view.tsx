@@ -4,6 +4,7 @@ import { useEffect } from "preact/hooks";
 import { linkTo, navigate, setParams, useAddress } from "../address/router.ts";
 import { useProfileStats } from "../api/profile-stats.ts";
 import { useQuery } from "../api/use-query.ts";
+import { ArrivalsStrip } from "../arrivals/arrivals-strip.tsx";
 import { every } from "../browser/clock.ts";
 import { EmptyState, Pane } from "../controls/pane.tsx";
 import { RangeSuggestions } from "../controls/range-suggestions.tsx";
@@ -45,6 +46,7 @@ function ServiceList(): VNode {
       <Pane class="page" query={query}>
         {(overview) => <Services overview={overview} />}
       </Pane>
+      <ArrivalsStrip />
     </>
   );
 }

@@ -237,7 +237,7 @@ function list(count: number, none: string, headings: readonly string[], rows: re
 function table(headings: readonly string[], rows: readonly string[][]): string {
   const head = headings.map((title) => `<th scope="col">${title}</th>`).join("");
   const lines = rows.map((cells) => `<tr>${cells.join("")}</tr>`).join("\n");
-  return `<div class="wide"><table><thead><tr>${head}</tr></thead>
+  return `<div class="wide" tabindex="0"><table><thead><tr>${head}</tr></thead>
 <tbody>
 ${lines}
 </tbody></table></div>`;

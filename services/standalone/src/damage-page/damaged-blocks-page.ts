@@ -64,7 +64,7 @@ const HEADINGS = ["Block", "Problem", "Services", "From", "Until", "Bytes", "Las
 
 function table(reports: readonly DamageReport[]): string {
   const head = HEADINGS.map((title) => `<th scope="col">${title}</th>`).join("");
-  return `<div class="wide"><table><thead><tr>${head}</tr></thead>
+  return `<div class="wide" tabindex="0"><table><thead><tr>${head}</tr></thead>
 <tbody>
 ${reports.map(row).join("\n")}
 </tbody></table></div>`;

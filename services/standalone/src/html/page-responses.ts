@@ -1,9 +1,10 @@
 import type { Code } from "@hearth/errors";
 import { httpStatusOf } from "@hearth/rpc";
 import { readBody, sendPlainError } from "@hearth/server";
+import { CONTENT_SECURITY_POLICY } from "@hearth/ui";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
-import { PAGE_POLICY, renderErrorPage } from "./page-frame.ts";
+import { renderErrorPage } from "./page-frame.ts";
 
 const MAX_FORM_BYTES = 4096;
 
@@ -37,7 +38,7 @@ export function sendPage(reply: FastifyReply, page: string): FastifyReply {
   return reply
     .type("text/html; charset=utf-8")
     .header("Cache-Control", "no-store")
-    .header("Content-Security-Policy", PAGE_POLICY)
+    .header("Content-Security-Policy", CONTENT_SECURITY_POLICY)
     .header("X-Content-Type-Options", "nosniff")
     .send(page);
 }

@@ -30,7 +30,7 @@ function withNode(changes: Partial<ListedNode>): GroupView {
 describe("the page about the nodes", () => {
   it.each([
     { name: "names the leader", view: GROUP, shows: "Leader a:9099/0 · term 5 · 2 of 2 nodes answered" },
-    { name: "shows states", view: GROUP, shows: '<span class="state good">Follower</span>' },
+    { name: "shows states", view: GROUP, shows: '<span class="dot good">Follower</span>' },
     {
       name: "shows the commit, applied and last index",
       view: GROUP,
@@ -71,7 +71,7 @@ describe("the page about the nodes", () => {
     {
       name: "marks a damaged node as bad",
       view: withNode({ state: "Corrupt" }),
-      shows: '<span class="state bad">Corrupt</span>',
+      shows: '<span class="dot bad">Corrupt</span>',
     },
     {
       name: "shows the terms of the nodes if they differ",

@@ -18,7 +18,7 @@ ${warnings(view)
   .map((warning) => `<p class="bad">${escapeHtml(warning)}</p>`)
   .join("\n")}
 <section><h2>Nodes</h2>
-<div class="wide"><table><thead><tr>${head}</tr></thead>
+<div class="wide" tabindex="0"><table><thead><tr>${head}</tr></thead>
 <tbody>
 ${rows}
 ${missing}
@@ -65,7 +65,7 @@ function nodeRow(node: ListedNode, view: GroupView): string {
     node.suffrage === "Voter" ? "" : `<br><span class="facts">${suffrageText(node.suffrage)}</span>`;
   const cells = [
     `<th scope="row">${escapeHtml(node.serverId)}${suffrage}</th>`,
-    `<td><span class="state ${isBad ? "bad" : "good"}">${escapeHtml(node.state)}</span></td>`,
+    `<td><span class="dot ${isBad ? "bad" : "good"}">${escapeHtml(node.state)}</span></td>`,
     number(node.term),
     `<td>${node.leaderId === "" ? "unknown" : escapeHtml(node.leaderId)}</td>`,
     ...[node.commitIndex, node.appliedIndex, node.lastIndex].map(number),
@@ -78,7 +78,7 @@ function nodeRow(node: ListedNode, view: GroupView): string {
 /** Renders the table row for a group member that did not respond. */
 function missingRow(serverId: string, view: GroupView): string {
   const remove = form(view, button("remove", serverId, "Remove"));
-  return `<tr><th scope="row">${escapeHtml(serverId)}</th><td><span class="state bad">no answer</span></td><td colspan="6"></td><td>${folded("Remove …", remove)}</td></tr>`;
+  return `<tr><th scope="row">${escapeHtml(serverId)}</th><td><span class="dot bad">no answer</span></td><td colspan="6"></td><td>${folded("Remove …", remove)}</td></tr>`;
 }
 
 function suffrageText(suffrage: string): string {

@@ -6,7 +6,7 @@ import { registerDamagedBlocksRoute } from "../damage-page/damaged-blocks-routes
 import { metastorePages } from "./metastore-pages.ts";
 import type { ProcessContext } from "../process-context.ts";
 import { partCheck } from "../readiness-checks.ts";
-import { registerUiRoutes } from "../ui/ui-routes.ts";
+import { registerDeletionsPage } from "../ui/operator-routes.ts";
 import type { Part } from "./part.ts";
 
 const QUERY_BACKEND = {
@@ -15,9 +15,9 @@ const QUERY_BACKEND = {
   flag: "-query-backend.address",
 };
 
-/** Starts the query frontend, and adds the UI and operator pages. */
+/** Starts the query frontend, and adds its operator pages. */
 export async function startQueryFrontend(context: ProcessContext, limits: LimitsSource): Promise<Part> {
-  const { addresses, process, queryFrontend, server } = context.settings;
+  const { addresses, queryFrontend } = context.settings;
   const metastore = metastoreClients(await context.transportTo("metastore", addresses.metastore));
   const pool = context.runs("query-backend") ? undefined : await context.openPool(addresses.queryBackend);
   const backend = queryBackendClient(pool ?? context.inProcess());
@@ -46,17 +46,10 @@ export async function startQueryFrontend(context: ProcessContext, limits: Limits
   frontend.start();
   return {
     publicServices: [...frontend.services, ...openDrilldownServices(context, limits, frontend)],
-    routes: [
-      (app) => frontend.registerRoutes(app),
-      (app) =>
-        registerUiRoutes(app, {
-          limits,
-          multitenancyEnabled: process.multitenancyEnabled,
-          baseUrl: server.baseUrl,
-        }),
-    ],
+    routes: [(app) => frontend.registerRoutes(app)],
     operatorServices: frontend.operatorServices,
     operatorRoutes: [
+      registerDeletionsPage,
       (app) => registerDamagedBlocksRoute(app, () => frontend.damagedBlocks()),
       // If this process runs a metastore, `startMetastore` has already added these pages.
       ...(context.runs("metastore") ? [] : await metastorePages(context)),

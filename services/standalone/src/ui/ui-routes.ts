@@ -5,7 +5,9 @@ import { acceptsEncoding } from "@hearth/server";
 import { combineQueryLimits, type LimitsSource } from "@hearth/tenant-limits";
 import {
   ASSET_PATH,
-  BundleLoader,
+  type BundleLoader,
+  OPERATOR_PAGES,
+  type ServedPages,
   CONTENT_SECURITY_POLICY,
   PYROSCOPE_PATHS,
   renderUiPage,
@@ -20,6 +22,7 @@ import { sendJson } from "../html/page-responses.ts";
 import { tenantsOf } from "../html/page-tenants.ts";
 
 export interface UiOptions {
+  readonly loader: BundleLoader;
   readonly limits: LimitsSource;
   readonly multitenancyEnabled: boolean;
   /** The path prefix that a reverse proxy removes from requests, if it is configured. */
@@ -40,16 +43,15 @@ const ENCODINGS = [
   { name: "gzip", extension: ".gz" },
 ];
 
-/** Serves the UI: one page for all views, its assets, and its configuration. */
+/** Serves the page that all views share. */
 export function registerUiRoutes(app: FastifyInstance, options: UiOptions): void {
-  const loader = new BundleLoader();
   // All views are directly below the root, so a relative base works behind any proxy.
   const baseHref = options.baseUrl ? `${options.baseUrl.replace(/\/+$/u, "")}${app.prefix}/` : "./";
   for (const path of [...Object.values(VIEW_PATHS), ...PYROSCOPE_PATHS]) {
     app.get(`/${path}`, async (request, reply) => {
       const withSlash = path === "" ? redirectToSlash(request.url) : undefined;
       if (withSlash !== undefined) return reply.redirect(withSlash);
-      const { manifest } = await loader.latest();
+      const { manifest } = await options.loader.latest();
       return reply
         .type("text/html; charset=utf-8")
         .header("Cache-Control", "no-cache")
@@ -59,6 +61,28 @@ export function registerUiRoutes(app: FastifyInstance, options: UiOptions): void
         .send(renderUiPage(manifest, escapeHtml(baseHref)));
     });
   }
+}
+
+/** Serves the assets and settings that the views and the operator pages need, on any port. */
+export function registerUiSupport(app: FastifyInstance, options: UiOptions): void {
+  const { loader } = options;
+  // Operator pages use these fixed names, so that rendering a page never waits for the bundle.
+  for (const [name, key] of [
+    ["operator.js", "operatorScript"],
+    ["operator.css", "operatorStyle"],
+    ["icon.svg", "icon"],
+  ] as const)
+    app.get(`/ui/${name}`, async (_, reply) =>
+      reply.redirect(`../${ASSET_PATH}/${(await loader.latest()).manifest[key]}`),
+    );
+  const isServed = (path: string): boolean => app.hasRoute({ method: "GET", url: `${app.prefix}/${path}` });
+  app.get("/ui/pages", (_, reply) => {
+    const pages: ServedPages = {
+      hasViews: isServed(VIEW_PATHS.status),
+      operatorPaths: Object.keys(OPERATOR_PAGES).filter(isServed),
+    };
+    return sendJson(reply, pages);
+  });
   app.get<{ Params: { name: string } }>(`/${ASSET_PATH}/:name`, async (request, reply) =>
     sendAsset(reply, await loader.current(), request.params.name),
   );

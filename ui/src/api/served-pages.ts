@@ -1,0 +1,16 @@
+/** The paths and titles of the pages for operators. */
+export const OPERATOR_PAGES: Readonly<Record<string, string>> = {
+  "metastore-nodes": "Metastore nodes",
+  compaction: "Compaction",
+  "damaged-blocks": "Damaged blocks",
+  deletions: "Deletions",
+  metrics: "Metrics",
+};
+
+/** The response of `GET /ui/pages`, which depends on the process and the port. */
+export interface ServedPages {
+  /** Whether this port serves the five views. */
+  readonly hasViews: boolean;
+  /** The keys of {@link OPERATOR_PAGES} that this port serves. */
+  readonly operatorPaths: readonly string[];
+}

@@ -1,0 +1,40 @@
+import type { Arrival as ArrivalMessage, ListArrivalsResponse } from "@hearth/proto/hearth/v1";
+
+import type { Json } from "../api/json.ts";
+
+export type Arrival = Json<ArrivalMessage>;
+export type Arrivals = Json<ListArrivalsResponse>;
+
+/** Problems are limited separately, so that a flood of accepted profiles cannot displace them. */
+const MAX_KEPT = 100;
+
+export function isAccepted({ outcome }: Pick<Arrival, "outcome">): boolean {
+  return outcome === "ARRIVAL_OUTCOME_ACCEPTED";
+}
+
+export function isRejected({ outcome }: Pick<Arrival, "outcome">): boolean {
+  return outcome === "ARRIVAL_OUTCOME_REJECTED";
+}
+
+/** Applies an update from the stream, which lists only new and changed arrivals and services. */
+export function withUpdate(known: Arrivals, update: Arrivals): Arrivals {
+  const arrivals = merged(known.arrivals, update.arrivals, ({ id }) => id).sort(
+    (a, b) => Number(b.timeMs) - Number(a.timeMs),
+  );
+  const kept = new Set(
+    [...Map.groupBy(arrivals, isAccepted).values()].flatMap((group) => group.slice(0, MAX_KEPT)),
+  );
+  return {
+    ...update,
+    arrivals: arrivals.filter((arrival) => kept.has(arrival)),
+    services: merged(known.services, update.services, ({ serviceName }) => serviceName),
+  };
+}
+
+function merged<T>(
+  known: readonly T[] | undefined,
+  changed: readonly T[] | undefined,
+  keyOf: (item: T) => unknown,
+): T[] {
+  return [...new Map([...(known ?? []), ...(changed ?? [])].map((item) => [keyOf(item), item])).values()];
+}

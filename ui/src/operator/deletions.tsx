@@ -1,0 +1,152 @@
+import type { ProfileDeletionService, Reach } from "@hearth/proto/hearth/deletion/v1";
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+
+import { createClient } from "../api/client.ts";
+import { useConfig } from "../api/config.ts";
+import type { Json } from "../api/json.ts";
+import { invalidateQueries, useQuery } from "../api/use-query.ts";
+import { nowMs } from "../browser/clock.ts";
+import { Dialog } from "../controls/dialog.tsx";
+import { Pane } from "../controls/pane.tsx";
+import { formatBytes, plural } from "../format/numbers.ts";
+import { formatTime } from "../format/times.ts";
+import { Row, Section } from "../server/section.tsx";
+import { parseTime } from "../time/time-range.ts";
+
+const REFRESH_MS = 5000;
+const FIELDS = [
+  { name: "selector", label: "Selector", placeholder: '{service_name="shop"}', required: true },
+  { name: "from", label: "From", placeholder: "the oldest profile" },
+  { name: "to", label: "To", placeholder: "now" },
+  { name: "reason", label: "Reason", required: true },
+  { name: "requestedBy", label: "Your name" },
+];
+
+interface DeletionRequest {
+  readonly selector: string;
+  readonly start: number;
+  readonly end: number;
+  readonly reason: string;
+  readonly requestedBy: string;
+}
+
+interface Preview {
+  readonly request: DeletionRequest;
+  readonly reach: Json<Reach>;
+}
+
+const client = createClient<typeof ProfileDeletionService>("hearth.deletion.v1.ProfileDeletionService");
+
+export function Deletions(): VNode {
+  const query = useQuery(["deletions"], (signal) => client("listDeletions", {}, signal), {
+    refreshMs: REFRESH_MS,
+  });
+  return (
+    <div class="status">
+      <Section title="Delete profiles">
+        <DeletionForm />
+      </Section>
+      <Section title="Earlier deletions">
+        <Pane query={query}>
+          {({ deletions }) =>
+            deletions?.map((each) => (
+              <Row key={each.number} value={each.state}>
+                <code>{each.selector}</code> {periodOf(Number(each.start ?? 0), Number(each.end))}
+                <p class="quiet">
+                  {[formatTime(Number(each.requested), nowMs()), each.requestedBy, each.reason]
+                    .filter(Boolean)
+                    .join(" · ")}
+                </p>
+              </Row>
+            )) ?? <p class="status-row quiet">None</p>
+          }
+        </Pane>
+      </Section>
+    </div>
+  );
+}
+
+function DeletionForm(): VNode {
+  const [{ preview, problem }, setState] = useState<{ preview?: Preview; problem?: string }>({});
+  const showProblem = (error: Error): void => setState({ problem: error.message });
+  const onSubmit = (event: Event): void => {
+    event.preventDefault();
+    previewOf(new FormData(event.target as HTMLFormElement)).then(
+      (result) => setState({ preview: result }),
+      showProblem,
+    );
+  };
+  const confirm = ({ request }: Preview): void => {
+    setState({});
+    client("deleteProfiles", request).then(invalidateQueries, showProblem);
+  };
+  return (
+    <>
+      <form class="deletion-form" onSubmit={onSubmit}>
+        {FIELDS.map(({ label, ...input }) => (
+          <label key={label} class="field">
+            <span>{label}</span>
+            <input spellcheck={false} {...input} />
+          </label>
+        ))}
+        {problem && (
+          <p class="bad" role="alert">
+            {problem}
+          </p>
+        )}
+        <button class="button main">Preview</button>
+      </form>
+      {preview && (
+        <Confirmation {...preview} onConfirm={() => confirm(preview)} onClose={() => setState({})} />
+      )}
+    </>
+  );
+}
+
+function Confirmation({
+  request,
+  reach,
+  onConfirm,
+  onClose,
+}: Preview & { readonly onConfirm: () => void; readonly onClose: () => void }): VNode {
+  return (
+    <Dialog title={`Delete up to ${plural(Number(reach.profiles ?? 0), "profile")}?`} onClose={onClose}>
+      <div class="deletion-form">
+        <p>
+          Tenant {useConfig().tenant}: <code>{request.selector}</code> {periodOf(request.start, request.end)},
+          about {formatBytes(Number(reach.sizeBytes ?? 0))}. This cannot be undone.
+        </p>
+        <p>
+          <button class="button" onClick={onClose}>
+            Cancel
+          </button>{" "}
+          <button class="button bad" onClick={onConfirm}>
+            Delete permanently
+          </button>
+        </p>
+      </div>
+    </Dialog>
+  );
+}
+
+/** Fixes the times, so that the deletion covers the same period as its preview. */
+async function previewOf(form: FormData): Promise<Preview> {
+  const text = (name: string): string => (form.get(name) as string).trim();
+  const start = text("from") ? parseTime(text("from"), nowMs()) : 0;
+  const end = parseTime(text("to") || "now", nowMs());
+  if (!(start < end)) throw new Error("Enter times such as now-3h or 2026-03-10 14:30, with From before To.");
+  const request = {
+    selector: text("selector"),
+    start,
+    end,
+    reason: text("reason"),
+    requestedBy: text("requestedBy"),
+  };
+  const { reach = {} } = await client("deleteProfiles", { ...request, dryRun: true });
+  return { request, reach };
+}
+
+function periodOf(startMs: number, endMs: number): string {
+  return `${startMs > 0 ? `from ${formatTime(startMs, nowMs())} ` : ""}until ${formatTime(endMs, nowMs())}`;
+}

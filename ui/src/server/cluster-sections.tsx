@@ -1,0 +1,71 @@
+import type { ClusterService } from "@hearth/proto/hearth/v1";
+import type { VNode } from "preact";
+
+import { createClient } from "../api/client.ts";
+import { useQuery, type Query } from "../api/use-query.ts";
+import { Pane } from "../controls/pane.tsx";
+import { formatBytes } from "../format/numbers.ts";
+import { formatDuration } from "../format/times.ts";
+import { isReady, stateOf, type Cluster } from "./health.ts";
+import { Row, Section } from "./section.tsx";
+
+const REFRESH_MS = 5000;
+
+const client = createClient<typeof ClusterService>("hearth.v1.ClusterService");
+
+/** @param isServed - whether this port serves the operator APIs. If not, nothing is loaded. */
+export function useCluster(isServed: boolean): Query<Cluster> {
+  return useQuery(isServed ? ["cluster"] : undefined, fetchCluster, { refreshMs: REFRESH_MS });
+}
+
+export function Processes({ cluster: { processes = [], notes = [] } }: { readonly cluster: Cluster }): VNode {
+  return (
+    <Section title="Processes" note={`${processes.filter(isReady).length} of ${processes.length} ready`}>
+      {processes.map((each) => (
+        <Row key={each.name} value={<span class={isReady(each) ? "good" : "bad"}>{stateOf(each)}</span>}>
+          <p data-volatile>
+            <b>{each.name}</b>
+            {each.version &&
+              ` · version ${each.version} · up ${formatDuration(Number(each.uptimeMs ?? 0))} · ${formatBytes(Number(each.memoryBytes))}`}
+          </p>
+          <p class="quiet">
+            {each.parts
+              ?.map((part) => (part === "metastore" && each.isMetastoreLeader ? "metastore (leader)" : part))
+              .join(", ")}
+          </p>
+          <p class="bad">{each.problem}</p>
+        </Row>
+      ))}
+      {notes.map((note) => (
+        <p key={note} class="status-row quiet">
+          {note}
+        </p>
+      ))}
+    </Section>
+  );
+}
+
+export function ChangedSettings(): VNode {
+  const query = useQuery(["changed settings"], (signal) => client("listChangedSettings", {}, signal));
+  return (
+    <Section title="Settings that differ from the defaults">
+      <Pane query={query}>
+        {({ settings }) =>
+          settings?.map(({ name, value }) => (
+            <Row key={name} value={value}>
+              <code>{name}</code>
+            </Row>
+          )) ?? <p class="status-row quiet">None</p>
+        }
+      </Pane>
+    </Section>
+  );
+}
+
+async function fetchCluster(signal: AbortSignal): Promise<Cluster> {
+  const [processes, history] = await Promise.all([
+    client("listProcesses", {}, signal),
+    client("getMetricHistory", {}, signal),
+  ]);
+  return { ...processes, ...history };
+}

@@ -1,0 +1,51 @@
+import type { ComponentChildren, VNode } from "preact";
+
+export function Section({
+  title,
+  note,
+  children,
+}: {
+  readonly title: string;
+  readonly note?: string;
+  readonly children: ComponentChildren;
+}): VNode {
+  return (
+    <section class="status-section" aria-label={title}>
+      <h2>
+        {title} <small class="quiet">{note}</small>
+      </h2>
+      {children}
+    </section>
+  );
+}
+
+/** A line with a subject on the left and a short value on the right. */
+export function Row({
+  value,
+  children,
+}: {
+  readonly value: ComponentChildren;
+  readonly children: ComponentChildren;
+}): VNode {
+  return (
+    <div class="status-row">
+      <div>{children}</div>
+      <span data-volatile>{value}</span>
+    </div>
+  );
+}
+
+export function Headline({
+  problem,
+  otherwise,
+}: {
+  readonly problem: string | undefined;
+  readonly otherwise: string;
+}): VNode {
+  return (
+    <h1 class="health">
+      <i class={problem ? "pulse bad" : "pulse good"} />
+      {problem ?? otherwise}
+    </h1>
+  );
+}

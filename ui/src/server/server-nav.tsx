@@ -1,0 +1,23 @@
+import type { VNode } from "preact";
+
+import { request } from "../api/http.ts";
+import { OPERATOR_PAGES, type ServedPages } from "../api/served-pages.ts";
+
+export async function fetchServedPages(): Promise<ServedPages> {
+  return (await request("ui/pages")).json();
+}
+
+/** Links to the operator pages that this port serves. */
+export function ServerNav({ hasViews, operatorPaths }: ServedPages): VNode | null {
+  if (operatorPaths.length === 0) return null;
+  const current = location.pathname.split("/").at(-1) || "admin";
+  return (
+    <nav class="server-nav" aria-label="Server pages">
+      {[hasViews ? "status" : "admin", ...operatorPaths].map((path) => (
+        <a key={path} href={path} aria-current={path === current ? "page" : undefined}>
+          {OPERATOR_PAGES[path] ?? "Status"}
+        </a>
+      ))}
+    </nav>
+  );
+}

@@ -1,0 +1,63 @@
+import type { VNode } from "preact";
+
+import type { ServedPages } from "../api/served-pages.ts";
+import { useQuery } from "../api/use-query.ts";
+import { useArrivals } from "../arrivals/use-arrivals.ts";
+import { Pane } from "../controls/pane.tsx";
+import { SendInstructions } from "../onboarding/send-instructions.tsx";
+import { ChangedSettings, Processes, useCluster } from "./cluster-sections.tsx";
+import { arrivalsProblem, clusterProblem } from "./health.ts";
+import { Headline, Section } from "./section.tsx";
+import { fetchServedPages, ServerNav } from "./server-nav.tsx";
+import { Stages } from "./stages.tsx";
+import { LastArrivals, Limits, Rejections } from "./tenant-sections.tsx";
+import "./server.css";
+
+export function ServerView(): VNode {
+  return (
+    <Pane query={useQuery(["served pages"], fetchServedPages)}>{(pages) => <Status pages={pages} />}</Pane>
+  );
+}
+
+function Status({ pages }: { readonly pages: ServedPages }): VNode {
+  const isOperator = pages.operatorPaths.length > 0;
+  const cluster = useCluster(isOperator);
+  const arrivals = useArrivals();
+  const problem =
+    cluster.error || arrivals.error
+      ? "The server’s state could not be loaded"
+      : (clusterProblem(cluster.data ?? {}) ?? arrivalsProblem(arrivals.data ?? {}));
+  const allClear = isOperator ? "Everything works" : "No profiles are being rejected";
+  return (
+    <>
+      <ServerNav {...pages} />
+      <div class="page">
+        <Headline
+          problem={problem}
+          otherwise={cluster.isLoading || arrivals.isLoading ? "Checking…" : allClear}
+        />
+        <Pane query={cluster}>{(data) => <Stages cluster={data} />}</Pane>
+        <div class="status">
+          <div>
+            <Pane query={arrivals}>
+              {(data) => (
+                <>
+                  <Rejections {...data} />
+                  <LastArrivals {...data} />
+                </>
+              )}
+            </Pane>
+            <Section title="How to send profiles">
+              <SendInstructions />
+            </Section>
+          </div>
+          <div>
+            {cluster.data && <Processes cluster={cluster.data} />}
+            <Limits />
+            {isOperator && <ChangedSettings />}
+          </div>
+        </div>
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,101 @@
+import type { VNode } from "preact";
+
+import { Sparkline } from "../chart/sparkline.tsx";
+import { formatBytes, formatCount, formatNanos, formatNumber } from "../format/numbers.ts";
+import { isReady, type Cluster } from "./health.ts";
+
+type Point = NonNullable<Cluster["current"]>;
+
+interface Stage {
+  readonly title: string;
+  readonly unit: string;
+  readonly measure: (point: Point) => number | undefined;
+  readonly facts: (point: Point) => Record<string, string>;
+  /** The parts whose readiness is shown, keyed by their labels. */
+  readonly parts: Record<string, string>;
+}
+
+const STAGES: readonly Stage[] = [
+  {
+    title: "Received",
+    unit: "profiles/s",
+    measure: (point) => point.acceptedProfilesPerSecond,
+    facts: ({ receivedBytesPerSecond = 0, rejectedProfilesPerSecond = 0 }) => ({
+      Data: `${formatBytes(receivedBytesPerSecond)}/s`,
+      Rejected: `${formatNumber(rejectedProfilesPerSecond)}/s`,
+    }),
+    parts: { Distributors: "distributor" },
+  },
+  {
+    title: "Stored",
+    unit: "ms per write",
+    measure: ({ writeSecondsPerSecond = 0, writesPerSecond = 1 }) =>
+      (1000 * writeSecondsPerSecond) / writesPerSecond,
+    facts: ({ bufferedBytes = 0 }) => ({ Buffered: formatBytes(bufferedBytes) }),
+    parts: { Writers: "segment-writer", Metastore: "metastore" },
+  },
+  {
+    title: "Compacted",
+    unit: "segments waiting",
+    measure: (point) => point.waitingSegments,
+    facts: ({ oldestWaitingSeconds = 0, blocks = 0 }) => ({
+      Oldest: oldestWaitingSeconds ? formatNanos(oldestWaitingSeconds * 1e9) : "–",
+      Blocks: formatCount(blocks),
+    }),
+    parts: { Workers: "compaction-worker" },
+  },
+  {
+    title: "Queried",
+    unit: "reads/s",
+    measure: (point) => point.readsPerSecond,
+    facts: ({ runningReads = 0, rejectedReadsPerSecond = 0 }) => ({
+      Running: formatCount(runningReads),
+      Rejected: `${formatNumber(rejectedReadsPerSecond)}/s`,
+    }),
+    parts: { Backends: "query-backend" },
+  },
+];
+
+/** Shows the four stages in the life of a profile, each with a chart of the past hour. */
+export function Stages({ cluster }: { readonly cluster: Cluster }): VNode {
+  const { points = [], current = {} } = cluster;
+  return (
+    <div class="stages" data-volatile>
+      {STAGES.map(({ title, unit, measure, facts, parts }) => (
+        <div key={title}>
+          <h2>{title}</h2>
+          <p>
+            <b>{Number((measure(current) ?? 0).toPrecision(3))}</b> {unit}
+          </p>
+          <Sparkline values={[...points, current].map((point) => measure(point) ?? 0)} />
+          <dl>
+            {Object.entries(facts(current)).map(([label, value]) => (
+              <div key={label}>
+                <dt>{label}</dt>
+                <dd>{value}</dd>
+              </div>
+            ))}
+            {Object.entries(parts).map(([label, part]) => (
+              <div key={label}>
+                <dt>{label}</dt>
+                {readinessOf(part, cluster)}
+              </div>
+            ))}
+          </dl>
+        </div>
+      ))}
+    </div>
+  );
+}
+
+function readinessOf(part: string, { processes = [] }: Cluster): VNode {
+  const running = processes.filter(({ parts }) => parts?.includes(part));
+  const readyCount = running.filter(isReady).length;
+  return readyCount > 0 && readyCount === running.length ? (
+    <dd class="good">ready</dd>
+  ) : (
+    <dd class="bad">
+      {readyCount} of {running.length} ready
+    </dd>
+  );
+}

@@ -1,0 +1,117 @@
+import type { LimitsService } from "@hearth/proto/hearth/v1";
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+
+import { linkTo } from "../address/router.ts";
+import { createClient } from "../api/client.ts";
+import { useConfig } from "../api/config.ts";
+import { useQuery } from "../api/use-query.ts";
+import { isAccepted, isRejected, type Arrival, type Arrivals } from "../arrivals/arrivals.ts";
+import { Pane } from "../controls/pane.tsx";
+import { compareNames } from "../format/names.ts";
+import { plural } from "../format/numbers.ts";
+import { formatAgo } from "../format/times.ts";
+import { Row, Section } from "./section.tsx";
+
+const INITIAL_ROWS = 15;
+
+const limitsClient = createClient<typeof LimitsService>("hearth.v1.LimitsService");
+
+export function Rejections({ arrivals = [], nowMs }: Arrivals): VNode {
+  const { multitenancyEnabled, tenant } = useConfig();
+  const rows = arrivals
+    .filter((each) => !isAccepted(each))
+    .map((each) => (
+      <Row
+        key={each.id}
+        value={`${plural(Number(each.profileCount), "profile")}, ${ago(each.timeMs, nowMs)}`}
+      >
+        <b>
+          {each.serviceName ?? "Unknown service"}: {each.reason?.replaceAll("_", " ")}
+          {!isRejected(each) && " (dropped)"}
+        </b>
+        <p>{each.problem}</p>
+        <p>{each.remedy}</p>
+        <p class="quiet">
+          <code>{each.setting}</code> {senderOf(each)}
+        </p>
+      </Row>
+    ));
+  return (
+    <Section title="Rejected profiles" note={multitenancyEnabled ? `tenant ${tenant}` : ""}>
+      <Rows rows={rows} otherwise="No profiles have been rejected recently." />
+    </Section>
+  );
+}
+
+export function LastArrivals({ services = [], arrivals = [], profilesPerMinute, nowMs }: Arrivals): VNode {
+  const rows = services
+    .toSorted((a, b) => compareNames(a.serviceName ?? "", b.serviceName ?? ""))
+    .map(({ serviceName, acceptedTimeMs }) => {
+      const latest = arrivals.find((each) => each.serviceName === serviceName && isAccepted(each));
+      return (
+        <Row
+          key={serviceName}
+          value={acceptedTimeMs ? ago(acceptedTimeMs, nowMs) : <span class="bad">none accepted</span>}
+        >
+          <a class="link" href={linkTo("service", { service: serviceName })}>
+            {serviceName}
+          </a>{" "}
+          <span class="quiet hide-phone">{latest && senderOf(latest)}</span>
+          <p>{latest?.warnings?.join(" ")}</p>
+        </Row>
+      );
+    });
+  return (
+    <Section
+      title="Last profile of each service"
+      note={`${plural(Number(profilesPerMinute ?? 0), "profile")} in the last minute`}
+    >
+      <Rows
+        rows={rows}
+        otherwise="Nothing has arrived since the server started. Check your agent’s address and tenant."
+      />
+    </Section>
+  );
+}
+
+export function Limits(): VNode {
+  const query = useQuery(["limits"], (signal) => limitsClient("getLimits", {}, signal));
+  return (
+    <Section title="Limits">
+      <Pane query={query}>
+        {({ limits }) =>
+          limits?.map(({ title, setting, value }) => (
+            <Row key={setting} value={value}>
+              {title} <code class="quiet">{setting}</code>
+            </Row>
+          ))
+        }
+      </Pane>
+    </Section>
+  );
+}
+
+function Rows({ rows, otherwise }: { readonly rows: readonly VNode[]; readonly otherwise: string }): VNode {
+  const [limit, setLimit] = useState(INITIAL_ROWS);
+  return (
+    <>
+      {rows.slice(0, limit)}
+      {rows.length === 0 && <p class="status-row quiet">{otherwise}</p>}
+      {rows.length > limit && (
+        <button class="button bare" onClick={() => setLimit(Infinity)}>
+          Show {rows.length - limit} more
+        </button>
+      )}
+    </>
+  );
+}
+
+function senderOf({ format, endpoint, sender = {} }: Arrival): string {
+  const agent = sender.userAgent ? ` (${sender.userAgent})` : "";
+  return `${format ?? "sent"} via ${endpoint} from ${sender.forwardedFor ?? sender.address}${agent}`;
+}
+
+function ago(timeMs: string | undefined, nowMs: string | undefined): string {
+  return formatAgo(Number(nowMs) - Number(timeMs));
+}

@@ -12,6 +12,8 @@ import { meaningOf } from "./meaning.ts";
 /** Five cases run at once, so one of them may have to wait for the others. */
 const TIMEOUT_MS = 120_000;
 const LONG_TIMEOUTS = ["-distributor.push.timeout=60s", "-segment-writer.upload-timeout=50s"];
+/** A case pushes its profiles one after another, and each push waits for its segment. */
+const SHORT_SEGMENTS = "-segment-writer.segment-duration=50ms";
 
 /**
  * To run these tests against an existing server, set `CONFORMANCE_URL=http://host:port`. The server
@@ -25,7 +27,10 @@ describe("responses agree with those of Grafana Pyroscope", () => {
   beforeAll(async () => {
     server =
       running === undefined
-        ? await ServerProcess.start({ dir: folder.path, flags: [...goldenFlags, ...LONG_TIMEOUTS] })
+        ? await ServerProcess.start({
+            dir: folder.path,
+            flags: [...goldenFlags, ...LONG_TIMEOUTS, SHORT_SEGMENTS],
+          })
         : { url: running, logs: "", [Symbol.asyncDispose]: () => Promise.resolve() };
   });
 

@@ -31,6 +31,8 @@ export interface Step {
    */
   readonly tenant?: string | null;
   readonly headers?: Readonly<Record<string, string | null>>;
+  /** Saves fields of the response, so that later steps can refer to them as `${name}`. */
+  readonly keep?: Readonly<Record<string, string>>;
 
   /** A Push request, sent as JSON over the Connect protocol. */
   readonly push?: { readonly series: readonly PushedSeries[] };

@@ -1,5 +1,6 @@
 import { diffRows, flameRows } from "./flame-rows.ts";
 import type { Answer, Step } from "./golden-case.ts";
+import { dotRows, treeRows } from "./graph-rows.ts";
 import { pprofMeaning, type PprofJson } from "./pprof-rows.ts";
 
 /**
@@ -29,6 +30,7 @@ const kindByMethod = new Map([
   ["SelectSeries", "series"],
   ["SelectMergeStacktraces", "flame"],
   ["SelectMergeSpanProfile", "flame"],
+  ["GetFeatureFlags", "flags"],
   ["Diff", "diff"],
   ["SelectMergeProfile", "pprof"],
 ]);
@@ -43,7 +45,33 @@ const meanings: Readonly<Record<string, (body: unknown) => unknown>> = {
   diff: (body) => withFlameGraph(body as FlameGraphBody, diffRows),
   pprof: (body) => pprofMeaning(body as PprofJson),
   render: (body) => renderMeaning(body as RenderBody),
+  tree: (body) => treeRows((body as { tree?: string }).tree ?? ""),
+  dot: (body) => dotRows(Object.values(body ?? {}).join("")),
+  wrapped: (body) => pprofMeaning((body as { pprof?: { profile?: PprofJson } }).pprof?.profile ?? {}),
+  exemplars: (body) => sortList(without(["profileId"], body), "series", sortExemplars),
+  adhoc: (body) => adHocMeaning(without(["id", "uploadedAt"], body) as { flamebearerProfile?: string }),
+  flags: (body) => without(["description", "documentationUrl"], body),
 };
+
+/** Removes the given fields at every depth. */
+function without(fields: readonly string[], body: unknown): unknown {
+  return JSON.parse(
+    JSON.stringify(body, (key, value: unknown) => (fields.includes(key) ? undefined : value)),
+  );
+}
+
+function sortExemplars(series: unknown): unknown {
+  const { points, slots } = series as { points?: unknown[]; slots?: unknown[] };
+  const sort = (item: unknown): unknown => sortList(item, "exemplars", sortLabels);
+  return { ...(sortLabels(series) as object), points: points?.map(sort), slots: slots?.map(sort) };
+}
+
+function adHocMeaning({ flamebearerProfile, ...rest }: { flamebearerProfile?: string }): unknown {
+  return {
+    ...rest,
+    graph: flamebearerProfile && renderMeaning(JSON.parse(flamebearerProfile) as RenderBody),
+  };
+}
 
 interface FlameGraphBody {
   readonly flamegraph?: {

@@ -3,6 +3,7 @@ import { differences } from "./differences.ts";
 import { firstDifference } from "./first-difference.ts";
 import type { Answer, GoldenCase, Step } from "./golden-case.ts";
 import { meaningOf } from "./meaning.ts";
+import { tolerances } from "./tolerances.ts";
 
 /**
  * Runs the steps of a golden case against a server and compares the responses with the recorded
@@ -17,16 +18,24 @@ export async function replayCase(
 ): Promise<string[]> {
   const urlOf = typeof server === "string" ? () => server : server;
   const disagreements: string[] = [];
+  const kept = new Map<string, string>();
   for (const step of golden.steps) {
-    const answer = await exchange(urlOf, buildRequest(step, golden.name));
+    const answer = await exchange(urlOf, buildRequest(withKept(step, kept), golden.name));
+    for (const [name, field] of Object.entries(step.keep ?? {}))
+      kept.set(name, (answer.body as Record<string, string>)[field] ?? "");
     const wanted = wantedAnswer(golden, step);
-    const difference = firstDifference(
-      meaningOf(step, wanted),
-      meaningOf(step, withComparableCode(wanted, answer)),
-    );
+    const meanings = [meaningOf(step, wanted), meaningOf(step, withComparableCode(wanted, answer))] as const;
+    const tolerance = tolerances[`${golden.name}/${step.id}`];
+    const difference = firstDifference(...(tolerance?.(...meanings) ?? meanings));
     if (difference !== undefined) disagreements.push(`${step.id}: ${difference}${explanation(answer)}`);
   }
   return disagreements;
+}
+
+function withKept(step: Step, kept: ReadonlyMap<string, string>): Step {
+  return JSON.parse(
+    JSON.stringify(step).replaceAll(/\$\{(\w+)\}/gu, (text, name: string) => kept.get(name) ?? text),
+  ) as Step;
 }
 
 /**

@@ -56,7 +56,7 @@ class SampleReader {
 
   constructor(options: ParseOptions) {
     this.#profiles = new EventProfiles(options);
-this.#keepsRawFrames = options.keepsRawFrames === true;
+    this.#keepsRawFrames = options.keepsRawFrames === true;
   }
 
   /** Returns whether the line was understood. */
@@ -97,7 +97,9 @@ this.#keepsRawFrames = options.keepsRawFrames === true;
     if (symbol === undefined) return false;
     if (this.#frames.length >= MAX_TABLE_ENTRIES) throw tooMany("frames in one stack");
     this.#header ??= EMPTY_HEADER;
-    this.#frames.push(this.#names.frame(symbol.bytes, symbol.start, this.#keepsRawFrames ? symbol.end : nameEnd(symbol)));
+    this.#frames.push(
+      this.#names.frame(symbol.bytes, symbol.start, this.#keepsRawFrames ? symbol.end : nameEnd(symbol)),
+    );
     return true;
   }
 
@@ -108,10 +110,10 @@ this.#keepsRawFrames = options.keepsRawFrames === true;
       const bytes = encoder.encode(header.frame);
       this.#readFrame({ bytes, start: 0, end: bytes.length });
     }
-if (this.#keepsRawFrames && header.command !== "") {
-const command = encoder.encode(header.command);
-this.#frames.push(this.#names.frame(command, 0, command.length));
-}
+    if (this.#keepsRawFrames && header.command !== "") {
+      const command = encoder.encode(header.command);
+      this.#frames.push(this.#names.frame(command, 0, command.length));
+    }
     const stack = this.#frames.reduceRight((caller, frame) => this.#tree.child(caller, frame), ROOT);
     this.#profiles.add(header, stack);
     this.#header = undefined;

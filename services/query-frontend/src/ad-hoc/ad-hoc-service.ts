@@ -40,8 +40,8 @@ export function adHocService(deps: AdHocDeps, pool: AdHocPool): ServiceImpl<type
     async upload({ name, profile, maxNodes }, context) {
       const tenant = singleTenant(context);
       using limit = deadline(TIMEOUT_MS, deps.clock, context.signal);
-const bytes = await pool.run("decodeUpload", profile, [], limit.signal, tenant);
-const file = { ...files.plan(name), bytes };
+      const bytes = await pool.run("decodeUpload", profile, [], limit.signal, tenant);
+      const file = { ...files.plan(name), bytes };
       // Drawing comes first, so that an unreadable file is never stored.
       const drawing = await draw(tenant, { left: file }, maxNodes, context.signal);
       await files.put(tenant, file, file.bytes, context.signal);

@@ -62,7 +62,11 @@ export function readFile(file: NamedFile): Map<string, FileProfile> {
   return groupByType(parts, file, COUNTED.has(format));
 }
 
-function groupByType(parts: Iterable<EncodedProfile>, file: NamedFile, isCounted: boolean): Map<string, FileProfile> {
+function groupByType(
+  parts: Iterable<EncodedProfile>,
+  file: NamedFile,
+  isCounted: boolean,
+): Map<string, FileProfile> {
   const profiles = new Map<string, FileProfile>();
   let partCount = 0;
   for (const { kind, encoded } of parts) {
@@ -90,7 +94,8 @@ function* convert(format: RecordingFormat, bytes: Uint8Array): Generator<Encoded
     // The first sample type of a perf event is its sample count.
     const sampleTypes = format === "perf" ? kind.sampleTypes.slice(0, 1) : kind.sampleTypes;
     for (const encoded of toPprof({ ...profile, kind: { ...kind, sampleTypes } }, MAX_SIZE_BYTES / 8)) {
-      if ((sizeBytes += encoded.length) > MAX_SIZE_BYTES) throw tooLarge(`${MAX_SIZE_BYTES} bytes of samples`);
+      if ((sizeBytes += encoded.length) > MAX_SIZE_BYTES)
+        throw tooLarge(`${MAX_SIZE_BYTES} bytes of samples`);
       yield { kind: kind.name, encoded };
     }
   }

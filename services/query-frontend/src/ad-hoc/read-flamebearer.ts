@@ -15,7 +15,10 @@ const schema = z.object({
   flamebearer: z.object({
     names: listOf<string>((name) => typeof name === "string"),
     levels: listOf<number[]>(
-      (level) => Array.isArray(level) && level.length % VALUES_PER_BAR === 0 && level.every((value) => Number.isInteger(value) && value >= 0),
+      (level) =>
+        Array.isArray(level) &&
+        level.length % VALUES_PER_BAR === 0 &&
+        level.every((value) => Number.isInteger(value) && value >= 0),
     ),
   }),
   metadata: z.object({

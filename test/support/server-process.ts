@@ -167,8 +167,11 @@ export class ServerProcess implements AsyncDisposable {
    * @throws {ServerDidNotStartError} if the process exits during the wait.
    */
   async waitUntilReady(until: { readonly orLogs?: RegExp } = {}): Promise<void> {
+    const prefix = this.#options.flags
+      ?.find((flag) => flag.startsWith("-server.path-prefix="))
+      ?.split("=")[1];
     const isSettled = async (): Promise<boolean> => {
-      const status = await readyStatus(this.url);
+      const status = await readyStatus(this.url + (prefix ?? ""));
       const hasLogged = status !== undefined && until.orLogs?.test(this.#logs) === true;
       return !this.isRunning || status === 200 || hasLogged;
     };

@@ -6,9 +6,8 @@ import {
   NOW_UNIX_MS,
   requestsOf,
   saveScreenshot,
-  settle,
 } from "./harness/index.ts";
-import { choose, paramOf, press, pushOneCore } from "./page-actions.ts";
+import { choose, paramOf, press } from "./page-actions.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -54,50 +53,6 @@ browserTest("the help returns the focus, and the theme is remembered", async (ui
   expect(await page.getAttribute(":focus", "aria-label")).toBe("Switch to the light theme");
   await page.reload();
   expect(await page.getAttribute("html", "data-theme")).toBe("dark");
-});
-
-browserTest("the tenant comes from a dialog, unless a proxy sets it", async (ui) => {
-  ui.allowErrors(/status of 40[01]/u);
-  const server = await ui.startServer(["-auth.multitenancy-enabled=true"]);
-  await Promise.all([pushOneCore(server.url, "anvils", "acme"), pushOneCore(server.url, "lasers", "globex")]);
-  const page = await ui.open("", { server });
-  const enter = async (tenant: string): Promise<void> => {
-    await page.getByLabel("Tenant ID").fill(tenant);
-    await press(page, "Enter");
-  };
-  await enter("a/b");
-  expect(await page.innerText("dialog [role=alert]")).toContain("tenant");
-  await saveScreenshot(page, "tenant-dialog");
-  await enter("acme");
-  await page.reload();
-  expect(await page.innerText("tbody")).toContain("anvils");
-  await choose(page, "Tenant acme");
-  await enter("globex");
-  expect(await page.locator("tbody a").allInnerTexts()).toEqual(["lasers"]);
-  expect(page.url()).toBe(`${server.url}/`);
-
-  const proxied = await ui.open("", { server, context: { extraHTTPHeaders: { "X-Scope-OrgID": "acme" } } });
-  expect(await proxied.innerText("tbody")).toContain("anvils");
-  expect(await proxied.innerText("body")).not.toMatch(/tenant/iu);
-});
-
-browserTest("every request stays under the prefix that a proxy removes", async (ui) => {
-  const base = `${ui.shopUrl}/tools/hearth/`;
-  const page = await ui.open(base, {
-    prepare: (each) =>
-      each.route(`${base}**`, (route) =>
-        route.continue({ url: route.request().url().replace("/tools/hearth", "") }),
-      ),
-  });
-  await page.route(
-    (url) => !url.href.startsWith(base),
-    (route) => route.abort(),
-  );
-  await choose(page, "checkout");
-  await page.reload();
-  await settle(page);
-  expect(page.url()).toBe(`${base}service?service=checkout`);
-  expect(await page.getByRole("slider").count()).toBe(1);
 });
 
 browserTest("assets are compressed and immutable, and the page has a strict policy", async (ui) => {

@@ -15,6 +15,8 @@ export interface OpenOptions {
   readonly theme?: "light" | "dark";
   /** The default is the shop's server. All tests share that server, so none may change its data. */
   readonly server?: { readonly url: string };
+  /** The time at which the clock is frozen. The default is `NOW_UNIX_MS`. */
+  readonly nowUnixMs?: number;
   readonly context?: BrowserContextOptions;
   /** Runs before the page loads, for example to intercept requests. */
   readonly prepare?: (page: Page) => unknown;
@@ -70,7 +72,7 @@ export class UiDriver implements AsyncDisposable {
     this.#contexts.push(context);
     context.setDefaultTimeout(WAIT_TIMEOUT_MS);
     this.#watch(context, new URL(baseURL).origin);
-    await context.addInitScript(freezeDate, NOW_UNIX_MS);
+    await context.addInitScript(freezeDate, options.nowUnixMs ?? NOW_UNIX_MS);
     await context.addInitScript(reportCspViolations);
     const page = await context.newPage();
     await options.prepare?.(page);

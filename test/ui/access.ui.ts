@@ -1,0 +1,93 @@
+import { afterAll, beforeAll, describe, expect } from "@jest/globals";
+import type { Page } from "playwright-core";
+
+import { pushProfiles } from "../../demo/push.ts";
+import { MINUTE_MS, Shop } from "../../demo/shop/shop.ts";
+import {
+  accessibilityFindings,
+  browserTest,
+  eventually,
+  NOW_UNIX_MS,
+  requestsOf,
+  saveScreenshot,
+  settle,
+  startServer,
+  type TestServer,
+} from "./harness/index.ts";
+import { startProxy } from "./harness/proxy.ts";
+import { openScreen, SCREEN_NAMES } from "./harness/screens.ts";
+
+const START_TIMEOUT_MS = 120_000;
+
+for (const screen of SCREEN_NAMES) {
+  browserTest(`${screen} stays below the path prefix of a proxy`, async (ui) => {
+    const proxy = ui.use(await startProxy(ui.shopUrl, { prefix: "/tools/profiles" }));
+    const page = await openScreen(ui, screen, { server: proxy });
+    const links = await page.evaluate(() => Array.from(document.links, (link) => link.href));
+    const urls = [page.url(), ...links, ...requestsOf(page).map((request) => request.url())];
+    expect(urls.filter((url) => url.startsWith("http:") && !url.startsWith(`${proxy.url}/`))).toEqual([]);
+  });
+}
+
+describe("with multi-tenancy and -server.path-prefix", () => {
+  let started: TestServer;
+  let server: { url: string };
+
+  beforeAll(async () => {
+    started = await startServer(["-auth.multitenancy-enabled=true", "-server.path-prefix=/hearth"]);
+    server = { url: `${started.url}/hearth` };
+    const profiles = new Shop(NOW_UNIX_MS).profilesBetween(NOW_UNIX_MS - 20 * MINUTE_MS, NOW_UNIX_MS);
+    for (const [tenant, name] of Object.entries({ acme: "cart", globex: "ledger" }))
+      await pushProfiles(
+        server.url,
+        profiles.filter(({ service }) => service === name),
+        { tenant },
+      );
+  }, START_TIMEOUT_MS);
+  afterAll(async () => started[Symbol.asyncDispose]());
+
+  browserTest("a dialog asks for the tenant, which is remembered and can be switched", async (ui) => {
+    ui.allowErrors(/status of 40[01]/u);
+    const page = await ui.open("", { server });
+    await enterTenant(page, "a/b");
+    await page.getByRole("dialog").getByRole("alert").waitFor();
+    await saveScreenshot(page, "tenant-dialog");
+    expect(await accessibilityFindings(page)).toEqual([]);
+
+    await enterTenant(page, "acme");
+    await expectOnlyService(page, "cart");
+    await page.reload();
+    await expectOnlyService(page, "cart");
+    expect(page.url()).not.toContain("acme");
+
+    await page.getByRole("button", { name: "Tenant acme" }).click();
+    await enterTenant(page, "globex");
+    await expectOnlyService(page, "ledger");
+  });
+
+  browserTest("an authenticating proxy chooses the tenant without a dialog", async (ui) => {
+    const proxy = ui.use(await startProxy(started.url, { authenticates: true }));
+    const context = { httpCredentials: { username: "globex", password: "secret" } };
+    const page = await ui.open("hearth/", { server: proxy, context });
+    await expectOnlyService(page, "ledger");
+    expect(await page.getByRole("button", { name: /tenant/iu }).count()).toBe(0);
+
+    await page.getByRole("table").getByRole("link", { name: "ledger" }).click();
+    await page.getByText("book.(*Book).Post").first().waitFor();
+    expect(new URL(page.url()).pathname).toBe("/hearth/service");
+  });
+});
+
+async function enterTenant(page: Page, tenant: string): Promise<void> {
+  await page.getByLabel("Tenant ID").fill(tenant);
+  await page.keyboard.press("Enter");
+}
+
+/** Checks the whole page, so that the other tenant's data cannot linger among the arrivals. */
+async function expectOnlyService(page: Page, name: string): Promise<void> {
+  await settle(page);
+  await eventually(async () => {
+    const text = await page.locator("body").innerText();
+    expect(new Set(text.match(/cart|ledger/gu))).toEqual(new Set([name]));
+  });
+}

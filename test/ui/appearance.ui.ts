@@ -1,0 +1,26 @@
+import { expect } from "@jest/globals";
+
+import {
+  accessibilityFindings,
+  browserTest,
+  screenshotDifferences,
+  sidewaysScrollers,
+  SIZES,
+} from "./harness/index.ts";
+import { openScreen, SCREEN_NAMES } from "./harness/screens.ts";
+
+for (const screen of SCREEN_NAMES) {
+  for (const size of ["wide", "medium", "phone"] as const) {
+    browserTest(`${screen} (${size}) fits, is accessible and matches its baselines`, async (ui) => {
+      const page = await openScreen(ui, screen, { size });
+      const problems = await sidewaysScrollers(page);
+      // Switching the theme of an open page also shows that charts and graphs follow at once.
+      for (const theme of ["light", "dark"] as const) {
+        await page.emulateMedia({ colorScheme: theme });
+        problems.push(...(await screenshotDifferences(page, `${screen}-${theme}-${SIZES[size].width}`)));
+        problems.push(...(await accessibilityFindings(page)).map((finding) => `${theme}: ${finding}`));
+      }
+      expect(problems).toEqual([]);
+    });
+  }
+}

@@ -5,7 +5,14 @@ import { ServerProcess } from "./support/server-process.ts";
 import { temporaryFolder } from "./support/temporary-folder.ts";
 
 const PROBES = ["/ready", "/live"];
-const OPERATOR_PAGES = ["/metrics", "/metastore-nodes", "/compaction", "/api/v1/status/config"];
+const OPERATOR_PAGES = [
+  "/metrics",
+  "/metastore-nodes",
+  "/compaction",
+  "/deletions",
+  "/admin",
+  "/api/v1/status/config",
+];
 const OPERATOR_CALLS = [
   "/hearth.deletion.v1.ProfileDeletionService/ListDeletions",
   "/hearth.v1.ClusterService/ListProcesses",
@@ -22,7 +29,11 @@ describe.each([
   beforeAll(async () => {
     const [port = 0] = await freePorts(1);
     adminUrl = `http://127.0.0.1:${port}`;
-    const flags = [`-admin-server.mode=${mode}`, `-admin-server.http-listen-port=${port}`];
+    const flags = [
+      `-admin-server.mode=${mode}`,
+      `-admin-server.http-listen-port=${port}`,
+      "-storage.s3.secret-access-key=hunter2",
+    ];
     server = await ServerProcess.start({ dir: folder.path, flags });
   }, 180_000);
 
@@ -57,6 +68,13 @@ describe.each([
     const body = JSON.stringify({ service: "hearth.query.v1.QueryBackendService" });
     const call = { method: "POST", headers: { "content-type": "application/json" }, body };
     expect((await fetch(`${server.url}/grpc.health.v1.Health/Check`, call)).status).toBe(404);
+  });
+
+  it("the list of changed settings masks secrets", async () => {
+    const call = { method: "POST", headers: { "content-type": "application/json" }, body: "{}" };
+    const text = await (await fetch(`${adminUrl}/hearth.v1.ClusterService/ListChangedSettings`, call)).text();
+    expect(text).toContain("secret-access-key");
+    expect(text).not.toContain("hunter2");
   });
 
   it("pushes are refused on the admin port", async () => {

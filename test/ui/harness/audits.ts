@@ -23,10 +23,10 @@ export async function accessibilityFindings(page: Page): Promise<string[]> {
   });
 }
 
-/** Describes the elements that scroll sideways. Code blocks and text fields may do so. */
+/** Describes the elements that scroll sideways. Code, fields and operator tables may. */
 export function sidewaysScrollers(page: Page): Promise<string[]> {
   return page.evaluate(() =>
-    [...document.querySelectorAll(":not(pre, input, textarea)")]
+    [...document.querySelectorAll(":not(pre, input, textarea, .wide)")]
       .filter((element) => element.scrollWidth > element.clientWidth)
       .filter(
         (element) =>

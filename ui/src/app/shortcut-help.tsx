@@ -15,7 +15,7 @@ const SHORTCUTS = {
   },
   "Flame graph": {
     "← → ↑ ↓": "Move between frames",
-    Enter: "Focus the frame",
+    Enter: "Zoom in on the frame",
     Esc: "Zoom out",
     s: "Show callers and callees",
     c: "Copy the function name",

@@ -10,13 +10,13 @@ import "./arrivals.css";
 const SHOWN_COUNT = 7;
 
 export function ArrivalsStrip(): VNode {
-  const { data, error } = useArrivals();
+  const { arrivals: data, problem } = useArrivals();
   const rate = Number(data?.profilesPerMinute ?? 0);
   return (
     <a class="arrivals" href={linkTo("status")} data-volatile>
       {rate > 0 && <i class="pulse" />}
       <b>Just arrived</b>
-      {error?.message ?? (data && `${plural(rate, "profile")} in the last minute`)}
+      {problem ?? (data && `${plural(rate, "profile")} in the last minute`)}
       {data?.arrivals?.slice(0, SHOWN_COUNT).map((arrival) => (
         <span key={arrival.id} class="hide-phone">
           {formatClock(Number(arrival.timeMs), true)} <b>{arrival.serviceName}</b>

@@ -1,36 +1,62 @@
-import { useEffect, useLayoutEffect, useState } from "preact/hooks";
+/**
+ * Over HTTP/1.1, a browser opens at most six connections to a server, for all tabs together. Tabs
+ * therefore share one stream: a tab broadcasts what it receives, and disconnects for as long as it
+ * hears from an older tab. Web Locks would be simpler, but browsers offer them only with HTTPS.
+ */
+import { useLayoutEffect, useState } from "preact/hooks";
 
-import { callStream } from "../api/stream.ts";
-import type { Query } from "../api/use-query.ts";
-import { after } from "../browser/clock.ts";
-import { withUpdate, type Arrivals } from "./arrivals.ts";
+import { useConfig } from "../api/config.ts";
+import { after, openedAtMs } from "../browser/clock.ts";
+import { followArrivals, MAX_SILENCE_MS, type Feed } from "./follow-arrivals.ts";
 
-const RECONNECT_MS = 2000;
+interface Broadcast {
+  readonly openedAtMs: number;
+  readonly feed: Feed;
+}
 
-/** Follows the tenant's arrivals. Hidden tabs disconnect, since browsers allow few connections. */
-export function useArrivals(): Query<Arrivals> {
-  const [{ data, error }, setOutcome] = useState<{ data?: Arrivals; error?: Error }>({});
-  const [attempt, setAttempt] = useState(0);
-  const retry = (): void => setAttempt((count) => count + 1);
-  useEffect(() => {
-    document.addEventListener("visibilitychange", retry);
-    return () => document.removeEventListener("visibilitychange", retry);
-  }, []);
+/** Follows the tenant's arrivals while the page is visible. Call this hook once per view. */
+export function useArrivals(): Feed {
+  const { tenant } = useConfig();
+  const [feed, setFeed] = useState<Feed>({});
   useLayoutEffect(() => {
-    const controller = new AbortController();
-    const { signal } = controller;
-    const watch = async (): Promise<void> => {
-      try {
-        let known: Arrivals = {};
-        for await (const update of callStream<Arrivals>("hearth.v1.ArrivalsService/WatchArrivals", signal))
-          setOutcome({ data: (known = withUpdate(known, update)) });
-      } catch (cause) {
-        if (!signal.aborted) setOutcome({ error: cause as Error });
-      }
-      after(RECONNECT_MS, () => signal.aborted || retry());
+    let leave: (() => void) | undefined;
+    const update = (): void => {
+      leave?.();
+      leave = tenant && !document.hidden ? joinFeed(tenant, setFeed) : undefined;
     };
-    if (!document.hidden) void watch();
-    return () => controller.abort();
-  }, [attempt]);
-  return { data, error, isLoading: !data && !error, retry };
+    update();
+    document.addEventListener("visibilitychange", update);
+    return () => {
+      document.removeEventListener("visibilitychange", update);
+      leave?.();
+    };
+  }, [tenant]);
+  return feed;
+}
+
+function joinFeed(tenant: string, report: (feed: Feed) => void): () => void {
+  const channel = new BroadcastChannel(`arrivals ${document.baseURI} ${tenant}`);
+  /** Closes this tab's connection, or cancels the timer that would open one. */
+  let cancel: () => void;
+  const publish = (feed: Feed): void => {
+    report(feed);
+    // oxlint-disable-next-line unicorn/require-post-message-target-origin -- channels have none
+    channel.postMessage({ openedAtMs, feed } satisfies Broadcast);
+  };
+  const connect = (): void => {
+    const connection = new AbortController();
+    cancel = () => connection.abort();
+    void followArrivals(publish, connection.signal);
+  };
+  channel.addEventListener("message", ({ data }: MessageEvent<Broadcast>) => {
+    if (data.openedAtMs > openedAtMs) return;
+    cancel();
+    cancel = after(MAX_SILENCE_MS, connect);
+    report(data.feed);
+  });
+  connect();
+  return () => {
+    cancel();
+    channel.close();
+  };
 }

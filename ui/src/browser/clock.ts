@@ -1,5 +1,8 @@
 // This is the only module of the UI that reads the clock or starts timers.
 
+/** When this tab was opened. The random fraction breaks ties between tabs. */
+export const openedAtMs = Date.now() + Math.random();
+
 export function nowMs(): number {
   return Date.now();
 }

@@ -143,7 +143,9 @@ function useCursor({ scene, ...actions }: FlameControlsProps): {
 function Cursor({ scene, bar }: { scene: Scene; bar: number }): VNode {
   const ref = useRef<HTMLElement>(null);
   // The cursor is displayed only while the graph has the keyboard focus. Otherwise nothing scrolls.
-  useLayoutEffect(() => void ref.current?.scrollIntoView({ block: "nearest" }), [bar]);
+  useLayoutEffect(() => {
+    ref.current?.scrollIntoView({ block: "nearest" });
+  }, [bar]);
   return <i ref={ref} class="flame-cursor" style={boxOf(scene, bar)} />;
 }
 

@@ -24,9 +24,12 @@ export function clusterProblem({
   missingParts = [],
   current = {},
 }: Cluster): string | undefined {
-  const failing = processes.find((each) => !isReady(each));
-  if (failing) return `${processes.length === 1 ? "The server" : failing.name} is ${stateOf(failing)}`;
+  // A missing or unreachable process is usually the reason why others are not ready.
   if (missingParts.length > 0) return `No ${missingParts[0]} is running`;
+  const failing =
+    processes.find(({ state }) => state === "PROCESS_STATE_UNREACHABLE") ??
+    processes.find((each) => !isReady(each));
+  if (failing) return `${processes.length === 1 ? "The server" : failing.name} is ${stateOf(failing)}`;
   if (current.quarantinedBlocks || processes.some((each) => each.damagedBlockCount))
     return "Some blocks are damaged";
   if (current.rejectedReadsPerSecond) return "Query backends are overloaded";

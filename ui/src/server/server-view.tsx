@@ -22,31 +22,30 @@ export function ServerView(): VNode {
 function Status({ pages }: { readonly pages: ServedPages }): VNode {
   const isOperator = pages.operatorPaths.length > 0;
   const cluster = useCluster(isOperator);
-  const arrivals = useArrivals();
+  const feed = useArrivals();
+  const isConnecting = !feed.arrivals && !feed.problem;
   const problem =
-    cluster.error || arrivals.error
+    cluster.error || feed.problem
       ? "The server’s state could not be loaded"
-      : (clusterProblem(cluster.data ?? {}) ?? arrivalsProblem(arrivals.data ?? {}));
+      : (clusterProblem(cluster.data ?? {}) ?? arrivalsProblem(feed.arrivals ?? {}));
   const allClear = isOperator ? "Everything works" : "No profiles are being rejected";
   return (
     <>
       <ServerNav {...pages} />
       <div class="page">
-        <Headline
-          problem={problem}
-          otherwise={cluster.isLoading || arrivals.isLoading ? "Checking…" : allClear}
-        />
+        <Headline problem={problem} otherwise={cluster.isLoading || isConnecting ? "Checking…" : allClear} />
         <Pane query={cluster}>{(data) => <Stages cluster={data} />}</Pane>
         <div class="status">
           <div>
-            <Pane query={arrivals}>
-              {(data) => (
+            <div aria-busy={isConnecting}>
+              {feed.problem && <p class="status-section bad">{feed.problem}</p>}
+              {feed.arrivals && (
                 <>
-                  <Rejections {...data} />
-                  <LastArrivals {...data} />
+                  <Rejections {...feed.arrivals} />
+                  <LastArrivals {...feed.arrivals} />
                 </>
               )}
-            </Pane>
+            </div>
             <Section title="How to send profiles">
               <SendInstructions />
             </Section>

@@ -14,6 +14,8 @@ import { formatAgo } from "../format/times.ts";
 import { Row, Section } from "./section.tsx";
 
 const INITIAL_ROWS = 15;
+/** Some errors quote all labels, which would bury the problem. The details list them instead. */
+const LABEL_SET = /(?: with labels)? '\{.*\}'/su;
 
 const limitsClient = createClient<typeof LimitsService>("hearth.v1.LimitsService");
 
@@ -30,11 +32,16 @@ export function Rejections({ arrivals = [], nowMs }: Arrivals): VNode {
           {each.serviceName ?? "Unknown service"}: {each.reason?.replaceAll("_", " ")}
           {!isRejected(each) && " (dropped)"}
         </b>
-        <p>{each.problem}</p>
-        <p>{each.remedy}</p>
-        <p class="quiet">
-          <code>{each.setting}</code> {senderOf(each)}
+        <p>
+          {each.problem?.replace(LABEL_SET, "")}
+          {each.remedy && `; ${each.remedy}`}
         </p>
+        <code class="quiet">{each.setting}</code>
+        <details class="quiet">
+          <summary>Sender and labels</summary>
+          <p>{senderOf(each)}</p>
+          <code>{each.labels?.map(({ name, value }) => `${name}=${value}`).join(", ")}</code>
+        </details>
       </Row>
     ));
   return (

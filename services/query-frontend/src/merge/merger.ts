@@ -52,6 +52,8 @@ export interface GraphOptions {
  * task keeps all of its query's partial results in memory.
  */
 const TASKS_WAITING_PER_THREAD = 16;
+/** People pause for minutes while they read a profile, and restarting a thread takes a second. */
+const IDLE_TIMEOUT_MS = 15 * 60_000;
 
 /** An analysis with more input than this is stopped when its caller cancels. */
 const CANCELED_ANALYSIS_BYTES = 4 * 2 ** 20;
@@ -73,7 +75,7 @@ export class Merger implements AsyncDisposable {
     // Threads are started lazily, on the first large merge, so a small installation may never start
     // any.
     const maxThreads = mergeThreads(settings);
-    this.#threads = new Threads({ maxThreads, idleTimeoutMs: 60_000 });
+    this.#threads = new Threads({ maxThreads, idleTimeoutMs: IDLE_TIMEOUT_MS });
     const entry = new URL("merge-worker.ts", import.meta.url);
     const maxQueued = maxThreads * TASKS_WAITING_PER_THREAD;
     this.#pool = new WorkerPool({ endsAbandonedTasks: true, entry, maxQueued }, this.#threads);

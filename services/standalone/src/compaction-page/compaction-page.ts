@@ -166,7 +166,7 @@ const QUARANTINE_HEADINGS = [
   "From",
   "Until",
   "Bytes",
-  "",
+  "Actions",
 ];
 
 function quarantineCells(

@@ -60,7 +60,7 @@ export function ownersText(owners: DamageReport["holds"]): string {
   return owners.map(({ tenant, services }) => `${tenant}: ${services.join(", ")}`).join("; ");
 }
 
-const HEADINGS = ["Block", "Problem", "Services", "From", "Until", "Bytes", "Last seen", ""];
+const HEADINGS = ["Block", "Problem", "Services", "From", "Until", "Bytes", "Last seen", "Actions"];
 
 function table(reports: readonly DamageReport[]): string {
   const head = HEADINGS.map((title) => `<th scope="col">${title}</th>`).join("");

@@ -37,7 +37,7 @@ ${component ? `<div id="${component}"></div>` : ""}
 `;
 }
 
-/** Renders a page that says why a change was refused or failed. */
+/** Renders a page that says why a request was refused or failed. */
 export function renderErrorPage({
   reason,
   back,
@@ -47,5 +47,5 @@ export function renderErrorPage({
 }): string {
   const body = `<p class="bad">${escapeHtml(reason)}</p>
 <p><a href="${escapeHtml(back)}">Back to the current state</a></p>`;
-  return renderPage({ title: "The change failed", body });
+  return renderPage({ title: "The request failed", body });
 }

@@ -3,7 +3,7 @@ import { NO_SUFFRAGE, type GroupView, type ListedNode } from "./group-view.ts";
 import { ANY_TERM } from "./node-action.ts";
 import { renderPage } from "../html/page-frame.ts";
 
-const HEADINGS = ["Server", "State", "Term", "Leader", "Commit", "Applied", "Last", "Version", ""];
+const HEADINGS = ["Server", "State", "Term", "Leader", "Commit", "Applied", "Last", "Version", "Actions"];
 
 /**
  * Renders the `/metastore-nodes` page, which shows the state of each node and provides forms for

@@ -1,0 +1,54 @@
+import type { ArrivalsService } from "@hearth/proto/hearth/v1";
+
+import { createClient } from "../api/client.ts";
+import { callStream } from "../api/stream.ts";
+import { after } from "../browser/clock.ts";
+import { withUpdate, type Arrivals } from "./arrivals.ts";
+
+/** Either the latest arrivals, or the reason why they are unavailable. Empty while connecting. */
+export interface Feed {
+  readonly arrivals?: Arrivals;
+  readonly problem?: string;
+}
+
+/** The server sends an update every two seconds, or every five while a distributor hangs. */
+export const MAX_SILENCE_MS = 6000;
+const POLL_MS = 3000;
+const POLLS_BETWEEN_STREAMS = 20;
+
+const SERVICE = "hearth.v1.ArrivalsService";
+const client = createClient<typeof ArrivalsService>(SERVICE);
+
+/**
+ * Reports arrivals until `signal` aborts. Whenever the stream ends, we poll for a minute before we
+ * open another. Polling also works if a proxy buffers streams, or the server has too many of them.
+ */
+export async function followArrivals(report: (feed: Feed) => void, signal: AbortSignal): Promise<void> {
+  for (let polls = 0; !signal.aborted; polls++) {
+    if (polls % POLLS_BETWEEN_STREAMS === 0) await stream(report, signal).catch(() => undefined);
+    const feed = await client("listArrivals", {}, signal).then(
+      (arrivals) => ({ arrivals }),
+      (error: Error) => ({ problem: error.message }),
+    );
+    if (signal.aborted) return;
+    report(feed);
+    await new Promise<void>((resolve) => void after(POLL_MS, resolve));
+  }
+}
+
+async function stream(report: (feed: Feed) => void, signal: AbortSignal): Promise<void> {
+  const silence = new AbortController();
+  const startWatchdog = () => after(MAX_SILENCE_MS, () => silence.abort());
+  let stopWatchdog = startWatchdog();
+  let arrivals: Arrivals = {};
+  for await (const update of callStream<Arrivals>(
+    `${SERVICE}/WatchArrivals`,
+    AbortSignal.any([signal, silence.signal]),
+  )) {
+    signal.throwIfAborted();
+    stopWatchdog();
+    stopWatchdog = startWatchdog();
+    arrivals = withUpdate(arrivals, update);
+    report({ arrivals });
+  }
+}

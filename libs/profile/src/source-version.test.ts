@@ -6,18 +6,19 @@ import { plainBuildId, withSourceVersion } from "./source-version.ts";
 
 const REPOSITORY = { service_repository: "https://github.com/acme/shop" };
 
+// The builder gives its binary the build ID "ab12", which must survive.
 it.each([
-  [[{}], ""],
+  [[{}], "ab12"],
   [
     [{ ...REPOSITORY, service_git_ref: "v1" }],
-    '{"repository":"https://github.com/acme/shop","git_ref":"v1"}',
+    '{"repository":"https://github.com/acme/shop","git_ref":"v1","build_id":"ab12"}',
   ],
   [
     [
       { ...REPOSITORY, service_git_ref: "v1" },
       { ...REPOSITORY, service_git_ref: "v2" },
     ],
-    '{"repository":"https://github.com/acme/shop"}',
+    '{"repository":"https://github.com/acme/shop","build_id":"ab12"}',
   ],
 ])("series with the labels %j get the build ID %p", (labelSets, buildId) => {
   const profile = buildProfileColumns(

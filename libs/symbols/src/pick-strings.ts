@@ -20,7 +20,8 @@ export function pickStrings(
 
 /**
  * Copies `length` bytes, four at a time. For strings as short as function names, this is faster
- * than creating a subarray.
+ * than creating a subarray. We use `setUint32`, because profiles of the server showed that V8 did
+ * not inline `setInt32` here.
  */
 export function copyString(from: DataView, start: number, to: DataView, at: number, length: number): void {
   const last = length - 4;
@@ -28,8 +29,8 @@ export function copyString(from: DataView, start: number, to: DataView, at: numb
     for (let i = 0; i < length; i++) to.setUint8(at + i, from.getUint8(start + i));
     return;
   }
-  for (let i = 0; i < last; i += 4) to.setInt32(at + i, from.getInt32(start + i, true), true);
-  to.setInt32(at + last, from.getInt32(start + last, true), true);
+  for (let i = 0; i < last; i += 4) to.setUint32(at + i, from.getUint32(start + i, true), true);
+  to.setUint32(at + last, from.getUint32(start + last, true), true);
 }
 
 export function viewOf({ buffer, byteOffset, byteLength }: Uint8Array): DataView {

@@ -34,7 +34,7 @@ export function pickSymbols(
 function numberWanted(wanted: Uint8Array, numbers: Uint32Array, memory: Memory): Uint32Array {
   const chosen = memory.uint32(wanted.length);
   let count = 0;
-  for (let i = 0; i < wanted.length; i++) {
+  for (let i = 0, end = wanted.length; i < end; i++) {
     if (wanted[i] === 0) continue;
     chosen[count] = i;
     numbers[i] = count++;
@@ -90,7 +90,7 @@ class SymbolsPicking {
 
   /** Chooses the locations at `indexes`, and replaces each index with the new one. */
   locations(indexes: Uint32Array): Uint32Array {
-    for (let i = 0; i < indexes.length; i++)
+    for (let i = 0, end = indexes.length; i < end; i++)
       if (this.#locations.choose(indexes[i]!)) this.#chooseParts(indexes[i]!);
     return renumbered(indexes, this.#locations.numbers);
   }
@@ -171,36 +171,37 @@ function pickLines(
   memory: Memory,
 ): { firstLine: Uint32Array; chosenLines: Uint32Array } {
   const firstLine = memory.uint32(chosen.length + 1);
-  for (let i = 0; i < chosen.length; i++)
+  for (let i = 0, end = chosen.length; i < end; i++)
     firstLine[i + 1] = firstLine[i]! + from[chosen[i]! + 1]! - from[chosen[i]!]!;
   const chosenLines = memory.uint32(firstLine[chosen.length]!);
-  for (let i = 0, count = 0; i < chosen.length; i++)
+  for (let i = 0, count = 0, end = chosen.length; i < end; i++)
     for (let at = from[chosen[i]!]!; at < from[chosen[i]! + 1]!; at++) chosenLines[count++] = at;
   return { firstLine, chosenLines };
 }
 
 /** Replaces each index in `column` with its entry in `numbers`, in place. */
 function renumbered(column: Uint32Array, numbers: Uint32Array): Uint32Array {
-  for (let i = 0; i < column.length; i++) column[i] = numbers[column[i]!]!;
+  for (let i = 0, end = column.length; i < end; i++) column[i] = numbers[column[i]!]!;
   return column;
 }
 
 // There is one function for each array type, so that the JIT compiler can specialize the loops.
+// The loops read `length` only once, because V8's mid-tier compiler turns each read into a call.
 
 function pickEntries(column: Uint32Array, chosen: Uint32Array, memory: Memory): Uint32Array {
   const own = memory.uint32(chosen.length);
-  for (let i = 0; i < chosen.length; i++) own[i] = column[chosen[i]!]!;
+  for (let i = 0, end = chosen.length; i < end; i++) own[i] = column[chosen[i]!]!;
   return own;
 }
 
 function pickSigned(column: Int32Array, chosen: Uint32Array, memory: Memory): Int32Array {
   const own = memory.int32(chosen.length);
-  for (let i = 0; i < chosen.length; i++) own[i] = column[chosen[i]!]!;
+  for (let i = 0, end = chosen.length; i < end; i++) own[i] = column[chosen[i]!]!;
   return own;
 }
 
 function pickFlags(column: Uint8Array, chosen: Uint32Array, memory: Memory): Uint8Array {
   const own = memory.uint8(chosen.length);
-  for (let i = 0; i < chosen.length; i++) own[i] = column[chosen[i]!]!;
+  for (let i = 0, end = chosen.length; i < end; i++) own[i] = column[chosen[i]!]!;
   return own;
 }

@@ -20,6 +20,14 @@ describe("reportChanges", () => {
     expect(summarize(report(simulate(sketch)))).toBe(expected);
   });
 
+  it.each([
+    ["a job every 90 minutes", true, (minute: number) => during(40, 50, 2)(minute % 90)],
+    ["a single spike", false, during(300, 310, 3)],
+    ["steady load", false, () => 1],
+  ])("says whether %s means recurring spikes: %p", (_, expected, level) => {
+    expect(report(simulate({ level })).services[0]?.hasRecurringSpikes).toBe(expected);
+  });
+
   it("measures a rollout from the old level to the new one, whatever the period", () => {
     const usages = simulate({ ...ROLLOUT, noise: 0.01 });
     const events = report(usages).services[0]?.events;

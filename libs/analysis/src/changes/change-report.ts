@@ -21,6 +21,7 @@ export interface ServiceChanges {
   readonly points: readonly number[];
   readonly previousPoints: readonly number[];
   readonly intervalMs: number;
+  readonly hasRecurringSpikes: boolean;
 }
 
 export interface ChangeEvent {

@@ -7,7 +7,7 @@ import { type ChangeEvent, type ChangeReport, NO_PROFILES, type ServiceChanges }
 import { fleetTrend, MIN_FLEET_SIZE } from "./fleet-trend.ts";
 import { findLastingChanges } from "./lasting-changes.ts";
 import { findRollouts } from "./releases.ts";
-import { findSpikes, spikeEvents } from "./spikes.ts";
+import { classifySpikes, findSpikes, spikeEvents } from "./spikes.ts";
 import { timelineOf, without } from "./timeline.ts";
 
 export interface ChangeOptions {
@@ -120,21 +120,24 @@ function historyOf(
   service: Service,
   trend: readonly number[],
   options: ChangeOptions,
-): Pick<ServiceChanges, "events" | "releases"> {
+): Pick<ServiceChanges, "events" | "releases" | "hasRecurringSpikes"> {
   const line = timelineOf(service, trend, options.grid);
   const rollouts = findRollouts(service.parts, service, options.grid);
   const spikes = findSpikes(line);
+  const { recurring, single } = classifySpikes(line, spikes);
   // A lasting change in the previous period still explains why the two periods differ.
   const events = [
     ...findLastingChanges(without(line, spikes), rollouts).filter(
       ({ after }) => after.startMs > periodStartMs(options, 2),
     ),
-    ...spikeEvents(line, spikes).filter(({ after }) => after.endMs > periodStartMs(options, 1)),
+    ...spikeEvents(line, single).filter(({ after }) => after.endMs > periodStartMs(options, 1)),
   ];
   const releases = rollouts
     .map(({ release }) => release)
     .filter(({ timeMs }) => timeMs >= periodStartMs(options, 2));
-  return { events: events.sort(byImportance), releases };
+  const firstStep = options.grid.stepCount - options.periodSteps;
+  const hasRecurringSpikes = recurring.some(({ start }) => line.steps[start]! >= firstStep);
+  return { events: events.sort(byImportance), releases, hasRecurringSpikes };
 }
 
 /** Ranks ongoing rises first, then ongoing falls, then past events. Size decides within a rank. */

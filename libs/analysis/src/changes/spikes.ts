@@ -11,8 +11,8 @@ const MIN_FACTOR = 1.5;
 const MAX_MINUTES = 30;
 const MIN_DEVIATIONS = 5;
 
-/** This many spikes of similar height are a routine, such as a scheduled job. */
-const ROUTINE_COUNT = 3;
+/** This many spikes of similar height count as recurring, like a scheduled job. */
+const RECURRING_COUNT = 3;
 
 /** Finds the short periods in which the level was far above the level both before and after. */
 export function findSpikes(line: Timeline): Spike[] {
@@ -45,17 +45,27 @@ function spikeAt({ values }: Timeline, start: number, baseline: number, reach: n
     : undefined;
 }
 
-/** Describes the spikes that are news: no routine, no warm-up after a restart, no single blip. */
-export function spikeEvents(line: Timeline, spikes: readonly Spike[]): ChangeEvent[] {
+/** Separates the spikes that repeat from those that are news. Brief blips are in neither group. */
+export function classifySpikes(
+  line: Timeline,
+  spikes: readonly Spike[],
+): { recurring: Spike[]; single: Spike[] } {
   const minLength = Math.max(
     Math.ceil((3 * 60_000) / line.grid.stepMs),
     Math.ceil(1.5 * line.pointsPerProfile),
   );
-  const long = spikes.filter(({ start, end }) => end - start >= minLength);
-  return long.flatMap((spike) => {
-    const isRoutine = countRises(line, 0.6 * spike.height, minLength) >= ROUTINE_COUNT;
+  const { recurring = [], single = [] } = Object.groupBy(
+    spikes.filter(({ start, end }) => end - start >= minLength),
+    ({ height }) => (countRises(line, 0.6 * height, minLength) >= RECURRING_COUNT ? "recurring" : "single"),
+  );
+  return { recurring, single };
+}
+
+/** Turns spikes into events, except for the warm-up after a restart. */
+export function spikeEvents(line: Timeline, spikes: readonly Spike[]): ChangeEvent[] {
+  return spikes.flatMap((spike) => {
     const followsGap = line.steps[spike.start]! - line.steps[spike.start - 3]! > 3;
-    if (isRoutine || followsGap) return [];
+    if (followsGap) return [];
     const before = measure(line, {
       start: Math.max(0, spike.start - pointsIn(line, MAX_MINUTES, 3)),
       end: spike.start - 1,

@@ -31,9 +31,26 @@ browserTest("the slow call is the only cause, and swapping mirrors numbers and c
   expect(await verdict(page)).toContain("B needs 39% less CPU");
   expect(await causes(page, "Takes less")).toEqual([expect.stringMatching(/^−39% promo/u)]);
   expect(await dominantColor(page)).toBe("blue");
+});
 
-  await choose(page, /calls regexp.MustCompile/u);
-  expect(paramOf(page, "focus")).toMatch(/Matches$/u);
+browserTest("a cause opens all of its call paths, with the same number", async (ui) => {
+  const page = await ui.open("compare?service=checkout");
+  const change = /^\+\d+%/u.exec((await causes(page, "Takes"))[0] ?? "")?.[0];
+  await choose(page, /calls regexp.MustCompile · new in B/u);
+  expect(await page.locator(".callers-head").innerText()).toContain(`${change} of A’s total`);
+  await saveScreenshot(page, "compare-callers");
+  await choose(page, "What to compare");
+  await choose(page, /3.h before/u);
+  expect(paramOf(page, "fn")).toBeNull();
+});
+
+browserTest("a comparison of releases repeats the sentence that leads to it", async (ui) => {
+  const page = await ui.open("");
+  const sentence = await page.getByRole("link", { name: /since 2.14.0/u }).innerText();
+  await choose(page, /since 2.14.0/u);
+  expect(await page.locator(".findings").innerText()).toContain(sentence.replace(/ at .*/u, "").trim());
+  await choose(page, "Totals");
+  expect(await verdict(page)).not.toContain("in total");
 });
 
 browserTest("twice the load without a slow function is not a regression", async (ui) => {

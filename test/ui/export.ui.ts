@@ -1,11 +1,12 @@
 import { execSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 
 import { expect } from "@jest/globals";
 import type { Page } from "playwright-core";
 
 import { readFile } from "../../ui/src/local-profile/read-file.ts";
 import { accessibilityFindings, browserTest, saveScreenshot } from "./harness/index.ts";
+import { screenshotPath } from "./harness/screenshots.ts";
 import { choose } from "./page-actions.ts";
 
 async function exported(page: Page, item: string): Promise<Buffer<ArrayBuffer>> {
@@ -38,8 +39,10 @@ browserTest("all exports of a selection have the same total, whatever the node l
     .slice(1);
   expect(rows.reduce((sum, row) => sum + Number(row.split(",").at(-3)), 0)).toBe(total);
   expect(String(await exported(page, "DOT"))).toMatch(/^digraph.*MustCompile/su);
-  expect(String(await exported(page, "SVG"))).toMatch(/<svg.*\(\*conn\)\.serve/su);
-  expect((await exported(page, "PNG")).toString("latin1", 1, 4)).toBe("PNG");
+  expect(String(await exported(page, "SVG"))).toMatch(/<svg.*CPU of .*eu-west-1.* UTC<.*\(\*conn\)\.serve/su);
+  const png = await exported(page, "PNG");
+  writeFileSync(screenshotPath("exported"), png);
+  expect(png.toString("latin1", 1, 4)).toBe("PNG");
 });
 
 browserTest("the other views export their tables and profiles", async (ui) => {

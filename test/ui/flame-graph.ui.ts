@@ -79,7 +79,8 @@ browserTest("a truncated graph loads the frames below its focus", async (ui) => 
   const page = await ui.open("service?service=checkout&nodes=12");
   expect(await page.locator(".owners").innerText()).toContain("Left out");
   await saveScreenshot(page, "flame-truncated");
-  await choose(page, /calls regexp.MustCompile/u);
+  await page.goto(`${page.url()}&focus=~shop/checkout/internal/promo.(*Rule).Matches`);
+  await settle(page);
   await graph(page).focus();
   await press(page, "ArrowDown");
   expect(await spoken(page)).toMatch(/^regexp.MustCompile/u);
@@ -115,4 +116,14 @@ browserTest("a long press opens the menu on a phone", async (ui) => {
   const { y } = (await graph(page).boundingBox())!;
   await graph(page).dispatchEvent("pointerdown", { pointerType: "touch", clientX: 100, clientY: y + 39 });
   await eventually(async () => expect(await page.getByRole("menu").innerText()).toContain("(*conn).serve"));
+});
+
+browserTest("a zoomed graph offers the way back, and the function's callers", async (ui) => {
+  const page = await ui.open("service?service=checkout&focus=~regexp.MustCompile");
+  await saveScreenshot(page, "flame-zoomed");
+  await choose(page, "Callers and callees");
+  expect([paramOf(page, "fn"), paramOf(page, "focus")]).toEqual(["regexp.MustCompile", null]);
+  await page.goBack();
+  await choose(page, "Whole graph");
+  expect([paramOf(page, "fn"), paramOf(page, "focus")]).toEqual([null, null]);
 });

@@ -20,7 +20,7 @@ browserTest("a keyboard user gets from the start page to the slow function", asy
   await activate(page, /since 2\.14\.0/u);
   await expectText(page, /6\d% more CPU.*for the same work/su);
   await activate(page, /promo\.\(\*Rule\)\.Matches.*regexp\.MustCompile/su);
-  expect(new URL(page.url()).searchParams.get("focus")).toMatch(/Matches|MustCompile/u);
+  expect(new URL(page.url()).searchParams.get("fn")).toMatch(/Matches$/u);
   expect(await accessibilityFindings(page)).toEqual([]);
 
   await activate(page, /^Services$/u, "Shift+Tab");

@@ -108,3 +108,24 @@ browserTest("500 services and a hostile name fit on the page", async (ui) => {
   expect(await page.innerText(".labels")).toContain(hostile);
   expect(await sidewaysScrollers(page)).toEqual([]);
 });
+
+browserTest("rejected profiles are mentioned in the list and on the service's page", async (ui) => {
+  const server = await ui.startServer();
+  await pushOneCore(server.url, "app");
+  const rejected = await fetch(`${server.url}/ingest?name=app&format=pprof`, {
+    method: "POST",
+    body: "<html>",
+  });
+  expect(rejected.status).toBe(422);
+  const page = await ui.open("", { server });
+  await page.getByText("Some profiles of app were rejected").waitFor();
+  await choose(page, "app");
+  await choose(page, "1 profile rejected");
+  await page.getByText("app: malformed profile").waitFor();
+});
+
+browserTest("a scheduled job is named, but is no event", async (ui) => {
+  const page = await ui.open("");
+  const row = page.getByRole("row", { name: /recommendations/u });
+  expect(await row.locator(".column-event").innerHTML()).toMatch(/^<span[^>]*>Recurring spikes/u);
+});

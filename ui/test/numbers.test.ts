@@ -1,10 +1,11 @@
-import type { ChangeEvent, ChangeReport, ServiceChanges } from "@hearth/analysis";
+import type { ChangeEvent, ChangeReport, Comparison, ServiceChanges } from "@hearth/analysis";
 import { describe, expect, it } from "@jest/globals";
 
 import { describeEvent, sidesOfEvent } from "../src/changes/events.ts";
 import { stepFor } from "../src/chart/grid.ts";
 import { linePath } from "../src/chart/paths.ts";
 import { dropIncompleteSteps, limitSeries, spreadSparse, stack } from "../src/chart/series.ts";
+import { describeFactor, scalingOf } from "../src/compare/scaling.ts";
 import { formatBytes, formatChange, formatCount, formatNumber } from "../src/format/numbers.ts";
 import { CPU_TYPE_ID, profileType } from "../src/format/profile-types.ts";
 import {
@@ -168,8 +169,40 @@ function report(services: Record<string, Partial<ServiceChanges>>): ChangeReport
     stepMs: 1,
     services: Object.entries(services).map(([serviceName, fields]) => ({
       serviceName,
+      hasRecurringSpikes: false,
       ...defaults,
       ...fields,
     })),
   };
 }
+
+describe("the amounts in a comparison", () => {
+  // B does twice the work of A, and needs three times the CPU time.
+  const side = { matched: 0, coveredMs: 1000 };
+  const comparison = {
+    a: { ...side, total: 1e9, level: 1e9 },
+    b: { ...side, total: 3e9, level: 3e9 },
+    scales: { work: 1 / 2, rate: 1, share: 1 / 3 },
+  } as Comparison;
+
+  it.each([
+    ["work", "1.50", "All  A 1.00 cores, B 1.50 cores for the same work"],
+    ["rate", "3.00", "All  A 1.00 cores, B 3.00 cores"],
+    ["share", "100%", "All  100% of each side"],
+  ] as const)("agree with the root of the graph when B is scaled by %s", (normalization, amount, root) => {
+    const { scale, format, rootLabel } = scalingOf(comparison, { type: CPU, normalization });
+    expect([format(comparison.b.total * scale), rootLabel]).toEqual([amount, root]);
+  });
+
+  it.each([
+    [0, 5, "new in B"],
+    [5, 0, "gone in B"],
+    [8, 71.4, "8.93× as much"],
+  ])("describe a call that goes from %p to %p as %j", (a, b, text) => {
+    expect(describeFactor(a, b)).toBe(text);
+  });
+
+  it("have no sign if they round to zero", () => {
+    expect([formatChange(-0.0001), formatChange(-0.001)]).toEqual(["0.0%", "−0.1%"]);
+  });
+});

@@ -1,4 +1,6 @@
 import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 
 import { analyzeProfile, CallTreeBuilder, type AnalysisOptions, type CallTree } from "@hearth/analysis";
 import { describe, expect, it } from "@jest/globals";
@@ -137,5 +139,18 @@ describe("ready-made pairs", () => {
       earliest * HOUR_MS,
     );
     expect(pairs.map(({ params }) => Number(params["afrom"]) / HOUR_MS)).toEqual(starts);
+  });
+});
+
+describe("a local file", () => {
+  it("is not blamed on pprof alone if its format is unknown", async () => {
+    await expect(readFile(new Blob([Uint8Array.of(255, 0, 7, 7)]))).rejects.toThrow(
+      "format was not recognized",
+    );
+  });
+
+  it("comes with a warning if it lacks symbols", async () => {
+    const file = readFileSync(join(import.meta.dirname, "../../docs/examples/stripped.pprof"));
+    expect((await readFile(new Blob([file]))).warnings).toEqual([expect.stringContaining("addresses")]);
   });
 });

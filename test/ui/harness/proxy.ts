@@ -24,8 +24,10 @@ export async function startProxy(
       headers["x-scope-orgid"] = user;
     }
     const outgoing = request(targetUrl + url.slice(prefix.length), { method, headers }, (upstream) => {
+      // The browser may have closed its page in the meantime.
+      if (response.destroyed) return void upstream.destroy();
       response.writeHead(upstream.statusCode ?? 502, upstream.headers).flushHeaders();
-      pipeline(upstream, response, () => undefined);
+      return void pipeline(upstream, response, () => undefined);
     });
     return void incoming.pipe(outgoing).on("error", () => response.destroy());
   });

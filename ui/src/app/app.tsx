@@ -35,6 +35,9 @@ export function App(): VNode {
 
   return (
     <div class={VIEWS[view].fillsWindow ? "app fills-window" : "app"}>
+      <button class="button skip" onClick={() => main.current?.focus()}>
+        Skip to the content
+      </button>
       <Header />
       <main ref={main} class="fill" tabIndex={-1}>
         <ServerWarning />

@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { linkTo } from "../address/router.ts";
 import { plural } from "../format/numbers.ts";
 import { formatClock } from "../format/times.ts";
-import { isRejected } from "./arrivals.ts";
+import { arrivalsProblem, isRejected } from "./arrivals.ts";
 import { useArrivals } from "./use-arrivals.ts";
 import "./arrivals.css";
 
@@ -12,10 +12,11 @@ const SHOWN_COUNT = 7;
 export function ArrivalsStrip(): VNode {
   const { arrivals: data, problem } = useArrivals();
   const rate = Number(data?.profilesPerMinute ?? 0);
+  const warning = data && arrivalsProblem(data);
   return (
     <a class="arrivals" href={linkTo("status")} data-volatile>
-      {rate > 0 && <i class="pulse" />}
-      <b>Just arrived</b>
+      {warning ? <span class="bad link">{warning}</span> : rate > 0 && <i class="pulse" />}
+      <b class={warning && "hide-phone"}>Just arrived</b>
       {problem ?? (data && `${plural(rate, "profile")} in the last minute`)}
       {data?.arrivals?.slice(0, SHOWN_COUNT).map((arrival) => (
         <span key={arrival.id} class="hide-phone">

@@ -1,12 +1,15 @@
 import type { Arrival as ArrivalMessage, ListArrivalsResponse } from "@hearth/proto/hearth/v1";
 
 import type { Json } from "../api/json.ts";
+import { plural } from "../format/numbers.ts";
 
 export type Arrival = Json<ArrivalMessage>;
 export type Arrivals = Json<ListArrivalsResponse>;
 
 /** Problems are limited separately, so that a flood of accepted profiles cannot displace them. */
 const MAX_KEPT = 100;
+/** A rejection counts as a current problem for this long. */
+const RECENT_MS = 5 * 60_000;
 
 export function isAccepted({ outcome }: Pick<Arrival, "outcome">): boolean {
   return outcome === "ARRIVAL_OUTCOME_ACCEPTED";
@@ -14,6 +17,20 @@ export function isAccepted({ outcome }: Pick<Arrival, "outcome">): boolean {
 
 export function isRejected({ outcome }: Pick<Arrival, "outcome">): boolean {
   return outcome === "ARRIVAL_OUTCOME_REJECTED";
+}
+
+export function recentRejections({ arrivals = [], nowMs }: Arrivals): Arrival[] {
+  return arrivals.filter((each) => isRejected(each) && Number(nowMs) - Number(each.timeMs) < RECENT_MS);
+}
+
+/** Describes the worst problem with the tenant's profiles, if there is any. */
+export function arrivalsProblem(arrivals: Arrivals): string | undefined {
+  if (arrivals.missingDistributors?.length)
+    return `${plural(arrivals.missingDistributors.length, "distributor")} did not respond`;
+  const rejected = recentRejections(arrivals);
+  const [name, ...others] = new Set(rejected.map(({ serviceName }) => serviceName));
+  if (rejected.length === 0) return undefined;
+  return `Some profiles ${name && others.length === 0 ? `of ${name} ` : ""}were rejected`;
 }
 
 /** Applies an update from the stream, which lists only new and changed arrivals and services. */

@@ -17,7 +17,7 @@ const POLL_MS = 3000;
 const POLLS_BETWEEN_STREAMS = 20;
 
 const SERVICE = "hearth.v1.ArrivalsService";
-const client = createClient<typeof ArrivalsService>(SERVICE);
+export const arrivalsClient = createClient<typeof ArrivalsService>(SERVICE);
 
 /**
  * Reports arrivals until `signal` aborts. Whenever the stream ends, we poll for a minute before we
@@ -26,7 +26,7 @@ const client = createClient<typeof ArrivalsService>(SERVICE);
 export async function followArrivals(report: (feed: Feed) => void, signal: AbortSignal): Promise<void> {
   for (let polls = 0; !signal.aborted; polls++) {
     if (polls % POLLS_BETWEEN_STREAMS === 0) await stream(report, signal).catch(() => undefined);
-    const feed = await client("listArrivals", {}, signal).then(
+    const feed = await arrivalsClient("listArrivals", {}, signal).then(
       (arrivals) => ({ arrivals }),
       (error: Error) => ({ problem: error.message }),
     );

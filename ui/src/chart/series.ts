@@ -65,7 +65,7 @@ export function limitSeries(
       ? meanOf(rest.map((each) => each.levels[step] ?? NaN))
       : Math.max(0, total - shown.reduce((sum, each) => sum + (each.levels[step] || 0), 0)),
   );
-  return [...shown, { name: "Others", color: "var(--edge)", levels }];
+  return [...shown, { name: isGauge ? "Mean of the others" : "Others", color: "var(--edge)", levels }];
 }
 
 /** Assigns colors in order of name, so that a series keeps its color when its size changes. */

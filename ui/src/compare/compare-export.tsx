@@ -4,6 +4,7 @@ import { ExportMenu, SelectionExports } from "../export/export-menu.tsx";
 import { ALL_ROWS, comparisonTable } from "../export/tables.ts";
 import { profileType } from "../format/profile-types.ts";
 import { comparisonSource } from "../profile/server-source.ts";
+import { describeSelection } from "../selection/selection.ts";
 import type { Sides } from "./use-sides.ts";
 
 export function CompareExport({
@@ -18,7 +19,7 @@ export function CompareExport({
   return (
     <ExportMenu
       name={`${service}-comparison`}
-      hasGraph
+      graphTitle={`A: ${describeSelection(a.selection)}\nB: ${describeSelection(b.selection)}`}
       loadTable={async () => comparisonTable(await load(ALL_ROWS), unit)}
     >
       <div class="side-exports">

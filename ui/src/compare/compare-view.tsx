@@ -11,9 +11,10 @@ import { EmptyState } from "../controls/pane.tsx";
 import { TimePicker } from "../controls/time-picker.tsx";
 import { TypePicker } from "../controls/type-picker.tsx";
 import { sortTypeIds, typeParam } from "../format/profile-types.ts";
+import { formatTime } from "../format/times.ts";
 import { hasFilter } from "../selection/filters.ts";
 import { selectorOf } from "../selection/selection.ts";
-import { useTimeRange } from "../time/use-time-range.ts";
+import { useNow, useTimeRange } from "../time/use-time-range.ts";
 import { CompareExport } from "./compare-export.tsx";
 import { ComparisonPane } from "./comparison-pane.tsx";
 import { PairList } from "./pair-list.tsx";
@@ -36,6 +37,8 @@ function ServiceComparison({ service }: { readonly service: string }): VNode {
   const { get } = useAddress();
   const sides = useSides();
   const choices = useChoices(service, sides);
+  const earliestMs = useEarliestMs();
+  const nowMs = useNow();
   const swapped = ["", "from", "to"].flatMap((suffix) => [
     [`a${suffix}`, get(`b${suffix}`)],
     [`b${suffix}`, get(`a${suffix}`)],
@@ -63,10 +66,11 @@ function ServiceComparison({ service }: { readonly service: string }): VNode {
           }
         >
           {choices.pairs.map(({ label, params }) => (
-            <MenuItem key={label} onSelect={() => setParams(params)}>
+            <MenuItem key={label} onSelect={() => setParams({ ...params, focus: "", fn: "" })}>
               {label}
             </MenuItem>
           ))}
+          <p class="menu-note quiet">Profiles go back to {formatTime(earliestMs, nowMs)}.</p>
           <hr />
           <MenuItem onSelect={() => navigate(linkTo("compare"))}>Another service…</MenuItem>
         </MenuButton>

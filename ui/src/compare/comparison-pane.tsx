@@ -7,7 +7,7 @@ import { EmptyState, Pane } from "../controls/pane.tsx";
 import { SearchField } from "../controls/search-field.tsx";
 import { formatShare } from "../format/numbers.ts";
 import { profileType } from "../format/profile-types.ts";
-import { formatRange } from "../format/times.ts";
+import { formatRange, formatTime } from "../format/times.ts";
 import { ChoiceButtons } from "../profile/choice-buttons.tsx";
 import { GraphPane } from "../profile/graph-pane.tsx";
 import { comparisonSource } from "../profile/server-source.ts";
@@ -16,7 +16,8 @@ import { formatFilters } from "../selection/filters.ts";
 import { useNow } from "../time/use-time-range.ts";
 import { ComparedFunctions } from "./compared-functions.tsx";
 import { Findings } from "./findings.tsx";
-import type { Side, Sides } from "./use-sides.ts";
+import { scalingOf } from "./scaling.ts";
+import { useEarliestMs, type Side, type Sides } from "./use-sides.ts";
 
 const NORMALIZATIONS: Record<Normalization, string> = { work: "Same work", rate: "Totals", share: "Shares" };
 
@@ -42,24 +43,24 @@ function Result({
   readonly analysis: Analysis<Comparison>;
   readonly sides: Sides;
 }): VNode {
-  const { a, b, scales } = analysis.result;
+  const { result } = analysis;
   const type = profileType(sides.a.selection.typeId);
   const search = useSearch(analysis);
   const norm = useAddress().get("norm");
   const normalization = norm === "rate" || norm === "share" ? norm : "work";
-  const scale = scales[normalization];
+  const scaling = scalingOf(result, { type, normalization });
   return (
     <div class="comparison">
       <div class="comparison-lists fill">
-        <Findings analysis={analysis} sides={sides} type={type} normalization={normalization} />
-        <Pane class="fill hide-phone" query={{ ...search, data: search.data ?? analysis.result }}>
-          {(listed) => <ComparedFunctions listed={listed} scale={scale} />}
+        <Findings result={result} sides={sides} type={type} normalization={normalization} />
+        <Pane class="fill hide-phone" query={{ ...search, data: search.data ?? result }}>
+          {(listed) => <ComparedFunctions listed={listed} scaling={scaling} />}
         </Pane>
       </div>
       <div class="fill">
         <div class="tools">
           <SearchField label="Find a function">
-            {search.data && describeMatches(search.data, scale)}
+            {search.data && describeMatches(search.data, scaling.scale)}
           </SearchField>
           <span class="diff-legend quiet hide-medium">
             less <i /> more in B
@@ -71,9 +72,9 @@ function Result({
         </div>
         <GraphPane
           analysis={analysis}
-          scale={scale}
-          rootLabel={`All  A ${type.formatLevel(a.level)}, B ${type.formatLevel(b.level)}`}
-          format={(value) => type.formatLevel((value / a.total) * a.level)}
+          scale={scaling.scale}
+          rootLabel={scaling.rootLabel}
+          format={(value) => type.formatLevel((value / result.a.total) * result.a.level)}
         />
       </div>
     </div>
@@ -86,12 +87,16 @@ function describeMatches({ a, b }: Comparison, scale: number): string {
 }
 
 function EmptySide({ side: { key, name, filters, selection } }: { readonly side: Side }): VNode {
-  const period = formatRange(selection, useNow());
+  const nowMs = useNow();
+  const period = formatRange(selection, nowMs);
+  const earliestMs = useEarliestMs();
   return (
     <EmptyState title={`${name} has no profiles`}>
       <p>
         {filters.length > 0 ? `Nothing matches ${formatFilters(filters)}` : "There is no data to compare"}{" "}
-        from {period}. Choose another time for {name} above.
+        from {period}.{" "}
+        {selection.fromMs < earliestMs && `Profiles go back to ${formatTime(earliestMs, nowMs)}. `}Choose
+        another time for {name} above.
       </p>
       {filters.length > 0 && (
         <button class="button" onClick={() => setParams({ [key]: "" })}>

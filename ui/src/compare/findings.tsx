@@ -8,12 +8,12 @@ import {
 import type { VNode } from "preact";
 
 import { linkWith, setParams } from "../address/router.ts";
-import { callFocusId } from "../flame/focus-id.ts";
 import { formatChange, formatShare, plural } from "../format/numbers.ts";
 import type { ProfileType } from "../format/profile-types.ts";
-import { CallName } from "../profile/function-names.tsx";
-import type { Analysis } from "../profile/use-analysis.ts";
+import { CallName, subjectOf } from "../profile/function-names.tsx";
 import { rowHandlers } from "../profile/virtual-list.tsx";
+import { ReleaseNote } from "./release-note.tsx";
+import { describeFactor } from "./scaling.ts";
 import type { Sides } from "./use-sides.ts";
 import { NOTABLE_CHANGE, verdictOf } from "./verdict.ts";
 
@@ -22,15 +22,15 @@ const MAX_CAUSES = 12;
 const MIN_UNCHANGED_SHARE = 0.5;
 
 export interface FindingsProps {
-  readonly analysis: Analysis<Comparison>;
+  readonly result: Comparison;
   readonly sides: Sides;
   readonly type: ProfileType;
   readonly normalization: Normalization;
 }
 
 /** Shows the verdict, and the call pairs that are responsible for it. */
-export function Findings({ analysis, sides, type, normalization }: FindingsProps): VNode {
-  const { result } = analysis;
+export function Findings({ result, sides, type, normalization }: FindingsProps): VNode {
+  const scale = result.scales[normalization];
   const causes = rankCauses(result, normalization);
   const hasSameFilters = sides.a.selection.selector === sides.b.selection.selector;
   const [headline, detail] = verdictOf(result, { type, normalization, causes, hasSameFilters });
@@ -61,12 +61,22 @@ export function Findings({ analysis, sides, type, normalization }: FindingsProps
           </p>
         )}
       </header>
-      <CauseList title="Takes more" causes={causes.more} analysis={analysis} largest={largest} />
-      <CauseList title="Takes less" causes={causes.less} analysis={analysis} largest={largest} />
-      <p class="list-note">
-        {plural(causes.unchangedCount, "call")} changed by less than {formatShare(MIN_CAUSE_CHANGE)} each.
-        Percentages are shares of A’s total.
-      </p>
+      <CauseList title="Takes more" causes={causes.more} scale={scale} largest={largest} />
+      <CauseList title="Takes less" causes={causes.less} scale={scale} largest={largest} />
+      <footer class="list-note">
+        <p>
+          {plural(causes.unchangedCount, "call")} changed by less than {formatShare(MIN_CAUSE_CHANGE)} each.
+        </p>
+        {!hasSameFilters && <ReleaseNote sides={sides} />}
+        {normalization === "work" && (
+          <details>
+            <summary>What does “the same work” mean?</summary>
+            More load makes all functions cost more, while slower code affects only a few. Hearth estimates
+            the load from how most functions moved ({formatChange(result.loadChange)} in B), and factors it
+            out.
+          </details>
+        )}
+      </footer>
     </section>
   );
 }
@@ -91,28 +101,30 @@ function Factors({ result, type }: { readonly result: Comparison; readonly type:
   );
 }
 
-interface CauseListProps extends Pick<FindingsProps, "analysis"> {
+interface CauseListProps {
   readonly title: string;
   readonly causes: readonly Cause[];
+  /** The factor for the values of side B. */
+  readonly scale: number;
   /** The change that gets a bar of full width. */
   readonly largest: number;
 }
 
-function CauseList({ title, causes, analysis, largest }: CauseListProps): VNode | null {
+function CauseList({ title, causes, scale, largest }: CauseListProps): VNode | null {
   if (causes.length === 0) return null;
   return (
     <div role="group" aria-label={title}>
-      <h3>{title}</h3>
+      <h3>
+        {title} <small class="quiet">in percent of A’s total</small>
+      </h3>
       {causes.slice(0, MAX_CAUSES).map((cause) => (
         <button
           key={`${cause.caller} ${cause.callee}`}
           class="cause"
-          {...rowHandlers(cause.callee || cause.caller, () =>
-            setParams({ focus: callFocusId(analysis.tree, cause), fn: "" }),
-          )}
+          {...rowHandlers(cause.callee || cause.caller, () => setParams({ fn: subjectOf(cause), focus: "" }))}
         >
           <b class={changeClass(cause.change)}>{formatChange(cause.change)} </b>
-          <CallName {...cause} />
+          <CallName {...cause} note={describeFactor(cause.a, cause.b * scale)} />
           <i
             class={changeClass(cause.change)}
             style={{ width: `${(100 * Math.abs(cause.change)) / largest}%` }}

@@ -23,14 +23,20 @@ export function verdictOf(
     `${formatChange(change).slice(1)} ${change > 0 ? "more" : "less"} ${typeNoun(type)}`;
   const total = isNotable(totalChange) ? `B uses ${amount(totalChange)}` : "A and B use the same";
   if (normalization === "share") return ["Shares of each side", "Each side counts as 100%."];
-  if (normalization === "rate")
-    return [total, type.isGauge ? "per instance" : "in total, including changes in load"];
+  if (normalization === "rate") return [total, type.isGauge ? "per instance" : scopeOfTotal(hasSameFilters)];
   if (isNotable(sameWorkChange)) return [`B needs ${amount(sameWorkChange)}`, "for the same work"];
   if ([...causes.more, ...causes.less].some(({ change }) => isNotable(change)))
     return ["A and B cost the same overall", "The changes below cancel each other out."];
   if (hasSameFilters && isNotable(totalChange))
     return [total, "No function stands out: the load is different, or the machines are."];
   return ["A and B cost the same", "No function stands out for the same work."];
+}
+
+/** Only a comparison of two times says "in total", so that the words mean one thing everywhere. */
+function scopeOfTotal(hasSameFilters: boolean): string {
+  return hasSameFilters
+    ? "in total, including changes in load"
+    : "summed over each side’s instances, which may differ in number and load";
 }
 
 function isNotable(change: number): boolean {

@@ -86,6 +86,7 @@ function RangeForm({ value, onChange }: TimePickerProps): VNode {
         </p>
       )}
       <p class="quiet">Examples: now-90m, 14:30, 2026-12-19 14:30</p>
+      <p class="quiet">Time zone: {Intl.DateTimeFormat().resolvedOptions().timeZone}</p>
       <button class="button">Apply</button>
     </form>
   );

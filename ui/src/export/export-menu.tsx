@@ -19,12 +19,13 @@ interface Named {
 
 export interface ExportMenuProps extends Named {
   readonly loadTable: () => Promise<Table> | Table;
-  readonly hasGraph?: boolean;
+  /** The caption of an exported flame graph. Without it, the menu offers no images. */
+  readonly graphTitle?: string;
   /** The items that export the profile itself. */
   readonly children: ComponentChildren;
 }
 
-export function ExportMenu({ name, loadTable, hasGraph, children }: ExportMenuProps): VNode {
+export function ExportMenu({ name, loadTable, graphTitle, children }: ExportMenuProps): VNode {
   return (
     <MenuButton
       label="Export"
@@ -35,9 +36,13 @@ export function ExportMenu({ name, loadTable, hasGraph, children }: ExportMenuPr
         </>
       }
     >
-      {download("Table as CSV", `${name}.csv`, async () => new Blob([toCsv(await loadTable())]))}
-      {hasGraph && download("Flame graph as PNG", `${name}.png`, () => drawImage("png"))}
-      {hasGraph && download("Flame graph as SVG", `${name}.svg`, () => drawImage("svg"))}
+      {download(
+        `All ${graphTitle ? "functions" : "services"} as CSV`,
+        `${name}.csv`,
+        async () => new Blob([toCsv(await loadTable())]),
+      )}
+      {graphTitle && download("Flame graph as PNG", `${name}.png`, () => drawImage("png", graphTitle))}
+      {graphTitle && download("Flame graph as SVG", `${name}.svg`, () => drawImage("svg", graphTitle))}
       <hr />
       {children}
     </MenuButton>
@@ -77,6 +82,6 @@ function download(label: string, fileName: string, create: () => Promise<Blob>):
   return <MenuItem onSelect={() => void saveFile(fileName, create)}>{label}</MenuItem>;
 }
 
-async function drawImage(format: "png" | "svg"): Promise<Blob> {
-  return (await import("../flame/image.ts")).flameGraphImage(format);
+async function drawImage(format: "png" | "svg", title: string): Promise<Blob> {
+  return (await import("../flame/image.ts")).flameGraphImage(format, title);
 }

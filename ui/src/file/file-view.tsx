@@ -55,7 +55,11 @@ function FileProfile({ id, file, worker, content, prefixes }: FileProfileProps):
         />
         <span class="grow hide-phone" />
         <FileButton class="button" label="Open another file" />
-        <ExportMenu name={name} hasGraph loadTable={async () => functionTable(await load(ALL_ROWS), unit)}>
+        <ExportMenu
+          name={name}
+          graphTitle={`${file.name} · ${type}`}
+          loadTable={async () => functionTable(await load(ALL_ROWS), unit)}
+        >
           <StackExports name={name} write={(output) => worker.run("write", index, output)} />
         </ExportMenu>
       </div>

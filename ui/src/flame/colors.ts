@@ -57,8 +57,8 @@ export function ownerFill(owner: Owner, packageName: string, { isDark }: Palette
   const step = ((hash >>> 8) % 3) * 0.018;
   if (owner === "own") return oklch(isDark ? 0.485 - step : 0.845 + step, 0.088, OWN_HUES[hash % 4]!);
   if (owner === "library") return oklch(isDark ? 0.43 - step : 0.865 + step, 0.05, LIBRARY_HUES[hash % 6]!);
-  if (owner === "standard") return oklch(isDark ? 0.375 - step : 0.898 + step / 2, 0.013, 220);
-  return oklch(isDark ? 0.315 : 0.855, 0.005, 220);
+  if (owner === "standard") return oklch(isDark ? 0.41 - step : 0.898 + step / 2, 0.013, 220);
+  return oklch(isDark ? 0.295 : 0.855, 0.005, 220);
 }
 
 /** @param heat - from -1 (the frame is gone in B) to 1 (the frame is new in B). */

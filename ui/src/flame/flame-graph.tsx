@@ -49,7 +49,10 @@ export function FlameGraph(props: FlameGraphProps): VNode {
       onScroll={(event) => setScrollTopPx(event.currentTarget.scrollTop)}
     >
       {size.width > 0 && (
-        <div class="flame-rows" style={{ height: `${sceneHeightPx(scene)}px` }}>
+        <div
+          class="flame-rows"
+          style={{ height: `${sceneHeightPx(scene)}px`, "--row-height": `${scene.rowHeightPx}px` }}
+        >
           <FlameCanvas scene={scene} scrollTopPx={scrollTopPx} heightPx={size.height} />
           <FlameControls {...props} title={TITLES[props.kind]} scene={scene} onActivate={activate} />
         </div>

@@ -2,7 +2,7 @@
  * The URL names the focused frame as `hash~function`, where the hash covers the frame's whole path.
  * Such an ID stays short and survives new data. If the path is gone, the name still finds a frame.
  */
-import { type FrameTree, isFunction, isOther, largestOf, nameOf, pathOf, ROOT } from "./frame-tree.ts";
+import { type FrameTree, isFunction, isOther, largestOf, pathOf, ROOT } from "./frame-tree.ts";
 import { hashText } from "./hash.ts";
 
 /** Returns the ID of a frame. The root has the empty ID. */
@@ -19,15 +19,6 @@ export function findFocus(tree: FrameTree, id: string): number | undefined {
   if (id === "") return ROOT;
   const frames = framesNamed(tree, focusedName(id));
   return frames.find((frame) => focusId(tree, frame) === id) ?? largestOf(tree, frames);
-}
-
-/** Returns the ID of the frame of `caller` that spends the most in `callee`, or else in itself. */
-export function callFocusId(tree: FrameTree, { caller, callee }: { caller: string; callee: string }): string {
-  const name = caller || callee;
-  const calls = framesNamed(tree, callee).filter((frame) => nameOf(tree, tree.parent[frame]!) === caller);
-  const call = caller === "" ? undefined : largestOf(tree, calls);
-  const frame = call === undefined ? largestOf(tree, framesNamed(tree, name)) : tree.parent[call];
-  return frame === undefined ? `~${name}` : focusId(tree, frame);
 }
 
 /**

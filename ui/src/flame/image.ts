@@ -1,3 +1,4 @@
+import { layOutCaption } from "./caption.ts";
 import { hexColor } from "./colors.ts";
 import { paint, scratchContext, selectFont } from "./paint.ts";
 import { type Scene, sceneHeightPx } from "./scene.ts";
@@ -7,17 +8,22 @@ import { visibleScenes } from "./visible-scenes.ts";
 /** Browsers refuse much taller canvases, so a very deep graph gets a lower resolution. */
 const MAX_PNG_HEIGHT_PX = 16_000;
 
-/** Draws all rows of the flame graph on the page, with its current focus, search and theme. */
-export async function flameGraphImage(format: "png" | "svg"): Promise<Blob> {
+/**
+ * Draws all rows of the flame graph on the page, with its current focus, search and theme.
+ *
+ * @param title - one or more lines of text that go above the graph.
+ */
+export async function flameGraphImage(format: "png" | "svg", title: string): Promise<Blob> {
   const [top, ...rest] = [...visibleScenes].sort((a, b) => Number(b.growsUp) - Number(a.growsUp));
   if (!top) throw new Error("There is no flame graph on this page to export.");
-  if (format === "png") return png([top, ...rest]);
+  if (format === "png") return png([top, ...rest], title);
   const measure = selectFont(scratchContext({ width: 1, height: 1 }));
-  return new Blob([svgDocument([top, ...rest], measure)], { type: "image/svg+xml" });
+  return new Blob([svgDocument([top, ...rest], title, measure)], { type: "image/svg+xml" });
 }
 
-async function png(scenes: readonly [Scene, ...Scene[]]): Promise<Blob> {
-  const heightPx = scenes.reduce((sum, scene) => sum + sceneHeightPx(scene), 0);
+async function png(scenes: readonly [Scene, ...Scene[]], title: string): Promise<Blob> {
+  const caption = layOutCaption(title);
+  const heightPx = scenes.reduce((sum, scene) => sum + sceneHeightPx(scene), caption.heightPx);
   const pixelRatio = Math.min(2, MAX_PNG_HEIGHT_PX / heightPx);
   const image = scratchContext({
     width: scenes[0].layout.widthPx * pixelRatio,
@@ -25,6 +31,13 @@ async function png(scenes: readonly [Scene, ...Scene[]]): Promise<Blob> {
   });
   image.fillStyle = hexColor(scenes[0].palette.paper);
   image.fillRect(0, 0, image.canvas.width, image.canvas.height);
+  image.save();
+  image.scale(pixelRatio, pixelRatio);
+  selectFont(image);
+  image.fillStyle = hexColor(scenes[0].palette.ink);
+  for (const { text, xPx, yPx } of caption.lines) image.fillText(text, xPx, yPx, scenes[0].layout.widthPx);
+  image.restore();
+  image.translate(0, Math.round(caption.heightPx * pixelRatio));
   const part = document.createElement("canvas");
   for (const scene of scenes.filter((candidate) => sceneHeightPx(candidate) > 0)) {
     paint(part, scene, { firstLine: 0, lineCount: sceneHeightPx(scene) / scene.rowHeightPx, pixelRatio });

@@ -1,5 +1,6 @@
 import { formatShare } from "../format/numbers.ts";
 import type { Measure } from "./bar-text.ts";
+import { layOutCaption } from "./caption.ts";
 import { hexColor } from "./colors.ts";
 import { nameOf, ROOT } from "./frame-tree.ts";
 import { paintedWidth } from "./layout.ts";
@@ -15,11 +16,16 @@ import {
   sceneHeightPx,
 } from "./scene.ts";
 
-/** Draws scenes below each other as one SVG document. */
-export function svgDocument(scenes: readonly [Scene, ...Scene[]], measure: Measure): string {
+/** Draws scenes below each other as one SVG document, with a title above them. */
+export function svgDocument(scenes: readonly [Scene, ...Scene[]], title: string, measure: Measure): string {
   const { palette, layout } = scenes[0];
   const bars = [];
-  let heightPx = 0;
+  const caption = layOutCaption(title);
+  const texts = caption.lines.map(
+    ({ text, xPx, yPx }) =>
+      `<text x="${xPx}" y="${yPx}" fill="${hexColor(palette.ink)}">${escapeXml(text)}</text>`,
+  );
+  let { heightPx } = caption;
   for (const scene of scenes) {
     for (let bar = Number(scene.growsUp); bar < scene.layout.barCount; bar++) {
       bars.push(barElement(scene, bar, heightPx + barTopPx(scene, bar), measure));
@@ -32,7 +38,7 @@ export function svgDocument(scenes: readonly [Scene, ...Scene[]], measure: Measu
 <pattern id="other" width="${period}" height="${period}" patternUnits="userSpaceOnUse">
 <path d="M0 ${period}L${period} 0" stroke="${hexColor(palette.hatching)}"/></pattern>
 <rect width="100%" height="100%" fill="${hexColor(palette.paper)}"/>
-${bars.join("\n")}
+${[...texts, ...bars].join("\n")}
 </svg>
 `;
 }

@@ -47,7 +47,9 @@ export function formatChange(change: number): string {
 }
 
 export function formatSigned(value: number, format: Format): string {
-  return (value > 0 ? "+" : value < 0 ? MINUS : "") + format(Math.abs(value));
+  const size = format(Math.abs(value));
+  // A value that rounds to zero has no sign.
+  return /[1-9]/u.test(size) ? (value > 0 ? "+" : MINUS) + size : size;
 }
 
 /** Returns a count with its noun, such as "1 service" or "3 services". */

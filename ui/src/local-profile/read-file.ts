@@ -30,6 +30,7 @@ export interface FileContent {
 /** These formats do not state a sampling rate, so their values are shown as counts. */
 const COUNTED: ReadonlySet<FileFormat> = new Set(["folded", "lines", "tree", "trie"]);
 const PART_BYTES = 16 << 20;
+const ADDRESS_FRAME = /!0x[\da-f]+$/u;
 
 /**
  * Reads a file with the server's parsers.
@@ -39,8 +40,17 @@ const PART_BYTES = 16 << 20;
  */
 export async function readFile(file: Blob, chosenFormat?: FileFormat): Promise<FileContent> {
   const bytes = await unwrap(file);
-  const format =
-    chosenFormat ?? detectFormat(bytes) ?? (bytes.subarray(0, 1000).includes(0) ? "pprof" : "folded");
+  const format = chosenFormat ?? detectFormat(bytes);
+  if (format) return readAs(format, bytes);
+  if (!bytes.subarray(0, 1000).includes(0)) return readAs("folded", bytes);
+  return readAs("pprof", bytes).catch((cause: Error) => {
+    throw new Error(`The format was not recognized. Reading the file as pprof failed: ${cause.message}`, {
+      cause,
+    });
+  });
+}
+
+async function readAs(format: FileFormat, bytes: Uint8Array): Promise<FileContent> {
   const warnings: string[] = [];
   const collected = new Map<string, SampleType & { readonly collector: TreeCollector }>();
   for await (const [group, part] of pprofParts(format, bytes, (message) => warnings.push(message))) {
@@ -59,6 +69,8 @@ export async function readFile(file: Blob, chosenFormat?: FileFormat): Promise<F
     .filter(({ collector }) => collector.total > 0)
     .map(({ collector, ...sampleType }) => ({ ...sampleType, tree: collector.build() }));
   if (profiles.length === 0) throw new Error(warnings[0] ?? "There are no samples.");
+  if (profiles.some(({ tree }) => tree.names.some((name) => ADDRESS_FRAME.test(name))))
+    warnings.push("Some frames show addresses, because the file has no function names for them.");
   return { format, profiles, warnings };
 }
 

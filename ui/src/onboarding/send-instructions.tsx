@@ -8,7 +8,7 @@ import { copyText } from "../controls/toast.tsx";
 import { snippetsFor } from "./snippets.ts";
 import "./send-instructions.css";
 
-/** Shows five ways to send profiles, with this server's URL and the tenant filled in. */
+/** Shows ways to send profiles, with this server's URL and the tenant filled in. */
 export function SendInstructions(): VNode {
   const { multitenancyEnabled, tenant } = useConfig();
   const [chosen, setChosen] = useState(0);

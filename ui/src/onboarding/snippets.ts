@@ -35,6 +35,14 @@ pyroscope.Start(pyroscope.Config{
 })`,
     },
     {
+      name: "Java",
+      hint: "agent.jar is io.pyroscope:agent from Maven Central. The first profiles arrive after 10 seconds.",
+      code: `PYROSCOPE_APPLICATION_NAME=my-service \\
+PYROSCOPE_SERVER_ADDRESS=${url} \\${withTenant(`\nPYROSCOPE_TENANT_ID="${tenant}" \\`)}
+PYROSCOPE_LABELS=version=1.0.0 \\
+java -javaagent:agent.jar -jar app.jar`,
+    },
+    {
       name: "Node.js",
       hint: "The first profiles arrive after 60 seconds.",
       code: `const Pyroscope = require("@pyroscope/nodejs");

@@ -2,13 +2,11 @@ import type { ProfileAnalysis } from "@hearth/analysis";
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 
-import type { Params } from "../address/address.ts";
 import { currentAddress, setParams, useAddress } from "../address/router.ts";
 import { useMediaQuery } from "../browser/layout.ts";
-import { callFocusId } from "../flame/focus-id.ts";
 import { type Format, formatShare } from "../format/numbers.ts";
 import { ChoiceButtons } from "./choice-buttons.tsx";
-import { CallName, FunctionName } from "./function-names.tsx";
+import { CallName, FunctionName, subjectOf } from "./function-names.tsx";
 import type { Analysis } from "./use-analysis.ts";
 import { VirtualList } from "./virtual-list.tsx";
 
@@ -40,7 +38,7 @@ export function FunctionList(props: FunctionListProps): VNode {
           />
         </span>
         {list === "calls" ? (
-          <span>Share</span>
+          <span title="Each row includes the libraries that your function calls">With calls</span>
         ) : (
           <ChoiceButtons parameter="sort" value={sort} labels={{ self: "Self", total: "Total" }} />
         )}
@@ -50,7 +48,7 @@ export function FunctionList(props: FunctionListProps): VNode {
   );
 }
 
-function Calls({ analysis, listed, format }: FunctionListProps): VNode {
+function Calls({ listed, format }: FunctionListProps): VNode {
   const { calls, callCount, total } = listed;
   return (
     <VirtualList
@@ -58,7 +56,7 @@ function Calls({ analysis, listed, format }: FunctionListProps): VNode {
       omittedCount={callCount - calls.length}
       rowHeightPx={42}
       functionOf={(call) => call.callee || call.caller}
-      onSelect={(call) => showInGraph({ focus: callFocusId(analysis.tree, call), fn: "" })}
+      onSelect={(call) => showCallers(subjectOf(call))}
     >
       {(call) => (
         <>
@@ -79,7 +77,7 @@ function Functions({ listed, format, sort }: FunctionListProps & { sort: "self" 
       omittedCount={functionCount - rows.length}
       rowHeightPx={useMediaQuery("(pointer: coarse)") ? 36 : 24}
       functionOf={(row) => row.name}
-      onSelect={(row) => showInGraph({ fn: row.name, focus: "" })}
+      onSelect={(row) => showCallers(row.name)}
     >
       {(row) => (
         <>
@@ -117,7 +115,7 @@ function Amount({
   );
 }
 
-/** Changes the graph's parameters, and reveals the graph if the list hides it. */
-function showInGraph(changes: Params): void {
-  setParams({ ...changes, ...(currentAddress.value.get("panes") === "table" && { panes: "" }) });
+/** Shows all paths to a function, and reveals the graph if the list hides it. */
+function showCallers(fn: string): void {
+  setParams({ fn, focus: "", ...(currentAddress.value.get("panes") === "table" && { panes: "" }) });
 }

@@ -14,14 +14,21 @@ export function FunctionName({ name, owner }: { name: string; owner: Owner }): V
 }
 
 /** Names a call pair on two lines, such as "promo.(*Rule).Matches", "calls regexp.MustCompile". */
-export function CallName({ caller, callee, owner }: CallPair): VNode {
+export function CallName({ note, ...pair }: CallPair & { readonly note?: string }): VNode {
+  const { caller, callee, owner } = pair;
   const call = callee ? `calls ${parseFunctionName(callee).short}` : "in the function itself";
   return (
     <span class="call-name">
-      <FunctionName name={caller || callee} owner={owner} />
+      <FunctionName name={subjectOf(pair)} owner={owner} />
       <small class="quiet cut" title={callee}>
-        {caller ? call : "not called by your code"}{" "}
+        {caller ? call : "runs outside your code"}
+        {note && ` · ${note}`}{" "}
       </small>
     </span>
   );
+}
+
+/** Returns the function that a call pair is listed under. */
+export function subjectOf({ caller, callee }: CallPair): string {
+  return caller || callee;
 }

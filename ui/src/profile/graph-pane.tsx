@@ -9,7 +9,7 @@ import { Icon } from "../controls/icon.tsx";
 import { EmptyState, ErrorState, Pane } from "../controls/pane.tsx";
 import { showToast } from "../controls/toast.tsx";
 import { FlameGraph } from "../flame/flame-graph.tsx";
-import { findFocus, focusId } from "../flame/focus-id.ts";
+import { findFocus, focusedName, focusId } from "../flame/focus-id.ts";
 import {
   childrenOf,
   type FrameTree,
@@ -39,14 +39,15 @@ export interface GraphPaneProps {
 
 /** Shows the flame graph, or the callers and callees of the function that the URL names. */
 export function GraphPane(props: GraphPaneProps): VNode {
-  const functionName = useAddress().get("fn");
+  const { get } = useAddress();
+  const functionName = get("fn");
   const ref = useRef<HTMLDivElement>(null);
   const hadFocus = ref.current?.contains(document.activeElement);
   useShortcut("r", showWholeGraph);
   useLayoutEffect(() => {
     // The focused element has just been replaced. From here, Tab leads into the new graph.
     if (hadFocus && document.activeElement === document.body) ref.current?.focus({ preventScroll: true });
-  }, [functionName]);
+  }, [functionName, get("focus")]);
   return (
     <div ref={ref} class="graph-pane fill" tabIndex={-1}>
       {functionName ? (
@@ -74,7 +75,24 @@ function WholeGraph(props: GraphPaneProps): VNode {
     <div class="fill" aria-busy={detail.isLoading}>
       {detail.error && <ErrorState error={detail.error} onRetry={detail.retry} />}
       <LinkedGraph {...props} tree={tree} kind="profile" />
+      {id !== "" && (
+        <div class="zoom-actions">
+          <WholeGraphButton />
+          <button class="button" onClick={() => setParams({ fn: focusedName(id), focus: "" })}>
+            Callers and callees
+          </button>
+        </div>
+      )}
     </div>
+  );
+}
+
+function WholeGraphButton(): VNode {
+  return (
+    <button class="button" onClick={showWholeGraph}>
+      <Icon name="back" />
+      Whole graph
+    </button>
   );
 }
 
@@ -89,14 +107,12 @@ function CallersAndCallees({ functionName, ...props }: GraphPaneProps & { functi
   return (
     <>
       <div class="callers-head">
-        <button class="button" onClick={showWholeGraph}>
-          <Icon name="back" />
-          Whole graph
-        </button>
+        <WholeGraphButton />
         <b class="cut" title={functionName}>
           {name}
         </b>
         <span class="quiet">{shown && summaryOf(shown, props)}</span>
+        <span class="quiet">· Callers are above the outlined row, callees below</span>
       </div>
       <Pane class="fill" query={query}>
         {({ callers, callees }) =>
@@ -150,7 +166,7 @@ function LinkedGraph(
 function summaryOf(callers: FrameTree, { analysis, format, scale = 1 }: GraphPaneProps): string {
   const total = callers.total[ROOT]! * scale;
   const amount = callers.baseline
-    ? formatChange((total - callers.baseline.total[ROOT]!) / wholeOf(analysis))
+    ? `${formatChange((total - callers.baseline.total[ROOT]!) / wholeOf(analysis))} of A’s total`
     : `${format(total)}, ${formatShare(total / wholeOf(analysis))}`;
   return `${amount}, ${plural(childrenOf(callers, ROOT).length, "caller")}`;
 }

@@ -19,7 +19,7 @@ export function OwnerLegend({ result, tree }: Analysis<ProfileAnalysis>): VNode 
   return (
     <div class="owners grow">
       <button title="Choose which code is yours" aria-haspopup="dialog" onClick={() => setEditing(true)}>
-        <span class="quiet hide-medium">Self</span>
+        <span class="quiet hide-medium">Directly in</span>
         {owners.map((owner) => (
           <span key={owner}>
             <OwnerSwatch owner={owner} />

@@ -70,7 +70,7 @@ function Profile({ analysis, gaugeTotal, panes, format: formatValue }: ProfilePr
   const { total } = analysis.result;
   const format: Format = (value) =>
     formatValue(gaugeTotal === undefined ? value : (value / total) * gaugeTotal);
-  const rootLabel = `All  ${format(total)}${gaugeTotal === undefined ? "" : " per instance"}`;
+  const rootLabel = `All  ${format(total)}${gaugeTotal === undefined ? ", summed over all samples" : " per instance"}`;
   return (
     <>
       <div class="tools">

@@ -1,3 +1,4 @@
+import { profileType } from "../format/profile-types.ts";
 import { equals, formatFilters, type Filter } from "./filters.ts";
 
 /** Identifies the profiles that a view shows. */
@@ -23,4 +24,12 @@ export function selectorOf(service: string, filters: readonly Filter[] = []): st
 /** Converts a selection to the fields of a querier.v1 request, whose range includes both ends. */
 export function selectionFields({ typeId, selector, fromMs, toMs }: Selection): SelectionFields {
   return { profileTypeID: typeId, labelSelector: selector, start: fromMs, end: toMs - 1 };
+}
+
+/** Describes a selection for readers who see neither the page nor the user's time zone. */
+export function describeSelection({ typeId, selector, fromMs, toMs }: Selection): string {
+  const [from, to] = [fromMs, toMs].map((timeMs) =>
+    new Date(timeMs).toISOString().slice(0, 16).replace("T", " "),
+  );
+  return `${profileType(typeId).name} of ${selector}, ${from} to ${to} UTC`;
 }

@@ -1,13 +1,9 @@
 import type { GetMetricHistoryResponse, ListProcessesResponse, Process } from "@hearth/proto/hearth/v1";
 
 import type { Json } from "../api/json.ts";
-import { isRejected, type Arrivals } from "../arrivals/arrivals.ts";
-import { plural } from "../format/numbers.ts";
 
 export type Cluster = Json<ListProcessesResponse> & Json<GetMetricHistoryResponse>;
 
-/** A rejection counts as a current problem for this long. */
-const RECENT_MS = 5 * 60_000;
 const BACKLOG_SECONDS = 15 * 60;
 
 export function isReady({ state }: Json<Process>): boolean {
@@ -34,16 +30,4 @@ export function clusterProblem({
     return "Some blocks are damaged";
   if (current.rejectedReadsPerSecond) return "Query backends are overloaded";
   return (current.oldestWaitingSeconds ?? 0) > BACKLOG_SECONDS ? "Compaction is falling behind" : undefined;
-}
-
-/** Describes the worst problem with the tenant's profiles, if there is any. */
-export function arrivalsProblem({ arrivals = [], missingDistributors, nowMs }: Arrivals): string | undefined {
-  if (missingDistributors?.length)
-    return `${plural(missingDistributors.length, "distributor")} did not respond`;
-  const rejected = arrivals.filter(
-    (each) => isRejected(each) && Number(nowMs) - Number(each.timeMs) < RECENT_MS,
-  );
-  const [name, ...others] = new Set(rejected.map(({ serviceName }) => serviceName));
-  if (rejected.length === 0) return undefined;
-  return `Some profiles ${name && others.length === 0 ? `of ${name} ` : ""}were rejected`;
 }

@@ -43,7 +43,7 @@ export function Headline({
   readonly otherwise: string;
 }): VNode {
   return (
-    <h1 class="health">
+    <h1 class="health" data-volatile>
       <i class={problem ? "pulse bad" : "pulse good"} />
       {problem ?? otherwise}
     </h1>

@@ -2,11 +2,12 @@ import type { VNode } from "preact";
 
 import type { ServedPages } from "../api/served-pages.ts";
 import { useQuery } from "../api/use-query.ts";
+import { arrivalsProblem } from "../arrivals/arrivals.ts";
 import { useArrivals } from "../arrivals/use-arrivals.ts";
 import { Pane } from "../controls/pane.tsx";
 import { SendInstructions } from "../onboarding/send-instructions.tsx";
 import { ChangedSettings, Processes, useCluster } from "./cluster-sections.tsx";
-import { arrivalsProblem, clusterProblem } from "./health.ts";
+import { clusterProblem } from "./health.ts";
 import { Headline, Section } from "./section.tsx";
 import { fetchServedPages, ServerNav } from "./server-nav.tsx";
 import { Stages } from "./stages.tsx";

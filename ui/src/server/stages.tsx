@@ -9,6 +9,7 @@ type Point = NonNullable<Cluster["current"]>;
 interface Stage {
   readonly title: string;
   readonly unit: string;
+  /** Returns NaN if there is nothing to measure. */
   readonly measure: (point: Point) => number | undefined;
   readonly facts: (point: Point) => Record<string, string>;
   /** The parts whose readiness is shown, keyed by their labels. */
@@ -29,14 +30,14 @@ const STAGES: readonly Stage[] = [
   {
     title: "Stored",
     unit: "ms per write",
-    measure: ({ writeSecondsPerSecond = 0, writesPerSecond = 1 }) =>
+    measure: ({ writeSecondsPerSecond = 0, writesPerSecond = 0 }) =>
       (1000 * writeSecondsPerSecond) / writesPerSecond,
     facts: ({ bufferedBytes = 0 }) => ({ Buffered: formatBytes(bufferedBytes) }),
     parts: { Writers: "segment-writer", Metastore: "metastore" },
   },
   {
     title: "Compacted",
-    unit: "segments waiting",
+    unit: "in the segment queue",
     measure: (point) => point.waitingSegments,
     facts: ({ oldestWaitingSeconds = 0, blocks = 0 }) => ({
       Oldest: oldestWaitingSeconds ? formatNanos(oldestWaitingSeconds * 1e9) : "–",
@@ -65,7 +66,7 @@ export function Stages({ cluster }: { readonly cluster: Cluster }): VNode {
         <div key={title}>
           <h2>{title}</h2>
           <p>
-            <b>{Number((measure(current) ?? 0).toPrecision(3))}</b> {unit}
+            <b>{formatMeasure(measure(current) ?? 0)}</b> {unit}
           </p>
           <Sparkline values={[...points, current].map((point) => measure(point) ?? 0)} />
           <dl>
@@ -86,6 +87,10 @@ export function Stages({ cluster }: { readonly cluster: Cluster }): VNode {
       ))}
     </div>
   );
+}
+
+function formatMeasure(value: number): string {
+  return Number.isInteger(value) ? formatCount(value) : formatNumber(value);
 }
 
 function readinessOf(part: string, { processes = [] }: Cluster): VNode {

@@ -87,7 +87,7 @@ function LabelSection(props: LabelProps): VNode {
           onClick={() => setParams({ by: isSplit ? "none" : name })}
         >
           <Icon name="split" />
-          {isSplit && "Split"}
+          Split
         </button>
       </div>
       {shown.map((value) => (

@@ -12,11 +12,13 @@ import { languageOf } from "../format/names.ts";
 import { profileType, typeParam } from "../format/profile-types.ts";
 import { ProfilePanel } from "../profile/profile-panel.tsx";
 import { serverSource } from "../profile/server-source.ts";
+import { describeSelection } from "../selection/selection.ts";
 import { ChangeNotice } from "./change-notice.tsx";
 import { ChartPane } from "./chart-pane.tsx";
 import { InvalidFilters, NoProfiles } from "./empty-states.tsx";
 import { LabelList } from "./label-list.tsx";
 import { MissingSymbols } from "./missing-symbols.tsx";
+import { RejectedProfiles } from "./rejected-profiles.tsx";
 import { useService, type ServiceProps } from "./use-service.ts";
 import "./service.css";
 
@@ -54,6 +56,7 @@ function ContextBar({ service }: ServiceProps): VNode {
       <FilterChips value={get("q")} onChange={(q) => setParams({ q })} service={name} range={range} />
       <span class="grow hide-phone" />
       {service.chart.data && <MissingSymbols service={service} />}
+      {totals && <RejectedProfiles serviceName={name} />}
       <a
         class="button"
         href={linkTo("compare", { service: name, type: get("type"), a: get("q"), b: get("q") })}
@@ -63,7 +66,7 @@ function ContextBar({ service }: ServiceProps): VNode {
       </a>
       <ExportMenu
         name={name}
-        hasGraph
+        graphTitle={describeSelection(selection)}
         loadTable={async () =>
           functionTable(await serverSource(selection).load(ALL_ROWS), profileType(selection.typeId).unit)
         }

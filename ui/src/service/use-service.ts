@@ -1,8 +1,9 @@
-import type { LabelTotalsReport, ProfileTypeUsage, ServiceChanges } from "@hearth/analysis";
+import type { LabelTotalsReport, ProfileTypeUsage } from "@hearth/analysis";
 
 import { useAddress } from "../address/router.ts";
 import { analysis } from "../api/analysis.ts";
 import { useQuery, type Query } from "../api/use-query.ts";
+import { useChanges, type Changes } from "../changes/use-changes.ts";
 import { fetchChart } from "../chart/fetch-chart.ts";
 import type { ChartData } from "../chart/series.ts";
 import { CPU_TYPE_ID, profileType, sortTypeIds, type ProfileType } from "../format/profile-types.ts";
@@ -25,10 +26,6 @@ export interface Totals extends LabelTotalsReport {
 export interface ServiceChart extends ChartData {
   readonly type: ProfileType;
   readonly splitBy: string;
-}
-
-export interface Changes extends Partial<ServiceChanges> {
-  readonly type: ProfileType;
 }
 
 /** The state of the Service view, and the data that its upper half shows. */
@@ -70,7 +67,7 @@ export function useService(): Service {
     selectionTotals: window ? { ...windowTotals, data: windowTotals.data ?? rangeTotals.data } : rangeTotals,
     rangeTotals,
     chart: useChart(rangeTotals, get("by")),
-    changes: useChanges(name, whole),
+    changes: useChanges(name, whole.typeId, range),
   };
 }
 
@@ -108,13 +105,4 @@ function useChart({ data: totals, isLoading }: Query<Totals>, by: string): Query
     };
   });
   return { ...query, isLoading: isLoading || query.isLoading };
-}
-
-/** Ignores the filters, so that an event has the same numbers as in the list of services. */
-function useChanges(serviceName: string, { typeId, fromMs, toMs }: Selection): Query<Changes> {
-  const request = { serviceName, profileTypeId: typeId, start: fromMs, end: toMs };
-  return useQuery(["service changes", request], async (signal) => {
-    const { services } = await analysis("listChanges", request, signal);
-    return { ...services[0], type: profileType(typeId) };
-  });
 }

@@ -72,6 +72,11 @@ export function buildOverview(
   };
 }
 
+/** Returns whether any service has enough earlier data to compare with. */
+export function canCompare(rows: readonly ServiceChanges[]): boolean {
+  return rows.some(({ previousLevel }) => previousLevel !== undefined);
+}
+
 /** Returns how strongly a service moved against the others, from −1 (less) to 1 (more). */
 export function heatOf({ changeAgainstFleet = 0 }: ServiceChanges): number {
   if (Math.abs(changeAgainstFleet) < MIN_CHANGE) return 0;

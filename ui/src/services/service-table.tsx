@@ -3,6 +3,7 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { linkTo, navigate, setParams, useAddress } from "../address/router.ts";
+import { useIsPhone } from "../browser/layout.ts";
 import { describeEvent, sidesOfEvent } from "../changes/events.ts";
 import { Sparkline } from "../chart/sparkline.tsx";
 import { formatChange, formatSigned } from "../format/numbers.ts";
@@ -10,7 +11,7 @@ import { typeParam } from "../format/profile-types.ts";
 import { formatDuration } from "../format/times.ts";
 import { useNow } from "../time/use-time-range.ts";
 import type { LoadedOverview } from "./fetch-overview.ts";
-import { heatOf, MIN_CHANGE, type ServiceRow } from "./overview.ts";
+import { canCompare, heatOf, MIN_CHANGE, type ServiceRow } from "./overview.ts";
 import { serviceLink } from "./service-link.ts";
 import { pointedService } from "./share-bar.tsx";
 import { summarizeTypes } from "./summary.ts";
@@ -26,17 +27,20 @@ interface RowProps {
 export function ServiceTable({ overview }: Pick<RowProps, "overview">): VNode {
   const { rows, type, range } = overview;
   const [maxRows, setMaxRows] = useState(INITIAL_ROWS);
+  const isPhone = useIsPhone();
   const period = formatDuration(range.toMs - range.fromMs);
   return (
     <>
       <table class="plain service-table">
-        <thead class="hide-phone">
+        <thead>
           <tr>
             <SortHeader order="name" label="Service" />
-            <th class="column-trend cut">Trend (previous {period} in gray)</th>
+            <th class="column-trend cut">
+              Trend<span class="hide-phone">{canCompare(rows) && ` (previous ${period} in gray)`}</span>
+            </th>
             <SortHeader order="level" label={type.isGauge ? "Per instance" : type.levelUnit || "Rate"} />
-            <SortHeader order="delta" label={`Vs. previous ${period}`} />
-            <th class="column-event">What happened</th>
+            <SortHeader order="delta" label={isPhone ? "Change" : `Mean vs. previous ${period}`} />
+            <th class="column-event hide-phone">What happened</th>
             <th class="column-types hide-medium">Profiles</th>
           </tr>
         </thead>
@@ -86,7 +90,10 @@ function Row({ overview, row }: RowProps): VNode {
       </td>
       <td>
         {hasTrend ? (
-          <Sparkline values={withGaps(row.points)} previous={withGaps(row.previousPoints)} />
+          <Sparkline
+            values={withGaps(row.points)}
+            previous={row.previousLevel === undefined ? [] : withGaps(row.previousPoints)}
+          />
         ) : (
           <small class="quiet">too few profiles</small>
         )}
@@ -108,7 +115,7 @@ function PeriodChange({ overview, row }: RowProps): VNode {
   const heat = heatOf(row);
   if (level === 0 && !row.typeIds.includes(row.typeId)) return <span class="quiet">stopped</span>;
   if (periodChange === undefined) return <span class="quiet hide-phone">no earlier data</span>;
-  if (heat === 0 && Math.abs(periodChange) < MIN_CHANGE) return <span class="quiet">steady</span>;
+  if (heat === 0 && Math.abs(periodChange) < MIN_CHANGE) return <span class="quiet">same</span>;
   // A service that fell less than the others did not grow, so its number stays gray.
   const color = heat * periodChange > 0 ? (heat > 0 ? "more" : "less") : "quiet";
   return (
@@ -122,7 +129,7 @@ function PeriodChange({ overview, row }: RowProps): VNode {
 function EventLink({ overview, row }: RowProps): VNode | null {
   const nowMs = useNow();
   const [event] = row.events;
-  if (!event) return null;
+  if (!event) return row.hasRecurringSpikes ? <span class="quiet">Recurring spikes</span> : null;
   const { headline, detail } = describeEvent(event, overview.type, nowMs);
   const link = linkTo("compare", {
     service: row.serviceName,

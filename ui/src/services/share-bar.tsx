@@ -4,7 +4,7 @@ import { navigate } from "../address/router.ts";
 import { Store, useStore } from "../browser/store.ts";
 import { formatChange, plural } from "../format/numbers.ts";
 import type { LoadedOverview } from "./fetch-overview.ts";
-import { heatOf, matchesSearch, sortRows } from "./overview.ts";
+import { canCompare, heatOf, matchesSearch, sortRows } from "./overview.ts";
 import { serviceLink } from "./service-link.ts";
 
 /** Services with a smaller share are too narrow to see, so they are drawn as one segment. */
@@ -56,10 +56,15 @@ export function ShareBar({
         )}
       </div>
       <div class="share-legend">
-        Less than before
-        <i style={{ background: `linear-gradient(90deg, ${[-1, 0, 1].map(heatColor).join()})` }} />
-        More than before
-        <span class="hide-phone">· Width shows each service’s share</span>
+        {canCompare(rows) && (
+          <>
+            Less than before
+            <i style={{ background: `linear-gradient(90deg, ${[-1, 0, 1].map(heatColor).join()})` }} />
+            More than before
+            <span class="hide-phone">·</span>
+          </>
+        )}
+        <span class="hide-phone">Width shows each service’s share</span>
       </div>
     </div>
   );

@@ -1,0 +1,19 @@
+import type { ServiceChanges } from "@hearth/analysis";
+
+import { analysis } from "../api/analysis.ts";
+import { useQuery, type Query } from "../api/use-query.ts";
+import { profileType, type ProfileType } from "../format/profile-types.ts";
+import type { TimeRange } from "../time/time-range.ts";
+
+export interface Changes extends Partial<ServiceChanges> {
+  readonly type: ProfileType;
+}
+
+/** Loads the events of a whole service, without filters, so that all views agree. */
+export function useChanges(serviceName: string, typeId: string, { fromMs, toMs }: TimeRange): Query<Changes> {
+  const request = { serviceName, profileTypeId: typeId, start: fromMs, end: toMs };
+  return useQuery(["service changes", request], async (signal) => {
+    const { services } = await analysis("listChanges", request, signal);
+    return { ...services[0], type: profileType(typeId) };
+  });
+}

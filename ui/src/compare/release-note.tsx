@@ -1,0 +1,33 @@
+import type { VNode } from "preact";
+
+import { useAddress } from "../address/router.ts";
+import { describeEvent } from "../changes/events.ts";
+import { useChanges } from "../changes/use-changes.ts";
+import { equals, hasFilter } from "../selection/filters.ts";
+import { useNow, useTimeRange } from "../time/use-time-range.ts";
+import type { Sides } from "./use-sides.ts";
+
+/**
+ * Repeats the sentence that leads to a comparison of two releases. Its percentage differs from the
+ * verdict's, so the two must be seen together.
+ */
+export function ReleaseNote({ sides: { a, b } }: { readonly sides: Sides }): VNode {
+  const { data, isLoading } = useChanges(useAddress().get("service"), b.selection.typeId, useTimeRange());
+  const nowMs = useNow();
+  const event = data?.events?.find(
+    ({ release }) =>
+      release &&
+      hasFilter(a.filters, equals(release.label, release.previousVersion)) &&
+      hasFilter(b.filters, equals(release.label, release.version)),
+  );
+  return (
+    <div aria-busy={isLoading}>
+      {data && event && (
+        <p class="caveat">
+          Whole service: <b>{describeEvent(event, data.type, nowMs).headline}</b>. That figure also depends on
+          the load, and on how many instances run the release.
+        </p>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,43 @@
+import type { Comparison, Normalization } from "@hearth/analysis";
+
+import { formatShare, type Format } from "../format/numbers.ts";
+import type { ProfileType } from "../format/profile-types.ts";
+
+/** Describes how a comparison's values are shown under one normalization. */
+export interface Scaling {
+  /** The factor for the values of side B. */
+  readonly scale: number;
+  /** Formats a value of A, or a scaled value of B, without its unit word. */
+  readonly format: Format;
+  /** Explains the formatted values, such as "In cores. B is scaled to the same work as A." */
+  readonly caption: string;
+  /** The text of the flame graph's root. */
+  readonly rootLabel: string;
+}
+
+export function scalingOf(
+  { a, b, scales }: Pick<Comparison, "a" | "b" | "scales">,
+  { type, normalization }: { readonly type: ProfileType; readonly normalization: Normalization },
+): Scaling {
+  const scale = scales[normalization];
+  if (normalization === "share") {
+    const format: Format = (value) => formatShare(value / a.total);
+    return { scale, format, caption: "Shares of each side’s total.", rootLabel: "All  100% of each side" };
+  }
+  const levelOf = (value: number): number => (value / a.total) * a.level;
+  const unit = type.isGauge ? "Per instance." : type.levelUnit ? `In ${type.levelUnit}.` : "Per second.";
+  const levels = `All  A ${type.formatLevel(a.level)}, B ${type.formatLevel(levelOf(b.total * scale))}`;
+  const isSameWork = normalization === "work";
+  return {
+    scale,
+    format: (value) => type.formatShortLevel(levelOf(value)),
+    caption: isSameWork ? `${unit} B is scaled to the same work as A.` : unit,
+    rootLabel: isSameWork ? `${levels} for the same work` : levels,
+  };
+}
+
+/** Compares a call's cost with its own earlier cost, such as "new" or "3.2× as much". */
+export function describeFactor(a: number, scaledB: number): string {
+  if (a === 0) return "new in B";
+  return scaledB === 0 ? "gone in B" : `${Number((scaledB / a).toPrecision(3))}× as much`;
+}

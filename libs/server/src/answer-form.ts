@@ -15,11 +15,13 @@ import { type AnswerForm, answerFormKey } from "@hearth/rpc";
  */
 const BINARY = /^application\/(?:proto|grpc(?:-web)?(?:\+proto)?)$/iu;
 
-/**
- * Matches the Connect protocol's JSON content type. We deliberately leave out gRPC's JSON type,
- * because gRPC prefixes each message with a header, so the body is not plain JSON.
- */
+/** Matches the Connect protocol's JSON content type. */
 const PLAIN_JSON = /^application\/json(?:; ?charset=utf-?8)?$/iu;
+
+/** Matches the JSON content types of gRPC and gRPC-Web, which put a header before each message. */
+const FRAMED_JSON = /^application\/grpc(?:-web)?\+json(?:; ?charset=utf-?8)?$/iu;
+const FRAME_HEADER_BYTES = 5;
+const IS_TRAILER = 0x80;
 
 /** The minimum size at which a response is compressed. Connect uses the same threshold. */
 const MIN_COMPRESSED_BYTES = 1024;
@@ -31,21 +33,46 @@ const MIN_COMPRESSED_BYTES = 1024;
  */
 export function withAnswerForm(handler: UniversalHandler, compressions: Compression[]): UniversalHandler {
   const withForm = async (request: UniversalServerRequest): Promise<UniversalServerResponse> => {
-    // A GET request specifies its format in the query string instead of a header. GET requests are
-    // rare, so we don't support pre-encoded responses for them.
-    const contentType = request.method === "POST" ? (request.header.get("content-type") ?? "") : "";
+    const contentType = contentTypeOf(request);
     if (BINARY.test(contentType)) return handler(inForm(request, { type: "binary" }));
-    if (!PLAIN_JSON.test(contentType)) return handler(request);
+    const isFramed = FRAMED_JSON.test(contentType);
+    if (!isFramed && !PLAIN_JSON.test(contentType)) return handler(request);
     let json: Uint8Array | undefined;
     const write = (written: Uint8Array): void => {
       json = written;
     };
     const response = await handler(inForm(request, { type: "json", write }));
+    if (isFramed && response.body) return { ...response, body: withFrame(response.body, () => json) };
     return json && response.status === 200
       ? withBody(response, json, request.header, compressions)
       : response;
   };
   return Object.assign(withForm, handler);
+}
+
+/** A GET request names its format in the query string instead of a header. */
+function contentTypeOf({ method, header, url }: UniversalServerRequest): string {
+  if (method === "POST") return header.get("content-type") ?? "";
+  return `application/${new URL(url).searchParams.get("encoding")}`;
+}
+
+/** Replaces the message in a gRPC response with the JSON that was written, if there is any. */
+async function* withFrame(
+  frames: AsyncIterable<Uint8Array>,
+  written: () => Uint8Array | undefined,
+): AsyncGenerator<Uint8Array> {
+  for await (const frame of frames) {
+    const json = written();
+    if (json === undefined || (frame[0]! & IS_TRAILER) !== 0) {
+      yield frame;
+      continue;
+    }
+    // The flags stay 0, because gRPC allows uncompressed messages in any response.
+    const header = Buffer.alloc(FRAME_HEADER_BYTES);
+    header.writeUInt32BE(json.length, 1);
+    yield header;
+    yield json;
+  }
 }
 
 function inForm(request: UniversalServerRequest, form: AnswerForm): UniversalServerRequest {

@@ -39,7 +39,6 @@ const services = [
   }),
 ];
 
-const MESSAGE = 0n;
 const BINARY = 1n;
 const JSON_TEXT = 2n;
 
@@ -61,19 +60,24 @@ const protocols: readonly Protocol[] = [
   {
     name: "Connect by GET",
     make: (baseUrl) => createConnectTransport({ baseUrl, ...http1, useHttpGet: true }),
-    form: MESSAGE,
+    form: BINARY,
+  },
+  {
+    name: "Connect by GET in JSON",
+    make: (baseUrl) => createConnectTransport({ baseUrl, ...http1, useHttpGet: true, useBinaryFormat }),
+    form: JSON_TEXT,
   },
   { name: "gRPC", make: (baseUrl) => createGrpcTransport({ baseUrl }), form: BINARY },
   {
     name: "gRPC in JSON",
     make: (baseUrl) => createGrpcTransport({ baseUrl, useBinaryFormat }),
-    form: MESSAGE,
+    form: JSON_TEXT,
   },
   { name: "gRPC-Web", make: (baseUrl) => createGrpcWebTransport({ baseUrl, ...http1 }), form: BINARY },
   {
     name: "gRPC-Web in JSON",
     make: (baseUrl) => createGrpcWebTransport({ baseUrl, ...http1, useBinaryFormat }),
-    form: MESSAGE,
+    form: JSON_TEXT,
   },
 ];
 
@@ -101,12 +105,16 @@ describe("a response encoded by its implementation", () => {
     expect(await response.json()).toEqual({ stringTable: ["x".repeat(2000)], dropFrames: String(JSON_TEXT) });
   });
 
-  it("is not sent if the call fails afterwards", async () => {
-    await using server = await startServer({ services });
-    const response = await postJson(server.baseUrl, { labelSelector: "bad" }, {});
-    expect(response.status).toBe(400);
-    expect(await response.json()).toMatchObject({ code: "invalid_argument" });
-  });
+  it.each(protocols.filter(({ form }) => form === JSON_TEXT))(
+    "is not sent over $name if the call fails afterwards",
+    async ({ make }) => {
+      await using server = await startServer({ services });
+      const client = createClient(QuerierService, make(server.baseUrl));
+      await expect(client.selectMergeProfile({ labelSelector: "bad" }, { headers })).rejects.toThrow(
+        "[invalid_argument] bad",
+      );
+    },
+  );
 });
 
 async function postJson(

@@ -33,6 +33,9 @@ function kthLargestBig(column: ExactColumn, indexes: Uint32Array, k: number): Ex
   return { low: Number(value % BigInt(WORD)), high: Number(value / BigInt(WORD)) };
 }
 
+/** With good pivots, a selection visits each value about three times. */
+const MAX_PASSES = 8;
+
 /**
  * Returns the value that would be at index `rank` if `values` were sorted. It uses Hoare's
  * quickselect, which reorders `values` in place.
@@ -40,7 +43,10 @@ function kthLargestBig(column: ExactColumn, indexes: Uint32Array, k: number): Ex
 function select(values: Float64Array, rank: number): number {
   let left = 0;
   let right = values.length - 1;
+  let budget = MAX_PASSES * values.length;
   while (left < right) {
+    // Bad pivots make the selection quadratic. A caller followed by ascending callees causes them.
+    if ((budget -= right - left) < 0) return values.subarray(left, right + 1).sort()[rank - left]!;
     const pivot = medianOfThree(values[left]!, values[(left + right) >>> 1]!, values[right]!);
     let i = left;
     let j = right;

@@ -54,6 +54,6 @@ export class Turns {
 }
 
 /** Resolves in the next iteration of the event loop. */
-function nextRound(): Promise<void> {
+export function nextRound(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }

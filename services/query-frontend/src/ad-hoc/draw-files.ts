@@ -23,7 +23,7 @@ export interface Drawing {
   readonly flamebearerProfile: string;
 }
 
-/** The main thread has to encode the drawing, so its size is limited. */
+/** A small compressed file can turn into a huge drawing, which the response has to hold. */
 const MAX_DRAWING_LENGTH = 8 * 2 ** 20;
 
 export function drawFiles(task: DrawTask): Drawing {

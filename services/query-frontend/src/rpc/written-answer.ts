@@ -18,7 +18,7 @@ import type { QueryCall } from "../query-frontend.ts";
  */
 export async function writtenAnswer<Desc extends DescMessage>(
   schema: Desc,
-  { answerForm }: QueryCall,
+  { answerForm }: Pick<QueryCall, "answerForm">,
   fetch: (format: MessageFormat) => Promise<Uint8Array>,
   wrapper: readonly [before: string, after: string] = ["", ""],
 ): Promise<MessageShape<Desc>> {

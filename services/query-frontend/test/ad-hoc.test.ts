@@ -35,6 +35,12 @@ describe("ad hoc profiles", () => {
     expect(() => drawFiles({ ...task, right: heap })).toThrow("no common profile types");
   });
 
+  it("refuses a file whose list of profile types is huge", () => {
+    const sampleTypes = Array.from({ length: 20 }, (_, n) => [`${n}`.padEnd(4000, "x"), "count"] as const);
+    const left = { name: "types", bytes: buildPprof({ sampleTypes, samples: [] }) };
+    expect(() => drawFiles({ left, maxNodes: 0 })).toThrow("more than 65536 characters");
+  });
+
   it("reads its own flame graph JSON", () => {
     const drawn = drawFiles({ left: collapsed("a 1\na;b 7\na;c;d 2\ne;b 3\n"), maxNodes: 0 });
     expect(drawFiles({ left: collapsed(drawn.flamebearerProfile), maxNodes: 0 })).toEqual(drawn);

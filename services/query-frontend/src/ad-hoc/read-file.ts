@@ -25,6 +25,8 @@ export interface FileProfile {
 const MAX_SIZE_BYTES = 64 * 2 ** 20;
 const MAX_PARTS = 10_000;
 const MAX_TEXT_BYTES = 4096;
+/** Every response lists the names of all profile types. */
+const MAX_TYPES_LENGTH = 65_536;
 const MAX_NODES = 2_000_000;
 
 const decoder = new TextDecoder();
@@ -45,6 +47,14 @@ export function storableBytes(upload: Uint8Array): Uint8Array {
 
 /** Reads a file in any supported format, and returns its profiles by sample type. */
 export function readFile(file: NamedFile): Map<string, FileProfile> {
+  const profiles = profilesOf(file);
+  if ([...profiles.keys()].reduce((sum, type) => sum + type.length, 0) <= MAX_TYPES_LENGTH) return profiles;
+  throw new InvalidArgumentError(
+    `the profile types of ${file.name} have more than ${MAX_TYPES_LENGTH} characters (not configurable); use fewer or shorter sample types`,
+  );
+}
+
+function profilesOf(file: NamedFile): Map<string, FileProfile> {
   const bytes = gunzipBounded(file.bytes, { maxSizeBytes: MAX_SIZE_BYTES });
   if (isBundle(bytes)) return groupByType(decodeBundle(bytes), file, false);
   if (isFlamebearer(bytes)) {

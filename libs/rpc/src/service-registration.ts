@@ -41,7 +41,12 @@ export interface ServiceRegistration {
  * Converts a request from JSON to binary protobuf. The conversion runs in a worker thread, because
  * JSON carries profiles as base64, which takes 40 ms per megabyte to decode.
  */
-export type JsonToBinary = (json: Uint8Array, tenant: string, signal: AbortSignal) => Promise<Uint8Array>;
+export type JsonToBinary = (
+  json: Uint8Array,
+  tenant: string,
+  signal: AbortSignal,
+  method: DescMethod,
+) => Promise<Uint8Array>;
 
 /**
  * Pairs a service with its implementation. The compiler checks each handler against the service

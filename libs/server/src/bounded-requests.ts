@@ -204,7 +204,7 @@ class BoundedCall {
     if (content.length <= SMALL_BYTES) return content;
     const { isJson, tenant, signal } = this.#call;
     if (!isJson) return this.#decode(content);
-    if (jsonToBinary) return this.#decode(await jsonToBinary(content, tenant, signal));
+    if (jsonToBinary) return this.#decode(await jsonToBinary(content, tenant, signal, this.#handler.method));
     requireQuickJson(content, maxFields);
     return content;
   }

@@ -1,3 +1,4 @@
+import { InvalidArgumentError } from "@hearth/errors";
 import { AdHocProfileService } from "@hearth/proto/adhocprofiles/v1";
 import { RecordingRulesService, SettingsService } from "@hearth/proto/settings/v1";
 import { VCSService } from "@hearth/proto/vcs/v1";
@@ -49,7 +50,12 @@ export function drilldownServices(deps: DrilldownDeps): ServiceRegistration[] {
       async () => (await import("./ad-hoc/ad-hoc-service.ts")).adHocService(deps, pool),
       {
         readMaxBytes: MAX_UPLOAD_BYTES,
-        jsonToBinary: (json, tenant, signal) => pool.run("uploadToBinary", json, [], signal, tenant),
+        async jsonToBinary(json, tenant, signal, { name }) {
+          if (name === "Upload") return pool.run("uploadToBinary", json, [], signal, tenant);
+          throw new InvalidArgumentError(
+            `the request for ${name} is too large: size_bytes=${json.length} limit_bytes=${MAX_SMALL_REQUEST_BYTES} (not configurable)`,
+          );
+        },
       },
     ),
   ];

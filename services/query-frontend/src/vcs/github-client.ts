@@ -7,7 +7,7 @@ import {
   UnavailableError,
 } from "@hearth/errors";
 import { briefQuote } from "@hearth/labels";
-import { Semaphore, throwIfAborted, withTimeLimit, type Clock } from "@hearth/runtime";
+import { OwnerSemaphore, throwIfAborted, withTimeLimit, type Clock } from "@hearth/runtime";
 import { z } from "zod";
 
 import type { Session } from "./session-cookie.ts";
@@ -15,7 +15,7 @@ import { urlPath, type Revision, type SourceLocation } from "./source-location.t
 
 const API = "https://api.github.com";
 const MAX_RESPONSE_BYTES = 4 * 2 ** 20;
-const MAX_CONCURRENT_REQUESTS = 8;
+const CONCURRENT_REQUESTS = { perOwner: 8, total: 24 };
 const MAX_REDIRECTS = 3;
 const TIME_LIMIT = { ms: 10_000, what: "a request to GitHub" };
 const DEFAULT_SESSION_SECONDS = 8 * 3600;
@@ -46,14 +46,15 @@ export interface GitHubDeps {
 }
 
 export interface Caller {
-  readonly accessToken: string | undefined;
+  readonly tenant: string;
+  readonly accessToken?: string | undefined;
   readonly signal: AbortSignal;
 }
 
 /** Calls three fixed GitHub hosts, with limits on time, size and concurrency. */
 export class GitHubClient {
   readonly #deps: GitHubDeps;
-  readonly #slots = new Semaphore(MAX_CONCURRENT_REQUESTS);
+  readonly #slots = new OwnerSemaphore(CONCURRENT_REQUESTS);
 
   constructor(deps: GitHubDeps) {
     this.#deps = deps;
@@ -66,13 +67,13 @@ export class GitHubClient {
       caller.accessToken === undefined
         ? `https://raw.githubusercontent.com/${urlPath(repository, ref, path)}`
         : `${API}/repos/${urlPath(repository, "contents", path)}?ref=${urlPath(ref)}`;
-    return this.#send(url, { headers: headersOf("application/vnd.github.raw+json", caller) }, caller.signal);
+    return this.#send(url, { headers: headersOf("application/vnd.github.raw+json", caller) }, caller);
   }
 
   async fetchCommit({ repository, ref }: Revision, caller: Caller): Promise<z.infer<typeof commitSchema>> {
     // The page size limits how many changed files the response includes.
     const url = `${API}/repos/${urlPath(repository, "commits", ref)}?per_page=1`;
-    const body = await this.#send(url, { headers: headersOf("application/json", caller) }, caller.signal);
+    const body = await this.#send(url, { headers: headersOf("application/json", caller) }, caller);
     if (body !== undefined) return parseResponse(commitSchema, body);
     throw new NotFoundError(
       `commit not found: repository=${briefQuote(repository)} ref=${briefQuote(ref)}; sign in if the repository is private`,
@@ -80,13 +81,13 @@ export class GitHubClient {
   }
 
   /** Exchanges an authorization code or a refresh token for new tokens. */
-  async fetchSession(grant: Record<string, string>, signal: AbortSignal): Promise<Session> {
+  async fetchSession(grant: Record<string, string>, caller: Caller): Promise<Session> {
     const init = {
       method: "POST",
       headers: { accept: "application/json" },
       body: new URLSearchParams(grant),
     };
-    const body = await this.#send("https://github.com/login/oauth/access_token", init, signal);
+    const body = await this.#send("https://github.com/login/oauth/access_token", init, caller);
     const tokens = body && parseResponse(tokenSchema, body);
     if (tokens?.access_token === undefined)
       throw new UnauthenticatedError(
@@ -102,10 +103,14 @@ export class GitHubClient {
     };
   }
 
-  async #send(address: string, init: RequestInit, signal: AbortSignal): Promise<Buffer | undefined> {
+  async #send(address: string, init: RequestInit, { tenant, signal }: Caller): Promise<Buffer | undefined> {
     const url = new URL(address);
     const send = (limited: AbortSignal) =>
-      this.#slots.run(() => this.#follow(url, { ...init, redirect: "manual", signal: limited }), limited);
+      this.#slots.run(
+        tenant,
+        () => this.#follow(url, { ...init, redirect: "manual", signal: limited }),
+        limited,
+      );
     try {
       return await withTimeLimit(TIME_LIMIT, this.#deps.clock, send, signal);
     } catch (cause) {

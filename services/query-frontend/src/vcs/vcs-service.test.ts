@@ -7,6 +7,7 @@ import { seededRandom } from "@hearth/runtime";
 import { ManualClock } from "@hearth/testing";
 
 import { vcsSettings } from "./config.ts";
+import { GitHubClient } from "./github-client.ts";
 import { decodeSession, sessionKey } from "./session-cookie.ts";
 import { vcsService } from "./vcs-service.ts";
 
@@ -74,6 +75,24 @@ describe("the source code service", () => {
     const { client, requested } = setUp({ [FILE_URL]: respond });
     await expect(client.getFile(FILE)).rejects.toThrow(message);
     expect(requested).toHaveLength(requestCount);
+  });
+
+  it("lets one tenant pass the waiting requests of another", async () => {
+    const gate = Promise.withResolvers<void>();
+    const fetch = async ({ href }: URL) => {
+      if (href.includes("slow")) await gate.promise;
+      return new Response("code");
+    };
+    const github = new GitHubClient({ clock: new ManualClock(), fetch });
+    const read = (tenant: string) =>
+      github.fetchFile(
+        { repository: "a/b", ref: "v1", path: tenant },
+        { tenant, signal: new AbortController().signal },
+      );
+    const slow = Promise.all(Array.from({ length: 100 }, () => read("slow")));
+    expect(String(await read("other"))).toBe("code");
+    gate.resolve();
+    await slow;
   });
 
   it("returns the commits that exist", async () => {

@@ -38,10 +38,10 @@ export function vcsService(settings: VcsSettings, deps: VcsDeps): ServiceImpl<ty
     const session = sessionOf(context);
     if (session && session.expiresUnixMs <= deps.clock.nowMs())
       throw new UnauthenticatedError("the GitHub session has expired; sign in again");
-    return { accessToken: session?.accessToken, signal: context.signal };
+    return { ...anonymousCaller(context), accessToken: session?.accessToken };
   };
   const signIn = async (grant: Record<string, string>, context: HandlerContext) => {
-    const session = await github.fetchSession({ ...appOf(settings), ...grant }, context.signal);
+    const session = await github.fetchSession({ ...appOf(settings), ...grant }, anonymousCaller(context));
     const token = encodeSession(session, keyOf(context), deps.random);
     const expires = new Date(session.refreshExpiresUnixMs).toUTCString();
     return {
@@ -64,6 +64,10 @@ export function vcsService(settings: VcsSettings, deps: VcsDeps): ServiceImpl<ty
       getCommit(github, parseRevision(repositoryURL, ref), callerOf(context)),
     getCommits: (request, context) => getCommits(github, request, callerOf(context)),
   };
+}
+
+function anonymousCaller({ values, signal }: HandlerContext): Caller {
+  return { tenant: values.get(tenantsKey)[0] ?? "", signal };
 }
 
 function appOf({ clientId, clientSecret }: VcsSettings) {

@@ -89,6 +89,22 @@ describe("an asynchronous query", () => {
     expect(state).toMatchObject({ status: FAILURE, errorMessage: expect.stringContaining("no leader") });
   });
 
+  it("is loaded by only two polls at a time, which does not hold up other tenants", async () => {
+    const { submit, poll } = start();
+    const [id, otherId] = [await submit(), await submit({}, ["other"])];
+    const gate = Promise.withResolvers<void>();
+    const get = bucket.get.bind(bucket);
+    const loads = jest.spyOn(bucket, "get").mockImplementation(async (key, signal) => {
+      if (key.includes(id)) await gate.promise;
+      return get(key, signal);
+    });
+    const polls = Promise.all(Array.from({ length: 20 }, () => poll(id)));
+    expect((await poll(otherId, ["other"])).async?.status).toBe(SUCCESS);
+    expect(loads).toHaveBeenCalledTimes(3);
+    gate.resolve();
+    expect(await polls).toHaveLength(20);
+  });
+
   it("is invisible to other tenants", async () => {
     const id = await start().submit({}, ["acme", "zeta"]);
     await expect(start().poll(id, ["acme"])).rejects.toMatchObject({ code: Code.NotFound });

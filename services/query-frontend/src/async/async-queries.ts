@@ -5,7 +5,14 @@
  */
 import { NotFoundError, ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
 import type { ObjectStore } from "@hearth/object-store";
-import { childController, type Clock, deadline, type Random, TaskGroup } from "@hearth/runtime";
+import {
+  childController,
+  type Clock,
+  deadline,
+  OwnerSemaphore,
+  type Random,
+  TaskGroup,
+} from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
 import { uuid } from "../merge/series-answer.ts";
@@ -28,6 +35,8 @@ const MAX_ATTEMPTS = 3;
 const MAX_RUNNING_PER_PROCESS = 100;
 /** Beyond these limits per tenant, the oldest results make room for new queries. */
 const MAX_KEPT = { count: 100, sizeBytes: 256 * 2 ** 20 };
+/** Anybody may poll any number of times, and each poll loads a result of up to 16 MiB. */
+const CONCURRENT_LOADS = { perOwner: 2, total: 8 };
 
 export interface AsyncQueriesDeps {
   readonly openBucket: () => Promise<ObjectStore>;
@@ -49,6 +58,7 @@ export class AsyncQueries implements AsyncDisposable {
   readonly #deps: AsyncQueriesDeps;
   readonly #tasks: TaskGroup;
   readonly #running = new Set<Attempt>();
+  readonly #loads = new OwnerSemaphore(CONCURRENT_LOADS);
   /** The first sweep removes the objects that an earlier process left behind. */
   #needsSweep = true;
 
@@ -91,7 +101,7 @@ export class AsyncQueries implements AsyncDisposable {
         `async query not found: request_id=${id}; it has expired or belongs to another tenant, so submit it again`,
       );
     }
-    if (query.isFinished) return folder.getResult(id, signal);
+    if (query.isFinished) return this.#loads.run(folder.prefix, () => folder.getResult(id, signal), signal);
     if (this.#isRunning(query)) return undefined;
     if (query.attemptCount >= MAX_ATTEMPTS)
       return failedResult(

@@ -9,6 +9,7 @@ import { encodeTree, TreeBuilder } from "@hearth/tree";
 import { describe, expect, it } from "@jest/globals";
 
 import { ChangeMonitor } from "../src/analysis/change-monitor.ts";
+import { fetchOwnCodePrefixes } from "../src/analysis/own-code-prefixes.ts";
 import { queryFrontendSettings } from "../src/config.ts";
 import { encodeAnalysis } from "../src/merge/analysis-answers.ts";
 import { queryFrontendMetrics } from "../src/metrics.ts";
@@ -81,6 +82,12 @@ describe("AnalysisService", () => {
     { name: "stored", read: async () => '["b.io/"]', caller: "b.io/y.Run", warning: /^$/u },
     { name: "malformed", read: async () => "[1]", caller: "a.io/x.Run", warning: /JSON array/u },
     {
+      name: "overlong",
+      read: async () => '["b.io/"]'.padEnd(40_000),
+      caller: "a.io/x.Run",
+      warning: /32768 characters/u,
+    },
+    {
       name: "unreadable",
       read: () => Promise.reject(new Error("down")),
       caller: "a.io/x.Run",
@@ -94,6 +101,32 @@ describe("AnalysisService", () => {
     });
     expect(calls).toMatchObject([{ caller }]);
     expect(headers.get("x-hearth-warning") ?? "").toMatch(warning);
+  });
+
+  it("does not read the prefixes of hundreds of tenants", async () => {
+    const call = { ...callOf(), tenants: Array.from({ length: 300 }, (_, n) => `tenant-${n}`) };
+    const frontend = { ...setUp().frontend, tenantSetting: async () => '["b.io/"]' };
+    expect(await fetchOwnCodePrefixes(frontend, call)).toEqual([]);
+    expect(call.warnings.header).toContain("more than 20 tenants");
+  });
+
+  it("refuses a long search", async () => {
+    const request = { profileTypeId, ...hoursAgo(1, 0), options: { search: "x".repeat(1025) } };
+    await expect(setUp().client.analyzeProfile(request)).rejects.toThrow("options.search is too long");
+  });
+
+  it("refuses call pairs that repeat long names too often", () => {
+    const tree = new TreeBuilder();
+    const names = (prefix: string) =>
+      Array.from({ length: 20 }, (_, n) => tree.name(`${prefix}${n}`.padEnd(60_000, "x")));
+    const callees = names("fmt.F");
+    for (const caller of names("main.f"))
+      for (const callee of callees) tree.addSelf(tree.child(tree.child(0, caller), callee), 1);
+    const trees = [encodeTree(tree.build())];
+    const analyze = (maxRows: number) =>
+      encodeAnalysis({ type: "profile", trees, options: { maxRows } }, "json");
+    expect(() => analyze(400)).toThrow("lower options.max_rows");
+    expect(() => analyze(10)).not.toThrow();
   });
 
   it("serves changes to a plain GET", async () => {

@@ -47,7 +47,11 @@ export function indexFunctions(tree: CallTree, options: AnalysisOptions): Functi
   const ownership = findOwners(tree, options.prefixes ?? []);
   const links = childLinks(tree.parent);
   const search = options.search?.toLowerCase() ?? "";
-  const matches = (name: string): boolean => search === "" || name.toLowerCase().includes(search);
+  // Each name is searched only once, because it can be part of thousands of call pairs.
+  const found = new Set(
+    search === "" ? [] : tree.names.filter((name) => name.toLowerCase().includes(search)),
+  );
+  const matches = (name: string): boolean => search === "" || found.has(name);
   return {
     ...ownership,
     ...callPairs(tree, ownership.owners),

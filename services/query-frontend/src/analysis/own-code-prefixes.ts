@@ -7,6 +7,9 @@ const SETTING = "hearth.own-code-prefixes";
 
 /** Every function name is compared with every prefix. */
 const MAX_PREFIXES = 200;
+/** The main thread parses the setting of each tenant for every call. */
+const MAX_SETTING_LENGTH = 32_768;
+const MAX_TENANTS = 20;
 const TIMEOUT_MS = 2000;
 
 /** Returns the prefixes of all queried tenants. An unusable setting only causes a warning. */
@@ -16,11 +19,16 @@ export async function fetchOwnCodePrefixes(frontend: AnalysisFrontend, call: Que
     call.warnings.add(`the setting ${SETTING} was ignored: ${reason}`);
     return [];
   };
+  if (call.tenants.length > MAX_TENANTS) return ignore(`the query spans more than ${MAX_TENANTS} tenants`);
   try {
     const reads = call.tenants.map((tenant) => frontend.tenantSetting(tenant, SETTING, limit.signal));
     const values = await untilAborted(Promise.all(reads), limit.signal);
     const prefixes = values.flatMap(
-      (value) => parse(value || "[]") ?? ignore(`expected a JSON array of at most ${MAX_PREFIXES} strings`),
+      (value) =>
+        parse(value || "[]") ??
+        ignore(
+          `expected a JSON array of at most ${MAX_PREFIXES} strings and ${MAX_SETTING_LENGTH} characters`,
+        ),
     );
     return [...new Set(prefixes)];
   } catch {
@@ -30,6 +38,7 @@ export async function fetchOwnCodePrefixes(frontend: AnalysisFrontend, call: Que
 }
 
 function parse(json: string): string[] | undefined {
+  if (json.length > MAX_SETTING_LENGTH) return undefined;
   try {
     const list: unknown = JSON.parse(json);
     const isValid =

@@ -29,6 +29,8 @@ import { fetchUsage, halfOpenRange } from "./usage-query.ts";
 const DEFAULT_MAX_ROWS = 2000;
 const DEFAULT_MAX_VALUES = 100;
 const MAX_VALUES = 10_000;
+/** A crafted search compares half of its text at every position of every name. */
+const MAX_SEARCH_LENGTH = 1024;
 
 interface Selection {
   readonly range: TimeRange | undefined;
@@ -106,6 +108,11 @@ function optionsOf(
   call: QueryCall,
   options = create(AnalysisOptionsSchema),
 ): AnalysisOptions {
+  if (options.search.length > MAX_SEARCH_LENGTH) {
+    throw new InvalidArgumentError(
+      `options.search is too long: length=${options.search.length} limit=${MAX_SEARCH_LENGTH} (not configurable); search for a part of the name`,
+    );
+  }
   return {
     ...options,
     maxNodes: allowedMaxNodes(BigInt(options.maxNodes), frontend.limitsFor(call.tenants)),

@@ -1,6 +1,7 @@
 import { type DescMessage, fromBinary, fromJson, type JsonValue, toBinary } from "@bufbuild/protobuf";
 import {
   analyzeProfile,
+  type CallPair,
   compareProfiles,
   type ComparedTrees,
   coverageOf,
@@ -9,7 +10,7 @@ import {
   reportLabelTotals,
 } from "@hearth/analysis";
 import { type LabeledUsage, type LabelTally, mergeUsage } from "@hearth/usage";
-import { assertNever } from "@hearth/errors";
+import { assertNever, InvalidArgumentError } from "@hearth/errors";
 import { WORD } from "@hearth/exact-integers";
 import { UsageReportSchema } from "@hearth/proto/hearth/query/v1";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
@@ -19,6 +20,9 @@ import { type Tree, TreeBuilder } from "@hearth/tree";
 import type { AnalysisTask, ComparedParts, UsageParts } from "./analysis-task.ts";
 import { sumTrees } from "./flame-graphs.ts";
 import type { MessageFormat } from "./message-format.ts";
+
+/** Each call pair repeats two names, so a few long names can add up to gigabytes. */
+const MAX_CALLS_LENGTH = 32 * 2 ** 20;
 
 /** Runs a task and encodes its response. The library's results are already in protobuf's JSON. */
 export function encodeAnalysis(task: AnalysisTask, format: MessageFormat): Uint8Array<ArrayBuffer> {
@@ -33,12 +37,12 @@ function analyze(task: AnalysisTask): [DescMessage, unknown] {
     case "profile": {
       const tree = sumTrees(task.trees);
       const named = { ...tree, names: decodeNames(tree.names), self: selfValues(tree) };
-      return [method.analyzeProfile.output, analyzeProfile(named, task.options)];
+      return [method.analyzeProfile.output, checkCalls(analyzeProfile(named, task.options))];
     }
     case "comparison":
       return [
         method.compareProfiles.output,
-        compareProfiles(align(task, isGauge(task.profileTypeId)), task.options),
+        checkCalls(compareProfiles(align(task, isGauge(task.profileTypeId)), task.options)),
       ];
     case "label-totals": {
       const { groups, tallies } = decodeUsage(task.usage);
@@ -55,6 +59,14 @@ function analyze(task: AnalysisTask): [DescMessage, unknown] {
     default:
       return assertNever(task);
   }
+}
+
+function checkCalls<Result extends { readonly calls: readonly CallPair[] }>(result: Result): Result {
+  const length = result.calls.reduce((sum, { caller, callee }) => sum + caller.length + callee.length, 0);
+  if (length <= MAX_CALLS_LENGTH) return result;
+  throw new InvalidArgumentError(
+    `the names in the call pairs are too long: length=${length} limit=${MAX_CALLS_LENGTH} (not configurable); lower options.max_rows`,
+  );
 }
 
 /** Maps both sides of a comparison onto one set of nodes. */

@@ -16,6 +16,9 @@ export const storedRule = z.object({
 
 export type RecordingRule = z.infer<typeof storedRule>;
 
+/** Every listing encodes the labels of all rules on the main thread. */
+const MAX_LABELS = 100;
+
 /** Validates a request. The result has the generation that the client expects to replace. */
 export function parseRule(request: UpsertRecordingRuleRequest): RecordingRule {
   const { id, matchers, groupBy } = request;
@@ -28,7 +31,10 @@ export function parseRule(request: UpsertRecordingRuleRequest): RecordingRule {
       `metric_name ${briefQuote(metricName)} must start with profiles_recorded_ and contain only letters, digits, _ and :`,
     );
   }
-  for (const name of [...groupBy, ...externalLabels.map((label) => label.name)]) {
+  const names = [...groupBy, ...externalLabels.map((label) => label.name)];
+  if (names.length > MAX_LABELS)
+    throw invalid(`group_by and external_labels have ${names.length} labels, and the limit is ${MAX_LABELS}`);
+  for (const name of names) {
     if (!isClassicLabelName(name))
       throw invalid(`label name ${briefQuote(name)} must match [a-zA-Z_][a-zA-Z0-9_]*`);
   }

@@ -2,7 +2,7 @@ import { describe, expect, it, jest } from "@jest/globals";
 import { Code, UnavailableError } from "@hearth/errors";
 import { documentKey, MemoryObjectStore } from "@hearth/object-store";
 import { seededRandom } from "@hearth/runtime";
-import { ManualClock } from "@hearth/testing";
+import { ManualClock, settled } from "@hearth/testing";
 import { z } from "zod";
 
 import { AdHocFiles, MAX_AD_HOC_FILES } from "./ad-hoc-files.ts";
@@ -44,6 +44,23 @@ describe("VersionedDocument", () => {
     });
     await expect(append(openDocument(), -1)).rejects.toMatchObject({ code: Code.Unavailable });
     expect(await openDocument().read("a", signal)).not.toContain(-1);
+  });
+
+  it("reads one document per tenant at a time, which does not hold up other tenants", async () => {
+    const { bucket, openDocument } = setUp();
+    const document = openDocument();
+    await append(document, 1);
+    const gate = Promise.withResolvers<void>();
+    const get = bucket.get.bind(bucket);
+    const loads = jest
+      .spyOn(bucket, "get")
+      .mockImplementation((...call) => gate.promise.then(() => get(...call)));
+    const reads = Promise.all(Array.from({ length: 50 }, () => document.read("a", signal)));
+    expect(await document.read("b", signal)).toEqual([]);
+    await settled();
+    expect(loads).toHaveBeenCalledTimes(1);
+    gate.resolve();
+    expect((await reads).flat()).toHaveLength(50);
   });
 
   it("names a damaged version instead of overwriting it", async () => {

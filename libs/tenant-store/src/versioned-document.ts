@@ -14,7 +14,7 @@ import {
   type DocumentName,
   type ObjectStore,
 } from "@hearth/object-store";
-import { retry, Semaphore, type Clock, type Random, type RetryPolicy } from "@hearth/runtime";
+import { OwnerSemaphore, retry, type Clock, type Random, type RetryPolicy } from "@hearth/runtime";
 import { z } from "zod";
 
 /** Version `n` is removed only after version `n + KEPT_VERSIONS` has been written. */
@@ -40,7 +40,9 @@ export class VersionedDocument<Entry> {
   readonly #schema: z.ZodType<{ entries: Entry[] }>;
   readonly #deps: TenantStoreDeps;
   /** A tenant's writers in this process take turns, so that they don't conflict with each other. */
-  readonly #queues = new Map<string, { readonly turn: Semaphore; writerCount: number }>();
+  readonly #writes = new OwnerSemaphore({ perOwner: 1, total: Infinity });
+  /** Documents are parsed on the main thread, so only a few may arrive at the same moment. */
+  readonly #reads = new OwnerSemaphore({ perOwner: 1, total: 32 });
 
   constructor(name: DocumentName, entry: z.ZodType<Entry>, deps: TenantStoreDeps) {
     this.#name = name;
@@ -50,7 +52,8 @@ export class VersionedDocument<Entry> {
 
   /** Returns the current entries, which include every acknowledged update. */
   async read(tenant: string, signal: AbortSignal): Promise<readonly Entry[]> {
-    return (await this.#retrying((bucket) => this.#readLatest(bucket, tenant, signal), signal)).entries;
+    const read = () => this.#retrying((bucket) => this.#readLatest(bucket, tenant, signal), signal);
+    return (await this.#reads.run(tenant, read, signal)).entries;
   }
 
   /**
@@ -72,14 +75,7 @@ export class VersionedDocument<Entry> {
         await this.#write(bucket, tenant, { version: latest.version + 1, entries }, signal);
       return entries;
     };
-    const queue = this.#queues.get(tenant) ?? { turn: new Semaphore(1), writerCount: 0 };
-    this.#queues.set(tenant, queue);
-    queue.writerCount++;
-    try {
-      return await queue.turn.run(() => this.#retrying(attempt, signal), signal);
-    } finally {
-      if (--queue.writerCount === 0) this.#queues.delete(tenant);
-    }
+    return this.#writes.run(tenant, () => this.#retrying(attempt, signal), signal);
   }
 
   async #retrying<T>(attempt: (bucket: ObjectStore) => Promise<T>, signal: AbortSignal): Promise<T> {

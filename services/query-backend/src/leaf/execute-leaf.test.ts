@@ -273,6 +273,27 @@ describe("executeLeaf", () => {
     expect(report).toMatchObject({ series: [{ labels: [{ name: "pod", value: "a" }], sums: [7, 12] }] });
   });
 
+  it("time series: refuses exemplars that repeat long labels too often", async () => {
+    const labels = { service_name: "shop", long: "x".repeat(60_000) };
+    const rows = Array.from({ length: 600 }, (_, id): RowSketch => ({
+      labels,
+      timeMs: START + id,
+      id,
+      samples: [["main", 1n]],
+    }));
+    const query = {
+      type: "timeSeries",
+      originMs: START,
+      groupBy: [],
+      callSite: [],
+      exemplars: "profile",
+      maxSeries: 0,
+    } as const;
+    const run = (stepMs: number) => runQueries([rows], { ...query, stepMs }, { endMs: START + 600 });
+    await expect(run(1)).rejects.toThrow("labels of the exemplars are too long");
+    await expect(run(10)).resolves.toMatchObject({ type: "timeSeries" });
+  });
+
   it("time series: an exemplar is the profile with the highest value, without the grouping labels", async () => {
     const query = {
       type: "timeSeries",

@@ -5,7 +5,7 @@
  * divides the rows of a profile among leaves.
  */
 import { grown } from "@hearth/arena";
-import { ResourceExhaustedError } from "@hearth/errors";
+import { InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
 import { WORD, type ExactColumn } from "@hearth/exact-integers";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
 import { labelsOf, type SeriesIndex } from "@hearth/series-index";
@@ -15,6 +15,8 @@ import type { SamplePredicate } from "./select-samples.ts";
 
 /** The limit per leaf. An observation takes about 70 bytes. */
 const MAX_OBSERVATIONS = 2 ** 21;
+/** The limit per leaf. A series stores its labels once, but each exemplar repeats them. */
+const MAX_EXEMPLAR_LABELS_LENGTH = 32 * 2 ** 20;
 
 /** A key holds a profile ID or trace ID, a span ID, a group number and a service number. */
 const KEY_WORDS = 8;
@@ -52,6 +54,7 @@ export class Observations {
   #timesMs = new Float64Array(0);
   #values = new Float64Array(0);
   #labels = new Uint32Array(0);
+  #exemplarLabelsLength = 0;
 
   constructor(kind: ObservationKind, groupBy: readonly string[]) {
     this.#kind = kind;
@@ -102,11 +105,19 @@ export class Observations {
   exemplar(observation: number, bucket: number): Exemplar {
     const ids = this.#idsOf(observation);
     const [longId, spanId] = [ids.slice(0, SPAN_OFFSET), ids.slice(SPAN_OFFSET)];
+    const labels = this.#labelSets[this.#labels[observation]!]!;
+    for (const { name, value } of labels) this.#exemplarLabelsLength += name.length + value.length;
+    if (this.#exemplarLabelsLength > MAX_EXEMPLAR_LABELS_LENGTH) {
+      throw new InvalidArgumentError(
+        `the labels of the exemplars are too long: limit=${MAX_EXEMPLAR_LABELS_LENGTH} characters (not configurable); ` +
+          "use a larger step, match fewer series, or omit exemplar_type",
+      );
+    }
     return {
       bucket,
       timeMs: this.timeMsOf(observation),
       value: this.#values[observation]!,
-      labels: this.#labelSets[this.#labels[observation]!]!,
+      labels,
       ...(this.#kind === "profile"
         ? { profileId: longId }
         : { spanId, ...(longId.some(Boolean) && { traceId: longId }) }),

@@ -4,6 +4,7 @@ import { UnavailableError } from "@hearth/errors";
 import { ArrivalLogService } from "@hearth/proto/hearth/distributor/v1";
 import { ArrivalOutcome, ListArrivalsRequestSchema } from "@hearth/proto/hearth/v1";
 import { errorInterceptor, implement, inProcessTransport } from "@hearth/rpc";
+import { nextRound } from "@hearth/runtime";
 import { noopLogger } from "@hearth/telemetry";
 import { ManualClock } from "@hearth/testing";
 import { ArrivalCollector } from "./arrival-collector.ts";
@@ -175,6 +176,20 @@ describe("streamed arrivals", () => {
     const { watch, collect } = streaming();
     for (const tenant of ["acme", "acme", "zoo"]) await watch(tenant).next();
     expect(collect.mock.calls.map(([tenant]) => tenant)).toEqual(["acme", "zoo"]);
+  });
+
+  it("let other work run between the lists of a shared poll", async () => {
+    const { watch } = streaming();
+    let listCount = 0;
+    const lists = Array.from({ length: 32 }, () =>
+      watch()
+        .next()
+        .then(() => listCount++),
+    );
+    await Promise.race(lists);
+    await nextRound();
+    expect(listCount).toBeLessThan(4);
+    await Promise.all(lists);
   });
 
   it("are limited per tenant, and cut off clients that have stopped reading", async () => {

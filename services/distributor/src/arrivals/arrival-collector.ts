@@ -8,7 +8,7 @@ import {
   type ListArrivalsResponse,
 } from "@hearth/proto/hearth/v1";
 import { toConnectError } from "@hearth/rpc";
-import type { Clock } from "@hearth/runtime";
+import { type Clock, nextRound, OwnerSemaphore } from "@hearth/runtime";
 import { decodeCursor, encodeCursor } from "./cursor.ts";
 import { selectArrivals, summarizeLogs, type LogSummary } from "./merge-logs.ts";
 
@@ -36,6 +36,7 @@ const TIMEOUT_MS = 3000;
 /** Collects a tenant's arrivals from all distributors. It runs next to the query frontend. */
 export class ArrivalCollector {
   readonly #deps: ArrivalCollectorDeps;
+  readonly #turns = new OwnerSemaphore({ perOwner: 1, total: 1 });
 
   constructor(deps: ArrivalCollectorDeps) {
     this.#deps = deps;
@@ -51,7 +52,16 @@ export class ArrivalCollector {
     request: ListArrivalsRequest = create(ListArrivalsRequestSchema),
     signal?: AbortSignal,
   ): Promise<ListArrivalsResponse> {
+    await this.waitForTurn(tenant);
     return listCollected(await this.collect(tenant, signal), request);
+  }
+
+  /**
+   * Lets one caller continue per iteration of the event loop. A full list takes milliseconds to
+   * encode, which adds up if many callers get theirs at the same moment.
+   */
+  waitForTurn(tenant: string): Promise<void> {
+    return this.#turns.run(tenant, nextRound);
   }
 
   /** Reads the tenant's log at every distributor. Failed calls are part of the result. */

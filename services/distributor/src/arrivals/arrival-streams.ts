@@ -59,7 +59,7 @@ export class ArrivalStreams {
     { tenant, request, disconnect }: Watcher,
     signal: AbortSignal,
   ): AsyncGenerator<ListArrivalsResponse> {
-    const { clock, closing } = this.#deps;
+    const { clock, closing, collector } = this.#deps;
     using limit = deadline(MAX_STREAM_MS, clock, AbortSignal.any([signal, closing]));
     using subscription = this.#subscribe(tenant);
     // A generator that is suspended at `yield` may never resume, so `using` alone is not enough.
@@ -70,6 +70,7 @@ export class ArrivalStreams {
     let previous: ListArrivalsResponse | undefined;
     while (!limit.signal.aborted) {
       const collected = await this.#poll(tenant, subscription.feed);
+      await collector.waitForTurn(tenant);
       if (limit.signal.aborted) return;
       const list = listCollected(collected, { ...request, cursor: (previous ?? request).cursor });
       limit.signal.addEventListener("abort", abandon);

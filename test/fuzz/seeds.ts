@@ -15,7 +15,13 @@ import { FeatureFlagsService } from "@hearth/proto/capabilities/v1";
 import { DebuginfoService } from "@hearth/proto/debuginfo/v1alpha1";
 import { IndexService, MetadataQueryService, TenantService } from "@hearth/proto/hearth/metastore/v1";
 import { QueryBackendService } from "@hearth/proto/hearth/query/v1";
-import { AnalysisService, BinariesService } from "@hearth/proto/hearth/v1";
+import {
+  AnalysisService,
+  ArrivalsService,
+  BinariesService,
+  ClusterService,
+  LimitsService,
+} from "@hearth/proto/hearth/v1";
 import { SegmentWriterService } from "@hearth/proto/hearth/segmentwriter/v1";
 import { ProfilesService } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 import { PusherService } from "@hearth/proto/push/v1";
@@ -57,9 +63,12 @@ const MAX_BODY_BYTES = 60_000;
 const SERVICES: readonly DescService[] = [
   AdHocProfileService,
   AnalysisService,
+  ArrivalsService,
   BinariesService,
+  ClusterService,
   DebuginfoService,
   FeatureFlagsService,
+  LimitsService,
   ProfilesService,
   PusherService,
   QuerierService,
@@ -90,6 +99,8 @@ export const INTERNAL_TARGETS = "-target=metastore,segment-writer,query-backend"
  */
 const FIXED_PAGES = [
   "/",
+  "/ui/config",
+  "/ui/pages",
   "/ready",
   "/metrics",
   "/api/v1/status/buildinfo",

@@ -1,3 +1,5 @@
+import { gzipSync } from "node:zlib";
+
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { systemClock } from "@hearth/runtime";
 import { buildPprof } from "@hearth/testing";
@@ -50,6 +52,7 @@ describe("while one client sends expensive queries, others are still served", ()
         send(`/ingest?name=${"a".repeat(1000)}${n}&format=pprof`, small()),
       ),
     );
+    await send("/ingest?name=pairs&format=pprof", longCallPairs());
     await waitUntil(isStored, { timeoutMs: TIMEOUT_MS, what: () => `storing the profile\n${server.logs}` });
   }, TIMEOUT_MS);
 
@@ -58,15 +61,22 @@ describe("while one client sends expensive queries, others are still served", ()
     folder.remove();
   });
 
-  async function send(path: string, body?: Uint8Array<ArrayBuffer>): Promise<Response> {
-    const headers = { "x-scope-orgid": "greedy", "content-type": "application/json" };
+  async function send(path: string, body?: Uint8Array<ArrayBuffer>, tenant = "greedy"): Promise<Response> {
+    const headers = { "x-scope-orgid": tenant, "content-type": "application/json" };
     const request = body ? { method: "POST", headers, body } : { headers };
     const response = await fetch(`${server.url}${path}`, request);
     return { status: response.status, text: await response.text() };
   }
 
-  const querier = (method: string, request: object) =>
-    send(`/querier.v1.QuerierService/${method}`, new TextEncoder().encode(JSON.stringify(request)));
+  const call = (path: string, request: object, tenant?: string) =>
+    send(path, new TextEncoder().encode(JSON.stringify(request)), tenant);
+  const querier = (method: string, request: object) => call(`/querier.v1.QuerierService/${method}`, request);
+  const analysis = (method: string, request: object, tenant?: string) =>
+    call(`/hearth.v1.AnalysisService/${method}`, { ...range, profileTypeId: TYPE, ...request }, tenant);
+  const adHoc = (method: string, request: object, tenant?: string) =>
+    call(`/adhocprofiles.v1.AdHocProfileService/${method}`, request, tenant);
+  const upload = (file: Uint8Array | string, tenant?: string) =>
+    adHoc("Upload", { name: "file", profile: gzipSync(file).toString("base64") }, tenant);
   const render = (parameters: string) =>
     send(`/pyroscope/render?query=${encodeURIComponent(TYPE + SERVICE)}&from=now-1h&${parameters}`);
   const labelNames = (...matchers: readonly string[]) =>
@@ -124,6 +134,81 @@ describe("while one client sends expensive queries, others are still served", ()
       attack: () => querier("LabelValues", { ...range, matchers: [SERVICE], name: "k" }),
       want: { status: 200, text: '"value-15999"' },
     },
+    {
+      name: "a heatmap with exemplars for each value of a label, requested with GET",
+      attack() {
+        const types = {
+          queryType: "HEATMAP_QUERY_TYPE_INDIVIDUAL",
+          exemplarType: "EXEMPLAR_TYPE_INDIVIDUAL",
+        };
+        const message = encodeURIComponent(
+          JSON.stringify({ ...profiles, ...types, step: 15, groupBy: ["k"] }),
+        );
+        return send(`/querier.v1.QuerierService/SelectHeatmap?encoding=json&message=${message}`);
+      },
+      want: { status: 200, text: '"value-15999"' },
+    },
+    {
+      name: "the totals of all values of a label",
+      attack: () => analysis("GetLabelTotals", { maxValues: 10_000 }),
+      want: { status: 200, text: '"value-15999"' },
+    },
+    {
+      name: "the changes of all time",
+      attack: () => analysis("ListChanges", { start: "1", end: String(2n ** 63n - 1n), includePoints: true }),
+      want: { status: 200, text: '"stepMs"' },
+    },
+    {
+      name: "call pairs that repeat long names",
+      attack: () => analysis("AnalyzeProfile", { labelSelector: '{service_name="pairs"}' }),
+      want: { status: 400, text: "lower options.max_rows" },
+    },
+    {
+      name: "an analysis of 3,000 tenants",
+      attack: () =>
+        analysis("AnalyzeProfile", {}, Array.from({ length: 3000 }, (_, n) => n.toString(36)).join("|")),
+      want: { status: 200, text: '"total":0' },
+    },
+    {
+      name: "an ad hoc file with 4 MB of sample types",
+      attack() {
+        const sampleTypes = Array.from(
+          { length: 1000 },
+          (_, n) => [`${n}`.padEnd(4000, "\u0001"), ""] as const,
+        );
+        return upload(buildPprof({ sampleTypes, samples: [] }));
+      },
+      want: { status: 400, text: "more than 65536 characters" },
+    },
+    {
+      name: "an ad hoc file with the largest flame graph",
+      attack: () => upload(Array.from({ length: 1900 }, (_, n) => `${n}${'é"'.repeat(1300)} 1\n`).join("")),
+      want: { status: 200, text: "flamebearerProfile" },
+    },
+    {
+      name: "an ad hoc ID of a megabyte",
+      attack: () => adHoc("Get", { id: "a".repeat(2 ** 20) }),
+      want: { status: 400, text: "the request for Get is too large" },
+    },
+    {
+      name: "50 reads of the largest settings",
+      async attack() {
+        await call("/settings.v1.SettingsService/Set", {
+          setting: { name: "a", value: "x".repeat(1_000_000) },
+        });
+        return atOnce(50, () => call("/settings.v1.SettingsService/Get", {}));
+      },
+      want: { status: 200, text: '"name":"a"' },
+    },
+    {
+      name: "30 calls each for arrivals, limits and processes",
+      async attack() {
+        await atOnce(30, () => call("/hearth.v1.ArrivalsService/ListArrivals", {}));
+        await atOnce(30, () => call("/hearth.v1.LimitsService/GetLimits", {}));
+        return atOnce(30, () => call("/hearth.v1.ClusterService/ListProcesses", {}));
+      },
+      want: { status: 200, text: '"processes"' },
+    },
   ])(
     "$name",
     async ({ attack, want }) => {
@@ -134,7 +219,42 @@ describe("while one client sends expensive queries, others are still served", ()
     },
     TIMEOUT_MS,
   );
+
+  it(
+    "a queue of ad hoc files does not hold up the file of another tenant",
+    async () => {
+      const idOf = ({ text }: Response) => ({ id: (JSON.parse(text) as { id: string }).id });
+      const [slow, quick] = [
+        idOf(await upload("a;b 1\n".repeat(100_000))),
+        idOf(await upload("a 1\n", "modest")),
+      ];
+      let doneCount = 0;
+      const queue = Array.from({ length: 20 }, () => adHoc("Get", slow).then(() => doneCount++));
+      await Promise.race(queue);
+      expect((await adHoc("Get", quick, "modest")).status).toBe(200);
+      expect(doneCount).toBeLessThan(15);
+      await Promise.all(queue);
+    },
+    TIMEOUT_MS,
+  );
 });
+
+/** Sends a request many times at once, and returns the response with the highest status. */
+async function atOnce(count: number, request: () => Promise<Response>): Promise<Response> {
+  const responses = await Promise.all(Array.from({ length: count }, request));
+  return responses.reduce((worst, next) => (next.status > worst.status ? next : worst));
+}
+
+/** Returns a profile in which each of 20 own functions calls each of 20 library functions. */
+function longCallPairs(): Uint8Array<ArrayBuffer> {
+  const name = (text: string) => text.padEnd(60_000, "x");
+  return profileOf(
+    Array.from({ length: 400 }, (_, n) => ({
+      stack: [name(`fmt.F${n % 20}`), name(`main.f${Math.floor(n / 20)}`)],
+      values: [1],
+    })),
+  );
+}
 
 function small(): Uint8Array<ArrayBuffer> {
   return profileOf([{ stack: ["work", "main"], values: [1] }]);

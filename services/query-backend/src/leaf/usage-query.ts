@@ -5,6 +5,7 @@ import { WORD } from "@hearth/exact-integers";
 import { checkLabelListSize, labelListEntrySize } from "@hearth/labels";
 import type { RowColumns } from "@hearth/profile";
 import { labelsOf, type SeriesIndex } from "@hearth/series-index";
+import { groupSeries } from "./group-series.ts";
 import type { LabelSet, UsageQuery, UsageReport } from "./leaf-request.ts";
 
 interface Series {
@@ -39,17 +40,15 @@ export class UsageSum {
 
   report(): UsageReport {
     const { grid, groupBy } = this.#query;
-    const groupOf = ({ labels }: Series): [string, string][] =>
-      labels.filter(({ name }) => groupBy.includes(name)).map(({ name, value }) => [name, value]);
-    const byGroup = Map.groupBy(this.#series.values(), (series) => JSON.stringify(groupOf(series)));
+    const byGroup = groupSeries([...this.#series.values()], groupBy);
     if (byGroup.size * grid.stepCount > MAX_REPORTED_STEPS) {
       throw new InvalidArgumentError(
         `too many combinations of ${groupBy.join(", ")}: count=${byGroup.size} ` +
           `limit=${Math.floor(MAX_REPORTED_STEPS / grid.stepCount)}; narrow the label selector`,
       );
     }
-    const groups = Array.from(byGroup.values(), (series) => ({
-      labels: Object.fromEntries(groupOf(series[0]!)),
+    const groups = Array.from(byGroup, ([key, series]) => ({
+      labels: JSON.parse(key) as Record<string, string>,
       ...measureUsage(series, grid, series[0]!.durationMs),
     }));
     return { groups, tallies: this.#tallies() };

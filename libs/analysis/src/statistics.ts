@@ -1,3 +1,6 @@
+/** Longer lists are sorted instead, because a crafted order makes quickselect quadratic. */
+const MAX_QUICKSELECT_LENGTH = 1000;
+
 /** Returns the mean of the values that are not NaN, or NaN if there are none. */
 export function mean(values: readonly number[]): number {
   let sum = 0;
@@ -27,6 +30,10 @@ export function median(values: readonly number[]): number {
  * it is smaller (Hoare's quickselect). Sorting would dominate the cost of change detection.
  */
 function partitionAt(values: number[], rank: number): void {
+  if (values.length > MAX_QUICKSELECT_LENGTH) {
+    values.sort((a, b) => a - b);
+    return;
+  }
   for (let low = 0, high = values.length - 1; low < high;) {
     const pivot = values[rank]!;
     let left = low;

@@ -69,7 +69,7 @@ describe("reportChanges", () => {
 describe("median", () => {
   it("equals the middle of the sorted values", () => {
     fc.assert(
-      fc.property(fc.array(fc.nat(9), { minLength: 1 }), (values) => {
+      fc.property(fc.array(fc.nat(99), { minLength: 1, maxLength: 1500, size: "max" }), (values) => {
         const sorted = values.toSorted((a, b) => a - b);
         expect(median([NaN, ...values])).toBe(
           (sorted[(sorted.length - 1) >> 1]! + sorted[sorted.length >> 1]!) / 2,

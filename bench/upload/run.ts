@@ -13,7 +13,7 @@ import { goldenFlags, ServerProcess } from "../../test/support/server-process.ts
 import { temporaryFolder } from "../../test/support/temporary-folder.ts";
 
 const SIZE_BYTES = 100e6;
-const UPLOADS = 4;
+const UPLOADS = 8;
 const WITHOUT_COMPACTION = "-target=distributor,segment-writer,metastore";
 const LARGEST = "dd-event-with-type-zero.jfr";
 const CLOCK_TICKS_PER_SECOND = 100;
@@ -57,8 +57,12 @@ async function measure(file: Buffer, dir: string): Promise<string> {
   const rates = usage
     .slice(1)
     .map(({ cpuSeconds }, round) => Math.round(megabytes / (cpuSeconds - usage[round]!.cpuSeconds)));
-  const peaks = usage.map(({ peakMb }) => peakMb);
-  return `${megabytes.toFixed(0)} MB; MB per CPU second: ${rates.join(", ")}; peak memory in MB: ${peaks.join(" -> ")}`;
+  const later = rates.slice(1).toSorted((a, b) => a - b);
+  return (
+    `${megabytes.toFixed(0)} MB; MB per CPU second: first ${rates[0]}, ` +
+    `later ${later[later.length >> 1]} (${later[0]} to ${later.at(-1)}); ` +
+    `peak memory in MB: ${usage[0]!.peakMb} before, ${usage.at(-1)!.peakMb} after`
+  );
 }
 
 async function upload(url: string, body: Buffer): Promise<void> {

@@ -1,7 +1,10 @@
 import { parseArgs } from "node:util";
 
 export const DEFAULT_PORT = 4040;
-/** Covers the default view of three hours, the period before, and the rounding to whole steps. */
+/**
+ * Hours of history to load first: the UI's default time range of three hours, the three hours
+ * before it, and a margin because charts round their range to whole steps.
+ */
 export const RECENT_HOURS = 6.25;
 const DEFAULT_HOURS = 28;
 const MAX_HOURS = 168;

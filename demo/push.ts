@@ -3,7 +3,7 @@ import { systemClock } from "@hearth/runtime";
 
 import type { LabeledProfile, ScheduledProfile } from "./shop/shop.ts";
 
-/** With these flags, a server accepts hours of old profiles within seconds. */
+/** Lifts a server's age and rate limits, so that it accepts hours of old profiles in seconds. */
 export const BACKFILL_FLAGS = ["-validation.reject-older-than=0", "-distributor.ingestion-rate-limit-mb=0"];
 
 const PROFILES_PER_PUSH = 200;
@@ -74,7 +74,8 @@ async function push(
     const response = await fetch(`${url}/push.v1.PusherService/Push`, request);
     const text = await response.text();
     if (response.status === expectedStatus) return;
-    // A push may time out on a busy machine. Retrying is safe, because duplicates count once.
+    // A push may time out on a busy machine. Retrying is safe, because the server counts a
+    // duplicate profile only once.
     if (![429, 503].includes(response.status) || attempt === MAX_ATTEMPTS)
       throw new Error(`a push returned status ${response.status}, expected ${expectedStatus}: ${text}`);
     await systemClock.sleep(RETRY_DELAY_MS, signal);

@@ -31,7 +31,8 @@ async function runDemo(options: Options, signal: AbortSignal): Promise<void> {
 
   const recentMs = Math.min(options.hours, RECENT_HOURS) * HOUR_MS;
   const recent = demo.shop.profilesBetween(startUnixMs - recentMs, startUnixMs);
-  // The start page charts CPU time. To list the other types, it only needs their latest profiles.
+  // Push first what the start page needs: all CPU profiles, which it charts, and the last ten
+  // minutes of the other profile types, which it only lists by name.
   const { first = [], later = [] } = Object.groupBy(recent, ({ profiler, unixMs }) =>
     profiler === "process_cpu" || unixMs > startUnixMs - 10 * MINUTE_MS ? "first" : "later",
   );

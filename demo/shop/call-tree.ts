@@ -17,7 +17,11 @@ export interface CallNode {
 /** The name of a node that stands for the self time of its caller. */
 export const SELF = "~";
 
-/** Returns the roots of the tree called `name`, with all references to other trees resolved. */
+/**
+ * Returns the roots of the tree called `name`, with all references to other trees resolved.
+ *
+ * @param inserted - the nodes that replace the tree's `...` line.
+ */
 export function parseCallTree(file: string, name: string, inserted: CallNode[] = []): CallNode[] {
   const section = file.split(/^== /mu).find((text) => text.startsWith(`${name}\n`));
   if (section === undefined) throw new Error(`call tree not found: name=${name}`);

@@ -7,7 +7,7 @@ export interface ValueType {
 }
 
 interface SampleType extends ValueType {
-  /** The total of one profile from a pod that uses one core. */
+  /** The sum of the sample values in one profile, for a pod that uses one core. */
   readonly perCore: number;
 }
 
@@ -20,7 +20,10 @@ export interface Profiler {
   readonly periodType: ValueType;
   readonly period: number;
   readonly sampleTypes: readonly SampleType[];
-  /** How prominent a stack trace is in these profiles, relative to its share of the CPU time. */
+  /**
+   * Returns a factor that turns a stack trace's share of the CPU time into its weight in this kind
+   * of profile. A factor of 0 leaves the stack trace out.
+   */
   readonly weigh: (frames: readonly string[]) => number;
 }
 

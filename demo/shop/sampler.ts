@@ -31,7 +31,10 @@ export class Sampler {
     this.#distance = this.#stacks.reduce((sum, { share }) => sum + share, 0) / profiler.samplesPerProfile;
   }
 
-  /** Returns the samples of a pod's `index`th profile. Pods differ in their `phase`. */
+  /**
+   * Returns the samples of a pod's `index`th profile. `phase` shifts the starting point, so that
+   * different pods pick different stack traces.
+   */
   sample(index: number, phase: number): Sample[] {
     const start = index * GOLDEN_RATIO + phase;
     const samples: Sample[] = [];

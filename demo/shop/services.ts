@@ -1,5 +1,5 @@
-// The story of the shop. Times are in minutes relative to the start of the demo, so the story is
-// the same at any time of day.
+// The shop's services and what happens to them: releases, spikes and changes in load. Times are in
+// minutes relative to the start of the demo, so the story is the same at any time of day.
 
 export type Language = "go" | "java" | "node" | "python" | "rust";
 
@@ -12,7 +12,10 @@ export interface Service {
   readonly version: string;
   /** The default is 2. */
   readonly podCount?: number;
-  /** A new release, and the minute at which each pod gets it. Other pods keep the old release. */
+  /**
+   * A new release. `minutes[i]` is the minute at which pod `i` gets the release. Pods without an
+   * entry keep the old release.
+   */
   readonly rollout?: { readonly version: string; readonly minutes: readonly number[] };
   /** A factor that applies to this service on top of the daily load curve. */
   readonly loadAt?: (minute: number) => number;

@@ -14,7 +14,7 @@ export interface LabeledProfile {
   readonly pprof: Uint8Array;
 }
 
-/** A profile that is due. Its contents are only generated on demand, to save memory. */
+/** A profile that a pod takes at `unixMs`. To save memory, its contents are generated on demand. */
 export interface ScheduledProfile {
   readonly service: string;
   readonly profiler: string;

@@ -10,7 +10,10 @@ export interface Stack {
   readonly frames: readonly string[];
   /** The stack trace's share of the CPU time of the old release. These shares add up to 1. */
   readonly oldShare: number;
-  /** The cost in the new release, on the same scale. A slower release adds up to more than 1. */
+  /**
+   * The stack trace's CPU time in the new release, as a fraction of the old release's total. If the
+   * new release is slower, these fractions add up to more than 1.
+   */
   readonly newShare: number;
 }
 

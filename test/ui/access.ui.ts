@@ -83,7 +83,10 @@ async function enterTenant(page: Page, tenant: string): Promise<void> {
   await page.keyboard.press("Enter");
 }
 
-/** Checks the whole page, so that the other tenant's data cannot linger among the arrivals. */
+/**
+ * Checks that the page mentions only the service `name`. The check covers the whole page, because
+ * the other tenant's service could also be left over in the list of arrivals.
+ */
 async function expectOnlyService(page: Page, name: string): Promise<void> {
   await settle(page);
   await eventually(async () => {

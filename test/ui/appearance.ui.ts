@@ -14,7 +14,7 @@ for (const screen of SCREEN_NAMES) {
     browserTest(`${screen} (${size}) fits, is accessible and matches its baselines`, async (ui) => {
       const page = await openScreen(ui, screen, { size });
       const problems = await sidewaysScrollers(page);
-      // Switching the theme of an open page also shows that charts and graphs follow at once.
+      // Switch the theme without a reload, to also test that charts and graphs are repainted.
       for (const theme of ["light", "dark"] as const) {
         await page.emulateMedia({ colorScheme: theme });
         problems.push(...(await screenshotDifferences(page, `${screen}-${theme}-${SIZES[size].width}`)));

@@ -1,4 +1,5 @@
-// The other tests rely on the harness to notice problems, so these tests plant some.
+// The other tests rely on the harness to notice problems. These tests cause problems on purpose,
+// and check that the harness reports them.
 import { expect } from "@jest/globals";
 import type { Page } from "playwright-core";
 

@@ -35,7 +35,10 @@ browserTest("a keyboard user gets from the start page to the slow function", asy
   await expectText(page, /Processes/u);
 });
 
-/** `npm test` has no shared server, and no time to load more than two services. */
+/**
+ * Returns the shared shop server if there is one. `npm test` has none, so this function then starts
+ * a server, and loads only two services to keep the test fast.
+ */
 async function shopServer(ui: UiDriver): Promise<{ url: string }> {
   if (process.env["SHOP_URL"] !== undefined) return { url: ui.shopUrl };
   const server = await ui.startServer();

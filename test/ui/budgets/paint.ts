@@ -10,7 +10,7 @@ import { FONT, paint } from "../../../ui/src/flame/paint.ts";
 const ROWS = 45;
 const RUNS = 15;
 
-/** Returns the milliseconds for each of several paints of a graph that fills 1440 by 900 pixels. */
+/** Lays out and paints a 1440 by 900 pixel graph `RUNS` times. Returns each run's time in ms. */
 export async function timePaints(frameCount: number): Promise<number[]> {
   await document.fonts.load(FONT);
   const tree = generateTree(frameCount);

@@ -24,7 +24,10 @@ function report(name: string, values: readonly number[], budget: string): void {
   );
 }
 
-/** Marks the frame after which the screen has its main element and nothing is loading. */
+/**
+ * Runs in the page. Sets a performance mark after the first paint in which an element matches
+ * `selector` and nothing is loading.
+ */
 function markCompletion(selector: string): void {
   const observer = new MutationObserver(() => {
     if (!document.querySelector(selector) || document.querySelector('[aria-busy="true"]')) return;

@@ -11,7 +11,7 @@ const AXE_PATH = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
 
 /** Runs axe-core with its default rules, which include contrast, and describes each finding. */
 export async function accessibilityFindings(page: Page): Promise<string[]> {
-  // A script element would violate the content security policy, which `evaluate` is exempt from.
+  // Inject axe-core with `evaluate`, because the content security policy blocks inline scripts.
   if (await page.evaluate(() => typeof axe === "undefined"))
     await page.evaluate(readFileSync(AXE_PATH, "utf8"));
   return page.evaluate(async () => {
@@ -23,7 +23,10 @@ export async function accessibilityFindings(page: Page): Promise<string[]> {
   });
 }
 
-/** Describes the elements that scroll sideways. Code, fields and operator tables may. */
+/**
+ * Describes the elements that scroll sideways. Ignores those that are allowed to: code blocks, text
+ * fields and the tables on operator pages (`.wide`).
+ */
 export function sidewaysScrollers(page: Page): Promise<string[]> {
   return page.evaluate(() =>
     [...document.querySelectorAll(":not(pre, input, textarea, .wide)")]

@@ -8,7 +8,7 @@ export const CHROMIUM_MISSING =
   "Chromium was not found on the PATH. Install it (Debian: apt-get install chromium), or set CHROMIUM_PATH.";
 
 const DISABLED_FEATURES = [
-  // Even headless Chromium renders parts of its toolbar as web pages, once for every test.
+  // Even headless Chromium renders parts of its toolbar as web pages, which slows down every test.
   "InitialWebUI",
   "PreloadTopChromeWebUI",
   "WebUIOmniboxAimPopup",
@@ -16,7 +16,7 @@ const DISABLED_FEATURES = [
   "WebUIOmniboxPopup",
   "WebUIReloadButton",
   "SpareRendererForSitePerProcess",
-  // This list replaces Playwright's own, so it repeats the entries that matter here.
+  // Our `--disable-features` flag overrides Playwright's, so repeat the entries that we need.
   "AimEnabled",
   "DestroyProfileOnBrowserClose",
   "HttpsUpgrades",
@@ -41,7 +41,7 @@ export async function launchChromium(): Promise<Browser> {
   const { chromium } = await import("playwright-core");
   return chromium.launch({
     executablePath,
-    // The text options make screenshots independent of the system's font settings.
+    // The font hinting and LCD text flags make screenshots independent of the system's settings.
     args: [
       "--disable-gpu",
       "--disable-quic",

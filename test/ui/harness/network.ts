@@ -22,7 +22,8 @@ export function recordRequests(page: Page): void {
   page.on("response", (response) => {
     // Chromium does not always report the end of requests that belong to the previous document.
     if (response.request().isNavigationRequest()) traffic.pending.clear();
-    // Streams never end, and the page may leave the body of an error unread.
+    // Do not wait for requests that may never finish: streams stay open, and the page may never
+    // read the body of an error response.
     if (!response.ok() || STREAM_TYPE.test(response.headers()["content-type"] ?? ""))
       traffic.pending.delete(response.request());
   });

@@ -21,7 +21,10 @@ export interface TestServer extends AsyncDisposable {
   readonly process: ServerProcess;
 }
 
-/** Starts a server that accepts profiles of any age. It is empty unless `copyOf` names its data. */
+/**
+ * Starts a server that accepts profiles of any age. The server starts without data, or with a copy
+ * of the data directory `copyOf`.
+ */
 export async function startServer(
   flags: readonly string[] = [],
   { copyOf, clockUnixMs = NOW_UNIX_MS }: { copyOf?: string; clockUnixMs?: number } = {},
@@ -51,7 +54,8 @@ export async function startServer(
 export async function startShopServer(flags: readonly string[] = []): Promise<TestServer> {
   const shop = new Shop(NOW_UNIX_MS);
   const server = await startServer(flags, { copyOf: await cachedShopData(shop) });
-  // A server forgets its arrivals when it stops, so the latest profiles are not part of the cache.
+  // Arrivals are kept only in memory, so the cached data has none. Push the latest profiles now, to
+  // give the UI some arrivals to show.
   const latest = shop.profilesBetween(CACHE_END_UNIX_MS, NOW_UNIX_MS);
   try {
     await pushProfiles(server.url, latest);
@@ -65,7 +69,10 @@ export async function startShopServer(flags: readonly string[] = []): Promise<Te
 
 const CACHE_END_UNIX_MS = NOW_UNIX_MS - 2 * MINUTE_MS;
 
-/** Returns a data directory with the shop's history, which is kept until the shop is edited. */
+/**
+ * Returns a data directory with the shop's history. The directory is reused across test runs until
+ * a file in `demo/shop` changes.
+ */
 async function cachedShopData(shop: Shop): Promise<string> {
   const hash = createHash("sha256");
   for (const path of globSync("demo/shop/**/*.{ts,txt}", { cwd: ROOT }).sort())
@@ -84,7 +91,8 @@ async function cachedShopData(shop: Shop): Promise<string> {
   const yesterday = shop
     .profilesBetween(NOW_UNIX_MS - 27.25 * HOUR_MS, NOW_UNIX_MS - 24 * HOUR_MS)
     .filter(({ service, profiler }) => service === "checkout" && profiler === "process_cpu");
-  // This server's clock starts early, so that time does not run backwards for the next server.
+  // Start this server's clock five minutes early. Servers that reuse the data start at
+  // `NOW_UNIX_MS`, and must not find timestamps from their future in it.
   await using server = await startServer([], { clockUnixMs: NOW_UNIX_MS - 5 * MINUTE_MS });
   await pushProfiles(server.url, [...yesterday, ...recent]);
   await server.process.kill("SIGTERM");

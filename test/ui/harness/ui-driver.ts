@@ -54,7 +54,10 @@ export class UiDriver implements AsyncDisposable {
     this.#allowed.push(pattern);
   }
 
-  /** Opens a path such as `service?service=cart` in a fresh profile, and waits for its data. */
+  /**
+   * Opens a path such as `service?service=cart` in a new browser context, and waits until the page
+   * has loaded its data.
+   */
   async open(path: string, options: OpenOptions = {}): Promise<Page> {
     const { size = "wide", theme = "light" } = options;
     const baseURL = `${options.server?.url ?? this.shopUrl}/`;
@@ -114,7 +117,10 @@ export class UiDriver implements AsyncDisposable {
   }
 }
 
-/** Playwright's own clock would also replace `performance`, which the paint budgets rely on. */
+/**
+ * Freezes `Date` in the page. We avoid Playwright's fake clock because it also replaces
+ * `performance`, which the benchmarks in `test/ui/budgets` need for timing.
+ */
 function freezeDate(unixMs: number): void {
   Date.now = () => unixMs;
   globalThis.Date = new Proxy(Date, {

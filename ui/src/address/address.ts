@@ -34,7 +34,7 @@ export function parseAddress(path: string, search: string): Address {
 export function formatAddress(view: View, params: Params): string {
   const search = new URLSearchParams();
   for (const [name, value = ""] of Object.entries(params)) if (value !== "") search.set(name, String(value));
-  // These characters are legal in a query string, and links are easier to read with them.
+  // Unescape `:`, `,`, `/`, `@` and `~`. They are legal in a query string, and easier to read.
   const query = search.toString().replaceAll(/%(?:3A|2C|2F|40|7E)/gu, decodeURIComponent);
   return `./${VIEW_PATHS[view]}${query && "?"}${query}`;
 }

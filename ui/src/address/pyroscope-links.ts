@@ -38,7 +38,7 @@ function splitQuery(query: string): { service: string; type: string; filters: st
   return { service: service?.value ?? "", type, filters: rest };
 }
 
-/** Pyroscope also accepts Unix times in microseconds and nanoseconds. */
+/** Converts Unix microseconds and nanoseconds, which Pyroscope accepts, to milliseconds. */
 function timeOf(text: string): string {
   return /^\d{14,}$/u.test(text) ? text.slice(0, 13) : text;
 }

@@ -5,7 +5,10 @@ import type { AnalysisService } from "@hearth/proto/hearth/v1";
 import { createClient } from "./client.ts";
 import type { RequestJson } from "./json.ts";
 
-/** This service never omits default values, so its responses have stricter types than usual. */
+/**
+ * The response type of each method. Unlike other services, AnalysisService also sends fields that
+ * have default values, so these types are used instead of `Json`, where every field is optional.
+ */
 interface Responses {
   readonly analyzeProfile: ProfileAnalysis;
   readonly compareProfiles: Comparison;

@@ -17,8 +17,9 @@ export function useConfig(): UiConfig {
 }
 
 /**
- * Loads the configuration. The first request names no tenant, which reveals whether a proxy sets
- * the tenant header. Only if none does, we fall back to the tenant that the user chose last time.
+ * Loads the configuration. The first request names no tenant, so a tenant in the response must have
+ * been set by the server or a proxy. If the response has no tenant, we fall back to the tenant that
+ * the user chose last time.
  */
 export async function loadConfig(): Promise<UiConfig> {
   config.set(await fetchConfig());

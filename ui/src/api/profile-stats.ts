@@ -24,8 +24,8 @@ export async function fetchProfileStats(signal: AbortSignal): Promise<ProfileSta
 }
 
 /**
- * Updates {@link profileStats}, and returns whether that worked. Views can do without the
- * statistics, and their own queries report a failing server.
+ * Updates {@link profileStats}, and returns whether the request succeeded. Errors are not thrown:
+ * views work without the statistics, and if the server is failing, their own queries will say so.
  */
 export async function loadProfileStats(signal: AbortSignal): Promise<boolean> {
   const stats = await fetchProfileStats(signal).catch(() => undefined);

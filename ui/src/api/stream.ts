@@ -1,6 +1,6 @@
 import { ApiError, request } from "./http.ts";
 
-/** Each message is preceded by a byte of flags and a 32-bit length. */
+/** Each message is preceded by a header: one byte of flags and a 32-bit length. */
 const HEADER_BYTES = 5;
 const END_OF_STREAM = 2;
 

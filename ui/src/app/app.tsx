@@ -27,7 +27,7 @@ export function App(): VNode {
 
   useLayoutEffect(() => {
     document.title = title;
-    // If the focused link disappeared with the old view, keyboard users continue in the new one.
+    // If the focused link was removed with the old view, move the keyboard focus to the new view.
     if (previousView.current !== view && document.activeElement === document.body)
       main.current?.focus({ preventScroll: true });
     previousView.current = view;
@@ -66,7 +66,8 @@ function CurrentView(): ComponentChildren {
 /** Shows its children once the default time range is known, and only if the range is valid. */
 function WithTimeRange({ children }: { readonly children: ComponentChildren }): VNode {
   const stats = useQuery(["profile stats"], loadProfileStats);
-  // The server trims ranges that start too far back, so an aging link can still show something.
+  // Ignore the lookback limit. The server trims a range that starts too far back, so an old link
+  // can still show the part of its range that is within the limit.
   const problem = rangeProblem(useRangeText(), useNow(), { ...useConfig(), maxQueryLookbackMs: 0 });
   if (!problem)
     return (

@@ -92,7 +92,10 @@ function ShiftButton({ direction }: { readonly direction: -1 | 1 }): VNode {
   );
 }
 
-/** Copies the URL with all times fixed, so that the link shows the same profiles tomorrow. */
+/**
+ * Copies the page's URL, with relative times such as `now-3h` replaced by Unix times, so that the
+ * link still shows the same profiles tomorrow.
+ */
 function CopyLinkButton(): VNode {
   const params: Record<string, string> = { ...useAddress().params, ...useRangeText() };
   const nowMs = useNow();

@@ -4,7 +4,10 @@ import { serverWarning } from "../api/http.ts";
 import { useStore } from "../browser/store.ts";
 import { IconButton } from "../controls/icon.tsx";
 
-/** Stays until the user dismisses it, because the affected result may come back from the cache. */
+/**
+ * Shows the server's latest warning until the user dismisses it. The warning cannot be cleared
+ * automatically, because the incomplete result may be shown again from the query cache.
+ */
 export function ServerWarning(): VNode | null {
   const warning = useStore(serverWarning);
   if (!warning) return null;

@@ -41,7 +41,7 @@ function TenantDialog({ onClose }: { readonly onClose: () => void }): VNode {
   const [problem, setProblem] = useState("");
   const onSubmit = (event: Event): void => {
     event.preventDefault();
-    // The server validates the ID, but other characters cannot even be sent in a header.
+    // The server validates the ID. Check here only that the ID can be sent in an HTTP header.
     if (!/^[!-~]+$/u.test(tenant.trim()))
       return setProblem("Enter an ID in ASCII characters, without spaces.");
     chooseTenant(tenant.trim()).then(onClose, (error: Error) => setProblem(error.message));

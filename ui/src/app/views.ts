@@ -11,7 +11,7 @@ export interface ViewDefinition {
   readonly title: string;
   readonly component: ComponentType;
   readonly usesTimeRange: boolean;
-  /** Whether the view's panes scroll instead of the page, except on phones. */
+  /** If true, the view fits the window and each pane scrolls by itself. Ignored on phones. */
   readonly fillsWindow: boolean;
 }
 

@@ -6,7 +6,10 @@ import { plural } from "../format/numbers.ts";
 export type Arrival = Json<ArrivalMessage>;
 export type Arrivals = Json<ListArrivalsResponse>;
 
-/** Problems are limited separately, so that a flood of accepted profiles cannot displace them. */
+/**
+ * How many arrivals to keep. The limit applies separately to accepted arrivals and to the rest, so
+ * that a flood of accepted profiles cannot push rejected or dropped ones out of the list.
+ */
 const MAX_KEPT = 100;
 /** A rejection counts as a current problem for this long. */
 const RECENT_MS = 5 * 60_000;

@@ -11,7 +11,10 @@ export interface Feed {
   readonly problem?: string;
 }
 
-/** The server sends an update every two seconds, or every five while a distributor hangs. */
+/**
+ * A stream that is silent for this long is considered dead. The server sends an update every two
+ * seconds, or every five seconds while a distributor is not responding.
+ */
 export const MAX_SILENCE_MS = 6000;
 const POLL_MS = 3000;
 const POLLS_BETWEEN_STREAMS = 20;
@@ -21,7 +24,8 @@ export const arrivalsClient = createClient<typeof ArrivalsService>(SERVICE);
 
 /**
  * Reports arrivals until `signal` aborts. Whenever the stream ends, we poll for a minute before we
- * open another. Polling also works if a proxy buffers streams, or the server has too many of them.
+ * open a new stream. Polling is the fallback for when streaming does not work, for example because
+ * a proxy buffers responses or the server has too many open streams.
  */
 export async function followArrivals(report: (feed: Feed) => void, signal: AbortSignal): Promise<void> {
   for (let polls = 0; !signal.aborted; polls++) {

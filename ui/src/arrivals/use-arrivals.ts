@@ -1,7 +1,10 @@
 /**
+ * A message that one tab sends to the other tabs.
+ *
  * Over HTTP/1.1, a browser opens at most six connections to a server, for all tabs together. Tabs
- * therefore share one stream: a tab broadcasts what it receives, and disconnects for as long as it
- * hears from an older tab. Web Locks would be simpler, but browsers offer them only with HTTPS.
+ * therefore share one stream. A tab broadcasts every update that it receives, and closes its own
+ * stream for as long as broadcasts from an older tab keep coming. Web Locks would be simpler, but
+ * browsers offer them only with HTTPS.
  */
 import { useLayoutEffect, useState } from "preact/hooks";
 

@@ -4,7 +4,8 @@ import { useLayoutEffect } from "preact/hooks";
 export function useShortcut(key: string, action: () => void): void {
   useLayoutEffect(() => {
     const listener = (event: KeyboardEvent): void => {
-      // Many keyboard layouts need AltGr for brackets, and Windows reports AltGr as Ctrl plus Alt.
+      // Ctrl plus Alt does not count as a command: Windows reports AltGr that way, and many
+      // keyboard layouts need AltGr to type the shortcuts `[` and `]`.
       const isCommand = event.metaKey || (event.ctrlKey && !event.altKey);
       if (event.key !== key || isCommand || event.defaultPrevented) return;
       if ((event.target as Element).closest("input, textarea, select, dialog, [popover]")) return;

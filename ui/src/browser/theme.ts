@@ -26,7 +26,10 @@ export function toggleTheme(): void {
   writePreference("theme", theme.value);
 }
 
-/** Resolves a token such as `--ink` in the current theme. A canvas cannot use tokens directly. */
+/**
+ * Returns the color of a CSS variable such as `--ink` in the current theme. A canvas cannot use CSS
+ * variables directly.
+ */
 export function cssColor(token: string): string {
   let color = resolvedColors.get(token);
   if (color === undefined) {

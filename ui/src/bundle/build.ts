@@ -12,7 +12,10 @@ export interface Build extends Bundle {
 }
 
 const ENTRY_POINT = "src/main.tsx";
-/** These share no chunks with the main script, which would split it into more requests. */
+/**
+ * These entry points are built separately. In a joint build, esbuild would move the code that they
+ * share with the main script into extra chunks, and the page would need more requests to load.
+ */
 const SEPARATE_ENTRY_POINTS = ["src/local-profile/worker.ts", "src/operator/operator.tsx"];
 
 const OPTIONS = {
@@ -40,7 +43,8 @@ const OPTIONS = {
 export async function buildBundle(packageDir: string, mode: "development" | "package"): Promise<Build> {
   try {
     const options = { ...OPTIONS, absWorkingDir: packageDir, sourcemap: mode === "development" };
-    // These are built first, because the page needs the hash in the worker's name.
+    // Build the separate entry points first, because the main script needs the worker's file name,
+    // which contains a content hash.
     const separate = await build({ ...options, entryPoints: SEPARATE_ENTRY_POINTS, splitting: false });
     const nameLike = (pattern: RegExp): string =>
       separate.outputFiles.map(({ path }) => basename(path)).find((name) => pattern.test(name)) ?? "";

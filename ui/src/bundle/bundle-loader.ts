@@ -9,8 +9,9 @@ const PACKAGE_DIR = dirname(fileURLToPath(new URL("../../package.json", import.m
 const MANIFEST = "manifest.json";
 
 /**
- * Provides the bundle on first use, so that a server without visitors pays nothing for the UI. A
- * checkout builds the bundle from `src/`. The container image has no sources, and reads `dist/`.
+ * Loads the bundle on first use, so that a server whose UI nobody opens spends no time or memory on
+ * it. In a source checkout, the loader builds the bundle from `src/`. In the container image, which
+ * has no sources, it reads the prebuilt bundle from `dist/`.
  */
 export class BundleLoader {
   readonly #packageDir: string;

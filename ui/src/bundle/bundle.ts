@@ -11,7 +11,7 @@ export interface Bundle {
   readonly manifest: Manifest;
 }
 
-/** The names of the assets that the page loads at the start. */
+/** The file names of the assets that the UI's page and the operator pages link to. */
 export interface Manifest {
   /** The entry point, followed by the chunks that it imports statically. */
   readonly scripts: readonly string[];

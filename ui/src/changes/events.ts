@@ -39,7 +39,8 @@ export function shortVersion(version: string): string {
 
 /** Returns the Compare view's parameters for the two sides of an event. */
 export function sidesOfEvent({ release, before, after }: ChangeEvent, range: TimeRange): Params {
-  // No side is longer than the page's range, which is known to be within the tenant's limit.
+  // Limit each side to the length of the page's time range. That length has already been checked
+  // against the tenant's maximum query length.
   const lengthMs = range.toMs - range.fromMs;
   const times = {
     afrom: Math.max(before.startMs, before.endMs - lengthMs),

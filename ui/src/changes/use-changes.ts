@@ -9,7 +9,7 @@ export interface Changes extends Partial<ServiceChanges> {
   readonly type: ProfileType;
 }
 
-/** Loads the events of a whole service, without filters, so that all views agree. */
+/** Loads the events of a service. Filters are ignored, so that all views show the same events. */
 export function useChanges(serviceName: string, typeId: string, { fromMs, toMs }: TimeRange): Query<Changes> {
   const request = { serviceName, profileTypeId: typeId, start: fromMs, end: toMs };
   return useQuery(["service changes", request], async (signal) => {

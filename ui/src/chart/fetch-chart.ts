@@ -13,7 +13,10 @@ import {
   type NamedLevels,
 } from "./series.ts";
 
-/** The server ranks series by their sums, so ranking gauges by their means needs a wider choice. */
+/**
+ * How many series to fetch for a gauge. The server returns the series with the largest sums, but
+ * the chart shows those with the largest means, so we fetch many more series than the chart shows.
+ */
 const MAX_GAUGE_SERIES = 100;
 
 /** The name that is shown for profiles that lack a label. */
@@ -24,7 +27,7 @@ export interface ChartRequest {
   /** The label that splits the chart, or "" for a single series. */
   readonly splitBy: string;
   readonly intervalMs: number;
-  /** The time for which the selection has profiles. */
+  /** How much of the selection's time range is covered by profiles. */
   readonly coveredMs: number;
   readonly nowMs: number;
 }
@@ -39,11 +42,15 @@ export async function fetchChart(request: ChartRequest, signal: AbortSignal): Pr
   ]);
   const overall = whole?.levels ?? emptyLevels(grid);
   const series = limitSeries(splitBy ? parts : [{ name, levels: overall }], overall, isGauge);
-  // A profile carries the time at which it began, and arrives one interval later.
+  // A profile is stamped with its start time but arrives one interval later, so the data for the
+  // last `intervalMs` before now is still incomplete.
   return dropIncompleteSteps({ grid, series, overall }, Math.min(selection.toMs, nowMs - intervalMs));
 }
 
-/** Returns the largest series first, and more than the chart shows, to reveal any others. */
+/**
+ * Fetches the levels of each series, largest series first. Asks for more series than the chart
+ * shows, so that the caller can tell whether the chart needs an "Others" series.
+ */
 async function fetchLevels(
   { selection, coveredMs }: ChartRequest,
   grid: TimeGrid,
@@ -64,7 +71,8 @@ async function fetchLevels(
     aggregation: `TIME_SERIES_AGGREGATION_TYPE_${isGauge ? "AVERAGE" : "SUM"}`,
   };
   const { series = [] } = await querier("selectSeries", request, signal);
-  // A single short recording fills only a part of its step.
+  // If the profiles cover less than one step, as a single short recording does, divide by the
+  // covered time. Dividing by the whole step would make the rate too low.
   const seconds = Math.min(stepMs, coveredMs) / 1000;
   return series.map(({ labels, points = [] }) => {
     const levels = emptyLevels(grid);

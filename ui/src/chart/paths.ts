@@ -38,7 +38,10 @@ export function areaPath(values: readonly number[], top: number, base: readonly 
     .join("");
 }
 
-/** Extends the line to both edges of the run, so that even a single value is visible. */
+/**
+ * Returns a point in the middle of each step of the run, plus a point at each edge of the run. The
+ * edge points make even a run of a single value visible.
+ */
 function pointsOf(values: readonly number[], { start, end }: Run, top: number): string[] {
   const point = (x: number, index: number): string =>
     `${x},${(100 - ((values[index] || 0) / top) * 100).toFixed(1)}`;

@@ -28,8 +28,9 @@ export interface Layer extends Series {
 }
 
 /**
- * Fills the steps between profiles that are usually several steps apart. Each profile then counts
- * for the time since the previous one. Pauses of more than twice the usual distance stay empty.
+ * Fills the empty steps of a series whose profiles usually arrive several steps apart. Each profile
+ * is spread over the steps since the previous profile: a rate is divided among those steps, and a
+ * gauge is repeated. A pause of more than twice the usual distance remains a gap.
  */
 export function spreadSparse(levels: readonly number[], isGauge: boolean): number[] {
   const filled = levels.flatMap((level, step) => (Number.isNaN(level) ? [] : step));
@@ -81,8 +82,8 @@ function meanOf(levels: readonly number[]): number {
 }
 
 /**
- * Removes the steps that end after `completeMs`, because they would look like a drop. If only those
- * steps have profiles, as on a new server, they are kept.
+ * Removes the steps that end after `completeMs`. Their profiles have not all arrived, so the line
+ * would seem to drop. If no earlier step has profiles, as on a new server, nothing is removed.
  */
 export function dropIncompleteSteps(chart: ChartData, completeMs: number): ChartData {
   const { grid, series } = chart;

@@ -122,7 +122,8 @@ function Content({
 }): VNode {
   const invalid = [sides.a, sides.b].find(({ problem }) => problem);
   const areSame = !invalid && JSON.stringify(sides.a.selection) === JSON.stringify(sides.b.selection);
-  // Pick a pair only on arrival. Later, equal sides are just a step in editing them.
+  // If the view opens with identical sides, switch to the first ready-made pair. Do not switch if
+  // the sides become identical later, because the user is then in the middle of editing them.
   const [needsPair, setNeedsPair] = useState(areSame);
   useLayoutEffect(() => {
     if (!needsPair || isLoading) return;

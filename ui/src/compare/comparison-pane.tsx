@@ -23,7 +23,8 @@ const NORMALIZATIONS: Record<Normalization, string> = { work: "Same work", rate:
 
 export function ComparisonPane({ sides }: { readonly sides: Sides }): VNode {
   const query = useAnalysis(comparisonSource(sides.a.selection, sides.b.selection));
-  // The previous result stays on screen during a reload, and must keep its own sides and units.
+  // The previous result stays on screen while a new one loads. Remember the sides that it was
+  // loaded for, so that it is not shown with the filters and units of the new sides.
   const shown = useRef(sides);
   if (!query.isLoading) shown.current = sides;
   return (

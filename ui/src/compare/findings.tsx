@@ -18,7 +18,10 @@ import type { Sides } from "./use-sides.ts";
 import { NOTABLE_CHANGE, verdictOf } from "./verdict.ts";
 
 const MAX_CAUSES = 12;
-/** The load is estimated from the functions that did not change, so they must be the majority. */
+/**
+ * The load is estimated from the functions that did not change. If their share is below this value,
+ * the estimate is unreliable and the user sees a warning.
+ */
 const MIN_UNCHANGED_SHARE = 0.5;
 
 export interface FindingsProps {
@@ -104,7 +107,7 @@ function Factors({ result, type }: { readonly result: Comparison; readonly type:
 interface CauseListProps {
   readonly title: string;
   readonly causes: readonly Cause[];
-  /** The factor for the values of side B. */
+  /** The factor by which side B's values are multiplied to make them comparable with side A's. */
   readonly scale: number;
   /** The change that gets a bar of full width. */
   readonly largest: number;

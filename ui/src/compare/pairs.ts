@@ -23,7 +23,7 @@ const DAY_MS = 86_400_000;
 /** Releases that first appear this close together are ordered by name, not by time. */
 const SAME_START_MS = 5 * 60_000;
 
-/** Pairs the two newest releases, if at least two ran. */
+/** Pairs the two newest releases. Returns undefined if fewer than two releases have profiles. */
 export function releasePair(labels: readonly LabelTotals[], filters: readonly Filter[]): Pair | undefined {
   for (const name of VERSION_LABELS) {
     const [newer, older] = (labels.find((label) => label.name === name)?.values ?? [])
@@ -42,7 +42,8 @@ export function releasePair(labels: readonly LabelTotals[], filters: readonly Fi
 }
 
 /**
- * Pairs the range with earlier periods, or else its second half with its first.
+ * Pairs the range with the previous period, the day before and the week before, as far as those
+ * have profiles. If none of them does, pairs the two halves of the range.
  *
  * @param earliestMs - the oldest time that has profiles and may be queried.
  */

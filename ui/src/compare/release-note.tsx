@@ -8,8 +8,9 @@ import { useNow, useTimeRange } from "../time/use-time-range.ts";
 import type { Sides } from "./use-sides.ts";
 
 /**
- * Repeats the sentence that leads to a comparison of two releases. Its percentage differs from the
- * verdict's, so the two must be seen together.
+ * When two releases are compared, repeats the release's headline from the Services and Service
+ * views, such as "+46% CPU in total since 2.14.0 arrived". The user may have followed that headline
+ * here, so the note explains why the verdict shows a different percentage.
  */
 export function ReleaseNote({ sides: { a, b } }: { readonly sides: Sides }): VNode {
   const { data, isLoading } = useChanges(useAddress().get("service"), b.selection.typeId, useTimeRange());

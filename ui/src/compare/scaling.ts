@@ -5,9 +5,9 @@ import type { ProfileType } from "../format/profile-types.ts";
 
 /** Describes how a comparison's values are shown under one normalization. */
 export interface Scaling {
-  /** The factor for the values of side B. */
+  /** The factor by which side B's values are multiplied to make them comparable with side A's. */
   readonly scale: number;
-  /** Formats a value of A, or a scaled value of B, without its unit word. */
+  /** Formats a value of A, or a scaled value of B. Omits "cores" or "threads": see `caption`. */
   readonly format: Format;
   /** Explains the formatted values, such as "In cores. B is scaled to the same work as A." */
   readonly caption: string;
@@ -36,7 +36,7 @@ export function scalingOf(
   };
 }
 
-/** Compares a call's cost with its own earlier cost, such as "new" or "3.2× as much". */
+/** Describes a call's cost in B relative to A, such as "new in B" or "3.2× as much". */
 export function describeFactor(a: number, scaledB: number): string {
   if (a === 0) return "new in B";
   return scaledB === 0 ? "gone in B" : `${Number((scaledB / a).toPrecision(3))}× as much`;

@@ -27,7 +27,7 @@ export function useSides(): Sides {
   const { get } = useAddress();
   const page = useRangeText();
   const nowMs = useNow();
-  // The server trims ranges that start too far back.
+  // Ignore the lookback limit, because the server trims a range that starts too far back.
   const limits = { ...useConfig(), maxQueryLookbackMs: 0 };
   const sideOf = (key: Side["key"]): Side => {
     const { filters, error } = parseFilters(get(key));

@@ -10,7 +10,10 @@ export interface VerdictContext {
   readonly type: ProfileType;
   readonly normalization: Normalization;
   readonly causes: Causes;
-  /** Different filters select different machines, whose amount of work says nothing. */
+  /**
+   * Whether A and B have the same filters. If not, they select different instances, and a
+   * difference between their totals does not mean that the load has changed.
+   */
   readonly hasSameFilters: boolean;
 }
 
@@ -32,7 +35,10 @@ export function verdictOf(
   return ["A and B cost the same", "No function stands out for the same work."];
 }
 
-/** Only a comparison of two times says "in total", so that the words mean one thing everywhere. */
+/**
+ * Says what the totals cover. Throughout the UI, "in total" compares the same selection at two
+ * times, so sides with different filters get other words.
+ */
 function scopeOfTotal(hasSameFilters: boolean): string {
   return hasSameFilters
     ? "in total, including changes in load"

@@ -15,7 +15,7 @@ export function Dialog({ title, onClose, children }: DialogProps): VNode {
   useLayoutEffect(() => {
     const dialog = ref.current;
     dialog?.showModal();
-    // Closing returns the focus to the element that had it before.
+    // `close()` returns the keyboard focus to the element that had it before the dialog opened.
     return () => dialog?.close();
   }, []);
   const closeOnBackdrop = ({ target }: Event): void => {

@@ -13,7 +13,7 @@ export function FilterChips(props: FilterMenuProps): VNode {
   const ref = useRef<HTMLDivElement>(null);
   const { filters, error } = parseFilters(props.value);
   const remove = (filter: Filter): void => {
-    // The chip is about to disappear, and would take the keyboard focus with it.
+    // Move the keyboard focus to the Filter button, or it would be lost when the chip is removed.
     ref.current?.querySelector<HTMLElement>("[aria-haspopup]")?.focus();
     props.onChange(formatFilters(removeFilter(filters, filter)));
   };

@@ -131,7 +131,8 @@ function FilterField({ value, onChange }: Pick<FilterMenuProps, "value" | "onCha
   const close = useCloseMenu();
   const onSubmit = (event: Event): void => {
     event.preventDefault();
-    // Selectors that are pasted from Grafana have braces. Spaces keep the error positions right.
+    // Strip the braces from a selector that was pasted from Grafana. The opening brace becomes a
+    // space, so that the position of a syntax error still matches the text in the field.
     const text = draft.replace(/^\{(.*)\}$/u, " $1");
     const { filters, error } = parseFilters(text);
     setSubmitted(text);

@@ -53,7 +53,7 @@ export function MenuButton({ button, class: className = "button", ...menu }: Men
   );
 }
 
-/** Closes on a choice, on Escape, or when the user clicks or tabs elsewhere. */
+/** A popup menu. It closes when the user picks an item, presses Escape, or clicks or tabs away. */
 export function Menu({ anchor, label, hasFields = false, onClose, children }: MenuProps): VNode {
   const ref = useRef<HTMLDivElement>(null);
   const [opener] = useState(anchor instanceof HTMLElement ? anchor : (document.activeElement as HTMLElement));

@@ -9,7 +9,10 @@ export interface PaneProps<T> {
   readonly children: (data: T) => ComponentChildren;
 }
 
-/** Shows a query's result or error. During a reload, the old result stays under a loading line. */
+/**
+ * Shows a query's result or error. During a reload, the old result stays on screen, with a loading
+ * indicator along its top edge.
+ */
 export function Pane<T>({ query, class: className, children }: PaneProps<T>): VNode {
   const { data, error, isLoading, retry } = query;
   return (

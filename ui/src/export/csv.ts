@@ -8,7 +8,8 @@ export function toCsv(table: Table): string {
 }
 
 function textCell(text: string): string {
-  // Senders choose the names in a profile, and a spreadsheet would run these as formulas.
+  // Names in a profile are untrusted, and a spreadsheet runs a cell that starts with one of these
+  // characters as a formula. A leading apostrophe makes the cell plain text.
   const safe = /^[=+\-@\t\r]/u.test(text) ? `'${text}` : text;
   return /[",;\r\n]/u.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
 }

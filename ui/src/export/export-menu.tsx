@@ -49,7 +49,7 @@ export function ExportMenu({ name, loadTable, graphTitle, children }: ExportMenu
   );
 }
 
-/** The formats that stored profiles and local files have in common. */
+/** Menu items for the export formats that both stored profiles and local files support. */
 export function StackExports({
   name,
   write,

@@ -12,7 +12,8 @@ export type SelectionFormat = OutputFormat | "dot" | "pgo";
 const PGO_FRAMES = 5;
 
 /**
- * Fetches a selection as a file. Only DOT leaves out small functions, and says so in its legend.
+ * Fetches a selection as a file. All formats include even the smallest functions, except DOT, whose
+ * legend says what was left out.
  */
 export async function fetchProfile(selection: Selection, format: SelectionFormat): Promise<Blob> {
   if (format === "dot") {

@@ -3,7 +3,7 @@ import { showToast } from "../controls/toast.tsx";
 
 const URL_LIFETIME_MS = 60_000;
 
-/** Offers a file for download, and reports progress. A name that ends in `.gz` compresses it. */
+/** Offers a file for download, and reports progress. If `name` ends in `.gz`, gzips the content. */
 export async function saveFile(name: string, create: () => Promise<Blob>): Promise<void> {
   showToast(`Preparing ${name}…`);
   try {

@@ -73,6 +73,6 @@ export function FileButton({
 function openChosen(input: HTMLInputElement): void {
   const file = input.files?.[0];
   if (file) void openFile(file);
-  // Otherwise, choosing the same file again would not trigger a change.
+  // Reset the input, so that choosing the same file again still fires a `change` event.
   input.value = "";
 }

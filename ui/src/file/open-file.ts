@@ -22,7 +22,8 @@ export async function openFile(file: File, format?: FileFormat): Promise<void> {
   const opening = { id: (previous?.id ?? 0) + 1, file, worker: new ProfileWorker() };
   previous?.worker.stop();
   currentFile.set(opening);
-  // After a reload, keep the URL, so that choosing the same file again restores the screen.
+  // Reset the URL parameters, unless this is the first file opened in the File view. In that case
+  // the page may have been reloaded, and the parameters restore the screen for the same file.
   if (previous || currentAddress.value.view !== "file") navigate(linkTo("file"));
   const outcome = await opening.worker.run("open", file, format).then(
     (content) => ({ content }),

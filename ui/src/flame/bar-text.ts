@@ -20,7 +20,7 @@ export function fitText(forms: readonly string[], roomPx: number, measure: Measu
   return prefix.length < MIN_PREFIX_LENGTH ? "" : `${prefix}…`;
 }
 
-/** Returns the texts for a folded chain, from the longest to the shortest. */
+/** Returns the possible labels of a folded chain (see `Layout.first`), from longest to shortest. */
 export function chainForms(
   ends: { first: readonly string[]; last: readonly string[] },
   length: number,

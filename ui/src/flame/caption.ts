@@ -2,7 +2,7 @@ const LINE_HEIGHT_PX = 18;
 const MARGIN_PX = 6;
 
 export interface Caption {
-  /** Each line with the start of its baseline. */
+  /** The lines of text. `xPx` and `yPx` give the left end of a line's baseline. */
   readonly lines: readonly { readonly text: string; readonly xPx: number; readonly yPx: number }[];
   readonly heightPx: number;
 }

@@ -51,7 +51,10 @@ export const DARK: Palette = {
   diff: diffScale((size, isMore) => oklch(0.34 + 0.165 * size, 0.03 + 0.115 * size, isMore ? 42 : 245)),
 };
 
-/** Own code is warm, libraries are cool, and the rest is gray. The package picks the shade. */
+/**
+ * Returns a warm color for own code, a cool color for libraries, and gray for the rest. A hash of
+ * the package name picks the shade.
+ */
 export function ownerFill(owner: Owner, packageName: string, { isDark }: Palette): Rgb {
   const hash = hashText(packageName);
   const step = ((hash >>> 8) % 3) * 0.018;

@@ -32,7 +32,10 @@ export function FlameCanvas({ scene, scrollTopPx, heightPx }: FlameCanvasProps):
   return <canvas ref={ref} style={style} />;
 }
 
-/** Unlike other text, text on a canvas is not redrawn when its font arrives. */
+/**
+ * Returns true once the graph's font has loaded or failed to load. The caller must then repaint,
+ * because the browser does not redraw text on a canvas when a font arrives.
+ */
 function useFont(): boolean {
   const [isSettled, setSettled] = useState(() => document.fonts.check(FONT));
   useLayoutEffect(() => {

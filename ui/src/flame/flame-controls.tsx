@@ -33,7 +33,10 @@ interface BarAtPoint extends Point {
   readonly bar: number;
 }
 
-/** A layer over the canvas that handles input. Its outlines move without repainting the canvas. */
+/**
+ * A transparent layer over the canvas that handles input. The layer draws the outlines of bars as
+ * DOM elements, so that moving an outline does not repaint the canvas.
+ */
 export function FlameControls(props: FlameControlsProps): VNode {
   const { scene, format } = props;
   const ref = useRef<HTMLDivElement>(null);
@@ -56,7 +59,8 @@ export function FlameControls(props: FlameControlsProps): VNode {
     return bar === undefined ? undefined : { bar, x, y };
   };
   const openMenu = (event: MouseEvent): void => {
-    // The menu key reports no button, and a position in the middle of the element.
+    // The keyboard's context menu key sends an event with no button, positioned in the middle of
+    // the element. In that case, open the menu for the bar at the keyboard cursor.
     const isKey = event.button < 0 && (event as PointerEvent).pointerType !== "touch";
     const target = isKey ? { bar: cursor, x: event.clientX, y: event.clientY } : locate(event);
     if (!target || functionOf(scene, target.bar) === undefined) return;
@@ -142,7 +146,8 @@ function useCursor({ scene, ...actions }: FlameControlsProps): {
 
 function Cursor({ scene, bar }: { scene: Scene; bar: number }): VNode {
   const ref = useRef<HTMLElement>(null);
-  // The cursor is displayed only while the graph has the keyboard focus. Otherwise nothing scrolls.
+  // Keep the cursor in view. While the graph lacks the keyboard focus, CSS hides the cursor, and
+  // `scrollIntoView` does nothing.
   useLayoutEffect(() => {
     ref.current?.scrollIntoView({ block: "nearest" });
   }, [bar]);

@@ -14,7 +14,10 @@ const TITLES = { profile: "Flame graph", callers: "Callers", callees: "Callees" 
 
 export interface FlameGraphProps extends SceneInputs, FrameActions {
   readonly format: Format;
-  /** Called for a click on `other`, with the frame whose children were left out. */
+  /**
+   * Called when the user clicks an `other` bar, which stands for frames that the server left out.
+   * `parent` is the parent of those frames.
+   */
   readonly onLoadMore: (parent: number) => void;
 }
 

@@ -1,6 +1,7 @@
 /**
- * The URL names the focused frame as `hash~function`, where the hash covers the frame's whole path.
- * Such an ID stays short and survives new data. If the path is gone, the name still finds a frame.
+ * The URL identifies the focused (zoomed-in) frame as `hash~function`, where the hash covers the
+ * frame's whole path from the root. Such an ID is short, and stays valid when new profiles change
+ * the tree. If the path no longer exists, we fall back to another frame of the same function.
  */
 import { type FrameTree, isFunction, isOther, largestOf, pathOf, ROOT } from "./frame-tree.ts";
 import { hashText } from "./hash.ts";
@@ -22,14 +23,16 @@ export function findFocus(tree: FrameTree, id: string): number | undefined {
 }
 
 /**
- * Recovers the path behind an ID from the function's tree of callers. This finds frames that were
- * left out of a truncated graph. Without a matching hash, the result is the largest path. That
- * also happens for an inner recursive call, because the tree of callers has only outermost calls.
+ * Finds the path that an ID refers to by searching the function's tree of callers. This works even
+ * for a frame that was left out of a truncated graph.
+ *
+ * If no path has the ID's hash, returns the path with the largest value. An inner call of a
+ * recursive function never matches, because the tree of callers has only the outermost calls.
  */
 export function pathFromCallers(callers: FrameTree, id: string): string[] | undefined {
   const pathTo = (frame: number): string[] => [...pathOf(callers, frame).reverse(), focusedName(id)];
   const selfOf = (frame: number): number => callers.self[frame]! + (callers.baseline?.self[frame] ?? 0);
-  // A stack begins at each caller that has a self value.
+  // In a tree of callers, a frame with a self value is the outermost frame of some stack trace.
   const starts = [...callers.self.keys()].filter((at) => selfOf(at) > 0 && !isOther(callers, at));
   const start = starts.find((frame) => pathId(pathTo(frame)) === id) ?? largestOf(callers, starts);
   return start === undefined ? undefined : pathTo(start);

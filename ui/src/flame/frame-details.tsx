@@ -56,7 +56,8 @@ export function spokenDetails({ scene, bar, format }: FrameDetailsProps): string
 
 function Numbers(props: FrameDetailsProps): VNode {
   const { scene, bar } = props;
-  // In a tree of callers, the self value only says that a stack starts there.
+  // Hide the self value in a tree of callers, where it only means that stack traces start at the
+  // frame.
   const hasSelf = !scene.growsUp && !isOtherBar(scene, bar);
   const row = (title: string, column: "total" | "self"): VNode => (
     <tr>

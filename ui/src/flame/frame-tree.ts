@@ -44,7 +44,10 @@ export function frameTree(graph: Graph, top = ROOT): FrameTree {
   };
 }
 
-/** Returns a function's callers or callees with the function as the root, if it has samples. */
+/**
+ * Converts the graph of a function's callers or callees to a tree whose root is that function.
+ * Returns undefined if the function has no samples.
+ */
 export function functionTree(graph: Graph | undefined): FrameTree | undefined {
   return graph && graph.parent.length > 1 ? frameTree(graph, 1) : undefined;
 }
@@ -64,7 +67,10 @@ export function nameOf(tree: FrameTree, frame: number): string {
   return tree.names[tree.name[frame]!]!;
 }
 
-/** Tells whether a frame belongs to the function `name`. A function may be called "other", too. */
+/**
+ * Tells whether a frame belongs to the function `name`. The placeholder for left-out frames never
+ * matches, so it cannot be confused with a real function that is named "other".
+ */
 export function isFunction(tree: FrameTree, frame: number, name: string): boolean {
   return tree.name[frame]! > OTHER_NAME && nameOf(tree, frame) === name;
 }
@@ -93,7 +99,7 @@ export function pathOf(tree: FrameTree, frame: number): string[] {
   return path.reverse();
 }
 
-/** Returns the frames along `path`, starting with the root, as far as the tree has them. */
+/** Returns the root and the frames along `path`. Stops at the first name that the tree lacks. */
 export function framesAlong(tree: FrameTree, path: readonly string[]): number[] {
   const frames = [ROOT];
   for (const name of path) {

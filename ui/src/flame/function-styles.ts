@@ -2,12 +2,15 @@ import { type FunctionName, type Graph, parseFunctionName } from "@hearth/analys
 
 import { ownerFill, type Palette, type Rgb } from "./colors.ts";
 
-/** Parses and colors a graph's functions on first use. Many functions never get a pixel. */
+/**
+ * Caches the parsed name and the color of each function in a graph. Both are computed on first use,
+ * because many functions are too narrow to ever be drawn.
+ */
 export class FunctionStyles {
   readonly #graph: Pick<Graph, "names" | "owners">;
   readonly #palette: Palette;
   readonly #parsed = new Map<number, FunctionName>();
-  /** No fill is black, so 0 means that the fill is not known yet. */
+  /** The fill for each name index. 0 means "not computed yet"; no real fill is black. */
   readonly #fills: Int32Array;
 
   constructor(graph: Pick<Graph, "names" | "owners">, palette: Palette) {

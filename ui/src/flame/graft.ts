@@ -3,10 +3,11 @@ import { type Graph, OTHER_NAME, type Owner } from "@hearth/analysis";
 import { framesAlong, frameTree, type FrameTree, isOther, ROOT } from "./frame-tree.ts";
 
 /**
- * Replaces the subtree at `path` with the more detailed one from `detail`. If the last frame of the
- * path was left out of `tree`, its value is taken from the `other` frame that stood for it.
+ * Replaces the subtree at `path` with the more detailed subtree from `detail`. If the last frame of
+ * the path was left out of `tree`, the frame is inserted, and its value is subtracted from the
+ * `other` frame that stood for it.
  *
- * @returns `tree` itself if the path is missing in `detail`, or its parent is missing in `tree`.
+ * @returns `tree` unchanged if `detail` lacks the path, or `tree` lacks the path's parent frame.
  */
 export function graft(tree: FrameTree, path: readonly string[], detail: FrameTree): FrameTree {
   const [host, replaced] = framesAlong(tree, path).slice(path.length - 1);
@@ -53,7 +54,10 @@ class GrowingGraph implements Graph {
     if (tree.baseline) this.selfB.push(tree.self[frame]!);
   }
 
-  /** Stops at zero, because `tree` was queried later and may include more profiles. */
+  /**
+   * Subtracts the total of `frame` in `tree` from the self value of `node`. The result is clamped
+   * to zero, because `tree` was queried later than this graph and may include more profiles.
+   */
   subtract(node: number, tree: FrameTree, frame: number): void {
     this.self[node] = Math.max(0, this.self[node]! - (tree.baseline ?? tree).total[frame]!);
     if (tree.baseline) this.selfB[node] = Math.max(0, this.selfB[node]! - tree.total[frame]!);

@@ -19,9 +19,15 @@ export interface Layout {
   readonly widthPx: number;
   readonly barCount: number;
   readonly rowCount: number;
-  /** The focused bar. Earlier bars are its ancestors, so this is also the number of its row. */
+  /**
+   * The index of the focused bar. All earlier bars are its ancestors, one per row, so the index is
+   * also the bar's row.
+   */
   readonly focusBar: number;
-  /** A bar shows the frames from `first` to `last`. The two differ only in a folded chain. */
+  /**
+   * A bar shows the frames from `first` to `last`. Usually these are the same frame. They differ
+   * for a folded chain: a run of nested calls without branches that is drawn as a single bar.
+   */
   readonly first: Uint32Array;
   readonly last: Uint32Array;
   readonly row: Uint32Array;
@@ -29,15 +35,16 @@ export interface Layout {
   readonly width: Float32Array;
 }
 
-/** Places the bars. Subtrees that would get no pixel of their own are skipped unvisited. */
+/** Places the bars. A subtree that is too narrow to get its own pixel is skipped entirely. */
 export function layOut(tree: FrameTree, options: LayoutOptions): Layout {
   const { widthPx, focus } = options;
   const end = tree.end[focus]!;
   const [first, last, row] = [new Uint32Array(end), new Uint32Array(end), new Uint32Array(end)];
   const [x, width] = [new Float32Array(end), new Float32Array(end)];
   const pxPerUnit = widthPx / (weightOf(tree, focus) || 1);
-  // These have one entry per row: where the next bar starts, the first pixel that is still free,
-  // and the first frame after the subtree of the row's latest bar.
+  // Each array has one entry per row. `nextX` is where the row's next bar starts, `freeX` is the
+  // first position not yet painted, and `subtreeEnd` is the first frame after the subtree of the
+  // row's latest bar.
   const nextX = [0];
   const freeX: number[] = [];
   const subtreeEnd: number[] = [];
@@ -117,7 +124,8 @@ function chainEnd(tree: FrameTree, start: number, { focus, canFold }: LayoutOpti
   const end = tree.end[start]!;
   const minWeight = weightOf(tree, start) * MIN_CHAIN_SHARE;
   let next = start;
-  // Frames whose subtrees end at the same index have no siblings, so folding hides no branch.
+  // Extend the chain while the next frame's subtree ends where the first frame's does. Such a frame
+  // is the only child of the frame before it, so folding hides no branch.
   while (next < end && tree.end[next] === end && weightOf(tree, next) >= minWeight) {
     if (next === ROOT || next === focus || isOther(tree, next) || !canFold(next)) break;
     next++;

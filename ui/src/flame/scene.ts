@@ -9,7 +9,7 @@ const MIN_LABELED_PX = 24;
 const PADDING_PX = 5;
 const ROOM_FOR_SHARE_PX = 64;
 const MIN_LABELED_SHARE = 0.02;
-/** Changes below this share of side A stay gray. */
+/** A frame stays gray if its change is at most this fraction of side A's total. */
 const MIN_COLORED_CHANGE = 0.01;
 const FADED_OPACITY = 0.28;
 const ANCESTOR_OPACITY = 0.55;
@@ -20,14 +20,17 @@ export interface Scene {
   readonly styles: FunctionStyles;
   readonly palette: Palette;
   readonly rowHeightPx: number;
-  /** Callers grow upwards. Their root is not drawn, because the graph of callees starts with it. */
+  /**
+   * True for a graph of callers, which is drawn from the bottom up. Its root is not drawn, because
+   * the graph of callees directly below starts with the same function.
+   */
   readonly growsUp: boolean;
   readonly rootLabel: string;
   /** The value that counts as 100%. */
   readonly whole: number;
-  /** Tells by name index which functions match the search. All others fade. */
+  /** Tests whether the function with this name index matches the search. Other functions fade. */
   readonly isMatch: ((nameIndex: number) => boolean) | undefined;
-  /** Tells by name index which function is pointed at in a list. All others fade. */
+  /** Tests whether the function with this name index is hovered in a list. Other functions fade. */
   readonly isMarked: ((nameIndex: number) => boolean) | undefined;
 }
 
@@ -42,7 +45,10 @@ export function sceneHeightPx({ layout, growsUp, rowHeightPx }: Scene): number {
   return (layout.rowCount - Number(growsUp)) * rowHeightPx;
 }
 
-/** Converts a row to its line, counted from the top. The same call converts a line to its row. */
+/**
+ * Converts a row (counted from the root) to a line (counted from the top of the graph). The two
+ * differ only if the graph grows upwards. The function is its own inverse.
+ */
 export function lineOf({ layout, growsUp }: Scene, row: number): number {
   return growsUp ? layout.rowCount - 1 - row : row;
 }
@@ -86,8 +92,8 @@ export function barLabels(scene: Scene, bar: number, measure: Measure): Label[] 
 }
 
 /**
- * Rates the change of a frame from -1 to 1, relative to the frame's own size. An absolute scale
- * would color every ancestor as strongly as the cause.
+ * Rates the change of a frame from -1 to 1, relative to the frame's own size. Rating the absolute
+ * change would color all ancestors as strongly as the frame that caused the change.
  */
 export function heatOf({ total, baseline }: FrameTree, frame: number): number {
   if (!baseline) return 0;

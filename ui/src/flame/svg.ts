@@ -52,7 +52,7 @@ function barElement(scene: Scene, bar: number, topPx: number, measure: Measure):
   const rect =
     `<rect x="${layout.x[bar]!.toFixed(1)}" y="${topPx}" width="${paintedWidth(layout.width[bar]!).toFixed(1)}"` +
     ` height="${rowHeightPx - 1}" fill="${fill}" opacity="${barOpacity(scene, bar)}"/>`;
-  // The viewer may lack our font. A fixed length keeps text in any font inside its bar.
+  // The SVG viewer may lack our font. `textLength` keeps the text inside its bar in any font.
   const texts = (hasLabel(scene, bar) ? barLabels(scene, bar, measure) : []).map(
     ({ text, xPx, color, opacity }) =>
       `<text x="${xPx.toFixed(1)}" y="${topPx + rowHeightPx / 2 + BASELINE_OFFSET_PX}" fill="${hexColor(color)}"` +

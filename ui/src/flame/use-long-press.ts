@@ -11,7 +11,7 @@ export interface LongPressHandlers {
   readonly onTouchEnd: (event: TouchEvent) => void;
 }
 
-/** Detects a long press, for which iOS sends no `contextmenu` event. Scrolling cancels it. */
+/** Detects a long press, because iOS sends no `contextmenu` event. Scrolling cancels the press. */
 export function useLongPress(action: (event: PointerEvent) => void): LongPressHandlers {
   const press = useRef<{ cancel?: () => void; hasFired?: boolean }>({}).current;
   const cancel = (): void => press.cancel?.();

@@ -11,7 +11,7 @@ import { pointedInList } from "./pointed-function.ts";
 import type { Scene } from "./scene.ts";
 import { visibleScenes } from "./visible-scenes.ts";
 
-/** A hidden graph has no width, but can still be exported. */
+/** The layout width of a hidden graph, which measures 0 pixels but can still be exported. */
 const HIDDEN_WIDTH_PX = 1200;
 
 export interface SceneInputs extends Pick<Scene, "rootLabel" | "whole"> {

@@ -24,7 +24,7 @@ export interface ProfileType {
   readonly levelUnit: string;
 }
 
-/** Display names in menu order. Each pattern is matched against `name:sample type`. */
+/** Display names in menu order. Patterns match the start of a type's ID: `name:sample_type`. */
 const NAMES: readonly (readonly [RegExp, string])[] = [
   [/^process_cpu:cpu$/u, "CPU"],
   [/:cpu$/u, "CPU"],

@@ -2,7 +2,7 @@ import type { CallTree } from "@hearth/analysis";
 import { UNKNOWN, type PprofProfile } from "@hearth/pprof";
 import { PrefixTree } from "@hearth/symbols";
 
-/** The weight of the high part of a pprof value. */
+/** The pprof decoder splits a 64-bit value into two parts: `value = low + high * HIGH_WEIGHT`. */
 const HIGH_WEIGHT = 2 ** 52;
 const NO_STACK = "[no stack]";
 const decoder = new TextDecoder();
@@ -10,7 +10,10 @@ const decoder = new TextDecoder();
 /** Sums one sample type of several pprof profiles into a tree of function names. */
 export class TreeCollector {
   total = 0;
-  /** A flame graph cannot show the negative values in a difference of two profiles. */
+  /**
+   * The number of samples that were skipped because their value is negative. Such samples occur in
+   * a diff of two profiles, and a flame graph cannot show them.
+   */
   negativeCount = 0;
   readonly #nodes = new PrefixTree();
   readonly #names = new Map([["", 0]]);
@@ -52,7 +55,7 @@ export class TreeCollector {
     };
   }
 
-  /** Returns the names of a location's frames, outermost first. */
+  /** Returns the name indexes of a location's frames, outermost first. */
   #frames(pprof: PprofProfile, location: number): number[] {
     if (location === UNKNOWN) return [this.#intern("[unknown]")];
     const { locations, lines, functions } = pprof;

@@ -1,6 +1,6 @@
-/** Keeps a small compressed file from crashing the tab. */
+/** Size limit after decompression. Without it, a small gzipped file could crash the tab. */
 const MAX_BYTES = 512e6;
-/** The most that occurs in practice is a gzipped form with a gzipped profile in it. */
+/** The deepest nesting in practice is a gzipped multipart form that contains a gzipped profile. */
 const MAX_LAYERS = 3;
 const FORM_START = /^--([\w'()+,./:=?-]{1,70})\r\n/u;
 
@@ -18,7 +18,7 @@ export async function unwrap(file: Blob): Promise<Uint8Array> {
   return new Uint8Array(await content.arrayBuffer());
 }
 
-/** Stops as soon as the output exceeds the limit. */
+/** Decompresses a file. Stops early once the output exceeds `MAX_BYTES`. */
 async function gunzip(file: Blob): Promise<Blob> {
   const reader = file.stream().pipeThrough(new DecompressionStream("gzip")).getReader();
   const parts: Uint8Array<ArrayBuffer>[] = [];

@@ -15,7 +15,7 @@ export function writeProfile(profile: LocalProfile, format: OutputFormat): Blob 
 }
 
 function writeCollapsed({ tree }: LocalProfile): BlobPart[] {
-  // The format cannot escape its separators.
+  // The format has no escaping, so replace its separators (semicolons and line breaks) in names.
   const names = tree.names.map((name) => name.replaceAll(";", ":").replaceAll(/[\r\n]/gu, " "));
   return stacksOf(tree).map(({ stack, value }) => `${stack.map((name) => names[name]).join(";")} ${value}\n`);
 }

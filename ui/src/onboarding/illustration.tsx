@@ -12,7 +12,7 @@ interface Bar {
   readonly seed: number;
 }
 
-/** A made-up flame graph. It is gray until it is lit, and then catches fire from the bottom up. */
+/** A decorative flame graph. It is gray until `isLit` is set, then turns orange from the bottom. */
 export function Illustration({ isLit }: { readonly isLit: boolean }): VNode {
   const bars = useMemo(() => withDescendants({ x: 0, width: WIDTH + 1, row: 0, seed: 4.2 }), []);
   return (

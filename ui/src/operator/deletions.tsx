@@ -130,7 +130,10 @@ function Confirmation({
   );
 }
 
-/** Fixes the times, so that the deletion covers the same period as its preview. */
+/**
+ * Previews a deletion with a dry run. Relative times such as `now` are resolved here, so that the
+ * actual deletion covers the same period as the preview.
+ */
 async function previewOf(form: FormData): Promise<Preview> {
   const text = (name: string): string => (form.get(name) as string).trim();
   const start = text("from") ? parseTime(text("from"), nowMs()) : 0;

@@ -1,5 +1,6 @@
-// The script for operator pages. The server renders most of them, so that they also work in
-// processes without a query frontend. This script adds the header and the interactive parts.
+// The script for operator pages. The server renders most of their content as HTML, so that the
+// pages also work in processes without a query frontend. This script adds the header and the
+// interactive parts.
 import "../styles/tokens.css";
 import "../styles/base.css";
 import "../controls/controls.css";

@@ -115,7 +115,7 @@ function Amount({
   );
 }
 
-/** Shows all paths to a function, and reveals the graph if the list hides it. */
+/** Shows a function's callers and callees. If only the list is visible, also shows the graph. */
 function showCallers(fn: string): void {
   setParams({ fn, focus: "", ...(currentAddress.value.get("panes") === "table" && { panes: "" }) });
 }

@@ -24,16 +24,19 @@ import { loadFocus } from "./load-focus.ts";
 import type { Graphs } from "./source.ts";
 import { type Analysis, useSearchText } from "./use-analysis.ts";
 
-/** A click on `other` raises the node limit up to this value, if zooming in cannot help. */
+/**
+ * The highest node limit. A click on an `other` bar normally zooms in to load the left-out frames.
+ * Where zooming would load nothing more, the click raises the node limit instead.
+ */
 const MAX_NODES = 65_536;
-/** Starts a `focus` parameter that refers to the graph of callers. */
+/** A `focus` parameter with this prefix refers to a frame in the graph of callers. */
 const CALLERS_PREFIX = "-";
 
 export interface GraphPaneProps {
   readonly analysis: Analysis<Graphs>;
   readonly rootLabel: string;
   readonly format: Format;
-  /** The factor for side B of a comparison. */
+  /** In a comparison, the factor by which side B's values are multiplied. */
   readonly scale?: number;
 }
 
@@ -45,7 +48,8 @@ export function GraphPane(props: GraphPaneProps): VNode {
   const hadFocus = ref.current?.contains(document.activeElement);
   useShortcut("r", showWholeGraph);
   useLayoutEffect(() => {
-    // The focused element has just been replaced. From here, Tab leads into the new graph.
+    // If the element with the keyboard focus was just removed, focus the pane, so that the next Tab
+    // moves into the new graph.
     if (hadFocus && document.activeElement === document.body) ref.current?.focus({ preventScroll: true });
   }, [functionName, get("focus")]);
   return (

@@ -17,8 +17,9 @@ export interface FocusRequest {
 }
 
 /**
- * Completes a truncated tree below the focused frame, which gets the whole node limit. The focused
- * frame may itself have been left out, for example when someone opens a link to a deep zoom.
+ * Loads the frames that were left out below the focused frame, spending the whole node limit on
+ * that subtree. The focused frame may itself have been left out, for example when someone opens a
+ * link to a deep zoom.
  */
 export async function loadFocus(truncated: FrameTree, request: FocusRequest): Promise<FrameTree> {
   const path = await findPath(truncated, request);
@@ -27,7 +28,9 @@ export async function loadFocus(truncated: FrameTree, request: FocusRequest): Pr
     const frames = framesAlong(tree, path);
     const focus = frames[path.length];
     if (focus !== undefined && truncatedWeight(tree, focus) === 0) return tree;
-    // A request stops at the first missing frame, because only then is that frame's total complete.
+    // Request the path only as far as its first missing frame. The response has only the stack
+    // traces that start with the requested path. With a longer path, the missing frame would lack
+    // its other callees, and its total would be too small.
     const part = path.slice(0, frames.length);
     const { graph } = await request.load({
       focus: part,

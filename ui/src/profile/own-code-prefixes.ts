@@ -8,7 +8,10 @@ const SETTING_NAME = "hearth.own-code-prefixes";
 
 const settings = createClient<typeof SettingsService>("settings.v1.SettingsService");
 
-/** Returns the tenant's prefixes, or undefined if they are not available. Files work without. */
+/**
+ * Returns the tenant's own-code prefixes, or undefined if they are not available, for example
+ * because no tenant is chosen. Local files can be analyzed without prefixes.
+ */
 export function useOwnCodePrefixes(): readonly string[] | undefined {
   return useQuery(useConfig().tenant ? ["own-code prefixes"] : undefined, async (signal) => {
     const stored = (await settings("get", {}, signal)).settings?.find(({ name }) => name === SETTING_NAME);

@@ -25,7 +25,10 @@ const PANES = [
 export interface ProfilePanelProps {
   readonly source: Source;
   readonly format: Format;
-  /** For a gauge, the mean per instance. A sum of snapshots is scaled to this value. */
+  /**
+   * For a gauge, the mean per instance. The profile is a sum of many snapshots, so its values are
+   * scaled to make the root show this mean.
+   */
   readonly gaugeTotal?: number | undefined;
   /** Adds a "Labels" tab on phones. The view shows the labels while `panes` is `labels`. */
   readonly hasLabelsTab?: boolean;

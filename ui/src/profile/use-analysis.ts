@@ -7,10 +7,13 @@ import { frameTree, type FrameTree } from "../flame/frame-tree.ts";
 import type { Graphs, Source } from "./source.ts";
 
 const DEFAULT_MAX_NODES = 8192;
-/** A search merges all profiles again, so it waits for a pause in typing. */
+/** Each search makes the server merge all profiles again, so wait for a pause in typing. */
 const SEARCH_DELAY_MS = 150;
 
-/** A result together with its inputs. An old result stays on screen while the inputs change. */
+/**
+ * A result together with the inputs that produced it. The inputs are kept here because an old
+ * result stays on screen while the result for new inputs is loading.
+ */
 export interface Analysis<Result extends Graphs> {
   /** Distinguishes this result from all others in the keys of follow-up queries. */
   readonly serial: number;
@@ -36,7 +39,10 @@ export function useSearchText(): string {
   return useAddress().get("find").trim();
 }
 
-/** Searches the whole profile, including frames beyond the node limit. No search has no data. */
+/**
+ * Searches the whole profile, including frames beyond the node limit. The query's `data` is
+ * undefined while the search text is empty.
+ */
 export function useSearch<Result extends Graphs>({ serial, source }: Analysis<Result>): Query<Result> {
   const typed = useSearchText();
   const [search, setSearch] = useState(typed);

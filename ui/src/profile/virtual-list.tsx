@@ -18,7 +18,7 @@ export interface VirtualListProps<Row> {
   /** The number of rows beyond the server's row limit. */
   readonly omittedCount: number;
   readonly rowHeightPx: number;
-  /** Returns the function that a row marks in the flame graph. */
+  /** Returns the function to highlight in the flame graph while the pointer is over the row. */
   readonly functionOf: (row: Row) => string;
   readonly onSelect: (row: Row) => void;
   readonly children: (row: Row) => VNode;
@@ -70,7 +70,10 @@ export function VirtualList<Row>(props: VirtualListProps<Row>): VNode {
   );
 }
 
-/** Marks a function in the graph while the mouse is over a row, until the row is clicked. */
+/**
+ * Returns a row's event handlers. Hovering over the row highlights the function `name` in the flame
+ * graph. Clicking the row ends the highlight and calls `select`.
+ */
 export function rowHandlers(
   name: string,
   select: () => void,

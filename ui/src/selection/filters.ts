@@ -62,7 +62,10 @@ export function hasFilter(filters: readonly Filter[], filter: Filter): boolean {
   return filters.some((other) => isSame(other, filter));
 }
 
-/** Adds a filter, and drops the filters that it would contradict or make redundant. */
+/**
+ * Adds a filter. An `=` filter replaces all filters on the same label. Any other filter replaces
+ * only the `=` filters on that label, so exclusions accumulate.
+ */
 export function addFilter(filters: readonly Filter[], filter: Filter): Filter[] {
   const isReplaced = (other: Filter): boolean =>
     other.name === filter.name && (filter.operator === "=" || other.operator === "=");

@@ -26,7 +26,7 @@ export function selectionFields({ typeId, selector, fromMs, toMs }: Selection): 
   return { profileTypeID: typeId, labelSelector: selector, start: fromMs, end: toMs - 1 };
 }
 
-/** Describes a selection for readers who see neither the page nor the user's time zone. */
+/** Describes a selection in full, with times in UTC, for the caption of an exported image. */
 export function describeSelection({ typeId, selector, fromMs, toMs }: Selection): string {
   const [from, to] = [fromMs, toMs].map((timeMs) =>
     new Date(timeMs).toISOString().slice(0, 16).replace("T", " "),

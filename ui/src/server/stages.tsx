@@ -12,7 +12,7 @@ interface Stage {
   /** Returns NaN if there is nothing to measure. */
   readonly measure: (point: Point) => number | undefined;
   readonly facts: (point: Point) => Record<string, string>;
-  /** The parts whose readiness is shown, keyed by their labels. */
+  /** The parts of Hearth whose readiness is shown, keyed by the text to display. */
   readonly parts: Record<string, string>;
 }
 

@@ -14,7 +14,10 @@ import { formatAgo } from "../format/times.ts";
 import { Row, Section } from "./section.tsx";
 
 const INITIAL_ROWS = 15;
-/** Some errors quote all labels, which would bury the problem. The details list them instead. */
+/**
+ * Matches the label set that some error messages quote. It is cut from the message, where it would
+ * bury the actual problem. The labels are listed under "Sender and labels" instead.
+ */
 const LABEL_SET = /(?: with labels)? '\{.*\}'/su;
 
 const limitsClient = createClient<typeof LimitsService>("hearth.v1.LimitsService");

@@ -14,7 +14,10 @@ import { useNow, useTimeRange } from "../time/use-time-range.ts";
 import { splitLabel } from "./labels.ts";
 import { parseWindow } from "./window.ts";
 
-/** Results carry their profile type, because they stay on screen while another type is loading. */
+/**
+ * Label totals together with their selection and profile type. Old totals stay on screen while
+ * another type is loading, and must still be formatted with their own type.
+ */
 export interface Totals extends LabelTotalsReport {
   readonly selection: Selection;
   readonly type: ProfileType;

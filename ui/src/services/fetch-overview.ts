@@ -21,7 +21,10 @@ export interface LoadedOverview extends Overview {
   readonly range: TimeRange;
 }
 
-/** @param chosenId - a profile type, or "" for CPU or else the first type that has profiles. */
+/**
+ * @param chosenId - the profile type to show. If it is empty, CPU is shown, or the first type that
+ *   has profiles if there are no CPU profiles.
+ */
 export async function fetchOverview(
   chosenId: string,
   range: TimeRange,
@@ -51,8 +54,10 @@ export async function fetchOverview(
 }
 
 /**
- * ListChanges averages a gauge over time, but the other views average it over profiles. Using their
- * figure here too gives a service the same live heap on every screen.
+ * Fetches the change report for one profile type. For a gauge, each service's level is replaced
+ * with the level from GetLabelTotals. ListChanges averages a gauge over time, while GetLabelTotals,
+ * which the Service view uses, averages over profiles. Without the replacement, the two views would
+ * show different numbers for the same service.
  */
 async function fetchReport(
   profileTypeId: string,

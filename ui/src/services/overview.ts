@@ -49,7 +49,8 @@ export function isEquivalentType(a: string, b: string): boolean {
 /**
  * Combines the reports of equivalent profile types into one row per service.
  *
- * @param reports - keyed by profile type. If a service is active in several, the first one wins.
+ * @param reports - keyed by profile type. If a service appears in several reports, its row comes
+ *   from the first report in which its level is above zero.
  */
 export function buildOverview(
   services: readonly ServiceInfo[],
@@ -77,7 +78,7 @@ export function canCompare(rows: readonly ServiceChanges[]): boolean {
   return rows.some(({ previousLevel }) => previousLevel !== undefined);
 }
 
-/** Returns how strongly a service moved against the others, from −1 (less) to 1 (more). */
+/** Rates a service's change relative to the fleet trend, from −1 (fell) to 1 (rose). */
 export function heatOf({ changeAgainstFleet = 0 }: ServiceChanges): number {
   if (Math.abs(changeAgainstFleet) < MIN_CHANGE) return 0;
   return Math.max(-1, Math.min(1, changeAgainstFleet / FULL_COLOR_CHANGE));

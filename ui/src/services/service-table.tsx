@@ -116,7 +116,8 @@ function PeriodChange({ overview, row }: RowProps): VNode {
   if (level === 0 && !row.typeIds.includes(row.typeId)) return <span class="quiet">stopped</span>;
   if (periodChange === undefined) return <span class="quiet hide-phone">no earlier data</span>;
   if (heat === 0 && Math.abs(periodChange) < MIN_CHANGE) return <span class="quiet">same</span>;
-  // A service that fell less than the others did not grow, so its number stays gray.
+  // Color the number only if the service's own change and its change relative to the fleet trend
+  // have the same sign. For example, a service that fell less than the fleet did stays gray.
   const color = heat * periodChange > 0 ? (heat > 0 ? "more" : "less") : "quiet";
   return (
     <span class={color}>

@@ -25,7 +25,10 @@ import { ShareBar } from "./share-bar.tsx";
 import { summarizeChange, summarizeLevel } from "./summary.ts";
 import "./services.css";
 
-/** A range that ends now is refreshed this often per range length, which is about once per step. */
+/**
+ * A range that ends at `now` is refreshed each time 1/90 of its length has passed, which is about
+ * one step of a chart.
+ */
 const REFRESHES_PER_RANGE = 90;
 const MIN_REFRESH_MS = 10_000;
 

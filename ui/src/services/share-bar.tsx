@@ -14,8 +14,8 @@ const MIN_SHARE = 0.004;
 export const pointedService = new Store("");
 
 /**
- * Draws all services like one row of a flame graph. The table has the same numbers and links, so
- * keyboards and screen readers skip the bar.
+ * Draws one bar in which each service's width is its share of the total. The bar is hidden from
+ * keyboards and screen readers, because the table has the same numbers and links.
  */
 export function ShareBar({
   overview: { rows, type },

@@ -21,7 +21,12 @@ export function summarizeLevel({ rows }: Overview, type: ProfileType): string {
   return `${type.name}: ${total} in ${services}`;
 }
 
-/** Compares the services that have earlier data with the previous period, such as "3 h". */
+/**
+ * Returns a sentence that compares the services' level with the previous period. Services without
+ * earlier data are left out.
+ *
+ * @param period - the length of the period as text, such as "3 h".
+ */
 export function summarizeChange({ rows, fleetChange }: Overview, type: ProfileType, period: string): string {
   const comparable = rows.filter(({ previousLevel }) => previousLevel !== undefined);
   if (comparable.length === 0) return "No earlier data to compare with";

@@ -35,7 +35,10 @@ const RELATIVE = /^now-(\d+)([smhdw])$/u;
 const TIME_OF_DAY = /^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?$/u;
 const ISO_DATE = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d\S*))?$/u;
 
-/** Parses `now`, `now-3h`, `14:30`, ISO 8601, or Unix seconds or milliseconds. NaN if invalid. */
+/**
+ * Parses `now`, `now-3h`, `14:30`, ISO 8601, or Unix seconds or milliseconds. Returns Unix
+ * milliseconds, or NaN if the text is invalid.
+ */
 export function parseTime(text: string, nowMs: number): number {
   if (text === "now") return nowMs;
   if (/^\d{9,13}$/u.test(text)) return Number(text) * (text.length < 12 ? 1000 : 1);
@@ -83,7 +86,10 @@ export function presetRanges(nowMs: number, limits: RangeLimits): RangeText[] {
   );
 }
 
-/** Picks the default start. The few profiles of a new server would be lost in three hours. */
+/**
+ * Picks the default start of the time range, normally three hours ago. A new server gets a shorter
+ * range, because its few profiles would be hard to see on a three-hour chart.
+ */
 export function defaultFrom(oldestProfileMs: number, nowMs: number, limits: RangeLimits): string {
   const ageMs = nowMs - oldestProfileMs;
   const minutes = ageMs < 14 * 60_000 ? 15 : ageMs < 59 * 60_000 ? 60 : 180;
@@ -92,7 +98,10 @@ export function defaultFrom(oldestProfileMs: number, nowMs: number, limits: Rang
   return allowed % 60 === 0 ? `now-${allowed / 60}h` : `now-${allowed}m`;
 }
 
-/** Moves a range by half its length. A range that reaches the present follows it again. */
+/**
+ * Moves a range by half its length. If the range would reach the present, returns a relative range
+ * that ends at `now`.
+ */
 export function shiftRange({ fromMs, toMs }: TimeRange, direction: -1 | 1, nowMs: number): RangeText {
   const shiftMs = direction * Math.round((toMs - fromMs) / 2);
   if (direction < 0 || toMs + shiftMs < nowMs)

@@ -5,12 +5,12 @@ import { nowMs } from "../browser/clock.ts";
 import { Store, useStore } from "../browser/store.ts";
 import { defaultFrom, resolveRange, type RangeText, type TimeRange } from "./time-range.ts";
 
-/** When the user opens another view, `now` moves to the present if it is older than this. */
+/** When the user switches views, `pinnedNowMs` is reset to the present if it is older than this. */
 const MAX_NOW_AGE_MS = 60_000;
 
 /**
- * The meaning of `now` in time ranges. It stands still while the user explores, so that all panes
- * show the same profiles and numbers do not change with every click.
+ * The time that `now` stands for in time ranges. It does not advance while the user explores a
+ * view, so that all panes show the same profiles and numbers do not change with every click.
  */
 const pinnedNowMs = new Store(nowMs());
 

@@ -5,7 +5,10 @@
 export interface CallNodes {
   /** The distinct function names. */
   readonly names: readonly string[];
-  /** The source file of each name, if known. Files tell whose code a script's function is. */
+  /**
+   * The source file of each name, if known. In scripting languages, the file's path determines the
+   * function's owner: own code, a library, the standard library or the runtime.
+   */
   readonly files?: readonly string[];
   readonly parent: ArrayLike<number>;
   /** The name of each node, as an index into `names`. */
@@ -17,7 +20,7 @@ export interface CallTree extends CallNodes {
   readonly self: ArrayLike<number>;
 }
 
-/** Builds a call tree from strings, for callers that have no columns yet. */
+/** Builds a call tree from function names, for callers whose data is not already in columns. */
 export class CallTreeBuilder {
   readonly #tree = { names: [""], files: [""], parent: [0], name: [0], self: [0] };
   readonly #names = new Map([["", 0]]);
@@ -84,7 +87,10 @@ export function childLinks(parent: ArrayLike<number>): ChildLinks {
   return { firstChild, nextSibling };
 }
 
-/** Flags the nodes that have no ancestor with the same name. Recursion counts only at these. */
+/**
+ * Flags the nodes that have no ancestor with the same name. A function's total is summed over these
+ * nodes only, so that recursive calls are not counted twice.
+ */
 export function outermostCalls({ names, parent, name }: CallNodes, links: ChildLinks): Uint8Array {
   const isOutermost = new Uint8Array(parent.length);
   const openCalls = new Uint32Array(names.length);

@@ -23,8 +23,9 @@ export function median(values: readonly number[]): number {
 }
 
 /**
- * Reorders the values so that none before `rank` is larger than the one at `rank`, and none after
- * it is smaller (Hoare's quickselect). Sorting would dominate the cost of change detection.
+ * Moves the value that belongs at index `rank` in sorted order to that index, with no larger value
+ * before it and no smaller value after it (Hoare's quickselect). We avoid a full sort because it
+ * would dominate the cost of change detection.
  */
 function partitionAt(values: number[], rank: number): void {
   for (let low = 0, high = values.length - 1; low < high;) {

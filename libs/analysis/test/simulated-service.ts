@@ -12,7 +12,10 @@ export interface ServiceSketch {
   readonly name?: string;
   readonly podCount?: number;
   readonly intervalMs?: number;
-  /** The relative deviation of a single profile. The load wanders by a third of this. */
+  /**
+   * The relative standard deviation of a single profile's total. The load also drifts randomly,
+   * with about a third of this deviation.
+   */
   readonly noise?: number;
   /** Returns a pod's value per second, or 0 while the pod is down. */
   readonly level?: (minute: number, pod: number) => number;

@@ -48,13 +48,16 @@ export function detectFormat(bytes: Uint8Array): DetectedFormat | undefined {
   if (decodeText(bytes, 0, 4) === "FLR\0") return "jfr";
   if (isPprof(bytes)) return "pprof";
   if (openWords(bytes) !== undefined) return "gperftools";
-  // The parser explains how to convert this file.
+  // We cannot read a binary perf.data file, but the perf parser's error says how to convert it.
   if (isPerfData(bytes)) return "perf";
   const text = toUtf8(bytes);
   return detectJson(text) ?? detectText(text);
 }
 
-/** Skips to the first string. In pprof it is empty, and text has no zero byte to encode that. */
+/**
+ * Skips to the first entry of pprof's string table, which is always empty. Its length is encoded as
+ * a zero byte, which does not occur in text, so a text file is never mistaken for pprof.
+ */
 function isPprof(bytes: Uint8Array): boolean {
   const reader = new WireReader(bytes);
   try {
@@ -89,7 +92,8 @@ function detectText(text: Uint8Array): DetectedFormat | undefined {
     if (lines.start === lines.end || isComment(lines)) continue;
     const { hasTime, event, command, frame } = parseSampleHeader(lines.text());
     const hasCount = readValue(lines, findSeparator(lines)) !== undefined;
-    // The details of a tracepoint may end with a number, just like a folded stack.
+    // Check for a perf header even if the line has a count. The details of a tracepoint may end
+    // with a number, which makes the line look like a folded stack.
     if (hasTime && event !== "" && !command.includes(";")) return "perf";
     const isFrame = (followsEvent || text[lines.start] === TAB) && findSymbol(lines) !== undefined;
     if (!hasCount && (isFrame || frame !== undefined)) return "perf";

@@ -1,12 +1,15 @@
 /*
- * Folded stacks, trees and tries are bare numbers. The sender says what they measure with a
- * suffix on the application name (`shop.alloc_space`).
+ * The folded, tree and trie formats do not say what their values measure. The sender states that
+ * with a suffix on the application name, as in `shop.alloc_space`.
  */
 import type { ProfileKind } from "./parsed-profile.ts";
 
 const DEFAULT_SAMPLE_RATE_HZ = 100;
 
-/** Each entry is `name:type:unit` and its suffixes. A type of `*` stands for the suffix itself. */
+/**
+ * Maps each `name:type:unit` to the space-separated suffixes that select it. A type of `*` stands
+ * for the suffix itself.
+ */
 const SUFFIXES = Object.entries({
   "process_cpu:samples:count": "cpu itimer",
   "wall:samples:count": "wall seconds milliseconds microseconds nanoseconds",

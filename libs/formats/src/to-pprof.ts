@@ -39,7 +39,10 @@ class PprofWriter {
   readonly out = new WireWriter(1 << 14);
   readonly #profile: ParsedProfile;
   readonly #names: StringColumn;
-  /** Maps texts, and IDs of the call tree's strings, to indexes in the output's string table. */
+  /**
+   * The index of each string in the output's string table. A key is either the string itself or its
+   * ID in the call tree.
+   */
   readonly #strings = new Map<number | string, number>();
   readonly #functions = new Map<number, number>();
   readonly #mappings = new Map<Mapping | undefined, number>();

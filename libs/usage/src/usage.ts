@@ -1,4 +1,4 @@
-/** Equal steps of time. Step `i` starts at `startMs + i * stepMs`. */
+/** A time range divided into equal steps. Step `i` starts at `startMs + i * stepMs`. */
 export interface TimeGrid {
   readonly startMs: number;
   readonly stepMs: number;
@@ -40,11 +40,14 @@ export interface SeriesProfiles {
 
 export interface Coverage {
   readonly profileCount: number;
-  /** The time in which profiles were recorded. */
+  /** How long profiles were being recorded, excluding gaps. */
   readonly coveredMs: number;
 }
 
-/** Most SDKs upload at this interval. We assume it if the profiles reveal nothing better. */
+/**
+ * Most SDKs upload at this interval. We assume it if the interval cannot be determined from the
+ * profiles.
+ */
 const DEFAULT_INTERVAL_MS = 15_000;
 
 export function emptyTally(): Tally {
@@ -95,7 +98,10 @@ export function measureUsage(series: readonly SeriesProfiles[], grid: TimeGrid, 
   return { ...series.map(tallyOf).reduce(addTally, emptyTally()), intervalMs, sums, counts };
 }
 
-/** Adds up usages on the same grid. The part with the most profiles provides the interval. */
+/**
+ * Adds up usages that share the same grid. The result has the `intervalMs` of the part with the
+ * most profiles.
+ */
 export function mergeUsage(parts: readonly Usage[], grid: TimeGrid): Usage {
   const [sums, counts] = [zeros(grid), zeros(grid)];
   for (const part of parts) {
@@ -115,7 +121,10 @@ export function levelOf(total: number, { profileCount, coveredMs }: Coverage, is
   return divisor > 0 ? total / divisor : 0;
 }
 
-/** A series contributes at most this many intervals to the median, which bounds the sorting. */
+/**
+ * Only this many of a series' latest intervals are used to find the median interval. The limit
+ * bounds the cost of sorting the intervals of all series.
+ */
 const MAX_SAMPLED_INTERVALS = 64;
 
 function intervalsOf({ timesMs }: SeriesProfiles): number[] {

@@ -10,14 +10,17 @@ export interface ChangeReport {
 export interface ServiceChanges {
   readonly serviceName: string;
   readonly level: number;
-  /** These three fields are absent if there is too little earlier data to compare with. */
+  /**
+   * `previousLevel`, `periodChange` and `changeAgainstFleet` are absent if the previous period has
+   * too little data to compare with.
+   */
   readonly previousLevel?: number;
   readonly periodChange?: number;
   readonly changeAgainstFleet?: number;
   /** The most important event comes first. */
   readonly events: readonly ChangeEvent[];
   readonly releases: readonly Release[];
-  /** The level over time, or {@link NO_PROFILES}. */
+  /** The level over time. A point without profiles has the value {@link NO_PROFILES}. */
   readonly points: readonly number[];
   readonly previousPoints: readonly number[];
   readonly intervalMs: number;
@@ -27,7 +30,7 @@ export interface ServiceChanges {
 export interface ChangeEvent {
   readonly type: "step" | "spike";
   readonly timeMs: number;
-  /** `after.level / before.level - 1`. Every screen shows this number, as "in total". */
+  /** `after.level / before.level - 1`. The UI shows this number as the change "in total". */
   readonly totalChange: number;
   readonly before: MeasuredPeriod;
   /** For a spike, this period is the spike itself. */

@@ -5,7 +5,11 @@
 import { median } from "../statistics.ts";
 import { pointsIn, type Span, type Timeline } from "./timeline.ts";
 
-/** Each scale compares two windows that are `ramp` minutes apart, from sudden to gradual. */
+/**
+ * The time scales at which we look for jumps, from sudden to gradual. Each scale compares the means
+ * of two windows that are `window` minutes long and `ramp` minutes apart. A window is extended if
+ * necessary to cover `minProfiles` profile intervals.
+ */
 const SCALES = [
   { window: 5, ramp: 2, minProfiles: 2 },
   { window: 15, ramp: 4, minProfiles: 4 },
@@ -15,7 +19,10 @@ const SCALES = [
 
 const MIN_JUMP = Math.log(1.08);
 
-/** For normally distributed movements, this multiple of their median is four deviations. */
+/**
+ * A jump must be at least this many times the median movement. If movements are normally
+ * distributed, that is about four standard deviations.
+ */
 const MIN_RELATIVE_JUMP = 6;
 const MAX_JUMPS_PER_SCALE = 12;
 
@@ -49,7 +56,11 @@ export function findJumps(line: Timeline): Span[] {
   return jumps;
 }
 
-/** Uses running sums to measure how far the mean moves across a ramp that starts at each point. */
+/**
+ * For each point, returns the absolute difference between two means: that of the window before the
+ * point, and that of the window that starts `ramp` points later. The result is NaN where a window
+ * does not fit. `sums` holds the running sums of the timeline's values.
+ */
 function movements(sums: readonly number[], window: number, ramp: number): number[] {
   return sums.map((_, start) => {
     const end = start + ramp;
@@ -65,7 +76,8 @@ function usualMovement(
   ramp: number,
 ): number {
   const hasHistory = sizes.filter((size) => size >= 0).length >= 2 * (window + ramp);
-  // Without enough history, we assume that half of the noise adds up like a random walk.
+  // With too little history to measure the usual movement, we estimate it: we assume that the level
+  // is a random walk, which moves by half of `noise` in each profile interval.
   if (!hasHistory) return (noise / 2) * Math.sqrt((ramp + window / 2) / pointsPerProfile);
   return Math.max(median(sizes), noise * Math.sqrt(pointsPerProfile / window));
 }

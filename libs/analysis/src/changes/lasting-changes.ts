@@ -1,6 +1,7 @@
 /*
- * A lasting change is a transition between two steady levels. Jumps and rollouts are the
- * candidates. Each candidate is judged by the hour before it and the hour after it.
+ * A lasting change is a transition between two steady levels. Every jump (see `jumps.ts`) and every
+ * rollout of a release is a candidate. We judge a candidate by comparing the hour before it with
+ * the hour after it.
  */
 import { between, deviation, mean, median } from "../statistics.ts";
 import type { ChangeEvent } from "./change-report.ts";
@@ -9,7 +10,10 @@ import { MAX_ROLLOUT_MS, type Rollout } from "./releases.ts";
 import { measure, pointAt, pointsIn, type Span, type Timeline, timeOf } from "./timeline.ts";
 
 interface Transition extends Span {
-  /** False if only a rollout suggests that the level changed. */
+  /**
+   * Whether a jump was found here. If false, the transition is a candidate only because a release
+   * was rolled out.
+   */
   readonly hasJump: boolean;
 }
 
@@ -23,12 +27,16 @@ const MIN_CHANGE_WITH_RELEASE = 0.1;
 const MIN_LASTING_MINUTES = 15;
 const MEASURED_MINUTES = 60;
 
-/** This share of the points on each side must be closer to their own level than to the other. */
+/**
+ * The minimum share of points that must agree with a change. A point before the transition agrees
+ * if it is closer to the old level, and a point after it agrees if it is closer to the new level.
+ */
 const MIN_AGREEMENT = 0.85;
 
-/** Returns the lasting changes of a timeline without spikes, oldest first. */
+/** Returns the lasting changes, oldest first. The caller must remove the spikes from `line`. */
 export function findLastingChanges(line: Timeline, rollouts: readonly Rollout[]): ChangeEvent[] {
-  // A service with a short history gets an early verdict.
+  // A service with a short history needs fewer points on each side of a change, so that its changes
+  // can be reported early.
   const minLength = Math.min(
     pointsIn(line, MIN_LASTING_MINUTES, 3),
     Math.max(3 * line.pointsPerProfile, Math.floor(line.values.length / 4)),
@@ -49,7 +57,8 @@ export function findLastingChanges(line: Timeline, rollouts: readonly Rollout[])
 function markOver(events: readonly ChangeEvent[]): ChangeEvent[] {
   let hasReturned = false;
   return events.map((event, i) => {
-    // After a rollback, shipping the slow release again is a new change rather than a return.
+    // The event after a return never counts as a return itself. For example, shipping a slow
+    // release again after a rollback is a new change.
     hasReturned = !hasReturned && isReturn(event, events[i - 1]);
     return { ...event, isOver: hasReturned || isUndone(event, events.slice(i + 1)) };
   });
@@ -63,7 +72,8 @@ function transitionsOf(line: Timeline, rollouts: readonly Rollout[], minLength: 
       end: pointAt(line, settledMs),
       hasJump: false,
     }))
-    // Releases in quick succession would join into one endless transition and hide the jumps.
+    // Ignore releases that follow each other closely. `joinNearby` would merge them into one long
+    // transition, which would hide the jumps inside it.
     .filter(
       ({ start, end }, i, all) =>
         start - (all[i - 1]?.end ?? -Infinity) >= minLength &&
@@ -109,7 +119,8 @@ function isLasting(line: Timeline, around: Surroundings, minLength: number): boo
   const middle = median(before) + change / 2;
   const shareMoved = (values: number[]): number =>
     mean(values.map((value) => Number((value - middle) * change > 0)));
-  // The actual level must move too. A steady service is no news when the whole fleet moves.
+  // `line.values` is relative to the fleet trend, so a steady service appears to change when the
+  // rest of the fleet moves. We therefore require the measured level to move in the same direction.
   const actualChange = measure(line, around.after).level - measure(line, around.before).level;
   return (
     Math.abs(change) >= Math.log(1 + MIN_CHANGE_WITH_RELEASE) &&
@@ -118,10 +129,13 @@ function isLasting(line: Timeline, around: Surroundings, minLength: number): boo
   );
 }
 
-/** Keeps a harmless release or a blip from being blamed for the slope that it happened on. */
+/**
+ * Tells whether the change is clearly larger than what the slope before and after it would explain.
+ * Otherwise, a harmless release during a gradual rise would be blamed for that rise.
+ */
 function exceedsDrift(line: Timeline, around: Surroundings, hasJump: boolean): boolean {
   const [before, after] = [valuesIn(line, around.before), valuesIn(line, around.after)];
-  // The precision of a slope grows with the cube of its length.
+  // Weight each side's slope by its precision, which grows with the cube of the number of points.
   const weight = before.length ** 3 / (before.length ** 3 + after.length ** 3);
   const slope = weight * slopeOf(before) + (1 - weight) * slopeOf(after);
   const distance = around.after.start - around.before.end + (before.length + after.length) / 2;
@@ -163,7 +177,10 @@ function isUndone(event: ChangeEvent, later: readonly ChangeEvent[]): boolean {
   );
 }
 
-/** A return to the earlier level, such as the recovery from an outage, is not a regression. */
+/**
+ * Tells whether `event` restores the level from before `previous`, as the recovery from an outage
+ * does. Such an event is not a regression.
+ */
 function isReturn(event: ChangeEvent, previous: ChangeEvent | undefined): boolean {
   return previous !== undefined && isUndone(previous, [event]) && isUndone(event, [previous]);
 }

@@ -5,18 +5,30 @@ import type { Release } from "./change-report.ts";
 
 export interface Rollout {
   readonly release: Release;
-  /** The time by which the release had reached nearly all the instances that it got to. */
+  /**
+   * The time at which the rollout was nearly complete: the version's share of the service's
+   * profiles had reached 90% of its peak.
+   */
   readonly settledMs: number;
 }
 
-/** A release can explain a change for this long, because rollouts take time. */
+/**
+ * The longest that a rollout is assumed to take. A change that starts within this time after a
+ * release is attributed to that release.
+ */
 export const MAX_ROLLOUT_MS = 60 * 60_000;
 
-/** A version that returns after this long, while another one ran, was rolled back to. */
+/**
+ * If a version reappears after other versions have run without it for this long, we treat its
+ * return as a new release (a rollback).
+ */
 const MIN_ABSENCE_MS = 15 * 60_000;
 const MAX_RELEASES = 50;
 
-/** Finds the versions that appeared while, or after, another version of the service ran. */
+/**
+ * Finds a service's releases, oldest first. A release is a version that appears after the service
+ * was already running, or that returns after an absence.
+ */
 export function findRollouts(parts: readonly LabeledUsage[], service: Usage, grid: TimeGrid): Rollout[] {
   const label = VERSION_LABELS.find(
     (name) => new Set(parts.flatMap(({ labels }) => labels[name] ?? [])).size > 1,
@@ -65,7 +77,8 @@ function arrivalsOf(version: Usage, service: Usage, grid: TimeGrid): { step: num
 function rolloutSteps(version: Usage, service: Usage, first: number, { stepMs }: TimeGrid): number {
   const counts = version.counts.slice(first, first + 1 + Math.ceil(MAX_ROLLOUT_MS / stepMs));
   const shares = counts.map((count, i) => count / service.counts[first + i]!);
-  // The peak is smoothed, because the share also jumps while an old instance restarts.
+  // Average the share over ten steps before taking its peak, because the new version's share also
+  // rises briefly while an old instance restarts.
   const peak = Math.max(...shares.map((_, i) => mean(between(shares, i - 9, i + 1)) || 0));
   return shares.findIndex((share) => share >= 0.9 * peak) + 1;
 }

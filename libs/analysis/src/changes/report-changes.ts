@@ -11,13 +11,16 @@ import { classifySpikes, findSpikes, spikeEvents } from "./spikes.ts";
 import { timelineOf, without } from "./timeline.ts";
 
 export interface ChangeOptions {
-  /** Ends with the previous and the current period. Earlier steps only help to judge changes. */
+  /**
+   * The grid's last `periodSteps` steps are the current period, and the `periodSteps` steps before
+   * them are the previous period. Any earlier steps serve only as history for judging changes.
+   */
   readonly grid: TimeGrid;
   readonly periodSteps: number;
   readonly isGauge: boolean;
-  /** Reports only this service, unless the name is empty. */
+  /** The only service to report, or an empty string for all services. */
   readonly serviceName: string;
-  /** Reports only this many services, unless the number is 0. */
+  /** The maximum number of services to report, or 0 for no limit. */
   readonly maxServices: number;
   readonly includePoints: boolean;
 }
@@ -97,7 +100,8 @@ function serviceOf(name: string, parts: readonly LabeledUsage[], options: Change
   const { grid, isGauge, periodSteps } = options;
   const usage = mergeUsage(parts, grid);
   const levels = levelsOf(usage, grid, isGauge);
-  // A service that has just started has no complete step yet.
+  // A service that has just started has no complete step yet, so its level is computed from the
+  // total of its profiles instead.
   const isActive = usage.lastMs + usage.intervalMs > periodStartMs(options, 1);
   const level =
     mean(during(levels, 1, options)) ||
@@ -125,7 +129,8 @@ function historyOf(
   const rollouts = findRollouts(service.parts, service, options.grid);
   const spikes = findSpikes(line);
   const { recurring, single } = classifySpikes(line, spikes);
-  // A lasting change in the previous period still explains why the two periods differ.
+  // Lasting changes from the previous period are included, because they explain why the two periods
+  // differ. Spikes are included only from the current period.
   const events = [
     ...findLastingChanges(without(line, spikes), rollouts).filter(
       ({ after }) => after.startMs > periodStartMs(options, 2),
@@ -140,7 +145,10 @@ function historyOf(
   return { events: events.sort(byImportance), releases, hasRecurringSpikes };
 }
 
-/** Ranks ongoing rises first, then ongoing falls, then past events. Size decides within a rank. */
+/**
+ * Orders ongoing rises first, then ongoing falls, then rises and falls that are over. Within each
+ * group, the largest absolute change in level comes first.
+ */
 function byImportance(a: ChangeEvent | undefined, b: ChangeEvent | undefined): number {
   if (!a || !b) return Number(!a) - Number(!b);
   const size = ({ before, after }: ChangeEvent): number => Math.abs(after.level - before.level);

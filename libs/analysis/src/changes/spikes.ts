@@ -11,7 +11,10 @@ const MIN_FACTOR = 1.5;
 const MAX_MINUTES = 30;
 const MIN_DEVIATIONS = 5;
 
-/** This many spikes of similar height count as recurring, like a scheduled job. */
+/**
+ * A spike counts as recurring, like a scheduled job, if the timeline has at least this many rises
+ * of a comparable or greater height. The spike itself is included in the count.
+ */
 const RECURRING_COUNT = 3;
 
 /** Finds the short periods in which the level was far above the level both before and after. */
@@ -21,7 +24,7 @@ export function findSpikes(line: Timeline): Spike[] {
   const spikes: Spike[] = [];
   let baseline = NaN;
   for (let start = 3; start < values.length; start++) {
-    // The baseline moves slowly, so it is not worth sorting for every point.
+    // The baseline moves slowly, so we save time by computing its median only at every third point.
     if (start % 3 === 0) baseline = median(between(values, start - reach, start));
     if (values[start]! - baseline < Math.log(MIN_FACTOR)) continue;
     const spike = spikeAt(line, start, baseline, reach);
@@ -45,7 +48,9 @@ function spikeAt({ values }: Timeline, start: number, baseline: number, reach: n
     : undefined;
 }
 
-/** Separates the spikes that repeat from those that are news. Brief blips are in neither group. */
+/**
+ * Separates recurring spikes from one-off spikes. Very short spikes are left out of both groups.
+ */
 export function classifySpikes(
   line: Timeline,
   spikes: readonly Spike[],
@@ -72,7 +77,8 @@ export function spikeEvents(line: Timeline, spikes: readonly Spike[]): ChangeEve
     });
     const after = measure(line, plateauOf(line, spike));
     const totalChange = after.level / before.level - 1;
-    // A steady service also stands out against the trend when all other services dip.
+    // Spikes are found relative to the fleet trend, so a steady service appears to spike when all
+    // other services dip. Skip the spike unless the measured level rose too.
     if (totalChange < (MIN_FACTOR - 1) / 2) return [];
     return { type: "spike" as const, timeMs: after.startMs, totalChange, before, after, isOver: true };
   });

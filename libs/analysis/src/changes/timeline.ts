@@ -9,7 +9,10 @@ export interface Span {
   readonly end: number;
 }
 
-/** The steps in which a service was active. Gaps and restarts are left out. */
+/**
+ * A service's level over time, with one point for each step of the grid in which the service was
+ * active. Steps in gaps and around restarts have no point.
+ */
 export interface Timeline {
   readonly grid: TimeGrid;
   /** The step of the grid that each point belongs to. */
@@ -52,12 +55,18 @@ export function pointAt(line: Timeline, timeMs: number): number {
   return point < 0 ? line.steps.length : point;
 }
 
-/** Converts minutes to points. A coarse grid still gets `minProfiles` independent measurements. */
+/**
+ * Converts minutes to a number of points. The result covers at least `minProfiles` profile
+ * intervals, so that it includes enough independent measurements even if profiles are rare.
+ */
 export function pointsIn(line: Timeline, minutes: number, minProfiles: number): number {
   return Math.max(Math.round((minutes * 60_000) / line.grid.stepMs), minProfiles * line.pointsPerProfile);
 }
 
-/** Measures the actual level, so that a comparison of the same period shows the same number. */
+/**
+ * Returns the time range and the mean level of a span. The level is not divided by the fleet trend,
+ * so it matches what a user sees when comparing profiles from the same period.
+ */
 export function measure(line: Timeline, { start, end }: Span): MeasuredPeriod {
   return {
     startMs: timeOf(line, start),

@@ -1,6 +1,7 @@
 /*
- * A graph grows from its root, always at the largest frame, until it reaches the node limit. The
- * complete graph is never built: the callers of `malloc` can be far larger than the call tree.
+ * A graph is built from its root by repeatedly expanding the largest unexpanded frame, until the
+ * node limit is reached. We never build the complete graph and then prune it, because a graph such
+ * as the callers of `malloc` can be far larger than the call tree.
  */
 import { compareText } from "../compare-text.ts";
 import type { Owner } from "../names/known-code.ts";
@@ -15,18 +16,28 @@ interface Sides {
   readonly b?: FunctionSums;
 }
 
-/** A tree node that contributes the total of the node `source` to a frame. */
+/**
+ * One of the tree nodes that are merged into a frame. It adds the total of the tree node `source`
+ * to the frame. `source` is usually `node` itself. In a graph of callers it is the call that we
+ * started from, and on the path to a focused node it is that focused node.
+ */
 interface Member {
   readonly node: number;
   readonly source: number;
 }
 
-/** A node of the graph. A frame merges the tree nodes that are reached by the same names. */
+/**
+ * A node of the graph. It merges all tree nodes that are reached through the same sequence of
+ * function names.
+ */
 interface Frame {
   readonly name: number;
   readonly a: number;
   readonly b: number;
-  /** The larger of the frame's shares of A and B, so that a small side keeps its detail. */
+  /**
+   * The frame's priority for expansion: its share of side A or of side B, whichever is larger.
+   * Using shares rather than values keeps the details of the side with the smaller total.
+   */
   readonly weight: number;
   members: readonly Member[];
   /** Undefined for a frame beyond the node limit. */
@@ -76,7 +87,10 @@ function callsOf({ tree, isOutermost }: FunctionIndex, functionName: string): Me
   return calls;
 }
 
-/** Follows only the path to the focused node, and all callees from there on. */
+/**
+ * Returns an `Expand` that follows only the path from the root to the focused node, and then all
+ * callees below that node.
+ */
 function towardFocus(index: FunctionIndex, focus: readonly string[]): Expand {
   const { names, name } = index.tree;
   const nextOnPath = new Map<number, number>();
@@ -127,7 +141,10 @@ function framesOf({ tree }: FunctionIndex, sides: Sides, all: readonly Member[])
   return frames.sort((x, y) => compareText(tree.names[x.name]!, tree.names[y.name]!));
 }
 
-/** The names of the two kinds of frames that stand for no function. */
+/**
+ * Values of `Frame.name` for the frames that are not functions: the root, and "other", which sums
+ * up the siblings beyond the node limit.
+ */
 const ROOT = -1;
 const OTHER = -2;
 

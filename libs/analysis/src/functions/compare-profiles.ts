@@ -16,14 +16,17 @@ import type { Graphs } from "./graph.ts";
 import type { AnalysisOptions } from "./options.ts";
 import { byCallPair, byName, topRows } from "./rows.ts";
 
-/** Two profiles on one set of nodes. */
+/** Two profiles that share one call tree. Each side has its own self value for every node. */
 export interface ComparedTrees extends CallNodes {
   readonly a: Coverage & { readonly self: ArrayLike<number> };
   readonly b: Coverage & { readonly self: ArrayLike<number> };
   readonly isGauge: boolean;
 }
 
-/** Compares the sides for the same work, over the same time, or as shares of their totals. */
+/**
+ * How side B is scaled before it is compared with side A: to the same amount of work ("work"), to
+ * the same length of time ("rate"), or to the same total ("share").
+ */
 export type Normalization = "work" | "rate" | "share";
 
 /** The JSON form of `hearth.v1.CompareProfilesResponse`, which documents the fields. */
@@ -69,7 +72,10 @@ export interface ComparedCallPair extends CallPair {
   readonly sameWorkChange: number;
 }
 
-/** Compares two whole trees, and splits the difference into load and the cost of the same work. */
+/**
+ * Compares two profiles, and splits their difference into two parts: the change in load, and the
+ * change in what the same work costs.
+ */
 export function compareProfiles(trees: ComparedTrees, options: AnalysisOptions = {}): Comparison {
   const self = new Float64Array(trees.a.self).map((value, node) => value + trees.b.self[node]!);
   const index = indexFunctions({ ...trees, self }, options);

@@ -13,7 +13,10 @@ export interface CallPair {
   readonly owner: Owner;
 }
 
-/** Assigns the nodes of a tree to functions and call pairs. Both sides of a comparison share it. */
+/**
+ * Maps the nodes of a tree to functions and call pairs. In a comparison, both sides use the same
+ * index.
+ */
 export interface FunctionIndex extends Ownership {
   readonly tree: CallTree;
   readonly links: ChildLinks;
@@ -27,7 +30,7 @@ export interface FunctionIndex extends Ownership {
   readonly isMatched: Uint8Array;
 }
 
-/** The sums of one column of self values. */
+/** One profile's values, summed by node, function name, owner and call pair. */
 export interface FunctionSums {
   readonly total: number;
   readonly matched: number;
@@ -40,7 +43,11 @@ export interface FunctionSums {
 
 const NO_NAME = -1;
 
-/** With less own code than this on the stacks, call pairs would only name thread entry points. */
+/**
+ * If stacks with own code make up less than this share of the total, the remaining stacks are
+ * attributed to their leaf functions. Normally they are attributed to their root functions, but
+ * then nearly all of the profile would be listed under a few thread entry points.
+ */
 const MIN_OWN_SHARE = 0.05;
 
 export function indexFunctions(tree: CallTree, options: AnalysisOptions): FunctionIndex {

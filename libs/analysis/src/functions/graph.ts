@@ -2,7 +2,7 @@ import type { Owner } from "../names/known-code.ts";
 
 /** A call tree for display: in depth-first order, with siblings sorted by name. */
 export interface Graph {
-  /** The names start with {@link ROOT_NAME} and {@link OTHER_NAME}. */
+  /** The function names. Indexes {@link ROOT_NAME} and {@link OTHER_NAME} are reserved. */
   readonly names: readonly string[];
   /** The owner of each name. */
   readonly owners: readonly Owner[];
@@ -17,7 +17,10 @@ export interface Graph {
 export interface Graphs {
   /** Absent only if `omitGraph` was set. */
   readonly graph?: Graph;
-  /** Present if `functionName` was set. The only child of each root is that function. */
+  /**
+   * `callers` and `callees` are present if `functionName` was set. In both graphs, that function is
+   * the root's only child.
+   */
   readonly callers?: Graph;
   readonly callees?: Graph;
 }

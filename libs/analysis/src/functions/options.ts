@@ -10,6 +10,6 @@ export interface AnalysisOptions {
   /** The function whose callers and callees are wanted. */
   readonly functionName?: string | undefined;
   readonly omitGraph?: boolean | undefined;
-  /** The tenant's own-code prefixes. */
+  /** The name or path prefixes with which the tenant has marked functions as its own code. */
   readonly prefixes?: readonly string[] | undefined;
 }

@@ -1,7 +1,7 @@
 import type { ComparedCallPair, Comparison, Normalization } from "./compare-profiles.ts";
 
 export interface Cause extends ComparedCallPair {
-  /** The difference between the scaled B and A, as a fraction of all of A. */
+  /** The pair's scaled value in B minus its value in A, as a fraction of A's total. */
   readonly change: number;
 }
 
@@ -12,10 +12,10 @@ export interface Causes {
   readonly unchangedCount: number;
 }
 
-/** A call pair is a cause if it changed by more than this fraction of all of A. */
+/** A call pair is a cause if it changed by more than this fraction of A's total. */
 export const MIN_CAUSE_CHANGE = 0.002;
 
-/** Lists the call pairs that take more and less in B than in A. */
+/** Lists the call pairs that cost more in B than in A, and those that cost less. */
 export function rankCauses(
   { a, scales, calls, callCount }: Comparison,
   normalization: Normalization,

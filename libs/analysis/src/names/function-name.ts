@@ -13,7 +13,7 @@ export interface FunctionName {
   readonly forms: readonly string[];
 }
 
-/** Longer names are parsed only up to this length, which bounds the cost of the patterns. */
+/** Names are truncated to this length before parsing, which bounds the time spent on matching. */
 const MAX_PARSED_LENGTH = 600;
 
 const SCRIPT_FILE = String.raw`(?<file>node:[\w/.-]+|<(?:frozen |internal:)[^>]*>|[^\s(]\S*?\.(?:[cm]?[jt]sx?|py|e?rb|rake|php))`;
@@ -122,7 +122,8 @@ function withoutArguments(text: string): string {
 }
 
 function parseDotted(text: string): FunctionName | undefined {
-  // These are copies of C functions that a compiler made, and frames without symbols.
+  // Some names contain dots but have no package: compiler-generated copies of C functions, such as
+  // `free_bulk.part.0`, and frames without symbols, such as `libc.so.6`.
   if (/^\w+\.(?:(?:isra|part|constprop|llvm)\.\d|cold$)|\.so\b|^[[/]/u.test(text)) return undefined;
   const bare = text.replace(/(?<!\.)\(.*$/u, "");
   if (/^(?:[A-Z]\w*\.){2}.*[A-Z]/u.test(bare) && !bare.includes("<locals>")) {
@@ -133,7 +134,8 @@ function parseDotted(text: string): FunctionName | undefined {
 }
 
 function parseJava(text: string): FunctionName | undefined {
-  // With dots, we require two package segments, because `time.Time.Add` is a Go method.
+  // If the package is written with dots rather than slashes, we require at least two segments.
+  // Otherwise, a Go method such as `time.Time.Add` would be mistaken for Java.
   const match = /^((?:[a-z_]\w*\/)+|(?:[a-z_]\w*\.){2,})([\p{Lu}$][^(]*)\.([^.]+)$/u.exec(text);
   if (!match || /\.func\d/u.test(text)) return undefined;
   const [, path = "", generatedType = "", method = ""] = match;

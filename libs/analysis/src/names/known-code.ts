@@ -88,8 +88,9 @@ function goOwner(path: string): Owner | undefined {
   if (/^[^/]*\./u.test(path)) return GO_LIBRARY.test(path) ? "library" : undefined;
   // async-profiler reports the JVM's launcher as `java.main`.
   if (GO_RUNTIME.test(path) || path === "java") return "runtime";
-  // Go cannot download a module without a host name, so such a module is local. The functions of
-  // Python extensions, such as `numpy.dot`, have the same syntax.
+  // Go can only download modules whose path starts with a host name, so any other module outside
+  // the standard library is own code. We also check for Python libraries here, because names such
+  // as `numpy.dot` parse as Go.
   return listedOwner(path, GO_STANDARD, PYTHON_LIBRARY) ?? "own";
 }
 
@@ -99,7 +100,8 @@ function scriptOwner(file: string): Owner {
   // The production bundles of React are often reported without their folder.
   if (/^react[\w.-]*\.production\b/u.test(file)) return "library";
   if (/^node:|^<|^internal\/.*\.js$|\/lib(?:64)?\/(?:python\d|ruby\/)/u.test(file)) return "standard";
-  // py-spy removes the installation folder from paths.
+  // py-spy removes the installation folder from paths, so we have to recognize Python's standard
+  // modules and popular libraries by name.
   return (file.endsWith(".py") ? listedOwner(file, PYTHON_STANDARD, PYTHON_LIBRARY) : undefined) ?? "own";
 }
 

@@ -1,7 +1,8 @@
 /*
- * A name does not tell whether `github.com/acme/shop` is the application or a dependency. The
- * stacks do: on the way from the root, the first code that is not a known framework is usually the
- * application. Unknown code that only appears further down is a library.
+ * A name does not tell whether `github.com/acme/shop` is the application or a dependency, but its
+ * position in the stacks does. On the way from the root to the leaf, the first code that is not a
+ * known framework is usually the application. Unknown code that only appears closer to the leaf is
+ * a library.
  */
 import { type CallTree, nodeTotals } from "../call-tree.ts";
 import { type FunctionName, parseFunctionName } from "./function-name.ts";
@@ -25,12 +26,17 @@ interface Described {
   readonly known: Owner | undefined;
 }
 
-/** An organization counts as own if its value is at least this fraction of the largest one's. */
+/**
+ * Each stack's value is credited to the first organization (see `organizationOf`) on it that is not
+ * a known library. An organization counts as own code if it is credited with at least this fraction
+ * of the value of the top organization.
+ */
 const MIN_RELATIVE_VALUE = 0.25;
 
 /**
- * Decides whose code each function is. Prefixes replace the inference only in profiles where they
- * match, so one team's prefixes do not affect the services of another team.
+ * Decides whose code each function is. If any function matches the tenant's `prefixes`, those
+ * prefixes define the own code. Otherwise, own code is inferred from the stacks. As a result, one
+ * team's prefixes do not affect the services of another team.
  */
 export function findOwners(tree: CallTree, prefixes: readonly string[]): Ownership {
   const totals = nodeTotals(tree.parent, tree.self);
@@ -98,7 +104,8 @@ function kernelFunctions({ names, parent, name }: CallTree): Uint8Array {
 
 function hasPrefix(text: string, { forms, file }: FunctionName, prefixes: readonly string[]): boolean {
   if (prefixes.length === 0) return false;
-  // An application's folder often contains its dependencies, which need a prefix of their own.
+  // Dependencies are often installed inside the application's folder. A prefix such as `/app/` must
+  // not match them, so a dependency matches only a prefix that names the dependency itself.
   const installed = /^.*(?:node_modules|-packages|gems|vendor)\//u.exec(file)?.[0] ?? "";
   const spellings = [
     text.replace(/^</u, ""),
@@ -111,7 +118,11 @@ function hasPrefix(text: string, { forms, file }: FunctionName, prefixes: readon
   );
 }
 
-/** Returns the prefix that the function shares with the other code of its authors, if any. */
+/**
+ * Returns the function's organization: the package prefix that it shares with other code by the
+ * same authors, such as `github.com/acme/` or `com.acme.`. Returns an empty string if the name
+ * reveals none.
+ */
 function organizationOf({ syntax, package: pkg }: FunctionName): string {
   switch (syntax) {
     case "go":

@@ -1,6 +1,10 @@
 import type { Coverage, TimeGrid, Usage } from "@hearth/usage";
 
-/** A shorter pause counts as idle time, because an idle process has no samples to send. */
+/**
+ * A pause between profiles is a gap if it lasts at least this long, and at least
+ * `MIN_GAP_INTERVALS` profile intervals. A shorter pause counts as idle time, because an idle
+ * process has no samples to send.
+ */
 const MIN_GAP_MS = 5 * 60_000;
 const MIN_GAP_INTERVALS = 3;
 
@@ -14,8 +18,9 @@ export function coverageOf(usage: Usage, grid: TimeGrid): Coverage {
 }
 
 /**
- * Returns the level in each step. A step is NaN if it has no profiles, or if some instances may be
- * missing from it: at the beginning, at the end, and next to a gap.
+ * Returns the level in each step. The level is NaN within a gap, and wherever some instances may be
+ * missing: around the first profile, around the last profile, and next to a gap. Any other step
+ * without profiles has the level 0, or NaN for a gauge.
  */
 export function levelsOf(usage: Usage, grid: TimeGrid, isGauge: boolean): number[] {
   const { sums, counts, firstMs, lastMs, intervalMs } = usage;

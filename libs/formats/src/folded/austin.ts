@@ -21,7 +21,7 @@ export class AustinProfiles {
     else if (comment.startsWith("# mode: ")) this.#mode = comment.slice("# mode: ".length);
   }
 
-  /** Whether single values are changes in memory use, which may be negative. */
+  /** Whether a line with a single number states a change in memory use, which may be negative. */
   get measuresMemory(): boolean {
     return this.hasHeader && this.#mode === "memory";
   }

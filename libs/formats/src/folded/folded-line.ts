@@ -15,7 +15,10 @@ const MAX_VALUE_LENGTH = 64;
 const DECIMAL = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
 const AUSTIN_METRICS = /^(\d{1,18}),([01]),(-?\d{1,18})$/;
 
-/** Requires whitespace after the `#`, because frames such as Ruby's `#<Class:A>` start with one. */
+/**
+ * Tells whether the line is a comment. The `#` must be followed by whitespace or the end of the
+ * line, because frame names such as Ruby's `#<Class:A>` also start with `#`.
+ */
 export function isComment({ bytes, start, end }: Lines): boolean {
   return bytes[start] === HASH && (start + 1 === end || isWhitespace(bytes[start + 1]!));
 }
@@ -42,7 +45,7 @@ export function readValue(lines: Lines, separator: number): number | AustinMetri
 
 function parseValue(text: string): number | AustinMetrics | undefined {
   if (DECIMAL.test(text)) {
-    // Counts are stored as integers, so fractions would be lost silently.
+    // Reject fractions. Counts are stored as integers, so they would be rounded silently.
     const count = Number(text);
     return Number.isInteger(count) && Math.abs(count) < VALUE_LIMIT ? count : undefined;
   }

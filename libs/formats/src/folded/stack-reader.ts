@@ -7,8 +7,9 @@ import { SEMICOLON, type Lines } from "../reading/text.ts";
  * Adds stacks of the form `root;caller;leaf` to a call tree.
  *
  * Most of a stack repeats earlier lines, and comparing bytes is much faster than looking up frames.
- * So after reaching a known node, the reader follows the line that created it for as long as both
- * lines agree. This is easy because the nodes that one line creates have consecutive IDs.
+ * So when the reader reaches an existing node, it compares the rest of the current line with the
+ * line that created that node, and skips all frames that match. The nodes that one line creates
+ * have consecutive IDs, so the skipped frames' nodes are found without any lookup.
  */
 export class StackReader {
   readonly tree = new CallTree();
@@ -48,14 +49,16 @@ export class StackReader {
   }
 
   /**
-   * Extends a new node with the frames that also followed its frame in an earlier line. Returns the
-   * deepest node.
+   * Adds callees to the new node `added` without looking up their names. It finds an earlier line
+   * that contains the same frame, and copies the following frames for as long as both lines match.
+   * Returns the deepest node.
    */
   #copyCallees(added: number, frame: number, end: number): number {
     if (frame >= this.#recentNodes.length) this.#recentNodes = grown(this.#recentNodes, frame + 1);
     const earlier = this.#recentNodes[frame]!;
     this.#recentNodes[frame] = added;
-    // Comparing a recursive stack with itself would take quadratic time.
+    // Give up if the earlier node comes from the current line, because comparing a recursive stack
+    // with itself would take quadratic time.
     if (earlier === ROOT || this.#nameEnds[earlier]! >= this.#lines.start) return added;
     const distance = this.#nameEnds[added]! - this.#nameEnds[earlier]!;
     const last = this.#follow(earlier, this.#nameEnds[added]!, end);
@@ -72,7 +75,10 @@ export class StackReader {
     this.#nameEnds[node] = position;
   }
 
-  /** Returns the deepest node of the line that created `node` that `[start, end)` also reaches. */
+  /**
+   * Compares `[start, end)` of the current line with the text that follows `node` in the line that
+   * created `node`. Returns the node of the last matching frame, or `node` if no frame matches.
+   */
   #follow(node: number, start: number, end: number): number {
     const { bytes, view } = this.#lines;
     const nameEnds = this.#nameEnds;

@@ -8,7 +8,7 @@ import { findMapping, readMappings } from "./mappings.ts";
 import { HEADER_WORDS, openWords, PERIOD_WORD, type Words } from "./words.ts";
 
 const MAX_PERIOD_MICROS = 1e9;
-/** This is lower than the limit for other tables because each address is an object. */
+/** This limit is lower than `MAX_TABLE_ENTRIES` because each address needs a JavaScript object. */
 const MAX_ADDRESSES = 1 << 20;
 const MAX_HANDLER_FRAMES = 2;
 
@@ -67,7 +67,10 @@ function findRecords(words: Words, { warn }: ParseOptions): { records: number[];
   return { records };
 }
 
-/** An address that follows the leaf in nearly all records belongs to the signal handler. */
+/**
+ * Returns the addresses of the profiler's signal handler, which are removed from stacks. An address
+ * belongs to the handler if it directly follows the leaf in nearly all records.
+ */
 function findHandlerFrames(words: Words, records: readonly number[]): bigint[] {
   const handlerFrames: bigint[] = [];
   const callerOf = (record: number): bigint | undefined => {
@@ -75,7 +78,8 @@ function findHandlerFrames(words: Words, records: readonly number[]): bigint[] {
     return at < recordEnd(words, record) ? words.at(at) : undefined;
   };
   while (handlerFrames.length < MAX_HANDLER_FRAMES) {
-    // The Boyer-Moore majority vote finds the only possible candidate without a table.
+    // The Boyer-Moore majority vote finds the only address that can have a majority, without
+    // keeping a count for each address.
     let candidate: bigint | undefined;
     let lead = 0;
     for (const record of records) {
@@ -96,7 +100,7 @@ class NativeStacks {
   readonly tree = new CallTree();
   readonly #words: Words;
   readonly #mappings: readonly Mapping[];
-  /** Pairs of (high half, low half), and the frame of each pair. */
+  /** The distinct addresses, as pairs of (high half, low half). `#frames` has the frame of each. */
   readonly #addresses = new PairInterner();
   readonly #frames: number[] = [];
 

@@ -6,14 +6,18 @@ import type { Chunk } from "./chunks.ts";
 import type { EventRule } from "./event-rules.ts";
 
 /**
- * Event times are rounded to this many slices, along which a large profile can be split. A stack
- * costs memory, time and storage for every slice in which it occurs.
+ * A profile's duration is divided into this many time slices, and each event's time is rounded down
+ * to the start of its slice. A large profile can later be split at these boundaries. We keep the
+ * number small, because a stack becomes a separate sample in every slice in which it occurs.
  */
 const SLICE_COUNT = 4;
 const MAX_SLICE_MS = 86_400_000;
 const MAX_PROFILES = 200;
 
-/** Divides the time that a profile covers into equal parts. Ticks are those of one chunk. */
+/**
+ * Divides the time that a profile covers into equal slices. Each chunk has its own clock, so the
+ * fields that count ticks are valid for one chunk only.
+ */
 export interface TimeSlices {
   readonly count: number;
   readonly sliceMs: number;

@@ -5,7 +5,10 @@ import { decodeModifiedUtf8 } from "./modified-utf8.ts";
 /** The first byte of a string, which says how the rest is encoded. */
 export const StringTag = { null: 0, empty: 1, constant: 2, utf8: 3, chars: 4, latin1: 5 } as const;
 
-/** The longest name that the JVM allows. We only decode names, so we cut longer strings short. */
+/**
+ * The length of the longest name that the JVM allows. Longer strings are truncated, which is safe
+ * because we only need names and short settings.
+ */
 const MAX_STRING_LENGTH = 65_535;
 const MAX_COMPRESSED_BYTES = 9;
 const CONTINUATION_BITS = 0x80_80_80_80 | 0;
@@ -113,7 +116,8 @@ export class ChunkReader {
         this.integer(widthBytes);
         rest--;
       } else {
-        // Skip all integers that end within the next four bytes. The multiplication counts them.
+        // Skip all integers that end within the next four bytes. `ends` has one bit set for each of
+        // them, and the multiplication adds up those bits in the top byte.
         this.position += 4 - (Math.clz32(ends) >> 3);
         rest -= Math.imul(ends >>> 7, 0x01_01_01_01) >>> 24;
       }
@@ -201,7 +205,10 @@ export class ChunkReader {
     return String.fromCharCode(...codes);
   }
 
-  /** Reads bytes five to nine of a compressed integer. Unlike LEB128, the ninth has eight bits. */
+  /**
+   * Reads bytes five to nine of a compressed integer. Unlike in LEB128, the ninth byte has no
+   * continuation bit, so all its eight bits are data.
+   */
   #upperBits(): void {
     const bytes = this.bytes;
     let position = this.position;
@@ -218,7 +225,10 @@ export class ChunkReader {
   }
 }
 
-/** Selects the bytes of a little-endian word up to the first one without a continuation bit. */
+/**
+ * Returns a mask for the bytes of a little-endian word, up to and including the first byte without
+ * a continuation bit.
+ */
 function integerMask(word: number): number {
   const ends = ~word & CONTINUATION_BITS;
   return ends ^ (ends - 1);

@@ -79,8 +79,9 @@ function readHeader(bytes: Uint8Array, number: number): Chunk | string {
     durationNanos: Math.max(0, Number(view.getBigInt64(40))),
     startTicks: Number(view.getBigInt64(48)),
     ticksPerNano: long(56) / 1e9,
-    // The JDK's reader ignores the flag, so writers can get away with not setting it. An
-    // uncompressed event size starts with a zero byte, and a compressed one never does.
+    // The JDK's reader ignores the flag for compressed integers, so a writer may fail to set it. We
+    // therefore also check the size of the metadata event: an uncompressed size starts with a zero
+    // byte, and a compressed size never does.
     hasCompressedIntegers: (view.getUint32(64) & COMPRESSED_INTEGERS) !== 0 || bytes[metadataOffset] !== 0,
   };
 }

@@ -14,7 +14,8 @@ const GENERATED_NAMES: readonly (readonly [pattern: RegExp, replacement: string]
     ),
     "libamazonCorrettoCryptoProvider_.so",
   ],
-  // Current agents use a 40-digit checksum that identifies their version. Those names are kept.
+  // This rule matches only 38-digit suffixes. Current agents use a 40-digit checksum, which we keep
+  // because it identifies the agent's version.
   [temporaryLibrary(String.raw`libasyncProfiler-[\w-]{1,20}-[\da-f]{38}`), "libasyncProfiler-_.so"],
 ];
 

@@ -40,7 +40,10 @@ export class ConstantPools {
   readonly #pools = new Map<string, Pool>();
   #constantCount = 0;
 
-  /** Indexes the chunk's checkpoints. If one is unreadable, the rest of it is skipped. */
+  /**
+   * Records where each constant is stored. If a checkpoint is damaged, its remaining constants are
+   * skipped.
+   */
   constructor(chunk: Chunk, types: ReadonlyMap<number, JfrType>, damage: DamageLog) {
     this.#chunk = chunk;
     this.#types = types;

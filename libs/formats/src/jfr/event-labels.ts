@@ -6,7 +6,10 @@ import type { Struct } from "./struct.ts";
 
 /** The fields that agents add to events. */
 const FIELDS = ["contextId", "spanName", "traceIdHi", "traceIdLo", "spanId"];
-/** Bounds the memory for the label sets of a recording, each of which counts as one extra label. */
+/**
+ * The maximum number of labels in all label sets of a recording, which bounds their memory. Each
+ * set counts as one label more than it contains.
+ */
 const MAX_LABELS = 2_000_000;
 
 /** Collects the distinct label sets in a recording. */
@@ -24,7 +27,8 @@ export class EventLabels {
   }
 
   /**
-   * Returns a function that gives the current event's index in {@link sets}, if it can have labels.
+   * Returns a function that gives the index in {@link sets} of the current event's labels. Returns
+   * undefined if the event's type has none of the label fields.
    */
   getter(event: Struct): (() => number) | undefined {
     const slots = FIELDS.map((name) => event.slot(name));

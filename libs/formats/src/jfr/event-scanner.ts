@@ -5,7 +5,10 @@ import type { Struct } from "./struct.ts";
 
 /** IDs 0 and 1 are reserved for metadata and checkpoints. */
 const FIRST_EVENT_ID = 2;
-/** A class that is loaded twice is declared twice, but only a corrupt chunk has this many types. */
+/**
+ * The maximum number of handlers per chunk. An event type is declared again each time its class is
+ * loaded, so it may need several handlers, but only a corrupt chunk needs this many.
+ */
 const MAX_HANDLERS = 100;
 /** Compressed integers below this limit take a single byte. */
 const ONE_BYTE = 0x80;
@@ -13,7 +16,7 @@ const ONE_BYTE = 0x80;
 /** Processes the events of one type. */
 export interface Handler {
   readonly event: Struct;
-  /** These are called after each event has been read into {@link event}. */
+  /** The consumers are called after each event has been read into {@link event}. */
   readonly consumers: readonly { consume(): void }[];
 }
 

@@ -43,7 +43,10 @@ const PRIMITIVES = new Map<string, readonly [Encoding, widthBytes: number]>([
 
 /** The JDK writes about 100 kB of metadata. This limit bounds the memory that the tree takes. */
 const MAX_METADATA_BYTES = 4 << 20;
-/** Some agents alternate between chunks from the JDK and chunks from their own profiler. */
+/**
+ * The number of metadata results that are cached. One is not enough, because some agents alternate
+ * between chunks from the JDK and chunks from their own profiler.
+ */
 const MAX_CACHED = 3;
 const MAX_DEPTH = 16;
 const MAX_ID_LENGTH = 20;
@@ -136,7 +139,10 @@ function named({ children }: Element, name: string): Element[] {
   return children.filter((child) => child.name === name);
 }
 
-/** The metadata's elements. Most strings are descriptions for people, so we decode on demand. */
+/**
+ * The metadata's tree of elements. Strings are decoded on demand, because most of them are
+ * human-readable descriptions that we never use.
+ */
 class ElementTree {
   readonly root: Element;
   readonly #reader: ChunkReader;

@@ -10,7 +10,10 @@ import { EventLabels } from "./event-labels.ts";
 import { MetadataReader } from "./metadata.ts";
 import { Settings } from "./settings.ts";
 
-/** If a recording has more chunks, we combine neighbors to limit the number of profiles. */
+/**
+ * If a recording has more chunks than this, consecutive chunks are combined into groups, which
+ * limits the number of profiles.
+ */
 const MAX_CHUNK_GROUPS = 32;
 const MAX_LISTED_EVENTS = 30;
 

@@ -15,7 +15,10 @@ const UNITS_PER_NANO = new Map([
   ["MILLISECONDS", 1e-6],
   ["SECONDS", 1e-9],
 ]);
-/** Older profilers do not batch samples, and lack these fields for the size of a batch. */
+/**
+ * The fields that say how many samples one event stands for. Older profilers write one event per
+ * sample and omit these fields, so a missing field counts as 1.
+ */
 const OPTIONAL_FIELDS = new Set(["samples", "weight"]);
 const floatBits = new DataView(new ArrayBuffer(4));
 
@@ -48,7 +51,10 @@ export class SampleCollector {
   readonly #lastSlice: number;
   readonly #scale: number;
   readonly #factors: readonly (readonly Factor[])[];
-  /** Maps a stack's ID and a combination of label set and time slice to a sample. */
+  /**
+   * Caches sample indexes. The key is the two halves of a stack's ID, and a third number that
+   * combines the label set with the time slice.
+   */
   readonly #recent: RecentIds;
 
   constructor(event: Struct, rule: EventRule, context: SampleContext) {

@@ -1,4 +1,7 @@
-/** async-profiler attaches its main event to `jdk.ActiveRecording`. The others have intervals. */
+/**
+ * The event types whose settings we read. async-profiler reports which event it samples as a
+ * setting of `jdk.ActiveRecording`. The settings of the other types hold sampling intervals.
+ */
 export const CONFIGURED_TYPES = new Set([
   "jdk.ActiveRecording",
   "jdk.ExecutionSample",
@@ -22,7 +25,10 @@ export class Settings {
   /** The JDK's sampling interval for each event type. */
   readonly #periodNanos = new Map<string, number>();
 
-  /** Applies one setting. We call `read` only for known settings, so others are never decoded. */
+  /**
+   * Applies one setting. `read` decodes the setting's value, and is called only for the settings
+   * that we use.
+   */
   set({ eventType, name }: { eventType: string; name: string }, read: () => string): void {
     const value = (): string => read().slice(0, MAX_VALUE_LENGTH);
     if (name === "event") this.event = value();

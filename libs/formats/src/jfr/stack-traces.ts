@@ -8,7 +8,11 @@ import type { JfrType } from "./metadata.ts";
 import { RecentIds } from "./recent-ids.ts";
 import { Struct } from "./struct.ts";
 
-/** A class name is stored once but repeated in each of its methods, so we limit the total. */
+/**
+ * Limits the total length of method names, relative to the chunk's size. A chunk stores a class
+ * name once, but we repeat it in the name of each method, so a small file could otherwise use a
+ * huge amount of memory.
+ */
 const NAME_BYTES_PER_CHUNK_BYTE = 16;
 const MAX_NAME_BYTES = 256 << 20;
 const NO_NAME = 0;
@@ -127,7 +131,8 @@ function methodDecoder(type: JfrType, context: StackContext): (reader: ChunkRead
       tree.strings.sizeBytes > MAX_NAME_BYTES
     )
       throw namesTooLarge();
-    // If a library has no symbols, async-profiler records its path as the method name.
+    // The method name is normalized too, because async-profiler records a library's path as the
+    // method name if the library has no symbols.
     const name = `${normalize(owner)}.${normalize(member)}`;
     if (3 * name.length > bytes.length) bytes = grown(bytes, 3 * name.length);
     return tree.strings.intern(bytes, 0, encoder.encodeInto(name, bytes).written);

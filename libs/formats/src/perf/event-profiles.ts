@@ -5,7 +5,10 @@ import { MAX_PROFILES, SAMPLE_COUNT, sampledCpuTime } from "../reading/profiles.
 import { SamplesBuilder } from "../samples-builder.ts";
 import type { SampleHeader } from "./sample-header.ts";
 
-/** Each command becomes a series. Samples of further commands are kept, but not labeled. */
+/**
+ * The maximum number of commands (process names) that get a `comm` label, since each one creates a
+ * series. Samples of further commands are kept without the label.
+ */
 const MAX_COMMANDS = 1000;
 const MAX_NAME_LENGTH = 200;
 const DEFAULT_RATE_HZ = 100;
@@ -37,7 +40,8 @@ export class EventProfiles {
 
   /** Looks for the clock's sampling interval in a line written by `perf script --header`. */
   readComment(comment: string): void {
-    // Old versions state the frequency only in the command line, which comes before the events.
+    // Old versions of perf state the frequency only in the `cmdline` comment. That comment precedes
+    // the `event` comments, so an interval from an `event` comment overrides it.
     const rateHz = Number(/^# cmdline : .*? -F ?(\d{1,9}) /.exec(comment)?.[1]);
     if (rateHz > 0) this.#clockPeriodNanos = Math.floor(1e9 / rateHz);
     if (!/^# event : name = (?:cpu|task)-clock/.test(comment)) return;

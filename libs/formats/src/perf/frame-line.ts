@@ -14,7 +14,8 @@ export interface ByteRange {
 /**
  * Finds the symbol in a line of the form `address symbol+0x1f (binary)`.
  *
- * @returns the address if no symbol was printed, or undefined if the line is not a frame.
+ * @returns the range of the symbol, or the range of the address if no symbol was printed. Returns
+ *   undefined if the line is not a frame.
  */
 export function findSymbol({ bytes, start, end }: ByteRange): ByteRange | undefined {
   let at = start;
@@ -38,7 +39,11 @@ export function nameEnd({ bytes, start, end }: ByteRange): number {
   return at;
 }
 
-/** Balances parentheses, since both parts may contain them: `f(int) (/tmp/app (deleted))`. */
+/**
+ * Returns the position of the space before the trailing `(binary)`, or `end` if there is none. We
+ * have to match up the parentheses, because both the symbol and the binary's path may contain some:
+ * `f(int) (/tmp/app (deleted))`.
+ */
 function binaryStart(bytes: Uint8Array, start: number, end: number): number {
   if (bytes[end - 1] !== CLOSE_PARENTHESIS) return end;
   let depth = 0;

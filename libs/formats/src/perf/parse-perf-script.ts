@@ -11,7 +11,7 @@ import { parseSampleHeader, type SampleHeader } from "./sample-header.ts";
 const EMPTY_HEADER = parseSampleHeader("");
 /** Matches the lines that `-F +srcline` and `-F +srccode` add to a frame. */
 const SOURCE_LINE = /^(?: {2}\S|\|\d)/;
-/** Text with more unreadable lines than this is in some other format. */
+/** After this many unreadable lines, we give up and assume that the text is in another format. */
 const MAX_SKIPPED_LINES = 100_000;
 const encoder = new TextEncoder();
 

@@ -11,7 +11,10 @@ export interface SampleHeader {
 interface Word {
   readonly text: string;
   readonly end: number;
-  /** The length including the padding before it, which tells numeric columns apart. */
+  /**
+   * The word's length, including the spaces before it. perf pads each numeric column to a fixed
+   * width, so the width tells a period or an address from other numbers.
+   */
   readonly width: number;
 }
 
@@ -78,7 +81,10 @@ function eventColumn(words: readonly Word[]): number {
   return isAddress(words[0]) ? 0 : words.length;
 }
 
-/** Takes the last address, because the `addr` column comes before the instruction's address. */
+/**
+ * Finds the address of the sampled instruction. If there are several addresses we take the last,
+ * because perf prints its optional `addr` column first.
+ */
 function findAddress(words: readonly Word[], line: string): Word | undefined {
   return (
     words.findLast(isAddress) ?? (matches(words[0], ADDRESS) && line.endsWith(")") ? words[0] : undefined)

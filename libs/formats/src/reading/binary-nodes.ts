@@ -25,7 +25,10 @@ export class BinaryNodeReader {
     this.#format = format;
   }
 
-  /** Visits every node. `parent` is what `visit` returned for its parent, if it has one. */
+  /**
+   * Calls `visit` for every node. Its `parent` argument is the value that `visit` returned for the
+   * node's parent, or undefined for the root.
+   */
   walk<State>({ warn }: ParseOptions, visit: (node: BinaryNode, parent: State | undefined) => State): void {
     if (this.#bytes.length === 0) return;
     const pending: { readonly state?: State; childCount: number }[] = [{ childCount: 1 }];

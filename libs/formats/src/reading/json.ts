@@ -4,9 +4,15 @@ import { decodeText, isWhitespace, quote, toUtf8 } from "./text.ts";
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
-/** Limiting the file's size is not enough, because `{},` takes twenty times as much when parsed. */
+/**
+ * The maximum estimated memory for a parsed document. Limiting the file's size is not enough,
+ * because text such as `{},` takes over twenty times as much memory once it is parsed.
+ */
 const MAX_HEAP_BYTES = 512 << 20;
-/** The memory for an empty object or array. No byte of input costs more than this. */
+/**
+ * The memory that an empty object or array takes. No single byte of input adds more than this to
+ * the estimate, so small files need not be scanned.
+ */
 const OBJECT_BYTES = 80;
 
 const SCANNED_KEYS = 32;

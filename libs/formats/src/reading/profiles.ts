@@ -21,13 +21,19 @@ export function cpuTime(nanosPerValue: number): ProfileKind {
   };
 }
 
-/** Has the same two sample types as a Go CPU profile: the number of samples, then their time. */
+/**
+ * Returns a kind with the same two sample types as a Go CPU profile: the number of samples, then
+ * their CPU time.
+ */
 export function sampledCpuTime(nanosPerValue: number): ProfileKind {
   const kind = cpuTime(nanosPerValue);
   return { ...kind, sampleTypes: [SAMPLE_COUNT, ...kind.sampleTypes] };
 }
 
-/** The period type is `cpu`, as for text profiles whose name ends in `.wall`. */
+/**
+ * Returns the kind for wall-clock time. Its period type is `cpu`, so that it has the same profile
+ * type as a text profile whose application name ends in `.wall` (see `kindOf`).
+ */
 export function wallTime(nanosPerValue: number): ProfileKind {
   const sampleTypes = [{ type: "wall", unit: "nanoseconds", scale: nanosPerValue }];
   return { name: "wall", sampleTypes, periodType: CPU_NANOS };

@@ -75,7 +75,8 @@ export class Lines {
     const { bytes, view } = this;
     const pattern = Math.imul(byte, 0x01_01_01_01);
     let at = start;
-    // Test four bytes at a time: after the XOR, a matching byte is zero and borrows when reduced.
+    // Test four bytes at a time. The XOR turns each matching byte into zero, and the condition is
+    // the standard bit trick for detecting a zero byte in a word.
     for (; at + 4 <= end; at += 4) {
       const word = view.getInt32(at, true) ^ pattern;
       if (((word - 0x01_01_01_01) & ~word & 0x80_80_80_80) !== 0) break;
@@ -90,7 +91,7 @@ export class Lines {
   }
 }
 
-/** Works in pieces because decoders limit the size of their input. */
+/** Converts UTF-16 to UTF-8. It works in pieces, because decoders limit the size of their input. */
 function transcode(bytes: Uint8Array, encoding: "utf-16le" | "utf-16be"): Uint8Array {
   const pieceBytes = 1 << 20;
   const [source, encoder] = [new TextDecoder(encoding), new TextEncoder()];

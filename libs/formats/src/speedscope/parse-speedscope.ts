@@ -9,7 +9,10 @@ import { chooseKind, UNITS, type SpeedscopeOptions } from "./speedscope-kind.ts"
 const SCHEMA = "https://www.speedscope.app/file-format-schema.json";
 const json = new JsonReader("speedscope");
 
-/** Names may be whole command lines. This many characters fit in a label of the default size. */
+/**
+ * Profile names are truncated to this many characters, because a name may be a whole command line.
+ * The result fits within the default limit on the length of a label value.
+ */
 const MAX_NAME_LENGTH = 512;
 
 /** The sum of all profiles with the same name and unit. */
@@ -31,8 +34,9 @@ export function parseSpeedscope(bytes: Uint8Array, options: SpeedscopeOptions): 
   for (const [index, profile] of json.array(profiles, "profiles").entries()) reader.read(profile, index);
   reader.defects.report(options);
 
-  // Existing queries expect wall time for files with several profiles. py-spy is an exception: it
-  // writes one profile per thread, and leaves out idle time by default.
+  // A file with several profiles is treated as wall time by default, because existing queries
+  // expect that. py-spy is an exception: it writes one profile per thread, and its values are CPU
+  // time because it leaves out idle time by default.
   const isPySpy = typeof exporter === "string" && exporter.startsWith("py-spy");
   const defaultTime = reader.groups.size > 1 && !isPySpy ? wallTime : cpuTime;
   return withoutEmpty(

@@ -2,7 +2,10 @@ import type { ProfileKind } from "../parsed-profile.ts";
 import { cpuTime, memoryBytes, wallTime, type OptionsWithKind } from "../reading/profiles.ts";
 
 export type SpeedscopeOptions = OptionsWithKind & {
-  /** Whether the sender chose `kind` with a suffix such as `.wall`. Otherwise it is a default. */
+  /**
+   * Whether the sender chose `kind` with a suffix such as `.wall`. If not, `kind` is only a
+   * default.
+   */
   readonly hasKindSuffix?: boolean | undefined;
 };
 
@@ -18,9 +21,10 @@ export const UNITS: readonly string[] = [...NANOS_PER_UNIT.keys(), "bytes", "non
 const UNSPECIFIED_BYTES: ProfileKind = { name: "memory", sampleTypes: [{ type: "samples", unit: "bytes" }] };
 
 /**
- * Decides what a profile measures, since the format records only its unit. The profile's name
- * takes precedence, because Austin puts quantities that must not be added up into one file. Next
- * comes the sender's choice, provided that it fits the unit.
+ * Decides what a profile measures, since the format records only its unit. We look at the profile's
+ * name first, because Austin writes different quantities, such as CPU time and wall time, into one
+ * file, and they must not be added up. If the name does not decide, we use the kind that the sender
+ * chose, provided that it fits the unit.
  */
 export function chooseKind(
   { name, unit }: { readonly name: string; readonly unit: string },

@@ -7,7 +7,10 @@ import { withoutEmpty, type OptionsWithKind } from "../reading/profiles.ts";
 import { SEMICOLON } from "../reading/text.ts";
 import { SamplesBuilder } from "../samples-builder.ts";
 
-/** The start of a key: the complete frames in `stack`, and then `key[frameStart, length)`. */
+/**
+ * The part of a key that has been read so far. `stack` is the call tree node for its complete
+ * frames, and `key[frameStart, length)` is the name of the unfinished frame that follows them.
+ */
 interface Prefix {
   readonly stack: number;
   readonly frameStart: number;
@@ -16,7 +19,10 @@ interface Prefix {
 
 const EMPTY_PREFIX: Prefix = { stack: ROOT, frameStart: 0, length: 0 };
 
-/** Names share prefixes, so without a limit their total size could be quadratic in the input. */
+/**
+ * Limits the total length of frame names to this multiple of the input's size. A trie stores a
+ * shared prefix only once, so the expanded names could otherwise be quadratic in the input.
+ */
 const MAX_EXPANSION = 32;
 const EXTRA_BUDGET_BYTES = 1 << 22;
 

@@ -58,8 +58,8 @@ class CpuProfileReader {
     const meanMicros = meanIntervalMicros(profile, ids.length);
     if (deltas.length > 0 && deltas.length < ids.length)
       this.defects.add("the list of times is too short, so the average interval was used", deltas.length);
-    // V8 may record samples out of order. Deducting a step back in time from the following
-    // samples keeps the total correct.
+    // V8 may record samples out of order, which makes a delta negative. Such a sample gets no time,
+    // and we deduct the negative amount from the following samples to keep the total correct.
     let balanceMicros = 0;
     for (let index = 0; index < ids.length; index++) {
       balanceMicros = Math.min(balanceMicros, 0) + (deltas[index] ?? meanMicros);
@@ -94,8 +94,9 @@ function timeDeltasOf({ timeDeltas, timestamps }: JsonObject, sampleCount: numbe
   if (timeDeltas !== undefined) return numbers(timeDeltas, "timeDeltas");
   const times = numbers(timestamps, "timestamps");
   const deltas = times.slice(1).map((time, index) => time - (times[index] ?? time));
-  // Unless there is an extra timestamp for the start, the first interval has to be estimated. The
-  // old form's `startTime` is no help because it is often rounded to whole seconds.
+  // Unless there is an extra timestamp for the start, we estimate the first interval by repeating
+  // the second. We cannot use `startTime`, because the old files that have `timestamps` often round
+  // it to whole seconds.
   if (times.length <= sampleCount && deltas[0] !== undefined) deltas.unshift(Math.max(deltas[0], 0));
   return deltas;
 }

@@ -8,8 +8,9 @@ import { V8NodeReader } from "./v8-nodes.ts";
 const json = new JsonReader("heapprofile");
 
 /**
- * Parses a sampling heap profile from Chrome or Node.js. Sizes come from the tree, as in DevTools.
- * The `samples` list is ignored: it repeats them, plus allocations made while writing the profile.
+ * Parses a sampling heap profile from Chrome or Node.js. Like DevTools, we take the sizes from the
+ * tree's nodes. The `samples` list is ignored, because it repeats those sizes and also includes the
+ * allocations made while writing the profile.
  *
  * @throws {FormatError} if the file is malformed.
  */

@@ -28,7 +28,8 @@ export function profilesInTrace(events: readonly unknown[], json: JsonReader): J
   }
   if (whole.length + chunked.size === 0)
     throw json.error("the trace contains no CPU profile; record it with JavaScript samples enabled");
-  // A trace that has both forms contains the same samples twice.
+  // A trace with both `ProfileChunk` and `CpuProfile` events contains the same samples twice, so we
+  // use only the chunks.
   return chunked.size > 0 ? [...chunked.values()] : whole;
 }
 

@@ -1,7 +1,7 @@
 import { ROOT, type CallTree } from "../call-tree.ts";
 import { isWeight, WEIGHT, type JsonObject, type JsonReader } from "../reading/json.ts";
 
-/** This is lower than the limit for other tables because each node is several objects. */
+/** This limit is lower than `MAX_TABLE_ENTRIES` because each node needs several objects. */
 const MAX_NODES = 1 << 20;
 
 /** A node of a V8 profile, and the stack that leads to it. */
@@ -22,7 +22,7 @@ export class V8NodeReader {
     this.#tree = tree;
   }
 
-  /** Reads nodes that contain their children. */
+  /** Reads a tree in which each node contains its children, starting at the root `head`. */
   readNested(head: unknown): V8Node[] {
     const nodes = [this.#add(this.#json.object(head, "head"), ROOT)];
     // This loop also visits the nodes that it appends.
@@ -99,7 +99,7 @@ export class V8NodeReader {
     const { functionName, url, lineNumber } = json.object(callFrame ?? fields, pathOf("callFrame", fields));
     const name = json.optionalString(functionName, pathOf("functionName", fields));
     if (caller === ROOT && name === "(root)") return { fields, id, stack: ROOT };
-    // Lines start at 0 in a `callFrame`, but at 1 in the old form.
+    // Line numbers start at 0 in a `callFrame`, but at 1 in old files, whose nodes have none.
     const line = typeof lineNumber === "number" ? (lineNumber + (callFrame ? 1 : 0)) | 0 : 0;
     const frame = tree.frame(
       tree.strings.internString(name || "(anonymous)"),

@@ -61,7 +61,8 @@ export function differencesFromJdk(
       const value =
         field === undefined ? Number(count) : ((JSON.parse(sums) as Record<string, number>)[field] ?? 0);
       types.add(`${name}:${type}`);
-      // The JDK rounds the start and the end of an event, whereas we round its duration.
+      // The JDK rounds the start and the end of an event, whereas we round its duration. Durations
+      // may therefore differ by one nanosecond per event.
       book(`${name}:${type}`, rename(stack), -value, field === "duration" ? Number(count) : 0);
     }
   }

@@ -29,18 +29,18 @@ export interface SampleRanges {
  * Detects which field layout an export uses by examining its samples. Fields 3 and 4 have different
  * wire types in the two layouts, so the first sample nearly always settles the question.
  *
- * That doesn't hold for async-profiler, which writes lists of one element unpacked, so that they
- * look like a link index. We then check whether the number can be a link at all.
+ * The wire types do not help with async-profiler. It writes a single-element list unpacked, which
+ * looks the same as a link index. In that case, we check whether the number can be a link index.
  *
- * If that leaves the question open, we look at field 2, which holds values in the earlier layout
- * and attribute indexes in the current layout:
+ * If the layout is still unknown, we look at field 2, which holds values in the earlier layout and
+ * attribute indexes in the current layout:
  *
  * - If the sample has no timestamps, field 2 must hold values, because every sample needs either
  *   values or timestamps.
  * - If the sample has timestamps, field 2 may hold attribute indexes, provided that all its numbers
  *   are valid, nonzero indexes into the attribute table.
  *
- * We choose the current layout if it is consistent with every sample.
+ * If no sample is conclusive, we choose the current layout if it is consistent with every sample.
  */
 export function detectSampleLayout(
   reader: WireReader,
@@ -110,13 +110,16 @@ function examineSample(reader: WireReader, end: number, tables: SampleTables): E
 function weigh(sample: AmbiguousSample, { linkCount }: SampleTables): Evidence {
   const { field2, field3, field4, hasTimestamps, mayBeAttributes } = sample;
   if (field4 !== undefined) {
-    // The number is a value if it cannot be a link, or if the sample would otherwise be empty.
+    // Field 4 holds a value (current layout) if it is too large to be a link index, or if the
+    // sample would otherwise have neither values nor timestamps.
     if (field4 >= linkCount || (field2 === "absent" && !hasTimestamps)) return "current";
-    // A sender that packs field 2 would also pack its values.
+    // In the current layout, a sender that packs field 2 would also pack field 4. An unpacked field
+    // 4 next to a packed field 2 is therefore probably a link index.
     return field2 !== "packed" && mayBeAttributes && !hasTimestamps ? "may be current" : "hardly current";
   }
   if (field3 !== undefined) {
-    // The number is an attribute if there are no links, or if field 2 has to hold the values.
+    // Field 3 holds an attribute index (earlier layout) if the export has no links, or if field 2
+    // must hold the values because the sample has no timestamps.
     const isAttribute = (field3 > 0 && linkCount === 0) || (field2 !== "absent" && !hasTimestamps);
     return isAttribute ? "earlier" : "current";
   }

@@ -54,8 +54,9 @@ const ENGINES: ReadonlyMap<string, Measure> = new Map([
 ]);
 
 /**
- * Types that we only recognize by their unit. `perf_events` may also count cache misses, and other
- * profilers use `wall` and `cpu` too.
+ * Sample types that we translate only if they are measured in `ns`, keyed by `type:unit`. The name
+ * alone is not enough: `perf_events` may also count cache misses, and other profilers use `wall`
+ * and `cpu` too.
  */
 const CLOCKS: ReadonlyMap<string, Measure> = new Map([
   ["perf_events:ns", CPU],

@@ -15,8 +15,9 @@ export interface AttributePolicy {
 export const DEFAULT_ATTRIBUTE_POLICY: AttributePolicy = { allowed: [], denied: [] };
 
 /**
- * Attributes that have many distinct values or may contain secrets, and span IDs, which are stored
- * as links. No values are lost, because samples that differ only in these attributes are summed.
+ * Attributes that do not become labels by default. They have many distinct values, may contain
+ * secrets, or are span and trace IDs, which are stored as links instead. No sample values are lost,
+ * because samples that differ only in these attributes are summed.
  */
 const DENIED_BY_DEFAULT = [
   "cpu.logical_number",

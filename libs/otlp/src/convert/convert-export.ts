@@ -30,7 +30,7 @@ export interface ConvertOptions {
   readonly nowNanos: bigint;
   readonly limits: ConvertLimits;
   readonly attributes?: AttributePolicy;
-  /** Attributes that apply to every resource, unless it has its own with the same key. */
+  /** Attributes that apply to every resource. A resource's own attribute with the same key wins. */
   readonly defaultAttributes?: readonly Label[] | undefined;
   /**
    * Relabels and validates a label set. Results are cached separately for each OTLP resource and

@@ -11,7 +11,10 @@ import { namesService, NO_SERVICE, serviceOf, type ServiceCandidate } from "./se
 export interface SampleSeries {
   /** The attributes that become labels, sorted by key and without duplicate keys. */
   readonly attributes: readonly TextAttribute[];
-  /** The best service name in the sample's attributes. It wins a tie with the resource's. */
+  /**
+   * The best service name in the sample's attributes. It is used unless the resource offers a
+   * service name with a better rank.
+   */
   readonly service: ServiceCandidate;
 }
 
@@ -42,7 +45,8 @@ export class SampleAttributes {
    * @throws {RejectedProfile} if an index is out of range.
    */
   seriesOf(indexes: Uint32Array): SampleSeries {
-    // Leave out attributes such as `thread.id`, which would make nearly every key unique.
+    // Build the cache key only from attributes that affect the result. Including attributes such as
+    // `thread.id` would make nearly every cache key unique.
     let key = "";
     for (const index of indexes) if (this.#relevantAttribute(index)) key += `${index},`;
     if (key === "") return NO_ATTRIBUTES;

@@ -10,7 +10,7 @@ import { betterService, serviceOf, type ServiceCandidate } from "./service-name.
 export interface ScopeLabelOptions {
   readonly reader: AttributeReader;
   readonly filter: AttributeFilter;
-  /** Attributes that apply to every resource, unless it has its own with the same key. */
+  /** Attributes that apply to every resource. A resource's own attribute with the same key wins. */
   readonly defaultAttributes: readonly TextAttribute[];
   /** The maximum number of labels in a series, or 0 for no limit. */
   readonly maxLabelNamesPerSeries: number;

@@ -40,7 +40,7 @@ export function isUnknownService(name: string): boolean {
   return name === UNKNOWN_SERVICE || name.startsWith(`${UNKNOWN_SERVICE}:`);
 }
 
-/** Returns the best service name that the attributes offer. The first one wins a tie. */
+/** Returns the best service name that the attributes offer. If ranks tie, the first name wins. */
 export function serviceOf(attributes: readonly TextAttribute[]): ServiceCandidate {
   return attributes.reduce((best, attribute) => betterService(best, candidateOf(attribute)), NO_SERVICE);
 }

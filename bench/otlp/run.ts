@@ -1,7 +1,7 @@
 /**
  * Measures the time and CPU that running servers need for an OTLP export of 1,000 small profiles
- * from 60 processes. It works with any compatible server on this machine (Linux only). With two
- * servers, it also prints the ratios of the first to the second.
+ * from 60 processes. The benchmark works with any compatible server on this machine (Linux only).
+ * Given two servers, it also prints the first server's results divided by the second server's.
  */
 import { parseArgs } from "node:util";
 

@@ -37,8 +37,8 @@ for (const [name, load] of files.length > 0 ? files : Object.entries(BUILT_IN)) 
 }
 
 /**
- * Uploads the file to a fresh server several times, counting the CPU time of all threads until it
- * is stored. The first upload also pays for compiling the parser.
+ * Uploads the file to a fresh server several times, and counts the CPU time of all threads until
+ * the file is stored. The first upload also includes the time for JIT-compiling the parser.
  */
 async function measure(file: Buffer, dir: string): Promise<string> {
   await using server = await ServerProcess.start({

@@ -11,7 +11,7 @@ const TIMEOUT_MS = 30 * 60_000;
 export interface Installation {
   /** The name of the folder in the cache. */
   readonly name: string;
-  /** The name of the folder in `programs/` that is copied there. */
+  /** The name of the folder in `programs/` that is copied into the cache folder. */
   readonly program: string;
   /** The commands that must be on the PATH. */
   readonly tools: readonly string[];
@@ -19,7 +19,7 @@ export interface Installation {
   readonly build?: readonly string[];
 }
 
-/** Thrown if this machine cannot get a sender, which says nothing about Hearth. */
+/** Thrown if a sender cannot be installed on this machine, which is not a failure of Hearth. */
 export class NotInstallableError extends Error {
   override readonly name = "NotInstallableError";
 }
@@ -45,7 +45,7 @@ export async function install(
   if (existsSync(stamp) && readFileSync(stamp, "utf8") === hash) return dir;
 
   cpSync(sourceDir, dir, { recursive: true });
-  // An interrupted update must not pass for the previous installation.
+  // Clear the stamp first, so that an interrupted update is not mistaken for a valid installation.
   writeFileSync(stamp, "");
   const options = { dir, timeoutMs: TIMEOUT_MS };
   try {

@@ -1,6 +1,7 @@
 /**
- * Extracts the Java snippet from the project's README. Its first paragraph downloads the agent, and
- * its second one starts a program. Only the server's address and the service name are replaced.
+ * Extracts the Java snippet from the project's README. The snippet's first paragraph downloads the
+ * agent, and the second starts a program. Only the server's address and the service name are
+ * replaced.
  */
 export function javaSnippet(readme: string): { download: string; run: string } {
   const code = /<summary>Java\b.*\s+```sh\n([^`]+)\n```/u.exec(readme)?.[1];

@@ -126,7 +126,7 @@ export const SENDERS: readonly Sender[] = [
   {
     name: "java-otlp",
     installation: JAVA_AGENT,
-    // In this mode, the agent sends neither its name nor its labels, so they go into the address.
+    // In OTLP mode, the agent sends no service name or labels, so we put them into the URL.
     commands: [README.run.replace("$SERVER_URL", '"$SERVER_URL?name=$SERVICE{region=eu}"')],
     env: { ...FREQUENT_UPLOADS, PYROSCOPE_FORMAT: "otlp" },
     expectations: [JAVA_CPU],

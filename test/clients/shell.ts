@@ -61,8 +61,8 @@ async function runCommand(command: string, options: ShellOptions, signal: AbortS
 }
 
 /**
- * Keeps the configuration of package managers, but not that of profilers, which could otherwise
- * send their profiles to the developer's real server.
+ * Returns our environment without the profilers' variables, which could make a profiler send its
+ * profiles to the developer's real server. Package managers keep their configuration.
  */
 function inheritedEnvironment(): NodeJS.ProcessEnv {
   const foreign = /^(?:PYROSCOPE_|OTEL_)/u;

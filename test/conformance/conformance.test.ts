@@ -9,10 +9,13 @@ import { checkRealProfile } from "./real-profiles.ts";
 import { replayCase, recordedAnswer } from "./replay-case.ts";
 import { meaningOf } from "./meaning.ts";
 
-/** Five cases run at once, so one of them may have to wait for the others. */
+/** The timeout is generous, because five cases run at once and slow each other down. */
 const TIMEOUT_MS = 120_000;
 const LONG_TIMEOUTS = ["-distributor.push.timeout=60s", "-segment-writer.upload-timeout=50s"];
-/** A case pushes its profiles one after another, and each push waits for its segment. */
+/**
+ * Short segments speed up the cases, which push their profiles one at a time and wait for each push
+ * to be flushed.
+ */
 const SHORT_SEGMENTS = "-segment-writer.segment-duration=50ms";
 
 /**

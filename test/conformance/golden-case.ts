@@ -31,7 +31,7 @@ export interface Step {
    */
   readonly tenant?: string | null;
   readonly headers?: Readonly<Record<string, string | null>>;
-  /** Saves fields of the response, so that later steps can refer to them as `${name}`. */
+  /** Maps names to fields of the response. Later steps can use a field's value as `${name}`. */
   readonly keep?: Readonly<Record<string, string>>;
 
   /** A Push request, sent as JSON over the Connect protocol. */

@@ -137,8 +137,9 @@ function comparePprof(file: string, facts: Facts, all: ReadonlyMap<string, Stack
   const stacks = columns.flatMap((column) => [...(column?.keys() ?? [])]);
   const stored = new Map(stacks.map((stack) => [stack, columns.map((column) => column?.get(stack) ?? 0)]));
   if (!file.endsWith(".pprof")) return [hashRows(stored), facts.stacksSha256];
-  // A hash cannot be normalized, so we check our decoder against it and normalize the decoded
-  // stacks.
+  // The expected hash covers the stacks as they are in the file, but the server normalizes them. We
+  // therefore decode the file ourselves and check the result against that hash. Then we normalize
+  // the decoded stacks and compare them with the stored ones.
   const decoded = pprofStacks(realFile(file));
   return [
     [hashRows(decoded), hashRows(stored)],
@@ -167,7 +168,7 @@ function hashRows(rows: ReadonlyMap<string, number[]>): string {
   return hashStacks(new Map(Array.from(rows, ([stack, values]) => [stack, values.join()])));
 }
 
-/** Undoes the naming of unnamed frames. */
+/** Turns root frames named `[unknown]` back into frames with an empty name. */
 function withEmptyRoots(stacks: Stacks): Stacks {
   return new Map(Array.from(stacks, ([stack, value]) => [stack.replace(/^\[unknown\];/, ";"), value]));
 }

@@ -16,7 +16,10 @@ import { CORPORA } from "./parser-corpus.ts";
 const MAX_FAILURES = 5;
 /** Smaller inputs count as this size, because their time is mostly the fixed cost of a call. */
 const MIN_TIMED_BYTES = 4096;
-/** Inputs that seem this much slower than the median are timed again, to rule out interruptions. */
+/**
+ * Inputs that seem this many times slower than the median are timed again, in case the process was
+ * interrupted.
+ */
 const SUSPICIOUS_RATIO = 5;
 const TIMING_ATTEMPTS = 20;
 /** One in this many inputs also goes through format detection and conversion to pprof. */
@@ -28,7 +31,10 @@ export interface ParserReport {
   /** Unexpected errors, each with the seed and index that reproduce it. */
   readonly failures: string[];
   readonly acceptedCount: number;
-  /** Finds the input with the highest time per byte. Ratios below 5 may include interruptions. */
+  /**
+   * Finds the input with the highest time per byte. Ratios below `SUSPICIOUS_RATIO` are measured
+   * only once, so an interruption may have inflated them.
+   */
   findSlowest(): { readonly index: number; readonly ratioToMedian: number };
 }
 

@@ -20,7 +20,7 @@ export const CORPORA: Record<RecordingFormat, () => Uint8Array[]> = {
   cpuprofile: real(/\.cpuprofile$/u),
   heapprofile: real(/\.heapprofile$/u, firstBranch),
   gperftools: real(/\.prof$/u, firstRecord),
-  // The two unfinished recordings would never get past their header.
+  // Leave out the two unfinished recordings, because the parser would stop at their header.
   jfr: real(/(?<!first-second|ap44-killed)\.jfr$/u),
 };
 

@@ -9,7 +9,8 @@
  * with an empty data directory.
  *
  * Each file parser receives a million inputs unless `--count` is given. `--format` selects one
- * parser. In runs of 10,000 inputs or more, none may take over ten times the median time per byte.
+ * parser. In runs of 10,000 inputs or more, no input may take more than ten times the median time
+ * per byte.
  *
  * To resume an interrupted run, set `--from` to the first index of the unfinished round. `--to`
  * stops the run before the given index, so the work can be split across several runs. `--only`
@@ -48,7 +49,7 @@ const seed = Number(values.seed ?? systemClock.nowMs() % 1_000_000);
 const from = Number(values.from ?? 0);
 const to = Number(values.to ?? Infinity);
 const only = values.only === undefined ? undefined : Number(values.only);
-/** With fewer inputs, times mostly show how far the JIT compiler has got. */
+/** Parser times are checked only in runs this long. In shorter runs, JIT warm-up dominates them. */
 const MIN_TIMED_INPUTS = 10_000;
 const MAX_RATIO_TO_MEDIAN = 10;
 const BATCH = 2_000;

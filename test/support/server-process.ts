@@ -46,7 +46,10 @@ const START_ARGUMENTS = [
   ...manifest.scripts.start.split(" ").filter((word) => word.startsWith("--")),
   join(ROOT, "scripts", "start.mjs"),
 ];
-/** `npm test` builds a bundle first. Other commands run the sources, which are never stale. */
+/**
+ * The server's entry point. `npm test` builds a fresh bundle and sets `SERVER_BUNDLE`. Other
+ * commands run the sources, because an existing bundle might be stale.
+ */
 const MAIN = process.env["SERVER_BUNDLE"] ?? join(ROOT, "services", "standalone", "src", "main.ts");
 const START_TIMEOUT_MS = 180_000;
 const STOP_TIMEOUT_MS = 30_000;

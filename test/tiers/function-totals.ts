@@ -17,10 +17,13 @@ import { type Tenant, TYPE } from "../deletion/deletion-client.ts";
 
 export const ROUND_COUNT = 4;
 
-/** Each round has a time of its own, on a boundary that downsampling preserves. */
+/** Each round has its own timestamp, aligned so that downsampling does not change it. */
 const timeOf = (round: number): number => Date.UTC(2026, 2, 2, 10, 10 * round);
 
-/** Few names make recursion common. A function called "other" must not pass for truncated nodes. */
+/**
+ * We use few names so that recursion is common. The name "other" checks that a real function with
+ * that name is not mistaken for the node that stands for truncated frames.
+ */
 const NAMES = ["main.a", "main.b", "shop/c.Run", "regexp.Compile", "runtime.mallocgc", "other"];
 const isOwn = (name: string): boolean => /^(?:main|shop)/u.test(name);
 const PODS = ["a", "b", "c"];

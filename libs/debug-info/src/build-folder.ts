@@ -11,14 +11,17 @@ import { z } from "zod";
 
 import { checkElfStart, type ElfSource } from "./elf.ts";
 
-/** The record of an upload that has not been finished. */
+/** The name of the object that records an unfinished upload. */
 export const PENDING = "pending.json";
-/** The record of the finished upload. It is created once and never replaced. */
+/** The name of the object that records the finished upload. The object is never overwritten. */
 export const FINISHED = "finished.json";
-/** An object whose modification time tells when the binary was last seen. */
+/** The name of the object whose modification time tells when the binary was last seen. */
 export const USED = "used";
 
-/** The size of every part except the last. This is part of the storage format. */
+/**
+ * A file is stored in parts of this size, and only the last part may be smaller. Changing the size
+ * would make stored files unreadable.
+ */
 export const PART_BYTES = 4 << 20;
 
 const recordSchema = z.object({
@@ -40,7 +43,7 @@ const recordSchema = z.object({
 export type UploadRecord = z.infer<typeof recordSchema>;
 export type Content = NonNullable<UploadRecord["content"]>;
 
-/** An object whose name is relative to its build's folder. */
+/** A listed object, with its name relative to the folder of its build ID. */
 export interface FolderEntry extends ObjectInfo {
   readonly name: string;
 }
@@ -50,7 +53,10 @@ export function uploadOf({ name }: FolderEntry): string | undefined {
   return /^(\w{26})\.\d+$/u.exec(name)?.[1];
 }
 
-/** Gives one operation access to the objects of one tenant and build ID. */
+/**
+ * Reads and writes the objects of one tenant and build ID. Each operation creates its own instance,
+ * because the instance holds the operation's abort signal.
+ */
 export class BuildFolder {
   readonly #bucket: ObjectStore;
   readonly #prefix: string;
@@ -107,7 +113,10 @@ export class BuildFolder {
     return (await this.entries()).filter((entry) => uploadOf(entry) === uploadId);
   }
 
-  /** Stores `body` while holding only one part in memory. Nothing is stored unless it is ELF. */
+  /**
+   * Stores `body` in parts, holding only one part in memory at a time. Nothing is stored unless the
+   * body starts with an ELF header.
+   */
   async writeParts(uploadId: string, body: AsyncIterable<Uint8Array>): Promise<Content> {
     let sizeBytes = 0;
     for await (const part of splitIntoParts(body)) {
@@ -142,7 +151,10 @@ export class BuildFolder {
   }
 }
 
-/** All parts share one buffer, so each is valid only until the next one is requested. */
+/**
+ * Splits `body` into parts. All parts share one buffer, so a part is valid only until the next part
+ * is requested.
+ */
 async function* splitIntoParts(body: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
   const part = Buffer.allocUnsafeSlow(PART_BYTES);
   let filled = 0;

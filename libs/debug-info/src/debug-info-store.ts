@@ -11,11 +11,15 @@ import { deadline, mapAhead, UlidFactory, type Clock, type Random } from "@heart
 import { BuildFolder, FINISHED, PENDING, USED, type UploadRecord } from "./build-folder.ts";
 import { checkElf } from "./elf.ts";
 
-/** An upload must be finished within this time, so that the sweep can safely remove older parts. */
+/**
+ * An upload must be finished within this time. The sweep relies on this limit when it removes the
+ * parts of old, unfinished uploads.
+ */
 export const MAX_UPLOAD_MS = 12 * 3_600_000;
 /**
- * After this many failures, a new attempt has to wait until the upload is stale. A person can
- * correct a mistake at once, but an agent does not send the same bad file over and over.
+ * After this many failures, a new attempt has to wait until the pending upload is stale. The first
+ * retries are immediate so that a person can correct a mistake. The limit stops an agent from
+ * sending the same bad file over and over.
  */
 const MAX_QUICK_ATTEMPTS = 3;
 const CLEANUP_TIMEOUT_MS = 5_000;
@@ -43,14 +47,18 @@ export class DebugInfoStore {
     this.#ulids = new UlidFactory(deps);
   }
 
-  /** Decides whether the caller should upload a file, and if so, tells other callers to wait. */
+  /**
+   * Decides whether the caller should upload a file. If so, records a pending upload, so that other
+   * callers get the answer `in_progress`.
+   */
   async claim(
     build: BuildLocation,
     { file, staleMs }: { readonly file: UploadRecord["file"]; readonly staleMs: number },
     signal: AbortSignal,
   ): Promise<Claim> {
     const folder = await this.#folder(build, signal);
-    // Read in this order, because `finish` creates its record before it removes the pending one.
+    // Check PENDING before FINISHED. `finish` creates FINISHED and then removes PENDING, so in the
+    // opposite order we could miss both records.
     const pending = await folder.read(PENDING);
     if (await folder.has(FINISHED)) return "exists";
     const nowMs = this.#deps.clock.nowMs();
@@ -91,7 +99,8 @@ export class DebugInfoStore {
       await this.#discard(build, uploadId).catch(() => undefined);
       throw error;
     }
-    // A write that reports a failure may still have happened, so the parts must stay from here on.
+    // This write is outside the `try` block on purpose. A write that reports a failure may still
+    // have stored the record, so we must not discard the parts that the record refers to.
     await folder.write(PENDING, record);
   }
 
@@ -163,7 +172,10 @@ export class DebugInfoStore {
     return pending && this.#deps.clock.nowMs() - pending.startedUnixMs < MAX_UPLOAD_MS ? pending : undefined;
   }
 
-  /** Cleans up with a deadline of its own, because the request may have been aborted. */
+  /**
+   * Records a failed attempt and removes its parts. The cleanup has its own deadline, because the
+   * request's signal may already be aborted.
+   */
   async #discard(build: BuildLocation, uploadId: string): Promise<void> {
     using limit = deadline(CLEANUP_TIMEOUT_MS, this.#deps.clock);
     const folder = await this.#folder(build, limit.signal);

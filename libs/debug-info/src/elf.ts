@@ -19,7 +19,7 @@ interface Region {
   readonly alignment: number;
 }
 
-/** The position of a field in a 32-bit file and in a 64-bit file. */
+/** The byte offset of a field in a 32-bit file and in a 64-bit file. */
 type Position = readonly [number, number];
 
 const SECTIONS = {
@@ -40,7 +40,10 @@ const SEGMENTS = {
 const HEADER_BYTES = 64;
 const NOTE_HEADER_BYTES = 12;
 const NT_GNU_BUILD_ID = 3;
-/** These bound the work for a crafted file. Linkers put the build ID among the first sections. */
+/**
+ * These limits bound the work that a crafted file can cause. Real files are not affected, because
+ * linkers put the build ID among the first sections.
+ */
 const MAX_REGIONS = 4096;
 const MAX_NOTE_REGIONS = 16;
 const MAX_NOTE_BYTES = 64 << 10;
@@ -59,8 +62,8 @@ export function checkElfStart(start: Buffer): void {
 }
 
 /**
- * Checks that `file` is a complete ELF file with the given build ID. A file without a build ID
- * note passes, because some agents identify such files by a hash of their own.
+ * Checks that `file` is a complete ELF file with the given build ID. A file without a build ID note
+ * passes, because some agents identify such a file by a hash that they compute themselves.
  *
  * @throws {InvalidArgumentError} if the check fails.
  */
@@ -68,7 +71,8 @@ export async function checkElf(file: ElfSource, buildId: string): Promise<void> 
   const start = await file.read(0, Math.min(HEADER_BYTES, file.sizeBytes));
   checkElfStart(start);
   const header = new Fields(start, start);
-  // Prefer sections: a debug file keeps the program headers of its binary, but not their contents.
+  // Prefer the section table. A separate debug file keeps the program headers of its binary, but
+  // not the data that those headers point to.
   const table = header.uint16(SECTIONS.header.count) > 0 ? SECTIONS : SEGMENTS;
   const notes = (await readRegions(file, start, table)).filter(({ isNotes }) => isNotes);
   const found: string[] = [];
@@ -131,7 +135,10 @@ function damaged(problem: string): InvalidArgumentError {
   );
 }
 
-/** Reads numbers from `bytes` in the word size and byte order that the file's `start` declares. */
+/**
+ * Reads numbers from `bytes`, using the word size and byte order that the ELF header in `start`
+ * declares.
+ */
 class Fields {
   readonly #view: DataView;
   readonly #is64Bit: boolean;

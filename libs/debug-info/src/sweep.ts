@@ -10,7 +10,10 @@ import {
 import { BuildFolder, FINISHED, PENDING, uploadOf, USED, type FolderEntry } from "./build-folder.ts";
 import { MAX_UPLOAD_MS } from "./debug-info-store.ts";
 
-/** The margin beyond `MAX_UPLOAD_MS` allows for clocks that disagree. */
+/**
+ * The age at which leftovers of an upload count as abandoned. The margin beyond `MAX_UPLOAD_MS`
+ * allows for clocks that disagree.
+ */
 const ABANDONED_MS = 2 * MAX_UPLOAD_MS;
 const DAY_MS = 86_400_000;
 
@@ -19,7 +22,7 @@ export interface SweepRules {
   readonly nowMs: number;
   /** Files that were last used before this time have expired. */
   readonly usedBeforeMs: number;
-  /** Files that were uploaded before this time were deleted along with their tenant. */
+  /** The tenant was deleted at this time, so files that were uploaded earlier must be removed. */
   readonly deletedBeforeMs: number;
 }
 
@@ -29,8 +32,8 @@ export interface Removal {
 }
 
 /**
- * Returns how often a file in use has to be marked as used. Its last use can therefore be this
- * much later than its mark.
+ * Returns the interval at which a file that is in use gets marked as used. The file's real last use
+ * can be up to this much later than the recorded one.
  */
 export function usePrecisionMs(retentionMs: number): number {
   return Math.min(DAY_MS, retentionMs / 4 || DAY_MS);
@@ -44,8 +47,8 @@ export async function tenantsWithDebugInfo(bucket: ObjectStore, signal: AbortSig
 }
 
 /**
- * Removes what a tenant no longer needs, and yields each removal. A file that stays costs no
- * request beyond its share of the listing.
+ * Removes a tenant's deleted, expired and abandoned debug information, and yields each removal.
+ * Decisions are based on one listing, so a file that is kept normally needs no further request.
  */
 export async function* sweepTenant(
   bucket: ObjectStore,
@@ -91,7 +94,10 @@ async function planRemoval(
   return { reason: "abandoned", entries: old.filter((entry) => entry.name === PENDING || hasLost(entry)) };
 }
 
-/** Returns undefined for a damaged record, which must not hold up the rest of the sweep. */
+/**
+ * Returns the ID of the finished upload. A damaged record yields undefined instead of an error, so
+ * that the rest of the sweep can continue.
+ */
 async function finishedUpload(folder: BuildFolder): Promise<string | undefined> {
   try {
     return (await folder.read(FINISHED))?.content?.uploadId;

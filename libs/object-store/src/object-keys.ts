@@ -180,7 +180,10 @@ function parseShard(text: string): number | undefined {
   return shard >= 1 && shard <= MAX_SHARD ? shard : undefined;
 }
 
-/** A query may span more tenants than fit into a key, so the folder is named after their hash. */
+/**
+ * Returns the folder for the asynchronous queries of a set of tenants. The folder is named after a
+ * hash of the tenant names, because the names together may be too long for a key.
+ */
 export function asyncQueriesFolder(tenants: readonly string[]): string {
   return `${ASYNC_QUERIES_PREFIX}${hash("sha256", tenants.join("|"))}/`;
 }

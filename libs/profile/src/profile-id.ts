@@ -22,7 +22,10 @@ export interface ProfileContent {
  */
 const OTHER_SEED = 0x9e37_79b9_7f4a_7c15n;
 
-/** IDs are assembled here, because a view of each ID would move its bytes off the V8 heap. */
+/**
+ * IDs are assembled in this buffer and then copied. Creating a DataView for each new ID would force
+ * V8 to move the ID's bytes off the heap, which is slow.
+ */
 const scratch = new Uint8Array(16);
 const scratchView = new DataView(scratch.buffer);
 

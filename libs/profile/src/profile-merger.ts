@@ -34,7 +34,7 @@ export class ProfileMerger {
 
   /**
    * Merges `parts` in one go. If there is only one part and it uses all of its symbols, the result
-   * shares those symbols, including any duplicates, which saves hashing every one of them.
+   * reuses that part's symbols, including any duplicates. This saves hashing every symbol.
    */
   static merge(parts: readonly ProfileColumns[], memory: Memory = heap): ProfileColumns {
     const merger = new ProfileMerger(memory);

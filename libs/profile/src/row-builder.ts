@@ -76,8 +76,9 @@ export class RowBuilder {
   readonly #series: Series[] = [];
   readonly #seriesIndexes = new Map<string, number>();
   /**
-   * The latest series of each label set. The profiles of an OTLP export share their label and type
-   * objects, so comparing by identity saves building the same series for each profile.
+   * Caches the most recently used series for each label set. The profiles of an OTLP export share
+   * their label and type objects, so a lookup by object identity saves building the same series
+   * again for each profile.
    */
   readonly #latest = new Map<Labels, { readonly type: SeriesType; readonly index: number }>();
   readonly #rows: PlannedRow[] = [];

@@ -6,13 +6,17 @@ import { labelValue } from "@hearth/labels";
 import { stringAt, type MappingColumns, type StringColumn, type Symbols } from "@hearth/symbols";
 import type { ProfileColumns } from "./profile-columns.ts";
 
-/** Every build ID repeats the labels. The limit keeps a crafted profile from growing too much. */
+/**
+ * The limit on the total size of the rewritten build IDs. Each build ID repeats the label values,
+ * so a crafted profile with many mappings could otherwise grow enormously.
+ */
 const MAX_ADDED_BYTES = 2 ** 20;
 const encoder = new TextEncoder();
 
 /**
  * Copies the labels `service_repository`, `service_git_ref` and `service_root_path` into the build
- * IDs. The series share their mappings, so a label is left out if they disagree about its value.
+ * IDs. All series of a profile share the same mappings, so a label is copied only if it has the
+ * same value in every series.
  */
 export function withSourceVersion(profile: ProfileColumns): ProfileColumns {
   const repository = commonValue(profile, "service_repository");
@@ -64,7 +68,10 @@ function commonValue({ series }: ProfileColumns, name: string): string | undefin
   return value !== "" && series.every(({ labels }) => labelValue(labels, name) === value) ? value : undefined;
 }
 
-/** Profiles of interpreted languages have no mappings, so we add one to hold the JSON. */
+/**
+ * Assigns all locations without a mapping to a new, empty mapping, whose build ID can hold the
+ * JSON. Profiles of interpreted languages need this, because they have no mappings at all.
+ */
 function withAllLocationsMapped(symbols: Symbols): Symbols {
   const { locations, mappings } = symbols;
   if (!locations.mapping.includes(0, 1)) return symbols;

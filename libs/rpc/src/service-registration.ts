@@ -25,9 +25,9 @@ export interface ServiceRegistration {
    */
   readonly jsonToBinary?: JsonToBinary | undefined;
   /**
-   * Whether to accept binary gRPC messages that are compressed with zstd. The server hands them to
-   * the implementation as they are (see `ReceivedMessage`), because a zstd stream need not state
-   * its size, so the server cannot reserve memory for it.
+   * Whether to accept binary gRPC messages that are compressed with zstd. The implementation must
+   * decompress them itself (see `ReceivedMessage`). The server cannot do that, because a zstd
+   * stream need not state its size, so the server would not know how much memory to reserve.
    */
   readonly decompressesZstd?: boolean | undefined;
   /**

@@ -6,8 +6,8 @@ export interface OwnerCapacity {
 }
 
 /**
- * A {@link Semaphore} that owners, such as tenants, share. An owner's surplus calls wait in a queue
- * of their own, so they hold up nobody else.
+ * A {@link Semaphore} that is shared by several owners, such as tenants. Calls beyond an owner's
+ * limit wait in a separate queue for that owner, so they don't delay the calls of other owners.
  */
 export class OwnerSemaphore {
   readonly #perOwner: number;

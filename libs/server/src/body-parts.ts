@@ -7,8 +7,9 @@ import { joinBytes } from "@hearth/runtime";
 const SMALL_PART_BYTES = 1024;
 const BLOCK_BYTES = 16 * 1024;
 /**
- * Once this much of a body has arrived, we trust its announced size and copy further parts straight
- * into place. That halves the memory for a large body.
+ * Once this much of a body has arrived, we trust its announced size, allocate one buffer for the
+ * whole body, and copy each further part straight into that buffer. This needs half as much memory
+ * as joining all parts at the end.
  */
 const TRUSTED_AFTER_BYTES = 4 << 20;
 
@@ -32,12 +33,12 @@ export class BodyParts {
   #runStart = 0;
   #blockEnd = 0;
   readonly #announcedBytes: number;
-  /** The buffer for a large body. The system only provides memory for the part that is filled. */
+  /** The buffer for a large body. The operating system allocates its pages only as they fill. */
   #whole: Uint8Array | undefined;
 
   /**
-   * `announcedBytes` is the expected size of the body, or 0 if it is unknown or the parts must not
-   * be freed.
+   * @param announcedBytes - the expected size of the body. Pass 0 if the size is unknown, or if the
+   *   parts must not be freed after they have been copied.
    */
   constructor(announcedBytes = 0) {
     this.#announcedBytes = announcedBytes;

@@ -103,7 +103,7 @@ function headerOfContent(header: Headers): Headers {
   return own;
 }
 
-/** Hides the compression from Connect, which would refuse one that it doesn't know. */
+/** Removes the `grpc-encoding` header, because Connect rejects encodings that it doesn't know. */
 function withoutGrpcEncoding(header: Headers): Headers {
   const own = new Headers(header);
   own.delete("grpc-encoding");

@@ -99,8 +99,9 @@ export class DualProtocolServer extends Http1Server {
   }
 
   /**
-   * Node has only one request timeout for all HTTP/1.1 requests, and leaves it to the listeners of
-   * `clientError` to close the connection. We withhold that event if the request has its own limit.
+   * Node has a single request timeout for all HTTP/1.1 requests. When the timeout expires, Node
+   * emits `clientError`, and that event's listeners close the connection. We suppress the event for
+   * a request that has its own time limit.
    */
   override emit(event: string, ...args: unknown[]): boolean {
     if (event === "clientError") {

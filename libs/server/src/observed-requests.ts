@@ -31,7 +31,7 @@ interface Notes {
 
 const observed = new WeakMap<IncomingMessage, Notes>();
 
-/** Shows a request to `observer`, and later reports how the request ended. */
+/** Calls `observer` for a request, and later tells the returned callback how the request ended. */
 export function observe(
   request: IncomingMessage,
   response: ServerResponse,

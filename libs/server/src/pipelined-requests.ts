@@ -88,7 +88,7 @@ class Pipeline {
     }
     this.#hasMore = rest.length > 0;
     if (this.#hasMore) socket.pause().unshift(rest);
-    // Node's parser has copied the bytes that it passed on.
+    // We can free the buffer, because Node's parser copies the body bytes that it passes on.
     else if (this.#bodyBytesLeft > LARGE_BODY_BYTES) freePart(bytes);
   }
 

@@ -177,7 +177,8 @@ describe("a request with its own read timeout", () => {
       });
     const ownIsCut = untilCut("/own");
     const [{ socket }] = (await once(server, "request")) as [{ socket: Duplex }];
-    // On a busy machine, an earlier limit could expire before the first request has been parsed.
+    // Set the timeout only now. On a busy machine, it could otherwise expire before the first
+    // request has been parsed.
     server.requestTimeout = 20;
     await untilCut("/ordinary");
     expect(socket.destroyed).toBe(false);

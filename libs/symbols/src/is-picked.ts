@@ -3,9 +3,10 @@ import type { Symbols } from "./columns.ts";
 import { withAncestors } from "./symbols-builder.ts";
 
 /**
- * Returns whether `symbols` look like the result of `pickSymbols`: the `used` stack traces need
- * every entry, and locations and functions are numbered in the order of their first use, which
- * compresses best. Merging such symbols into an empty builder would only remove duplicates.
+ * Returns whether `symbols` look like the result of `pickSymbols`. That is the case if the `used`
+ * stack traces refer to every entry, and if locations and functions are numbered in the order of
+ * their first use (the order that compresses best). Merging such symbols into an empty builder
+ * would change nothing except for removing duplicates.
  */
 export function isPicked(symbols: Symbols, used: Uint32Array, memory: Memory = heap): boolean {
   const { stacktraces, locations, lines, functions, mappings } = symbols;

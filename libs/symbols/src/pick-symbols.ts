@@ -62,7 +62,7 @@ class Picking {
     return this.#chosen.subarray(0, this.#count);
   }
 
-  /** Chooses an entry, and returns whether it is new. */
+  /** Chooses an entry, and returns true unless the entry had already been chosen. */
   choose(index: number): boolean {
     if (index === 0 || this.numbers[index] !== 0) return false;
     this.#chosen[this.#count] = index;
@@ -88,7 +88,7 @@ class SymbolsPicking {
     this.#locations = new Picking(from.locations.mapping.length, memory);
   }
 
-  /** Chooses the locations at `indexes`, and replaces each index with the new one. */
+  /** Chooses the locations at `indexes`, and replaces each index with the location's new index. */
   locations(indexes: Uint32Array): Uint32Array {
     for (let i = 0, end = indexes.length; i < end; i++)
       if (this.#locations.choose(indexes[i]!)) this.#chooseParts(indexes[i]!);

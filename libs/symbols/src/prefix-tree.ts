@@ -14,7 +14,7 @@ export class PrefixTree {
   count = 1;
   readonly #memory: Memory;
   #firstChild: Uint32Array;
-  /** The (parent, frame) pairs of all other children. */
+  /** The (parent, frame) pairs of all nodes that are not the first child of their parent. */
   readonly #branches: PairInterner;
   #nodeOfBranch: Uint32Array;
 

@@ -11,7 +11,10 @@ export interface AdHocFile {
   readonly uploadedUnixMs: number;
 }
 
-/** The API cannot delete files, so an upload beyond this count replaces the oldest file. */
+/**
+ * The number of files that a tenant may keep. The API has no way to delete a file, so an upload
+ * beyond this limit removes the oldest file.
+ */
 export const MAX_AD_HOC_FILES = 100;
 const MAX_NAME_LENGTH = 128;
 const ULID_LENGTH = 26;
@@ -67,7 +70,10 @@ export class AdHocFiles {
   }
 }
 
-/** A fixed suffix keeps the user's extension from having a meaning to the storage backend. */
+/**
+ * Every key ends in this suffix, so that the storage backend cannot attach a special meaning to the
+ * extension that the user chose.
+ */
 const SUFFIX = ".bin";
 
 function keyOf(tenant: string, id: string): string {

@@ -41,9 +41,10 @@ export class TenantSettings {
   }
 
   /**
-   * Returns a setting's value cheaply enough to be called for every query. Changes made by this
-   * process are visible at once, and other changes within 10 seconds. If the bucket fails, the last
-   * known value is returned. Without a known value, the bucket's error is thrown.
+   * Returns a setting's value from a cache, which is cheap enough to do for every query. Changes
+   * made by this process are visible at once, and changes made by other processes within 10
+   * seconds. If reading the bucket fails, the last cached value is returned. If nothing is cached,
+   * the bucket's error is thrown.
    */
   async cachedValue(tenant: string, name: string, signal: AbortSignal): Promise<string | undefined> {
     const cached = this.#cache.get(tenant);
@@ -76,7 +77,7 @@ export class TenantSettings {
   #sharedRefresh(tenant: string): Promise<readonly TenantSetting[]> {
     const refresh =
       this.#refreshes.get(tenant) ?? this.#refresh(tenant).finally(() => this.#refreshes.delete(tenant));
-    // Every caller may have given up by the time the refresh fails.
+    // Avoid an unhandled rejection: all callers may have stopped waiting before the refresh fails.
     refresh.catch(() => undefined);
     this.#refreshes.set(tenant, refresh);
     return refresh;

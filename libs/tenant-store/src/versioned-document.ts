@@ -41,7 +41,10 @@ export class VersionedDocument<Entry> {
   readonly #deps: TenantStoreDeps;
   /** A tenant's writers in this process take turns, so that they don't conflict with each other. */
   readonly #writes = new OwnerSemaphore({ perOwner: 1, total: Infinity });
-  /** Documents are parsed on the main thread, so only a few may arrive at the same moment. */
+  /**
+   * Limits concurrent reads. Documents are parsed on the main thread, which would stall if many of
+   * them arrived at the same moment.
+   */
   readonly #reads = new OwnerSemaphore({ perOwner: 1, total: 32 });
 
   constructor(name: DocumentName, entry: z.ZodType<Entry>, deps: TenantStoreDeps) {
@@ -61,7 +64,8 @@ export class VersionedDocument<Entry> {
    *
    * @param change - computes the new entries, or throws to reject the update. The function runs
    *   again after a conflict. If it returns its argument, nothing is written.
-   * @throws {UnavailableError} if it is unknown whether the update was stored.
+   * @throws {UnavailableError} if there are too many concurrent changes. The update may or may not
+   *   have been stored.
    */
   async update(
     tenant: string,
@@ -115,8 +119,9 @@ export class VersionedDocument<Entry> {
       signal,
     );
     const versions = await this.#listVersions(bucket, tenant, signal);
-    // After a long stall, the key may have been unused only because that version had already been
-    // removed. Newer versions then lack our change, so we must not acknowledge the change.
+    // If this process stalled for a long time, other writers may have created this version and
+    // removed it again. Our put then succeeded, but the newest version lacks our change, so we must
+    // not report success.
     if (versions.some((other) => other >= version + KEPT_VERSIONS)) throw this.#contended();
     // The next update retries any removal that fails.
     await Promise.allSettled(
@@ -127,8 +132,9 @@ export class VersionedDocument<Entry> {
   }
 
   #encode(entries: readonly Entry[]): Uint8Array {
-    // A retried put that finds identical bytes assumes that it wrote them. The random ID keeps two
-    // writers with the same change from both succeeding.
+    // When a retried put finds an object with identical bytes, the object store assumes that the
+    // earlier try wrote it, and reports success. The random ID makes each writer's bytes unique, so
+    // two writers that make the same change cannot both succeed.
     const writeId = Buffer.from(this.#deps.random.fill(new Uint8Array(12))).toString("hex");
     const bytes = new TextEncoder().encode(JSON.stringify({ writeId, entries }));
     if (bytes.length <= MAX_DOCUMENT_BYTES) return bytes;

@@ -1,11 +1,11 @@
 export interface ElfSketch {
-  /** The build ID in hexadecimal. Without it, the note has a different type. */
+  /** The build ID in hexadecimal. If omitted, the file's note is not a build ID note. */
   readonly buildId?: string;
   readonly is32Bit?: boolean;
   readonly isBigEndian?: boolean;
   /** Whether to describe the note with a program header instead of a section header. */
   readonly hasNoSections?: boolean;
-  /** The offset of the note, which ends the file. It must be at least 128. */
+  /** The offset of the note, which is the last thing in the file. Must be at least 128. */
   readonly noteOffset?: number;
 }
 

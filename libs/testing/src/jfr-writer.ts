@@ -1,14 +1,15 @@
-/** Writes small flight recordings, including variants that no profiler at hand produces. */
+/** Writes small JFR files, including variants that none of our available profilers produces. */
 
 /** A field value. Structs and arrays are both written as lists. */
 export type Value = number | bigint | string | Uint8Array | readonly Value[];
 
 export interface ChunkSketch {
   /**
-   * Extra or replaced types. A field is `name:type`, plus `*` for a constant or `[]` for an array.
+   * Types to add or replace. A field is written as `name:type`, followed by `*` if it refers to a
+   * constant pool, or by `[]` if it is an array.
    */
   readonly types?: Record<string, string>;
-  /** Extra or replaced constant pools, as lists of (ID, value). */
+  /** Constant pools to add or replace, as lists of (ID, value). */
   readonly pools?: Record<string, readonly (readonly [number | bigint, Value])[]>;
   readonly events: readonly (readonly [type: string, ...fields: Value[]])[];
   readonly isCompressed?: boolean;
@@ -38,7 +39,7 @@ const TYPES: Record<string, string> = {
 
 export const EXECUTION_SAMPLE_ID = 2 + Object.keys(TYPES).indexOf("jdk.ExecutionSample");
 
-/** Numbers values from 1. */
+/** Builds a constant pool in which the values have the IDs 1, 2, 3 and so on. */
 export function constantPool(...values: Value[]): [number, Value][] {
   return values.map((value, index) => [index + 1, value]);
 }

@@ -4,7 +4,7 @@ import { kthLargest } from "./kth-largest.ts";
 
 const COUNT = 400_000;
 
-// If every round of the selection removes only a few values, this test takes a minute.
+// This input causes bad pivots. Without the fallback to sorting, the test would take a minute.
 it.each([1, 1000, COUNT / 2, COUNT - 12_000])(
   "finds value %d quickly if a large caller precedes ascending values",
   (k) => {

@@ -33,7 +33,10 @@ function kthLargestBig(column: ExactColumn, indexes: Uint32Array, k: number): Ex
   return { low: Number(value % BigInt(WORD)), high: Number(value / BigInt(WORD)) };
 }
 
-/** With good pivots, a selection visits each value about three times. */
+/**
+ * The selection falls back to sorting once it has visited each value this many times on average.
+ * With good pivots, it visits each value about three times.
+ */
 const MAX_PASSES = 8;
 
 /**
@@ -45,7 +48,8 @@ function select(values: Float64Array, rank: number): number {
   let right = values.length - 1;
   let budget = MAX_PASSES * values.length;
   while (left < right) {
-    // Bad pivots make the selection quadratic. A caller followed by ascending callees causes them.
+    // Bad pivots would make the selection quadratic, so we sort the rest once the budget is spent.
+    // Real trees cause bad pivots when a large caller precedes callees with ascending values.
     if ((budget -= right - left) < 0) return values.subarray(left, right + 1).sort()[rank - left]!;
     const pivot = medianOfThree(values[left]!, values[(left + right) >>> 1]!, values[right]!);
     let i = left;

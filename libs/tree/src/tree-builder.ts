@@ -111,8 +111,8 @@ export class TreeBuilder {
   }
 
   /**
-   * Returns the tree accumulated so far. Nodes with a total of 0 are left out, so the remaining
-   * nodes may be renumbered, unless `keepsZeros` is set. The builder can still be used afterward.
+   * Returns the tree accumulated so far. Unless `keepsZeros` is set, nodes with a total of 0 are
+   * left out, and the remaining nodes may be renumbered. The builder can still be used afterward.
    */
   build({ keepsZeros = false }: { readonly keepsZeros?: boolean } = {}): Tree {
     const self = this.#self.build(this.#nodes.count);

@@ -26,7 +26,7 @@ import { PoolPreparer } from "./worker/preparer.ts";
 
 export interface DistributorServiceDeps {
   readonly router: Router;
-  /** Called with the binaries that have unnamed frames in accepted profiles. */
+  /** Called with the build IDs of the binaries that have unnamed frames in accepted profiles. */
   readonly onBinaries?: ((tenant: string, buildIds: readonly string[]) => void) | undefined;
   readonly limits: LimitsSource;
   readonly clock: Clock;
@@ -54,7 +54,10 @@ const IDLE_TIMEOUT_MS = 60_000;
  * all accepted profiles have been sent to segment writers.
  */
 export class DistributorService implements AsyncDisposable {
-  /** The recorder's observer belongs on the public port, its service on the internal port. */
+  /**
+   * Records arrivals. The caller must attach `arrivals.observer` to the public port, and serve
+   * `arrivals.service` on the internal port.
+   */
   readonly arrivals: ArrivalRecorder;
   readonly #deps: DistributorServiceDeps;
   readonly #ownThreads: Threads | undefined;

@@ -1,6 +1,6 @@
 /**
- * Tests which arrivals a request leaves behind. It uses a real server, because many requests are
- * refused before they reach the distributor.
+ * Tests which arrivals are recorded for a request. The tests use a real server, because many
+ * requests are refused before they reach the distributor.
  */
 import { once } from "node:events";
 import { connect, constants } from "node:http2";

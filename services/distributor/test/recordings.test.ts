@@ -1,4 +1,4 @@
-/** Tests how `/ingest` names, dates, splits and limits files in formats other than pprof. */
+/** Tests `/ingest` with formats other than pprof: labels, timestamps, splitting and limits. */
 import { readFileSync } from "node:fs";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { describe, expect, it } from "@jest/globals";

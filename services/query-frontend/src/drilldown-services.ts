@@ -10,7 +10,10 @@ import type { AdHocDeps, AdHocPool } from "./ad-hoc/ad-hoc-service.ts";
 import type { RecordingRulesDeps } from "./settings/recording-rules-service.ts";
 import type { VcsSettings } from "./vcs/config.ts";
 
-/** Uploads are decoded on the main thread. In base64, this limit allows a file of 6 MiB. */
+/**
+ * The limit is low, because the main thread decodes upload requests. After base64 encoding, a file
+ * of 6 MiB just fits.
+ */
 const MAX_UPLOAD_BYTES = 8 * 2 ** 20;
 const MAX_SETTING_BYTES = 2 ** 20;
 const MAX_SMALL_REQUEST_BYTES = 32 * 2 ** 10;

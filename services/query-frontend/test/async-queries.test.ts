@@ -28,7 +28,10 @@ beforeEach(() => {
   bucket = new MemoryObjectStore({ clock });
 });
 
-/** Starts a frontend. A slow one never finishes a query. A frozen one sends no heartbeat either. */
+/**
+ * Starts a frontend. A slow frontend never finishes a query. A frozen frontend also stops sending
+ * heartbeats.
+ */
 function start(state: "healthy" | "slow" | "frozen" = "healthy") {
   const test = testFrontend({ maxAsyncQueryConcurrency: 2 });
   test.backend.answer = ({ queries }, signal) => {

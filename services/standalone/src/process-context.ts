@@ -61,7 +61,10 @@ export class ProcessContext {
   readonly services: ServiceRegistration[] = [];
   readonly debugInfo: DebugInfoStore = new DebugInfoStore(this);
   readonly tenantSettings: TenantSettings = new TenantSettings(this);
-  /** Owns the object store, so that it outlives all parts even if it is opened after them. */
+  /**
+   * Owns the object store, so that the store is closed after all parts, even if it was opened later
+   * than they were.
+   */
   readonly #storage = new AsyncDisposableStack();
   readonly #pools = new Map<string, ServicePool>();
   #ingestThreads: Threads | undefined;

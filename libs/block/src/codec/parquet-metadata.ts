@@ -1,7 +1,7 @@
 /**
  * Writes the page headers and the footer of a Parquet file in Thrift's compact protocol. The field
- * numbers are those of `parquet.thrift`. hyparquet-writer's general serializer can do the same,
- * but took a sixth of the time to build a segment of small datasets.
+ * numbers come from `parquet.thrift`. We don't use hyparquet-writer's general serializer, because
+ * it accounted for a sixth of the time that it took to build a segment of small datasets.
  */
 import type { ByteWriter } from "hyparquet-writer";
 
@@ -108,7 +108,7 @@ const LIST = 9;
 const STRUCT = 12;
 const LONG_LIST = 15;
 
-/** Writes the fields of a Thrift struct. Their numbers must ascend, in steps of at most 15. */
+/** Writes the fields of a Thrift struct. Field numbers must ascend, in steps of at most 15. */
 class Struct {
   readonly #writer: ByteWriter;
   #lastField = 0;
@@ -154,7 +154,7 @@ class Struct {
   }
 }
 
-/** Writes an integer that is not negative, for which zigzag encoding amounts to doubling. */
+/** Writes a non-negative integer in zigzag encoding, which simply doubles such integers. */
 function writeInteger(writer: ByteWriter, value: number): void {
   if (value < 2 ** 30) writer.appendVarInt(value * 2);
   else writer.appendVarBigInt(BigInt(value) * 2n);

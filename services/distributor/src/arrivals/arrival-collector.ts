@@ -14,7 +14,7 @@ import { selectArrivals, summarizeLogs, type LogSummary } from "./merge-logs.ts"
 
 export interface KnownDistributors {
   readonly members: readonly { readonly address: string; readonly transport: Transport }[];
-  /** Why there may be distributors that are not among the members. */
+  /** If set, explains why `members` may be incomplete. */
   readonly problem?: string | undefined;
 }
 
@@ -43,7 +43,8 @@ export class ArrivalCollector {
   }
 
   /**
-   * Lists the arrivals at all distributors that respond in time, and names those that do not.
+   * Lists the arrivals at all distributors that respond in time. The response also names the
+   * distributors that did not respond.
    *
    * @throws {InvalidArgumentError} if the cursor is invalid.
    */
@@ -57,14 +58,14 @@ export class ArrivalCollector {
   }
 
   /**
-   * Lets one caller continue per iteration of the event loop. A full list takes milliseconds to
-   * encode, which adds up if many callers get theirs at the same moment.
+   * Lets only one caller continue per iteration of the event loop. Encoding a full list takes
+   * milliseconds, so encoding the lists of many callers in a row would block the thread.
    */
   waitForTurn(tenant: string): Promise<void> {
     return this.#turns.run(tenant, nextRound);
   }
 
-  /** Reads the tenant's log at every distributor. Failed calls are part of the result. */
+  /** Reads the tenant's log at every distributor. Failed calls are listed in `missing`. */
   async collect(tenant: string, signal: AbortSignal | undefined): Promise<Collected> {
     const { members, problem } = this.#deps.distributors();
     const options = { timeoutMs: TIMEOUT_MS, ...(signal && { signal }) };
@@ -101,7 +102,8 @@ export function listCollected(
   // again when the distributors return.
   const next = new Map(missing.length > 0 ? cursor : []);
   for (const { logId, sequence } of logs) {
-    // Streams share collected logs, which may therefore be older than the client's cursor.
+    // Streams reuse logs that were collected earlier, so a log may be older than the client's
+    // cursor. The cursor must not move backward in that case.
     const seen = cursor.get(logId) ?? 0n;
     next.set(logId, seen > sequence ? seen : sequence);
   }

@@ -26,18 +26,27 @@ interface LastArrival {
   readonly acceptedTimeMs: number;
 }
 
-/** The list of problems may grow by this much before it is trimmed, which keeps trimming rare. */
+/** The list of problems may exceed `MAX_PROBLEMS` by this much, so that it is trimmed rarely. */
 const SPARE_PROBLEMS = 25;
-/** The maximum number of arrivals that a request adds per reason. The rest are only counted. */
+/**
+ * The maximum number of arrivals that one request may add to the log for each reason. Further
+ * arrivals are counted but not listed.
+ */
 const MAX_LISTED_PER_REQUEST = 50;
 const EMPTY_LOG_BYTES = 1500;
 const SERVICE_BYTES = 160;
 
-/** The latest arrivals of one tenant at one distributor. Collections are ordered oldest first. */
+/**
+ * The latest arrivals of one tenant at one distributor. All lists and maps in this class are
+ * ordered oldest first.
+ */
 export class ArrivalLog {
   readonly #id: string;
   readonly #accepted: Entry[] = [];
-  /** Rejected and dropped arrivals by ID, kept apart so that accepted ones cannot displace them. */
+  /**
+   * The problems (rejected and dropped arrivals) by ID. They are stored separately so that accepted
+   * arrivals cannot displace them.
+   */
   readonly #problems = new Map<string, Entry>();
   readonly #services = new Map<string, LastArrival>();
   readonly #acceptedBySecond = new RecentCounts(1000);

@@ -28,7 +28,10 @@ const OUTCOME_LABELS = new Map<ArrivalOutcome, string>([
 
 const reports = new WeakMap<IncomingMessage, ArrivalReport>();
 
-/** Returns the report to fill in for a request. In-process calls get one that is ignored. */
+/**
+ * Returns the report that a handler should fill in for a request. A call without an observed
+ * request, such as an in-process call, gets a throwaway report.
+ */
 export function reportOf(request: IncomingMessage | undefined): ArrivalReport {
   return (request && reports.get(request)) ?? {};
 }
@@ -49,7 +52,8 @@ export class ArrivalRecorder {
     reports.set(request, {});
     return (failure) => {
       const known = reportOf(request);
-      // An idle connection may keep its last request, and the report refers to whole profiles.
+      // Drop the report now. An idle connection may keep its last request alive, and the report
+      // would then keep whole profiles in memory.
       reports.delete(request);
       const tenant = this.#tenantOf(request);
       if (tenant === undefined) return this.#count("", "no_tenant", 1);

@@ -31,7 +31,7 @@ interface Feed {
 
 /** Updates are sent even if nothing has arrived, so that proxies keep the connection open. */
 const UPDATE_INTERVAL_MS = 2000;
-/** Clients have to reconnect after this time, which lets a proxy authenticate them again. */
+/** Clients have to reconnect after this time, so that a proxy can authenticate them again. */
 const MAX_STREAM_MS = 5 * 60_000;
 const SHARING_MS = 1000;
 const MAX_STREAMS = 256;
@@ -39,7 +39,8 @@ const MAX_STREAMS_PER_TENANT = 32;
 
 /**
  * Streams arrivals by polling the distributors. The streams of a tenant share their polls, so that
- * each distributor gets at most one call per second and tenant. Updates are never queued.
+ * each distributor gets at most one call per second for each tenant. A stream builds its next
+ * update only after the previous one has been consumed, so updates never pile up.
  */
 export class ArrivalStreams {
   readonly #deps: ArrivalStreamsDeps;
@@ -62,7 +63,8 @@ export class ArrivalStreams {
     const { clock, closing, collector } = this.#deps;
     using limit = deadline(MAX_STREAM_MS, clock, AbortSignal.any([signal, closing]));
     using subscription = this.#subscribe(tenant);
-    // A generator that is suspended at `yield` may never resume, so `using` alone is not enough.
+    // If the client stops reading, this generator stays suspended at `yield` and `using` never
+    // releases the subscription. In that case, `abandon` releases it when `limit` aborts.
     const abandon = (): void => {
       subscription[Symbol.dispose]();
       disconnect();
@@ -112,7 +114,7 @@ export class ArrivalStreams {
   }
 }
 
-/** Removes the services and minutes that the client already has. */
+/** Returns `list` without the services and per-minute counts that are unchanged from `previous`. */
 function changesOf({
   list,
   previous,

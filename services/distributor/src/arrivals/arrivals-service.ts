@@ -6,7 +6,7 @@ import { incomingRequestKey } from "@hearth/server";
 import { ArrivalCollector, type ArrivalCollectorDeps } from "./arrival-collector.ts";
 import { ArrivalStreams, type ArrivalStreamsDeps } from "./arrival-streams.ts";
 
-/** The limit leaves room for a cursor of 1,000 distributors. */
+/** The limit leaves room for a cursor that has positions for 1,000 distributors. */
 const MAX_REQUEST_BYTES = 64 * 1024;
 
 /** Implements `hearth.v1.ArrivalsService`, which runs next to the query frontend. */

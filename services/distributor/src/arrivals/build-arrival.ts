@@ -3,7 +3,7 @@ import type { Arrival } from "@hearth/proto/hearth/v1";
 import type { ProfileGroup } from "./group-profiles.ts";
 import { explain, outcomeOf } from "./reasons.ts";
 
-/** Where a request came from, and what it contains. */
+/** Describes who sent a request, to which endpoint and in which format. */
 export interface Origin {
   readonly endpoint: string;
   readonly format: string;
@@ -20,7 +20,10 @@ const MAX_LABEL_CHARACTERS = 2000;
 const MAX_PROFILE_TYPES = 16;
 const MAX_WARNINGS = 5;
 
-/** Builds an arrival of bounded size that shares no memory with the request. It has no ID yet. */
+/**
+ * Builds an arrival whose size is bounded and which shares no memory with the request. The caller
+ * must assign the ID.
+ */
 export function buildArrival(group: ProfileGroup, origin: Origin, nowMs: number): Arrival {
   const { reason } = group;
   const { problem, setting, remedy } = explain(reason, clip(group.message, MAX_MESSAGE_CHARACTERS));

@@ -21,8 +21,9 @@ export interface ProfileGroup extends Verdict {
 }
 
 /**
- * Combines what is known about a request with the way it ended. A profile that covers several
- * services counts once for each of them.
+ * Groups a request's profiles by service and reason, based on the handler's report and on the error
+ * that the client was sent, if any. A profile that covers several services counts once for each
+ * service.
  */
 export function groupProfiles(report: ArrivalReport, failure: RequestFailure | undefined): ProfileGroup[] {
   const groups = new Map<string, ProfileGroup>();
@@ -62,7 +63,7 @@ function verdictOf(
   return { reason: reason ?? (batches?.length ? ACCEPTED : "empty"), message };
 }
 
-/** Hides the message of an unexpected error, just as the response does. */
+/** Converts an outcome to a failure. Like the response, it hides the text of unexpected errors. */
 function failureOf(error: StoreOutcome): RequestFailure | undefined {
   if (error === undefined || error instanceof DomainError) return error;
   return { code: Code.Internal, message: "internal error" };

@@ -1,6 +1,7 @@
 /**
  * Hearth's error messages already say what is wrong, which setting applies and what to do. This
- * module takes them apart, so that an arrival never contradicts the response that its sender got.
+ * module splits a message into those three parts. Because an arrival reuses the message, it never
+ * contradicts the response that the sender received.
  */
 import { sharedSchemas, type SettingsSchema } from "@hearth/config";
 import { Code } from "@hearth/errors";
@@ -63,7 +64,7 @@ const DROPPED: Readonly<Record<string, Explanation>> = {
   },
 };
 
-/** The texts to use when a message leaves something out. */
+/** The texts to use, by reason, when a message lacks the problem, the setting or the remedy. */
 const DEFAULTS: Readonly<Record<string, Partial<Explanation>>> = {
   ...DROPPED,
   ingest_limit_reached: {
@@ -85,7 +86,7 @@ const DEFAULTS: Readonly<Record<string, Partial<Explanation>>> = {
 
 const GENERAL_REMEDY = "correct the request, since sending it again unchanged will not help";
 
-/** Matches the punctuation in front of an instruction. */
+/** Matches the punctuation before the remedy in a message, as in `; raise the limit`. */
 const REMEDY_START =
   /[;:] (?=(?:add|attach|change|check|convert|enable|if|move|pass|raise|record|remove|rename|retry|send|set|shorten|split|try|update|upload|use)\b)/u;
 
@@ -118,12 +119,18 @@ export function explain(reason: string, message: string): Explanation {
   };
 }
 
-/** Removes the labels, sizes and times that differ between occurrences of the same problem. */
+/**
+ * Masks the quoted texts and numbers in a message, which differ between occurrences of the same
+ * problem.
+ */
 export function patternOf(message: string): string {
   return maskQuotes(message).replaceAll(/#+|\d[\w.]*/gu, "#");
 }
 
-/** Overwrites the client's text that a message quotes, without moving the rest of the message. */
+/**
+ * Replaces quoted text, which comes from the client, with as many `#` characters. Offsets in the
+ * result are therefore also valid in the original message.
+ */
 function maskQuotes(message: string): string {
   return message.replaceAll(/\B'[^']*'/gu, (quoted) => "#".repeat(quoted.length));
 }
@@ -133,7 +140,7 @@ function settingNames(schemas: readonly SettingsSchema[]): ReadonlyMap<string, s
   for (const { flag, yaml } of schemas.flatMap(({ fields }) => Object.values(fields))) {
     const key = yaml?.split(".").at(-1) ?? "";
     if (flag !== undefined) names.set(`-${flag}`, `-${flag}`);
-    // Keys such as `timeout` are also ordinary words.
+    // Skip keys without an underscore, such as `timeout`, because they are also ordinary words.
     if (key.includes("_")) names.set(key, flag === undefined ? key : `-${flag}`);
   }
   return names;

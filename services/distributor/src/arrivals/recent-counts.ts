@@ -7,7 +7,7 @@ interface Count {
 const STEP_COUNT = 60;
 const COUNT_BYTES = 80;
 
-/** Counts profiles by reason for the last 60 steps of time, including the current step. */
+/** Counts profiles by reason in the last 60 intervals of `stepMs`, including the current one. */
 export class RecentCounts {
   readonly #stepMs: number;
   #counts: Count[] = [];

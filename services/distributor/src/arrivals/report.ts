@@ -8,23 +8,29 @@ export interface ReportedProfile {
   readonly labels: readonly Label[];
   /** The number of profiles that this entry stands for. Defaults to 1. */
   readonly profileCount?: number;
-  /** The data to store. If the request succeeds without any, the profile is listed as empty. */
+  /**
+   * The data to store. If the request succeeds and there are no batches, the profile is listed as
+   * empty.
+   */
   readonly batches?: readonly { readonly serviceName: string; readonly profileTypes: readonly string[] }[];
-  /** Why the profile was rejected or dropped during preparation. It becomes a metric label. */
+  /**
+   * Why the profile was rejected or dropped during preparation. The reason is used as a metric
+   * label.
+   */
   readonly reason?: string | undefined;
   readonly message?: string | undefined;
   readonly warnings?: readonly string[];
 }
 
 /**
- * The facts about a request, filled in as they become known. When the request is over, they are
- * combined with its response and recorded as arrivals. Errors that fail the whole request therefore
- * need not be reported.
+ * The facts about a request, which its handler fills in as they become known. When the request is
+ * over, the facts are combined with the response and recorded as arrivals. A handler therefore need
+ * not report an error that fails the whole request.
  */
 export interface ArrivalReport {
   format?: string;
   profiles?: readonly ReportedProfile[];
-  /** The outcome of each entry in `profiles`. Without it, all share the outcome of the request. */
+  /** The outcome of each entry in `profiles`. If unset, every profile has the request's outcome. */
   outcomes?: readonly StoreOutcome[];
   /** Warnings that apply to all profiles. */
   warnings?: readonly string[];

@@ -15,8 +15,8 @@ const ENDPOINTS: ReadonlyMap<string, Pick<Origin, "endpoint" | "format">> = new 
 ]);
 
 /**
- * Returns the origin of a request, or undefined if `path` does not receive profiles. The URL and
- * all other headers are left out on purpose, because they may contain credentials.
+ * Returns the origin of a request, or undefined if `path` does not receive profiles. We record only
+ * selected headers and never the URL, because the rest may contain credentials.
  */
 export function originOf({ headers, socket }: IncomingMessage, path: string): Origin | undefined {
   const known = ENDPOINTS.get(path);
@@ -33,8 +33,8 @@ export function originOf({ headers, socket }: IncomingMessage, path: string): Or
 }
 
 /**
- * Returns the service and format that an `/ingest` URL states. They identify a request that is
- * refused before its parameters are parsed, or because they are invalid.
+ * Returns the service and format that an `/ingest` URL states. We need these to describe a request
+ * that was refused before its parameters were parsed, or whose parameters are invalid.
  */
 export function statedInUrl(url: string): ArrivalReport {
   const query = new URLSearchParams(url.slice(url.indexOf("?") + 1));

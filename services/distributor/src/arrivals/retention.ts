@@ -9,7 +9,10 @@ export const MAX_SERVICES = 1000;
 
 type Trait = (arrival: Arrival) => string | undefined;
 
-/** The traits that problems in a flood may share, from general to specific. */
+/**
+ * The properties by which {@link chooseProblems} groups problems, from general to specific: the
+ * reason, the first words of the message, the user agent, the sender's address and the service.
+ */
 const TRAITS: readonly Trait[] = [
   ({ reason }) => reason,
   ({ problem }) => /^(?:[a-z:_-]+ ){0,3}/u.exec(problem)?.[0],
@@ -19,8 +22,8 @@ const TRAITS: readonly Trait[] = [
 ];
 
 /**
- * Returns an ID that all occurrences of a problem share, on every distributor. It ignores the
- * sender's address, so that the replicas of a service produce a single entry.
+ * Returns an ID that all occurrences of a problem share, on every distributor. The ID does not
+ * depend on the sender's address, so the replicas of a service produce a single entry.
  */
 export function problemId({ reason, serviceName, endpoint, sender, problem }: Arrival): string {
   const key = JSON.stringify([reason, serviceName, endpoint, sender?.userAgent, patternOf(problem)]);
@@ -37,8 +40,9 @@ export function combineRepeats({ newer, older }: { newer: Arrival; older: Arriva
 }
 
 /**
- * Chooses the problems to keep. Reasons take turns, and so do the messages, senders and services
- * within a reason. A flood therefore displaces only the problems that resemble it most.
+ * Chooses up to `MAX_PROBLEMS` problems to keep. We group the problems by reason and pick from the
+ * groups in turn. Within each group, we do the same for the next of the `TRAITS`. A flood of
+ * similar problems therefore displaces only the problems that resemble it most.
  */
 export function chooseProblems(newestFirst: readonly Arrival[]): Set<Arrival> {
   return new Set(interleave(newestFirst, TRAITS));

@@ -14,15 +14,19 @@ export interface BinariesInUseDeps {
 }
 
 const MAX_REMEMBERED = 100_000;
-/** A binary that finds the queue full gets another chance with its next profile. */
+/** If a tenant's queue is full, a binary is skipped until it appears in another profile. */
 const MAX_WAITING_PER_TENANT = 1_000;
-/** These pauses bound the requests and log lines that invented build IDs can cause. */
+/**
+ * We pause after marking each binary. Otherwise, a client that invents build IDs could cause any
+ * number of bucket requests and log lines.
+ */
 const PAUSE_MS = 100;
 const PAUSE_AFTER_FAILURE_MS = 60_000;
 
 /**
  * Keeps debug information from expiring while profiles still need it. An agent offers each file
- * only once, so the time of the upload says nothing about how long the binary keeps running.
+ * only once, and the binary may keep running long after that. We therefore mark a file as used when
+ * its build ID appears in new profiles.
  */
 export class BinariesInUse implements AsyncDisposable {
   readonly #deps: BinariesInUseDeps;
@@ -37,7 +41,9 @@ export class BinariesInUse implements AsyncDisposable {
     this.#tasks = new TaskGroup((name, error) => deps.logger.error("task failed", { name, error }));
   }
 
-  /** Marks the binaries as used in the background, unless that was done recently. */
+  /**
+   * Marks the binaries as used, in the background. Binaries that were marked recently are skipped.
+   */
   note(tenant: string, buildIds: readonly string[]): void {
     const { clock, limits } = this.#deps;
     const dueMs = clock.monotonicMs() - usePrecisionMs(limits.limitsFor(tenant).retentionPeriodMs);

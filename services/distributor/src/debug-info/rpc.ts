@@ -33,7 +33,7 @@ const REASONS: Readonly<Record<Answer, string>> = {
 
 const FILE_TYPES = [FileMetadata_Type.EXECUTABLE_FULL, FileMetadata_Type.EXECUTABLE_NO_TEXT];
 const READ_MAX_BYTES = 64 << 10;
-/** Names and secondary IDs are only informative, so longer ones are shortened. */
+/** Longer file names and secondary IDs are shortened, which is safe as they are only displayed. */
 const MAX_TEXT_LENGTH = 256;
 
 export function debuginfoRpc(uploads: Uploads): ServiceRegistration {
@@ -74,7 +74,8 @@ async function answerOffer(
   if (offered.gnuBuildId === "") return "no_build_id";
   const build = buildOf(tenant, offered);
   const file = describeFile(offered);
-  // A limit has to be an error rather than a "no", after which Alloy would never ask again.
+  // Report an exceeded limit as an error. If we declined the upload instead, Alloy would never
+  // offer the file again.
   limits.check(tenant);
   const staleMs = settings.uploadStaleMs + settings.uploadTimeoutMs;
   const claim = await store.claim(build, { file, staleMs }, context.signal);
@@ -97,7 +98,10 @@ function tail(text: string): string {
   return text.slice(-MAX_TEXT_LENGTH).toWellFormed();
 }
 
-/** Encodes each file as it arrives, because a long list encoded at once would block the thread. */
+/**
+ * Builds the list of files. Each file's entry is encoded as soon as it has been read, because
+ * encoding a long list all at once would block the thread.
+ */
 async function encodeList(uploads: Uploads, context: HandlerContext): Promise<ListDebuginfoResponse> {
   const schema = ListDebuginfoResponseSchema;
   const form = context.values.get(answerFormKey);

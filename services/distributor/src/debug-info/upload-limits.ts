@@ -4,8 +4,9 @@ import type { LimitsSource } from "@hearth/tenant-limits";
 import { RateLimiter, type Rate } from "../limits/rate-limiter.ts";
 
 /**
- * Limits the rate and concurrency of uploads. Clients rarely announce a file's size, so an upload
- * may start whenever its tenant is not in debt, and is charged as it arrives.
+ * Limits the rate and concurrency of uploads. Clients rarely announce a file's size, so we charge
+ * the bytes to the tenant's rate limit as they arrive, even if that overdraws the limit. A new
+ * upload may start only when the tenant's limit is no longer overdrawn.
  */
 export class UploadLimits {
   readonly #maxConcurrent: number;

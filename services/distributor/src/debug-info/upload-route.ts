@@ -43,7 +43,8 @@ export function registerUploadRoute(app: FastifyInstance, uploads: Uploads): voi
       return reply.send();
     } catch (error) {
       uploads.metrics.uploads.inc({ outcome: outcomeOf(error) });
-      // Discard the rest of the body, since many clients read the response only after sending it.
+      // Read and discard the rest of the body, because many clients read the response only after
+      // they have sent the whole body.
       request.raw
         .removeAllListeners("readable")
         .on("data", () => undefined)
@@ -90,7 +91,7 @@ async function* meteredBody(
   }
 }
 
-/** Yields the body, and ends without an error only if all of it has arrived. */
+/** Yields the body's chunks, and throws if the body ends before all of it has arrived. */
 async function* wholeBody(request: IncomingMessage, signal: AbortSignal): AsyncGenerator<Uint8Array> {
   try {
     yield* itemsUntilAborted<Uint8Array>(request.iterator({ destroyOnReturn: false }), signal);

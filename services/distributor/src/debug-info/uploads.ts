@@ -18,7 +18,10 @@ export interface Uploads {
   readonly resolveTenant: (header: Headers) => string;
 }
 
-/** The charge for a request that creates objects, so that the rate also limits their number. */
+/**
+ * The bytes that we charge for each request that creates objects. This charge makes the byte rate
+ * limit also bound the number of objects.
+ */
 export const REQUEST_COST_BYTES = 256 << 10;
 
 /** @throws {InvalidArgumentError} if `gnuBuildId` is malformed. */

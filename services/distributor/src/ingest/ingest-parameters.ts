@@ -11,7 +11,10 @@ const MAX_SAMPLE_RATE_HZ = 1e9;
 export interface IngestParameters {
   readonly description: UploadDescription;
   readonly format: IngestFormat | undefined;
-  /** Lists invalid parameters that we ignore, because clients rely on Pyroscope ignoring them. */
+  /**
+   * Describes the invalid parameters that were ignored. We don't reject them, because Pyroscope
+   * ignores them too and clients rely on that.
+   */
   readonly warnings: readonly string[];
 }
 

@@ -2,7 +2,7 @@ import { InvalidArgumentError } from "@hearth/errors";
 import type { Label } from "@hearth/labels";
 import { parseApplicationName } from "../ingest/application-name.ts";
 
-/** The labels are applied to every resource, so their number multiplies the cost of an export. */
+/** The limit on labels in `name`. Each label is added to every resource of an export. */
 const MAX_LABELS = 30;
 
 /**

@@ -92,9 +92,10 @@ export class Admission {
   }
 
   /**
-   * Charges a prepared recording against the tenant's rate limit. Normally, it costs as much as the
-   * profiles extracted from it. A recording that exceeds the burst size could never pass that way,
-   * so we admit it unless the tenant is already in debt, and then charge its full size.
+   * Charges a prepared recording against the tenant's rate limit. Normally, a recording costs as
+   * much as the profiles extracted from it. A recording that exceeds the burst size could never be
+   * admitted under that rule. We admit such a recording unless the tenant's limit is already
+   * overdrawn, and then charge its full size.
    *
    * @param recordingBytes - the decompressed size of the recording.
    * @throws the same errors as {@link checkEstimate}.

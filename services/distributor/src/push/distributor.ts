@@ -37,7 +37,7 @@ export interface DistributorDeps {
   readonly preparer: Preparer;
   readonly sender: BatchSender;
   readonly aggregator: Aggregator;
-  /** Called with the binaries that have unnamed frames in accepted profiles. */
+  /** Called with the build IDs of the binaries that have unnamed frames in accepted profiles. */
   readonly onBinaries?: ((tenant: string, buildIds: readonly string[]) => void) | undefined;
   readonly limits: LimitsSource;
   readonly clock: Clock;
@@ -60,7 +60,7 @@ interface Accepted {
 type PendingOutcome = StoreOutcome | Promise<StoreOutcome>;
 
 const MIB = 2 ** 20;
-/** The time that is added to the push timeout for parsing a large recording. */
+/** The time that is added to the push timeout for each MiB of a decompressed recording. */
 const PARSING_MS_PER_MIB = 250;
 
 /**
@@ -173,7 +173,8 @@ export class Distributor {
     signal: AbortSignal,
     report: ArrivalReport = {},
   ): Promise<RecordingOutcome> {
-    // The body may have moved to a worker thread by the time a failure is recorded.
+    // Copy the ends of the body now. By the time a failure is recorded, the body may have been
+    // transferred to a worker thread.
     const content = {
       tenant,
       profiles: [{ labels: seriesLabels(pushed.description), body: copyEnds(pushed.body) }],
@@ -192,8 +193,8 @@ export class Distributor {
     signal: AbortSignal,
   ): Promise<RecordingOutcome> {
     const push = this.#startPush(tenant, 1, receivedNanos);
-    // A recording's size says little about its cost, so we only check that the tenant is not in
-    // debt.
+    // A recording's size says little about its cost, so for now we only check that the tenant's
+    // rate limit is not overdrawn.
     this.#admission.checkEstimate(push, { receivedBytes: pushed.body.length, estimatedBytes: 0 });
     const parsingMs = Math.floor(estimateDecompressedBytes(pushed.body) / MIB) * PARSING_MS_PER_MIB;
     const { prepared, sizeBytes, format, warnings } = await this.#withTimeLimit(

@@ -6,7 +6,10 @@ import type { PreparedBatch } from "../worker/prepared-batch.ts";
 import type { PushSize } from "./admission.ts";
 import { UnreadableProfileError } from "./unreadable-profile-error.ts";
 
-/** By default, this much data fills a segment, so the segment writer stores it without waiting. */
+/**
+ * The size at which a round is complete. With default settings, this much data fills a segment, so
+ * the segment writer flushes the round without waiting.
+ */
 const ROUND_BYTES = 8 << 20;
 
 /** A profile that has come back from a worker thread. */
@@ -33,8 +36,8 @@ export function pushSizeOf(prepared: readonly Prepared[]): PushSize {
 }
 
 /**
- * Groups a recording's profiles so that they can be sent one group at a time. All of them together
- * might exceed the size limit for a request to a segment writer.
+ * Splits a recording's profiles into groups, called rounds, that are sent one after another.
+ * Sending all profiles at once might exceed the size limit for a request to a segment writer.
  */
 export function splitIntoRounds(prepared: readonly Prepared[]): Prepared[][] {
   const rounds: Prepared[][] = [];

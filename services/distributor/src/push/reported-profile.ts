@@ -26,11 +26,14 @@ export function reportRecording(
 ): void {
   report.format = format;
   report.warnings = [...(report.warnings ?? []), ...warnings];
-  // A recording without profiles keeps the labels from its URL.
+  // If the recording has no profiles, keep the existing entry, which has the labels from the URL.
   if (prepared.length > 0) report.profiles = prepared.map(reportedProfile);
 }
 
-/** Gives each reported profile the first error among the batches of its services, if any. */
+/**
+ * Sets the outcome of each reported profile. A profile has failed if a batch of any of its services
+ * has failed, and then gets the first such error.
+ */
 export function reportBatches(
   report: ArrivalReport,
   batches: readonly Batch[],
@@ -44,7 +47,7 @@ export function reportBatches(
   );
 }
 
-/** Returns a warning for each kind of data that was lost in order to store a profile. */
+/** Returns a warning for each kind of data that had to be discarded before storing a profile. */
 export function defectWarnings(counts: Partial<PrepareCounts>): string[] {
   return DEFECT_WARNINGS.filter(([defect]) => (counts[defect] ?? 0) > 0).map(([, warning]) => warning);
 }

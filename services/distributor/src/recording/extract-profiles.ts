@@ -16,9 +16,13 @@ const MIB = 2 ** 20;
 /** The formats for which a suffix on the application name selects the profile type. */
 const SUFFIXED: ReadonlySet<RecordingFormat> = new Set(["folded", "lines", "tree", "trie", "speedscope"]);
 const LINE_BASED: ReadonlySet<RecordingFormat> = new Set(["folded", "lines", "perf"]);
-/** The size at which we split profiles if the tenant has no limit, or a higher one. */
+/** Profiles are split at this size, or at the tenant's size limit if that is lower. */
 const MAX_PART_BYTES = 32 * MIB;
-/** A tree stores each frame once, while pprof repeats it in every stack, so we limit the growth. */
+/**
+ * Limits the total size of the extracted profiles relative to the size of the recording. A tree
+ * format stores a shared frame once, while pprof repeats the frame in every stack, so a small
+ * recording can expand enormously.
+ */
 const EXPANSION = { baseBytes: 32 * MIB, factor: 10, maxBytes: 512 * MIB };
 
 /** A decompressed recording whose format is known. */
@@ -52,7 +56,8 @@ export function* extractProfiles(recording: Recording, options: ExtractOptions):
       throw tooLarge(`${options.maxProfiles} profiles (-distributor.push.max-profiles)`);
     totalBytes += profile.body.length;
     if (totalBytes > limitBytes) throw tooLarge(`${limitBytes} bytes of profiles (not configurable)`);
-    // Without an ID, two identical parts would be mistaken for a retry and count only once.
+    // Number the profiles. Otherwise, the second of two identical profiles would be mistaken for a
+    // retry of the first.
     yield { ...profile, id: String(count) };
   }
 }
@@ -63,7 +68,7 @@ function* profilesOf(
 ): Generator<PushedProfile> {
   const { format, agentLabels } = recording;
   const { buffer, byteOffset, length } = recording.content;
-  // A Buffer finds line breaks many times faster, but a plain array is faster to slice.
+  // A Buffer finds line breaks many times faster, but a plain Uint8Array is faster to slice.
   const content = LINE_BASED.has(format) ? Buffer.from(buffer, byteOffset, length) : recording.content;
   const description = {
     ...recording.description,
@@ -80,8 +85,9 @@ function* profilesOf(
 }
 
 /**
- * Warns if `units` contradicts the default type, CPU time. As in Pyroscope, only the suffix selects
- * the type, so that the data of existing agents stays where dashboards look for it.
+ * Warns if `units` contradicts the default profile type, which is CPU time. As in Pyroscope, only
+ * the suffix of the application name selects the type, and `units` does not. This keeps the data of
+ * existing agents under the type that their dashboards query.
  */
 function checkUnits({ units, aggregationType }: UploadDescription, warn: ExtractOptions["warn"]): void {
   const memory = aggregationType === "average" ? "inuse" : "alloc";

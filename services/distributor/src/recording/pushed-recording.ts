@@ -7,7 +7,7 @@ export type IngestFormat = RecordingFormat | "pprof";
 export interface PushedRecording {
   /** The file, optionally gzipped. */
   readonly body: Uint8Array;
-  /** Whether the body may be moved to a worker thread, which leaves it empty for the caller. */
+  /** Whether the body may be transferred to a worker thread, which empties the caller's array. */
   readonly isBodyTransferable?: boolean;
   /** Whether the request had `Content-Encoding: gzip`, which adds another layer of compression. */
   readonly hasGzipEncoding?: boolean;

@@ -4,10 +4,12 @@ import type { UploadDescription } from "./pushed-recording.ts";
 const NANOS_PER_MS = 1_000_000n;
 
 /**
- * Returns a function that sets the time of each profile in a recording, in order.
+ * Returns a function that sets the time of a recording's profiles. Call the function for each
+ * profile, in order.
  *
- * Without `from` and `until`, profiles keep their recorded times. Otherwise, the first profile
- * moves to `from`, and the others keep their distance from it but stay before `until`.
+ * If the request has neither `from` nor `until`, the profiles keep their recorded times. Otherwise,
+ * the first profile moves to `from`. Later profiles keep their distance from the first profile, but
+ * stay before `until`. If only `until` is given, all profiles get that time.
  */
 export function timelineOf(
   { fromNanos, untilNanos }: Pick<UploadDescription, "fromNanos" | "untilNanos">,

@@ -3,7 +3,7 @@ import { InvalidArgumentError } from "@hearth/errors";
 
 export type ExportCompression = "identity" | "gzip" | "zstd";
 
-/** Each frame needs a decoder of its own, so millions of empty frames would occupy the thread. */
+/** Each zstd frame needs a new decoder, so millions of empty frames would block the thread. */
 const MAX_ZSTD_FRAMES = 1024;
 
 /**

@@ -14,7 +14,10 @@ const USAGE_FATES: Readonly<Record<JudgedProfile["verdict"]["fate"], Fate>> = {
   refuse: { reason: "ingest_limit_reached" },
 };
 
-/** Beyond this many entries, profiles that are not stored are counted without their service. */
+/**
+ * Once the tally has this many entries, rejected and dropped profiles are counted only by reason,
+ * and no longer by service.
+ */
 const MAX_ENTRIES = 1000;
 
 /**

@@ -4,8 +4,9 @@ import { isUnknownService } from "@hearth/otlp";
 /**
  * Returns advice for the sender of an export that was stored under the given service names.
  *
- * We only warn if no service has a name. A profiler that covers a whole machine always sees some
- * unnamed processes, and the Collector would log the warning every few seconds.
+ * We warn only if none of the services has a name. A profiler that covers a whole machine always
+ * sees some unnamed processes, so warning about those would make the OpenTelemetry Collector log a
+ * warning every few seconds.
  */
 export function exportWarnings(serviceNames: readonly string[]): readonly string[] {
   const [first] = serviceNames;

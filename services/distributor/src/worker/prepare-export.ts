@@ -31,7 +31,7 @@ export interface PushedExport {
   readonly body: Uint8Array;
   readonly encoding: ExportEncoding;
   readonly compression: ExportCompression;
-  /** Attributes from the URL, which apply to each resource that does not have them. */
+  /** Attributes from the URL. Each one is added to every resource that lacks that attribute. */
   readonly defaultAttributes?: readonly Label[];
 }
 

@@ -9,7 +9,10 @@ import { extractProfiles } from "../recording/extract-profiles.ts";
 import { seriesLabels, type IngestFormat, type PushedRecording } from "../recording/pushed-recording.ts";
 import { profilePreparer, type EncodedOutcome, type PrepareTask } from "./prepare-profiles.ts";
 
-/** The limit for tenants without one. Parsers keep offsets in signed 32-bit integers. */
+/**
+ * The size limit that applies even if the tenant has a higher limit or none. Parsers keep offsets
+ * in signed 32-bit integers.
+ */
 const MAX_SIZE_BYTES = 2 ** 30;
 
 /** A pushed recording and its tenant's rules, as plain data that can be sent to a worker thread. */

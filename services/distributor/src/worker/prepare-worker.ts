@@ -41,5 +41,5 @@ export const sum = workerTask((parts: readonly Uint8Array[]) => {
   return transferring(columns, [columns.buffer]);
 });
 
-/** Does nothing, but makes a thread start and load this module. */
+/** Does nothing. Running this task forces a thread to start and to load this module. */
 export const load = workerTask(() => undefined);

@@ -51,8 +51,9 @@ export class PoolPreparer implements Preparer, AsyncDisposable {
         : await transferableCopy(task.body);
     const agentLabels = task.agentLabels && (await transferableCopy(task.agentLabels));
     const transfer = agentLabels ? [body.buffer, agentLabels.buffer] : [body.buffer];
-    // A large recording occupies a thread for seconds. Giving it a separate owner lets the tenant's
-    // agents use the spare thread in the meantime.
+    // A large recording occupies a thread for seconds. The pool gives its spare thread only to
+    // other owners, so we run the recording under a separate owner. The tenant's regular pushes can
+    // then use the spare thread in the meantime.
     const owner =
       estimateDecompressedBytes(body) > LARGE_RECORDING_BYTES ? `${task.tenant}/large` : task.tenant;
     return this.#pool.run("recording", { ...task, body, agentLabels }, transfer, signal, owner);
@@ -88,7 +89,10 @@ export class PoolPreparer implements Preparer, AsyncDisposable {
   }
 }
 
-/** Small arrays are cheap to copy, and may belong to Node's buffer pool or to a socket. */
+/**
+ * Returns whether `bytes` is large and spans its whole buffer, so that the buffer can be
+ * transferred. Small arrays are cheap to copy, and may belong to Node's buffer pool or to a socket.
+ */
 function ownsLargeBuffer(bytes: Uint8Array): bytes is Uint8Array<ArrayBuffer> {
   return bytes.length > LARGE_RECORDING_BYTES && bytes.length === bytes.buffer.byteLength;
 }

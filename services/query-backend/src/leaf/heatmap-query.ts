@@ -3,7 +3,7 @@ import type { HeatmapQuery, LabelSet, LeafReport, TimeSeries } from "./leaf-requ
 import type { Observations } from "./observations.ts";
 import { timeBucket } from "./time-series-query.ts";
 
-/** The limit per leaf. No screen can show more cells. */
+/** The maximum number of cells per leaf. No screen could show more cells than this. */
 const MAX_CELLS = 250_000;
 
 interface Cell {
@@ -12,7 +12,11 @@ interface Cell {
   best: number;
 }
 
-/** Reports the range of the values, or counts the observations if the rows are already chosen. */
+/**
+ * Answers one of the two rounds of a heatmap query. In the first round, the query has no row bounds
+ * yet, and we report the range of the values. In the second round, we count the observations in
+ * each cell.
+ */
 export function heatmapReport(observations: Observations, query: HeatmapQuery): LeafReport {
   if (query.lowerBounds.length === 0) {
     const { values } = observations;
@@ -38,7 +42,7 @@ function cellsByGroup(observations: Observations, query: HeatmapQuery): Map<Labe
     const labels = observations.groupOf(observation);
     let cells = groups.get(labels);
     if (!cells) groups.set(labels, (cells = new Map()));
-    // A profile that arrived after the rows were chosen may be below the lowest bound.
+    // A profile that arrived between the two rounds may be below the lowest bound.
     const row = Math.max(
       0,
       lowerBounds.findLastIndex((bound) => bound <= value),

@@ -1,8 +1,8 @@
 /*
- * An observation is the total of one profile, or of one span within a profile. Heatmaps count
- * observations, and exemplars are the largest ones. Sample labels spread a profile over several
- * rows, so an observation is complete only after the whole leaf has been read. The planner never
- * divides the rows of a profile among leaves.
+ * An observation is the total value of one profile, or of one span within a profile. Heatmaps count
+ * observations, and the largest observations serve as exemplars. A profile with sample labels is
+ * stored as several rows, so an observation is complete only after the whole leaf has been read.
+ * The planner never divides the rows of a profile among leaves.
  */
 import { grown } from "@hearth/arena";
 import { InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
@@ -13,9 +13,12 @@ import { finish, mix, SlotTable } from "@hearth/symbols";
 import type { Exemplar, LabelSet, ObservationKind } from "./leaf-request.ts";
 import type { SamplePredicate } from "./select-samples.ts";
 
-/** The limit per leaf. An observation takes about 70 bytes. */
+/** The maximum number of observations per leaf. An observation takes about 70 bytes. */
 const MAX_OBSERVATIONS = 2 ** 21;
-/** The limit per leaf. A series stores its labels once, but each exemplar repeats them. */
+/**
+ * The maximum total length of the exemplars' labels per leaf. A series stores its labels once, but
+ * each exemplar repeats them, so a report could otherwise become huge.
+ */
 const MAX_EXEMPLAR_LABELS_LENGTH = 32 * 2 ** 20;
 
 /** A key holds a profile ID or trace ID, a span ID, a group number and a service number. */
@@ -28,12 +31,12 @@ const SERVICE_WORD = 7;
 export interface ObservedDataset {
   readonly index: SeriesIndex;
   readonly rows: RowColumns;
-  /** Required for spans, and if `includes` is set. */
+  /** The samples, which are required when observing spans or when `includes` is set. */
   readonly samples: SampleColumns | undefined;
   readonly includes: SamplePredicate;
 }
 
-/** The numbers of a series' label sets. */
+/** The label sets that are derived from one series, as indexes into `#labelSets`. */
 interface Origin {
   readonly group: number;
   readonly service: number;
@@ -69,7 +72,10 @@ export class Observations {
     return this.#timesMs[observation]!;
   }
 
-  /** Returns the `groupBy` labels. Observations of the same group return the same array. */
+  /**
+   * Returns an observation's `groupBy` labels. The result is the same array for all observations of
+   * a group, so it can serve as a map key.
+   */
   groupOf(observation: number): LabelSet {
     return this.#labelSets[this.#keys[observation * KEY_WORDS + GROUP_WORD]!]!;
   }
@@ -93,7 +99,10 @@ export class Observations {
     }
   }
 
-  /** Returns the better exemplar. Ties go by time and ID, so the order of blocks doesn't matter. */
+  /**
+   * Returns the observation with the higher value. Ties are broken by time and then by ID, so the
+   * result does not depend on the order in which blocks are read.
+   */
   better(a: number, b: number): number {
     const order =
       this.#values[b]! - this.#values[a]! ||
@@ -128,7 +137,10 @@ export class Observations {
     return new Uint8Array(this.#keys.buffer, observation * KEY_WORDS * 4, IDS_BYTES);
   }
 
-  /** Returns undefined for stripped profiles, which have no stack traces to look at. */
+  /**
+   * Returns the label sets of a series, or undefined if sampling has stripped its stack traces.
+   * Such profiles are useless as exemplars.
+   */
   #originOf(index: SeriesIndex, series: number): Origin | undefined {
     const all = labelsOf(index, series);
     if (all.some(({ name, value }) => name === "__sampled__" && value === "true")) return undefined;
@@ -152,7 +164,9 @@ export class Observations {
     }
   }
 
-  /** Adds to the observation that has the current key and the given time. */
+  /**
+   * Adds `value` to the observation for `#key` and `timeMs`, creating the observation if needed.
+   */
   #addValue(timeMs: number, value: number, { labels }: Origin): void {
     if (value === 0) return;
     let hash = timeMs | 0;

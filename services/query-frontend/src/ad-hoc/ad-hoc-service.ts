@@ -48,7 +48,7 @@ export function adHocService(deps: AdHocDeps, pool: AdHocPool): ServiceImpl<type
       using limit = deadline(TIMEOUT_MS, deps.clock, context.signal);
       const bytes = await pool.run("decodeUpload", profile, [], limit.signal, tenant);
       const left = { ...files.plan(name), bytes };
-      // Drawing comes first, so that an unreadable file is never stored.
+      // Draw the file before storing it, so that an unreadable file is never stored.
       const answer = await draw({ method: "get", left, file: toMessage(left) }, maxNodes, context);
       await files.put(tenant, left, bytes, context.signal);
       return answer;

@@ -8,14 +8,17 @@ import { drawFiles, type DrawTask } from "./draw-files.ts";
 import { storableBytes } from "./read-file.ts";
 
 export interface AnswerTask extends DrawTask {
-  /** An upload has the same response as `get`. */
+  /** The method whose response to build. Uploads use `get`, which has the same response type. */
   readonly method: "get" | "diff";
   /** The fields of the response that describe the file. */
   readonly file?: { readonly id: string; readonly name: string; readonly uploadedAt: bigint };
   readonly format: MessageFormat;
 }
 
-/** Also encodes the response, which would block the main thread if the drawing is large. */
+/**
+ * Draws the files and encodes the response. Encoding a large flame graph on the main thread would
+ * block other requests.
+ */
 export const draw = workerTask((task: AnswerTask) => {
   const schema: DescMessage = AdHocProfileService.method[task.method].output;
   const bytes = encodeMessage(schema, create(schema, { ...task.file, ...drawFiles(task) }), task.format);
@@ -24,7 +27,10 @@ export const draw = workerTask((task: AnswerTask) => {
 
 export const decodeUpload = workerTask((base64: string) => storableBytes(Buffer.from(base64, "base64")));
 
-/** Converts a large JSON request to protobuf. Only uploads have a reason to be large. */
+/**
+ * Converts a large JSON request to protobuf. We assume that the request is an upload, because no
+ * other request of this service needs to be large.
+ */
 export const uploadToBinary = workerTask((json: Uint8Array) => {
   const schema = AdHocProfilesUploadRequestSchema;
   try {

@@ -23,7 +23,7 @@ export interface Drawing {
   readonly flamebearerProfile: string;
 }
 
-/** A small compressed file can turn into a huge drawing, which the response has to hold. */
+/** Limits the size of the response, because a small compressed file can yield a huge graph. */
 const MAX_DRAWING_LENGTH = 8 * 2 ** 20;
 
 export function drawFiles(task: DrawTask): Drawing {
@@ -66,7 +66,7 @@ function draw(
   }
   const graph = fromBinary(FlameGraphSchema, drawFlameGraph(trees, maxNodes, "binary").bytes);
   const single = singleFlamebearer(type, graph, { timeline: null, groups: null });
-  // Pyroscope describes collapsed stacks slightly differently.
+  // Match Pyroscope, which returns slightly different metadata for collapsed stacks.
   return left.unit === ""
     ? { ...single, metadata: { ...single.metadata, spyName: "unknown" }, groups: {} }
     : single;

@@ -1,6 +1,7 @@
 /**
- * The form in which converted recordings are stored: a magic line, then the kind and the pprof
- * encoding of each profile. Both are preceded by their length as a little-endian 32-bit integer.
+ * The format in which converted recordings are stored. A magic line is followed by two fields for
+ * each profile: its kind and its pprof encoding. Each field is preceded by its length as a
+ * little-endian 32-bit integer.
  */
 import { InvalidArgumentError } from "@hearth/errors";
 

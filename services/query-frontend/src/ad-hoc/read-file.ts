@@ -21,11 +21,11 @@ export interface FileProfile {
   readonly tree?: Tree;
 }
 
-/** Limits a file after decompression, and again after conversion to pprof. */
+/** The size limit for a file, which applies after decompression and after conversion to pprof. */
 const MAX_SIZE_BYTES = 64 * 2 ** 20;
 const MAX_PARTS = 10_000;
 const MAX_TEXT_BYTES = 4096;
-/** Every response lists the names of all profile types. */
+/** Limits the total length of a file's profile type names, which every response repeats. */
 const MAX_TYPES_LENGTH = 65_536;
 const MAX_NODES = 2_000_000;
 
@@ -33,7 +33,9 @@ const decoder = new TextDecoder();
 
 /** These formats cannot be recognized by their content, so we go by the file's extension. */
 const EXTENSIONS = ["lines", "tree", "trie"] as const;
-/** Clients expect these formats as plain sample counts, with the file name as their type. */
+/**
+ * For these formats, clients expect plain sample counts, with the file name as the profile type.
+ */
 const COUNTED: ReadonlySet<string> = new Set(["folded", "perf", ...EXTENSIONS]);
 
 /**
@@ -98,10 +100,10 @@ function groupByType(
 
 function* convert(format: RecordingFormat, bytes: Uint8Array): Generator<EncodedProfile> {
   let sizeBytes = 0;
-  // A sample rate of 0 keeps counts as they are.
+  // A sample rate of 0 stops the parser from converting sample counts to time.
   const options = COUNTED.has(format) ? { sampleRateHz: 0, keepsRawFrames: true } : {};
   for (const { kind, ...profile } of parseRecording(format, bytes, options)) {
-    // The first sample type of a perf event is its sample count.
+    // For perf, keep only the first sample type, which is the sample count.
     const sampleTypes = format === "perf" ? kind.sampleTypes.slice(0, 1) : kind.sampleTypes;
     for (const encoded of toPprof({ ...profile, kind: { ...kind, sampleTypes } }, MAX_SIZE_BYTES / 8)) {
       if ((sizeBytes += encoded.length) > MAX_SIZE_BYTES)
@@ -111,7 +113,7 @@ function* convert(format: RecordingFormat, bytes: Uint8Array): Generator<Encoded
   }
 }
 
-/** Sums a profile's samples by stack. Negative values have no width, so we skip them. */
+/** Sums a profile's samples by stack. We skip negative values, which a flame graph cannot show. */
 export function treeOf({ parts, tree: complete }: FileProfile, maxNodes: number): Tree {
   if (complete) return complete;
   const tree = new TreeBuilder();
@@ -134,7 +136,10 @@ export function treeOf({ parts, tree: complete }: FileProfile, maxNodes: number)
   return tree.build({ keepsZeros: maxNodes === 0 || tree.nodeCount <= maxNodes });
 }
 
-/** Returns a lookup of each location's function names, outermost first, or else its address. */
+/**
+ * Returns a function that maps a location to its function names, outermost first. A location
+ * without functions is named after its address.
+ */
 function locationNames(pprof: PprofProfile, tree: TreeBuilder): (location: number) => Uint32Array {
   const { locations, lines, functions } = pprof;
   const byString: number[] = [];

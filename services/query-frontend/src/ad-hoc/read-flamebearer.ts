@@ -3,7 +3,7 @@ import { WORD } from "@hearth/exact-integers";
 import { type Tree, TreeBuilder } from "@hearth/tree";
 import { z } from "zod";
 
-/** Parsed JSON takes many times the memory of its text. */
+/** The limit is low, because parsed JSON takes many times the memory of its text. */
 const MAX_JSON_BYTES = 8 * 2 ** 20;
 const VALUES_PER_BAR = 4;
 

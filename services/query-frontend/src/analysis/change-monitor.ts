@@ -31,10 +31,16 @@ const MAX_SERIES = 1000;
 /** After a check, the monitor pauses this many times as long as the check took. */
 const PAUSE_FACTOR = 9;
 
-/** A result outlives failed checks for this long, so that a short outage does not reset alerts. */
+/**
+ * A tenant's last result is still exported for this long while its checks fail or are skipped, so
+ * that a short outage does not reset alerts.
+ */
 const MAX_RESULT_AGE_MS = 60 * 60_000;
 
-/** A tenant counts as active for at least this long, because profiles arrive with a delay. */
+/**
+ * A tenant is checked if its newest profile is younger than the check interval or than this
+ * minimum. The minimum allows for profiles that arrive with a delay.
+ */
 const MIN_ACTIVE_MS = 2 * 60_000;
 
 /** Exports the lasting changes of all tenants as a metric. */
@@ -48,7 +54,7 @@ export class ChangeMonitor {
     this.#deps = deps;
   }
 
-  /** Checks at the configured interval, and rejects when `stop` is aborted. */
+  /** Checks all tenants at the configured interval. Rejects when `stop` is aborted. */
   async run(stop: AbortSignal): Promise<void> {
     for (;;) {
       await this.#deps.frontend.clock.sleep(this.#settings.changeCheckIntervalMs, stop);
@@ -88,7 +94,10 @@ export class ChangeMonitor {
     }
   }
 
-  /** Returns undefined for a tenant without new profiles, so an idle server reads nothing. */
+  /**
+   * Checks one tenant. Returns undefined if the tenant has no new profiles, so that an idle server
+   * reads no blocks.
+   */
   async #check(tenant: string, signal: AbortSignal): Promise<TenantCheck | undefined> {
     const { clock, metadata } = this.#deps.frontend;
     const { newestProfileTimeMs } = await metadata.getTenant({ tenant }, signal);

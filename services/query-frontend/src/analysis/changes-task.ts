@@ -16,8 +16,10 @@ const MAX_PERIOD_STEPS = 360;
 const STEP_MINUTES = [1, 2, 4, 10, 30];
 
 /**
- * Fetches the inputs of `ListChanges`. The length limit applies to each of the two periods. A short
- * period gets as much history as the default one, so that zooming in does not alter any event.
+ * Fetches the inputs of `ListChanges`, which cover the requested period and the history before it.
+ * The query length limit applies to the period and to the history separately. For a short period,
+ * we fetch as much data as for the default period, so that zooming in does not alter the reported
+ * events.
  */
 export async function fetchChangesTask(
   frontend: QueryFrontend,
@@ -52,7 +54,10 @@ export async function fetchChangesTask(
   };
 }
 
-/** Aligns the steps with the clock, so that an event keeps its numbers as time passes. */
+/**
+ * Chooses the time steps. They start at multiples of the step length, so that an event's reported
+ * values stay the same when the query is repeated later.
+ */
 function planGrid(
   { startMs, endMs }: { startMs: number; endMs: number },
   minPeriodMs: number,

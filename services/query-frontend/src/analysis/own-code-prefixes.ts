@@ -5,14 +5,17 @@ import type { AnalysisFrontend } from "./analysis-frontend.ts";
 
 const SETTING = "hearth.own-code-prefixes";
 
-/** Every function name is compared with every prefix. */
+/** The number of prefixes is limited, because every function name is compared with each one. */
 const MAX_PREFIXES = 200;
-/** The main thread parses the setting of each tenant for every call. */
+/** The length is limited, because the main thread parses each tenant's setting on every call. */
 const MAX_SETTING_LENGTH = 32_768;
 const MAX_TENANTS = 20;
 const TIMEOUT_MS = 2000;
 
-/** Returns the prefixes of all queried tenants. An unusable setting only causes a warning. */
+/**
+ * Returns the name prefixes that the queried tenants have configured to identify their own code. If
+ * the setting is unusable, we ignore it and add a warning instead of failing the call.
+ */
 export async function fetchOwnCodePrefixes(frontend: AnalysisFrontend, call: QueryCall): Promise<string[]> {
   using limit = deadline(TIMEOUT_MS, frontend.clock, call.signal);
   const ignore = (reason: string): string[] => {

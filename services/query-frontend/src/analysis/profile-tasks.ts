@@ -29,7 +29,10 @@ import { fetchUsage, halfOpenRange } from "./usage-query.ts";
 const DEFAULT_MAX_ROWS = 2000;
 const DEFAULT_MAX_VALUES = 100;
 const MAX_VALUES = 10_000;
-/** A crafted search compares half of its text at every position of every name. */
+/**
+ * Limits the cost of a search. With a crafted search text, the work at every position of every
+ * function name grows with the length of that text.
+ */
 const MAX_SEARCH_LENGTH = 1024;
 
 interface Selection {
@@ -51,7 +54,7 @@ export async function fetchProfileTask(
   return { type: "profile", trees, options: { ...options, prefixes } };
 }
 
-/** Fetches the inputs of `CompareProfiles`. Each side is a query with limits of its own. */
+/** Fetches the inputs of `CompareProfiles`. The query limits apply to each side separately. */
 export async function fetchComparisonTask(
   frontend: AnalysisFrontend,
   request: CompareProfilesRequest,
@@ -120,7 +123,7 @@ function optionsOf(
   };
 }
 
-/** A node limit of 0 forbids the backends to truncate, which would falsify the totals. */
+/** Fetches trees with a node limit of 0, because truncated trees would give wrong totals. */
 async function fetchWholeTrees(
   frontend: QueryFrontend,
   { range, matchers }: Selection,
@@ -129,7 +132,10 @@ async function fetchWholeTrees(
   return range ? fetchTrees(frontend, { range, matchers, selector: {}, maxNodes: 0 }, call) : [];
 }
 
-/** The usage is a separate query, because a query that needs rows cannot use rollups. */
+/**
+ * Fetches the trees and the usage for one side of a comparison. The usage needs the rows of
+ * individual profiles, so combining both in one query would stop the trees from using rollups.
+ */
 async function fetchSide(
   frontend: QueryFrontend,
   selection: Selection,

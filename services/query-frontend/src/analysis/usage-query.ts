@@ -11,7 +11,7 @@ export interface UsageQuery {
   /** Undefined if there is nothing to read. */
   readonly range: TimeRange | undefined;
   readonly matchers: readonly Matcher[];
-  /** By default, the grid divides the range into enough steps to find the gaps in it. */
+  /** The time steps. The default steps are short enough to reveal periods without profiles. */
   readonly grid?: TimeGrid;
   readonly groupBy?: readonly string[];
   readonly talliedType?: string;
@@ -30,7 +30,10 @@ export function halfOpenRange(
   return { startMs: range.startMs, endMs: range.endMs - 1, wholeEndMs: true };
 }
 
-/** Fetches the totals of profiles over time, which costs as little as a time series. */
+/**
+ * Fetches the usage, which is the totals of profiles over time. It costs as little as a time series
+ * query.
+ */
 export async function fetchUsage(
   frontend: QueryFrontend,
   query: UsageQuery,

@@ -1,7 +1,8 @@
 /*
- * The frontend that receives a query runs it. If that frontend disappears, its heartbeat stops, and
- * the frontend that receives the next poll takes over. Nobody has to scan the bucket for abandoned
- * queries. Queries only read, so running one twice is harmless.
+ * An asynchronous query runs on the frontend that received it. If that frontend disappears, the
+ * query's heartbeat stops, and the frontend that receives the next poll takes over. Nobody has to
+ * scan the bucket for abandoned queries. Queries only read data, so running a query twice is
+ * harmless.
  */
 import { NotFoundError, ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
 import type { ObjectStore } from "@hearth/object-store";
@@ -30,12 +31,14 @@ const HEARTBEAT_MS = 10_000;
 const LEASE_MS = 3 * HEARTBEAT_MS;
 const RELEASE_TIMEOUT_MS = 1000;
 const SWEEP_INTERVAL_MS = 5 * 60_000;
-/** A query that crashes its frontend must not go on to crash all the others. */
+/**
+ * Attempts are limited, so that a query that crashes frontends cannot crash all of them in turn.
+ */
 const MAX_ATTEMPTS = 3;
 const MAX_RUNNING_PER_PROCESS = 100;
-/** Beyond these limits per tenant, the oldest results make room for new queries. */
+/** When a tenant exceeds these limits, its oldest results are removed to make room. */
 const MAX_KEPT = { count: 100, sizeBytes: 256 * 2 ** 20 };
-/** Anybody may poll any number of times, and each poll loads a result of up to 16 MiB. */
+/** Limits the memory for polls, each of which may load a result of up to 16 MiB. */
 const CONCURRENT_LOADS = { perOwner: 2, total: 8 };
 
 export interface AsyncQueriesDeps {
@@ -59,7 +62,9 @@ export class AsyncQueries implements AsyncDisposable {
   readonly #tasks: TaskGroup;
   readonly #running = new Set<Attempt>();
   readonly #loads = new OwnerSemaphore(CONCURRENT_LOADS);
-  /** The first sweep removes the objects that an earlier process left behind. */
+  /**
+   * Starts out true, so that the first sweep removes objects that an earlier process left behind.
+   */
   #needsSweep = true;
 
   constructor(frontend: QueryFrontend, deps: AsyncQueriesDeps) {
@@ -84,7 +89,8 @@ export class AsyncQueries implements AsyncDisposable {
     await this.#launch({ folder, id, number: 1, request }, async () => {
       for (const query of surplus(stored.filter((each) => !this.#isRunning(each))))
         await folder.remove(query, signal);
-      // Claim first. Otherwise, a concurrent submission could take the query for abandoned.
+      // Write the heartbeat before the request. Otherwise, a concurrent submission could mistake
+      // this query for an abandoned one and remove it.
       await folder.renew(id, 1, signal);
       await folder.putRequest(id, request, signal);
       return true;
@@ -123,7 +129,10 @@ export class AsyncQueries implements AsyncDisposable {
     return !isFinished && this.#deps.clock.nowMs() - heartbeatMs < LEASE_MS;
   }
 
-  /** Explains why no further query may start. A listing can lack our newest queries. */
+  /**
+   * Returns why no further query may start, or undefined if one may. We also count the queries in
+   * `#running`, because the listing in `stored` may lack the newest ones.
+   */
   #refusal({ prefix, tenants }: QueryFolder, stored: readonly StoredQuery[]): string | undefined {
     if (this.#running.size >= MAX_RUNNING_PER_PROCESS)
       return `too many asynchronous queries in this query frontend: limit=${MAX_RUNNING_PER_PROCESS}; retry in a moment`;
@@ -139,7 +148,10 @@ export class AsyncQueries implements AsyncDisposable {
     return `too many asynchronous queries of this tenant: limit=${limit} (max_async_query_concurrency); wait for one to finish or raise the limit`;
   }
 
-  /** Counts the attempt against the limits at once, and runs it if `claim` succeeds. */
+  /**
+   * Runs an attempt if `claim` succeeds. The attempt already counts against the limits while the
+   * claim is in progress, so that concurrent submissions cannot exceed them.
+   */
   async #launch(attempt: Attempt, claim: () => Promise<boolean>): Promise<void> {
     const forget = (): boolean => this.#running.delete(attempt);
     this.#running.add(attempt);
@@ -182,7 +194,10 @@ export class AsyncQueries implements AsyncDisposable {
     }
   }
 
-  /** Sweeps only while objects remain, so an idle frontend sends no requests to the bucket. */
+  /**
+   * Removes expired queries periodically. Sweeps are skipped once no objects remain, so an idle
+   * frontend sends no requests to the bucket.
+   */
   async #sweepUntil(stop: AbortSignal): Promise<void> {
     const { clock, logger, openBucket } = this.#deps;
     for (let waitMs = QUERY_LIFETIME_MS; ; waitMs = SWEEP_INTERVAL_MS) {
@@ -199,7 +214,7 @@ export class AsyncQueries implements AsyncDisposable {
   }
 }
 
-/** Returns the oldest queries that have to go to make room for one more. */
+/** Returns the oldest queries, which must be removed to make room for one new query. */
 function surplus(queries: readonly StoredQuery[]): StoredQuery[] {
   let sizeBytes = 0;
   return queries

@@ -112,7 +112,10 @@ export class QueryFolder {
     };
   }
 
-  /** Keys are sorted, so the request goes before the result and no poll can restart the query. */
+  /**
+   * Removes a query's objects in key order, which removes the request before the result. In the
+   * opposite order, a poll could find a request without a result and restart the query.
+   */
   async remove({ keys }: StoredQuery, signal: AbortSignal): Promise<void> {
     for (const key of keys) await this.#bucket.delete(key, signal);
   }

@@ -21,10 +21,16 @@ import type { AnalysisTask, ComparedParts, UsageParts } from "./analysis-task.ts
 import { sumTrees } from "./flame-graphs.ts";
 import type { MessageFormat } from "./message-format.ts";
 
-/** Each call pair repeats two names, so a few long names can add up to gigabytes. */
+/**
+ * Limits the total length of the names in the list of call pairs. Each pair repeats two function
+ * names, so a few long names could add up to gigabytes.
+ */
 const MAX_CALLS_LENGTH = 32 * 2 ** 20;
 
-/** Runs a task and encodes its response. The library's results are already in protobuf's JSON. */
+/**
+ * Runs a task and encodes its response. The analysis library returns objects that already follow
+ * protobuf's JSON mapping, so a JSON response needs no conversion.
+ */
 export function encodeAnalysis(task: AnalysisTask, format: MessageFormat): Uint8Array<ArrayBuffer> {
   const [schema, result] = analyze(task);
   if (format === "json") return new TextEncoder().encode(JSON.stringify(result));

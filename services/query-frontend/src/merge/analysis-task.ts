@@ -14,7 +14,7 @@ export interface ComparedParts {
   readonly usage: UsageParts;
 }
 
-/** The final step of a call to `hearth.v1.AnalysisService`. */
+/** The computation that turns the backends' reports into a `hearth.v1.AnalysisService` response. */
 export type AnalysisTask =
   | { readonly type: "profile"; readonly trees: EncodedTrees; readonly options: AnalysisOptions }
   | {

@@ -8,7 +8,10 @@ import { type EncodedTimeSeries, mergeReports, wireExemplar } from "./series-ans
 import type { MergedPoint, TimeSeriesOptions } from "./time-series.ts";
 
 const ROW_COUNT = 20;
-/** Every slot repeats all bounds, so this many slots take about 30 MB as JSON. */
+/**
+ * The maximum number of time slots (heatmap columns) in all series together. Every slot repeats the
+ * bounds of all rows, so this many slots take about 30 MB as JSON.
+ */
 const MAX_SLOTS = 100_000;
 
 export interface HeatmapOptions extends Omit<TimeSeriesOptions, "aggregation"> {
@@ -27,7 +30,8 @@ export function encodeHeatmapAnswer(
   options: HeatmapOptions,
   format: MessageFormat,
 ): EncodedAnswer {
-  // Cells merge just like points. With this origin and step, a timestamp is a cell number.
+  // The backends report cells as time series points, so we can merge them the same way. With an
+  // origin of 0 and a step of 1, each point's timestamp is its cell number.
   const merged = mergeReports(reports, { ...options, aggregation: "sum", originMs: 0, stepMs: 1 });
   let slotCount = 0;
   const series = merged.series.map(({ labels, points }) => {

@@ -52,10 +52,13 @@ export interface GraphOptions {
  * task keeps all of its query's partial results in memory.
  */
 const TASKS_WAITING_PER_THREAD = 16;
-/** People pause for minutes while they read a profile, and restarting a thread takes a second. */
+/**
+ * How long an idle thread is kept. Users pause for minutes while they read a profile, and
+ * restarting a thread would delay their next query by a second.
+ */
 const IDLE_TIMEOUT_MS = 15 * 60_000;
 
-/** An analysis with more input than this is stopped when its caller cancels. */
+/** When a caller cancels, we stop its analysis only if the input is larger than this. */
 const CANCELED_ANALYSIS_BYTES = 4 * 2 ** 20;
 
 /**
@@ -191,7 +194,10 @@ export class Merger implements AsyncDisposable {
     return this.#run({ type: "render-diff", parts }, call);
   }
 
-  /** Starts a thread for an upcoming analysis, so that the thread loads while the backends read. */
+  /**
+   * Starts a thread for an upcoming analysis, so that the thread loads its code while the backends
+   * are still reading blocks.
+   */
   warmUpAnalysis(): void {
     if (this.#threads.count > 0) return;
     // If the thread cannot start, the analysis itself reports the error.
@@ -206,8 +212,8 @@ export class Merger implements AsyncDisposable {
   ): Promise<Uint8Array<ArrayBuffer>> {
     const { clock, metrics } = this.#deps;
     const parts = analysisParts(task);
-    // The UI cancels calls while the user types. Finishing a small task is cheaper than replacing
-    // its thread.
+    // The UI cancels calls while the user types. Stopping a task means replacing its thread, so it
+    // is cheaper to let a small task finish.
     const isLarge = parts.reduce((sum, part) => sum + part.length, 0) > CANCELED_ANALYSIS_BYTES;
     using limit = deadline(this.#settings.queryTimeoutMs, clock, isLarge ? call.signal : undefined);
     const startMs = clock.monotonicMs();

@@ -7,7 +7,7 @@ import type { QueryLimits } from "./query-limits.ts";
 export interface TimeRange {
   readonly startMs: number;
   readonly endMs: number;
-  /** Whether the range includes all of its last millisecond, rather than only the start of it. */
+  /** Whether the range includes the whole millisecond at `endMs`, not just its first nanosecond. */
   readonly wholeEndMs?: true;
 }
 

@@ -28,8 +28,9 @@ export interface BinariesRequest extends RequestedTimes {
 const CONCURRENT_LOOKUPS = 16;
 
 /**
- * Lists the binaries with unnamed frames in a service's profiles. We merge the samples instead of
- * only reading symbol tables, which also cover deleted profiles and those outside the time range.
+ * Lists the binaries with unnamed frames in a service's profiles. Reading only the symbol tables
+ * would be cheaper than merging the samples, but those tables also cover deleted profiles and
+ * profiles outside the time range.
  */
 export async function listUnsymbolizedBinaries(
   frontend: BinariesFrontend,
@@ -54,7 +55,10 @@ export async function listUnsymbolizedBinaries(
   return { ...response, binaries: await withStates(frontend, response.binaries, call) };
 }
 
-/** Query frontends may lack access to the bucket, and the list is useful without the states. */
+/**
+ * Adds to each binary whether its debug information has been uploaded. A query frontend may lack
+ * access to the bucket. In that case, we return the list without these states and add a warning.
+ */
 async function withStates(
   { hasDebugInfo }: BinariesFrontend,
   binaries: UnsymbolizedBinary[],

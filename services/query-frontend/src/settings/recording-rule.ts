@@ -16,10 +16,13 @@ export const storedRule = z.object({
 
 export type RecordingRule = z.infer<typeof storedRule>;
 
-/** Every listing encodes the labels of all rules on the main thread. */
+/** Labels are limited, because listing the rules encodes all their labels on the main thread. */
 const MAX_LABELS = 100;
 
-/** Validates a request. The result has the generation that the client expects to replace. */
+/**
+ * Validates a request and converts it to a rule. The rule's `generation` is that of the stored rule
+ * that the client expects to replace.
+ */
 export function parseRule(request: UpsertRecordingRuleRequest): RecordingRule {
   const { id, matchers, groupBy } = request;
   const metricName = request.metricName.trim();

@@ -62,7 +62,8 @@ export class GitHubClient {
 
   /** Returns a file's content, or undefined if the caller cannot see such a file. */
   fetchFile({ repository, ref, path }: SourceLocation, caller: Caller): Promise<Buffer | undefined> {
-    // The API allows only 60 anonymous requests per hour. The host for raw files allows more.
+    // GitHub's API allows only 60 anonymous requests per hour, so anonymous callers use the host
+    // for raw files, which allows more.
     const url =
       caller.accessToken === undefined
         ? `https://raw.githubusercontent.com/${urlPath(repository, ref, path)}`

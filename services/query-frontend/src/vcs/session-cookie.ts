@@ -7,7 +7,10 @@ import { UnauthenticatedError } from "@hearth/errors";
 import type { Random } from "@hearth/runtime";
 
 export const COOKIE_NAME = "pyroscope_git_session";
-/** Drilldown requests files only if the cookie exists. This value, "public", stands for no user. */
+/**
+ * The cookie value for a user who has not signed in: "public" in base64. Such users need a cookie
+ * too, because Drilldown requests source files only if the cookie exists.
+ */
 export const ANONYMOUS_SESSION = "cHVibGlj";
 
 const CIPHER = "aes-256-gcm";

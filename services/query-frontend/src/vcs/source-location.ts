@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import { briefQuote } from "@hearth/labels";
 
-/** Each candidate costs a request to GitHub. */
+/** The maximum number of paths to try for a file. Each path costs a request to GitHub. */
 const MAX_CANDIDATES = 12;
 const MAX_PATH_LENGTH = 1024;
 const REPOSITORY =
@@ -43,7 +43,7 @@ export function parseRevision(url: string, ref: string): Revision {
   );
 }
 
-/** Joins and escapes the parts of a URL path. No part can climb out of the parts before it. */
+/** Joins and escapes the parts of a URL path. Rejects `.` and `..` to prevent path traversal. */
 export function urlPath(...parts: readonly string[]): string {
   const segments = parts
     .flatMap((part) => part.toWellFormed().split("/"))
@@ -54,8 +54,9 @@ export function urlPath(...parts: readonly string[]): string {
 }
 
 /**
- * Returns the places where a file may be, most specific first. Profiles contain paths of the build
- * machine, and don't say which of the leading folders are outside the repository.
+ * Returns the places where a file may be, most specific first. There are several candidates,
+ * because a profile contains the path on the build machine, and does not say where in that path the
+ * repository starts.
  */
 export function candidateLocations(revision: Revision, file: ProfiledFile): SourceLocation[] {
   const path = file.localPath.replaceAll("\\", "/");
@@ -81,7 +82,7 @@ function suffixesOf(path: string): string[] {
   return folders.map((_, start) => folders.slice(start).join("/"));
 }
 
-/** Java profiles have no folders, but the class name implies them. */
+/** Derives paths from the class name, because Java profiles have at most a bare file name. */
 function javaPaths(path: string, functionName: string): string[] | undefined {
   if (!/^(?:[^/]+\.java)?$/.test(path) || !functionName.includes(".")) return undefined;
   const [outerClass = ""] = functionName.slice(0, functionName.lastIndexOf(".")).split("$");
@@ -100,7 +101,7 @@ function goModule(path: string): SourceLocation[] | undefined {
   if (module === undefined) return undefined;
   const host = GO_HOSTS.find(([prefix]) => module.startsWith(prefix));
   if (host === undefined) return [];
-  // The module cache writes capital letters as `!x`.
+  // Go's module cache writes a capital letter such as `X` as `!x`.
   const hosted = module.replace(...host).replaceAll(/!(.)/g, (_, letter: string) => letter.toUpperCase());
   const [owner, name, ...folders] = hosted.split("/");
   // A major version such as `/v2` may or may not be a folder, and is never part of the tag.

@@ -20,8 +20,9 @@
 const MAX_BUILD_WAITS = 4;
 
 /**
- * The share of a full segment from which a single push counts as large. Its sender, typically a
- * collector, has already done the batching, so waiting for more would mostly add latency.
+ * A single push counts as large if it fills at least this fraction of a segment. The sender of such
+ * a push, typically a collector, has already batched its profiles, so waiting for further pushes
+ * would mostly add latency.
  */
 const LARGE_PUSH_SHARE = 1 / 4;
 

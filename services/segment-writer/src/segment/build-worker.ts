@@ -14,5 +14,5 @@ export const build = workerTask((input: SegmentInput) => {
   return transferring(built, [built.bytes.buffer]);
 });
 
-/** Does nothing, but makes a thread start and load this module. */
+/** Does nothing. Running this task forces a thread to start and to load this module. */
 export const load = workerTask(() => undefined);

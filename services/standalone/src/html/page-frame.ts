@@ -1,11 +1,11 @@
 import { escapeHtml } from "./escape-html.ts";
 
 export interface PageContent {
-  /** Plain text. */
+  /** The title, as plain text. */
   readonly title: string;
-  /** HTML. */
+  /** The body, as HTML. */
   readonly body: string;
-  /** The part that the UI's script renders below the body. */
+  /** The component that the UI's script renders below the body. */
   readonly component?: "cluster" | "deletions";
 }
 

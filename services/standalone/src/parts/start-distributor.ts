@@ -53,8 +53,8 @@ export async function startDistributor(context: ProcessContext, limits: LimitsSo
     logger: context.logger.child("distributor"),
   });
   context.resources.use(distributor);
-  // In a cluster, a process gets its share of pushes as soon as it is ready. On a busy node,
-  // starting a thread at that point would take seconds.
+  // In a cluster, a process gets its share of pushes as soon as it is ready. We start the thread
+  // before that, because starting it can take seconds on a busy node and would delay those pushes.
   if (pool) await distributor.startThread();
   context.services.push(distributor.arrivals.service);
   return {

@@ -11,7 +11,7 @@ import { internalPart, type Part } from "./part.ts";
 /** Starts the APIs behind the Server view. They run next to the query frontend. */
 export async function startStatusApis(context: ProcessContext, limits: LimitsSource): Promise<Part> {
   const closing = new AbortController();
-  // Every call to another process listens to this signal.
+  // Every call to another process listens to this signal, so lift Node's limit on listeners.
   setMaxListeners(0, closing.signal);
   const distributors = await discoverDistributors(context);
   const routes: Routes = (app) => {

@@ -72,7 +72,8 @@ export async function startSegmentWriter(context: ProcessContext): Promise<Part>
   });
   context.resources.use(writer);
   await writer.start();
-  // Distributors in other processes would give up on a writer that takes seconds to start a thread.
+  // Start the thread before the first push arrives. Starting it can take seconds, and distributors
+  // in other processes would time out in the meantime.
   if (!context.runs("distributor")) await writer.startThread();
   context.services.push(...writer.services);
   return internalPart();

@@ -23,7 +23,10 @@ interface Discovery {
 
 /** A process may need three seconds for its readiness checks. */
 const TIMEOUT_MS = 4000;
-/** Callers share a survey for this long, so that the load does not grow with the number of tabs. */
+/**
+ * A survey's result is reused for this long, so that the load does not grow with the number of open
+ * browser tabs.
+ */
 const SHARING_MS = 2000;
 
 /** Implements `hearth.v1.ClusterService`. Calls to other processes end when `closing` aborts. */
@@ -62,13 +65,17 @@ async function discover(context: ProcessContext): Promise<Discovery> {
   return { targets: () => sources.flatMap((source) => source()), unaddressed };
 }
 
-/** Returns the address of each part that runs in other processes, or "" if it is not configured. */
+/**
+ * Returns the address of each part that runs in other processes. The address is "" if it has not
+ * been configured.
+ */
 function remoteAddresses(context: ProcessContext): Map<PartName, string> {
   const { distributor, segmentWriter, metastore, queryBackend } = context.settings.addresses;
   const addresses = new Map<PartName, string>();
   if (distributor !== "" || !context.runs("distributor") || context.metastoreHasPeers)
     addresses.set("distributor", distributor);
-  // A query frontend works without the segment writers' address, so the default may be wrong.
+  // A query frontend works without the segment writers' address, so the operator may never have set
+  // it. We therefore trust the default address only if this process also runs a distributor.
   const isGuess =
     segmentWriter === addressSettings.fields.segmentWriter.default && !context.runs("distributor");
   if (!context.runs("segment-writer")) addresses.set("segment-writer", isGuess ? "" : segmentWriter);
@@ -84,7 +91,9 @@ class Surveyor {
   readonly #discovery: Discovery;
   readonly #clock: Clock;
   readonly #closing: AbortSignal;
-  /** The name that each process last reported. An unreachable process keeps that name. */
+  /**
+   * The name that each process last reported, under which it is listed if it becomes unreachable.
+   */
   readonly #names = new WeakMap<Transport, string>();
   #latest: Promise<TimedSurvey> | undefined;
   #expiresMs = 0;

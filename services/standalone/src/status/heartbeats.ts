@@ -13,11 +13,16 @@ import type { ReadinessScope } from "@hearth/server";
 const INTERVAL_MS = 5000;
 /** A process counts as unreachable when its last heartbeat is older than this. */
 export const MAX_SILENCE_MS = 4 * INTERVAL_MS;
-/** A crashed process may be replaced under another name, so we eventually stop listing it. */
+/**
+ * A silent process is no longer listed after this time, because it may have crashed and been
+ * replaced by a process with another name.
+ */
 const FORGET_AFTER_MS = 5 * 60_000;
 const WATCHED_FOR_MS = 30_000;
 const MAX_SENDERS = 1000;
-/** The last heartbeat has a short timeout, so that a hanging metastore hardly delays a shutdown. */
+/**
+ * The timeout for the final heartbeat. It is short so that a hung metastore can't delay shutdown.
+ */
 const LAST_TIMEOUT_MS = 250;
 
 /** Keeps the last heartbeat of each sender in memory. Nothing here is replicated or stored. */

@@ -13,7 +13,7 @@ type Format = (value: number) => string;
 const mebibytes: Format = (value) => `${Number(value.toFixed(2))} MiB`;
 const size: Format = (bytes) => (bytes < 2 ** 20 ? `${bytes} bytes` : mebibytes(bytes / 2 ** 20));
 
-/** The limits that tenants may see. Relabeling rules and placement are the operator's business. */
+/** The limits that tenants may see. Relabeling rules and placement are for operators only. */
 const SHOWN = [
   ["ingestionRateMb", "Ingestion rate", orUnlimited((value) => `${mebibytes(value)}/s`)],
   ["ingestionBurstSizeMb", "Ingestion burst", mebibytes],

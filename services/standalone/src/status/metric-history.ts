@@ -29,7 +29,10 @@ const GAUGES = {
   runningReads: { name: "query_backend_inflight_reads" },
 } satisfies Selectors;
 
-/** Every metastore node has a copy of these values. The copy of a follower may be stale. */
+/**
+ * Every metastore node reports these gauges, but we use only the leader's values, because a
+ * follower's may be stale.
+ */
 const LEADER_GAUGES = {
   waitingSegments: { name: "metastore_compaction_global_queue_blocks_current", labels: { level: "0" } },
   oldestWaitingSeconds: { name: "metastore_compaction_oldest_waiting_seconds", labels: { level: "0" } },
@@ -64,7 +67,7 @@ export class MetricHistory {
     this.#clock = clock;
   }
 
-  /** Records at multiples of the step, so that the points of different processes line up. */
+  /** Records a point at each multiple of `STEP_MS`, so that all processes use the same times. */
   async recordUntil(stop: AbortSignal): Promise<void> {
     let before = await this.measure();
     for (;;) {
@@ -73,7 +76,7 @@ export class MetricHistory {
       const timeMs = (Math.round(nowMs / STEP_MS) + 1) * STEP_MS;
       await this.#clock.sleep(timeMs - nowMs, stop);
       const after = await this.measure();
-      // The upper bound applies after the wall clock has been set back.
+      // Drop old points, and also future points, which exist if the wall clock has been set back.
       const kept = this.#points.filter(
         (point) => point.timeMs > timeMs - HISTORY_MS && point.timeMs < timeMs,
       );
@@ -101,7 +104,8 @@ export function mergeHistories(
   histories: readonly GetMetricHistoryResponse[],
   nowMs: number,
 ): GetMetricHistoryResponse {
-  // Some processes may not have recorded the newest point yet, so its sums would be too low.
+  // Skip very recent points. Some processes may not have recorded them yet, so the sums would be
+  // too low.
   const complete = histories.flatMap(({ points }) => points).filter(({ timeMs }) => timeMs <= nowMs - 2000);
   const byTime = Map.groupBy(complete, ({ timeMs }) => Number(timeMs));
   return create(GetMetricHistoryResponseSchema, {
@@ -118,7 +122,7 @@ function mergePoints(points: readonly MetricPoint[], timeMs: number): MetricPoin
   const merged = create(MetricPointSchema, { timeMs: BigInt(timeMs) });
   for (const key of keysOf({ ...COUNTERS, ...GAUGES }))
     merged[key] = points.reduce((sum, point) => sum + point[key], 0);
-  // Around an election, two nodes may both have reported as the leader.
+  // Use the maximum instead of the sum: around an election, two nodes may both report as leader.
   for (const key of keysOf(LEADER_GAUGES)) merged[key] = Math.max(0, ...points.map((point) => point[key]));
   return merged;
 }

@@ -57,7 +57,10 @@ export function listProcesses({ responses, failures, unaddressed }: Survey): Lis
   return create(ListProcessesResponseSchema, { processes, missingParts, notes });
 }
 
-/** Each metastore node may have missed heartbeats, so the newest heartbeat of a process counts. */
+/**
+ * Describes the processes that send heartbeats. Any metastore node may have missed some heartbeats,
+ * so we use the newest heartbeat that any node has received from a process.
+ */
 function fromHeartbeats(heartbeats: readonly LastHeartbeat[]): Process[] {
   const oldestFirst = heartbeats.toSorted((a, b) => b.ageMs - a.ageMs);
   const newest = new Map(oldestFirst.map((heartbeat) => [heartbeat.process?.name, heartbeat]));

@@ -46,11 +46,15 @@ export class ProcessStatus {
     return { ...registration, readMaxBytes: MAX_HEARTBEAT_BYTES };
   }
 
-  /** Starts recording metrics, and sends heartbeats if no address setting leads to this process. */
+  /**
+   * Starts recording metrics. A process that runs only compaction workers or query frontends also
+   * starts sending heartbeats, because no address setting lets other processes discover it.
+   */
   async start(httpPort: number): Promise<void> {
     const { clock, logger, resources, settings } = this.#context;
     this.#name = `${hostname()}:${httpPort}`;
-    // `context.tasks` stops too late: these tasks need the parts and their connections.
+    // These tasks must stop before the parts and their connections close. `context.tasks` would
+    // stop them too late, so they get their own group.
     const tasks = new TaskGroup((name, error) => logger.error("task failed", { name, error }));
     resources.defer(() => tasks.stop());
     tasks.spawn("metric history", (stop) => this.#history.recordUntil(stop));

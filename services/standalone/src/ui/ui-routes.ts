@@ -66,7 +66,8 @@ export function registerUiRoutes(app: FastifyInstance, options: UiOptions): void
 /** Serves the assets and settings that the views and the operator pages need, on any port. */
 export function registerUiSupport(app: FastifyInstance, options: UiOptions): void {
   const { loader } = options;
-  // Operator pages use these fixed names, so that rendering a page never waits for the bundle.
+  // Operator pages link to these fixed names, which redirect to the bundle's files. Rendering an
+  // operator page therefore never has to wait for the bundle.
   for (const [name, key] of [
     ["operator.js", "operatorScript"],
     ["operator.css", "operatorStyle"],

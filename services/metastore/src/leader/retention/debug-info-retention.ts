@@ -64,7 +64,8 @@ async function sweepIfDue(
   if (last?.deletedBeforeMs === deletedBeforeMs && atMs - last.atMs < precisionMs) return last;
   const nowMs = clock.nowMs();
   const wantedMs = wantedCutoffs([tenant], { nowMs, graceMs, retentionMsOf }).get(tenant) ?? 0;
-  // Never get ahead of the profiles, whose cutoff is held back for a day after a sudden jump.
+  // Files must not expire before the profiles do. When the retention cutoff jumps ahead, it takes
+  // effect for profiles only a day later, so we also respect the cutoff that was really applied.
   const appliedMs = (await readCutoffs(objectStore, signal))?.get(tenant)?.cutoffMs ?? wantedMs;
   const rules = { nowMs, deletedBeforeMs, usedBeforeMs: Math.min(wantedMs, appliedMs) - precisionMs };
   for await (const { reason, entries } of sweepTenant(objectStore, tenant, rules, signal))
@@ -72,7 +73,10 @@ async function sweepIfDue(
   return { atMs, deletedBeforeMs };
 }
 
-/** Returns the time before which all of a tenant's data is deleted, or 0 if there is none. */
+/**
+ * Returns the time before which all of a tenant's data is deleted, or 0 if the tenant has never
+ * been deleted as a whole.
+ */
 export function tenantDeletedBeforeMs(deletions: readonly DeletionExtent[]): number {
   return Math.max(0, ...deletions.filter(deletesAll).map(({ endMs }) => endMs));
 }

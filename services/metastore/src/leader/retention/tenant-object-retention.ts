@@ -11,8 +11,9 @@ export interface TenantObjectRetentionDeps extends Omit<DebugInfoRetentionDeps, 
 }
 
 /**
- * Removes expired ad hoc profiles, and everything that a deleted tenant has below `tenants/`. To
- * keep an idle bucket quiet, the leader sweeps only once a day and after each new deletion.
+ * Removes expired ad hoc profiles, and everything that a deleted tenant has below `tenants/`. The
+ * leader sweeps only once a day and after each new deletion, so that an idle server sends few
+ * requests to the bucket.
  */
 export async function expireTenantObjectsUntil(
   deps: TenantObjectRetentionDeps,
@@ -47,7 +48,9 @@ async function sweep(
     const { tenant, isAdHocProfile } = parsed;
     const wantedMs =
       wantedCutoffs([tenant], { nowMs: clock.nowMs(), graceMs, retentionMsOf }).get(tenant) ?? 0;
-    // Never get ahead of the profiles, whose cutoff is held back for a day after a sudden jump.
+    // Ad hoc files must not expire before stored profiles do. When the retention cutoff jumps
+    // ahead, it takes effect only a day later, so we also respect the cutoff that was really
+    // applied.
     const cutoffMs = isAdHocProfile ? Math.min(wantedMs, applied?.get(tenant)?.cutoffMs ?? wantedMs) : 0;
     if (entry.modifiedUnixMs < Math.max(cutoffMs, tenantDeletedBeforeMs(deletionsOf(tenant))))
       await objectStore.delete(entry.key, signal);

@@ -177,3 +177,16 @@ describe("DebugInfoStore", () => {
     expect(await keys()).toEqual([]);
   });
 });
+
+it("lists an upload that finishes between the reads of its two records", async () => {
+  const { bucket, open } = setUp();
+  const store = open();
+  await store.claim(build, offer, signal);
+  await store.receive(build, chunks(ELF), signal);
+  const get = bucket.get.bind(bucket);
+  bucket.get = (...args) => {
+    bucket.get = get;
+    return get(...args).finally(() => store.finish(build, signal));
+  };
+  expect(await Array.fromAsync(store.list("acme", signal))).toMatchObject([build]);
+});

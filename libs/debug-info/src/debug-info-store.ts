@@ -151,7 +151,9 @@ export class DebugInfoStore {
       const build = entry.type === "prefix" ? parseDebugInfoKey(entry.prefix) : undefined;
       if (!build) return undefined;
       const folder = new BuildFolder(bucket, build, signal);
-      const record = (await folder.read(FINISHED)) ?? (await folder.read(PENDING));
+      // As in `claim`, reading PENDING first ensures that we see an upload that is just finishing.
+      const pending = await folder.read(PENDING);
+      const record = (await folder.read(FINISHED)) ?? pending;
       return record && { ...record, tenant, buildId: build.buildId };
     });
     for await (const upload of uploads) if (upload) yield upload;

@@ -127,6 +127,14 @@ describe("stacks", () => {
     expect(converted.counts.truncatedStacks).toBe(1);
   });
 
+  it("do not count the empty location toward the depth limit", () => {
+    const converted = convert(
+      { stackTable: [{}, { locationIndices: [2, 0, 1] }] },
+      { maxStacktraceDepth: 2 },
+    );
+    expect(stacksOf(converted)).toEqual(["", "main;serve"]);
+  });
+
   it("count inlined calls as frames, and are rejected if these far outnumber the locations", () => {
     const locationTable = [{}, { lines: Array.from({ length: 500 }, () => line(1, 1)) }];
     const stackTable = [{}, { locationIndices: Array.from({ length: 500 }, () => 1) }];

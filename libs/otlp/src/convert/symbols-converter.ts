@@ -135,6 +135,7 @@ export class SymbolsConverter {
   }
 
   #frameCountOf(location: number): number {
+    if (location === NO_LOCATION) return 0;
     const { firstLine } = this.#converted.locations;
     return Math.max(1, firstLine[location + 1]! - firstLine[location]!);
   }

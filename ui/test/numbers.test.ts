@@ -6,7 +6,8 @@ import { stepFor } from "../src/chart/grid.ts";
 import { linePath } from "../src/chart/paths.ts";
 import { dropIncompleteSteps, limitSeries, spreadSparse, stack } from "../src/chart/series.ts";
 import { describeFactor, scalingOf } from "../src/compare/scaling.ts";
-import { formatBytes, formatChange, formatCount, formatNumber } from "../src/format/numbers.ts";
+import { compareNames } from "../src/format/names.ts";
+import { formatBytes, formatChange, formatCount, formatNumber, plural } from "../src/format/numbers.ts";
 import { CPU_TYPE_ID, profileType } from "../src/format/profile-types.ts";
 import {
   buildOverview,
@@ -205,4 +206,17 @@ describe("the amounts in a comparison", () => {
   it("have no sign if they round to zero", () => {
     expect([formatChange(-0.0001), formatChange(-0.001)]).toEqual(["0.0%", "−0.1%"]);
   });
+});
+
+it("sorts names without regard to case, and numbers by value", () => {
+  const sorted = ["2.9.1", "2.10.0", "Api", "cart", "cart-2", "cart-10"];
+  expect(sorted.toReversed().toSorted(compareNames)).toEqual(sorted);
+});
+
+it("separates thousands", () => {
+  expect([999, 1000, 1_234_567].map((count) => plural(count, "row"))).toEqual([
+    "999 rows",
+    "1,000 rows",
+    "1,234,567 rows",
+  ]);
 });

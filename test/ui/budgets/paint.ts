@@ -8,7 +8,7 @@ import { layOut } from "../../../ui/src/flame/layout.ts";
 import { FONT, paint } from "../../../ui/src/flame/paint.ts";
 
 const ROWS = 45;
-const RUNS = 15;
+const RUNS = 41;
 
 /** Lays out and paints a 1440 by 900 pixel graph `RUNS` times. Returns each run's time in ms. */
 export async function timePaints(frameCount: number): Promise<number[]> {

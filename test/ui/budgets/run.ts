@@ -9,7 +9,7 @@ import { launchChromium } from "../harness/chromium.ts";
 import { startShopServer } from "../harness/servers.ts";
 import { UiDriver } from "../harness/ui-driver.ts";
 
-const RUNS = 7;
+const RUNS = 15;
 const SCREENS = {
   Services: ["", "tbody tr"],
   Service: ["service?service=checkout", ".flame canvas"],

@@ -29,6 +29,7 @@ export function renderUiPage({ scripts, style, font, icon }: Manifest, baseHref:
 <title>Hearth</title>
 <link rel="icon" href="${ASSET_PATH}/${icon}">
 <link rel="preload" href="${ASSET_PATH}/${font}" as="font" type="font/woff2" crossorigin>
+<link rel="preload" href="ui/config" as="fetch" crossorigin>
 <link rel="stylesheet" href="${ASSET_PATH}/${style}">
 <script type="module" src="${ASSET_PATH}/${entry}"></script>
 ${chunks.map((chunk) => `<link rel="modulepreload" href="${ASSET_PATH}/${chunk}">\n`).join("")}</head>

@@ -1,8 +1,9 @@
 import type { Comparison, Normalization } from "@hearth/analysis";
-import type { VNode } from "preact";
+import type { ComponentChildren, VNode } from "preact";
 import { useRef } from "preact/hooks";
 
 import { setParams, useAddress } from "../address/router.ts";
+import { useChanges } from "../changes/use-changes.ts";
 import { EmptyState, Pane } from "../controls/pane.tsx";
 import { SearchField } from "../controls/search-field.tsx";
 import { formatShare } from "../format/numbers.ts";
@@ -13,9 +14,10 @@ import { GraphPane } from "../profile/graph-pane.tsx";
 import { comparisonSource } from "../profile/server-source.ts";
 import { useAnalysis, useSearch, type Analysis } from "../profile/use-analysis.ts";
 import { formatFilters } from "../selection/filters.ts";
-import { useNow } from "../time/use-time-range.ts";
+import { useNow, useTimeRange } from "../time/use-time-range.ts";
 import { ComparedFunctions } from "./compared-functions.tsx";
 import { Findings } from "./findings.tsx";
+import { ReleaseNote } from "./release-note.tsx";
 import { scalingOf } from "./scaling.ts";
 import { useEarliestMs, type Side, type Sides } from "./use-sides.ts";
 
@@ -23,6 +25,7 @@ const NORMALIZATIONS: Record<Normalization, string> = { work: "Same work", rate:
 
 export function ComparisonPane({ sides }: { readonly sides: Sides }): VNode {
   const query = useAnalysis(comparisonSource(sides.a.selection, sides.b.selection));
+  const changes = useChanges(useAddress().get("service"), sides.b.selection.typeId, useTimeRange());
   // The previous result stays on screen while a new one loads. Remember the sides that it was
   // loaded for, so that it is not shown with the filters and units of the new sides.
   const shown = useRef(sides);
@@ -31,7 +34,15 @@ export function ComparisonPane({ sides }: { readonly sides: Sides }): VNode {
     <Pane class="fill" query={query}>
       {(analysis) => {
         const empty = [shown.current.a, shown.current.b].find(({ key }) => analysis.result[key].total === 0);
-        return empty ? <EmptySide side={empty} /> : <Result analysis={analysis} sides={shown.current} />;
+        return empty ? (
+          <EmptySide side={empty} />
+        ) : (
+          <Result
+            analysis={analysis}
+            sides={shown.current}
+            note={<ReleaseNote sides={shown.current} changes={changes} />}
+          />
+        );
       }}
     </Pane>
   );
@@ -40,9 +51,11 @@ export function ComparisonPane({ sides }: { readonly sides: Sides }): VNode {
 function Result({
   analysis,
   sides,
+  note,
 }: {
   readonly analysis: Analysis<Comparison>;
   readonly sides: Sides;
+  readonly note: ComponentChildren;
 }): VNode {
   const { result } = analysis;
   const type = profileType(sides.a.selection.typeId);
@@ -53,7 +66,9 @@ function Result({
   return (
     <div class="comparison">
       <div class="comparison-lists fill">
-        <Findings result={result} sides={sides} type={type} normalization={normalization} />
+        <Findings result={result} sides={sides} type={type} normalization={normalization}>
+          {note}
+        </Findings>
         <Pane class="fill hide-phone" query={{ ...search, data: search.data ?? result }}>
           {(listed) => <ComparedFunctions listed={listed} scaling={scaling} />}
         </Pane>

@@ -5,14 +5,13 @@ import {
   type Comparison,
   type Normalization,
 } from "@hearth/analysis";
-import type { VNode } from "preact";
+import type { ComponentChildren, VNode } from "preact";
 
 import { linkWith, setParams } from "../address/router.ts";
 import { formatChange, formatShare, plural } from "../format/numbers.ts";
 import type { ProfileType } from "../format/profile-types.ts";
 import { CallName, subjectOf } from "../profile/function-names.tsx";
 import { rowHandlers } from "../profile/virtual-list.tsx";
-import { ReleaseNote } from "./release-note.tsx";
 import { describeFactor } from "./scaling.ts";
 import type { Sides } from "./use-sides.ts";
 import { NOTABLE_CHANGE, verdictOf } from "./verdict.ts";
@@ -29,10 +28,12 @@ export interface FindingsProps {
   readonly sides: Sides;
   readonly type: ProfileType;
   readonly normalization: Normalization;
+  /** Notes to show below the causes. */
+  readonly children: ComponentChildren;
 }
 
 /** Shows the verdict, and the call pairs that are responsible for it. */
-export function Findings({ result, sides, type, normalization }: FindingsProps): VNode {
+export function Findings({ result, sides, type, normalization, children }: FindingsProps): VNode {
   const scale = result.scales[normalization];
   const causes = rankCauses(result, normalization);
   const hasSameFilters = sides.a.selection.selector === sides.b.selection.selector;
@@ -70,7 +71,7 @@ export function Findings({ result, sides, type, normalization }: FindingsProps):
         <p>
           {plural(causes.unchangedCount, "call")} changed by less than {formatShare(MIN_CAUSE_CHANGE)} each.
         </p>
-        {!hasSameFilters && <ReleaseNote sides={sides} />}
+        {children}
         {normalization === "work" && (
           <details>
             <summary>What does “the same work” mean?</summary>

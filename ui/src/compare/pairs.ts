@@ -20,17 +20,23 @@ export interface PairContext {
 }
 
 const DAY_MS = 86_400_000;
-/** Releases that first appear this close together are ordered by name, not by time. */
-const SAME_START_MS = 5 * 60_000;
+/**
+ * Releases that appear this soon after the first profile were probably running already, so their
+ * times say nothing about their age. They are ordered by name instead.
+ */
+const INITIAL_PERIOD_MS = 5 * 60_000;
 
 /** Pairs the two newest releases. Returns undefined if fewer than two releases have profiles. */
 export function releasePair(labels: readonly LabelTotals[], filters: readonly Filter[]): Pair | undefined {
   for (const name of VERSION_LABELS) {
-    const [newer, older] = (labels.find((label) => label.name === name)?.values ?? [])
-      .filter(({ value }) => value !== "")
-      .toSorted(
-        (x, y) => Math.trunc((y.firstMs - x.firstMs) / SAME_START_MS) || compareNames(y.value, x.value),
-      );
+    const releases = (labels.find((label) => label.name === name)?.values ?? []).filter(
+      ({ value }) => value !== "",
+    );
+    const initialMs = Math.min(...releases.map(({ firstMs }) => firstMs)) + INITIAL_PERIOD_MS;
+    const [newer, older] = releases.toSorted(
+      (x, y) =>
+        Math.max(y.firstMs, initialMs) - Math.max(x.firstMs, initialMs) || compareNames(y.value, x.value),
+    );
     if (!newer || !older) continue;
     const [a, b] = [older, newer].map(({ value }) => formatFilters(addFilter(filters, equals(name, value))));
     return {

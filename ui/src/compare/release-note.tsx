@@ -1,10 +1,10 @@
 import type { VNode } from "preact";
 
-import { useAddress } from "../address/router.ts";
+import type { Query } from "../api/use-query.ts";
 import { describeEvent } from "../changes/events.ts";
-import { useChanges } from "../changes/use-changes.ts";
+import type { Changes } from "../changes/use-changes.ts";
 import { equals, hasFilter } from "../selection/filters.ts";
-import { useNow, useTimeRange } from "../time/use-time-range.ts";
+import { useNow } from "../time/use-time-range.ts";
 import type { Sides } from "./use-sides.ts";
 
 /**
@@ -12,8 +12,13 @@ import type { Sides } from "./use-sides.ts";
  * views, such as "+46% CPU in total since 2.14.0 arrived". The user may have followed that headline
  * here, so the note explains why the verdict shows a different percentage.
  */
-export function ReleaseNote({ sides: { a, b } }: { readonly sides: Sides }): VNode {
-  const { data, isLoading } = useChanges(useAddress().get("service"), b.selection.typeId, useTimeRange());
+export function ReleaseNote({
+  sides: { a, b },
+  changes: { data, isLoading },
+}: {
+  readonly sides: Sides;
+  readonly changes: Query<Changes>;
+}): VNode {
   const nowMs = useNow();
   const event = data?.events?.find(
     ({ release }) =>

@@ -132,5 +132,6 @@ function openMenu(menu: HTMLElement, anchor: HTMLElement | Point, onLeave: () =>
 
 function moveFocus(menu: Element, offset: number): void {
   const items = [...menu.querySelectorAll<HTMLElement>("input, button, a")];
-  items.at((items.indexOf(document.activeElement as HTMLElement) + offset) % items.length)?.focus();
+  const index = items.indexOf(document.activeElement as HTMLElement);
+  items.at(index < 0 ? Math.min(offset, 0) : (index + offset) % items.length)?.focus();
 }

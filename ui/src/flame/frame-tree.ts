@@ -59,6 +59,7 @@ export function isOther(tree: FrameTree, frame: number): boolean {
 
 /** Multiplies the values of a tree. In a comparison, only side B changes. */
 export function scaleTree(tree: FrameTree, factor: number): FrameTree {
+  if (factor === 1) return tree;
   const scale = (value: number): number => value * factor;
   return { ...tree, self: tree.self.map(scale), total: tree.total.map(scale) };
 }

@@ -24,6 +24,8 @@ export const HATCH_PERIOD_PX = 6;
 export const BASELINE_OFFSET_PX = 4;
 const MIN_HATCHED_PX = 3;
 
+const characterWidthsPx: number[] = [];
+
 /** The part of a scene to paint. */
 export interface Viewport {
   readonly firstLine: number;
@@ -42,8 +44,13 @@ export function paint(canvas: HTMLCanvasElement, scene: Scene, viewport: Viewpor
   paintBars(context, scene, bars, viewport);
   context.scale(pixelRatio, pixelRatio);
   context.translate(0, -firstLine * scene.rowHeightPx);
-  paintHatching(context, scene, bars);
-  paintLabels(context, scene, bars);
+  const wideBars = widerThan(MIN_HATCHED_PX, scene, bars);
+  paintHatching(
+    context,
+    scene,
+    wideBars.filter((bar) => isOtherBar(scene, bar)),
+  );
+  paintLabels(context, scene, wideBars);
 }
 
 /**
@@ -54,7 +61,8 @@ export function selectFont(context: CanvasRenderingContext2D): Measure {
   context.font = FONT;
   context.fontStretch = "semi-condensed";
   context.fontKerning = "none";
-  const widths: number[] = [];
+  // Widths that were measured with a fallback font must not be kept.
+  const widths = document.fonts.check(FONT) ? characterWidthsPx : [];
   return (text) => {
     let widthPx = 0;
     for (let i = 0; i < text.length; i++) {
@@ -62,6 +70,18 @@ export function selectFont(context: CanvasRenderingContext2D): Measure {
     }
     return widthPx;
   };
+}
+
+/**
+ * Prepares the graph's font. The first text on a canvas takes tens of milliseconds, so we spend
+ * that time while the page is still waiting for its data.
+ */
+export async function warmUpFont(): Promise<void> {
+  await document.fonts.load(FONT);
+  const printable = String.fromCharCode(...Array.from({ length: 95 }, (_, index) => 32 + index));
+  const context = scratchContext({ width: 1, height: 1 });
+  selectFont(context)(printable);
+  context.fillText(printable, 0, 0);
 }
 
 /** Returns the context of a new canvas that is not part of the page. */
@@ -74,11 +94,17 @@ export function scratchContext(size: { width: number; height: number }): CanvasR
 function visibleBars(scene: Scene, { firstLine, lineCount }: Viewport): Uint32Array {
   const bars = new Uint32Array(scene.layout.barCount);
   let count = 0;
-  for (let bar = 0; bar < bars.length; bar++) {
+  for (let bar = 0; bar < scene.layout.barCount; bar++) {
     const line = lineOf(scene, scene.layout.row[bar]!) - firstLine;
     if (line >= 0 && line < lineCount) bars[count++] = bar;
   }
   return bars.subarray(0, count);
+}
+
+function widerThan(minPx: number, { layout: { width } }: Scene, bars: Uint32Array): number[] {
+  const wide = [];
+  for (let i = 0, count = bars.length; i < count; i++) if (width[bars[i]!]! >= minPx) wide.push(bars[i]!);
+  return wide;
 }
 
 function paintBars(
@@ -105,7 +131,8 @@ function writePixels(image: ImageData, scene: Scene, bars: Uint32Array, viewport
   const { firstLine, pixelRatio } = viewport;
   const pixels = new DataView(image.data.buffer);
   const lineLength = image.width;
-  for (const bar of bars) {
+  for (let i = 0, count = bars.length; i < count; i++) {
+    const bar = bars[i]!;
     const rgba = (barFill(scene, bar) << 8) | (barOpacity(scene, bar) * 255);
     const lineStart = (lineOf(scene, row[bar]!) - firstLine) * lineLength;
     const end = Math.min(lineLength, Math.round((x[bar]! + paintedWidth(width[bar]!)) * pixelRatio));
@@ -114,11 +141,11 @@ function writePixels(image: ImageData, scene: Scene, bars: Uint32Array, viewport
   }
 }
 
-function paintHatching(context: CanvasRenderingContext2D, scene: Scene, bars: Uint32Array): void {
+function paintHatching(context: CanvasRenderingContext2D, scene: Scene, bars: readonly number[]): void {
+  if (bars.length === 0) return;
   const { x, width } = scene.layout;
   context.fillStyle = context.createPattern(hatchTile(scene.palette), "repeat") ?? "transparent";
   for (const bar of bars) {
-    if (width[bar]! < MIN_HATCHED_PX || !isOtherBar(scene, bar)) continue;
     context.globalAlpha = barOpacity(scene, bar);
     context.fillRect(x[bar]!, barTopPx(scene, bar), paintedWidth(width[bar]!), scene.rowHeightPx - 1);
   }
@@ -131,7 +158,7 @@ function hatchTile(palette: Palette): HTMLCanvasElement {
   return tile.canvas;
 }
 
-function paintLabels(context: CanvasRenderingContext2D, scene: Scene, bars: Uint32Array): void {
+function paintLabels(context: CanvasRenderingContext2D, scene: Scene, bars: readonly number[]): void {
   const measure = selectFont(context);
   let currentColor: number | undefined;
   for (const bar of bars) {

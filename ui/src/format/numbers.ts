@@ -18,7 +18,7 @@ export function formatNumber(value: number): string {
   if (value < 0.0001) return value === 0 ? "0" : "<0.0001";
   if (value < 0.0995) return value.toPrecision(2);
   if (value < 99.95) return value.toFixed(value < 9.995 ? 2 : 1);
-  return Math.round(value).toLocaleString("en-US");
+  return groupDigits(Math.round(value));
 }
 
 export function formatBytes(bytes: number): string {
@@ -54,7 +54,12 @@ export function formatSigned(value: number, format: Format): string {
 
 /** Returns a count with its noun, such as "1 service" or "3 services". */
 export function plural(count: number, noun: string, pluralNoun = `${noun}s`): string {
-  return `${count.toLocaleString("en-US")} ${count === 1 ? noun : pluralNoun}`;
+  return `${groupDigits(count)} ${count === 1 ? noun : pluralNoun}`;
+}
+
+/** Formats 1234 as "1,234". The first call of `toLocaleString` would delay the first paint. */
+function groupDigits(whole: number): string {
+  return String(whole).replaceAll(/\B(?=(?:\d{3})+$)/gu, ",");
 }
 
 function scaled(value: number, units: readonly string[]): string {

@@ -1,5 +1,6 @@
 import { isGauge as isGaugeType } from "@hearth/analysis";
 
+import { compareNames } from "./names.ts";
 import { formatBytes, formatCount, formatNanos, formatNumber, type Format } from "./numbers.ts";
 
 export const CPU_TYPE_ID = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
@@ -75,7 +76,7 @@ export function formatterFor(unit: string): Format {
 
 /** Removes duplicates, and puts the most commonly used types first. */
 export function sortTypeIds(ids: Iterable<string>): string[] {
-  return [...new Set(ids)].sort((a, b) => rankOf(a) - rankOf(b) || a.localeCompare(b));
+  return [...new Set(ids)].sort((a, b) => rankOf(a) - rankOf(b) || compareNames(a, b));
 }
 
 /** Returns the value of the `type` parameter. Links omit the default type. */

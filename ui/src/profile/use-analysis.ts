@@ -4,6 +4,7 @@ import { useAddress } from "../address/router.ts";
 import { type Query, useQuery } from "../api/use-query.ts";
 import { after } from "../browser/clock.ts";
 import { frameTree, type FrameTree } from "../flame/frame-tree.ts";
+import { warmUpFont } from "../flame/paint.ts";
 import type { Graphs, Source } from "./source.ts";
 
 const DEFAULT_MAX_NODES = 8192;
@@ -29,7 +30,10 @@ export function useAnalysis<Result extends Graphs>(source: Source<Result>): Quer
   const requested = Math.floor(Number(useAddress().get("nodes")));
   const maxNodes = requested > 0 ? requested : DEFAULT_MAX_NODES;
   return useQuery(["analysis", source.key, maxNodes], async (signal) => {
-    const result = await source.load({ maxNodes }, signal);
+    const loading = source.load({ maxNodes }, signal);
+    // Without its font, the graph falls back to a system font.
+    warmUpFont().catch(() => undefined);
+    const result = await loading;
     if (!result.graph) throw new Error("The response contains no flame graph.");
     return { serial: analysisCount++, source, maxNodes, result, tree: frameTree(result.graph) };
   });

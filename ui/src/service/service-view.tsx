@@ -56,7 +56,7 @@ function ContextBar({ service }: ServiceProps): VNode {
       <FilterChips value={get("q")} onChange={(q) => setParams({ q })} service={name} range={range} />
       <span class="grow hide-phone" />
       {service.chart.data && <MissingSymbols service={service} />}
-      {totals && <RejectedProfiles serviceName={name} />}
+      {totals && !service.chart.isLoading && <RejectedProfiles serviceName={name} />}
       <a
         class="button"
         href={linkTo("compare", { service: name, type: get("type"), a: get("q"), b: get("q") })}

@@ -184,9 +184,13 @@ it("lists an upload that finishes between the reads of its two records", async (
   await store.claim(build, offer, signal);
   await store.receive(build, chunks(ELF), signal);
   const get = bucket.get.bind(bucket);
-  bucket.get = (...args) => {
+  bucket.get = async (...args) => {
     bucket.get = get;
-    return get(...args).finally(() => store.finish(build, signal));
+    try {
+      return await get(...args);
+    } finally {
+      await store.finish(build, signal);
+    }
   };
   expect(await Array.fromAsync(store.list("acme", signal))).toMatchObject([build]);
 });

@@ -11,9 +11,15 @@ public class Main {
     burn();
     System.out.println("burn took " + (System.nanoTime() - startNanos) / 1_000_000 + " ms");
     allocate();
-    synchronized (MONITOR) {
-      new Thread(Main::contend).start();
-      Thread.sleep(1000);
+    // The agent restarts its profiler for each upload, and loses a wait that is in progress at that
+    // moment. We therefore wait ten times for 100 ms instead of once for a second.
+    for (int i = 0; i < 10; i++) {
+      Thread waiter = new Thread(Main::contend);
+      synchronized (MONITOR) {
+        waiter.start();
+        Thread.sleep(100);
+      }
+      waiter.join();
     }
     // The agent uploads nothing when the JVM exits, so wait for its next regular upload.
     if (System.getenv("PYROSCOPE_SERVER_ADDRESS") != null) Thread.sleep(8000);

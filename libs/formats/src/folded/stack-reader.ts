@@ -3,6 +3,9 @@ import { CallTree, ROOT } from "../call-tree.ts";
 import { FrameNames } from "../reading/frame-names.ts";
 import { SEMICOLON, type Lines } from "../reading/text.ts";
 
+/** Limits the memory that an extremely deep stack takes. */
+const MAX_TRAIL_LENGTH = 1024;
+
 /**
  * Adds stacks of the form `root;caller;leaf` to a call tree.
  *
@@ -10,6 +13,9 @@ import { SEMICOLON, type Lines } from "../reading/text.ts";
  * So when the reader reaches an existing node, it compares the rest of the current line with the
  * line that created that node, and skips all frames that match. The nodes that one line creates
  * have consecutive IDs, so the skipped frames' nodes are found without any lookup.
+ *
+ * Most files are sorted, so the reader also skips the lookups that it made for the previous line, as
+ * far as the two lines are equal.
  */
 export class StackReader {
   readonly tree = new CallTree();
@@ -19,6 +25,11 @@ export class StackReader {
   #nameEnds = new Uint32Array(1);
   /** For each frame, a recently added node with that frame, or `ROOT` if there is none. */
   #recentNodes = new Uint32Array(0);
+  /**
+   * The nodes that were looked up for the previous line, root first, and the offset from the start
+   * of the line at which each name ends.
+   */
+  readonly #trail = { nodes: [] as number[], offsets: [] as number[], lineStart: 0, lineLength: 0 };
 
   constructor(lines: Lines) {
     this.#lines = lines;
@@ -28,24 +39,45 @@ export class StackReader {
   read(end: number): number {
     const { tree } = this;
     const lines = this.#lines;
-    let node = ROOT;
-    for (let start = lines.start; start < end;) {
-      let nameEnd = lines.find(SEMICOLON, start, end);
-      const knownCount = tree.nodes.count;
-      const frame = this.#names.frame(lines.bytes, start, nameEnd);
-      node = tree.child(node, frame);
-      if (node === knownCount) {
+    const trail = this.#trail;
+    let node = this.#resume(end);
+    let nameEnd = lines.start + (trail.offsets.at(-1) ?? -1);
+    let isNew = false;
+    for (;;) {
+      if (isNew) {
         this.#setNameEnd(node, nameEnd);
-        node = this.#copyCallees(node, frame, end);
+        node = this.#copyCallees(node, tree.nodes.frame[node]!, end);
         nameEnd = this.#nameEnds[node]!;
-      } else {
+      } else if (node !== ROOT) {
         const last = this.#follow(node, nameEnd, end);
         nameEnd += this.#nameEnds[last]! - this.#nameEnds[node]!;
         node = last;
       }
-      start = nameEnd + 1;
+      const start = nameEnd + 1;
+      if (start >= end) return node;
+      nameEnd = lines.find(SEMICOLON, start, end);
+      const knownCount = tree.nodes.count;
+      node = tree.child(node, this.#names.frame(lines.bytes, start, nameEnd));
+      isNew = node === knownCount;
+      if (trail.nodes.length === MAX_TRAIL_LENGTH) continue;
+      trail.nodes.push(node);
+      trail.offsets.push(nameEnd - lines.start);
     }
-    return node;
+  }
+
+  /** Shortens the trail to the part that the current line shares, and returns its last node. */
+  #resume(end: number): number {
+    const trail = this.#trail;
+    const { start } = this.#lines;
+    const length = Math.min(end - start, trail.lineLength, (trail.offsets.at(-1) ?? -1) + 1);
+    const sharedLength = this.#matchLength(trail.lineStart, start, start + length);
+    while (trail.offsets.length > 0 && trail.offsets.at(-1)! >= sharedLength) {
+      trail.offsets.pop();
+      trail.nodes.pop();
+    }
+    trail.lineStart = start;
+    trail.lineLength = end - start;
+    return trail.nodes.at(-1) ?? ROOT;
   }
 
   /**
@@ -80,12 +112,9 @@ export class StackReader {
    * created `node`. Returns the node of the last matching frame, or `node` if no frame matches.
    */
   #follow(node: number, start: number, end: number): number {
-    const { bytes, view } = this.#lines;
+    const { bytes } = this.#lines;
     const nameEnds = this.#nameEnds;
-    let earlier = nameEnds[node]!;
-    let at = start;
-    for (; at + 8 <= end && areEqualWords(view, at, earlier); at += 8) earlier += 8;
-    for (; at < end && bytes[at] === bytes[earlier]; at++) earlier++;
+    const earlier = nameEnds[node]! + this.#matchLength(nameEnds[node]!, start, end);
     // A frame matches only if the semicolon after it matches too. The shared bytes contain no line
     // break, so every name that ends among them belongs to the same line.
     const { count } = this.tree.nodes;
@@ -93,6 +122,16 @@ export class StackReader {
     while (last + 1 < count && nameEnds[last + 1]! < earlier && bytes[nameEnds[last + 1]!] === SEMICOLON)
       last++;
     return last;
+  }
+
+  /** Returns how many bytes at the start of `[start, end)` equal those from `earlier` on. */
+  #matchLength(earlier: number, start: number, end: number): number {
+    const { bytes, view } = this.#lines;
+    const distance = start - earlier;
+    let at = start;
+    while (at + 8 <= end && areEqualWords(view, at, at - distance)) at += 8;
+    while (at < end && bytes[at] === bytes[at - distance]) at++;
+    return at - start;
   }
 }
 

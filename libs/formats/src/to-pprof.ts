@@ -1,3 +1,4 @@
+import { grown } from "@hearth/arena";
 import { WireWriter } from "@hearth/protobuf-wire";
 import type { StringColumn } from "@hearth/symbols";
 import { ROOT, type Mapping } from "./call-tree.ts";
@@ -39,17 +40,17 @@ class PprofWriter {
   readonly out = new WireWriter(1 << 14);
   readonly #profile: ParsedProfile;
   readonly #names: StringColumn;
-  /**
-   * The index of each string in the output's string table. A key is either the string itself or its
-   * ID in the call tree.
-   */
-  readonly #strings = new Map<number | string, number>();
-  readonly #functions = new Map<number, number>();
+  /** The index of each label and type name in the output's string table. */
+  readonly #texts = new Map([["", 0]]);
+  #stringCount = 0;
   readonly #mappings = new Map<Mapping | undefined, number>();
-  /** The location ID of each frame, or 0 if the frame has not been written yet. */
+  /** These map the call tree's IDs to the output's, or to 0 if an entry is not written yet. */
+  readonly #symbolNames: Uint32Array;
+  readonly #functions: Uint32Array;
   readonly #locations: Uint32Array;
+  #functionCount = 0;
   #locationCount = 0;
-  readonly #stack: number[] = [];
+  #stack = new Uint32Array(0);
 
   constructor(profile: ParsedProfile) {
     const { kind, tree, startUnixNanos = 0n, durationNanos = 0 } = profile;
@@ -57,7 +58,9 @@ class PprofWriter {
     this.#profile = profile;
     this.#names = tree.strings.view();
     this.#locations = new Uint32Array(tree.frames.count);
-    this.#string(0);
+    this.#functions = new Uint32Array(tree.functions.count);
+    this.#symbolNames = new Uint32Array(tree.strings.count);
+    this.#writeString(new Uint8Array(0));
     for (const sampleType of kind.sampleTypes) this.#writeType(1, sampleType);
     if (kind.periodType) this.#writeType(11, kind.periodType);
     out.int64(9, startUnixNanos);
@@ -78,7 +81,7 @@ class PprofWriter {
 
     const sample = out.begin(2);
     const locations = out.begin(1);
-    for (let at = 0; at < depth; at++) out.element(this.#stack[at]!, 0);
+    out.elements(this.#stack, depth);
     out.end(locations);
     const values = out.begin(2);
     for (let type = 0; type < kind.sampleTypes.length; type++)
@@ -91,9 +94,14 @@ class PprofWriter {
   /** Fills `#stack` with a node's location IDs, leaf first, and returns their number. */
   #collectStack(leaf: number): number {
     const { parent: parents, frame: frames } = this.#profile.tree.nodes;
+    const locations = this.#locations;
+    let stack = this.#stack;
     let depth = 0;
-    for (let node = leaf; node !== ROOT; node = parents[node]!)
-      this.#stack[depth++] = this.#locations[frames[node]!] ||= this.#writeLocation(frames[node]!);
+    for (let node = leaf; node !== ROOT; node = parents[node]!) {
+      if (depth === stack.length) stack = this.#stack = grown(stack, depth + 1);
+      const frame = frames[node]!;
+      stack[depth++] = locations[frame] ||= this.#writeLocation(frame);
+    }
     return depth;
   }
 
@@ -126,12 +134,11 @@ class PprofWriter {
   }
 
   #function(index: number): number {
-    let id = this.#functions.get(index);
-    if (id !== undefined) return id;
-    this.#functions.set(index, (id = this.#functions.size + 1));
+    if (this.#functions[index] !== 0) return this.#functions[index]!;
+    const id = (this.#functions[index] = ++this.#functionCount);
     const { functions } = this.#profile.tree;
-    const name = this.#string(functions.first[index]!);
-    const filename = this.#string(functions.second[index]!);
+    const name = this.#symbolName(functions.first[index]!);
+    const filename = this.#symbolName(functions.second[index]!);
     const message = this.out.begin(5);
     this.out.number(1, id);
     this.out.number(2, name);
@@ -156,16 +163,21 @@ class PprofWriter {
     return id;
   }
 
-  #string(key: number | string): number {
-    let index = key === "" ? 0 : this.#strings.get(key);
-    if (index !== undefined) return index;
-    this.#strings.set(key, (index = this.#strings.size));
+  #symbolName(id: number): number {
+    if (id === 0) return 0;
     const { bytes, offsets } = this.#names;
-    this.out.bytes(
-      6,
-      typeof key === "string" ? encoder.encode(key) : bytes.subarray(offsets[key], offsets[key + 1]),
-    );
+    return (this.#symbolNames[id] ||= this.#writeString(bytes.subarray(offsets[id], offsets[id + 1])));
+  }
+
+  #string(text: string): number {
+    let index = this.#texts.get(text);
+    if (index === undefined) this.#texts.set(text, (index = this.#writeString(encoder.encode(text))));
     return index;
+  }
+
+  #writeString(content: Uint8Array): number {
+    this.out.bytes(6, content);
+    return this.#stringCount++;
   }
 
   #writeType(field: number, { type, unit }: ValueType): void {

@@ -2,6 +2,7 @@ import { bytesTag, numberTag } from "./wire-type.ts";
 import { withRoom } from "./with-room.ts";
 
 const MAX_VARINT_BYTES = 10;
+const MAX_VARINT32_BYTES = 5;
 const TWO_32 = 2 ** 32;
 
 /**
@@ -63,6 +64,19 @@ export class WireWriter {
     this.#varint(low, high);
   }
 
+  /** Appends the first `count` of `values` to the packed field that was opened with `begin`. */
+  elements(values: Uint32Array, count: number): void {
+    this.#reserve(count * MAX_VARINT32_BYTES);
+    const bytes = this.#bytes;
+    let position = this.#position;
+    for (let index = 0; index < count; index++) {
+      let rest = values[index]!;
+      for (; rest >= 0x80; rest >>>= 7) bytes[position++] = rest | 0x80;
+      bytes[position++] = rest;
+    }
+    this.#position = position;
+  }
+
   /** Opens a nested message or packed field. Pass the returned position to `end` to close it. */
   begin(field: number): number {
     this.#reserve(MAX_VARINT_BYTES + 1);
@@ -90,21 +104,25 @@ export class WireWriter {
   }
 
   #reserve(sizeBytes: number): void {
-    this.#bytes = withRoom(this.#bytes, this.#position + sizeBytes);
+    const needed = this.#position + sizeBytes;
+    if (needed > this.#bytes.length) this.#bytes = withRoom(this.#bytes, needed);
   }
 
   #varint(low: number, high: number): void {
+    const bytes = this.#bytes;
+    let position = this.#position;
     let restLow = low;
     let restHigh = high;
     while (restHigh !== 0) {
-      this.#bytes[this.#position++] = (restLow & 0x7f) | 0x80;
+      bytes[position++] = (restLow & 0x7f) | 0x80;
       restLow = ((restLow >>> 7) | (restHigh << 25)) >>> 0;
       restHigh >>>= 7;
     }
     while (restLow >= 0x80) {
-      this.#bytes[this.#position++] = (restLow & 0x7f) | 0x80;
+      bytes[position++] = (restLow & 0x7f) | 0x80;
       restLow >>>= 7;
     }
-    this.#bytes[this.#position++] = restLow;
+    bytes[position] = restLow;
+    this.#position = position + 1;
   }
 }

@@ -112,6 +112,17 @@ describe("WireReader", () => {
 });
 
 describe("WireWriter", () => {
+  it("writes a list of elements the same way as single elements", () => {
+    fc.assert(
+      fc.property(fc.uint32Array(), (values) => {
+        const [together, singly] = [new WireWriter(0), new WireWriter(0)];
+        together.elements(Uint32Array.of(...values, 7), values.length);
+        for (const value of values) singly.element(value, 0);
+        expect(together.finish()).toEqual(singly.finish());
+      }),
+    );
+  });
+
   it("writes messages of any size that another implementation can read", () => {
     fc.assert(
       fc.property(fc.array(anyUint64), fc.uint8Array({ maxLength: 300 }), (values, content) => {

@@ -39,6 +39,11 @@ export class SamplesBuilder {
     this.#values[sampleType]![sample]! += value;
   }
 
+  /** Returns the totals of one sample type. The array is valid until the next sample is created. */
+  totals(sampleType: number): Float64Array {
+    return this.#values[sampleType]!;
+  }
+
   build(): Samples {
     const { count, first, second } = this.#samples;
     const contexts = first.subarray(0, count);

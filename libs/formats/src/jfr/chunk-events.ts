@@ -7,10 +7,13 @@ import type { EventLabels } from "./event-labels.ts";
 import { FIXED_RULES, rulesFor } from "./event-rules.ts";
 import { EventScanner, type Handler } from "./event-scanner.ts";
 import type { JfrType, MetadataReader } from "./metadata.ts";
-import { NO_STACK, SampleCollector } from "./sample-collector.ts";
+import { NO_STACK, SampleCollector, type StackLookup } from "./sample-collector.ts";
 import { CONFIGURED_TYPES, Settings } from "./settings.ts";
 import { stackDecoder } from "./stack-traces.ts";
 import { Struct } from "./struct.ts";
+
+/** The size of the buffer for events of one type. It fits in the processor's fastest cache. */
+const BATCH_SLOTS = 1024;
 
 /** The state that all chunks of a recording share. */
 export interface RecordingContext {
@@ -31,7 +34,7 @@ export class ChunkEvents {
   readonly #recording: RecordingContext;
   readonly #types: ReadonlyMap<number, JfrType>;
   readonly #pools: ConstantPools;
-  #lookUpStack: ((low: number, high: number) => number) | undefined;
+  #lookUpStack: StackLookup | undefined;
 
   constructor(chunk: Chunk, recording: RecordingContext) {
     this.#chunk = chunk;
@@ -54,11 +57,12 @@ export class ChunkEvents {
       const id = event.slot("id");
       const name = this.#pools.textGetter(event, "name");
       const value = this.#pools.textGetter(event, "value");
+      // The buffer has a single row, so that settings are applied in the order of their events.
       const consume = (): void => {
         const eventType = this.#types.get(event.long(id))?.name ?? "";
         // The JDK lists hundreds of settings, and most of them are for events that we ignore.
         if (CONFIGURED_TYPES.has(eventType) || (!settings.isProfiling && FIXED_RULES.has(eventType)))
-          settings.set({ eventType, name: name() }, value);
+          settings.set({ eventType, name: name(0) }, () => value(0));
       };
       return { event, consumers: [{ consume }] };
     });
@@ -71,7 +75,7 @@ export class ChunkEvents {
     this.#scan((type) => {
       const rules = rulesFor(type.name, settings, this.#recording.statedIntervalNanos);
       if (rules.length === 0) return undefined;
-      const event = new Struct(type);
+      const event = new Struct(type, BATCH_SLOTS);
       const consumers = rules.map(
         (rule) =>
           new SampleCollector(event, rule, {
@@ -79,7 +83,7 @@ export class ChunkEvents {
             samples: profiles.samplesFor(rule, settings.event),
             slices: profiles.slicesOf(this.#chunk),
             isAccepted: rule.acceptsState && this.#stateGetter(event, rule.acceptsState),
-            stack: this.#stackGetter(event, profiles),
+            stack: this.#stackLookup(event, profiles),
             labelSet: this.#recording.labels.getter(event),
           }),
       );
@@ -100,9 +104,8 @@ export class ChunkEvents {
     });
   }
 
-  #stackGetter(event: Struct, { tree }: ChunkProfiles): Getter<number> {
-    const slot = event.slot("stackTrace");
-    const field = event.fields[slot];
+  #stackLookup(event: Struct, { tree }: ChunkProfiles): StackLookup {
+    const field = event.fields[event.slot("stackTrace")];
     if (field === undefined || !field.isConstant) return () => NO_STACK;
     const context = {
       pools: this.#pools,
@@ -110,11 +113,10 @@ export class ChunkEvents {
       tree,
       keepGeneratedNames: this.#recording.keepGeneratedNames,
     };
-    const lookUp = (this.#lookUpStack ??= this.#pools.lookup(
+    return (this.#lookUpStack ??= this.#pools.lookup(
       field.type,
       NO_STACK,
       stackDecoder(field.type, context),
     ));
-    return () => lookUp(event.low[slot]!, event.high[slot]!);
   }
 }

@@ -106,21 +106,20 @@ export class ChunkReader {
       this.position += count * widthBytes;
       return;
     }
+    const view = this.#view;
     const safeEnd = this.bytes.length - 4;
     for (let rest = count; rest > 0 && this.position <= this.bytes.length;) {
-      const ends =
-        rest >= 4 && this.position <= safeEnd
-          ? ~this.#view.getInt32(this.position, true) & CONTINUATION_BITS
-          : 0;
-      if (ends === 0) {
-        this.integer(widthBytes);
-        rest--;
-      } else {
+      let position = this.position;
+      while (rest >= 4 && position <= safeEnd) {
+        const ends = ~view.getInt32(position, true) & CONTINUATION_BITS;
+        if (ends === 0) break;
         // Skip all integers that end within the next four bytes. `ends` has one bit set for each of
         // them, and the multiplication adds up those bits in the top byte.
-        this.position += 4 - (Math.clz32(ends) >> 3);
+        position += 4 - (Math.clz32(ends) >> 3);
         rest -= Math.imul(ends >>> 7, 0x01_01_01_01) >>> 24;
       }
+      this.position = position;
+      if (rest-- > 0) this.integer(widthBytes);
     }
   }
 
@@ -181,11 +180,27 @@ export class ChunkReader {
   stringAt(offset: number): string {
     const tag = this.bytes[offset]!;
     if (tag < StringTag.utf8) return "";
+    const utf8 = this.utf8At(offset);
+    if (utf8 !== undefined) return decodeModifiedUtf8(utf8);
     const { position } = this;
     this.position = offset + 1;
     const text = this.#characters(tag, Math.min(this.count(), MAX_STRING_LENGTH));
     this.position = position;
     return text;
+  }
+
+  /**
+   * Returns the unchecked bytes of the string at `offset` without moving the reader, or undefined
+   * if the string is not stored as UTF-8.
+   */
+  utf8At(offset: number): Uint8Array | undefined {
+    if (this.bytes[offset] !== StringTag.utf8) return undefined;
+    const { position } = this;
+    this.position = offset + 1;
+    const length = Math.min(this.count(), MAX_STRING_LENGTH);
+    const start = this.position;
+    this.position = position;
+    return this.bytes.subarray(start, start + length);
   }
 
   /** Creates an error that gives the position but no content, which might include secrets. */
@@ -194,8 +209,6 @@ export class ChunkReader {
   }
 
   #characters(tag: number, length: number): string {
-    if (tag === StringTag.utf8)
-      return decodeModifiedUtf8(this.bytes.subarray(this.position, this.position + length));
     const codes: number[] = [];
     while (codes.length < length) {
       if (tag === StringTag.chars) this.integer(2);

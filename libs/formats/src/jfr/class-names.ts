@@ -19,12 +19,29 @@ const GENERATED_NAMES: readonly (readonly [pattern: RegExp, replacement: string]
   [temporaryLibrary(String.raw`libasyncProfiler-[\w-]{1,20}-[\da-f]{38}`), "libasyncProfiler-_.so"],
 ];
 
+const DOLLAR = 0x24;
+const DOT = 0x2e;
+const DIGIT_ZERO = 0x30;
 const MAY_BE_GENERATED = /\$\$|Accessor\d|zstd-jni|Corretto|asyncProfiler-/;
 
 /** Replaces the variable part of a generated class name or temporary library name with `_`. */
 export function normalizeClassName(name: string): string {
   if (!MAY_BE_GENERATED.test(name)) return name;
   return GENERATED_NAMES.reduce((text, [pattern, replacement]) => text.replace(pattern, replacement), name);
+}
+
+/**
+ * Tells whether a name can be stored as it is, without decoding it. That is safe if the name is
+ * ASCII and none of the rules can match, because they all need `$$`, a dot, or a final digit.
+ */
+export function isOrdinaryName(name: Uint8Array): boolean {
+  let previous = 0;
+  for (let at = 0; at < name.length; at++) {
+    const byte = name[at]!;
+    if (byte >= 0x80 || byte === DOT || (byte === DOLLAR && previous === DOLLAR)) return false;
+    previous = byte;
+  }
+  return previous < DIGIT_ZERO || previous > DIGIT_ZERO + 9;
 }
 
 function temporaryLibrary(stem: string): RegExp {

@@ -12,6 +12,7 @@ import type { DamageLog } from "./damage-log.ts";
 import { Encoding, type JfrType } from "./metadata.ts";
 import { skipValue, Struct } from "./struct.ts";
 
+export const NO_TEXT = -1;
 const CHECKPOINT = 1;
 /** A pool's stated size may be wrong, so we reserve room for at most this many constants. */
 const MAX_PRESIZED = 1 << 16;
@@ -23,8 +24,8 @@ const MAX_TEXT_DEPTH = 3;
 
 /** Decodes the value at the reader's position. */
 type Decode<T> = (reader: ChunkReader) => T;
-/** Returns the value of a field in the struct that was read last. */
-export type Getter<T> = () => T;
+/** Returns the value of a field in one row of a struct. */
+export type Getter<T> = (row: number) => T;
 
 /** The locations of all constants of one type. */
 interface Pool {
@@ -75,28 +76,41 @@ export class ConstantPools {
     const decode = decoderOf(field.type);
     if (field.isConstant) {
       const lookUp = this.lookup(field.type, missing, decode);
-      return () => lookUp(struct.low[slot]!, struct.high[slot]!);
+      return (row) => lookUp(struct.low[row + slot]!, struct.high[row + slot]!);
     }
     const reader = new ChunkReader(this.#chunk);
-    return () => {
-      reader.position = struct.low[slot]!;
+    return (row) => {
+      reader.position = struct.low[row + slot]!;
       return decode(reader);
     };
   }
 
   /** Returns a getter for the text of a string, symbol, class or thread state. */
-  textGetter(struct: Struct, name: string, depth = 0): Getter<string> {
-    return this.getter(struct, name, "", (type) => this.textDecoder(type, depth));
+  textGetter(struct: Struct, name: string): Getter<string> {
+    return this.getter(struct, name, "", (type) => this.textDecoder(type));
   }
 
-  textDecoder(type: JfrType, depth = 0): Decode<string> {
-    if (type.encoding === Encoding.string) return this.#stringDecoder(type);
-    if (depth === MAX_TEXT_DEPTH) return () => "";
+  textDecoder(type: JfrType): Decode<string> {
+    const locate = this.textLocator(type);
+    return (reader) => {
+      const offset = locate(reader);
+      return offset === NO_TEXT ? "" : reader.stringAt(offset);
+    };
+  }
+
+  /**
+   * Returns a function that follows the references from the value at the reader's position to its
+   * text. That function returns the offset of the string, or {@link NO_TEXT}.
+   */
+  textLocator(type: JfrType, depth = 0): Decode<number> {
+    if (type.encoding === Encoding.string) return this.#stringLocator(type);
+    if (depth === MAX_TEXT_DEPTH) return () => NO_TEXT;
     const struct = new Struct(type);
-    const text = this.textGetter(struct, type.fields.length === 1 ? type.fields[0]!.name : "name", depth + 1);
+    const name = type.fields.length === 1 ? type.fields[0]!.name : "name";
+    const locate = this.getter(struct, name, NO_TEXT, (inner) => this.textLocator(inner, depth + 1));
     return (reader) => {
       struct.read(reader);
-      return text();
+      return locate(0);
     };
   }
 
@@ -118,10 +132,10 @@ export class ConstantPools {
     };
   }
 
-  #stringDecoder(type: JfrType): Decode<string> {
-    const lookUp = this.lookup(type, "", (reader) => reader.stringAt(reader.position));
+  #stringLocator(type: JfrType): Decode<number> {
+    const lookUp = this.lookup(type, NO_TEXT, (reader) => reader.position);
     return (reader) => {
-      if (reader.bytes[reader.position] !== StringTag.constant) return reader.stringAt(reader.position);
+      if (reader.bytes[reader.position] !== StringTag.constant) return reader.position;
       reader.skipString();
       return lookUp(reader.low, reader.high);
     };

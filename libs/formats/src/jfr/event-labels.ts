@@ -2,6 +2,7 @@ import { PairInterner } from "@hearth/symbols";
 import { FormatError } from "../format-error.ts";
 import type { LabelSet } from "../parsed-profile.ts";
 import type { AgentLabels } from "./agent-labels.ts";
+import type { Getter } from "./constant-pools.ts";
 import type { Struct } from "./struct.ts";
 
 /** The fields that agents add to events. */
@@ -27,18 +28,19 @@ export class EventLabels {
   }
 
   /**
-   * Returns a function that gives the index in {@link sets} of the current event's labels. Returns
+   * Returns a function that gives the index in {@link sets} of an event's labels. Returns
    * undefined if the event's type has none of the label fields.
    */
-  getter(event: Struct): (() => number) | undefined {
+  getter(event: Struct): Getter<number> | undefined {
     const slots = FIELDS.map((name) => event.slot(name));
     const present = slots.filter((slot) => slot < event.fields.length);
     if (present.length === 0) return undefined;
-    return () => {
-      if (areZero(event, present)) return 0;
+    return (row) => {
+      if (areZero(event, row, present)) return 0;
       let key = 0;
-      for (const slot of slots) key = this.#extend(this.#extend(key, event.high[slot]!), event.low[slot]!);
-      return this.#setOfKey.get(key) ?? this.#add(key, event);
+      for (const slot of slots)
+        key = this.#extend(this.#extend(key, event.high[row + slot]!), event.low[row + slot]!);
+      return this.#setOfKey.get(key) ?? this.#add(key, event, row);
     };
   }
 
@@ -46,14 +48,14 @@ export class EventLabels {
     return (key | value) === 0 ? 0 : this.#keys.intern(key, value >>> 0);
   }
 
-  #add(key: number, event: Struct): number {
+  #add(key: number, event: Struct, row: number): number {
     const text = (id: number): string => this.#agent.strings.get(id) ?? "";
-    const context = this.#agent.contexts.get(event.long(event.slot("contextId"))) ?? [];
+    const context = this.#agent.contexts.get(event.long(row + event.slot("contextId"))) ?? [];
     const labels = [
       ...context.map(([name, value]) => ({ name: text(name), value: text(value) })),
-      { name: "span_name", value: text(event.long(event.slot("spanName"))) },
-      { name: "span_id", value: hexId(event, ["spanId"]) },
-      { name: "trace_id", value: hexId(event, ["traceIdHi", "traceIdLo"]) },
+      { name: "span_name", value: text(event.long(row + event.slot("spanName"))) },
+      { name: "span_id", value: hexId(event, row, ["spanId"]) },
+      { name: "trace_id", value: hexId(event, row, ["traceIdHi", "traceIdLo"]) },
     ].filter(({ name, value }) => name !== "" && value !== "");
     this.#labelCount += 1 + Math.max(context.length, labels.length);
     if (this.#labelCount > MAX_LABELS)
@@ -64,16 +66,17 @@ export class EventLabels {
   }
 }
 
-function areZero({ low, high }: Struct, slots: readonly number[]): boolean {
+function areZero({ low, high }: Struct, row: number, slots: readonly number[]): boolean {
   let bits = 0;
-  for (let index = 0; index < slots.length; index++) bits |= low[slots[index]!]! | high[slots[index]!]!;
+  for (let index = 0; index < slots.length; index++)
+    bits |= low[row + slots[index]!]! | high[row + slots[index]!]!;
   return bits === 0;
 }
 
 /** Formats 64-bit fields as one hexadecimal ID. Returns an empty string if they are all 0. */
-function hexId(event: Struct, names: readonly string[]): string {
+function hexId(event: Struct, row: number, names: readonly string[]): string {
   const words = names
-    .map((name) => event.slot(name))
+    .map((name) => row + event.slot(name))
     .flatMap((slot) => [event.high[slot]!, event.low[slot]!]);
   if (words.every((word) => word === 0)) return "";
   return words.map((word) => (word >>> 0).toString(16).padStart(8, "0")).join("");

@@ -16,8 +16,38 @@ const ONE_BYTE = 0x80;
 /** Processes the events of one type. */
 export interface Handler {
   readonly event: Struct;
-  /** The consumers are called after each event has been read into {@link event}. */
-  readonly consumers: readonly { consume(): void }[];
+  /**
+   * The consumers process the rows of {@link event} that start before index `end`. They are called
+   * whenever the buffer is full, because one loop over many events is faster than many calls.
+   */
+  readonly consumers: readonly { consume(end: number): void }[];
+}
+
+/** Collects events for a handler. */
+class Batch {
+  readonly #handler: Handler;
+  readonly #event: Struct;
+  #end = 0;
+
+  constructor(handler: Handler) {
+    this.#handler = handler;
+    this.#event = handler.event;
+  }
+
+  add(reader: ChunkReader, eventEnd: number): void {
+    const event = this.#event;
+    event.read(reader, this.#end);
+    reader.checkEnd(eventEnd);
+    this.#end += event.width;
+    if (this.#end === event.low.length) this.flush();
+  }
+
+  flush(): void {
+    const end = this.#end;
+    if (end === 0) return;
+    this.#end = 0;
+    for (const consumer of this.#handler.consumers) consumer.consume(end);
+  }
 }
 
 /** Visits the events in a chunk. Events without a handler are skipped by their size. */
@@ -25,8 +55,8 @@ export class EventScanner {
   readonly #reader: ChunkReader;
   readonly #types: ReadonlyMap<number, JfrType>;
   readonly #handlerOf: (type: JfrType) => Handler | undefined;
-  /** The handler for each type that has been seen, or false if the type has none. */
-  readonly #handlers = new Map<number, Handler | false>();
+  /** The batch for each type that has been seen, or false if the type has no handler. */
+  readonly #batches = new Map<number, Batch | false>();
   #handlerCount = 0;
 
   /** `handlerOf` is called once for each event type that occurs in the chunk. */
@@ -42,46 +72,45 @@ export class EventScanner {
 
   /** Runs the handlers, and throws `DamageError` at the first corrupt event. */
   scan(): void {
+    try {
+      this.#readEvents();
+    } finally {
+      for (const batch of this.#batches.values()) if (batch !== false) batch.flush();
+    }
+  }
+
+  #readEvents(): void {
     const reader = this.#reader;
     const { bytes, isCompressed } = reader;
-    const frequent = Array<Handler | false | undefined>(ONE_BYTE).fill(undefined);
-    for (let offset = HEADER_BYTES; offset < bytes.length;) {
+    const { length } = bytes;
+    const frequent = Array<Batch | false | undefined>(ONE_BYTE).fill(undefined);
+    for (let offset = HEADER_BYTES; offset < length;) {
       const size = bytes[offset]!;
-      let handler: Handler | false;
+      let batch: Batch | false;
       // For nearly all events, the size and the type ID take one byte each.
-      if (
-        isCompressed &&
-        size >= 2 &&
-        offset + size <= bytes.length &&
-        (size | bytes[offset + 1]!) < ONE_BYTE
-      ) {
+      if (isCompressed && size >= 2 && offset + size <= length && (size | bytes[offset + 1]!) < ONE_BYTE) {
         const id = bytes[offset + 1]!;
-        handler = frequent[id] ??= this.#handlerFor(id);
+        batch = frequent[id] ??= this.#batchFor(id);
         reader.position = offset + 2;
         offset += size;
       } else {
         offset = reader.openEvent(offset);
-        handler = this.#handlerFor(reader.long());
+        batch = this.#batchFor(reader.long());
       }
-      if (handler !== false) handle(reader, handler, offset);
+      if (batch !== false) batch.add(reader, offset);
     }
   }
 
-  #handlerFor(id: number): Handler | false {
-    const known = this.#handlers.get(id);
+  #batchFor(id: number): Batch | false {
+    const known = this.#batches.get(id);
     if (known !== undefined) return known;
     const type = this.#types.get(id);
     if (type === undefined || id < FIRST_EVENT_ID) return false;
-    const handler = this.#handlerOf(type) ?? false;
+    const handler = this.#handlerOf(type);
     if (handler && ++this.#handlerCount > MAX_HANDLERS)
       throw this.#reader.damaged("event types are declared repeatedly");
-    this.#handlers.set(id, handler);
-    return handler;
+    const batch = handler ? new Batch(handler) : false;
+    this.#batches.set(id, batch);
+    return batch;
   }
-}
-
-function handle(reader: ChunkReader, { event, consumers }: Handler, end: number): void {
-  event.read(reader);
-  reader.checkEnd(end);
-  for (let index = 0; index < consumers.length; index++) consumers[index]!.consume();
 }

@@ -1,5 +1,6 @@
 import type { SamplesBuilder } from "../samples-builder.ts";
 import type { TimeSlices } from "./chunk-profiles.ts";
+import { joinHalves } from "./chunk-reader.ts";
 import type { Chunk } from "./chunks.ts";
 import type { Getter } from "./constant-pools.ts";
 import type { EventRule } from "./event-rules.ts";
@@ -22,14 +23,16 @@ const UNITS_PER_NANO = new Map([
 const OPTIONAL_FIELDS = new Set(["samples", "weight"]);
 const floatBits = new DataView(new ArrayBuffer(4));
 
-/** Says where samples go, and how to resolve the current event's fields. */
+/** Returns the call tree's node for a stack's ID, or {@link NO_STACK}. */
+export type StackLookup = (low: number, high: number) => number;
+
+/** Says where samples go, and how to resolve an event's fields. */
 export interface SampleContext {
   readonly chunk: Chunk;
   readonly samples: SamplesBuilder;
   readonly slices: TimeSlices;
   readonly isAccepted: Getter<boolean> | undefined;
-  /** Returns a node in the call tree, or {@link NO_STACK}. */
-  readonly stack: Getter<number>;
+  readonly stack: StackLookup;
   readonly labelSet: Getter<number> | undefined;
 }
 
@@ -56,6 +59,8 @@ export class SampleCollector {
    * combines the label set with the time slice.
    */
   readonly #recent: RecentIds;
+  /** The sample of each event in the current batch, or {@link NO_STACK} if it has none. */
+  readonly #sampleOf: Int32Array;
 
   constructor(event: Struct, rule: EventRule, context: SampleContext) {
     const { chunk, samples, slices, stack } = context;
@@ -66,8 +71,9 @@ export class SampleCollector {
     this.#lastSlice = rule.isSnapshot === true ? 0 : slices.count - 1;
     this.#scale = rule.intervalNanos ?? 1;
     this.#factors = rule.weights.map((names) => names.flatMap((name) => factorOf(event, name, chunk) ?? []));
-    this.#recent = new RecentIds(chunk.bytes.length / BYTES_PER_HOT_SAMPLE, (_low, _high, combined) => {
-      const node = stack();
+    this.#sampleOf = new Int32Array(event.low.length / event.width);
+    this.#recent = new RecentIds(chunk.bytes.length / BYTES_PER_HOT_SAMPLE, (low, high, combined) => {
+      const node = stack(low, high);
       if (node === NO_STACK) return NO_STACK;
       return samples.sample(
         node,
@@ -77,25 +83,49 @@ export class SampleCollector {
     });
   }
 
-  /** Adds the event that was read last. */
-  consume(): void {
-    const event = this.#event;
-    const { samples, slices, isAccepted, labelSet } = this.#context;
-    if (isAccepted?.() === false) return;
-    const position = (event.long(this.#timeSlot) - slices.originTicks) * slices.slicesPerTick;
-    const slice = position >= this.#lastSlice ? this.#lastSlice : position > 0 ? position | 0 : 0;
-    const combined = (labelSet?.() ?? 0) * slices.count + slice;
-    const sample = this.#recent.get(event.low[this.#stackSlot]!, event.high[this.#stackSlot]!, combined);
-    if (sample === NO_STACK) {
-      this.withoutStackCount++;
-      return;
+  /** Adds the events whose rows start before index `end`. */
+  consume(end: number): void {
+    this.#findSamples(end);
+    for (const [type, factors] of this.#factors.entries()) this.#addValues(end, type, factors);
+  }
+
+  #findSamples(end: number): void {
+    const { low, high, width } = this.#event;
+    const { slices, isAccepted, labelSet } = this.#context;
+    const { count: sliceCount, originTicks, slicesPerTick } = slices;
+    const recent = this.#recent;
+    const sampleOf = this.#sampleOf;
+    const time = this.#timeSlot;
+    const stack = this.#stackSlot;
+    const lastSlice = this.#lastSlice;
+    for (let row = 0, index = 0; row < end; row += width, index++) {
+      let sample = NO_STACK;
+      if (isAccepted === undefined || isAccepted(row)) {
+        const position = (joinHalves(low[row + time]!, high[row + time]!) - originTicks) * slicesPerTick;
+        const slice = position >= lastSlice ? lastSlice : position > 0 ? position | 0 : 0;
+        const combined = labelSet === undefined ? slice : labelSet(row) * sliceCount + slice;
+        sample = recent.get(low[row + stack]!, high[row + stack]!, combined);
+        if (sample === NO_STACK) this.withoutStackCount++;
+      }
+      sampleOf[index] = sample;
     }
-    for (let type = 0; type < this.#factors.length; type++) {
-      const factors = this.#factors[type]!;
-      let value = this.#scale;
-      for (let index = 0; index < factors.length; index++) value *= valueOf(event, factors[index]!);
+  }
+
+  #addValues(end: number, type: number, factors: readonly Factor[]): void {
+    const { low, high, width } = this.#event;
+    const totals = this.#context.samples.totals(type);
+    const sampleOf = this.#sampleOf;
+    const scale = this.#scale;
+    for (let row = 0, index = 0; row < end; row += width, index++) {
+      const sample = sampleOf[index]!;
+      if (sample === NO_STACK) continue;
+      let value = scale;
+      for (let at = 0; at < factors.length; at++) {
+        const factor = factors[at]!;
+        value *= valueOf(low[row + factor.slot]!, high[row + factor.slot]!, factor);
+      }
       // JFR uses negative numbers for values that are unknown.
-      if (value > 0) samples.add(sample, value, type);
+      if (value > 0) totals[sample]! += value;
     }
   }
 }
@@ -108,8 +138,8 @@ function factorOf(event: Struct, name: string, { ticksPerNano }: Chunk): Factor 
   return { slot, isFloat: field?.type.name === "float", divisor: UNITS_PER_NANO.get(unit) ?? ticksPerNano };
 }
 
-function valueOf(event: Struct, { slot, isFloat, divisor }: Factor): number {
-  if (!isFloat) return divisor === 1 ? event.long(slot) : Math.floor(event.long(slot) / divisor);
-  floatBits.setInt32(0, event.low[slot]!);
+function valueOf(low: number, high: number, { isFloat, divisor }: Factor): number {
+  if (!isFloat) return divisor === 1 ? joinHalves(low, high) : Math.floor(joinHalves(low, high) / divisor);
+  floatBits.setInt32(0, low);
   return floatBits.getFloat32(0);
 }

@@ -1,30 +1,19 @@
 import { grown } from "@hearth/arena";
 import { ROOT, type CallTree } from "../call-tree.ts";
-import { FormatError, MAX_TABLE_ENTRIES, tooMany } from "../format-error.ts";
+import { MAX_TABLE_ENTRIES, tooMany } from "../format-error.ts";
 import type { ChunkReader } from "./chunk-reader.ts";
-import { normalizeClassName } from "./class-names.ts";
-import type { ConstantPools } from "./constant-pools.ts";
 import type { JfrType } from "./metadata.ts";
+import { methodDecoder, type MethodContext } from "./method-names.ts";
 import { RecentIds } from "./recent-ids.ts";
 import { Struct } from "./struct.ts";
 
-/**
- * Limits the total length of method names, relative to the chunk's size. A chunk stores a class
- * name once, but we repeat it in the name of each method, so a small file could otherwise use a
- * huge amount of memory.
- */
-const NAME_BYTES_PER_CHUNK_BYTE = 16;
-const MAX_NAME_BYTES = 256 << 20;
 const NO_NAME = 0;
 const NO_FRAME = 0;
 /** A rough average, used only to size a cache. */
 const BYTES_PER_DISTINCT_FRAME = 200;
 
-export interface StackContext {
-  readonly pools: ConstantPools;
+export interface StackContext extends MethodContext {
   readonly chunkBytes: number;
-  readonly tree: CallTree;
-  readonly keepGeneratedNames: boolean;
 }
 
 /** Returns a function that adds the stack trace at the reader's position to the call tree. */
@@ -66,7 +55,7 @@ class FrameReader {
     this.#known = new RecentIds(chunkBytes / BYTES_PER_DISTINCT_FRAME, (low, high, line) => {
       frame.low[this.#methodSlot] = low;
       frame.high[this.#methodSlot] = high;
-      const name = nameOf();
+      const name = nameOf(0);
       return name === NO_NAME ? NO_FRAME : tree.frame(name, 0, line >>> 0);
     });
   }
@@ -108,39 +97,4 @@ class FrameReader {
       this.#highs.set(frame.high, at);
     }
   }
-}
-
-/** Returns a function that interns the full name of the method at the reader's position. */
-function methodDecoder(type: JfrType, context: StackContext): (reader: ChunkReader) => number {
-  const { pools, tree, keepGeneratedNames } = context;
-  const method = new Struct(type);
-  const className = pools.textGetter(method, "type");
-  const methodName = pools.textGetter(method, "name");
-  const normalize = keepGeneratedNames ? (name: string): string => name : normalizeClassName;
-  const encoder = new TextEncoder();
-  let bytes = new Uint8Array(0);
-  let totalLength = 0;
-
-  return (reader) => {
-    method.read(reader);
-    const owner = className();
-    const member = methodName();
-    totalLength += owner.length + member.length;
-    if (
-      totalLength > NAME_BYTES_PER_CHUNK_BYTE * reader.bytes.length ||
-      tree.strings.sizeBytes > MAX_NAME_BYTES
-    )
-      throw namesTooLarge();
-    // The method name is normalized too, because async-profiler records a library's path as the
-    // method name if the library has no symbols.
-    const name = `${normalize(owner)}.${normalize(member)}`;
-    if (3 * name.length > bytes.length) bytes = grown(bytes, 3 * name.length);
-    return tree.strings.intern(bytes, 0, encoder.encodeInto(name, bytes).written);
-  };
-}
-
-function namesTooLarge(): FormatError {
-  return new FormatError(
-    `jfr: method names take more than ${NAME_BYTES_PER_CHUNK_BYTE} times the size of their chunk, or more than ${MAX_NAME_BYTES} bytes`,
-  );
 }

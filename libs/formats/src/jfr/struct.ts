@@ -4,20 +4,27 @@ import { Encoding, integerWidth, type Field, type JfrType } from "./metadata.ts"
 const MAX_NESTING = 8;
 
 /**
- * A reusable buffer for the fields of an event or constant. Each field has a slot that holds its
- * value if it is a number or constant ID, and its offset in the chunk otherwise.
+ * A reusable buffer for the fields of events or constants of one type. Each field has a slot that
+ * holds its value if it is a number or constant ID, and its offset in the chunk otherwise.
+ *
+ * The buffer may have several rows, one per event. A row is identified by the index of its first
+ * slot, so a field's value is at index `row + slot`.
  */
 export class Struct {
   readonly fields: readonly Field[];
+  /** The number of slots in a row. */
+  readonly width: number;
   readonly low: Int32Array;
   readonly high: Int32Array;
   /** The slots of the fields that are not single integers. */
   readonly #otherSlots: number[] = [];
 
-  constructor(type: JfrType) {
+  /** Creates a buffer with as many rows as fit in `maxSlots`, but at least one. */
+  constructor(type: JfrType, maxSlots = 0) {
     this.fields = type.fields;
-    this.low = new Int32Array(this.fields.length + 1);
-    this.high = new Int32Array(this.fields.length + 1);
+    this.width = this.fields.length + 1;
+    this.low = new Int32Array(Math.max(this.width, maxSlots - (maxSlots % this.width)));
+    this.high = new Int32Array(this.low.length);
     for (const [slot, field] of this.fields.entries())
       if (integerWidth(field) === 0) this.#otherSlots.push(slot);
   }
@@ -28,32 +35,31 @@ export class Struct {
     return index < 0 ? this.fields.length : index;
   }
 
-  /** Fills the slots with the struct at the reader's position. */
-  read(reader: ChunkReader): void {
-    const { low, high } = this;
+  /** Fills a row with the struct at the reader's position. */
+  read(reader: ChunkReader, row = 0): void {
     const others = this.#otherSlots;
     let start = 0;
     for (let index = 0; index < others.length; index++) {
       const slot = others[index]!;
-      this.#readIntegers(reader, start, slot);
+      this.#readIntegers(reader, row, start, slot);
       readOther(reader, this.fields[slot]!);
-      low[slot] = reader.low;
-      high[slot] = reader.high;
+      this.low[row + slot] = reader.low;
+      this.high[row + slot] = reader.high;
       start = slot + 1;
     }
-    this.#readIntegers(reader, start, this.fields.length);
+    this.#readIntegers(reader, row, start, this.width - 1);
   }
 
-  long(slot: number): number {
-    return joinHalves(this.low[slot]!, this.high[slot]!);
+  long(index: number): number {
+    return joinHalves(this.low[index]!, this.high[index]!);
   }
 
-  #readIntegers(reader: ChunkReader, start: number, end: number): void {
-    if (reader.isCompressed) return reader.compressedIntegers(start, end, this.low, this.high);
+  #readIntegers(reader: ChunkReader, row: number, start: number, end: number): void {
+    if (reader.isCompressed) return reader.compressedIntegers(row + start, row + end, this.low, this.high);
     for (let slot = start; slot < end; slot++) {
       reader.fixed(integerWidth(this.fields[slot]!));
-      this.low[slot] = reader.low;
-      this.high[slot] = reader.high;
+      this.low[row + slot] = reader.low;
+      this.high[row + slot] = reader.high;
     }
   }
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
-import { normalizeClassName } from "../../src/jfr/class-names.ts";
+import { isOrdinaryName, normalizeClassName } from "../../src/jfr/class-names.ts";
 import { parseJfr, type JfrOptions } from "../../src/jfr/parse-jfr.ts";
 import { realFile, realFileNames, stacksOf } from "../real-files.ts";
 import { COUNTING_RATE_HZ, differencesFromJdk, type StacksByType } from "./jdk-answers.ts";
@@ -261,6 +261,28 @@ describe("parseJfr", () => {
     ]);
   });
 
+  it("gives each event its own stack, labels and weight, however many events there are", () => {
+    const types = { "jdk.ObjectAllocationSample": `${STACK_FIELD} spanId:long weight:long` };
+    const anyEvent = fc.tuple(fc.integer({ min: 1, max: 2 }), fc.nat(3), fc.integer({ min: 1, max: 1e6 }));
+    const property = fc.property(
+      fc.array(anyEvent, { minLength: 1, maxLength: 700, size: "max" }),
+      (drawn) => {
+        const events = drawn.map((fields) => ["jdk.ObjectAllocationSample", ...fields] as const);
+        const { samples, labelSets, tree } = [...parseJfr(writeJfr({ types, events }))][0]!;
+        const got = Array.from(samples.stack, (node, index) => {
+          const span = Number(labelSets![samples.labelSet[index]!]![0]?.value ?? 0);
+          return [`${tree.namesOf(node).length} ${span}`, samples.values.at(-1)![index]] as const;
+        });
+        const groups = Map.groupBy(drawn, ([depth, span]) => `${depth} ${span}`);
+        const want = [...groups].map(
+          ([key, group]) => [key, group.reduce((sum, [, , bytes]) => sum + bytes, 0)] as const,
+        );
+        expect(new Map(got)).toEqual(new Map(want));
+      },
+    );
+    fc.assert(property, { numRuns: 20 });
+  });
+
   it("names the events in a recording without profiling, but not their content", () => {
     const types = { "jdk.InitialEnvironmentVariable": "value:java.lang.String" };
     const bytes = writeJfr({ types, events: [["jdk.InitialEnvironmentVariable", "secret"]] });
@@ -291,5 +313,6 @@ describe("normalizeClassName", () => {
     ["shop/Cart$1", "shop/Cart$1"],
   ])("%s becomes %s", (name, want) => {
     expect(normalizeClassName(name)).toBe(want);
+    expect(isOrdinaryName(Buffer.from(name))).toBe(false);
   });
 });

@@ -1,0 +1,74 @@
+import { grown } from "@hearth/arena";
+import type { CallTree } from "../call-tree.ts";
+import { FormatError } from "../format-error.ts";
+import type { ChunkReader } from "./chunk-reader.ts";
+import { isOrdinaryName, normalizeClassName } from "./class-names.ts";
+import { NO_TEXT, type ConstantPools, type Getter } from "./constant-pools.ts";
+import type { JfrType } from "./metadata.ts";
+import { Struct } from "./struct.ts";
+
+/**
+ * Limits the total length of method names, relative to the chunk's size. A chunk stores a class
+ * name once, but we repeat it in the name of each method, so a small file could otherwise use a
+ * huge amount of memory.
+ */
+const NAME_BYTES_PER_CHUNK_BYTE = 16;
+const MAX_NAME_BYTES = 256 << 20;
+const DOT = 0x2e;
+const EMPTY: Uint8Array = new Uint8Array(0);
+const encoder = new TextEncoder();
+
+export interface MethodContext {
+  readonly pools: ConstantPools;
+  readonly tree: CallTree;
+  readonly keepGeneratedNames: boolean;
+}
+
+/** Returns a function that interns the full name of the method at the reader's position. */
+export function methodDecoder(type: JfrType, context: MethodContext): (reader: ChunkReader) => number {
+  const { strings } = context.tree;
+  const method = new Struct(type);
+  const className = nameGetter(method, "type", context);
+  // The method name is normalized too, because async-profiler records a library's path as the
+  // method name if the library has no symbols.
+  const methodName = nameGetter(method, "name", context);
+  let name = new Uint8Array(0);
+  let totalLength = 0;
+
+  return (reader) => {
+    method.read(reader);
+    const owner = className(0);
+    const member = methodName(0);
+    const length = owner.length + 1 + member.length;
+    totalLength += length;
+    if (totalLength > NAME_BYTES_PER_CHUNK_BYTE * reader.bytes.length || strings.sizeBytes > MAX_NAME_BYTES)
+      throw namesTooLarge();
+    name = grown(name, length);
+    name.set(owner);
+    name[owner.length] = DOT;
+    name.set(member, owner.length + 1);
+    return strings.intern(name, 0, length);
+  };
+}
+
+/** Returns a getter for a field's normalized text, as valid UTF-8. */
+function nameGetter(method: Struct, field: string, context: MethodContext): Getter<Uint8Array> {
+  const { pools, keepGeneratedNames } = context;
+  return pools.getter(method, field, EMPTY, (type) => {
+    const locate = pools.textLocator(type);
+    return (reader) => {
+      const offset = locate(reader);
+      if (offset === NO_TEXT) return EMPTY;
+      const bytes = reader.utf8At(offset);
+      if (bytes !== undefined && isOrdinaryName(bytes)) return bytes;
+      const text = reader.stringAt(offset);
+      return encoder.encode(keepGeneratedNames ? text : normalizeClassName(text));
+    };
+  });
+}
+
+function namesTooLarge(): FormatError {
+  return new FormatError(
+    `jfr: method names take more than ${NAME_BYTES_PER_CHUNK_BYTE} times the size of their chunk, or more than ${MAX_NAME_BYTES} bytes`,
+  );
+}

@@ -1,6 +1,8 @@
+import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { open } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { brotliDecompressSync } from "node:zlib";
 
 import { afterAll, expect, it } from "@jest/globals";
@@ -24,20 +26,25 @@ it("a packaged bundle loads without sources, and stays within the size budgets",
   );
 });
 
-it("a checkout is rebuilt only after an edit, and recovers from a syntax error", async () => {
-  const main = join(dir, "src", "main.tsx");
-  const edit = (code: string, timeSeconds: number): void => {
-    writeFileSync(main, code);
-    utimesSync(main, timeSeconds, timeSeconds);
-  };
-  for (const [folder, file] of [
-    ["local-profile", "worker.ts"],
-    ["operator", "operator.tsx"],
-  ] as const) {
-    mkdirSync(join(dir, "src", folder), { recursive: true });
-    writeFileSync(join(dir, "src", folder, file), "");
+/** Creates the smallest checkout that builds, apart from its `src/main.tsx`. */
+function writeCheckout(name: string): string {
+  for (const file of ["local-profile/worker.ts", "operator/operator.tsx"]) {
+    mkdirSync(dirname(join(dir, name, "src", file)), { recursive: true });
+    writeFileSync(join(dir, name, "src", file), "");
   }
-  const loader = new BundleLoader(dir);
+  return join(dir, name);
+}
+
+function save(path: string, code: string, timeSeconds: number): void {
+  writeFileSync(path, code);
+  utimesSync(path, timeSeconds, timeSeconds);
+}
+
+it("a checkout is rebuilt only after an edit, and recovers from a syntax error", async () => {
+  const checkout = writeCheckout("edited");
+  const edit = (code: string, timeSeconds: number): void =>
+    save(join(checkout, "src", "main.tsx"), code, timeSeconds);
+  const loader = new BundleLoader(checkout);
 
   edit("alert(1)", 1);
   const first = await loader.latest();
@@ -46,4 +53,23 @@ it("a checkout is rebuilt only after an edit, and recovers from a syntax error",
   await expect(loader.latest()).rejects.toThrow("main.tsx:1");
   edit("alert(2)", 3);
   expect((await loader.latest()).manifest.scripts).not.toEqual(first.manifest.scripts);
+});
+
+it("a file that is saved during a build gets into the next build", async () => {
+  const checkout = writeCheckout("racing");
+  const main = join(checkout, "src", "main.tsx");
+  // The build reads the worker first. It then waits for us, because the main script is a pipe.
+  execFileSync("mkfifo", [main]);
+  const loader = new BundleLoader(checkout);
+  const building = loader.latest();
+  const pipe = await open(main, "w");
+  save(join(checkout, "src", "local-profile", "worker.ts"), "alert(1)", 1);
+  rmSync(main);
+  save(main, "", 1);
+  await pipe.close();
+  await building;
+
+  const { files } = await loader.latest();
+  const [, worker] = [...files].find(([name]) => /^worker-\w+\.js$/u.test(name))!;
+  expect(Buffer.from(worker).toString()).toContain("alert(1)");
 });

@@ -1,14 +1,15 @@
-import { basename, resolve } from "node:path";
+import { stat } from "node:fs/promises";
+import { basename } from "node:path";
 import { promisify } from "node:util";
 import { brotliCompress, gzip } from "node:zlib";
 
-import { build, stop, type BuildOptions, type Metafile } from "esbuild";
+import { build, stop, type BuildOptions, type Metafile, type Plugin } from "esbuild";
 
 import type { Bundle, Manifest } from "./bundle.ts";
 
 export interface Build extends Bundle {
-  /** The absolute paths of all files that went into the bundle. */
-  readonly inputs: readonly string[];
+  /** The modification time in ms of each file that went into the bundle, by absolute path. */
+  readonly inputs: ReadonlyMap<string, number>;
 }
 
 const ENTRY_POINT = "src/main.tsx";
@@ -41,8 +42,14 @@ const OPTIONS = {
  * and skip Brotli because it is slow.
  */
 export async function buildBundle(packageDir: string, mode: "development" | "package"): Promise<Build> {
+  const inputs = new Map<string, number>();
   try {
-    const options = { ...OPTIONS, absWorkingDir: packageDir, sourcemap: mode === "development" };
+    const options = {
+      ...OPTIONS,
+      absWorkingDir: packageDir,
+      sourcemap: mode === "development",
+      plugins: [recordTimes(inputs)],
+    };
     // Build the separate entry points first, because the main script needs the worker's file name,
     // which contains a content hash.
     const separate = await build({ ...options, entryPoints: SEPARATE_ENTRY_POINTS, splitting: false });
@@ -64,14 +71,26 @@ export async function buildBundle(packageDir: string, mode: "development" | "pac
       files.set(`${name}.gz`, await promisify(gzip)(contents, { level: 9 }));
       if (mode === "package") files.set(`${name}.br`, await promisify(brotliCompress)(contents));
     }
-    const inputs = Object.keys({ ...metafile.inputs, ...separate.metafile.inputs }).map((path) =>
-      resolve(packageDir, path),
-    );
     return { files, manifest: { ...manifestOf(metafile), ...operator }, inputs };
   } finally {
     // Otherwise, esbuild's child process would stay in memory for as long as the server runs.
     await stop();
   }
+}
+
+/**
+ * Records each file's modification time just before it is first read. If we looked after the build
+ * instead, a file that is saved during the build would seem to be in the bundle already.
+ */
+function recordTimes(times: Map<string, number>): Plugin {
+  return {
+    name: "record-times",
+    setup: (plugin) =>
+      plugin.onLoad({ filter: /./, namespace: "file" }, async ({ path }) => {
+        if (!times.has(path)) times.set(path, (await stat(path)).mtimeMs);
+        return undefined;
+      }),
+  };
 }
 
 function manifestOf({ outputs }: Metafile): Omit<Manifest, `operator${string}`> {

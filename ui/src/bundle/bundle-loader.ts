@@ -17,8 +17,7 @@ export class BundleLoader {
   readonly #packageDir: string;
   #bundle: Bundle | undefined;
   #loading: Promise<Bundle> | undefined;
-  #inputs: readonly string[] = [];
-  #inputTimes = "";
+  #inputs: ReadonlyMap<string, number> = new Map();
 
   constructor(packageDir = PACKAGE_DIR) {
     this.#packageDir = packageDir;
@@ -36,7 +35,7 @@ export class BundleLoader {
   }
 
   async #load(): Promise<Bundle> {
-    if (this.#bundle && this.#inputTimes === (await modificationTimes(this.#inputs))) return this.#bundle;
+    if (this.#bundle && (await areUnchanged(this.#inputs))) return this.#bundle;
     const hasSources = existsSync(join(this.#packageDir, "src"));
     this.#bundle = await (hasSources ? this.#build() : readBundle(join(this.#packageDir, "dist")));
     return this.#bundle;
@@ -46,7 +45,6 @@ export class BundleLoader {
     const { buildBundle } = await import("./build.ts");
     const build = await buildBundle(this.#packageDir, "development");
     this.#inputs = build.inputs;
-    this.#inputTimes = await modificationTimes(build.inputs);
     return build;
   }
 }
@@ -68,7 +66,12 @@ async function readBundle(dir: string): Promise<Bundle> {
   return { files, manifest: JSON.parse(await readFile(join(dir, MANIFEST), "utf8")) as Manifest };
 }
 
-async function modificationTimes(paths: readonly string[]): Promise<string> {
-  const stats = await Promise.all(paths.map((path) => stat(path).catch(() => undefined)));
-  return stats.map((each) => each?.mtimeMs).join();
+async function areUnchanged(times: ReadonlyMap<string, number>): Promise<boolean> {
+  const checks = [...times].map(([path, timeMs]) =>
+    stat(path).then(
+      ({ mtimeMs }) => mtimeMs === timeMs,
+      () => false,
+    ),
+  );
+  return (await Promise.all(checks)).every(Boolean);
 }

@@ -6,6 +6,7 @@ import { stepFor } from "../src/chart/grid.ts";
 import { linePath } from "../src/chart/paths.ts";
 import { dropIncompleteSteps, limitSeries, spreadSparse, stack } from "../src/chart/series.ts";
 import { describeFactor, scalingOf } from "../src/compare/scaling.ts";
+import { blend } from "../src/flame/colors.ts";
 import { compareNames } from "../src/format/names.ts";
 import { formatBytes, formatChange, formatCount, formatNumber, plural } from "../src/format/numbers.ts";
 import { CPU_TYPE_ID, profileType } from "../src/format/profile-types.ts";
@@ -219,4 +220,12 @@ it("separates thousands", () => {
     "1,000 rows",
     "1,234,567 rows",
   ]);
+});
+
+it.each([
+  { opacity: 1, want: 0xff8000 },
+  { opacity: 0.25, want: 0x408096 },
+  { opacity: 0, want: 0x0080c8 },
+])("a color with opacity $opacity is mixed with its background channel by channel", ({ opacity, want }) => {
+  expect(blend(0xff8000, 0x0080c8, opacity)).toBe(want);
 });

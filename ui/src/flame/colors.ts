@@ -69,6 +69,17 @@ export function diffFill(heat: number, palette: Palette): Rgb {
   return heat === 0 ? palette.neutral : palette.diff[Math.round((heat + 1) * DIFF_STEPS)]!;
 }
 
+/** Returns the color that results from painting `color` over `background`. */
+export function blend(color: Rgb, background: Rgb, opacity: number): Rgb {
+  if (opacity === 1) return color;
+  let result = 0;
+  for (let shift = 0; shift < 24; shift += 8) {
+    const [above, below] = [(color >> shift) & 0xff, (background >> shift) & 0xff];
+    result |= Math.round(below + (above - below) * opacity) << shift;
+  }
+  return result;
+}
+
 export function hexColor(color: Rgb): string {
   return `#${color.toString(16).padStart(6, "0")}`;
 }

@@ -1,10 +1,11 @@
 /**
  * Paints a scene on a canvas. One `fillRect` per bar is too slow without a GPU, because a screen
  * holds tens of thousands of bars. Each row is therefore written as a single line of pixels, and
- * the browser stretches that line to the height of the row.
+ * the browser stretches that line to the height of the row. The lines are opaque, with the page's
+ * color mixed in, because stretching transparent pixels takes three times as long.
  */
 import type { Measure } from "./bar-text.ts";
-import { hexColor, type Palette } from "./colors.ts";
+import { blend, hexColor, type Palette, type Rgb } from "./colors.ts";
 import { paintedWidth } from "./layout.ts";
 import {
   barFill,
@@ -33,7 +34,7 @@ export interface Viewport {
   readonly pixelRatio: number;
 }
 
-/** Resizes the canvas to the viewport and paints on it. The gaps between bars stay transparent. */
+/** Resizes the canvas to the viewport and paints on it. */
 export function paint(canvas: HTMLCanvasElement, scene: Scene, viewport: Viewport): void {
   const { firstLine, lineCount, pixelRatio } = viewport;
   canvas.width = Math.round(scene.layout.widthPx * pixelRatio);
@@ -85,8 +86,11 @@ export async function warmUpFont(): Promise<void> {
 }
 
 /** Returns the context of a new canvas that is not part of the page. */
-export function scratchContext(size: { width: number; height: number }): CanvasRenderingContext2D {
-  const context = Object.assign(document.createElement("canvas"), size).getContext("2d");
+export function scratchContext(
+  size: { width: number; height: number },
+  settings?: CanvasRenderingContext2DSettings,
+): CanvasRenderingContext2D {
+  const context = Object.assign(document.createElement("canvas"), size).getContext("2d", settings);
   if (!context) throw new Error("the browser could not create a canvas");
   return context;
 }
@@ -114,7 +118,7 @@ function paintBars(
   viewport: Viewport,
 ): void {
   const { width, height } = context.canvas;
-  const lines = scratchContext({ width, height: viewport.lineCount });
+  const lines = scratchContext({ width, height: viewport.lineCount }, { alpha: false });
   const image = lines.createImageData(width, viewport.lineCount);
   writePixels(image, scene, bars, viewport);
   lines.putImageData(image, 0, 0);
@@ -129,16 +133,21 @@ function paintBars(
 function writePixels(image: ImageData, scene: Scene, bars: Uint32Array, viewport: Viewport): void {
   const { x, width, row } = scene.layout;
   const { firstLine, pixelRatio } = viewport;
-  const pixels = new DataView(image.data.buffer);
+  const { paper } = scene.palette;
+  const pixels = new Int32Array(image.data.buffer).fill(opaquePixel(paper));
   const lineLength = image.width;
   for (let i = 0, count = bars.length; i < count; i++) {
     const bar = bars[i]!;
-    const rgba = (barFill(scene, bar) << 8) | (barOpacity(scene, bar) * 255);
+    const pixel = opaquePixel(blend(barFill(scene, bar), paper, barOpacity(scene, bar)));
     const lineStart = (lineOf(scene, row[bar]!) - firstLine) * lineLength;
     const end = Math.min(lineLength, Math.round((x[bar]! + paintedWidth(width[bar]!)) * pixelRatio));
-    for (let at = Math.round(x[bar]! * pixelRatio); at < end; at++)
-      pixels.setInt32(4 * (lineStart + at), rgba);
+    for (let at = Math.round(x[bar]! * pixelRatio); at < end; at++) pixels[lineStart + at] = pixel;
   }
+}
+
+/** Returns the bytes red, green, blue and alpha as one word. All browsers are little-endian. */
+function opaquePixel(color: Rgb): number {
+  return (0xff << 24) | ((color & 0xff) << 16) | (color & 0xff00) | (color >> 16);
 }
 
 function paintHatching(context: CanvasRenderingContext2D, scene: Scene, bars: readonly number[]): void {

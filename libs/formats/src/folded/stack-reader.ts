@@ -14,8 +14,8 @@ const MAX_TRAIL_LENGTH = 1024;
  * line that created that node, and skips all frames that match. The nodes that one line creates
  * have consecutive IDs, so the skipped frames' nodes are found without any lookup.
  *
- * Most files are sorted, so the reader also skips the lookups that it made for the previous line, as
- * far as the two lines are equal.
+ * Most files are sorted, so the reader also skips the lookups that it made for the previous line,
+ * as far as the two lines are equal.
  */
 export class StackReader {
   readonly tree = new CallTree();

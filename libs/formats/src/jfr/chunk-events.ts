@@ -1,7 +1,7 @@
 import type { ChunkProfiles } from "./chunk-profiles.ts";
 import { ChunkReader } from "./chunk-reader.ts";
 import type { Chunk } from "./chunks.ts";
-import { ConstantPools, type Getter } from "./constant-pools.ts";
+import { AS_STRING, ConstantPools, type Getter } from "./constant-pools.ts";
 import type { DamageLog } from "./damage-log.ts";
 import type { EventLabels } from "./event-labels.ts";
 import { FIXED_RULES, rulesFor } from "./event-rules.ts";
@@ -55,8 +55,8 @@ export class ChunkEvents {
       const settings = (found ??= new Settings());
       const event = new Struct(type);
       const id = event.slot("id");
-      const name = this.#pools.textGetter(event, "name");
-      const value = this.#pools.textGetter(event, "value");
+      const name = this.#pools.textGetter(event, "name", AS_STRING);
+      const value = this.#pools.textGetter(event, "value", AS_STRING);
       // The buffer has a single row, so that settings are applied in the order of their events.
       const consume = (): void => {
         const eventType = this.#types.get(event.long(id))?.name ?? "";
@@ -99,7 +99,7 @@ export class ChunkEvents {
 
   #stateGetter(event: Struct, accepts: (state: string) => boolean): Getter<boolean> {
     return this.#pools.getter(event, "state", accepts(""), (type) => {
-      const decode = this.#pools.textDecoder(type);
+      const decode = this.#pools.textDecoder(type, AS_STRING);
       return (reader) => accepts(decode(reader));
     });
   }

@@ -12,7 +12,6 @@ import type { DamageLog } from "./damage-log.ts";
 import { Encoding, type JfrType } from "./metadata.ts";
 import { skipValue, Struct } from "./struct.ts";
 
-export const NO_TEXT = -1;
 const CHECKPOINT = 1;
 /** A pool's stated size may be wrong, so we reserve room for at most this many constants. */
 const MAX_PRESIZED = 1 << 16;
@@ -26,6 +25,18 @@ const MAX_TEXT_DEPTH = 3;
 type Decode<T> = (reader: ChunkReader) => T;
 /** Returns the value of a field in one row of a struct. */
 export type Getter<T> = (row: number) => T;
+
+/** The form in which a text is returned. */
+export interface TextForm<T> {
+  readonly empty: T;
+  /** Decodes the string at the reader's position. */
+  readonly decode: Decode<T>;
+}
+
+export const AS_STRING: TextForm<string> = {
+  empty: "",
+  decode: (reader) => reader.stringAt(reader.position),
+};
 
 /** The locations of all constants of one type. */
 interface Pool {
@@ -85,32 +96,23 @@ export class ConstantPools {
     };
   }
 
-  /** Returns a getter for the text of a string, symbol, class or thread state. */
-  textGetter(struct: Struct, name: string): Getter<string> {
-    return this.getter(struct, name, "", (type) => this.textDecoder(type));
-  }
-
-  textDecoder(type: JfrType): Decode<string> {
-    const locate = this.textLocator(type);
-    return (reader) => {
-      const offset = locate(reader);
-      return offset === NO_TEXT ? "" : reader.stringAt(offset);
-    };
-  }
-
   /**
-   * Returns a function that follows the references from the value at the reader's position to its
-   * text. That function returns the offset of the string, or {@link NO_TEXT}.
+   * Returns a getter for the text of a string, symbol, class or thread state. Every constant along
+   * the way is cached, so a long string is decoded once even if many constants refer to it.
    */
-  textLocator(type: JfrType, depth = 0): Decode<number> {
-    if (type.encoding === Encoding.string) return this.#stringLocator(type);
-    if (depth === MAX_TEXT_DEPTH) return () => NO_TEXT;
+  textGetter<T>(struct: Struct, name: string, form: TextForm<T>, depth = 0): Getter<T> {
+    return this.getter(struct, name, form.empty, (type) => this.textDecoder(type, form, depth));
+  }
+
+  textDecoder<T>(type: JfrType, form: TextForm<T>, depth = 0): Decode<T> {
+    if (type.encoding === Encoding.string) return this.#stringDecoder(type, form);
+    if (depth === MAX_TEXT_DEPTH) return () => form.empty;
     const struct = new Struct(type);
     const name = type.fields.length === 1 ? type.fields[0]!.name : "name";
-    const locate = this.getter(struct, name, NO_TEXT, (inner) => this.textLocator(inner, depth + 1));
+    const text = this.textGetter(struct, name, form, depth + 1);
     return (reader) => {
       struct.read(reader);
-      return locate(0);
+      return text(0);
     };
   }
 
@@ -132,10 +134,10 @@ export class ConstantPools {
     };
   }
 
-  #stringLocator(type: JfrType): Decode<number> {
-    const lookUp = this.lookup(type, NO_TEXT, (reader) => reader.position);
+  #stringDecoder<T>(type: JfrType, { empty, decode }: TextForm<T>): Decode<T> {
+    const lookUp = this.lookup(type, empty, decode);
     return (reader) => {
-      if (reader.bytes[reader.position] !== StringTag.constant) return reader.position;
+      if (reader.bytes[reader.position] !== StringTag.constant) return decode(reader);
       reader.skipString();
       return lookUp(reader.low, reader.high);
     };

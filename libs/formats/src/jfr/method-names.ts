@@ -3,7 +3,7 @@ import type { CallTree } from "../call-tree.ts";
 import { FormatError } from "../format-error.ts";
 import type { ChunkReader } from "./chunk-reader.ts";
 import { isOrdinaryName, normalizeClassName } from "./class-names.ts";
-import { NO_TEXT, type ConstantPools, type Getter } from "./constant-pools.ts";
+import type { ConstantPools, TextForm } from "./constant-pools.ts";
 import type { JfrType } from "./metadata.ts";
 import { Struct } from "./struct.ts";
 
@@ -15,7 +15,6 @@ import { Struct } from "./struct.ts";
 const NAME_BYTES_PER_CHUNK_BYTE = 16;
 const MAX_NAME_BYTES = 256 << 20;
 const DOT = 0x2e;
-const EMPTY: Uint8Array = new Uint8Array(0);
 const encoder = new TextEncoder();
 
 export interface MethodContext {
@@ -26,12 +25,14 @@ export interface MethodContext {
 
 /** Returns a function that interns the full name of the method at the reader's position. */
 export function methodDecoder(type: JfrType, context: MethodContext): (reader: ChunkReader) => number {
+  const { pools } = context;
   const { strings } = context.tree;
+  const form = nameForm(context);
   const method = new Struct(type);
-  const className = nameGetter(method, "type", context);
+  const className = pools.textGetter(method, "type", form);
   // The method name is normalized too, because async-profiler records a library's path as the
   // method name if the library has no symbols.
-  const methodName = nameGetter(method, "name", context);
+  const methodName = pools.textGetter(method, "name", form);
   let name = new Uint8Array(0);
   let totalLength = 0;
 
@@ -51,20 +52,17 @@ export function methodDecoder(type: JfrType, context: MethodContext): (reader: C
   };
 }
 
-/** Returns a getter for a field's normalized text, as valid UTF-8. */
-function nameGetter(method: Struct, field: string, context: MethodContext): Getter<Uint8Array> {
-  const { pools, keepGeneratedNames } = context;
-  return pools.getter(method, field, EMPTY, (type) => {
-    const locate = pools.textLocator(type);
-    return (reader) => {
-      const offset = locate(reader);
-      if (offset === NO_TEXT) return EMPTY;
-      const bytes = reader.utf8At(offset);
+/** Decodes names as valid UTF-8, and normalizes them unless `keepGeneratedNames` is set. */
+function nameForm({ keepGeneratedNames }: MethodContext): TextForm<Uint8Array> {
+  return {
+    empty: new Uint8Array(0),
+    decode: (reader) => {
+      const bytes = reader.utf8At(reader.position);
       if (bytes !== undefined && isOrdinaryName(bytes)) return bytes;
-      const text = reader.stringAt(offset);
+      const text = reader.stringAt(reader.position);
       return encoder.encode(keepGeneratedNames ? text : normalizeClassName(text));
-    };
-  });
+    },
+  };
 }
 
 function namesTooLarge(): FormatError {

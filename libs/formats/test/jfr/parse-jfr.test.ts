@@ -1,5 +1,6 @@
-import { describe, expect, it } from "@jest/globals";
+import { describe, expect, it, jest } from "@jest/globals";
 import fc from "fast-check";
+import { ChunkReader } from "../../src/jfr/chunk-reader.ts";
 import { isOrdinaryName, normalizeClassName } from "../../src/jfr/class-names.ts";
 import { parseJfr, type JfrOptions } from "../../src/jfr/parse-jfr.ts";
 import { realFile, realFileNames, stacksOf } from "../real-files.ts";
@@ -289,6 +290,34 @@ describe("parseJfr", () => {
     expect(() => read(bytes)).toThrow(/^(?!.*secret).*contains jdk.InitialEnvironmentVariable; record with/);
   });
 
+  const hundred = Array.from({ length: 100 }, (_, index) => index + 1);
+  const long = `App$$EnhancerBySpringCGLIB$$${"x".repeat(1000)}`;
+  const firstString = Uint8Array.of(2, 1);
+  it.each<{ name: string } & ChunkSketch>([
+    {
+      name: "classes",
+      pools: {
+        "jdk.types.Symbol": constantPool([long], ["run"]),
+        "java.lang.Class": constantPool(...hundred.map(() => [1, 0])),
+        "jdk.types.Method": constantPool(...hundred.map((id) => [id, 2])),
+        "jdk.types.StackTrace": constantPool([0, []], [0, hundred.map((id) => [id, 0])]),
+      },
+      events: [SAMPLE],
+    },
+    {
+      name: "settings",
+      pools: { "java.lang.String": constantPool(long) },
+      events: [
+        SAMPLE,
+        ...hundred.map(() => ["jdk.ActiveSetting", EXECUTION_SAMPLE_ID, firstString, ""] as const),
+      ],
+    },
+  ])("decodes a string only once, however many $name refer to it", (sketch) => {
+    using stringAt = jest.spyOn(ChunkReader.prototype, "stringAt");
+    read(writeJfr(sketch));
+    expect(stringAt.mock.results.filter(({ value }) => value === long)).toHaveLength(1);
+  });
+
   it("refuses to repeat a huge class name for every method", () => {
     const ids = Array.from({ length: 100 }, (_, index) => index + 1);
     const pools = {
@@ -314,5 +343,9 @@ describe("normalizeClassName", () => {
   ])("%s becomes %s", (name, want) => {
     expect(normalizeClassName(name)).toBe(want);
     expect(isOrdinaryName(Buffer.from(name))).toBe(false);
+  });
+
+  it("is not needed for ordinary names", () => {
+    expect(isOrdinaryName(Buffer.from("shop/Cart$Item"))).toBe(true);
   });
 });

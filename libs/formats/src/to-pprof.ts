@@ -40,7 +40,7 @@ class PprofWriter {
   readonly out = new WireWriter(1 << 14);
   readonly #profile: ParsedProfile;
   readonly #names: StringColumn;
-  /** The index of each label and type name in the output's string table. */
+  /** The index in the output's string table of each string that is not in the call tree. */
   readonly #texts = new Map([["", 0]]);
   #stringCount = 0;
   readonly #mappings = new Map<Mapping | undefined, number>();

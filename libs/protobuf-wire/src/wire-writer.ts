@@ -104,8 +104,7 @@ export class WireWriter {
   }
 
   #reserve(sizeBytes: number): void {
-    const needed = this.#position + sizeBytes;
-    if (needed > this.#bytes.length) this.#bytes = withRoom(this.#bytes, needed);
+    this.#bytes = withRoom(this.#bytes, this.#position + sizeBytes);
   }
 
   #varint(low: number, high: number): void {

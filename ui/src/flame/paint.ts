@@ -2,7 +2,7 @@
  * Paints a scene on a canvas. One `fillRect` per bar is too slow without a GPU, because a screen
  * holds tens of thousands of bars. Each row is therefore written as a single line of pixels, and
  * the browser stretches that line to the height of the row. The lines are opaque, with the page's
- * color mixed in, because stretching transparent pixels takes three times as long.
+ * color mixed in, because stretching transparent pixels takes over twice as long.
  */
 import type { Measure } from "./bar-text.ts";
 import { blend, hexColor, type Palette, type Rgb } from "./colors.ts";

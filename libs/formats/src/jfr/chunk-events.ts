@@ -44,8 +44,8 @@ export class ChunkEvents {
   }
 
   /**
-   * Returns the chunk's settings, if it has any. This takes a pass of its own, because settings may
-   * come after the samples that they apply to.
+   * Returns the chunk's settings, or undefined if it has none. This takes a pass of its own,
+   * because settings may come after the samples that they apply to.
    */
   readSettings(): Settings | undefined {
     let found: Settings | undefined;

@@ -10,7 +10,6 @@ export const StringTag = { null: 0, empty: 1, constant: 2, utf8: 3, chars: 4, la
  * because we only need names and short settings.
  */
 const MAX_STRING_LENGTH = 65_535;
-const MAX_COMPRESSED_BYTES = 9;
 const CONTINUATION_BITS = 0x80_80_80_80 | 0;
 const TWO_32 = 2 ** 32;
 
@@ -91,8 +90,10 @@ export class ChunkReader {
 
   /** Moves to the event at `offset`, reads its size, and returns the offset at which it ends. */
   openEvent(offset: number): number {
-    this.position = offset;
-    const end = offset + this.int();
+    // Offsets may come from 64-bit fields. If one were stored as a float, V8 would box `position`
+    // in every reader from then on.
+    this.position = Math.min(offset, this.bytes.length) | 0;
+    const end = this.position + this.int();
     if (end <= this.position || end > this.bytes.length) throw this.damaged("an event has an invalid size");
     return end;
   }
@@ -125,42 +126,37 @@ export class ChunkReader {
 
   /**
    * Reads consecutive compressed integers into the slots `[start, end)`. Most of a recording goes
-   * through this loop, so it decodes four bytes at a time instead of branching on each byte.
+   * through this loop, so it is unrolled, which helps the processor to predict each length.
    */
   compressedIntegers(start: number, end: number, lows: Int32Array, highs: Int32Array): void {
-    const view = this.#view;
-    const safeEnd = this.bytes.length - MAX_COMPRESSED_BYTES;
+    const bytes = this.bytes;
     let position = this.position;
-    let index = start;
-    for (; index < end && position <= safeEnd; index++) {
-      const first = view.getInt32(position, true);
-      if ((first & 0x80) === 0) {
-        lows[index] = first & 0x7f;
-        highs[index] = 0;
-        position++;
-        continue;
-      }
-      let mask = integerMask(first);
-      let low = packBits(first & mask);
+    for (let index = start; index < end; index++) {
+      let byte = bytes[position++]!;
+      let low = byte & 0x7f;
       let high = 0;
-      if ((~first & CONTINUATION_BITS) === 0) {
-        const second = view.getInt32((position += 4), true);
-        mask = integerMask(second);
-        const bits = packBits(second & mask);
-        low |= bits << 28;
-        high = bits >>> 4;
-        if ((~second & CONTINUATION_BITS) === 0) high |= view.getUint8(4 + position++) << 24;
+      if (byte >= 0x80) {
+        low |= ((byte = bytes[position++]!) & 0x7f) << 7;
+        if (byte >= 0x80) {
+          low |= ((byte = bytes[position++]!) & 0x7f) << 14;
+          if (byte >= 0x80) {
+            low |= ((byte = bytes[position++]!) & 0x7f) << 21;
+            if (byte >= 0x80) {
+              low |= (byte = bytes[position++]!) << 28;
+              high = (byte & 0x7f) >> 4;
+              for (let shift = 3; byte >= 0x80 && shift < 24; shift += 7) {
+                byte = bytes[position++]!;
+                high |= (byte & 0x7f) << shift;
+              }
+              if (byte >= 0x80) high |= bytes[position++]! << 24;
+            }
+          }
+        }
       }
-      position += 4 - (Math.clz32(mask) >> 3);
       lows[index] = low;
       highs[index] = high;
     }
     this.position = position;
-    for (; index < end; index++) {
-      this.integer(8);
-      lows[index] = this.low;
-      highs[index] = this.high;
-    }
   }
 
   skipString(): void {
@@ -236,22 +232,6 @@ export class ChunkReader {
     this.position = position;
     this.high = high;
   }
-}
-
-/**
- * Returns a mask for the bytes of a little-endian word, up to and including the first byte without
- * a continuation bit.
- */
-function integerMask(word: number): number {
-  const ends = ~word & CONTINUATION_BITS;
-  return ends ^ (ends - 1);
-}
-
-/** Joins the low seven bits of each byte. */
-function packBits(word: number): number {
-  return (
-    (word & 0x7f) | ((word >> 1) & (0x7f << 7)) | ((word >> 2) & (0x7f << 14)) | ((word >> 3) & (0x7f << 21))
-  );
 }
 
 export function joinHalves(low: number, high: number): number {

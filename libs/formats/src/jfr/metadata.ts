@@ -93,11 +93,14 @@ export class MetadataReader {
 
 function areEqual(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) return false;
+  // The odd bytes come first. Code after a long loop is optimized before it has ever run, and V8
+  // then has to discard it.
+  const wordBytes = a.length & ~3;
+  for (let at = wordBytes; at < a.length; at++) if (a[at] !== b[at]) return false;
   const viewA = new DataView(a.buffer, a.byteOffset);
   const viewB = new DataView(b.buffer, b.byteOffset);
-  let at = 0;
-  while (at + 4 <= a.length && viewA.getInt32(at, true) === viewB.getInt32(at, true)) at += 4;
-  for (; at < a.length; at++) if (a[at] !== b[at]) return false;
+  for (let at = 0; at < wordBytes; at += 4)
+    if (viewA.getInt32(at, true) !== viewB.getInt32(at, true)) return false;
   return true;
 }
 

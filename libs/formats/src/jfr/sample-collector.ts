@@ -21,7 +21,6 @@ const UNITS_PER_NANO = new Map([
  * sample and omit these fields, so a missing field counts as 1.
  */
 const OPTIONAL_FIELDS = new Set(["samples", "weight"]);
-const floatBits = new DataView(new ArrayBuffer(4));
 
 /** Returns the call tree's node for a stack's ID, or {@link NO_STACK}. */
 export type StackLookup = (low: number, high: number) => number;
@@ -48,6 +47,8 @@ interface Factor {
 export class SampleCollector {
   withoutStackCount = 0;
   readonly #event: Struct;
+  /** The same memory as the low halves of the event's fields, read as floats. */
+  readonly #floats: Float32Array;
   readonly #context: SampleContext;
   readonly #stackSlot: number;
   readonly #timeSlot: number;
@@ -61,10 +62,13 @@ export class SampleCollector {
   readonly #recent: RecentIds;
   /** The sample of each event in the current batch, or {@link NO_STACK} if it has none. */
   readonly #sampleOf: Int32Array;
+  /** The value of each event in the current batch, for one sample type at a time. */
+  readonly #values: Float64Array;
 
   constructor(event: Struct, rule: EventRule, context: SampleContext) {
     const { chunk, samples, slices, stack } = context;
     this.#event = event;
+    this.#floats = new Float32Array(event.low.buffer);
     this.#context = context;
     this.#stackSlot = event.slot("stackTrace");
     this.#timeSlot = event.slot("startTime");
@@ -72,6 +76,7 @@ export class SampleCollector {
     this.#scale = rule.intervalNanos ?? 1;
     this.#factors = rule.weights.map((names) => names.flatMap((name) => factorOf(event, name, chunk) ?? []));
     this.#sampleOf = new Int32Array(event.low.length / event.width);
+    this.#values = new Float64Array(this.#sampleOf.length);
     this.#recent = new RecentIds(chunk.bytes.length / BYTES_PER_HOT_SAMPLE, (low, high, combined) => {
       const node = stack(low, high);
       if (node === NO_STACK) return NO_STACK;
@@ -86,7 +91,12 @@ export class SampleCollector {
   /** Adds the events whose rows start before index `end`. */
   consume(end: number): void {
     this.#findSamples(end);
-    for (const [type, factors] of this.#factors.entries()) this.#addValues(end, type, factors);
+    const count = (end / this.#event.width) | 0;
+    for (const [type, factors] of this.#factors.entries()) {
+      this.#values.fill(this.#scale, 0, count);
+      for (const factor of factors) this.#multiplyBy(factor, count);
+      this.#addValues(type, count);
+    }
   }
 
   #findSamples(end: number): void {
@@ -111,21 +121,25 @@ export class SampleCollector {
     }
   }
 
-  #addValues(end: number, type: number, factors: readonly Factor[]): void {
+  #multiplyBy({ slot, isFloat, divisor }: Factor, count: number): void {
     const { low, high, width } = this.#event;
+    const floats = this.#floats;
+    const values = this.#values;
+    for (let index = 0, at = slot; index < count; index++, at += width) {
+      const value = isFloat ? floats[at]! : joinHalves(low[at]!, high[at]!);
+      values[index]! *= isFloat || divisor === 1 ? value : Math.floor(value / divisor);
+    }
+  }
+
+  #addValues(type: number, count: number): void {
     const totals = this.#context.samples.totals(type);
     const sampleOf = this.#sampleOf;
-    const scale = this.#scale;
-    for (let row = 0, index = 0; row < end; row += width, index++) {
+    const values = this.#values;
+    for (let index = 0; index < count; index++) {
       const sample = sampleOf[index]!;
-      if (sample === NO_STACK) continue;
-      let value = scale;
-      for (let at = 0; at < factors.length; at++) {
-        const factor = factors[at]!;
-        value *= valueOf(low[row + factor.slot]!, high[row + factor.slot]!, factor);
-      }
+      const value = values[index]!;
       // JFR uses negative numbers for values that are unknown.
-      if (value > 0) totals[sample]! += value;
+      if (sample !== NO_STACK && value > 0) totals[sample]! += value;
     }
   }
 }
@@ -136,10 +150,4 @@ function factorOf(event: Struct, name: string, { ticksPerNano }: Chunk): Factor 
   if (field === undefined && OPTIONAL_FIELDS.has(name)) return undefined;
   const unit = field?.timespanUnit ?? (name === "duration" ? "TICKS" : "NANOSECONDS");
   return { slot, isFloat: field?.type.name === "float", divisor: UNITS_PER_NANO.get(unit) ?? ticksPerNano };
-}
-
-function valueOf(low: number, high: number, { isFloat, divisor }: Factor): number {
-  if (!isFloat) return divisor === 1 ? joinHalves(low, high) : Math.floor(joinHalves(low, high) / divisor);
-  floatBits.setInt32(0, low);
-  return floatBits.getFloat32(0);
 }

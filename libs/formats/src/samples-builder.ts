@@ -8,11 +8,12 @@ export class SamplesBuilder {
   /** Pairs of (label set, time offset). */
   readonly #contexts = new PairInterner();
   /** Pairs of (context, stack). */
-  readonly #samples = new PairInterner();
+  readonly #samples: PairInterner;
   readonly #values: Float64Array[];
 
-  constructor(sampleTypeCount = 1) {
-    this.#values = Array.from({ length: sampleTypeCount }, () => new Float64Array(0));
+  constructor(sampleTypeCount = 1, expectedCount = 0) {
+    this.#samples = new PairInterner(expectedCount);
+    this.#values = Array.from({ length: sampleTypeCount }, () => new Float64Array(expectedCount));
     this.#contexts.intern(0, 0);
   }
 

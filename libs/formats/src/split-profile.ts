@@ -8,7 +8,7 @@ import { SamplesBuilder } from "./samples-builder.ts";
  */
 export function* splitByTime(profile: ParsedProfile, maxSamples: number): Generator<ParsedProfile> {
   const { count, stack, labelSet, offsetMs, values } = profile.samples;
-  let part = new SamplesBuilder(values.length);
+  let part = new SamplesBuilder(values.length, Math.min(count, maxSamples));
   let startMs = 0;
   // Parsers round times to a few distinct values, so one pass per value is cheaper than sorting.
   for (const timeMs of Uint32Array.from(new Set(offsetMs)).sort()) {
@@ -16,7 +16,7 @@ export function* splitByTime(profile: ParsedProfile, maxSamples: number): Genera
       if (offsetMs[index] !== timeMs) continue;
       if (part.count === maxSamples) {
         yield periodOf(profile, part, { startNanos: startMs * 1e6, endNanos: timeMs * 1e6 });
-        part = new SamplesBuilder(values.length);
+        part = new SamplesBuilder(values.length, maxSamples);
         startMs = timeMs;
       }
       const sample = part.sample(stack[index]!, labelSet[index]);

@@ -3,7 +3,7 @@ import { WireWriter } from "@hearth/protobuf-wire";
 import type { StringColumn } from "@hearth/symbols";
 import { ROOT, type Mapping } from "./call-tree.ts";
 import { FormatError } from "./format-error.ts";
-import type { ParsedProfile, SampleType, ValueType } from "./parsed-profile.ts";
+import type { LabelSet, ParsedProfile, SampleType, ValueType } from "./parsed-profile.ts";
 
 const TWO_32 = 2 ** 32;
 const TWO_63 = 2 ** 63;
@@ -76,8 +76,8 @@ class PprofWriter {
     const { kind, samples, labelSets } = this.#profile;
     const { out } = this;
     const depth = this.#collectStack(samples.stack[index]!);
-    const labelSet = labelSets?.[samples.labelSet[index]!] ?? [];
-    const labels = labelSet.map(({ name, value }) => [this.#string(name), this.#string(value)] as const);
+    const labelSet = samples.labelSet[index]!;
+    const labels = labelSet === 0 ? undefined : this.#labels(labelSets?.[labelSet] ?? []);
 
     const sample = out.begin(2);
     const locations = out.begin(1);
@@ -87,8 +87,12 @@ class PprofWriter {
     for (let type = 0; type < kind.sampleTypes.length; type++)
       this.#writeValue(samples.values[type]![index]!, kind.sampleTypes[type]!);
     out.end(values);
-    for (const [name, value] of labels) this.#writePair(3, name, value);
+    if (labels !== undefined) for (const [name, value] of labels) this.#writePair(3, name, value);
     out.end(sample);
+  }
+
+  #labels(labelSet: LabelSet): (readonly [name: number, value: number])[] {
+    return labelSet.map(({ name, value }) => [this.#string(name), this.#string(value)]);
   }
 
   /** Fills `#stack` with a node's location IDs, leaf first, and returns their number. */

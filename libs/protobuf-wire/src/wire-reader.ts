@@ -120,10 +120,16 @@ export class WireReader {
 
   /** Reads an unsigned number. Returns {@link SATURATED} if it does not fit in 32 bits. */
   uint32(): number {
-    const byte = this.bytes[this.position]!;
-    if (byte < 0x80) {
-      this.position++;
-      return byte;
+    const { bytes, position } = this;
+    const first = bytes[position]!;
+    if (first < 0x80) {
+      this.position = position + 1;
+      return first;
+    }
+    const second = bytes[position + 1]!;
+    if (second < 0x80) {
+      this.position = position + 2;
+      return (first & 0x7f) | (second << 7);
     }
     this.varint();
     return this.high === 0 ? this.low : SATURATED;

@@ -12,6 +12,8 @@ const TWO_32 = 2 ** 32;
 export class WireWriter {
   #bytes: Uint8Array<ArrayBuffer>;
   #position = 0;
+  /** The length of `#bytes`, which is slow to read until V8 has fully optimized the caller. */
+  #capacity = 0;
 
   constructor(capacity = 1024) {
     this.#bytes = new Uint8Array(capacity);
@@ -25,7 +27,7 @@ export class WireWriter {
    * Writes an unsigned integer field, or nothing if the value is 0. The value must be below 2^53.
    */
   number(field: number, value: number): void {
-    if (value !== 0) this.wide(field, value >>> 0, Math.floor(value / TWO_32));
+    this.wide(field, value >>> 0, value < TWO_32 ? 0 : Math.floor(value / TWO_32));
   }
 
   /** Writes a signed 32-bit number unless it is 0. */
@@ -104,7 +106,10 @@ export class WireWriter {
   }
 
   #reserve(sizeBytes: number): void {
-    this.#bytes = withRoom(this.#bytes, this.#position + sizeBytes);
+    const length = this.#position + sizeBytes;
+    if (length <= this.#capacity) return;
+    this.#bytes = withRoom(this.#bytes, length);
+    this.#capacity = this.#bytes.length;
   }
 
   #varint(low: number, high: number): void {

@@ -54,6 +54,11 @@ export function finish(hash: number): number {
   return h ^ (h >>> 16);
 }
 
+/** Returns a signed 32-bit hash of two 32-bit numbers. */
+export function hashPair(first: number, second: number): number {
+  return finish(mix(mix(0, first), second));
+}
+
 /**
  * Returns a signed 32-bit hash of `bytes[start, end)`, reading four bytes at a time. If the length
  * is not a multiple of four, the final read overlaps the previous read. A separate loop for the

@@ -1,5 +1,5 @@
 import { grown, heap, type Memory } from "@hearth/arena";
-import { finish, mix } from "./hash.ts";
+import { hashPair } from "./hash.ts";
 
 /**
  * Assigns a sequential ID to each distinct pair of 32-bit numbers. It is used to deduplicate stack
@@ -37,7 +37,7 @@ export class PairInterner {
   intern(first: number, second: number): number {
     const slots = this.#slots;
     const mask = slots.length - 1;
-    let at = (pairHash(first, second) << 1) & mask;
+    let at = (hashPair(first, second) << 1) & mask;
     for (let entry = slots[at + 1]!; entry !== 0; entry = slots[at + 1]!) {
       if (slots[at] === second && this.first[entry - 1] === first) return entry - 1;
       at = (at + 2) & mask;
@@ -59,7 +59,7 @@ export class PairInterner {
   find(first: number, second: number): number {
     const slots = this.#slots;
     const mask = slots.length - 1;
-    for (let at = (pairHash(first, second) << 1) & mask; ; at = (at + 2) & mask) {
+    for (let at = (hashPair(first, second) << 1) & mask; ; at = (at + 2) & mask) {
       const id = slots[at + 1]! - 1;
       if (id < 0 || (slots[at] === second && this.first[id] === first)) return id;
     }
@@ -69,15 +69,11 @@ export class PairInterner {
     const slots = this.#memory.uint32(this.#slots.length * 2);
     const mask = slots.length - 1;
     for (let id = 0; id < this.#count; id++) {
-      let at = (pairHash(this.first[id]!, this.second[id]!) << 1) & mask;
+      let at = (hashPair(this.first[id]!, this.second[id]!) << 1) & mask;
       while (slots[at + 1] !== 0) at = (at + 2) & mask;
       slots[at] = this.second[id]!;
       slots[at + 1] = id + 1;
     }
     this.#slots = slots;
   }
-}
-
-function pairHash(first: number, second: number): number {
-  return finish(mix(mix(0, first), second));
 }

@@ -1,5 +1,5 @@
 import { grown, heap, type Memory } from "@hearth/arena";
-import { PairInterner } from "./pair-interner.ts";
+import { hashPair } from "./hash.ts";
 
 /**
  * A tree in which stacks that start with the same frames share nodes. Nodes are numbered in the
@@ -14,9 +14,12 @@ export class PrefixTree {
   count = 1;
   readonly #memory: Memory;
   #firstChild: Uint32Array;
-  /** The (parent, frame) pairs of all nodes that are not the first child of their parent. */
-  readonly #branches: PairInterner;
-  #nodeOfBranch: Uint32Array;
+  /**
+   * A hash table of the nodes that are not the first child of their parent, keyed by parent and
+   * frame. It is kept at most half full, and 0 marks a free slot.
+   */
+  #branches: Uint32Array;
+  #branchCount = 0;
 
   /** Creates a tree with room for `expectedCount` nodes, allocated from `memory`. */
   constructor(expectedCount = 256, memory: Memory = heap) {
@@ -24,19 +27,40 @@ export class PrefixTree {
     this.parent = memory.uint32(expectedCount);
     this.frame = memory.uint32(expectedCount);
     this.#firstChild = memory.uint32(expectedCount);
-    this.#branches = new PairInterner(expectedCount >> 3, memory);
-    this.#nodeOfBranch = memory.uint32(expectedCount >> 3);
+    this.#branches = memory.uint32(1 << Math.max(7, 31 - Math.clz32(expectedCount >> 1)));
   }
 
   /** Returns the node for a call from `parent` to `frame`, adding the node first if it is new. */
   child(parent: number, frame: number): number {
     const first = this.#firstChild[parent]!;
     if (first === 0) return this.#add(parent, frame);
-    if (this.frame[first] === frame) return first;
-    const branch = this.#branches.intern(parent, frame);
-    if (branch === this.#nodeOfBranch.length)
-      this.#nodeOfBranch = grown(this.#nodeOfBranch, branch + 1, this.#memory);
-    return (this.#nodeOfBranch[branch] ||= this.#add(parent, frame));
+    return this.frame[first] === frame ? first : this.#branch(parent, frame);
+  }
+
+  #branch(parent: number, frame: number): number {
+    const slots = this.#branches;
+    const mask = slots.length - 1;
+    let at = hashPair(parent, frame) & mask;
+    for (let node = slots[at]!; node !== 0; node = slots[at]!) {
+      if (this.parent[node] === parent && this.frame[node] === frame) return node;
+      at = (at + 1) & mask;
+    }
+    const node = (slots[at] = this.#add(parent, frame));
+    if (++this.#branchCount * 2 > mask) this.#growBranches();
+    return node;
+  }
+
+  #growBranches(): void {
+    const { parent, frame, count } = this;
+    const firstChild = this.#firstChild;
+    const slots = (this.#branches = this.#memory.uint32(this.#branches.length * 2));
+    const mask = slots.length - 1;
+    for (let node = 1; node < count; node++) {
+      if (firstChild[parent[node]!] === node) continue;
+      let at = hashPair(parent[node]!, frame[node]!) & mask;
+      while (slots[at] !== 0) at = (at + 1) & mask;
+      slots[at] = node;
+    }
   }
 
   #add(parent: number, frame: number): number {

@@ -1,4 +1,4 @@
-import type { Memory } from "@hearth/arena";
+import { grown, type Memory } from "@hearth/arena";
 import { PrefixTree, type StacktraceColumns } from "@hearth/symbols";
 
 /**
@@ -18,6 +18,13 @@ export class StackTree {
    */
   readonly #used: Uint32Array;
   #usedCount = 1;
+  /**
+   * The locations and nodes of the previous stack, root first. Consecutive stacks tend to have the
+   * same callers, and comparing them is cheaper than looking them up.
+   */
+  #path = new Uint32Array(0);
+  #pathNodes = new Uint32Array(0);
+  #pathDepth = 0;
 
   /**
    * Creates a tree that contains only the root.
@@ -42,12 +49,20 @@ export class StackTree {
    */
   insert(locations: Uint32Array, start: number, end: number, canonical: Uint32Array): number {
     const numbers = this.#locationNumber;
-    let node = 0;
-    for (let at = end - 1; at >= start; at--) {
-      const location = locations[at]!;
+    const depth = end - start;
+    if (depth > this.#path.length) this.#growPath(depth);
+    const path = this.#path;
+    const pathNodes = this.#pathNodes;
+    const maxShared = Math.min(depth, this.#pathDepth);
+    let level = 0;
+    while (level < maxShared && path[level] === locations[end - 1 - level]) level++;
+    let node = level === 0 ? 0 : pathNodes[level - 1]!;
+    for (; level < depth; level++) {
+      const location = (path[level] = locations[end - 1 - level]!);
       const number = numbers[location]! || this.#numberLocation(location, canonical);
-      node = this.#nodes.child(node, number);
+      node = pathNodes[level] = this.#nodes.child(node, number);
     }
+    this.#pathDepth = depth;
     return node;
   }
 
@@ -63,6 +78,11 @@ export class StackTree {
   view(): StacktraceColumns {
     const { count, parent, frame } = this.#nodes;
     return { parent: parent.subarray(0, count), location: frame.subarray(0, count) };
+  }
+
+  #growPath(depth: number): void {
+    this.#path = grown(this.#path, depth);
+    this.#pathNodes = grown(this.#pathNodes, depth);
   }
 
   #numberLocation(location: number, canonical: Uint32Array): number {

@@ -69,3 +69,15 @@ browserTest("assets are compressed and immutable, and the page has a strict poli
     /^default-src 'none'(?!.*'unsafe-)/u,
   );
 });
+
+browserTest("a view needs only three assets before it asks for data, label totals first", async (ui) => {
+  const names = requestsOf(await ui.open("service?service=checkout"))
+    .map((request) => new URL(request.url()).pathname.replace(/^.*\/|-\w+/gu, ""))
+    .filter((name) => name !== "mark.svg");
+  expect(names.slice(0, names.indexOf("GetLabelTotals")).sort()).toEqual([
+    "archivo.woff2",
+    "main.css",
+    "main.js",
+    "service",
+  ]);
+});

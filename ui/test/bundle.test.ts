@@ -17,7 +17,7 @@ it("a packaged bundle loads without sources, and stays within the size budgets",
   const { files, manifest } = await new BundleLoader(join(dir, "image")).latest();
   const gzippedBytes = (name: string): number => files.get(`${name}.gz`)!.length;
 
-  expect(manifest.scripts.map(gzippedBytes).reduce((a, b) => a + b)).toBeLessThanOrEqual(60_000);
+  expect(gzippedBytes(manifest.script)).toBeLessThanOrEqual(60_000);
   expect(gzippedBytes(manifest.style)).toBeLessThanOrEqual(10_000);
   expect(files.get(manifest.font)?.length).toBeLessThanOrEqual(50_000);
   expect([...files.keys()].filter((name) => !/-[A-Z\d]{8}\./u.test(name))).toEqual([]);
@@ -28,7 +28,7 @@ it("a packaged bundle loads without sources, and stays within the size budgets",
 
 /** Creates the smallest checkout that builds, apart from its `src/main.tsx`. */
 function writeCheckout(name: string): string {
-  for (const file of ["local-profile/worker.ts", "operator/operator.tsx"]) {
+  for (const file of ["local-profile/worker.ts", "operator/operator.tsx", "styles/mark.svg"]) {
     mkdirSync(dirname(join(dir, name, "src", file)), { recursive: true });
     writeFileSync(join(dir, name, "src", file), "");
   }
@@ -52,7 +52,7 @@ it("a checkout is rebuilt only after an edit, and recovers from a syntax error",
   edit("alert(", 2);
   await expect(loader.latest()).rejects.toThrow("main.tsx:1");
   edit("alert(2)", 3);
-  expect((await loader.latest()).manifest.scripts).not.toEqual(first.manifest.scripts);
+  expect((await loader.latest()).manifest.script).not.toEqual(first.manifest.script);
 });
 
 it("a file that is saved during a build gets into the next build", async () => {

@@ -52,7 +52,7 @@ async function timeLoad(page: Page, path: string): Promise<number> {
 
 const { files, manifest } = await buildBundle(join(import.meta.dirname, "../../../ui"), "package");
 const kilobytes = (name: string): number => (files.get(`${name}.gz`) ?? files.get(name)!).length / 1000;
-report("script, gzipped", [manifest.scripts.map(kilobytes).reduce((a, b) => a + b)], "60 kB");
+report("script, gzipped", [kilobytes(manifest.script)], "60 kB");
 report("style, gzipped", [kilobytes(manifest.style)], "10 kB");
 report("font", [kilobytes(manifest.font)], "50 kB");
 

@@ -22,7 +22,7 @@ export function useConfig(): UiConfig {
  * the user chose last time.
  */
 export async function loadConfig(): Promise<UiConfig> {
-  config.set(await fetchConfig());
+  config.set(takePageConfig() ?? (await fetchConfig()));
   const remembered = readPreference("tenant");
   if (!config.value.tenant && remembered) await chooseTenant(remembered).catch(() => undefined);
   return config.value;
@@ -35,6 +35,14 @@ export async function chooseTenant(tenant: string): Promise<void> {
   chosenTenant.set(tenant);
   writePreference("tenant", tenant);
   config.set(next);
+}
+
+/** Returns the configuration that came with the page, but only once, because it can go stale. */
+function takePageConfig(): UiConfig | undefined {
+  const { dataset } = document.body;
+  const json = dataset["config"];
+  delete dataset["config"];
+  return json ? (JSON.parse(json) as UiConfig) : undefined;
 }
 
 async function fetchConfig(headers: HeadersInit = {}): Promise<UiConfig> {

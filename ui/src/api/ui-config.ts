@@ -1,4 +1,4 @@
-/** The response of `GET /ui/config`, which the UI reads when it starts. */
+/** The response of `GET /ui/config`. If the tenant is known, the UI's page contains it too. */
 export interface UiConfig {
   readonly multitenancyEnabled: boolean;
   /** The request's tenants, joined by `|`. It is empty if the request must name one but did not. */

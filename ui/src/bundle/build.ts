@@ -3,7 +3,7 @@ import { basename } from "node:path";
 import { promisify } from "node:util";
 import { brotliCompress, gzip } from "node:zlib";
 
-import { build, stop, type BuildOptions, type Metafile, type Plugin } from "esbuild";
+import { build, stop, type BuildOptions, type OutputFile, type Plugin } from "esbuild";
 
 import type { Bundle, Manifest } from "./bundle.ts";
 
@@ -12,25 +12,22 @@ export interface Build extends Bundle {
   readonly inputs: ReadonlyMap<string, number>;
 }
 
-const ENTRY_POINT = "src/main.tsx";
-/**
- * These entry points are built separately. In a joint build, esbuild would move the code that they
- * share with the main script into extra chunks, and the page would need more requests to load.
- */
-const SEPARATE_ENTRY_POINTS = ["src/local-profile/worker.ts", "src/operator/operator.tsx"];
+const MAIN = "src/main.tsx";
+const OTHER_ENTRY_POINTS = [
+  "src/local-profile/worker.ts",
+  "src/operator/operator.tsx",
+  "src/styles/mark.svg",
+];
 
 const OPTIONS = {
-  entryPoints: [ENTRY_POINT],
   outdir: "dist",
   entryNames: "[name]-[hash]",
-  loader: { ".woff2": "file", ".svg": "file" },
+  loader: { ".woff2": "file", ".svg": "copy" },
   target: ["chrome123", "firefox128", "safari17.5"],
   format: "esm",
   charset: "utf8",
   bundle: true,
-  splitting: true,
   minify: true,
-  metafile: true,
   write: false,
   logLevel: "silent",
   jsx: "automatic",
@@ -50,28 +47,23 @@ export async function buildBundle(packageDir: string, mode: "development" | "pac
       sourcemap: mode === "development",
       plugins: [recordTimes(inputs)],
     };
-    // Build the separate entry points first, because the main script needs the worker's file name,
-    // which contains a content hash.
-    const separate = await build({ ...options, entryPoints: SEPARATE_ENTRY_POINTS, splitting: false });
-    const nameLike = (pattern: RegExp): string =>
-      separate.outputFiles.map(({ path }) => basename(path)).find((name) => pattern.test(name)) ?? "";
-    const operator = {
-      operatorScript: nameLike(/^operator-\w+\.js$/u),
-      operatorStyle: nameLike(/^operator-\w+\.css$/u),
-    };
-    const { outputFiles, metafile } = await build({
+    // Build the main script last, because it needs the worker's file name, which contains a hash.
+    const others = await build({ ...options, entryPoints: OTHER_ENTRY_POINTS });
+    const main = await build({
       ...options,
-      define: { WORKER_SCRIPT: JSON.stringify(nameLike(/^worker-\w+\.js$/u)) },
+      entryPoints: [MAIN],
+      define: { WORKER_SCRIPT: JSON.stringify(nameOf(others.outputFiles, "worker.js")) },
     });
+    const outputs = [...main.outputFiles, ...others.outputFiles];
     const files = new Map<string, Uint8Array>();
-    for (const { path, contents } of [...outputFiles, ...separate.outputFiles]) {
+    for (const { path, contents } of outputs) {
       const name = basename(path);
       files.set(name, contents);
       if (!/\.(?:js|css)$/u.test(name)) continue;
       files.set(`${name}.gz`, await promisify(gzip)(contents, { level: 9 }));
       if (mode === "package") files.set(`${name}.br`, await promisify(brotliCompress)(contents));
     }
-    return { files, manifest: { ...manifestOf(metafile), ...operator }, inputs };
+    return { files, manifest: manifestOf(outputs), inputs };
   } finally {
     // Otherwise, esbuild's child process would stay in memory for as long as the server runs.
     await stop();
@@ -93,20 +85,19 @@ function recordTimes(times: Map<string, number>): Plugin {
   };
 }
 
-function manifestOf({ outputs }: Metafile): Omit<Manifest, `operator${string}`> {
-  const paths = Object.keys(outputs);
-  const entry = paths.find((path) => outputs[path]?.entryPoint === ENTRY_POINT) ?? "";
-  const scripts = new Set([entry]);
-  for (const script of scripts) {
-    for (const { path, kind } of outputs[script]?.imports ?? [])
-      if (kind === "import-statement") scripts.add(path);
-  }
-  const assetNamed = (prefix: string): string =>
-    paths.map((path) => basename(path)).find((name) => name.startsWith(prefix)) ?? "";
+function manifestOf(outputs: readonly OutputFile[]): Manifest {
   return {
-    scripts: [...scripts].map((path) => basename(path)),
-    style: basename(outputs[entry]?.cssBundle ?? ""),
-    font: assetNamed("archivo-"),
-    icon: assetNamed("mark-"),
+    script: nameOf(outputs, "main.js"),
+    style: nameOf(outputs, "main.css"),
+    font: nameOf(outputs, "archivo.woff2"),
+    icon: nameOf(outputs, "mark.svg"),
+    operatorScript: nameOf(outputs, "operator.js"),
+    operatorStyle: nameOf(outputs, "operator.css"),
   };
+}
+
+/** Returns the full name of the output that is called `plainName` without its hash. */
+function nameOf(outputs: readonly OutputFile[], plainName: string): string {
+  const names = outputs.map(({ path }) => basename(path));
+  return names.find((name) => name.replace(/-\w+\./u, ".") === plainName) ?? "";
 }

@@ -1,5 +1,5 @@
-import { existsSync } from "node:fs";
-import { mkdir, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { existsSync, statSync } from "node:fs";
+import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -35,7 +35,7 @@ export class BundleLoader {
   }
 
   async #load(): Promise<Bundle> {
-    if (this.#bundle && (await areUnchanged(this.#inputs))) return this.#bundle;
+    if (this.#bundle && areUnchanged(this.#inputs)) return this.#bundle;
     const hasSources = existsSync(join(this.#packageDir, "src"));
     this.#bundle = await (hasSources ? this.#build() : readBundle(join(this.#packageDir, "dist")));
     return this.#bundle;
@@ -66,12 +66,7 @@ async function readBundle(dir: string): Promise<Bundle> {
   return { files, manifest: JSON.parse(await readFile(join(dir, MANIFEST), "utf8")) as Manifest };
 }
 
-async function areUnchanged(times: ReadonlyMap<string, number>): Promise<boolean> {
-  const checks = [...times].map(([path, timeMs]) =>
-    stat(path).then(
-      ({ mtimeMs }) => mtimeMs === timeMs,
-      () => false,
-    ),
-  );
-  return (await Promise.all(checks)).every(Boolean);
+/** Checking a few hundred files synchronously takes less CPU time than using the thread pool. */
+function areUnchanged(times: ReadonlyMap<string, number>): boolean {
+  return [...times].every(([path, timeMs]) => statSync(path, { throwIfNoEntry: false })?.mtimeMs === timeMs);
 }

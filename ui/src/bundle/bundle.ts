@@ -13,8 +13,7 @@ export interface Bundle {
 
 /** The file names of the assets that the UI's page and the operator pages link to. */
 export interface Manifest {
-  /** The entry point, followed by the chunks that it imports statically. */
-  readonly scripts: readonly string[];
+  readonly script: string;
   readonly style: string;
   readonly font: string;
   readonly icon: string;

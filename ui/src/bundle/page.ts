@@ -17,9 +17,14 @@ export const CONTENT_SECURITY_POLICY = [
  * Renders the HTML page that all views share.
  *
  * @param baseHref - the URL of the UI's root, escaped for HTML. It must end with a slash.
+ * @param config - a `UiConfig` as JSON, escaped for HTML. It lets the UI load its data one round
+ *   trip earlier. If it is empty, the UI requests the configuration instead.
  */
-export function renderUiPage({ scripts, style, font, icon }: Manifest, baseHref: string): string {
-  const [entry, ...chunks] = scripts;
+export function renderUiPage(
+  { script, style, font, icon }: Manifest,
+  baseHref: string,
+  config: string,
+): string {
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -29,11 +34,10 @@ export function renderUiPage({ scripts, style, font, icon }: Manifest, baseHref:
 <title>Hearth</title>
 <link rel="icon" href="${ASSET_PATH}/${icon}">
 <link rel="preload" href="${ASSET_PATH}/${font}" as="font" type="font/woff2" crossorigin>
-<link rel="preload" href="ui/config" as="fetch" crossorigin>
-<link rel="stylesheet" href="${ASSET_PATH}/${style}">
-<script type="module" src="${ASSET_PATH}/${entry}"></script>
-${chunks.map((chunk) => `<link rel="modulepreload" href="${ASSET_PATH}/${chunk}">\n`).join("")}</head>
-<body><noscript>Hearth needs JavaScript to show profiles.</noscript></body>
+${config === "" ? '<link rel="preload" href="ui/config" as="fetch" crossorigin>\n' : ""}<link rel="stylesheet" href="${ASSET_PATH}/${style}">
+<script type="module" src="${ASSET_PATH}/${script}"></script>
+</head>
+<body data-config="${config}"><noscript>Hearth needs JavaScript to show profiles.</noscript></body>
 </html>
 `;
 }

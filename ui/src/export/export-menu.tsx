@@ -4,12 +4,13 @@ import { chosenTenant, serverUrl } from "../api/http.ts";
 import { Icon } from "../controls/icon.tsx";
 import { MenuButton, MenuItem } from "../controls/menu.tsx";
 import { copyText } from "../controls/toast.tsx";
+import { flameGraphImage } from "../flame/image.ts";
 import { CPU_TYPE_ID } from "../format/profile-types.ts";
 import type { OutputFormat } from "../local-profile/write-profile.ts";
 import type { Selection } from "../selection/selection.ts";
 import { curlCommand, profilecliCommand } from "./commands.ts";
 import { toCsv, type Table } from "./csv.ts";
-import type { SelectionFormat } from "./fetch-profile.ts";
+import { fetchProfile, type SelectionFormat } from "./fetch-profile.ts";
 import { saveFile } from "./save-file.ts";
 
 interface Named {
@@ -41,8 +42,8 @@ export function ExportMenu({ name, loadTable, graphTitle, children }: ExportMenu
         `${name}.csv`,
         async () => new Blob([toCsv(await loadTable())]),
       )}
-      {graphTitle && download("Flame graph as PNG", `${name}.png`, () => drawImage("png", graphTitle))}
-      {graphTitle && download("Flame graph as SVG", `${name}.svg`, () => drawImage("svg", graphTitle))}
+      {graphTitle && download("Flame graph as PNG", `${name}.png`, () => flameGraphImage("png", graphTitle))}
+      {graphTitle && download("Flame graph as SVG", `${name}.svg`, () => flameGraphImage("svg", graphTitle))}
       <hr />
       {children}
     </MenuButton>
@@ -64,8 +65,7 @@ export function StackExports({
 }
 
 export function SelectionExports({ name, selection }: Named & { readonly selection: Selection }): VNode {
-  const write = async (format: SelectionFormat): Promise<Blob> =>
-    (await import("./fetch-profile.ts")).fetchProfile(selection, format);
+  const write = (format: SelectionFormat): Promise<Blob> => fetchProfile(selection, format);
   const target = { url: serverUrl(), tenant: chosenTenant.value };
   return (
     <>
@@ -80,8 +80,4 @@ export function SelectionExports({ name, selection }: Named & { readonly selecti
 
 function download(label: string, fileName: string, create: () => Promise<Blob>): VNode {
   return <MenuItem onSelect={() => void saveFile(fileName, create)}>{label}</MenuItem>;
-}
-
-async function drawImage(format: "png" | "svg", title: string): Promise<Blob> {
-  return (await import("../flame/image.ts")).flameGraphImage(format, title);
 }

@@ -30,6 +30,9 @@ export function useAnalysis<Result extends Graphs>(source: Source<Result>): Quer
   const requested = Math.floor(Number(useAddress().get("nodes")));
   const maxNodes = requested > 0 ? requested : DEFAULT_MAX_NODES;
   return useQuery(["analysis", source.key, maxNodes], async (signal) => {
+    // Let the view's other queries go first. Some lead to further requests, which would otherwise
+    // have to wait until the flame graph is drawn.
+    await Promise.resolve();
     const loading = source.load({ maxNodes }, signal);
     // Without its font, the graph falls back to a system font.
     warmUpFont().catch(() => undefined);

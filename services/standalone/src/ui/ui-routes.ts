@@ -1,6 +1,6 @@
 import { extname } from "node:path";
 
-import { NotFoundError } from "@hearth/errors";
+import { NotFoundError, UnauthenticatedError } from "@hearth/errors";
 import { acceptsEncoding } from "@hearth/server";
 import { combineQueryLimits, type LimitsSource } from "@hearth/tenant-limits";
 import {
@@ -58,7 +58,7 @@ export function registerUiRoutes(app: FastifyInstance, options: UiOptions): void
         .header("Content-Security-Policy", CONTENT_SECURITY_POLICY)
         .header("Referrer-Policy", "same-origin")
         .header("X-Content-Type-Options", "nosniff")
-        .send(renderUiPage(manifest, escapeHtml(baseHref)));
+        .send(renderUiPage(manifest, escapeHtml(baseHref), escapeHtml(pageConfig(request, options))));
     });
   }
 }
@@ -117,6 +117,20 @@ function sendAsset(reply: FastifyReply, { files }: Bundle, name: string): Fastif
     .header("Vary", "Accept-Encoding")
     .header("X-Content-Type-Options", "nosniff")
     .send(files.get(name + (encoding?.extension ?? "")));
+}
+
+/**
+ * Returns the configuration to embed in the page, or "" if the request has no valid tenant. The UI
+ * then asks for it, because a proxy may set the tenant only for calls that fetch data.
+ */
+function pageConfig(request: FastifyRequest, options: UiOptions): string {
+  try {
+    const config = configFor(request, options);
+    return config.tenant === "" ? "" : JSON.stringify(config);
+  } catch (error) {
+    if (error instanceof UnauthenticatedError) return "";
+    throw error;
+  }
 }
 
 function configFor(request: FastifyRequest, { limits, multitenancyEnabled }: UiOptions): UiConfig {

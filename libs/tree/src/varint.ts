@@ -81,7 +81,8 @@ export class VarintReader {
   /** Reads a non-negative integer, and throws unless it is below `limit`. */
   uint(limit: number): number {
     const low = this.exact();
-    const value = low + this.high * WORD;
+    // The product would turn every result into a float, and with it the reader's position.
+    const value = this.high === 0 ? low : low + this.high * WORD;
     if (value >= limit)
       throw new DataLossError(`damaged data: number out of range: value=${value} limit=${limit}`);
     return value;

@@ -37,11 +37,36 @@ browserTest("a cause opens all of its call paths, with the same number", async (
   const page = await ui.open("compare?service=checkout");
   const change = /^\+\d+%/u.exec((await causes(page, "Takes"))[0] ?? "")?.[0];
   await choose(page, /calls regexp.MustCompile · new in B/u);
-  expect(await page.locator(".callers-head").innerText()).toContain(`${change} of A’s total`);
+  expect(await page.locator(".callers-head").innerText()).toContain(`cores, ${change} of A’s total`);
   await saveScreenshot(page, "compare-callers");
   await choose(page, "What to compare");
   await choose(page, /3.h before/u);
   expect(paramOf(page, "fn")).toBeNull();
+});
+
+browserTest("on a phone, a cause scrolls to its direct caller", async (ui) => {
+  const page = await ui.open("compare?service=checkout", { size: "phone" });
+  await choose(page, /calls regexp.MustCompile/u);
+  const { y, height } = (await page.locator(".flame.callers").boundingBox())!;
+  expect(y).toBeGreaterThan(0);
+  expect(y + height).toBeLessThan(page.viewportSize()!.height);
+});
+
+browserTest("a period in which a release arrived leads to the comparison of releases", async (ui) => {
+  const page = await ui.open("compare?service=checkout&afrom=now-6h&ato=now-3h");
+  expect(await verdict(page)).toContain("for the same work");
+  expect(await page.locator(".findings").innerText()).toContain("B mixes two releases");
+  await page.getByRole("link", { name: "compare 2.13.2 with 2.14.0" }).click();
+  await settle(page);
+  expect(await verdict(page)).toMatch(/B needs 6[34]% more CPU/u);
+  expect(await page.locator(".findings").innerText()).not.toContain("mixes");
+});
+
+browserTest("the Compare button of a service with an event compares that event", async (ui) => {
+  const page = await ui.open("service?service=notifications");
+  const links = page.getByRole("main").getByRole("link", { name: /^Compare/u });
+  expect(await links.count()).toBe(2);
+  expect(await links.first().getAttribute("href")).toBe(await links.last().getAttribute("href"));
 });
 
 browserTest("a comparison of releases repeats the sentence that leads to it", async (ui) => {

@@ -42,7 +42,7 @@ export function verdictOf(
 function scopeOfTotal(hasSameFilters: boolean): string {
   return hasSameFilters
     ? "in total, including changes in load"
-    : "summed over each side’s instances, which may differ in number and load";
+    : "summed over each side’s instances while they ran. Their number and load may differ.";
 }
 
 function isNotable(change: number): boolean {

@@ -1,3 +1,5 @@
+import { OTHER_NAME } from "@hearth/analysis";
+
 import { formatChange, formatShare } from "../format/numbers.ts";
 import { chainForms, fitText, type Measure } from "./bar-text.ts";
 import { diffFill, LIGHT, type Palette, type Rgb } from "./colors.ts";
@@ -63,7 +65,9 @@ export function isOtherBar({ layout }: Scene, bar: number): boolean {
 
 export function barFill(scene: Scene, bar: number): Rgb {
   const { layout, palette } = scene;
-  if (bar === ROOT) return palette.neutral;
+  // In a comparison, gray means "unchanged", so a root that is a function needs its color too.
+  const isComparedFunction = layout.tree.baseline !== undefined && layout.tree.name[ROOT]! > OTHER_NAME;
+  if (bar === ROOT && !isComparedFunction) return palette.neutral;
   if (isOtherBar(scene, bar)) return palette.other;
   if (matchesSearch(scene, bar)) return palette.match;
   if (layout.tree.baseline) return diffFill(heatOf(layout.tree, layout.first[bar]!), palette);

@@ -1,9 +1,10 @@
 import { parseFunctionName } from "@hearth/analysis";
 import type { VNode } from "preact";
-import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useRef } from "preact/hooks";
 
 import { setParams, useAddress } from "../address/router.ts";
 import { type Query, useQuery } from "../api/use-query.ts";
+import { useIsPhone } from "../browser/layout.ts";
 import { useShortcut } from "../browser/shortcuts.ts";
 import { Icon } from "../controls/icon.tsx";
 import { EmptyState, ErrorState, Pane } from "../controls/pane.tsx";
@@ -107,16 +108,24 @@ function CallersAndCallees({ functionName, ...props }: GraphPaneProps & { functi
     return { callers: functionTree(result.callers), callees: functionTree(result.callees) };
   });
   const shown = query.data?.callers;
+  const head = useRef<HTMLDivElement>(null);
+  const isPhone = useIsPhone();
+  useEffect(() => {
+    // On a phone, the graph is below the list in which the user has just chosen the function. The
+    // page is tall enough to scroll there only after the graph has been laid out.
+    if (isPhone && shown) head.current?.scrollIntoView();
+  }, [shown]);
   const name = parseFunctionName(shown ? nameOf(shown, ROOT) : functionName).short;
   return (
     <>
-      <div class="callers-head">
+      <div ref={head} class="callers-head">
         <WholeGraphButton />
         <b class="cut" title={functionName}>
           {name}
         </b>
-        <span class="quiet">{shown && summaryOf(shown, props)}</span>
-        <span class="quiet">· Callers are above the outlined row, callees below</span>
+        <span class="quiet">
+          {shown && `${summaryOf(shown, props)} · `}Callers are above the outlined row, callees below
+        </span>
       </div>
       <Pane class="fill" query={query}>
         {({ callers, callees }) =>
@@ -169,9 +178,11 @@ function LinkedGraph(
 
 function summaryOf(callers: FrameTree, { analysis, format, scale = 1 }: GraphPaneProps): string {
   const total = callers.total[ROOT]! * scale;
-  const amount = callers.baseline
-    ? `${formatChange((total - callers.baseline.total[ROOT]!) / wholeOf(analysis))} of A’s total`
-    : `${format(total)}, ${formatShare(total / wholeOf(analysis))}`;
+  const before = callers.baseline?.total[ROOT];
+  const amount =
+    before === undefined
+      ? `${format(total)}, ${formatShare(total / wholeOf(analysis))}`
+      : `${format(before)} to ${format(total)}, ${formatChange((total - before) / wholeOf(analysis))} of A’s total`;
   return `${amount}, ${plural(childrenOf(callers, ROOT).length, "caller")}`;
 }
 

@@ -37,6 +37,11 @@ function Sections({ service, totals }: Omit<LabelProps, "label">): VNode {
       {varying.map((label) => (
         <LabelSection key={label.name} service={service} totals={totals} label={label} />
       ))}
+      {totals.type.isGauge && varying.length > 0 && (
+        <section>
+          <p class="label-note quiet">Means per instance. Instances may differ in load.</p>
+        </section>
+      )}
       {constant.length > 0 && (
         <section>
           <h2 class="label-head">Same everywhere</h2>

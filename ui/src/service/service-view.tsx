@@ -2,6 +2,7 @@ import type { VNode } from "preact";
 import { useLayoutEffect } from "preact/hooks";
 
 import { linkTo, setParams, useAddress } from "../address/router.ts";
+import { sidesOfEvent } from "../changes/events.ts";
 import { FilterChips } from "../controls/filter-chips.tsx";
 import { Icon } from "../controls/icon.tsx";
 import { ErrorState } from "../controls/pane.tsx";
@@ -44,6 +45,9 @@ function ContextBar({ service }: ServiceProps): VNode {
   const { get } = useAddress();
   const totals = service.rangeTotals.data;
   const spy = totals?.labels.find((label) => label.name === "pyroscope_spy")?.values[0]?.value;
+  // Events concern the whole service, so they say nothing about what to compare within a filter.
+  const event = service.filters.length === 0 ? service.changes.data?.events?.[0] : undefined;
+  const sides = event ? sidesOfEvent(event, range) : { a: get("q"), b: get("q") };
   return (
     <div class="context">
       <h1 class="cut">{name}</h1>
@@ -57,10 +61,7 @@ function ContextBar({ service }: ServiceProps): VNode {
       <span class="grow hide-phone" />
       {service.chart.data && <MissingSymbols service={service} />}
       {totals && !service.chart.isLoading && <RejectedProfiles serviceName={name} />}
-      <a
-        class="button"
-        href={linkTo("compare", { service: name, type: get("type"), a: get("q"), b: get("q") })}
-      >
+      <a class="button" href={linkTo("compare", { service: name, type: get("type"), ...sides })}>
         <Icon name="compare" />
         Compare
       </a>

@@ -23,6 +23,11 @@ describe("parseFunctionName", () => {
     ["time.Time.Add", "time", "time.Time.Add"],
     ["java/util/HashMap.get_[j]", "java.util", "HashMap.get"],
     ["shop.app.Work$$Lambda$4.0x00007f70dd001400.run", "shop.app", "Work$$Lambda$4.run"],
+    ["void Main.main(java.lang.String[])", "", "Main.main"],
+    ["void shop.Cart.<init>()", "shop", "Cart.<init>"],
+    ["byte[] java.util.Arrays.copyOf(byte[], int)", "java.util", "Arrays.copyOf"],
+    ["java.util.List com.acme.Shop$Cart.items(long)", "com.acme", "Shop$Cart.items"],
+    ["python3.11!0x52b7d1", "python3.11", "python3.11!0x52b7d1"],
     ["libjvm.so.Matcher::match_tree", "Matcher", "Matcher::match_tree"],
     ["./node_modules/@scope/lib/index.js:measure:47", "@scope/lib", "measure"],
     ["node:net:Socket.connect:1202", "node:net", "Socket.connect"],
@@ -49,6 +54,10 @@ describe("parseFunctionName", () => {
       "(*Engine).Quote.func1",
       "Quote.func1",
     ]);
+  });
+
+  it("shortens a frame without symbols to its binary", () => {
+    expect(parseFunctionName("python3.11!0x52b7d1").forms).toEqual(["python3.11!0x52b7d1", "python3.11"]);
   });
 });
 
@@ -81,6 +90,17 @@ describe("owners", () => {
       "standard library own",
     ],
     ["_start;main;entry_SYSCALL_64;schedule", [], "runtime own runtime runtime"],
+    // The following stacks are in the form that the OpenTelemetry eBPF profiler sends.
+    [
+      "libjvm.so!0x82;StubRoutines (1) [call_stub];void Main.burn();void java.lang.Thread.start()",
+      [],
+      "runtime runtime own standard",
+    ],
+    ["void com.acme.Shop.buy(int);int org.rare.Lib.run()", [], "own library"],
+    ["void com.acme.Shop.buy(int);int org.rare.Lib.run()", ["org.rare."], "library own"],
+    ["python3.11!0x62;libc.so.6!0x27;burn;python3.11!0x5c", [], "runtime runtime own runtime"],
+    ["node!0xbb;V8::EntryFrame;burn;unknown!0x21", [], "runtime runtime own runtime"],
+    ["node-exporter!0x3e;libz.so.1!0x44;linux-vdso.1.so!0x9", [], "own library runtime"],
   ])("of %s with the prefixes %j", (stack, prefixes, owners) => {
     expect(
       analyzeProfile(treeOf({ [stack]: 1 }), { prefixes })

@@ -3,7 +3,7 @@ export type Syntax = "go" | "java" | "dotnet" | "script" | "scoped" | "plain";
 
 export interface FunctionName {
   readonly syntax: Syntax;
-  /** The import path, package, namespace, crate or folder. Empty if the name reveals none. */
+  /** The import path, package, namespace, crate, folder or binary. Empty if the name reveals none. */
   readonly package: string;
   /** The source file or shared library, if the name includes one. */
   readonly file: string;
@@ -35,6 +35,8 @@ export function parseFunctionName(name: string, file = ""): FunctionName {
   // async-profiler appends the kind of frame, such as `_[j]` for compiled Java.
   const text = name.slice(0, MAX_PARSED_LENGTH).replace(/_\[\w\]$/u, "");
   return (
+    parseAddress(text) ??
+    parseJavaSignature(text) ??
     parseScript(text) ??
     (file === "" ? undefined : parseScript(`${file.slice(-MAX_PARSED_LENGTH)} ${text}`)) ??
     parseDotnet(text) ??
@@ -48,6 +50,21 @@ export function parseFunctionName(name: string, file = ""): FunctionName {
 function parsed(syntax: Syntax, pkg: string, forms: [string, string, ...string[]], file = ""): FunctionName {
   const distinct = [...new Set(forms)].filter((form, index) => index === 0 || form !== "");
   return { syntax, package: pkg, file, short: forms[1] || forms[0], forms: distinct };
+}
+
+/** Parses a frame without symbols, such as `libz.so.1!0x4a10`. */
+function parseAddress(text: string): FunctionName | undefined {
+  const binary = /^([^!]+)!0x[\da-f]+$/u.exec(text)?.[1];
+  if (binary === undefined) return undefined;
+  return parsed("plain", binary, [text, text, binary], /\.so\b/u.test(binary) ? binary : "");
+}
+
+/** Parses a name with its return type, as from the eBPF profiler: `int shop.Cart.size(long)`. */
+function parseJavaSignature(text: string): FunctionName | undefined {
+  const match = /^[\w$.[\]]+ ((?:\w+\.)*)([^\s.(]+)\.([\w$<>]+)\(.*\)$/u.exec(text);
+  if (!match) return undefined;
+  const [, path = "", type = "", method = ""] = match;
+  return parsed("java", path.slice(0, -1), [`${path}${type}.${method}`, `${type}.${method}`, method]);
 }
 
 function parseScript(text: string): FunctionName | undefined {

@@ -36,7 +36,7 @@ const DOTNET_LIBRARY = startsWithAny(`Microsoft Newtonsoft Npgsql Serilog NLog G
   StackExchange Polly MediatR AutoMapper MongoDB Azure Amazon OpenTelemetry Pyroscope Datadog`);
 
 const SCOPED_STANDARD = startsWithAny("std core alloc hashbrown __gnu_cxx __cxxabiv1");
-const SCOPED_RUNTIME = startsWithAny("v8 node cppgc heap os WKS SVR");
+const SCOPED_RUNTIME = startsWithAny("v8 V8 node cppgc heap os WKS SVR");
 const SCOPED_LIBRARY = startsWithAny(String.raw`(?:tokio futures hyper axum actix tower serde rayon
   crossbeam tracing regex grpc pydantic)(?:_\w+)? tonic h2 mio warp rocket rustls reqwest sqlx
   pyroscope pprof boost absl folly google Eigen at c10 torch faiss xgboost rocksdb`);
@@ -58,7 +58,11 @@ const PYTHON_STANDARD_FUNCTION = startsWithAny(String.raw`(?:Thread Event Condit
 const NATIVE_RUNTIME = startsWithAny(String.raw`__\w+(?<!__) _start start_thread clone3? unknown
   (?:_?Py _int_ _IO_ _dl_ _M_ je_ pthread_ epoll_ futex uv_ Builtins_ JVM_ entry_SYSCALL do_syscall
   asm_ ksys_ vfs_ ret_from_)\w* [mc]alloc realloc c?free mem(?:cpy move set cmp) syscall 0x\w+
-  operator.(?:new delete)`);
+  operator.(?:new delete) StubRoutines`);
+const RUNTIME_LIBRARY =
+  /(?:^|\/)(?:ld|linux-vdso|lib(?:c|m|pthread|stdc\+\+|gcc_s|jvm|java|jli|nio|coreclr|node|ruby|python\d))[.-]/u;
+/** Matches a frame without symbols in the executable of an interpreter or the kernel. */
+const RUNTIME_ADDRESS = /^(?:python|pypy|node|ruby|perl|php(?:-fpm)?|java|dotnet|beam\.smp|vmlinux)[\d.]*!/u;
 
 /** Returns the owner of a function, or undefined if the name alone does not tell. */
 export function knownOwner(name: FunctionName): Owner | undefined {
@@ -106,12 +110,11 @@ function scriptOwner(file: string): Owner {
 }
 
 function sharedLibraryOwner(file: string): Owner {
-  const system = /(?:^|\/)(?:ld|lib(?:c|m|pthread|stdc\+\+|jvm|java|jli|nio|coreclr|ruby|python\d))[.-]/u;
-  return system.test(file) ? "runtime" : "library";
+  return RUNTIME_LIBRARY.test(file) ? "runtime" : "library";
 }
 
 function plainOwner(name: string): Owner | undefined {
   if (PYTHON_STANDARD_FUNCTION.test(name) || name.includes("[c function]")) return "standard";
   const isMarker = /^(?:$|\[|\((?!anonymous))|\.so\b/u.test(name);
-  return isMarker || NATIVE_RUNTIME.test(name) ? "runtime" : undefined;
+  return isMarker || NATIVE_RUNTIME.test(name) || RUNTIME_ADDRESS.test(name) ? "runtime" : undefined;
 }

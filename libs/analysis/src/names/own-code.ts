@@ -128,6 +128,7 @@ function organizationOf({ syntax, package: pkg }: FunctionName): string {
     case "go":
       return /^(?:(?:github\.com|gitlab\.com|bitbucket\.org|codeberg\.org)\/)?[^/]*\/?/u.exec(pkg)?.[0] ?? "";
     case "java":
+      if (pkg === "") return "";
       return `${/^(?:(?:com|org|net|dev|edu|\w\w)\.(?:github\.|co\.|com\.)?)?\w*/u.exec(pkg)?.[0]}.`;
     case "dotnet":
       return pkg.replace(/\..*/u, "");

@@ -58,6 +58,12 @@ const GO: Installation = {
   build: ["go build -buildvcs=false"],
 };
 const OTLP: Installation = { ...GO, name: "otlp", program: "otlp" };
+const COLLECTOR: Installation = {
+  ...OTLP,
+  name: "collector",
+  download: ["go mod download", "go -C collector mod download"],
+  build: ["go build -buildvcs=false", "go -C collector build -buildvcs=false"],
+};
 const NODE: Installation = {
   name: "node",
   program: "node",
@@ -209,6 +215,12 @@ export const SENDERS: readonly Sender[] = [
   },
   { name: "otlp-grpc", installation: OTLP, commands: ["./program grpc"], expectations: [GO_CPU] },
   { name: "otlp-http", installation: OTLP, commands: ["./program http"], expectations: [GO_CPU] },
+  ...["grpc", "http"].map((protocol) => ({
+    name: `collector-${protocol}`,
+    installation: COLLECTOR,
+    commands: [`EXPORTER=otlp_${protocol} sh -e collector/run.sh`],
+    expectations: [GO_CPU],
+  })),
 ];
 
 /**

@@ -16,7 +16,6 @@ const TRUNCATED_ONCE = [
 /** The tolerated differences, keyed by `<case>/<step id>`. */
 export const tolerances: Readonly<Record<string, Tolerance>> = {
   ...Object.fromEntries(TRUNCATED_ONCE.map((place) => [place, allowMoreFrames])),
-  "query-truncation-memory/dot-10": replaceInRecorded(/out of 1621/gu, "out of 1618"),
   // Among an exemplar's sorted labels, `service_name` follows `__unit__`.
   "query-series-exemplars/by-both": replaceInRecorded(
     /(?<="__unit__","value":"\w+"\}),\{"name":"service_name","value":"\w+"\}/gu,

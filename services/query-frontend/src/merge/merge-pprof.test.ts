@@ -133,6 +133,11 @@ describe("mergePprof", () => {
     expect(samplesOf(merged(parts, { maxNodes: 4 }))).toEqual(want);
   });
 
+  it("preserves the total of a kept root function whose inlined calls are not kept", () => {
+    const parts = [["a;b 5", "a+inlined;c 2", "small+inlined;d 1"]];
+    expect(samplesOf(merged(parts, { maxNodes: 2 }))).toEqual(["a;b 5", "inlined<a;other 2", "other 1"]);
+  });
+
   it.each([
     { keepLocations: 0, want: ["a;b;c 4", "d;b;c 3"] },
     { keepLocations: 2, want: ["b;c 7"] },

@@ -5,6 +5,11 @@ import { isAtLeast, kthLargest, treeTotals } from "@hearth/tree";
 import { withFoldedStacks } from "./folded-stacks.ts";
 import { type ProfileSum, valuedStacktraces } from "./profile-sum.ts";
 
+// How much of a stack trace lies within the nodes that the call tree keeps.
+const KEPT_NOTHING = 0;
+const KEPT_START = 1;
+const KEPT_ALL = 2;
+
 /** The samples of the merged profile, together with their symbols. */
 export interface ProfileSamples {
   readonly symbols: Symbols;
@@ -65,21 +70,22 @@ function valuesAt({ values }: ProfileSum, stacktraces: Uint32Array): ExactColumn
 /**
  * Returns the prefix of `stack` that survives truncation. Like Pyroscope, we extend the prefix by
  * one location past the cutoff, so that the user can still see which function was called next. If
- * no location in the stack is marked in `kept`, the result is the empty stack.
+ * not even the stack's first function is kept, the result is the empty stack.
  */
 function truncationPoint({ stacktraces }: Symbols, kept: Uint8Array, stack: number): number {
+  if (kept[stack] === KEPT_NOTHING) return 0;
   let nearest = stack;
   let below = stack;
-  while (kept[nearest] === 0) {
+  while (kept[nearest] !== KEPT_ALL) {
     below = nearest;
     nearest = stacktraces.parent[nearest]!;
   }
-  return nearest === 0 ? 0 : below;
+  return below;
 }
 
 /**
- * Returns a mask with a 1 for each stack trace that lies entirely within the `maxNodes` largest
- * nodes of the call tree. The root is always kept.
+ * Tells for each stack trace how much of it lies within the `maxNodes` largest nodes of the call
+ * tree. The root is always kept.
  */
 function keptStacktraces(sum: ProfileSum, maxNodes: number): Uint8Array {
   const { nodes, nodeOf } = functionTree(sum.symbols);
@@ -87,15 +93,19 @@ function keptStacktraces(sum: ProfileSum, maxNodes: number): Uint8Array {
   for (const [stack, node] of nodeOf.entries())
     self.add(node, sum.values.low[stack]!, sum.values.high?.[stack]);
   const totals = treeTotals(nodes.first.slice(0, nodes.count), self);
-  const kept = new Uint8Array(nodeOf.length).fill(1);
+  const kept = new Uint8Array(nodeOf.length).fill(KEPT_ALL);
   const ranked = Uint32Array.from({ length: nodes.count - 1 }, (_, index) => index + 1).filter(
     (node) => totals.low[node] !== 0 || (totals.high?.[node] ?? 0) !== 0,
   );
   if (ranked.length <= maxNodes) return kept;
   const threshold = kthLargest(totals, ranked, maxNodes);
-  for (let stack = 1; stack < kept.length; stack++) {
-    kept[stack] = nodeOf[stack] === 0 || isAtLeast(totals, nodeOf[stack]!, threshold) ? 1 : 0;
+  const keptOfNode = new Uint8Array(nodes.count).fill(KEPT_ALL);
+  for (let node = 1; node < nodes.count; node++) {
+    if (isAtLeast(totals, node, threshold)) continue;
+    const parent = nodes.first[node]!;
+    keptOfNode[node] = parent === 0 || keptOfNode[parent] === KEPT_NOTHING ? KEPT_NOTHING : KEPT_START;
   }
+  for (let stack = 1; stack < kept.length; stack++) kept[stack] = keptOfNode[nodeOf[stack]!]!;
   return kept;
 }
 

@@ -3,7 +3,7 @@ export type Syntax = "go" | "java" | "dotnet" | "script" | "scoped" | "plain";
 
 export interface FunctionName {
   readonly syntax: Syntax;
-  /** The import path, package, namespace, crate, folder or binary. Empty if the name reveals none. */
+  /** The import path, package, namespace, crate, folder or binary. Empty if there is none. */
   readonly package: string;
   /** The source file or shared library, if the name includes one. */
   readonly file: string;

@@ -55,6 +55,13 @@ describe("RateLimiter", () => {
     expect(attempt).toThrow(expect.objectContaining({ code: Code.ResourceExhausted, retryAfterMs: 250 }));
   });
 
+  it("names the burst size if a request could never be admitted", () => {
+    const limiter = new RateLimiter({ clock: new ManualClock() });
+    expect(() => limiter.take("acme", 3 * MIB, rate)).toThrow(
+      "while adding 3.000 MiB; send smaller requests, or raise -distributor.ingestion-burst-size-mb",
+    );
+  });
+
   it("admits the largest allowed profile even if the burst is smaller", () => {
     const limiter = new RateLimiter({ clock: new ManualClock() });
     limiter.take("acme", 4 * MIB, { ...rate, maxProfileSizeBytes: 4 * MIB });
@@ -104,6 +111,27 @@ describe("a request above the rate limit", () => {
     expect(estimateDecompressedBytes(misreported)).toBe(0);
     const outcomes = bench.distributor.push("acme", [profile], signal);
     await expect(outcomes).rejects.toMatchObject({ code: Code.ResourceExhausted });
+  });
+});
+
+describe("a profile above the size limit", () => {
+  it.each([
+    { name: "gzipped", body: gzipSync(Buffer.alloc(MIB + 1)) },
+    { name: "uncompressed", body: Buffer.alloc(MIB + 1) },
+  ])("is rejected for its size even if the tenant has just pushed: $name", async ({ body }) => {
+    const { distributor } = testBench({
+      limits: { ingestionRateMb: 1, ingestionBurstSizeMb: 1, maxProfileSizeBytes: MIB },
+    });
+    await distributor.push("acme", [pushedCpu("api")], signal);
+    const outcomes = await distributor.push(
+      "acme",
+      [{ ...pushedCpu("api"), body }, pushedCpu("web")],
+      signal,
+    );
+    expect(outcomes).toMatchObject([
+      { code: Code.InvalidArgument, message: expect.stringContaining("max_profile_size_bytes") },
+      undefined,
+    ]);
   });
 });
 

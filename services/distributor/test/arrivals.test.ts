@@ -274,9 +274,9 @@ describe.each([
       { reason: "body_size_limit_exceeded", setting: "-distributor.ingestion-body-limit-mb" },
     ],
     [
-      "the rate limit",
+      "the burst size",
       { limits: { ingestionRateMb: 1e-6, ingestionBurstSizeMb: 1e-6, maxProfileSizeBytes: 0 } },
-      { reason: "rate_limited", setting: "-distributor.ingestion-rate-limit-mb" },
+      { reason: "rate_limited", setting: "-distributor.ingestion-burst-size-mb" },
     ],
     ["a bad content type", { type: "nonsense" }, { reason: "unsupported_media_type" }],
     [

@@ -111,12 +111,17 @@ export function explain(reason: string, message: string): Explanation {
   const own = maskQuotes(message);
   const split = own.search(REMEDY_START);
   const remedy = split < 0 ? "" : message.slice(split + 2);
-  const setting = own.match(/[\w.-]+/gu)?.find((word) => SETTINGS.has(word));
+  // If a message mentions several settings, the one in the remedy is the one to change.
+  const setting = firstSetting(own.slice(Math.max(0, split))) ?? firstSetting(own);
   return {
     problem: (split < 0 ? message : message.slice(0, split)) || (defaults?.problem ?? reason),
-    setting: SETTINGS.get(setting ?? "") ?? defaults?.setting ?? "",
+    setting: setting ?? defaults?.setting ?? "",
     remedy: remedy === "" || remedy === "retry" ? (defaults?.remedy ?? GENERAL_REMEDY) : remedy,
   };
+}
+
+function firstSetting(text: string): string | undefined {
+  return SETTINGS.get(text.match(/[\w.-]+/gu)?.find((word) => SETTINGS.has(word)) ?? "");
 }
 
 /**

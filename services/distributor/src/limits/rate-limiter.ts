@@ -143,6 +143,10 @@ function rateError(
   const { sizeBytes, indexBytes, tokens } = push;
   const missing = Math.min(sizeBytes, burstBytes(rate)) - tokens;
   const retryAfterMs = Math.max(1, Math.ceil((missing / (rate.ingestionRateMb * MIB)) * 1000));
+  const advice =
+    sizeBytes > burstBytes(rate)
+      ? "send smaller requests, or raise -distributor.ingestion-burst-size-mb"
+      : "send less, or raise -distributor.ingestion-rate-limit-mb";
   return new ResourceExhaustedError(
     `push rate limit (ingestion_rate_mb: ${rate.ingestionRateMb} MiB per second, ingestion_burst_size_mb: ` +
       `${(burstBytes(rate) / MIB).toFixed(1)} MiB) of tenant ${tenant} exceeded ` +
@@ -150,7 +154,7 @@ function rateError(
       (indexBytes > 0
         ? `, including ${(indexBytes / MIB).toFixed(3)} MiB for names of services and profile types, which count eight times; move variable parts of names into labels, `
         : "; ") +
-      `send less, or raise -distributor.ingestion-rate-limit-mb globally or in the overrides of this tenant`,
+      `${advice} globally or in the overrides of this tenant`,
     { retryAfterMs },
   );
 }

@@ -1,6 +1,7 @@
 import { InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
 import type { TenantLimits } from "@hearth/tenant-limits";
+import { estimateDecompressedBytes } from "../estimate-size.ts";
 import type { IngestionQuota } from "../limits/ingestion-quota.ts";
 import { burstBytes, RateLimiter } from "../limits/rate-limiter.ts";
 import type { ProfileCounters } from "./profile-counters.ts";
@@ -35,6 +36,16 @@ export interface PushSize {
   readonly indexedBytes: number;
   /** The size of the batches, in which labels and symbols may be repeated many times. */
   readonly preparedBytes: number;
+}
+
+/**
+ * Estimates how many bytes a pprof profile will count against the rate limit. A profile above the
+ * size limit is rejected without being charged. Counting it here would replace that error with a
+ * rate limit error, which tells the client to retry.
+ */
+export function estimateChargedBytes(body: Uint8Array, { maxProfileSizeBytes }: TenantLimits): number {
+  const sizeBytes = estimateDecompressedBytes(body);
+  return maxProfileSizeBytes > 0 && sizeBytes > maxProfileSizeBytes ? 0 : sizeBytes;
 }
 
 /**

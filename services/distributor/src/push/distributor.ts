@@ -24,7 +24,7 @@ import type { EncodedExport, PushedExport } from "../worker/prepare-export.ts";
 import type { EncodedProfile } from "../worker/prepare-profiles.ts";
 import type { PreparedBatch } from "../worker/prepared-batch.ts";
 import type { Preparer } from "../worker/preparer.ts";
-import { Admission, type Push } from "./admission.ts";
+import { Admission, estimateChargedBytes, type Push } from "./admission.ts";
 import { copyEnds, EqualProfiles, type NumberProfiles, type TrackedPush } from "./equal-profiles.ts";
 import { Preparation } from "./preparation.ts";
 import { pushSizeOf, sizesOf, splitIntoRounds, sum, type Prepared } from "./prepared.ts";
@@ -150,7 +150,7 @@ export class Distributor {
     const push = this.#startPush(tenant, profiles.length, receivedNanos);
     this.#admission.checkEstimate(push, {
       receivedBytes: sum(profiles, ({ body }) => body.length),
-      estimatedBytes: sum(profiles, ({ body }) => estimateDecompressedBytes(body)),
+      estimatedBytes: sum(profiles, ({ body }) => estimateChargedBytes(body, push.limits)),
     });
     const outcomes = await this.#withTimeLimit(signal, async (limited) => {
       const prepared = await this.#preparation.profiles(push, profiles, limited);

@@ -21,7 +21,9 @@ import { parseTenants, TENANT_HEADER } from "@hearth/tenancy";
 import type { TenantLimits } from "@hearth/tenant-limits";
 
 import { ArrivalCollector } from "../src/arrivals/arrival-collector.ts";
+import { explain } from "../src/arrivals/reasons.ts";
 import { DistributorService, distributorSettings } from "../src/index.ts";
+import { RateLimiter } from "../src/limits/rate-limiter.ts";
 import type { PushedProfile } from "../src/prepare/index.ts";
 import {
   defaultTenantLimits,
@@ -291,6 +293,19 @@ describe.each([
     ],
   ])("explain %s", async (_, change, want) => {
     expect(await arrivalsOf({ ...valid, ...change })).toMatchObject([want]);
+  });
+
+  it("name the rate if a request would fit into the burst", () => {
+    const limiter = new RateLimiter({ clock: new ManualClock() });
+    const rate = { ingestionRateMb: 1, ingestionBurstSizeMb: 1, maxProfileSizeBytes: 0 };
+    limiter.take("acme", 2 ** 20, rate);
+    let message = "";
+    try {
+      limiter.take("acme", 1, rate);
+    } catch (error) {
+      message = (error as Error).message;
+    }
+    expect(explain("rate_limited", message).setting).toBe("-distributor.ingestion-rate-limit-mb");
   });
 
   it("explain that storage is down", async () => {

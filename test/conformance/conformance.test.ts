@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { realFileNames } from "../../libs/formats/test/real-files.ts";
-import { goldenFlags, ServerProcess } from "../support/server-process.ts";
+import { goldenFlags, longPushTimeouts, ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { differences } from "./differences.ts";
 import { loadGoldenCase, loadGoldenCases } from "./golden-case.ts";
@@ -11,7 +11,6 @@ import { meaningOf } from "./meaning.ts";
 
 /** The timeout is generous, because five cases run at once and slow each other down. */
 const TIMEOUT_MS = 120_000;
-const LONG_TIMEOUTS = ["-distributor.push.timeout=60s", "-segment-writer.upload-timeout=50s"];
 /**
  * Short segments speed up the cases, which push their profiles one at a time and wait for each push
  * to be flushed.
@@ -32,7 +31,7 @@ describe("responses agree with those of Grafana Pyroscope", () => {
       running === undefined
         ? await ServerProcess.start({
             dir: folder.path,
-            flags: [...goldenFlags, ...LONG_TIMEOUTS, SHORT_SEGMENTS],
+            flags: [...goldenFlags, ...longPushTimeouts, SHORT_SEGMENTS],
           })
         : { url: running, logs: "", [Symbol.asyncDispose]: () => Promise.resolve() };
   });

@@ -22,6 +22,12 @@ export const goldenFlags = [
   "-distributor.ingestion-burst-size-mb=10000",
 ] as const;
 
+/** Flags that let a push wait for a disk that is busy with other tests, instead of failing. */
+export const longPushTimeouts = [
+  "-distributor.push.timeout=60s",
+  "-segment-writer.upload-timeout=50s",
+] as const;
+
 export interface ServerOptions {
   /** The directory in which the server stores all its data. */
   readonly dir: string;

@@ -295,19 +295,6 @@ describe.each([
     expect(await arrivalsOf({ ...valid, ...change })).toMatchObject([want]);
   });
 
-  it("name the rate if a request would fit into the burst", () => {
-    const limiter = new RateLimiter({ clock: new ManualClock() });
-    const rate = { ingestionRateMb: 1, ingestionBurstSizeMb: 1, maxProfileSizeBytes: 0 };
-    limiter.take("acme", 2 ** 20, rate);
-    let message = "";
-    try {
-      limiter.take("acme", 1, rate);
-    } catch (error) {
-      message = (error as Error).message;
-    }
-    expect(explain("rate_limited", message).setting).toBe("-distributor.ingestion-rate-limit-mb");
-  });
-
   it("explain that storage is down", async () => {
     expect(await arrivalsOf(valid, () => Promise.reject(new UnavailableError("no bucket")))).toMatchObject([
       {
@@ -386,5 +373,20 @@ describe("arrivals", () => {
     expect((await registry.expose()).body).toContain(
       'pyroscope_distributor_arrivals_total{outcome="rejected",reason="no_tenant",tenant=""} 1\n',
     );
+  });
+});
+
+describe("explain", () => {
+  it("names the rate if a request would fit into the burst", () => {
+    const limiter = new RateLimiter({ clock: new ManualClock() });
+    const rate = { ingestionRateMb: 1, ingestionBurstSizeMb: 1, maxProfileSizeBytes: 0 };
+    limiter.take("acme", 2 ** 20, rate);
+    let message = "";
+    try {
+      limiter.take("acme", 1, rate);
+    } catch (error) {
+      message = (error as Error).message;
+    }
+    expect(explain("rate_limited", message).setting).toBe("-distributor.ingestion-rate-limit-mb");
   });
 });

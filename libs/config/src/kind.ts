@@ -307,7 +307,7 @@ function checkBounds(value: number, bounds: Bounds, { largest, print }: Range, t
   throw new BadValue(value < min ? `must be at least ${print(min)}` : `must be at most ${print(max)}`, text);
 }
 
-function mask(secret: string): string {
+export function mask(secret: string): string {
   return secret === "" ? "" : "********";
 }
 

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { stringify } from "yaml";
 import type { AllSettings, Entry, Schemas } from "./catalog.ts";
 import { buildCatalog } from "./catalog.ts";
+import { withoutUrlSecrets } from "./url-secrets.ts";
 
 /**
  * Selects what to render: all current values (`current`), only the values that differ from their
@@ -33,7 +34,7 @@ export function settingsObject<S extends Schemas>(
     const { kind, yaml, default: byDefault } = entry.setting;
     const value = mode === "default" ? byDefault : valueOf(values, entry);
     const isShown = mode !== "diff" || !isDeepStrictEqual(value, byDefault);
-    if (yaml !== undefined && isShown) setPath(root, yaml.split("."), kind.toYaml(value));
+    if (yaml !== undefined && isShown) setPath(root, yaml.split("."), withoutUrlSecrets(kind.toYaml(value)));
   }
   return root;
 }
@@ -48,7 +49,7 @@ export function changedSettings<S extends Schemas>(
     const { kind, flag, yaml, default: byDefault } = entry.setting;
     const value = valueOf(values, entry);
     if (yaml === undefined || isDeepStrictEqual(value, byDefault)) return [];
-    const masked = kind.toYaml(value);
+    const masked = withoutUrlSecrets(kind.toYaml(value));
     return {
       name: flag ? `-${flag}` : yaml,
       value: typeof masked === "string" ? masked : JSON.stringify(masked),

@@ -36,6 +36,11 @@ describe("the rules", () => {
       violation: "libs/rpc/src/file.ts is not a test, but imports @hearth/testing",
     },
     {
+      rule: "only tenancy and clients know the tenant header",
+      packages: [lib("server", { sources: ['const tenant = headers["X-Scope-OrgID"];'] })],
+      violation: "libs/server/src/file.ts names the tenant header",
+    },
+    {
       rule: "packages never import each other in a cycle",
       packages: [
         lib("tree", { sources: ['import type { Block } from "@hearth/block";'] }),

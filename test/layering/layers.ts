@@ -82,3 +82,15 @@ export const AMBIENT_EXCEPTIONS: readonly { readonly path: RegExp; readonly reas
     reason: "entry points of processes, which read the environment",
   },
 ];
+
+/** The files that may name the tenant header. All others get the tenants from a `Caller`. */
+export const TENANT_HEADER_EXCEPTIONS: readonly { readonly path: RegExp; readonly reason: string }[] = [
+  { path: /^libs\/tenancy\//u, reason: "reads it for all other code" },
+  { path: /^ui\//u, reason: "is a client" },
+  { path: /^services\/distributor\/src\/mirror\/mirror\.ts$/u, reason: "is a client of another server" },
+  { path: /^services\/standalone\/src\/delete\//u, reason: "is a client" },
+  {
+    path: /^(?:libs\/config\/src\/schemas\/process|services\/standalone\/src\/startup-message)\.ts$/u,
+    reason: "tells users what their clients must send",
+  },
+];

@@ -7,6 +7,7 @@ import {
   LAYERS,
   DOMAIN_NODE_MODULES,
   SELF_CONTAINED_FOLDERS,
+  TENANT_HEADER_EXCEPTIONS,
   TEST_TOOLS,
   type Layer,
 } from "./layers.ts";
@@ -32,6 +33,7 @@ export const rules: Readonly<Record<string, Rule>> = {
   "imported packages are declared in package.json": importsAreDeclared,
   "declared packages are imported": declarationsAreUsed,
   "time, randomness, timers, environment and terminal are injected": ambientIsInjected,
+  "only tenancy and clients know the tenant header": tenantHeaderStaysInTenancy,
 };
 
 function everyLibraryHasItsLayer(packages: readonly Package[]): string[] {
@@ -164,6 +166,14 @@ function ambientIsInjected(packages: readonly Package[]): string[] {
       ({ path, isTest }) => !isTest && !AMBIENT_EXCEPTIONS.some((exception) => exception.path.test(path)),
     )
     .flatMap(({ path, ambientUses }) => ambientUses.map((use) => `${path} uses ${use}`));
+}
+
+function tenantHeaderStaysInTenancy(packages: readonly Package[]): string[] {
+  return packages
+    .flatMap(({ files }) => files)
+    .filter(({ isTest, namesTenantHeader }) => namesTenantHeader && !isTest)
+    .filter(({ path }) => !TENANT_HEADER_EXCEPTIONS.some((exception) => exception.path.test(path)))
+    .map(({ path }) => `${path} names the tenant header; ask the request's Caller instead`);
 }
 
 function eachImport(

@@ -12,6 +12,8 @@ export interface SourceFacts {
    * the environment or the terminal.
    */
   readonly ambientUses: readonly string[];
+  /** Whether the file mentions the tenant header, by its name or by its constant. */
+  readonly namesTenantHeader: boolean;
 }
 
 const AMBIENT_MEMBERS: Readonly<Record<string, readonly string[] | "any">> = {
@@ -44,7 +46,11 @@ export function sourceFacts(source: string, { tsx = false } = {}): SourceFacts {
     if (specifier !== undefined) imports.push(specifier);
     ambientUses.push(...usesOf(node));
   });
-  return { imports, ambientUses: [...new Set(ambientUses)] };
+  return {
+    imports,
+    ambientUses: [...new Set(ambientUses)],
+    namesTenantHeader: /scope-orgid|TENANT_HEADER/iu.test(source),
+  };
 }
 
 /** A node of the syntax tree. */

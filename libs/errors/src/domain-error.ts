@@ -28,6 +28,11 @@ export class UnauthenticatedError extends DomainError {
   readonly code = Code.Unauthenticated;
 }
 
+/** The caller is known, but may not do this. */
+export class PermissionDeniedError extends DomainError {
+  readonly code = Code.PermissionDenied;
+}
+
 /** The requested item definitely does not exist; do not retry. */
 export class NotFoundError extends DomainError {
   readonly code = Code.NotFound;

@@ -11,6 +11,7 @@ export {
   NotFoundError,
   NotLeaderError,
   type GroupMember,
+  PermissionDeniedError,
   ResourceExhaustedError,
   UnauthenticatedError,
   UnavailableError,

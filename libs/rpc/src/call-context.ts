@@ -1,4 +1,5 @@
 import { type ContextKey, createContextKey } from "@connectrpc/connect";
+import type { Caller } from "@hearth/tenancy";
 
 /**
  * The IDs of the tenants that a call is made for, sorted and without duplicates. A write has
@@ -7,10 +8,15 @@ import { type ContextKey, createContextKey } from "@connectrpc/connect";
 export type Tenants = readonly string[];
 
 /**
- * The context key under which `requestGate` stores the list of tenants from the request headers.
+ * The context key under which `requestGate` stores the list of tenants of the caller.
  * The list is empty for services that do not require a tenant.
  */
 export const tenantsKey: ContextKey<Tenants> = createContextKey<Tenants>([], { description: "tenants" });
+
+/** The context key for the sender of a call from a client. The server sets it. */
+export const callerKey: ContextKey<Caller | undefined> = createContextKey<Caller | undefined>(undefined, {
+  description: "caller",
+});
 
 /** The context key for the ID that identifies a request in logs. The server sets the ID. */
 export const requestIdKey: ContextKey<string> = createContextKey("", { description: "request id" });

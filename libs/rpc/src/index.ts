@@ -1,5 +1,5 @@
 export { abortReason, CALL_IS_OVER, isAbort } from "./abort-reason.ts";
-export { requestIdKey, tenantsKey, type Tenants } from "./call-context.ts";
+export { callerKey, requestIdKey, tenantsKey, type Tenants } from "./call-context.ts";
 export {
   callMetricsInterceptor,
   outcomeOf,
@@ -33,7 +33,7 @@ export {
   type ServiceRegistration,
 } from "./service-registration.ts";
 export { receivedMessageInterceptor, receivedMessageKey, type ReceivedMessage } from "./received-message.ts";
-export { requestGate, type TenantResolver } from "./request-gate.ts";
+export { requestGate, type AdmitCall } from "./request-gate.ts";
 export { unaryMethods, type UnaryMethod } from "./unary-methods.ts";
 export {
   undiciTransport,

@@ -1,13 +1,13 @@
+import type { DescMethod } from "@bufbuild/protobuf";
 import { Code, ConnectError, type HandlerContext } from "@connectrpc/connect";
+import { invariant } from "@hearth/errors";
+import type { Caller } from "@hearth/tenancy";
 
-import { tenantsKey, type Tenants } from "./call-context.ts";
+import { callerKey, tenantsKey } from "./call-context.ts";
 import { toConnectError } from "./error-mapping.ts";
 
-/**
- * Reads the tenant IDs from the request headers. Throws an `UnauthenticatedError` if the headers
- * contain no tenant ID or an invalid one.
- */
-export type TenantResolver = (header: Headers) => Tenants;
+/** Throws if `caller` may not call `method`. */
+export type AdmitCall = (caller: Caller, method: DescMethod) => void;
 
 /** The RPC services that can be called without a tenant ID. */
 const WITHOUT_TENANT: ReadonlySet<string> = new Set([
@@ -18,18 +18,22 @@ const WITHOUT_TENANT: ReadonlySet<string> = new Set([
 
 /**
  * Returns a function for Connect's `requestGate` option, which validates a call before its body is
- * read. The function checks that the protocol version is supported and that the headers name at
- * least one tenant. It then stores the tenants in the call's context.
+ * read. The function checks that the protocol version is supported, and that the caller is admitted
+ * and names at least one tenant. It then stores the tenants in the call's context.
  *
- * @param resolveTenants - reads the tenants from the headers. Pass undefined for calls between
- *   Hearth's own processes, which carry the tenants in the message instead.
+ * @param admit - decides about calls from clients. Pass undefined for calls between Hearth's own
+ *   processes, which carry the tenants in the message instead.
  */
-export function requestGate(resolveTenants: TenantResolver | undefined): (context: HandlerContext) => void {
+export function requestGate(admit: AdmitCall | undefined): (context: HandlerContext) => void {
   return (context) => {
     requireKnownVersion(context.requestHeader);
-    if (resolveTenants === undefined || WITHOUT_TENANT.has(context.service.typeName)) return;
+    if (admit === undefined) return;
+    const caller = context.values.get(callerKey);
+    invariant(caller !== undefined, "the server has identified the caller");
     try {
-      context.values.set(tenantsKey, resolveTenants(context.requestHeader));
+      admit(caller, context.method);
+      if (!WITHOUT_TENANT.has(context.service.typeName))
+        context.values.set(tenantsKey, caller.requireTenants());
     } catch (error) {
       throw toConnectError(error);
     }

@@ -14,8 +14,10 @@ import {
   type JsonToBinary,
   statedSize,
   receivedMessageKey,
+  tenantsKey,
   toConnectError,
 } from "@hearth/rpc";
+import { shareOf } from "@hearth/tenancy";
 
 import { BodyParts } from "./body-parts.ts";
 import { decodeMessage } from "./decode-message.ts";
@@ -65,7 +67,6 @@ export function withBoundedRequests(handler: UniversalHandler, bounds: RequestBo
       body,
       contextValues,
       signal: request.signal,
-      tenant: header.get("x-scope-orgid") ?? "",
       announcedBytes: Number(header.get("content-length") ?? 0),
       isJson,
       isZstd,
@@ -114,7 +115,6 @@ interface ReceivedCall {
   readonly body: AsyncIterable<Uint8Array>;
   readonly contextValues: ContextValues;
   readonly signal: AbortSignal;
-  readonly tenant: string;
   /** The value of the `content-length` header, or 0 if the header is absent. */
   readonly announcedBytes: number;
   readonly isJson: boolean;
@@ -202,7 +202,8 @@ class BoundedCall {
     if (isGzip) this.#count(Math.min(statedSize(received), readMaxBytes));
     const content = isGzip ? await gzipCompression.decompress(received, readMaxBytes) : received;
     if (content.length <= SMALL_BYTES) return content;
-    const { isJson, tenant, signal } = this.#call;
+    const { isJson, contextValues, signal } = this.#call;
+    const tenant = shareOf(contextValues.get(tenantsKey));
     if (!isJson) return this.#decode(content);
     if (jsonToBinary) return this.#decode(await jsonToBinary(content, tenant, signal, this.#handler.method));
     requireQuickJson(content, maxFields);

@@ -35,6 +35,10 @@ describe("a request that changes data", () => {
       name: "from the server's own page, behind a proxy that changes the host",
       request: { origin: "https://elsewhere.example", fetchSite: "same-origin", host: "10.0.0.1:4040" },
     },
+    {
+      name: "from Grafana's own page, through its proxy",
+      request: { origin: undefined, fetchSite: "same-origin", host: "hearth:4040" },
+    },
   ])("is allowed $name", ({ request }) => {
     expect(browserProblem(request, trustedHosts)).toBeUndefined();
   });
@@ -79,6 +83,16 @@ describe("a request that changes data", () => {
       name: "from a page with a withheld origin",
       request: { origin: "null", fetchSite: undefined, host: "localhost:4040" },
       want: "origin=null:",
+    },
+    {
+      name: "from another site, through Grafana's proxy",
+      request: { origin: undefined, fetchSite: "cross-site", host: "localhost:4040" },
+      want: "another site",
+    },
+    {
+      name: "from a sibling site, through Grafana's proxy",
+      request: { origin: undefined, fetchSite: "same-site", host: "hearth:4040" },
+      want: "host name hearth:",
     },
     {
       name: "without a host",

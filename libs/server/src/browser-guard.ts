@@ -1,12 +1,13 @@
-import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import { isIP } from "node:net";
 
-import { MethodOptions_IdempotencyLevel as Idempotency } from "@bufbuild/protobuf/wkt";
 import { Code } from "@connectrpc/connect";
 import { codeToString } from "@connectrpc/connect/protocol-connect";
 import { methodPath, type ServiceRegistration } from "@hearth/rpc";
+import { authorityOf, hostName } from "@hearth/tenancy";
 
 import { noteFailure } from "./observed-requests.ts";
+import { onlyReads, READING_HTTP_METHODS } from "./operator-access.ts";
 
 /**
  * This module protects against malicious web pages, which can make a visitor's browser send
@@ -23,6 +24,9 @@ import { noteFailure } from "./observed-requests.ts";
  *
  * Clients other than browsers send neither `Origin` nor `Sec-Fetch-Site`, and are never refused.
  * (We cannot use `Sec-Fetch-Mode` to recognize browsers, because Node's `fetch` sends it too.)
+ *
+ * Grafana's data source proxy removes `Origin`, replaces `Host` and passes `Sec-Fetch-Site` on. No
+ * page can make a browser omit `Origin`, so such a request is judged by `Sec-Fetch-Site` alone.
  */
 export interface BrowserRequest {
   /**
@@ -47,11 +51,12 @@ export function browserProblem(
   { origin, fetchSite, host }: BrowserRequest,
   trustedHosts: readonly string[],
 ): string | undefined {
-  if (origin === undefined && fetchSite === undefined) return undefined;
+  const isOwnPage = fetchSite === "same-origin" || fetchSite === "none";
+  if (origin === undefined && (fetchSite === undefined || isOwnPage)) return undefined;
   const name = hostName(host);
   if (!isSafeName(name) && !trustedHosts.includes(name))
     return `changes from a browser are refused under the host name ${shown(name)}: if this server is known by that name, add it to -server.trusted-hosts`;
-  if (fetchSite === "same-origin" || fetchSite === "none") return undefined;
+  if (isOwnPage) return undefined;
   const page = URL.canParse(origin ?? "") ? new URL(origin ?? "") : undefined;
   if (page !== undefined && (page.host === host.toLowerCase() || trustedHosts.includes(page.hostname)))
     return undefined;
@@ -77,7 +82,7 @@ export function browserGuard(
     const { headers, method = "", url = "" } = request;
     const { origin, "sec-fetch-site": fetchSite } = headers;
     if (origin === undefined && fetchSite === undefined) return false;
-    if (READING_METHODS.has(method) || readingPaths.has(url.split("?", 1)[0] ?? "")) return false;
+    if (READING_HTTP_METHODS.has(method) || readingPaths.has(url.split("?", 1)[0] ?? "")) return false;
     const problem = browserProblem(
       { origin, fetchSite: fetchSite?.toString(), host: authorityOf(headers) },
       options.trustedHosts,
@@ -89,25 +94,13 @@ export function browserGuard(
   };
 }
 
-const READING_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
-
 /**
  * Returns the paths of the RPC methods that are declared to have no side effects. We need this list
  * because queries also use POST, so the HTTP method alone does not tell reads from writes.
  */
 function pathsThatOnlyRead({ services, pathPrefix }: BrowserGuardOptions): ReadonlySet<string> {
   const methods = services.flatMap(({ service }) => service.methods);
-  const reading = methods.filter(({ idempotency }) => idempotency === Idempotency.NO_SIDE_EFFECTS);
-  return new Set(reading.map((method) => pathPrefix + methodPath(method)));
-}
-
-function authorityOf(headers: IncomingHttpHeaders): string {
-  return headers[":authority"]?.toString() ?? headers.host ?? "";
-}
-
-/** Returns the host name in lower case and without its port. */
-function hostName(host: string): string {
-  return host.toLowerCase().replace(/:\d*$/u, "");
+  return new Set(methods.filter(onlyReads).map((method) => pathPrefix + methodPath(method)));
 }
 
 /**

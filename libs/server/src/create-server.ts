@@ -10,13 +10,14 @@ import {
   type RequestMetrics,
   serverInterceptors,
   type ServiceRegistration,
-  type TenantResolver,
 } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
+import { type Caller, type CallerSettings, shareOf } from "@hearth/tenancy";
 import { fastify, type FastifyInstance } from "fastify";
 
 import { browserGuard } from "./browser-guard.ts";
+import { identifyCaller } from "./callers.ts";
 import { limitByOpenFiles, reportConnectionLimit } from "./connection-limit.ts";
 import { type ConnectionLimits, DualProtocolServer } from "./dual-protocol-server.ts";
 import { directRoute } from "./direct-route.ts";
@@ -28,8 +29,8 @@ import { alsoListenOnLoopback, listenOn } from "./listen-addresses.ts";
 import { DEFAULT_MAX_FIELDS } from "./message-bounds.ts";
 import { answerUnrouted } from "./not-found.ts";
 import { observe, type RequestObserver } from "./observed-requests.ts";
+import { admitCalls, guardOperatorRoutes, type OperatorAccess } from "./operator-access.ts";
 import { plainErrorHandler } from "./plain-errors.ts";
-import { keepFirstTenantHeader } from "./repeated-headers.ts";
 import { compressPlainAnswers } from "./response-gzip.ts";
 import { requestPath } from "./request-path.ts";
 import { RequestMemory } from "./request-memory.ts";
@@ -86,6 +87,14 @@ const TLS_HANDSHAKE_TIMEOUT_MS = 10_000;
  */
 export type Routes = (app: FastifyInstance) => void | Promise<void>;
 
+export interface OperatorFunctions {
+  readonly services: readonly ServiceRegistration[];
+  readonly routes: readonly Routes[];
+  readonly access: OperatorAccess;
+}
+
+const NO_OPERATOR: OperatorFunctions = { services: [], routes: [], access: { type: "anybody" } };
+
 export interface ServerDeps {
   readonly clock: Clock;
   readonly logger: Logger;
@@ -94,13 +103,15 @@ export interface ServerDeps {
   readonly services: readonly ServiceRegistration[];
   readonly routes: readonly Routes[];
   /**
-   * Reads the tenants from the request headers. If this is set, the listener is client-facing, and
-   * its metrics count calls as HTTP requests.
+   * Says how to identify callers. If this is set, the listener is client-facing, and its metrics
+   * count calls as HTTP requests.
    *
    * Omit it for an internal listener. Internal listeners read the tenants from the request message,
    * count calls as RPCs and do not use compression.
    */
-  readonly resolveTenants?: TenantResolver;
+  readonly callers?: CallerSettings;
+  /** The functions for operators on a client-facing listener, and who may change things there. */
+  readonly operator?: OperatorFunctions | undefined;
   /** Learns how requests end, including those that are refused before they reach a handler. */
   readonly observer?: RequestObserver | undefined;
 }
@@ -147,21 +158,30 @@ export class HearthServer implements AsyncDisposable {
     this.#server = new DualProtocolServer({ ...settings.limits, maxConnections });
     reportConnectionLimit(this.#server, maxConnections, deps);
     const rpc = rpcOptions(settings, deps, this.#closing.signal);
-    const counting = deps.resolveTenants && { metrics: deps.metrics, clock: deps.clock };
+    const counting = deps.callers && { metrics: deps.metrics, clock: deps.clock };
     let requestCount = 0;
     const nextRequestId = (): string => String(++requestCount);
     const direct = directRoute({ ...settings, ...rpc, counting, nextRequestId });
     const guard = browserGuard({ trustedHosts: [], ...settings, ...rpc });
-    const memory = deps.resolveTenants && new RequestMemory(settings.maxRequestMemoryBytes ?? 0);
-    this.#app = createApp(this.#server, settings, nextRequestId, (request, response) => {
-      this.#drain.noteRequest(request.url ?? "");
-      if (this.#drain.hasBegun) closeAfterResponse(request, response);
-      memory?.follow(request, response);
-      if (deps.observer) observe(request, response, deps.observer, settings.pathPrefix);
-      // Skip the fast path while the server is closing, so that new requests reach Fastify, which
-      // refuses them.
-      return guard(request, response) || (!this.#closing.signal.aborted && direct(request, response));
-    });
+    const memory = deps.callers && new RequestMemory(settings.maxRequestMemoryBytes ?? 0);
+    const callers = deps.callers ?? { multitenancyEnabled: false };
+    this.#app = createApp(
+      this.#server,
+      { ...settings, callers },
+      nextRequestId,
+      (request, response, caller) => {
+        this.#drain.noteRequest(request.url ?? "");
+        if (this.#drain.hasBegun) closeAfterResponse(request, response);
+        // Nearly every answer depends on the tenant, which shared caches know nothing about. Routes
+        // with public content replace this header.
+        if (deps.callers) response.setHeader("cache-control", "private, no-store");
+        memory?.follow(request, response, shareOf(caller.tenants));
+        if (deps.observer) observe(request, response, deps.observer, settings.pathPrefix);
+        // Skip the fast path while the server is closing, so that new requests reach Fastify, which
+        // refuses them.
+        return guard(request, response) || (!this.#closing.signal.aborted && direct(request, response));
+      },
+    );
     addRoutes(this.#app, settings, { ...deps, rpc, counting });
     this.#tls = settings.tls && tlsInFrontOf(this.#server, settings.tls);
   }
@@ -250,9 +270,9 @@ function tlsInFrontOf(server: DualProtocolServer, options: TlsOptions): TlsServe
  */
 function createApp(
   server: DualProtocolServer,
-  settings: ListenerSettings,
+  settings: ListenerSettings & { readonly callers: CallerSettings },
   nextRequestId: () => string,
-  handleDirectly: (request: IncomingMessage, response: ServerResponse) => boolean,
+  handleDirectly: (request: IncomingMessage, response: ServerResponse, caller: Caller) => boolean,
 ): FastifyInstance {
   const turns = new RequestTurns();
   const app = fastify({
@@ -260,12 +280,13 @@ function createApp(
     bodyLimit: settings.readMaxBytes,
     genReqId: nextRequestId,
     serverFactory: (handler) =>
-      server.on("request", (request, response) =>
-        turns.add(request, response, () => {
-          request.url = requestPath(request.url ?? "/");
-          if (!handleDirectly(request, response)) handler(request, response);
-        }),
-      ),
+      server.on("request", (request, response) => {
+        const caller = identifyCaller(request, settings.callers);
+        request.url = requestPath(request.url ?? "/");
+        turns.add(request, response, shareOf(caller.tenants), () => {
+          if (!handleDirectly(request, response, caller)) handler(request, response);
+        });
+      }),
   });
   // Remove Fastify's default body parsers, which would parse JSON even for unknown paths. Routes
   // that need a body register their own parser.
@@ -287,7 +308,6 @@ function addRoutes(
   },
 ): void {
   app.addHook("onRequest", (request, _, done) => {
-    keepFirstTenantHeader(request.raw);
     dropOverlongTimeouts(request.raw.headers);
     typeUntypedBody(request.raw);
     done();
@@ -302,6 +322,11 @@ function addRoutes(
         traceRequests(plain);
         compressPlainAnswers(plain);
         for (const addTo of deps.routes) await addTo(plain);
+        await plain.register(async (guarded) => {
+          const { routes, access } = deps.operator ?? NO_OPERATOR;
+          guardOperatorRoutes(guarded, access);
+          for (const addTo of routes) await addTo(guarded);
+        });
       });
     },
     { prefix: settings.pathPrefix },
@@ -309,10 +334,10 @@ function addRoutes(
 }
 
 function rpcOptions(settings: ListenerSettings, deps: ServerDeps, closing: AbortSignal): RpcRoutesOptions {
-  const { logger, clock, resolveTenants } = deps;
-  const isInternal = resolveTenants === undefined;
+  const { logger, clock, operator = NO_OPERATOR } = deps;
+  const isInternal = deps.callers === undefined;
   return {
-    services: [...deps.services, healthService(deps.health, closing)],
+    services: [...deps.services, ...operator.services, healthService(deps.health, closing)],
     interceptors: [
       receivedMessageInterceptor(),
       ...serverInterceptors({
@@ -323,7 +348,7 @@ function rpcOptions(settings: ListenerSettings, deps: ServerDeps, closing: Abort
       }),
       ...(isInternal ? [tenantInterceptor()] : []),
     ],
-    resolveTenants,
+    admit: isInternal ? undefined : admitCalls(operator.services, operator.access),
     readMaxBytes: settings.readMaxBytes,
     maxMessageFields: settings.maxMessageFields ?? DEFAULT_MAX_FIELDS,
     compress: !isInternal,

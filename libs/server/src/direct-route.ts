@@ -6,25 +6,26 @@ import { invokeUnaryImplementation } from "@connectrpc/connect/protocol";
 import { errorToJsonBytes } from "@connectrpc/connect/protocol-connect";
 import { CanceledError, InvalidArgumentError } from "@hearth/errors";
 import {
+  type AdmitCall,
   CALL_IS_OVER,
+  callerKey,
   httpStatusOf,
   requestGate,
   requestIdKey,
   type ServiceRegistration,
-  type TenantResolver,
   toConnectError,
   type UnaryMethod,
   unaryMethods,
 } from "@hearth/rpc";
 
 import { incomingRequestKey } from "./bounded-requests.ts";
+import { callerOf } from "./callers.ts";
 import { decodeMessage } from "./decode-message.ts";
 import { dropOverlongTimeouts } from "./overlong-timeouts.ts";
 import { countRequest, type RequestCounting, routeLabel } from "./http-metrics.ts";
 import { requireQuickBinary } from "./message-bounds.ts";
 import { noteFailure } from "./observed-requests.ts";
 import { readBody } from "./read-body.ts";
-import { keepFirstTenantHeader } from "./repeated-headers.ts";
 
 const CONTENT_TYPE = "application/proto";
 
@@ -38,11 +39,8 @@ export interface DirectRouteOptions {
    * listeners.
    */
   readonly maxMessageFields: number;
-  /**
-   * The function that reads the tenant IDs from the request headers, or undefined on internal
-   * listeners.
-   */
-  readonly resolveTenants: TenantResolver | undefined;
+  /** Decides about calls from clients. It is undefined on internal listeners. */
+  readonly admit: AdmitCall | undefined;
   /**
    * The metrics and clock for counting calls as HTTP requests. This field is undefined on internal
    * listeners, which count calls as RPCs instead.
@@ -93,10 +91,10 @@ export function directRoute(
  */
 function directMethods(options: DirectRouteOptions): ReadonlyMap<string, DirectMethod> {
   const methods = new Map<string, DirectMethod>();
-  const gate = requestGate(options.resolveTenants);
+  const gate = requestGate(options.admit);
   for (const [path, method] of unaryMethods(options.services, options.readMaxBytes)) {
     const hasEmptyAnswer = method.spec.method.output.fields.length === 0;
-    if (options.resolveTenants !== undefined && !hasEmptyAnswer) continue;
+    if (options.admit !== undefined && !hasEmptyAnswer) continue;
     const url = options.pathPrefix + path;
     methods.set(url, { ...method, label: routeLabel(url), gate });
   }
@@ -138,7 +136,6 @@ async function call(
   response.once("close", () => {
     if (!response.writableFinished) gone.abort(new CanceledError("the client disconnected"));
   });
-  keepFirstTenantHeader(request);
   const context = createHandlerContext({
     service: spec.method.parent,
     method: spec.method,
@@ -149,14 +146,14 @@ async function call(
     requestHeader: request.headers as Record<string, string>,
     contextValues: createContextValues()
       .set(requestIdKey, options.nextRequestId())
+      .set(callerKey, callerOf(request))
       .set(incomingRequestKey, request),
     ...(timeoutMs === undefined ? {} : { timeoutMs }),
   });
   try {
     gate(context);
     const body = await readBody(request, readMaxBytes);
-    if (options.resolveTenants !== undefined)
-      requireQuickBinary(spec.method.input, body, options.maxMessageFields);
+    if (options.admit !== undefined) requireQuickBinary(spec.method.input, body, options.maxMessageFields);
     const input = decodeMessage(spec.method.input, body);
     const message = await invokeUnaryImplementation(spec, context, input, [...options.interceptors]);
     return toBinary(spec.method.output, message);

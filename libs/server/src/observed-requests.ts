@@ -6,8 +6,6 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 
 import { Code } from "@connectrpc/connect";
 
-import { keepFirstTenantHeader } from "./repeated-headers.ts";
-
 /** The error that a client was sent. */
 export interface RequestFailure {
   readonly code: Code;
@@ -40,7 +38,6 @@ export function observe(
 ): void {
   const [path = ""] = (request.url ?? "").split("?", 1);
   if (!path.startsWith(pathPrefix)) return;
-  keepFirstTenantHeader(request);
   const end = observer(request, path.slice(pathPrefix.length));
   if (end === undefined) return;
   const notes: Notes = {};

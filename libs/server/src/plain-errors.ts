@@ -5,6 +5,7 @@ import { activeTraceId, type Logger } from "@hearth/telemetry";
 import { shorten, DomainError } from "@hearth/errors";
 import { errorCodes, type FastifyReply, type FastifyRequest } from "fastify";
 
+import { callerOf } from "./callers.ts";
 import { noteFailure } from "./observed-requests.ts";
 
 /**
@@ -37,7 +38,7 @@ export function plainErrorHandler(
     if (!isExpected(error) || code === Code.Internal || code === Code.DataLoss) {
       logger.error("request failed", {
         method: `${request.method} ${request.routeOptions.url ?? ""}`,
-        tenant: String(request.headers["x-scope-orgid"] ?? ""),
+        tenant: callerOf(request.raw).tenants.join("|"),
         requestId: request.id,
         traceId: activeTraceId(),
         error,

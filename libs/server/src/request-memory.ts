@@ -38,10 +38,11 @@ export class RequestMemory {
   /**
    * Starts tracking a request, so that {@link countBody} charges the request's bytes against the
    * memory limit. The bytes are released when the response closes.
+   *
+   * @param tenant - the result of `shareOf` for the caller's tenants.
    */
-  follow(request: IncomingMessage, response: ServerResponse): void {
+  follow(request: IncomingMessage, response: ServerResponse, tenant: string): void {
     let counted = 0;
-    const tenant = String(request.headers["x-scope-orgid"] ?? "");
     counters.set(request, (bytes) => {
       this.#take(tenant, bytes, counted);
       counted += bytes;

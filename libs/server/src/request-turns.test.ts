@@ -19,9 +19,9 @@ async function startedByTurn(all: readonly Sent[]): Promise<Sent[][]> {
   const turns = new RequestTurns();
   const started: Sent[][] = [[]];
   for (const sent of all) {
-    const { address: remoteAddress, tenant, url, isGone: destroyed = false } = sent;
-    const request = { socket: { remoteAddress }, headers: { "x-scope-orgid": tenant }, url };
-    turns.add(request as unknown as IncomingMessage, { destroyed } as ServerResponse, () =>
+    const { address: remoteAddress, tenant = "", url, isGone: destroyed = false } = sent;
+    const request = { socket: { remoteAddress }, url };
+    turns.add(request as unknown as IncomingMessage, { destroyed } as ServerResponse, tenant, () =>
       started.at(-1)!.push(sent),
     );
   }

@@ -32,13 +32,15 @@ export class RequestTurns {
   /**
    * Starts a request by calling `begin`. If this turn of the event loop has already started the
    * maximum number of requests, the call is queued for a later turn.
+   *
+   * @param share - the result of `shareOf` for the caller's tenants.
    */
-  add(request: IncomingMessage, response: ServerResponse, begin: () => void): void {
+  add(request: IncomingMessage, response: ServerResponse, share: string, begin: () => void): void {
     if (this.#startedCount < STARTS_PER_TURN) {
       this.#begin(begin);
       return;
     }
-    const name = queueOf(request);
+    const name = queueOf(request, share);
     const queue = this.#queues.get(name);
     if (queue === undefined) this.#queues.set(name, [{ response, begin }]);
     else queue.push({ response, begin });
@@ -63,6 +65,6 @@ export class RequestTurns {
   }
 }
 
-function queueOf({ headers, socket, url = "" }: IncomingMessage): string {
-  return JSON.stringify([socket.remoteAddress, headers["x-scope-orgid"], url.split("?", 1)[0]]);
+function queueOf({ socket, url = "" }: IncomingMessage, share: string): string {
+  return JSON.stringify([socket.remoteAddress, share, url.split("?", 1)[0]]);
 }

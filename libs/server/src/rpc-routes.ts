@@ -9,20 +9,22 @@ import { fastifyConnectPlugin } from "@connectrpc/connect-fastify";
 import type { UniversalHandler } from "@connectrpc/connect/protocol";
 import { shorten } from "@hearth/errors";
 import {
+  type AdmitCall,
   binaryOptions,
   CALL_IS_OVER,
+  callerKey,
   gzipCompression,
   jsonOptions,
   mountServices,
   requestGate,
   requestIdKey,
   type ServiceRegistration,
-  type TenantResolver,
   unaryMethods,
 } from "@hearth/rpc";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { incomingRequestKey, withBoundedRequests } from "./bounded-requests.ts";
+import { callerOf } from "./callers.ts";
 import { withConnectCorrections } from "./connect-corrections.ts";
 import { methodNotAllowed, sendText } from "./not-found.ts";
 import { noteTrailer } from "./observed-requests.ts";
@@ -33,10 +35,10 @@ export interface RpcRoutesOptions {
   readonly services: readonly ServiceRegistration[];
   readonly interceptors: readonly Interceptor[];
   /**
-   * Reads the tenants from the request headers. Internal listeners have no resolver, because each
-   * of their messages names its own tenants.
+   * Decides about calls from clients. It is undefined on internal listeners, where each message
+   * names its own tenants.
    */
-  readonly resolveTenants: TenantResolver | undefined;
+  readonly admit: AdmitCall | undefined;
   /** The maximum message size for services that do not set their own limit. */
   readonly readMaxBytes: number;
   /** The maximum number of fields in a message from a client. */
@@ -52,7 +54,7 @@ export interface RpcRoutesOptions {
 export function rpcRoutes(options: RpcRoutesOptions): (app: FastifyInstance) => Promise<void> {
   return async (app) => {
     const handlers = new Map<string, UniversalHandler>();
-    const gate = requestGate(options.resolveTenants);
+    const gate = requestGate(options.admit);
     const compressions = options.compress ? [gzipCompression] : [];
     app.addHook("onRequest", (request, reply, done) => {
       const handler = handlers.get(request.routeOptions.url ?? "");
@@ -69,7 +71,7 @@ export function rpcRoutes(options: RpcRoutesOptions): (app: FastifyInstance) => 
         const methods = unaryMethods(options.services, options.readMaxBytes);
         for (const [index, handler] of router.handlers.entries()) {
           const method = methods.get(handler.requestPath);
-          const isBounded = method !== undefined && options.resolveTenants !== undefined;
+          const isBounded = method !== undefined && options.admit !== undefined;
           const bounds = { ...method!, maxFields: options.maxMessageFields };
           const bounded = isBounded ? withBoundedRequests(handler, bounds) : handler;
           const mended = withConnectCorrections(withAnswerForm(bounded, compressions));
@@ -101,7 +103,10 @@ function useSharedAbortReason(context: HandlerContext & { abort?: (reason?: unkn
 }
 
 function contextOf({ id, raw }: FastifyRequest): ContextValues {
-  return createContextValues().set(requestIdKey, id).set(incomingRequestKey, raw);
+  return createContextValues()
+    .set(requestIdKey, id)
+    .set(callerKey, callerOf(raw))
+    .set(incomingRequestKey, raw);
 }
 
 /**

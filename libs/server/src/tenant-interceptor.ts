@@ -4,7 +4,7 @@ import { checkTenantId } from "@hearth/tenancy";
 
 /**
  * Returns an interceptor that validates the `tenant` and `tenants` fields of internal requests,
- * using the same rules as for the `X-Scope-OrgID` header. Doing this centrally ensures that no
+ * using the same rules as for the tenants of clients. Doing this centrally ensures that no
  * method forgets the check. Unset fields are accepted, and each method decides how to handle them.
  */
 export function tenantInterceptor(): Interceptor {

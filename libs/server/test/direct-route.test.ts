@@ -70,10 +70,10 @@ describe("a binary push", () => {
   it.each([
     { name: "is stored for its tenant", body: push("fine"), headers: CLIENT, status: 200 },
     {
-      name: "is stored for the first tenant if the header is repeated",
+      name: "is refused if repeated tenant headers disagree",
       body: push("fine"),
       headers: { ...CLIENT, "x-scope-orgid": "acme, other" },
-      status: 200,
+      status: 401,
     },
     { name: "may be empty", body: new Uint8Array(0), headers: CLIENT, status: 200 },
     {

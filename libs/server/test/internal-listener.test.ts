@@ -25,7 +25,7 @@ const services = [
 ];
 
 const start = (maxCallMs = 5_000): Promise<RunningServer> =>
-  startServer({ services, resolveTenants: null, settings: { maxCallMs, readMaxBytes: 300_000 } });
+  startServer({ services, isInternal: true, settings: { maxCallMs, readMaxBytes: 300_000 } });
 
 /**
  * The client transports to test, which must all produce the same results. The server handles calls
@@ -133,7 +133,7 @@ describe("the direct route", () => {
   it("uses the path prefix", async () => {
     await using server = await startServer({
       services,
-      resolveTenants: null,
+      isInternal: true,
       settings: { pathPrefix: "/x" },
     });
     const init = { method: "POST", headers: PROTO_TYPE, body: new Uint8Array(0) };

@@ -21,7 +21,7 @@ function listen(invoke = async () => ({}), gracefulShutdownTimeoutMs = 60_000) {
   return startServer({
     services: [implement(QueryBackendService, { invoke })],
     settings,
-    resolveTenants: null,
+    isInternal: true,
   });
 }
 

@@ -217,7 +217,7 @@ describe("connections", () => {
     expect(status).toBe(200);
   });
 
-  it("use the first of repeated tenant headers", async () => {
+  it("refuse repeated tenant headers that disagree", async () => {
     await using server = await start();
     const socket = connectTcp(server.port, "127.0.0.1");
     socket.write(
@@ -233,7 +233,7 @@ describe("connections", () => {
         "{}",
       ].join("\r\n"),
     );
-    expect(await readAll(socket)).toMatch(/^HTTP\/1\.1 200 /);
+    expect(await readAll(socket)).toMatch(/^HTTP\/1\.1 401 /);
   });
 });
 

@@ -169,7 +169,10 @@ describe("bodies and headers of calls", () => {
       body: "{}",
     });
     expect(response.status).toBe(401);
-    expect(await response.json()).toEqual({ code: "unauthenticated", message: "no org id" });
+    expect(await response.json()).toEqual({
+      code: "unauthenticated",
+      message: expect.stringMatching(/^no org id/u),
+    });
   });
 
   it("a defect is hidden from the client and logged once", async () => {

@@ -14,9 +14,8 @@ import { startServer } from "./support/start-server.ts";
 
 function requestOf(memory: RequestMemory, tenant: string): { request: IncomingMessage; end: () => void } {
   const request = new IncomingMessage(new Socket());
-  request.headers["x-scope-orgid"] = tenant;
   const response: EventEmitter = new ServerResponse(request);
-  memory.follow(request, response as ServerResponse);
+  memory.follow(request, response as ServerResponse, tenant);
   return { request, end: () => void response.emit("close") };
 }
 

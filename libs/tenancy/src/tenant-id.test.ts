@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { UnauthenticatedError } from "@hearth/errors";
-import { parseTenant, parseTenants, tenantResolver } from "./index.ts";
+import { parseTenants } from "./tenant-id.ts";
 
 describe("parseTenants", () => {
   it.each([
@@ -10,13 +10,13 @@ describe("parseTenants", () => {
     { name: "metadata, which is ignored", header: "a:zone=eu:x|b:y=z", want: ["a", "b"] },
     { name: "all allowed special characters", header: "a!b_c.d*e'(f)-9", want: ["a!b_c.d*e'(f)-9"] },
     { name: "150 bytes", header: "a".repeat(150), want: ["a".repeat(150)] },
+    { name: "repeated headers that agree", header: "a|b:x, b|a", want: ["a", "b"] },
     { name: "three dots", header: "...", want: ["..."] },
   ])("accepts $name", ({ header, want }) => {
     expect(parseTenants(header)).toEqual(want);
   });
 
   it.each([
-    { name: "no header", header: undefined, want: "no org id: set the header X-Scope-OrgID to the tenant" },
     { name: "an empty header", header: "", want: "no org id" },
     { name: "nothing between the bars", header: "|", want: "no org id" },
     { name: "one empty part", header: "a|", want: "no org id" },
@@ -35,6 +35,10 @@ describe("parseTenants", () => {
       header: "/".repeat(151),
       want: "unsupported character",
     },
+    { name: "repeated headers that disagree", header: "a, b", want: "conflicting org IDs" },
+    { name: "a repeated header that adds a tenant", header: "a|b, b", want: "conflicting org IDs" },
+    { name: "a second header hidden in metadata", header: "a:x, b", want: "conflicting org IDs" },
+    { name: "a second header that is empty", header: "a, ", want: "conflicting org IDs" },
     { name: "a dot", header: ".", want: "tenant ID is '.' or '..'" },
     { name: "two dots", header: "..", want: "tenant ID is '.' or '..'" },
     {
@@ -45,27 +49,5 @@ describe("parseTenants", () => {
   ])("refuses $name", ({ header, want }) => {
     expect(() => parseTenants(header)).toThrow(UnauthenticatedError);
     expect(() => parseTenants(header)).toThrow(want);
-  });
-});
-
-describe("parseTenant", () => {
-  it("accepts exactly one tenant", () => {
-    expect(parseTenant("a:x|a")).toBe("a");
-    expect(() => parseTenant("a|b")).toThrow("multiple org IDs present");
-    expect(() => parseTenant("a|")).toThrow("no org id");
-  });
-});
-
-describe("tenantResolver", () => {
-  it("ignores the header without multi-tenancy", () => {
-    const resolver = tenantResolver({ multitenancyEnabled: false });
-    expect(resolver.forWrite("no/tenant")).toBe("anonymous");
-    expect(resolver.forRead(undefined)).toEqual(["anonymous"]);
-  });
-
-  it("uses the header with multi-tenancy", () => {
-    const resolver = tenantResolver({ multitenancyEnabled: true });
-    expect(resolver.forWrite("acme")).toBe("acme");
-    expect(() => resolver.forRead(undefined)).toThrow("no org id");
   });
 });

@@ -17,39 +17,35 @@ export function noTenant(): UnauthenticatedError {
   return new UnauthenticatedError("no org id: set the header X-Scope-OrgID to the tenant");
 }
 
-/** Creates the error for a write request that names more than one tenant. */
-export function severalTenants(): UnauthenticatedError {
-  return new UnauthenticatedError(
-    "multiple org IDs present: set the header X-Scope-OrgID to a single tenant for writes",
-  );
+/**
+ * Parses the tenant header, such as `a|b`, and returns the distinct tenant IDs in sorted order. An
+ * ID may be followed by `:` and metadata, which is ignored.
+ *
+ * @param header - the value of {@link TENANT_HEADER}. Node and proxies join the values of a
+ *   repeated header with commas.
+ * @throws {UnauthenticatedError} if the header names no tenant, contains an invalid ID, or is
+ *   repeated with different tenants.
+ */
+export function parseTenants(header: string): readonly string[] {
+  const [first = "", ...repeats] = header.split(",");
+  const tenants = parseList(first);
+  // A proxy that adds the header without removing the caller's own sends both. We cannot tell
+  // which one to believe.
+  if (repeats.some((repeat) => repeat.trim() === "" || parseList(repeat).join() !== tenants.join())) {
+    throw new UnauthenticatedError(
+      `conflicting org IDs: the header X-Scope-OrgID has several values: '${shorten(header)}'; ` +
+        "send it once, and make proxies replace it instead of adding to it. To query several tenants, write a|b",
+    );
+  }
+  return tenants;
 }
 
-/**
- * Parses the tenant header of a read request, such as `a|b`, and returns the distinct tenant IDs in
- * sorted order. An ID may be followed by `:` and metadata, which is ignored.
- *
- * @param header - the value of {@link TENANT_HEADER}, if the request has that header.
- * @throws {UnauthenticatedError} if the header names no tenant or contains an invalid ID.
- */
-export function parseTenants(header: string | null | undefined): readonly string[] {
-  if (!header) throw noTenant();
-  const ids = new Set(header.split("|").map((part) => part.split(":", 1)[0] ?? ""));
+function parseList(value: string): readonly string[] {
+  const parts = value.trim().split("|");
+  const ids = new Set(parts.map((part) => part.split(":", 1)[0] ?? ""));
   for (const id of ids) checkTenantId(id);
   // Tenant IDs are ASCII, so the default sort orders them bytewise.
   return [...ids].sort();
-}
-
-/**
- * Parses the tenant header of a write request, which must name exactly one tenant. Repeating the
- * same ID, as in `a|a`, is allowed.
- *
- * @throws {UnauthenticatedError} if {@link parseTenants} rejects the header, or if the header names
- *   several tenants.
- */
-export function parseTenant(header: string | null | undefined): string {
-  const [tenant = "", ...others] = parseTenants(header);
-  if (others.length > 0) throw severalTenants();
-  return tenant;
 }
 
 /**

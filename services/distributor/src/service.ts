@@ -4,6 +4,7 @@ import { implement, tenantsKey, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock, Random } from "@hearth/runtime";
 import { incomingRequestKey } from "@hearth/server";
 import { noopLogger, type Logger, type MetricRegistry } from "@hearth/telemetry";
+import { tenantOfPush } from "@hearth/tenancy";
 import type { LimitsSource } from "@hearth/tenant-limits";
 import { Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
@@ -20,7 +21,6 @@ import { exportService } from "./otlp/grpc-export.ts";
 import { registerOtlpRoutes } from "./otlp/otlp-routes.ts";
 import { ArtificialDelay } from "./push/artificial-delay.ts";
 import { Distributor } from "./push/distributor.ts";
-import { onlyTenant } from "./push/only-tenant.ts";
 import { push } from "./rpc/push.ts";
 import { PoolPreparer } from "./worker/preparer.ts";
 
@@ -33,12 +33,6 @@ export interface DistributorServiceDeps {
   readonly random: Random;
   readonly registry: MetricRegistry;
   readonly logger?: Logger;
-  /**
-   * Returns the tenant IDs given in a request's headers.
-   *
-   * @throws {UnauthenticatedError} if the headers do not specify a valid tenant.
-   */
-  readonly resolveTenants: (header: Headers) => readonly string[];
   /**
    * The worker threads used to prepare profiles. If this is omitted, the distributor starts its own
    * threads.
@@ -92,7 +86,6 @@ export class DistributorService implements AsyncDisposable {
       clock,
       random,
       metrics,
-      resolveTenant: (header) => onlyTenant(deps.resolveTenants(header)),
     });
     this.#preparer = preparer;
     this.#sender = sender;
@@ -107,7 +100,7 @@ export class DistributorService implements AsyncDisposable {
     const implementation: Partial<ServiceImpl<typeof PusherService>> = {
       push: async (request, { values, signal, requestHeader, responseHeader }) => {
         const startMs = this.#delay.start();
-        const tenant = onlyTenant(values.get(tenantsKey));
+        const tenant = tenantOfPush(values.get(tenantsKey));
         await push(request, tenant, this.#distributor, signal, reportOf(values.get(incomingRequestKey)));
         if (!requestHeader.has(MIRRORED_HEADER)) this.#mirror?.send(tenant, pushCopy(request));
         const setHeader = (name: string, value: string): void => responseHeader.set(name, value);
@@ -123,14 +116,8 @@ export class DistributorService implements AsyncDisposable {
 
   /** Registers the `/ingest` and OTLP/HTTP routes. */
   async registerRoutes(app: FastifyInstance): Promise<void> {
-    const { clock, resolveTenants } = this.#deps;
-    const resolveTenant = (header: Headers): string => onlyTenant(resolveTenants(header));
-    const routeDeps = {
-      distributor: this.#distributor,
-      delay: this.#delay,
-      mirror: this.#mirror,
-      resolveTenant,
-    };
+    const { clock } = this.#deps;
+    const routeDeps = { distributor: this.#distributor, delay: this.#delay, mirror: this.#mirror };
     await registerIngestRoutes(app, { ...routeDeps, clock });
     await registerOtlpRoutes(app, routeDeps);
     // When the server closes, it waits for in-flight requests to finish. Begin our own shutdown

@@ -17,7 +17,7 @@ import { inProcessTransport, requestMetrics } from "@hearth/rpc";
 import { seededRandom } from "@hearth/runtime";
 import { createServer, defaultLimits, HealthStatus } from "@hearth/server";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
-import { parseTenants, TENANT_HEADER } from "@hearth/tenancy";
+import { TENANT_HEADER } from "@hearth/tenancy";
 import type { TenantLimits } from "@hearth/tenant-limits";
 
 import { ArrivalCollector } from "../src/arrivals/arrival-collector.ts";
@@ -95,7 +95,6 @@ function exportOf({ value = 5, timeNanos = NOW_NANOS }: Content, services = ["ap
 
 const clock = new ManualClock();
 const registry = new MetricRegistry();
-const resolveTenants = (header: Headers): readonly string[] => parseTenants(header.get(TENANT_HEADER));
 let limits = defaultTenantLimits;
 let writer = new FakeWriter();
 let ended = Promise.withResolvers<void>();
@@ -109,7 +108,6 @@ const service = new DistributorService(
     clock,
     random: seededRandom(7),
     registry,
-    resolveTenants,
   },
 );
 const server = createServer(
@@ -127,7 +125,7 @@ const server = createServer(
     logger: noopLogger,
     metrics: requestMetrics(registry),
     health: new HealthStatus(),
-    resolveTenants,
+    callers: { multitenancyEnabled: true },
     services: service.services,
     routes: [(app) => service.registerRoutes(app)],
     observer(request, path) {

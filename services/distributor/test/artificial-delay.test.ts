@@ -8,10 +8,11 @@ import { errorInterceptor, inProcessTransport, tenantsKey } from "@hearth/rpc";
 import { seededRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { fixedLimits } from "@hearth/tenant-limits";
-import { fastify, type FastifyInstance, type LightMyRequestResponse } from "fastify";
+import type { FastifyInstance, LightMyRequestResponse } from "fastify";
 
 import { DistributorService, distributorSettings } from "../src/index.ts";
 import { testApp } from "./support/app.ts";
+import { appForTenant } from "./support/app.ts";
 import {
   defaultTenantLimits,
   FakeWriter,
@@ -132,7 +133,6 @@ describe("the distributor with an artificial delay", () => {
         clock,
         random: seededRandom(7),
         registry: new MetricRegistry(),
-        resolveTenants: () => ["acme"],
       },
     );
     return { service, clock };
@@ -162,7 +162,7 @@ describe("the distributor with an artificial delay", () => {
   it("does not keep a closing server waiting", async () => {
     const { service, clock } = start();
     await using _ = service;
-    const app = fastify({ logger: false });
+    const app = appForTenant("acme");
     await app.register(async (scope) => service.registerRoutes(scope));
     await app.ready();
     const sleeping = clock.nextSleepMs(isNearTarget);

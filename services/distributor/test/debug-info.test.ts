@@ -19,16 +19,13 @@ import { DebugInfoReceiver } from "../src/debug-info/service.ts";
 const PATH = "/debuginfo.v1alpha1.DebuginfoService";
 const ELF = buildElf({ buildId: "abcd" });
 const LARGE = buildElf({ buildId: "abcd", noteOffset: 5 << 20 });
+const ACME = { "x-scope-orgid": "acme" };
 const { signal } = new AbortController();
 
 async function start(settings: Partial<DebugInfoSettings> = {}) {
   const clock = new ManualClock();
   const bucket = new MemoryObjectStore({ clock });
-  const shared = {
-    registry: new MetricRegistry(),
-    logger: noopLogger,
-    resolveTenants: (header: Headers) => [header.get("x-scope-orgid") ?? "acme"],
-  };
+  const shared = { registry: new MetricRegistry(), logger: noopLogger };
   const store = new DebugInfoStore({ clock, random: seededRandom(1), openObjectStore: async () => bucket });
   const limits = fixedLimits({ ...defaultsOf(limitsSettings), debugInfoRateMb: 1, debugInfoBurstSizeMb: 4 });
   const receiver = new DebugInfoReceiver(
@@ -48,6 +45,7 @@ async function start(settings: Partial<DebugInfoSettings> = {}) {
     {
       ...shared,
       clock: systemClock,
+      callers: { multitenancyEnabled: true },
       metrics: requestMetrics(shared.registry),
       health: new HealthStatus(),
       services: receiver.services,
@@ -57,7 +55,7 @@ async function start(settings: Partial<DebugInfoSettings> = {}) {
   await server.listen();
   const url = `http://127.0.0.1:${server.port}`;
   const post = (method: string, init: RequestInit) =>
-    fetch(`${url}${PATH}/${method}`, { method: "POST", duplex: "half", ...init });
+    fetch(`${url}${PATH}/${method}`, { method: "POST", duplex: "half", headers: ACME, ...init });
   const call = async (method: string, message: object = { gnuBuildId: "abcd" }, tenant = "acme") => {
     const headers = { "content-type": "application/json", "x-scope-orgid": tenant };
     return (await post(method, { headers, body: JSON.stringify(message) })).json();
@@ -71,7 +69,10 @@ async function start(settings: Partial<DebugInfoSettings> = {}) {
   /** Sends a file over HTTP/2 without ending the request, and waits until it occupies a slot. */
   const stall = async (abort = signal) => {
     const session = connect(url).on("error", () => undefined);
-    const stream = session.request({ ":method": "POST", ":path": `${PATH}/Upload/abcd` }, { signal: abort });
+    const stream = session.request(
+      { ":method": "POST", ":path": `${PATH}/Upload/abcd`, ...ACME },
+      { signal: abort },
+    );
     stream.on("error", () => undefined).write(ELF);
     while (clock.sleeperCount === 0) await call("ListDebuginfo");
     return stream;
@@ -107,7 +108,9 @@ describe("debuginfo.v1alpha1", () => {
     expect(await api.call("ListDebuginfo")).toMatchObject({
       object: [{ ...object[0], state: "STATE_UPLOADED", sizeBytes: String(ELF.length) }, object[1]],
     });
-    const binary = await api.post("ListDebuginfo", { headers: { "content-type": "application/proto" } });
+    const binary = await api.post("ListDebuginfo", {
+      headers: { ...ACME, "content-type": "application/proto" },
+    });
     expect(fromBinary(ListDebuginfoResponseSchema, new Uint8Array(await binary.arrayBuffer()))).toMatchObject(
       { object },
     );

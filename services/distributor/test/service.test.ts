@@ -14,10 +14,10 @@ import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { fixedLimits, limitsSettings } from "@hearth/tenant-limits";
 import { buildProfileColumns, sketchRows } from "@hearth/testing";
 import { Threads } from "@hearth/worker-pool";
-import { fastify } from "fastify";
 
 import { DistributorService, distributorSettings } from "../src/index.ts";
 import { PoolPreparer } from "../src/worker/preparer.ts";
+import { appForTenant } from "./support/app.ts";
 import { FakeWriter, fakeRouter, ManualClock, NOW_MS, pushedCpu, signal } from "./support/fakes.ts";
 
 describe("DistributorService", () => {
@@ -34,7 +34,6 @@ describe("DistributorService", () => {
         clock: new ManualClock(),
         random: seededRandom(7),
         registry: new MetricRegistry(),
-        resolveTenants: () => ["acme"],
       },
     );
   });
@@ -78,7 +77,7 @@ describe("DistributorService", () => {
   });
 
   it("serves /ingest, whose bodies are Node.js buffers", async () => {
-    const app = fastify({ logger: false });
+    const app = appForTenant("acme");
     await service.registerRoutes(app);
     const sent = {
       method: "POST",

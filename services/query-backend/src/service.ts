@@ -10,6 +10,7 @@ import { implement, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import { OwnerRoom } from "@hearth/worker-pool";
+import { shareOf } from "@hearth/tenancy";
 import type { QueryBackendSettings } from "./config.ts";
 import { queryBackendMetrics, type QueryBackendMetrics } from "./metrics.ts";
 import { QueryWorkers } from "./worker/query-workers.ts";
@@ -67,7 +68,7 @@ export class QueryBackendService implements AsyncDisposable {
 
   async #invoke(request: InvokeRequest, signal: AbortSignal): Promise<InvokeResponse> {
     const limit = this.#settings.maxConcurrentLeaves;
-    const tenant = request.tenants[0] ?? "";
+    const tenant = shareOf(request.tenants);
     if (!this.#running.hasPlaceFor(tenant)) {
       this.#metrics.refusedLeaves.inc();
       throw new ResourceExhaustedError(

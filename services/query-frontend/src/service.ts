@@ -16,7 +16,7 @@ import { QueryExecutor } from "./execute/query-executor.ts";
 import { Merger } from "./merge/merger.ts";
 import { queryFrontendMetrics } from "./metrics.ts";
 import { analysisService, binariesService, querierService } from "./querier-service.ts";
-import { registerRenderRoutes, type RenderRoutesDeps } from "./render/routes.ts";
+import { registerRenderRoutes } from "./render/routes.ts";
 import type { QueryLimits } from "./request/query-limits.ts";
 import type { BinariesFrontend } from "./rpc/list-unsymbolized-binaries.ts";
 
@@ -29,7 +29,6 @@ export interface QueryFrontendServiceDeps extends AsyncQueriesDeps {
   readonly tenantSetting: AnalysisFrontend["tenantSetting"];
   /** Returns the limits for a query that spans the given tenants. */
   readonly limitsFor: (tenants: readonly string[]) => QueryLimits;
-  readonly resolveTenants: RenderRoutesDeps["resolveTenants"];
   readonly clock: Clock;
   readonly registry: MetricRegistry;
   readonly logger: Logger;
@@ -47,7 +46,6 @@ export const BLOCK_COST_BYTES = 2 ** 20;
  */
 export class QueryFrontendService implements AsyncDisposable {
   readonly #frontend: BinariesFrontend & AnalysisFrontend;
-  readonly #resolveTenants: RenderRoutesDeps["resolveTenants"];
   readonly #merger: Merger;
   readonly #changeMonitor: ChangeMonitor | undefined;
   readonly #tasks: TaskGroup;
@@ -56,7 +54,6 @@ export class QueryFrontendService implements AsyncDisposable {
   readonly #damagedBlocks: DamagedBlocks;
 
   constructor(settings: QueryFrontendSettings, deps: QueryFrontendServiceDeps) {
-    this.#resolveTenants = deps.resolveTenants;
     this.#deletions = deps.deletions;
     this.#damagedBlocks = new DamagedBlocks(deps);
     const metrics = queryFrontendMetrics(deps.registry);
@@ -116,7 +113,7 @@ export class QueryFrontendService implements AsyncDisposable {
 
   /** Adds the HTTP query API for older clients. */
   registerRoutes(app: FastifyInstance): void {
-    registerRenderRoutes(app, { frontend: this.#frontend, resolveTenants: this.#resolveTenants });
+    registerRenderRoutes(app, this.#frontend);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

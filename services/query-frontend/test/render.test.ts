@@ -1,12 +1,9 @@
-import { UnauthenticatedError, UnavailableError } from "@hearth/errors";
-import { plainErrorHandler } from "@hearth/server";
-import { noopLogger } from "@hearth/telemetry";
+import { UnavailableError } from "@hearth/errors";
 import { beforeEach, describe, expect, it } from "@jest/globals";
-import { fastify } from "fastify";
 
-import { registerRenderRoutes } from "../src/render/routes.ts";
 import { encodedColumns, timeSeriesReport, treeReport } from "./answers.ts";
 import { NOW_MS, type Report, START_MS, type TestFrontend, testFrontend } from "./fakes.ts";
+import { renderApp } from "./render-app.ts";
 
 const type = "process_cpu:samples:count:cpu:nanoseconds";
 const [from, until] = [START_MS / 1000, START_MS / 1000 + 60];
@@ -41,16 +38,7 @@ function timeSeries(
 type Parameters = Readonly<Record<string, string | number | readonly string[]>>;
 
 async function getText(path: string, parameters: Parameters) {
-  const app = fastify();
-  app.setErrorHandler(plainErrorHandler(noopLogger));
-  registerRenderRoutes(app, {
-    frontend: test.frontend,
-    resolveTenants(header) {
-      const tenant = header.get("x-scope-orgid");
-      if (tenant === null) throw new UnauthenticatedError("no org id");
-      return [tenant];
-    },
-  });
+  const app = renderApp(test.frontend);
   const query = new URLSearchParams(
     Object.entries(parameters).flatMap(([name, value]) =>
       [value].flat().map((each): [string, string] => [name, String(each)]),
@@ -328,18 +316,11 @@ describe("GET /pyroscope/label-values", () => {
 
 describe("requests without a tenant", () => {
   it("are refused", async () => {
-    const app = fastify();
-    app.setErrorHandler(plainErrorHandler(noopLogger));
-    registerRenderRoutes(app, {
-      frontend: test.frontend,
-      resolveTenants() {
-        throw new UnauthenticatedError("no org id");
-      },
-    });
+    const app = renderApp(test.frontend);
     const answer = await app.inject({ url: "/pyroscope/render" });
     expect({ status: answer.statusCode, body: answer.json<unknown>() }).toEqual({
       status: 401,
-      body: { code: "unauthenticated", message: "no org id" },
+      body: { code: "unauthenticated", message: expect.stringContaining("no org id") },
     });
   });
 });

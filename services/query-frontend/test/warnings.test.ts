@@ -1,10 +1,9 @@
 import { beforeEach, describe, expect, it } from "@jest/globals";
 import { ProfileFormat } from "@hearth/proto/querier/v1";
-import { fastify } from "fastify";
 
-import { registerRenderRoutes } from "../src/render/routes.ts";
 import { encodedColumns, timeSeriesReport, treeReport } from "./answers.ts";
 import { END_MS, querierClient, START_MS, type TestFrontend, testFrontend } from "./fakes.ts";
+import { renderApp } from "./render-app.ts";
 
 const type = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 const range = { start: BigInt(START_MS), end: BigInt(END_MS) };
@@ -59,9 +58,9 @@ const paths: readonly string[] = [
 ];
 
 async function warningOfPath(path: string): Promise<unknown> {
-  await using app = fastify();
-  registerRenderRoutes(app, { frontend: test.frontend, resolveTenants: () => ["acme"] });
-  const { statusCode, headers } = await app.inject(`/pyroscope/${path.replace("?", "?from=now-2h&")}`);
+  await using app = renderApp(test.frontend);
+  const url = `/pyroscope/${path.replace("?", "?from=now-2h&")}`;
+  const { statusCode, headers } = await app.inject({ url, headers: { "x-scope-orgid": "acme" } });
   expect(statusCode).toBe(200);
   return headers["x-hearth-warning"];
 }

@@ -15,6 +15,8 @@ import {
   type HearthServer,
   type ListenerSettings,
   type ListenPlace,
+  type OperatorAccess,
+  type OperatorFunctions,
   type ReadinessScope,
   type Routes,
   type ServerDeps,
@@ -31,6 +33,7 @@ import { clientFeatures } from "./client-features.ts";
 import { startupMessage } from "./startup-message.ts";
 import { readInternalTls } from "./internal-tls.ts";
 import { movedServices } from "./moved-services.ts";
+import { accessOnAdminPort, accessOnClientPort } from "./operator-access.ts";
 import type { Part } from "./parts/part.ts";
 import { startCompactionWorker } from "./parts/start-compaction-worker.ts";
 import { startDistributor } from "./parts/start-distributor.ts";
@@ -47,7 +50,7 @@ import { version } from "./version.ts";
 const BUILD = { version, revision: "", branch: "", buildUser: "", buildDate: "" };
 
 /** The services and routes that one listener serves, and how it identifies tenants. */
-type ListenerContent = Pick<ServerDeps, "services" | "routes" | "resolveTenants" | "observer"> & {
+type ListenerContent = Pick<ServerDeps, "services" | "routes" | "callers" | "operator" | "observer"> & {
   readonly health?: HealthStatus;
 };
 
@@ -291,29 +294,26 @@ export class HearthProcess implements AsyncDisposable {
   #publicContent(parts: readonly Part[], ui: Routes): ListenerContent {
     const { mode, httpListenPort } = this.#settings.adminServer;
     const hasMoved = mode === "exclusive";
-    const operatorServices = parts.flatMap((part) => part.operatorServices);
+    const operator = operatorFunctions(parts, accessOnClientPort(this.#settings.adminServer));
     return {
       services: [
         ...parts.flatMap((part) => part.publicServices),
-        ...(hasMoved ? movedServices(operatorServices, httpListenPort) : operatorServices),
+        ...(hasMoved ? movedServices(operator.services, httpListenPort) : []),
         ...clientFeatures(),
       ],
-      routes: [
-        ui,
-        ...parts.flatMap((part) => part.routes),
-        ...(hasMoved ? [] : parts.flatMap((part) => part.operatorRoutes)),
-        this.#operations({ probesOnly: hasMoved }),
-      ],
+      routes: [ui, ...parts.flatMap((part) => part.routes), this.#operations({ probesOnly: hasMoved })],
+      operator: hasMoved ? undefined : operator,
       observer: parts.find((part) => part.observer)?.observer,
-      resolveTenants: this.#context.resolveTenants,
+      callers: this.#settings.process,
     };
   }
 
   #adminContent(parts: readonly Part[], ui: Routes): ListenerContent {
     return {
-      services: parts.flatMap((part) => part.operatorServices),
-      routes: [ui, ...parts.flatMap((part) => part.operatorRoutes), this.#operations({ probesOnly: false })],
-      resolveTenants: this.#context.resolveTenants,
+      services: [],
+      routes: [ui, this.#operations({ probesOnly: false })],
+      operator: operatorFunctions(parts, accessOnAdminPort(this.#settings.adminServer)),
+      callers: this.#settings.process,
     };
   }
 
@@ -396,6 +396,14 @@ export class HearthProcess implements AsyncDisposable {
       readMaxBytes: server.maxReceivedMessageBytes,
     };
   }
+}
+
+function operatorFunctions(parts: readonly Part[], access: OperatorAccess): OperatorFunctions {
+  return {
+    services: parts.flatMap((part) => part.operatorServices),
+    routes: parts.flatMap((part) => part.operatorRoutes),
+    access,
+  };
 }
 
 function whenAborted(signal: AbortSignal): Promise<undefined> {

@@ -23,7 +23,6 @@ import {
 import { systemClock, systemRandom, TaskGroup, type Clock, type Random } from "@hearth/runtime";
 import { buildThreads } from "@hearth/segment-writer";
 import { MetricRegistry, type RootLogger } from "@hearth/telemetry";
-import { TENANT_HEADER, tenantResolver } from "@hearth/tenancy";
 import { RuntimeLimits } from "@hearth/tenant-limits";
 import { TenantSettings } from "@hearth/tenant-store";
 import { Threads } from "@hearth/worker-pool";
@@ -87,9 +86,9 @@ export class ProcessContext {
   }
 
   /** The dependencies that nearly every service in the process needs. */
-  get shared(): Pick<ProcessContext, "clock" | "random" | "registry" | "resolveTenants"> {
-    const { clock, random, registry, resolveTenants } = this;
-    return { clock, random, registry, resolveTenants };
+  get shared(): Pick<ProcessContext, "clock" | "random" | "registry"> {
+    const { clock, random, registry } = this;
+    return { clock, random, registry };
   }
 
   runs(target: Target): boolean {
@@ -119,14 +118,6 @@ export class ProcessContext {
     }
     return { threads: this.#ingestThreads };
   }
-
-  /**
-   * Reads the tenant IDs from a request's headers.
-   *
-   * @throws {UnauthenticatedError} if a tenant header is required and the request has no valid one.
-   */
-  readonly resolveTenants = (header: Headers): readonly string[] =>
-    tenantResolver(this.settings.process).forRead(header.get(TENANT_HEADER));
 
   /**
    * Opens the object store and returns the source that worker threads should read from. With the

@@ -20,4 +20,9 @@ export const adminServerSettings = defineSettings("Admin server", {
     max: 65_535,
     doc: "Port for operators. 0: any free port.",
   }),
+  allowRemoteChanges: setting.bool({
+    flag: "admin-server.allow-remote-changes",
+    default: false,
+    doc: "Let other machines change the cluster and delete profiles or tenants through the port for operators. By default, they can only read there. Enable this only if nobody but operators can reach that port.",
+  }),
 });

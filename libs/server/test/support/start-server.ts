@@ -1,5 +1,4 @@
-import { UnauthenticatedError } from "@hearth/errors";
-import { requestMetrics, type ServiceRegistration, type TenantResolver } from "@hearth/rpc";
+import { requestMetrics, type ServiceRegistration } from "@hearth/rpc";
 import { systemClock } from "@hearth/runtime";
 import { type LogEvent, memoryLogger, MetricRegistry } from "@hearth/telemetry";
 
@@ -13,6 +12,7 @@ import {
   Readiness,
   type ReadinessCheck,
   type Routes,
+  type ServerDeps,
 } from "../../src/index.ts";
 
 export interface RunningServer extends AsyncDisposable {
@@ -32,11 +32,9 @@ export interface StartOptions {
   /** The health status to report. By default, the status changes only when the test sets it. */
   readonly health?: HealthStatus;
   readonly settings?: Partial<ListenerSettings>;
-  /**
-   * Determines the tenants of a request. The default reads them from the tenant header. Pass null
-   * to start an internal listener.
-   */
-  readonly resolveTenants?: TenantResolver | null;
+  readonly operator?: ServerDeps["operator"];
+  /** Whether to start an internal listener. The default is a multi-tenant listener for clients. */
+  readonly isInternal?: boolean;
 }
 
 /** Starts a server on a free local port, with probes, an in-memory log and short timeouts. */
@@ -45,7 +43,6 @@ export async function startServer(options: StartOptions = {}): Promise<RunningSe
   const registry = new MetricRegistry();
   const { health = new HealthStatus() } = options;
   const readiness = new Readiness(options.checks ?? [], systemClock);
-  const resolveTenants = options.resolveTenants === undefined ? tenantHeader : options.resolveTenants;
   const server = createServer(
     {
       host: "127.0.0.1",
@@ -64,7 +61,8 @@ export async function startServer(options: StartOptions = {}): Promise<RunningSe
       health,
       services: options.services ?? [],
       routes: [operationsRoutes({ readiness, registry, buildInfo, config }), ...(options.routes ?? [])],
-      ...(resolveTenants ? { resolveTenants } : {}),
+      operator: options.operator,
+      ...(options.isInternal ? {} : { callers: { multitenancyEnabled: true } }),
     },
   );
   await server.listen();
@@ -87,9 +85,3 @@ const config = {
   diff: () => "{}\n",
   defaults: () => `# ${"default settings ".repeat(200)}\n`,
 };
-
-function tenantHeader(header: Headers): readonly string[] {
-  const tenant = header.get("x-scope-orgid");
-  if (tenant === null) throw new UnauthenticatedError("no org id");
-  return tenant.split("|");
-}

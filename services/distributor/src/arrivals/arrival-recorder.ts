@@ -3,8 +3,7 @@ import { ArrivalLogService } from "@hearth/proto/hearth/distributor/v1";
 import { ArrivalOutcome } from "@hearth/proto/hearth/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
 import { RecentMap, type Clock, type Random } from "@hearth/runtime";
-import type { RequestObserver } from "@hearth/server";
-import { TENANT_HEADER } from "@hearth/tenancy";
+import { callerOf, type RequestObserver } from "@hearth/server";
 import type { DistributorMetrics } from "../metrics.ts";
 import { ArrivalLog } from "./arrival-log.ts";
 import { clip, type Origin } from "./build-arrival.ts";
@@ -17,8 +16,6 @@ export interface ArrivalRecorderDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly metrics: DistributorMetrics;
-  /** Returns the tenant that the headers name, or throws if they do not name exactly one. */
-  readonly resolveTenant: (header: Headers) => string;
 }
 
 const OUTCOME_LABELS = new Map<ArrivalOutcome, string>([
@@ -55,11 +52,11 @@ export class ArrivalRecorder {
       // Drop the report now. An idle connection may keep its last request alive, and the report
       // would then keep whole profiles in memory.
       reports.delete(request);
-      const tenant = this.#tenantOf(request);
-      if (tenant === undefined) return this.#count("", "no_tenant", 1);
+      const [tenant, ...others] = callerOf(request).tenants;
+      if (tenant === undefined || others.length > 0) return this.#count("", "no_tenant", 1);
       const isIncomplete = origin.endpoint === "ingest" && !(known.profiles && known.format);
       const report = isIncomplete ? { ...statedInUrl(request.url ?? ""), ...known } : known;
-      this.#record(tenant, groupProfiles(report, failure), {
+      this.#record(copyOf(tenant), groupProfiles(report, failure), {
         ...origin,
         format: report.format ?? origin.format,
       });
@@ -84,19 +81,6 @@ export class ArrivalRecorder {
   #count(tenant: string, reason: string, profileCount: number): void {
     const outcome = OUTCOME_LABELS.get(outcomeOf(reason)) ?? "rejected";
     this.#deps.metrics.arrivals.inc({ outcome, reason, tenant }, profileCount);
-  }
-
-  #tenantOf({ headers }: IncomingMessage): string | undefined {
-    const header = headers[TENANT_HEADER];
-    try {
-      return copyOf(
-        this.#deps.resolveTenant(
-          new Headers(typeof header === "string" ? { [TENANT_HEADER]: header } : undefined),
-        ),
-      );
-    } catch {
-      return undefined;
-    }
   }
 }
 

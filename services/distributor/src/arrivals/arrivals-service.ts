@@ -1,8 +1,8 @@
 import type { ContextValues } from "@connectrpc/connect";
-import { InvalidArgumentError } from "@hearth/errors";
 import { ArrivalsService } from "@hearth/proto/hearth/v1";
 import { implement, tenantsKey, type ServiceRegistration } from "@hearth/rpc";
 import { incomingRequestKey } from "@hearth/server";
+import { onlyTenant } from "@hearth/tenancy";
 import { ArrivalCollector, type ArrivalCollectorDeps } from "./arrival-collector.ts";
 import { ArrivalStreams, type ArrivalStreamsDeps } from "./arrival-streams.ts";
 
@@ -20,7 +20,7 @@ export function arrivalsService(
     watchArrivals(request, { values, signal, responseHeader }) {
       // These headers ask nginx and compressing proxies not to buffer the stream.
       responseHeader.set("X-Accel-Buffering", "no");
-      responseHeader.set("Cache-Control", "no-store, no-transform");
+      responseHeader.set("Cache-Control", "private, no-store, no-transform");
       // With HTTP/2, the socket stands for this request's stream, not for the whole connection.
       const socket = values.get(incomingRequestKey)?.socket;
       return streams.watch(
@@ -33,10 +33,5 @@ export function arrivalsService(
 }
 
 function tenantOf(values: ContextValues): string {
-  const tenants = values.get(tenantsKey);
-  const [tenant] = tenants;
-  if (tenant !== undefined && tenants.length === 1) return tenant;
-  throw new InvalidArgumentError(
-    `arrivals are listed per tenant: tenants=${tenants.length}; name one in X-Scope-OrgID`,
-  );
+  return onlyTenant(values.get(tenantsKey), "arrivals are listed per tenant");
 }

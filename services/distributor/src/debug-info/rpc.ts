@@ -13,7 +13,7 @@ import {
   type ListDebuginfoResponse,
 } from "@hearth/proto/debuginfo/v1alpha1";
 import { answerFormKey, encodedMessage, implement, tenantsKey, type ServiceRegistration } from "@hearth/rpc";
-import { onlyTenant } from "../push/only-tenant.ts";
+import { tenantOfPush } from "@hearth/tenancy";
 import { buildOf, REQUEST_COST_BYTES, type Uploads } from "./uploads.ts";
 
 type Answer = Claim | "disabled" | "no_build_id";
@@ -138,5 +138,5 @@ async function* listFiles(
 }
 
 function tenantOf({ values }: HandlerContext): string {
-  return onlyTenant(values.get(tenantsKey));
+  return tenantOfPush(values.get(tenantsKey));
 }

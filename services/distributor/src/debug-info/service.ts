@@ -1,7 +1,6 @@
 import type { ServiceRegistration } from "@hearth/rpc";
 import type { MetricRegistry } from "@hearth/telemetry";
 import type { FastifyInstance } from "fastify";
-import { onlyTenant } from "../push/only-tenant.ts";
 import { BinariesInUse, type BinariesInUseDeps } from "./binaries-in-use.ts";
 import type { DebugInfoSettings } from "./config.ts";
 import { debugInfoMetrics } from "./metrics.ts";
@@ -12,7 +11,6 @@ import type { Uploads } from "./uploads.ts";
 
 export interface DebugInfoReceiverDeps extends Omit<BinariesInUseDeps, "metrics"> {
   readonly registry: MetricRegistry;
-  readonly resolveTenants: (header: Headers) => readonly string[];
 }
 
 /** Serves `debuginfo.v1alpha1`, through which clients upload and manage debug information. */
@@ -24,9 +22,8 @@ export class DebugInfoReceiver implements AsyncDisposable {
     const metrics = debugInfoMetrics(registry);
     const limits = new UploadLimits(settings.maxConcurrentUploads, deps);
     const inUse = new BinariesInUse({ ...deps, metrics });
-    const resolveTenant = (header: Headers): string => onlyTenant(deps.resolveTenants(header));
     registry.onScrape(() => metrics.running.set(limits.runningCount));
-    this.#uploads = { settings, store, limits, inUse, metrics, clock, resolveTenant };
+    this.#uploads = { settings, store, limits, inUse, metrics, clock };
   }
 
   get services(): readonly ServiceRegistration[] {

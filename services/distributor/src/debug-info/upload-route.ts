@@ -61,7 +61,7 @@ async function upload(
   client: AbortSignal,
 ): Promise<void> {
   const { settings, store, limits, clock } = uploads;
-  const build = buildOf(tenantOf(request, uploads), request.params);
+  const build = buildOf(tenantOf(request), request.params);
   if (!settings.enabled)
     throw new FailedPreconditionError("uploads of debug information are disabled; set -debug-info.enabled");
   using _slot = limits.admit(build.tenant);

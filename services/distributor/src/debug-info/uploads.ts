@@ -15,7 +15,6 @@ export interface Uploads {
   readonly inUse: BinariesInUse;
   readonly metrics: DebugInfoMetrics;
   readonly clock: Clock;
-  readonly resolveTenant: (header: Headers) => string;
 }
 
 /**

@@ -14,7 +14,7 @@ export function delayResponses(scope: FastifyInstance, deps: WriteRouteDeps): vo
     const startMs = startsMs.get(request);
     if (startMs === undefined || reply.statusCode >= 400) return;
     await deps.delay.wait({
-      tenant: tenantOf(request, deps),
+      tenant: tenantOf(request),
       startMs,
       signal: clientSignal(reply),
       setHeader: (name, value) => void reply.header(name, value),

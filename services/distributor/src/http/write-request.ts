@@ -1,6 +1,6 @@
 import { CanceledError } from "@hearth/errors";
-import { readBody } from "@hearth/server";
-import { TENANT_HEADER } from "@hearth/tenancy";
+import { callerOf, readBody } from "@hearth/server";
+import { tenantOfPush } from "@hearth/tenancy";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { type Mirror, MIRRORED_HEADER } from "../mirror/mirror.ts";
 import type { ArtificialDelay } from "../push/artificial-delay.ts";
@@ -11,12 +11,6 @@ export interface WriteRouteDeps {
   readonly distributor: Distributor;
   readonly delay: ArtificialDelay;
   readonly mirror?: Mirror | undefined;
-  /**
-   * Returns the tenant ID given in the request headers.
-   *
-   * @throws {UnauthenticatedError} if the headers do not specify exactly one tenant.
-   */
-  readonly resolveTenant: (header: Headers) => string;
 }
 
 /**
@@ -39,7 +33,7 @@ export class BodyTooLargeError extends Error {
 export function readBodiesAsBytes(scope: FastifyInstance, deps: WriteRouteDeps): void {
   scope.removeAllContentTypeParsers();
   scope.addContentTypeParser("*", async (request: FastifyRequest) => {
-    const limitBytes = deps.distributor.maxBodyBytes(tenantOf(request, deps));
+    const limitBytes = deps.distributor.maxBodyBytes(tenantOf(request));
     const maxBytes = Math.min(limitBytes || Infinity, request.routeOptions.bodyLimit);
     return readBody(request.raw, maxBytes, () => new BodyTooLargeError(maxBytes));
   });
@@ -51,7 +45,7 @@ export function readBodiesAsBytes(scope: FastifyInstance, deps: WriteRouteDeps):
  */
 export function refuseByHeaders(scope: FastifyInstance, deps: WriteRouteDeps): void {
   scope.addHook("onRequest", async (request) => {
-    const limitBytes = deps.distributor.maxBodyBytes(tenantOf(request, deps));
+    const limitBytes = deps.distributor.maxBodyBytes(tenantOf(request));
     checkBodySize(Number(request.headers["content-length"] ?? 0), limitBytes);
   });
 }
@@ -61,11 +55,8 @@ export function refuseByHeaders(scope: FastifyInstance, deps: WriteRouteDeps): v
  *
  * @throws {UnauthenticatedError} if the request does not specify exactly one tenant.
  */
-export function tenantOf(request: FastifyRequest, deps: Pick<WriteRouteDeps, "resolveTenant">): string {
-  const headers = new Headers();
-  const tenant = request.headers[TENANT_HEADER];
-  if (typeof tenant === "string") headers.set(TENANT_HEADER, tenant);
-  return deps.resolveTenant(headers);
+export function tenantOf(request: FastifyRequest): string {
+  return tenantOfPush(callerOf(request.raw).requireTenants());
 }
 
 /**

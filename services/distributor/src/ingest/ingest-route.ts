@@ -52,7 +52,7 @@ async function ingest(
   deps: IngestRouteDeps,
 ): Promise<readonly string[]> {
   const { distributor, clock } = deps;
-  const tenant = tenantOf(request, deps);
+  const tenant = tenantOf(request);
   const { search, searchParams } = new URL(request.url, "http://localhost");
   const parameters = parseIngestParameters(
     searchParams,

@@ -6,12 +6,12 @@ import {
 } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 import { implement, receivedMessageKey, tenantsKey, type ServiceRegistration } from "@hearth/rpc";
 import { incomingRequestKey } from "@hearth/server";
+import { tenantOfPush } from "@hearth/tenancy";
 import { reportOf } from "../arrivals/arrival-recorder.ts";
 import { type Mirror, MIRRORED_HEADER } from "../mirror/mirror.ts";
 import { exportCopy } from "../mirror/request-copy.ts";
 import type { ArtificialDelay } from "../push/artificial-delay.ts";
 import type { Distributor } from "../push/distributor.ts";
-import { onlyTenant } from "../push/only-tenant.ts";
 import { partialSuccessOf } from "./partial-success.ts";
 import { rawExportSchema, rawProfilesService } from "./raw-export.ts";
 
@@ -32,7 +32,7 @@ export function exportService(
     context: HandlerContext,
   ): Promise<ExportProfilesServiceResponse> => {
     const startMs = delay.start();
-    const tenant = onlyTenant(context.values.get(tenantsKey));
+    const tenant = tenantOfPush(context.values.get(tenantsKey));
     // Re-encoding a large request is slow, so reuse the original request bytes when they are
     // available.
     const received = context.values.get(receivedMessageKey);

@@ -96,7 +96,7 @@ async function store(
   deps: WriteRouteDeps,
 ): Promise<PartialSuccess | undefined> {
   const { distributor } = deps;
-  const tenant = tenantOf(request, deps);
+  const tenant = tenantOf(request);
   const body = bodyOf(request, distributor.maxBodyBytes(tenant));
   const compression = compressionOf(request.headers["content-encoding"]);
   const [name] = [(request.query as { name?: string | string[] }).name].flat();

@@ -1,6 +1,6 @@
-import { plainErrorHandler } from "@hearth/server";
+import { identifyCaller, plainErrorHandler } from "@hearth/server";
 import { noopLogger } from "@hearth/telemetry";
-import { TENANT_HEADER, tenantResolver } from "@hearth/tenancy";
+import { TENANT_HEADER } from "@hearth/tenancy";
 import { fastify, type FastifyInstance } from "fastify";
 
 import { registerIngestRoutes } from "../../src/ingest/ingest-route.ts";
@@ -12,11 +12,17 @@ import type { TestBench } from "./fakes.ts";
  * does not need to listen on a port.
  */
 export async function testApp({ distributor, clock, delay }: TestBench): Promise<FastifyInstance> {
-  const resolver = tenantResolver({ multitenancyEnabled: true });
-  const resolveTenant = (header: Headers): string => resolver.forWrite(header.get(TENANT_HEADER));
-  const app = fastify({ logger: false });
+  const app = appForTenant(undefined);
   app.setErrorHandler(plainErrorHandler(noopLogger));
-  await registerIngestRoutes(app, { distributor, clock, delay, resolveTenant });
-  await registerOtlpRoutes(app, { distributor, delay, resolveTenant });
+  await registerIngestRoutes(app, { distributor, clock, delay });
+  await registerOtlpRoutes(app, { distributor, delay });
   return app;
+}
+
+/** Creates an empty app that identifies callers. Requests without a tenant belong to `tenant`. */
+export function appForTenant(tenant: string | undefined): FastifyInstance {
+  return fastify({ logger: false }).addHook("onRequest", async ({ raw }) => {
+    raw.headers[TENANT_HEADER] ??= tenant;
+    identifyCaller(raw, { multitenancyEnabled: true });
+  });
 }

@@ -14,7 +14,7 @@ const BLOCK_LIMITS = {
   deletionsApplied: 2 ** 48,
 } as const;
 
-/** Matches valid tenant names. The rules are the same as for the `X-Scope-OrgID` header. */
+/** Matches valid tenant names. The rules are those of `@hearth/tenancy`. */
 const TENANT_PATTERN = /^[a-zA-Z0-9!\-_.*'()]{1,150}$/;
 
 /**

@@ -15,6 +15,7 @@ import {
   type LabelSet,
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
+import { shareOf } from "@hearth/tenancy";
 import type { Deletion } from "../deletions/deletion.ts";
 import {
   type LabelPredicate,
@@ -53,7 +54,7 @@ export function metadataQueryService(deps: {
   const turns = new TenantTurns();
   return implement(MetadataQueryService, {
     async queryMetadata(request, context) {
-      if (hasPattern(request)) await turns.wait(request.tenants.join("|"));
+      if (hasPattern(request)) await turns.wait(shareOf(request.tenants));
       const query = decodeQuery(request);
       return deps.reader.read(context.signal, ({ index, deletions }) => {
         const blocks = queryMetadata(index, deletions.scopes, query);
@@ -65,7 +66,7 @@ export function metadataQueryService(deps: {
       });
     },
     async queryMetadataLabels(request, context) {
-      if (hasPattern(request)) await turns.wait(request.tenants.join("|"));
+      if (hasPattern(request)) await turns.wait(shareOf(request.tenants));
       const query = { ...decodeQuery(request), labelNames: request.labelNames };
       return deps.reader.read(context.signal, ({ index, deletions }) => {
         const { labelSets, mayBeDeleted } = queryLabels(index, deletions.scopes, query);

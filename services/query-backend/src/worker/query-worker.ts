@@ -8,6 +8,7 @@ import { blockObjectKey, openBucketHandle } from "@hearth/object-store";
 import { InvokeRequestSchema, InvokeResponseSchema } from "@hearth/proto/hearth/query/v1";
 import { systemClock } from "@hearth/runtime";
 import { serveCalls, transferring } from "@hearth/worker-pool";
+import { shareOf } from "@hearth/tenancy";
 import { executeLeaf, type LeafDeps } from "../leaf/execute-leaf.ts";
 import { KnownFaults } from "../leaf/known-faults.ts";
 import { SectionCache } from "../leaf/section-cache.ts";
@@ -41,7 +42,7 @@ serveCalls(async ({ request, blocks: packed }: EncodedLeaf, signal) => {
   const blocks = known.unpack({ ...packed, unknown: wire.blocks });
   const leaf = leafRequestFromWire({ ...wire, blocks: [] });
   const answer = await leafTurns.run(
-    leaf.tenants[0] ?? "",
+    shareOf(leaf.tenants),
     (turns) => executeLeaf({ ...leaf, blocks }, { ...deps, turns }, signal),
     signal,
   );

@@ -230,14 +230,21 @@ describe("QueryExecutor.run", () => {
     await expect(run(test)).rejects.toMatchObject({ code: Code.ResourceExhausted });
   });
 
+  it("gives no metric label to a tenant without data", async () => {
+    const test = testFrontend();
+    test.metastore.blocks = [[]];
+    await run(test);
+    expect((await test.metrics.expose()).body).not.toContain("tenant=");
+  });
+
   it("counts fetched bytes by tenant", async () => {
     const test = testFrontend();
     await run(test);
     const { body } = await test.metrics.expose();
     expect(body).toContain(
-      'pyroscope_query_frontend_fetched_bytes_total{tenant="acme|umbrella",kind="object_storage"} 10',
+      'pyroscope_query_frontend_fetched_bytes_total{tenant="<several>",kind="object_storage"} 10',
     );
-    expect(body).toMatch(/fetched_bytes_total\{tenant="acme\|umbrella",kind="metastore"\} \d+/);
+    expect(body).toMatch(/fetched_bytes_total\{tenant="<several>",kind="metastore"\} \d+/);
     expect(body).toContain("pyroscope_query_frontend_estimation_accuracy_ratio_sum 1");
   });
 });

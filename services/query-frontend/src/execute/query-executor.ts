@@ -10,6 +10,7 @@ import {
 import { planBlocks, planQuery, type PlanBounds, type QueryLeaf, type QueryPlan } from "@hearth/query-plan";
 import { childController, deadline, Semaphore, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
+import { shareOf } from "@hearth/tenancy";
 
 import { UNREGISTERED_WARNING, type QueryContext } from "../answer-warnings.ts";
 import type { DamagedBlocks } from "../damage/damaged-blocks.ts";
@@ -268,7 +269,8 @@ export class QueryExecutor {
   }
 
   #countFetched(tenants: readonly string[], kind: "metastore" | "object_storage", sizeBytes: number): void {
-    this.#deps.metrics.fetchedBytes.inc({ tenant: tenants.join("|"), kind }, sizeBytes);
+    // A query that found nothing may name an invented tenant, which must not take a label value.
+    if (sizeBytes > 0) this.#deps.metrics.fetchedBytes.inc({ tenant: shareOf(tenants), kind }, sizeBytes);
   }
 }
 

@@ -1,4 +1,5 @@
 import { type Clock, deadline } from "@hearth/runtime";
+import { shareOf } from "@hearth/tenancy";
 import { Threads, WorkerPool } from "@hearth/worker-pool";
 
 import { OVERFLOW_WARNING, type QueryContext } from "../answer-warnings.ts";
@@ -223,7 +224,7 @@ export class Merger implements AsyncDisposable {
         { task, format },
         ownBuffers(parts),
         limit.signal,
-        call.tenants[0],
+        shareOf(call.tenants),
       );
     } catch (error) {
       throw queryError(error, limit.signal);
@@ -261,7 +262,7 @@ export class Merger implements AsyncDisposable {
   ): Promise<EncodedAnswer> {
     using limit = deadline(this.#settings.queryTimeoutMs, this.#deps.clock, signal);
     try {
-      return await this.#pool.run("merge", task, ownBuffers(parts), limit.signal, tenants[0]);
+      return await this.#pool.run("merge", task, ownBuffers(parts), limit.signal, shareOf(tenants));
     } catch (error) {
       throw queryError(error, limit.signal);
     }

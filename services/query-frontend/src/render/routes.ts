@@ -1,5 +1,6 @@
 import { CanceledError } from "@hearth/errors";
-import { allowUtf8LabelNames, type TenantResolver } from "@hearth/rpc";
+import { allowUtf8LabelNames } from "@hearth/rpc";
+import { callerOf } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { AnswerWarnings, WARNING_HEADER } from "../answer-warnings.ts";
@@ -8,16 +9,6 @@ import { changes } from "./changes.ts";
 import { labelValuesOfLastHour } from "./label-values.ts";
 import { renderDiff } from "./render-diff.ts";
 import { render, renderDot } from "./render.ts";
-
-export interface RenderRoutesDeps {
-  readonly frontend: QueryFrontend;
-  /**
-   * Extracts the tenant IDs from the request headers.
-   *
-   * @throws {UnauthenticatedError} if the request has no valid tenant.
-   */
-  readonly resolveTenants: TenantResolver;
-}
 
 /**
  * A route handler. If it returns a string, the string is sent as plain text. Bytes are treated as
@@ -33,7 +24,7 @@ type Answer = (
  * Registers the query routes for older clients and scripts. The handlers throw on failure and rely
  * on the server to turn the error into a JSON response.
  */
-export function registerRenderRoutes(app: FastifyInstance, deps: RenderRoutesDeps): void {
+export function registerRenderRoutes(app: FastifyInstance, frontend: QueryFrontend): void {
   const answers: readonly (readonly [path: string, answer: Answer])[] = [
     ["/pyroscope/render", renderInFormat],
     ["/pyroscope/render-diff", renderDiff],
@@ -41,7 +32,7 @@ export function registerRenderRoutes(app: FastifyInstance, deps: RenderRoutesDep
     ["/api/v1/changes", changes],
   ];
   for (const [path, answer] of answers) {
-    app.get(path, (request, reply) => respond(deps, answer, request, reply));
+    app.get(path, (request, reply) => respond(frontend, answer, request, reply));
   }
 }
 
@@ -51,7 +42,7 @@ const renderInFormat: Answer = (frontend, parameters, call) =>
     : render(frontend, parameters, call);
 
 async function respond(
-  { frontend, resolveTenants }: RenderRoutesDeps,
+  frontend: QueryFrontend,
   answer: Answer,
   request: FastifyRequest,
   reply: FastifyReply,
@@ -62,7 +53,7 @@ async function respond(
   reply.raw.once("close", onClose);
   try {
     const call = {
-      tenants: resolveTenants(header),
+      tenants: callerOf(request.raw).requireTenants(),
       acceptsUtf8LabelNames: allowUtf8LabelNames(header),
       answerForm: { type: "message" as const },
       signal: gone.signal,

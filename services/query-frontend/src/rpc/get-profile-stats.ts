@@ -1,6 +1,6 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import { InvalidArgumentError } from "@hearth/errors";
 import type { GetProfileStatsResponseSchema } from "@hearth/proto/types/v1";
+import { onlyTenant } from "@hearth/tenancy";
 
 import { queryError } from "../execute/query-errors.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
@@ -13,12 +13,7 @@ export async function getProfileStats(
   frontend: QueryFrontend,
   call: QueryCall,
 ): Promise<MessageInitShape<typeof GetProfileStatsResponseSchema>> {
-  const [tenant, ...others] = call.tenants;
-  if (tenant === undefined || others.length > 0) {
-    throw new InvalidArgumentError(
-      `expected 1 tenant, got ${call.tenants.length}: send a single tenant in X-Scope-OrgID`,
-    );
-  }
+  const tenant = onlyTenant(call.tenants, `expected 1 tenant, got ${call.tenants.length}`);
   try {
     const stats = await frontend.metadata.getTenant({ tenant }, call.signal);
     return {

@@ -33,18 +33,17 @@ export function formOf({ body }: FastifyRequest): URLSearchParams {
   return body instanceof URLSearchParams ? body : new URLSearchParams();
 }
 
-/** Sends an HTML page with headers that prevent it from being cached or embedded in a frame. */
+/** Sends an HTML page with headers that prevent it from being embedded in a frame. */
 export function sendPage(reply: FastifyReply, page: string): FastifyReply {
   return reply
     .type("text/html; charset=utf-8")
-    .header("Cache-Control", "no-store")
     .header("Content-Security-Policy", CONTENT_SECURITY_POLICY)
     .header("X-Content-Type-Options", "nosniff")
     .send(page);
 }
 
 export function sendJson(reply: FastifyReply, value: unknown): FastifyReply {
-  return reply.header("Cache-Control", "no-store").type("application/json").send(value);
+  return reply.type("application/json").send(value);
 }
 
 export function wantsJson({ headers }: FastifyRequest): boolean {

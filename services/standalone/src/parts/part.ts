@@ -12,7 +12,8 @@ export interface Part {
   readonly observer?: RequestObserver;
   /**
    * RPC services for operators. They are served on the public port, the admin port or both,
-   * depending on `-admin-server.mode`.
+   * depending on `-admin-server.mode`. By default, the server accepts changes through them and
+   * through `operatorRoutes` only from local callers.
    */
   readonly operatorServices: readonly ServiceRegistration[];
   readonly operatorRoutes: readonly Routes[];

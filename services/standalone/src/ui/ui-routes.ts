@@ -1,7 +1,7 @@
 import { extname } from "node:path";
 
-import { NotFoundError, UnauthenticatedError } from "@hearth/errors";
-import { acceptsEncoding } from "@hearth/server";
+import { NotFoundError } from "@hearth/errors";
+import { acceptsEncoding, callerOf } from "@hearth/server";
 import { combineQueryLimits, type LimitsSource } from "@hearth/tenant-limits";
 import {
   ASSET_PATH,
@@ -19,7 +19,6 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { escapeHtml } from "../html/escape-html.ts";
 import { sendJson } from "../html/page-responses.ts";
-import { tenantsOf } from "../html/page-tenants.ts";
 
 export interface UiOptions {
   readonly loader: BundleLoader;
@@ -54,7 +53,6 @@ export function registerUiRoutes(app: FastifyInstance, options: UiOptions): void
       const { manifest } = await options.loader.latest();
       return reply
         .type("text/html; charset=utf-8")
-        .header("Cache-Control", "no-cache")
         .header("Content-Security-Policy", CONTENT_SECURITY_POLICY)
         .header("Referrer-Policy", "same-origin")
         .header("X-Content-Type-Options", "nosniff")
@@ -124,17 +122,12 @@ function sendAsset(reply: FastifyReply, { files }: Bundle, name: string): Fastif
  * then asks for it, because a proxy may set the tenant only for calls that fetch data.
  */
 function pageConfig(request: FastifyRequest, options: UiOptions): string {
-  try {
-    const config = configFor(request, options);
-    return config.tenant === "" ? "" : JSON.stringify(config);
-  } catch (error) {
-    if (error instanceof UnauthenticatedError) return "";
-    throw error;
-  }
+  return callerOf(request.raw).tenants.length === 0 ? "" : JSON.stringify(configFor(request, options));
 }
 
 function configFor(request: FastifyRequest, { limits, multitenancyEnabled }: UiOptions): UiConfig {
-  const tenants = tenantsOf(request, multitenancyEnabled);
+  const { tenants, problem } = callerOf(request.raw);
+  if (problem) throw problem;
   const combined =
     tenants.length > 0 ? combineQueryLimits(tenants.map((tenant) => limits.limitsFor(tenant))) : undefined;
   return {

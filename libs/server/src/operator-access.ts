@@ -1,0 +1,54 @@
+/**
+ * Operator functions change the cluster or delete data, and Hearth has no passwords. Anybody may
+ * therefore read what they show, but by default only callers on the server's own machine may change
+ * anything. The rule applies to everything that is registered as an operator service or route, so a
+ * new one is protected without asking for it.
+ */
+import type { DescMethod } from "@bufbuild/protobuf";
+import { MethodOptions_IdempotencyLevel as Idempotency } from "@bufbuild/protobuf/wkt";
+import { PermissionDeniedError } from "@hearth/errors";
+import type { AdmitCall, ServiceRegistration } from "@hearth/rpc";
+import type { Caller } from "@hearth/tenancy";
+import type { FastifyInstance } from "fastify";
+
+import { callerOf } from "./callers.ts";
+
+/** Who may change something through the operator functions of a listener. */
+export type OperatorAccess =
+  | { readonly type: "anybody" }
+  /** `advice` tells everybody else what to do instead. */
+  | { readonly type: "local"; readonly advice: string };
+
+export const READING_HTTP_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
+
+/** Returns whether an RPC method is declared to have no side effects. */
+export function onlyReads({ idempotency }: DescMethod): boolean {
+  return idempotency === Idempotency.NO_SIDE_EFFECTS;
+}
+
+/** Returns the check for RPCs, which admits every call except the changes that `access` forbids. */
+export function admitCalls(
+  operatorServices: readonly ServiceRegistration[],
+  access: OperatorAccess,
+): AdmitCall {
+  const methods = operatorServices.flatMap(({ service }) => service.methods);
+  const changing = new Set(methods.filter((method) => !onlyReads(method)));
+  return (caller, method) => {
+    if (changing.has(method)) admitChange(caller, access);
+  };
+}
+
+/** Makes all routes of `scope` refuse the changes that `access` forbids. */
+export function guardOperatorRoutes(scope: FastifyInstance, access: OperatorAccess): void {
+  scope.addHook("onRequest", async ({ method, raw }) => {
+    if (!READING_HTTP_METHODS.has(method)) admitChange(callerOf(raw), access);
+  });
+}
+
+function admitChange(caller: Caller, access: OperatorAccess): void {
+  if (access.type === "anybody" || caller.isLocal) return;
+  throw new PermissionDeniedError(
+    "changing the cluster or deleting data is allowed only from the server's own machine, " +
+      `at localhost and without a proxy; ${access.advice}`,
+  );
+}

@@ -1,0 +1,39 @@
+import { InvalidArgumentError, UnauthenticatedError } from "@hearth/errors";
+
+import { noTenant } from "./tenant-id.ts";
+
+/** The share of all requests that name several tenants. No tenant can have this ID. */
+const SEVERAL_TENANTS = "<several>";
+
+/**
+ * Returns the name under which a request takes its share of memory, threads and metric labels. All
+ * lists of several tenants have one share together, because a caller can invent any number of
+ * lists. Requests without a tenant share the empty name.
+ */
+export function shareOf(tenants: readonly string[]): string {
+  return tenants.length > 1 ? SEVERAL_TENANTS : (tenants[0] ?? "");
+}
+
+/**
+ * Returns the tenant that a push or an upload belongs to.
+ *
+ * @throws {UnauthenticatedError} unless there is exactly one tenant.
+ */
+export function tenantOfPush(tenants: readonly string[]): string {
+  if (tenants.length === 0) throw noTenant();
+  if (tenants.length === 1) return tenants[0]!;
+  throw new UnauthenticatedError(
+    "multiple org IDs present: set the header X-Scope-OrgID to a single tenant for writes",
+  );
+}
+
+/**
+ * Returns the tenant of any other call that cannot span several tenants.
+ *
+ * @param problem - the start of the error message.
+ * @throws {InvalidArgumentError} unless there is exactly one tenant.
+ */
+export function onlyTenant(tenants: readonly string[], problem = "multiple org IDs present"): string {
+  if (tenants.length === 1) return tenants[0]!;
+  throw new InvalidArgumentError(`${problem}: set the header X-Scope-OrgID to a single tenant`);
+}

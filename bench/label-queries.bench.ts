@@ -38,7 +38,7 @@ export function register(): void {
     bench("first query", () => queryLabels(executor(sameMessages)));
   });
   group(`sending blocks to a worker thread, ${BLOCKS} blocks of ${DATASETS} datasets`, () => {
-    const sender = new BlockSender(1_000_000);
+    const sender = new BlockSender(2 ** 30);
     bench("known messages", () => sender.pack(sameMessages()));
     bench("known blocks in new messages", () => sender.pack(copies()));
   });
@@ -74,6 +74,7 @@ function executor(blocks: () => BlockMeta[]): QueryExecutor {
       maxConcurrentReads: 32,
       timeoutMs: 30_000,
       maxConcurrentQueries: 100,
+      maxResponseBytes: 2 ** 30,
     },
     { metadata, backend, damagedBlocks, clock: systemClock, metrics, logger: noopLogger },
   );

@@ -6,6 +6,7 @@ import { HeatmapQueryType } from "@hearth/proto/querier/v1";
 import { type Exemplar, ExemplarType } from "@hearth/proto/types/v1";
 import type { RowSketch } from "@hearth/testing";
 import { expect, it } from "@jest/globals";
+import { ResponseLimit } from "@hearth/runtime";
 import fc from "fast-check";
 
 import { leafRequestFromWire, leafResponseToWire } from "../services/query-backend/src/rpc/leaf-codec.ts";
@@ -100,7 +101,7 @@ async function clientOf({ profiles, level, leafBytes }: Scenario) {
   test.metastore.blocks = [blocks.map(({ meta }) => blockMetaToWire(meta))];
   test.backend.answer = async (request) => {
     const answer = await runQueries(blocks, leafRequestFromWire(create(InvokeRequestSchema, request)));
-    return leafResponseToWire({ ...answer, omissions: [] }).reports[0]!.report;
+    return leafResponseToWire({ ...answer, omissions: [] }, ResponseLimit.NONE).reports[0]!.report;
   };
   return querierClient(test);
 }

@@ -41,8 +41,15 @@ const GZIP = { "content-encoding": "gzip" };
 const MIB = 2 ** 20;
 const zeros = gzipSync(Buffer.alloc(100 * MIB));
 
+interface Answer {
+  readonly status: number;
+  readonly text: string;
+}
+
 interface Attack {
   readonly name: string;
+  /** The status and a part of the body, which show that the attack reached the code it aims at. */
+  readonly want: Answer;
   readonly path: string;
   readonly headers?: Record<string, string>;
   readonly body: () => Uint8Array;
@@ -57,6 +64,7 @@ interface Attack {
 const ATTACKS: readonly Attack[] = [
   {
     name: "a body of /ingest that decompresses from 100 KB to 100 MiB",
+    want: { status: 400, text: "exceeds the uncompressed size" },
     path: INGEST,
     headers: GZIP,
     body: () => zeros,
@@ -64,34 +72,67 @@ const ATTACKS: readonly Attack[] = [
   },
   {
     name: "a profile of /ingest that decompresses from 100 KB to 100 MiB",
+    want: { status: 400, text: "exceeds the uncompressed size" },
     path: INGEST,
     body: () => zeros,
     times: 8,
   },
-  { name: "a form with a profile of 30 MiB", path: INGEST, ...formOf(Buffer.alloc(30 * MIB)) },
-  { name: "a form with a million boundaries", path: INGEST, ...formOf(Buffer.from("\r\n--xa".repeat(1e6))) },
+  {
+    name: "a form with a profile of 30 MiB",
+    want: { status: 413, text: "request body too large" },
+    path: INGEST,
+    ...formOf(Buffer.alloc(30 * MIB)),
+  },
+  {
+    name: "a form with a million boundaries",
+    want: { status: 400, text: "more than 16 parts" },
+    path: INGEST,
+    ...formOf(Buffer.from("\r\n--xa".repeat(1e6))),
+  },
   {
     name: "a form with a million incomplete boundaries",
+    want: { status: 422, text: "expected a pprof profile" },
     path: INGEST,
     ...formOf(Buffer.from("\r\n--".repeat(1e6))),
   },
   {
     name: "a Push whose labels are just below the size limit",
+    want: { status: 400, text: "invalid labels" },
     path: PUSH,
     headers: PROTOBUF,
     body: largeLabels,
   },
-  { name: "a Push with a million series", path: PUSH, headers: PROTOBUF, body: () => repeated([10, 0], MIB) },
-  { name: "a Push with 100 profiles of 4 MiB each", path: PUSH, headers: PROTOBUF, body: manyLargeProfiles },
+  {
+    name: "a Push with a million series",
+    want: { status: 400, text: "-server.max-message-fields" },
+    path: PUSH,
+    headers: PROTOBUF,
+    body: () => repeated([10, 0], MIB),
+  },
+  {
+    name: "a Push with 100 profiles of 4 MiB each",
+    want: { status: 400, text: "ingestion_body_limit_mb" },
+    path: PUSH,
+    headers: PROTOBUF,
+    body: manyLargeProfiles,
+  },
   {
     name: "a Push with 8 MiB of JSON",
+    want: { status: 400, text: "too many values" },
     path: PUSH,
     headers: JSON_TYPE,
     body: () => Buffer.alloc(8 * MIB, "[{},"),
   },
-  { name: "a million empty samples", path: INGEST, body: () => repeated([18, 0], MIB), times: 4 },
+  {
+    name: "a million empty samples",
+    want: { status: 422, text: "too many entries" },
+    path: INGEST,
+    body: () => repeated([18, 0], MIB),
+    times: 4,
+  },
   {
     name: "a Push with one profile more than the limit of 3,000",
+    want: { status: 400, text: "-distributor.push.max-profiles" },
     path: PUSH,
     headers: PROTOBUF,
     body: manySmallProfiles,
@@ -99,6 +140,7 @@ const ATTACKS: readonly Attack[] = [
   },
   {
     name: "a recording with 1,000 profiles",
+    want: { status: 200, text: "" },
     path: "/ingest?name=attack",
     body: () => {
       const profile = { type: "sampled", unit: "seconds", samples: [[0]], weights: [1] };
@@ -108,25 +150,41 @@ const ATTACKS: readonly Attack[] = [
   },
   {
     name: "a tree of 400 kB whose stacks have five billion frames",
+    want: { status: 400, text: "recording expands to more than" },
     path: "/ingest?name=attack&format=tree",
     body: () => Buffer.from(`${"\x01f\x01\x01".repeat(100_000)}\x01f\x01\0`),
   },
-  { name: "eight bodies of 30 MiB", path: INGEST, body: () => Buffer.alloc(30 * MIB), times: 8 },
-  { name: "4,000 series with one sample each", path: INGEST, body: () => manySeries(labelOfValue), times: 2 },
+  {
+    name: "eight bodies of 30 MiB",
+    want: { status: 400, text: "exceeds the uncompressed size" },
+    path: INGEST,
+    body: () => Buffer.alloc(30 * MIB),
+    times: 8,
+  },
+  {
+    name: "4,000 series with one sample each",
+    want: { status: 200, text: "" },
+    path: INGEST,
+    body: () => manySeries(labelOfValue),
+    times: 2,
+  },
   {
     name: "4,000 samples with distinct label names",
+    want: { status: 429, text: "max_label_names_per_tenant" },
     path: INGEST,
     body: () => manySeries(labelOfName),
     times: 2,
   },
   {
     name: "an OpenTelemetry export with 10 MiB of empty resources",
+    want: { status: 400, text: "too many entries" },
     path: OTLP,
     headers: { "content-type": "application/x-protobuf" },
     body: () => repeated([10, 0], 5 * MIB),
   },
   {
     name: "an OpenTelemetry export with 16 MiB of JSON objects",
+    want: { status: 400, text: "too many values" },
     path: OTLP,
     headers: JSON_TYPE,
     body: () => Buffer.alloc(16 * MIB, "{},"),
@@ -151,14 +209,13 @@ describe("while one tenant overloads the server with pushes", () => {
 
   it.each(ATTACKS)(
     "other tenants can push, and memory stays bounded: $name",
-    async ({ path, headers, body, times = 1 }) => {
+    async ({ path, headers, body, times = 1, want }) => {
       const content = body();
-      const send = (): Promise<number> =>
+      const send = (): Promise<Answer> =>
         post(server.url + path, { tenant: "attacker", headers, body: content });
-      const statuses = await expectNoHarm(() => Promise.all(Array.from({ length: times }, send)));
-      // Depending on the machine, the attacker's pushes may be rejected or may time out, so we only
-      // check that none causes an internal error.
-      expect(statuses).not.toContain(500);
+      const answers = await expectNoHarm(() => Promise.all(Array.from({ length: times }, send)));
+      const wanted = { status: want.status, text: expect.stringContaining(want.text) };
+      expect(answers).toEqual(answers.map(() => wanted));
     },
     ATTACK_TIMEOUT_MS,
   );
@@ -204,7 +261,7 @@ const small = gzipSync(
 );
 
 async function pushAsNeighbor(url: string): Promise<void> {
-  const status = await post(`${url}/ingest?name=neighbor&format=pprof`, {
+  const { status } = await post(`${url}/ingest?name=neighbor&format=pprof`, {
     tenant: "neighbor",
     body: small,
   });
@@ -218,14 +275,13 @@ async function post(
     headers,
     body,
   }: { tenant: string; headers?: Record<string, string> | undefined; body: Uint8Array },
-): Promise<number> {
+): Promise<Answer> {
   const response = await fetch(url, {
     method: "POST",
     headers: { "x-scope-orgid": tenant, ...headers },
     body: body as Uint8Array<ArrayBuffer>,
   });
-  await response.arrayBuffer();
-  return response.status;
+  return { status: response.status, text: await response.text() };
 }
 
 function repeated(bytes: readonly number[], count: number): Buffer {

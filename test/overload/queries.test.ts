@@ -161,7 +161,7 @@ describe("while one client sends expensive queries, others are still served", ()
     {
       name: "call pairs that repeat long names",
       attack: () => analysis("AnalyzeProfile", { labelSelector: '{service_name="pairs"}' }),
-      want: { status: 400, text: "lower options.max_rows" },
+      want: { status: 400, text: "-query-frontend.max-response-size" },
     },
     {
       name: "an analysis of 3,000 tenants",
@@ -203,8 +203,8 @@ describe("while one client sends expensive queries, others are still served", ()
     {
       name: "30 calls each for arrivals, limits and processes",
       async attack() {
-        await atOnce(30, () => call("/hearth.v1.ArrivalsService/ListArrivals", {}));
-        await atOnce(30, () => call("/hearth.v1.LimitsService/GetLimits", {}));
+        for (const path of ["/hearth.v1.ArrivalsService/ListArrivals", "/hearth.v1.LimitsService/GetLimits"])
+          expect(await atOnce(30, () => call(path, {}))).toMatchObject({ status: 200 });
         return atOnce(30, () => call("/hearth.v1.ClusterService/ListProcesses", {}));
       },
       want: { status: 200, text: '"processes"' },
@@ -229,11 +229,11 @@ describe("while one client sends expensive queries, others are still served", ()
         idOf(await upload("a 1\n", "modest")),
       ];
       let doneCount = 0;
-      const queue = Array.from({ length: 20 }, () => adHoc("Get", slow).then(() => doneCount++));
+      const queue = Array.from({ length: 20 }, () => adHoc("Get", slow).finally(() => doneCount++));
       await Promise.race(queue);
       expect((await adHoc("Get", quick, "modest")).status).toBe(200);
       expect(doneCount).toBeLessThan(15);
-      await Promise.all(queue);
+      expect(new Set((await Promise.all(queue)).map(({ status }) => status))).toEqual(new Set([200]));
     },
     TIMEOUT_MS,
   );
@@ -247,7 +247,7 @@ async function atOnce(count: number, request: () => Promise<Response>): Promise<
 
 /** Returns a profile in which each of 20 own functions calls each of 20 library functions. */
 function longCallPairs(): Uint8Array<ArrayBuffer> {
-  const name = (text: string) => text.padEnd(60_000, "x");
+  const name = (text: string) => text.padEnd(60_000, "\u0001");
   return profileOf(
     Array.from({ length: 400 }, (_, n) => ({
       stack: [name(`fmt.F${n % 20}`), name(`main.f${Math.floor(n / 20)}`)],

@@ -12,6 +12,7 @@ export { buildSegment, type BuiltSegment, type SegmentDataset, type SegmentInput
 export type { CallTree } from "./call-tree.ts";
 export {
   blockMetaFromWire,
+  blockMetaMemoryBytes,
   blockMetaToWire,
   decodeBlockMeta,
   encodeBlockMeta,

@@ -43,3 +43,4 @@ export {
   type LabelViolation,
 } from "./validate-labels.ts";
 export { checkLabelListSize, labelListEntrySize, MAX_LABEL_LIST_SIZE } from "./label-list.ts";
+export { LabelSetKeys } from "./label-set-keys.ts";

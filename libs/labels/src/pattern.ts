@@ -63,7 +63,7 @@ export function compilePattern(pattern: string, budget = MatcherBudget.ofUser())
   else {
     const plain = plainPredicate(pattern);
     compiled = plain ? { matches: plain, instructionCount: 0, sizeBytes: 0 } : enginePattern(pattern, budget);
-    cache.set(pattern, compiled, ENTRY_BYTES + pattern.length * 2 + compiled.sizeBytes);
+    cache.set(pattern, compiled, ENTRY_BYTES + compiled.sizeBytes);
   }
   const { matches } = compiled;
   return (text) => matches(text, budget);

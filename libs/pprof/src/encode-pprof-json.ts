@@ -19,9 +19,10 @@ const MAPPING_FLAGS = ["hasFunctions", "hasFilenames", "hasLineNumbers", "hasInl
 class PprofJsonEncoder {
   readonly #tables: PprofTables;
   readonly #symbols: Symbols;
-  readonly #out = new JsonWriter(1 << 16);
+  readonly #out: JsonWriter;
 
   constructor(tables: PprofTables) {
+    this.#out = new JsonWriter(1 << 16, tables.input.checkSize);
     this.#tables = tables;
     this.#symbols = tables.input.symbols;
   }

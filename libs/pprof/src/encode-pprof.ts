@@ -17,9 +17,10 @@ export function encodePprof(input: EncodePprofInput): Uint8Array<ArrayBuffer> {
 class PprofEncoder {
   readonly #tables: PprofTables;
   readonly #symbols: Symbols;
-  readonly #out = new WireWriter(1 << 16);
+  readonly #out: WireWriter;
 
   constructor(tables: PprofTables) {
+    this.#out = new WireWriter(1 << 16, tables.input.checkSize);
     this.#tables = tables;
     this.#symbols = tables.input.symbols;
   }

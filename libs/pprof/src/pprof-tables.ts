@@ -15,6 +15,8 @@ export interface EncodePprofInput {
   readonly period: bigint;
   readonly timeNanos: bigint;
   readonly durationNanos: bigint;
+  /** Gets the size of the output as it grows, and throws if that is too large. */
+  readonly checkSize?: (sizeBytes: number) => void;
 }
 
 export interface TypeAndUnit {

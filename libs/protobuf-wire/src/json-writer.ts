@@ -16,12 +16,20 @@ const BILLION_DIGITS = 9;
  * are written as strings, and fields with the value 0 are omitted. Field names must be plain ASCII.
  */
 export class JsonWriter {
+  readonly #checkSize: ((sizeBytes: number) => void) | undefined;
   #bytes: Uint8Array<ArrayBuffer>;
   #position = 0;
   /** Whether the next element needs a comma before it. */
   #follows = false;
 
-  constructor(capacity = 1024) {
+  /**
+   * Creates an empty writer.
+   *
+   * @param checkSize - gets the size written so far whenever the buffer must grow. It can throw to
+   *   enforce a limit.
+   */
+  constructor(capacity = 1024, checkSize?: (sizeBytes: number) => void) {
+    this.#checkSize = checkSize;
     this.#bytes = new Uint8Array(capacity);
   }
 
@@ -189,6 +197,8 @@ export class JsonWriter {
   }
 
   #reserve(sizeBytes: number): void {
+    if (this.#position + sizeBytes <= this.#bytes.length) return;
+    this.#checkSize?.(this.#position);
     this.#bytes = withRoom(this.#bytes, this.#position + sizeBytes);
   }
 }

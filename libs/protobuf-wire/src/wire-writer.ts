@@ -10,12 +10,20 @@ const TWO_32 = 2 ** 32;
  * value 0 are omitted.
  */
 export class WireWriter {
+  readonly #checkSize: ((sizeBytes: number) => void) | undefined;
   #bytes: Uint8Array<ArrayBuffer>;
   #position = 0;
   /** The length of `#bytes`, which is slow to read until V8 has fully optimized the caller. */
   #capacity = 0;
 
-  constructor(capacity = 1024) {
+  /**
+   * Creates an empty writer.
+   *
+   * @param checkSize - gets the size written so far whenever the buffer must grow. It can throw to
+   *   enforce a limit.
+   */
+  constructor(capacity = 1024, checkSize?: (sizeBytes: number) => void) {
+    this.#checkSize = checkSize;
     this.#bytes = new Uint8Array(capacity);
   }
 
@@ -108,6 +116,7 @@ export class WireWriter {
   #reserve(sizeBytes: number): void {
     const length = this.#position + sizeBytes;
     if (length <= this.#capacity) return;
+    this.#checkSize?.(this.#position);
     this.#bytes = withRoom(this.#bytes, length);
     this.#capacity = this.#bytes.length;
   }

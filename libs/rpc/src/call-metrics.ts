@@ -24,6 +24,7 @@ export interface RequestMetrics {
   readonly responseBytes: Histogram<"method" | "route">;
   readonly inflightRequests: Gauge<"method" | "route">;
   readonly connectionsCut: Counter<"state">;
+  readonly responsesCut: Counter;
 }
 
 /**
@@ -53,6 +54,10 @@ export function requestMetrics(registry: MetricRegistry): RequestMetrics {
       "connections_cut_total",
       "Connections closed because there were too many: those waiting for their client, or new ones.",
       ["state"],
+    ),
+    responsesCut: counter(
+      "responses_cut_total",
+      "Responses cut off because too many were waiting for slow clients.",
     ),
   });
 }

@@ -4,6 +4,7 @@ export { MAX_TIMER_MS, systemClock, type Clock } from "./clock.ts";
 export { childController, deadline, remainingMs } from "./deadline.ts";
 export { hedged, type Runner } from "./hedge.ts";
 export { joinBytes } from "./join-bytes.ts";
+export { type Encoding, ResponseLimit, sizeOf } from "./response-limit.ts";
 export { releaseBytes } from "./release-bytes.ts";
 export { makeFolders } from "./make-folders.ts";
 export { OwnerSemaphore } from "./owner-semaphore.ts";

@@ -3,22 +3,27 @@ import fc from "fast-check";
 
 import { RecentMap } from "./recent-map.ts";
 
-type Step = { readonly key: number } & (
+type Step = { readonly key: string } & (
   | { readonly type: "get" }
-  | { readonly type: "set"; readonly weight: number }
+  | { readonly type: "set"; readonly valueBytes: number }
 );
 
+const keys = fc.nat(20).map(String);
 const steps = fc.array(
   fc.oneof(
-    fc.record({ type: fc.constant("get" as const), key: fc.nat(20) }),
-    fc.record({ type: fc.constant("set" as const), key: fc.nat(20), weight: fc.integer({ min: 1, max: 5 }) }),
+    fc.record({ type: fc.constant("get" as const), key: keys }),
+    fc.record({
+      type: fc.constant("set" as const),
+      key: keys,
+      valueBytes: fc.integer({ min: 0, max: 3000 }),
+    }),
   ),
   { maxLength: 200 },
 );
 
 interface Store {
-  get(key: number): number | undefined;
-  set(key: number, value: number, weight: number): unknown;
+  get(key: string): number | undefined;
+  set(key: string, value: number, valueBytes: number): unknown;
 }
 
 /**
@@ -28,7 +33,7 @@ interface Store {
 function play(map: Store, list: readonly Step[]): (number | undefined)[] {
   return list.map((step, index) => {
     if (step.type === "get") return map.get(step.key);
-    map.set(step.key, index, step.weight);
+    map.set(step.key, index, step.valueBytes);
     return undefined;
   });
 }
@@ -36,9 +41,9 @@ function play(map: Store, list: readonly Step[]): (number | undefined)[] {
 describe("RecentMap", () => {
   it("returns the latest value of a key, or undefined", () => {
     fc.assert(
-      fc.property(steps, fc.integer({ min: 1, max: 60 }), (list, budget) => {
+      fc.property(steps, fc.integer({ min: 1, max: 20_000 }), (list, budget) => {
         const got = play(new RecentMap(budget), list);
-        const want = play(new Map<number, number>(), list);
+        const want = play(new Map<string, number>(), list);
         expect(got.every((value, index) => value === undefined || value === want[index])).toBe(true);
       }),
     );
@@ -46,28 +51,41 @@ describe("RecentMap", () => {
 
   it("never exceeds its budget", () => {
     fc.assert(
-      fc.property(steps, fc.integer({ min: 10, max: 60 }), (list, budget) => {
-        const map = new RecentMap<number, number>(budget);
-        const weights = new Map<number, number>();
-        for (const step of list) if (step.type === "set") weights.set(step.key, step.weight);
+      fc.property(steps, fc.integer({ min: 1, max: 20_000 }), (list, budget) => {
+        const map = new RecentMap<string, number>(budget);
+        const sizes = new Map<string, number>();
+        for (const step of list) if (step.type === "set") sizes.set(step.key, step.valueBytes);
         play(map, list);
         let held = 0;
-        for (const [key, weight] of weights) if (map.get(key) !== undefined) held += weight;
+        for (const [key, valueBytes] of sizes) if (map.get(key) !== undefined) held += valueBytes;
         expect(held).toBeLessThanOrEqual(budget);
       }),
     );
   });
 
   it("keeps all entries as long as they fit into half of the budget", () => {
-    const map = new RecentMap<number, number>(20);
-    for (let round = 0; round < 5; round++) for (let key = 0; key < 10; key++) map.set(key, key * 2, 1);
-    expect(Array.from({ length: 10 }, (_, key) => map.get(key))).toEqual(
+    const map = new RecentMap<string, number>(22_400);
+    for (let round = 0; round < 5; round++)
+      for (let key = 0; key < 10; key++) map.set(String(key), key * 2, 1000);
+    expect(Array.from({ length: 10 }, (_, key) => map.get(String(key)))).toEqual(
       Array.from({ length: 10 }, (_, key) => key * 2),
     );
   });
 
+  it("counts keys, and keeps no entry that would exceed the budget", () => {
+    const map = new RecentMap<string, number>(10_000);
+    map.set("small", 1, 0);
+    map.set("k".repeat(10_000), 2, 0);
+    map.set("large", 3, 10_000);
+    expect(["small", "k".repeat(10_000), "large"].map((key) => map.get(key))).toEqual([
+      1,
+      undefined,
+      undefined,
+    ]);
+  });
+
   it("keeps used entries and drops unused ones", () => {
-    const map = new RecentMap<string, number>(10);
+    const map = new RecentMap<string, number>(1200);
     map.set("used", 1, 1);
     map.set("unused", 2, 1);
     for (let i = 0; i < 20; i++) {

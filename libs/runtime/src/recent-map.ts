@@ -1,5 +1,9 @@
+/** The memory that an entry takes besides its key and value. */
+const ENTRY_BYTES = 100;
+
 /**
- * An approximate LRU cache with a budget for the total weight of its entries. It has a young and an
+ * An approximate LRU cache with a budget in bytes. It cannot be limited by a number of entries,
+ * because clients can usually influence how large keys and values are. It has a young and an
  * old generation, and every entry that is added or read goes into the young generation. When that
  * generation reaches half of the budget, we drop the old generation and the young one takes its
  * place. An entry therefore stays cached as long as it is used once per generation, and a read
@@ -9,18 +13,15 @@
  * sets that need nearly the whole budget, such as decoded block sections, a true LRU cache
  * (`lru-cache`) has a better hit rate.
  */
-export class RecentMap<K, V> {
-  readonly #halfBudget: number;
+export class RecentMap<K extends string, V> {
+  readonly #generationBytes: number;
   #young = new Map<K, Entry<V>>();
   #old = new Map<K, Entry<V>>();
-  #youngWeight = 0;
+  #youngBytes = 0;
 
-  /**
-   * Creates a cache whose entries weigh at most `budget` in total. The cache may exceed this limit
-   * if a single entry weighs more than `budget / 2`.
-   */
-  constructor(budget: number) {
-    this.#halfBudget = budget / 2;
+  /** Creates a cache that takes at most `budgetBytes` of memory. */
+  constructor(budgetBytes: number) {
+    this.#generationBytes = budgetBytes / 2;
   }
 
   get(key: K): V | undefined {
@@ -34,28 +35,30 @@ export class RecentMap<K, V> {
   }
 
   /**
-   * Adds or replaces an entry. `weight` must be greater than 0, and must be in the same unit as the
-   * map's budget.
+   * Adds or replaces an entry. An entry that takes more than half of the budget is not kept.
+   *
+   * @param valueBytes - the memory that the value takes. The cache adds that of the key.
    */
-  set(key: K, value: V, weight: number): void {
+  set(key: K, value: V, valueBytes: number): void {
     this.#old.delete(key);
-    this.#youngWeight -= this.#young.get(key)?.weight ?? 0;
-    this.#add(key, { value, weight });
+    this.#youngBytes -= this.#young.get(key)?.sizeBytes ?? 0;
+    this.#young.delete(key);
+    const sizeBytes = ENTRY_BYTES + 2 * key.length + valueBytes;
+    if (sizeBytes <= this.#generationBytes) this.#add(key, { value, sizeBytes });
   }
 
   #add(key: K, entry: Entry<V>): void {
-    if (this.#youngWeight + entry.weight > this.#halfBudget) {
-      this.#young.delete(key);
+    if (this.#youngBytes + entry.sizeBytes > this.#generationBytes) {
       this.#old = this.#young;
       this.#young = new Map();
-      this.#youngWeight = 0;
+      this.#youngBytes = 0;
     }
     this.#young.set(key, entry);
-    this.#youngWeight += entry.weight;
+    this.#youngBytes += entry.sizeBytes;
   }
 }
 
 interface Entry<V> {
   readonly value: V;
-  readonly weight: number;
+  readonly sizeBytes: number;
 }

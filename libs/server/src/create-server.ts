@@ -11,11 +11,12 @@ import {
   serverInterceptors,
   type ServiceRegistration,
 } from "@hearth/rpc";
-import type { Clock } from "@hearth/runtime";
+import { type Clock, ResponseLimit } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { type Caller, type CallerSettings, shareOf } from "@hearth/tenancy";
 import { fastify, type FastifyInstance } from "fastify";
 
+import { countPlainResponses, responseInterceptor } from "./bounded-responses.ts";
 import { browserGuard } from "./browser-guard.ts";
 import { identifyCaller } from "./callers.ts";
 import { limitByOpenFiles, reportConnectionLimit } from "./connection-limit.ts";
@@ -32,6 +33,7 @@ import { observe, type RequestObserver } from "./observed-requests.ts";
 import { admitCalls, guardOperatorRoutes, type OperatorAccess } from "./operator-access.ts";
 import { plainErrorHandler } from "./plain-errors.ts";
 import { compressPlainAnswers } from "./response-gzip.ts";
+import { reportCutResponses, ResponseMemory } from "./response-memory.ts";
 import { requestPath } from "./request-path.ts";
 import { RequestMemory } from "./request-memory.ts";
 import { RequestTurns } from "./request-turns.ts";
@@ -66,6 +68,10 @@ export interface ListenerSettings {
    * client-facing listeners. If it is 0 or omitted, there is no limit.
    */
   readonly maxRequestMemoryBytes?: number;
+  /** The same limit for the responses that wait for their clients. */
+  readonly maxResponseMemoryBytes?: number;
+  /** The maximum size of the response to a client's unary call. By default, there is no limit. */
+  readonly maxResponseBytes?: number;
   /**
    * The maximum number of fields in a message from a client, counting the fields of nested messages
    * too. Defaults to 50,000.
@@ -164,6 +170,8 @@ export class HearthServer implements AsyncDisposable {
     const direct = directRoute({ ...settings, ...rpc, counting, nextRequestId });
     const guard = browserGuard({ trustedHosts: [], ...settings, ...rpc });
     const memory = deps.callers && new RequestMemory(settings.maxRequestMemoryBytes ?? 0);
+    const responses =
+      deps.callers && new ResponseMemory(settings.maxResponseMemoryBytes ?? 0, reportCutResponses(deps));
     const callers = deps.callers ?? { multitenancyEnabled: false };
     this.#app = createApp(
       this.#server,
@@ -176,6 +184,7 @@ export class HearthServer implements AsyncDisposable {
         // with public content replace this header.
         if (deps.callers) response.setHeader("cache-control", "private, no-store");
         memory?.follow(request, response, shareOf(caller.tenants));
+        responses?.follow(request, response, shareOf(caller.tenants));
         if (deps.observer) observe(request, response, deps.observer, settings.pathPrefix);
         // Skip the fast path while the server is closing, so that new requests reach Fastify, which
         // refuses them.
@@ -320,6 +329,7 @@ function addRoutes(
       await scope.register(rpcRoutes(rpc));
       await scope.register(async (plain) => {
         traceRequests(plain);
+        countPlainResponses(plain);
         compressPlainAnswers(plain);
         for (const addTo of deps.routes) await addTo(plain);
         await plain.register(async (guarded) => {
@@ -346,7 +356,9 @@ function rpcOptions(settings: ListenerSettings, deps: ServerDeps, closing: Abort
         maxDurationMs: settings.maxCallMs,
         ...(isInternal ? { metrics: deps.metrics } : {}),
       }),
-      ...(isInternal ? [tenantInterceptor()] : []),
+      isInternal
+        ? tenantInterceptor()
+        : responseInterceptor(new ResponseLimit(settings.maxResponseBytes ?? Infinity)),
     ],
     admit: isInternal ? undefined : admitCalls(operator.services, operator.access),
     readMaxBytes: settings.readMaxBytes,

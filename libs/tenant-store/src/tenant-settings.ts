@@ -7,7 +7,7 @@ import { VersionedDocument, type TenantStoreDeps } from "./versioned-document.ts
 
 const MAX_SETTINGS = 1000;
 const CACHE_LIFETIME_MS = 10_000;
-const CACHE_BYTES = 8 * 2 ** 20;
+const CACHE_BYTES = 16 * 2 ** 20;
 const ENTRY_OVERHEAD_BYTES = 200;
 const REFRESH_LIMIT = { ms: 3000, what: "reading the tenant's settings" };
 
@@ -96,7 +96,7 @@ export class TenantSettings {
 
   #remember(tenant: string, settings: readonly TenantSetting[]): void {
     const sizeBytes = settings.reduce(
-      (sum, { name, value }) => sum + name.length + value.length + ENTRY_OVERHEAD_BYTES,
+      (sum, { name, value }) => sum + 2 * (name.length + value.length) + ENTRY_OVERHEAD_BYTES,
       ENTRY_OVERHEAD_BYTES,
     );
     const expiresMs = this.#deps.clock.monotonicMs() + CACHE_LIFETIME_MS;

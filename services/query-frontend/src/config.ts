@@ -45,6 +45,12 @@ export const queryFrontendSettings = defineSettings("Query frontend", {
     default: 0,
     doc: "Refuse queries that would read more than this from object storage. 0 means no limit.",
   }),
+  maxResponseBytes: setting.sizeBytes({
+    flag: "query-frontend.max-response-size",
+    default: 64 * 2 ** 20,
+    min: 1024,
+    doc: "Refuse queries and other calls whose response would be larger than this before compression. The partial results of a query may be eight times as large.",
+  }),
   maxPointsPerSeries: setting.int({
     flag: "query-frontend.max-points-per-series",
     default: 1_000_000,

@@ -1,10 +1,13 @@
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
+import { ResponseLimit } from "@hearth/runtime";
 import { buildPprof } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 
-import { drawFiles } from "../src/ad-hoc/draw-files.ts";
+import { drawFiles as drawWithin, type DrawTask } from "../src/ad-hoc/draw-files.ts";
 import { storableBytes } from "../src/ad-hoc/read-file.ts";
+
+const drawFiles = (task: DrawTask) => drawWithin(task, ResponseLimit.NONE);
 
 describe("ad hoc profiles", () => {
   const heap = {

@@ -7,6 +7,7 @@ import { errorInterceptor, inProcessTransport, tenantsKey } from "@hearth/rpc";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { encodeTree, TreeBuilder } from "@hearth/tree";
 import { describe, expect, it } from "@jest/globals";
+import { ResponseLimit } from "@hearth/runtime";
 
 import { ChangeMonitor } from "../src/analysis/change-monitor.ts";
 import { fetchOwnCodePrefixes } from "../src/analysis/own-code-prefixes.ts";
@@ -49,7 +50,7 @@ function setUp(limits: Partial<QueryLimits> = {}, tenantSetting = async () => "[
   const test = testFrontend({ maxQueryLengthMs: HOUR_MS, ...limits });
   // The analysis runs on this thread. The worker thread is covered by test/tiers.
   test.frontend.merger.warmUpAnalysis = () => {};
-  test.frontend.merger.analysis = async (task, format) => encodeAnalysis(task, format);
+  test.frontend.merger.analysis = async (task, format) => encodeAnalysis(task, format, ResponseLimit.NONE);
   test.backend.answer = ({ queries: [first] = [] }) =>
     first?.query?.case === "usage" ? usageReport(first.query.value as UsageQuery) : treeReport();
   const asTenant: Interceptor = (next) => (request) => {
@@ -124,8 +125,12 @@ describe("AnalysisService", () => {
       for (const callee of callees) tree.addSelf(tree.child(tree.child(0, caller), callee), 1);
     const trees = [encodeTree(tree.build())];
     const analyze = (maxRows: number) =>
-      encodeAnalysis({ type: "profile", trees, options: { maxRows } }, "json");
-    expect(() => analyze(400)).toThrow("lower options.max_rows");
+      encodeAnalysis(
+        { type: "profile", trees, options: { maxRows } },
+        "json",
+        new ResponseLimit(32 * 2 ** 20),
+      );
+    expect(() => analyze(400)).toThrow("-query-frontend.max-response-size");
     expect(() => analyze(10)).not.toThrow();
   });
 

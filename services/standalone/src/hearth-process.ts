@@ -368,6 +368,8 @@ export class HearthProcess implements AsyncDisposable {
       },
       readMaxBytes: this.#settings.limits.ingestionBodyLimitMb * 2 ** 20 || server.maxReceivedMessageBytes,
       maxRequestMemoryBytes: server.maxRequestMemoryBytes,
+      maxResponseMemoryBytes: server.maxResponseMemoryBytes,
+      maxResponseBytes: queryFrontend.maxResponseBytes,
       maxMessageFields: server.maxMessageFields,
       maxCallMs:
         Math.max(server.httpWriteTimeoutMs, distributor.pushTimeoutMs, queryFrontend.queryTimeoutMs) * 2,

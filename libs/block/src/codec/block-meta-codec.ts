@@ -253,3 +253,12 @@ class StringTable {
 function inverse<K, V>(map: ReadonlyMap<K, V>): ReadonlyMap<V, K> {
   return new Map(Array.from(map, ([key, value]) => [value, key]));
 }
+
+/**
+ * Estimates the memory that a block's decoded metadata takes, for caches. Most of it belongs to the
+ * sections of the datasets, but clients choose the names and profile types in the string table.
+ */
+export function blockMetaMemoryBytes({ datasets, stringTable }: WireBlockMeta): number {
+  const datasetBytes = datasets.reduce((sum, { labels }) => sum + 1200 + 16 * labels.length, 0);
+  return stringTable.reduce((sum, text) => sum + 32 + 2 * text.length, datasetBytes);
+}

@@ -70,6 +70,11 @@ export const serverSettings = defineSettings("Server", {
     default: 536_870_912,
     doc: "Memory for the bodies of all client requests, both as received and decompressed. Each tenant may use half of it. 0: no limit.",
   }),
+  maxResponseMemoryBytes: setting.sizeBytes({
+    flag: "server.max-response-memory",
+    default: 134_217_728,
+    doc: "Memory for the responses that wait for their clients to read them, before compression. When it is full, the tenant that uses the most loses its oldest response. 0: no limit.",
+  }),
   maxMessageFields: setting.int({
     flag: "server.max-message-fields",
     default: 50_000,

@@ -13,7 +13,8 @@ export interface BinariesInUseDeps {
   readonly logger: Logger;
 }
 
-const MAX_REMEMBERED = 100_000;
+/** The memory for the times of marks. It holds about 100,000 of them. */
+const MARKS_BYTES = 24 * 2 ** 20;
 /** If a tenant's queue is full, a binary is skipped until it appears in another profile. */
 const MAX_WAITING_PER_TENANT = 1_000;
 /**
@@ -32,7 +33,7 @@ export class BinariesInUse implements AsyncDisposable {
   readonly #deps: BinariesInUseDeps;
   readonly #tasks: TaskGroup;
   /** The monotonic time at which each binary was last marked. */
-  readonly #markedMs = new RecentMap<string, number>(MAX_REMEMBERED);
+  readonly #markedMs = new RecentMap<string, number>(MARKS_BYTES);
   /** The build IDs to mark, by tenant. A task is running whenever this map is not empty. */
   readonly #waiting = new Map<string, Set<string>>();
 
@@ -80,7 +81,7 @@ export class BinariesInUse implements AsyncDisposable {
     const { store, clock, metrics, logger } = this.#deps;
     try {
       await store.markUsed(build, stop);
-      this.#markedMs.set(`${build.tenant}/${build.buildId}`, clock.monotonicMs(), 1);
+      this.#markedMs.set(`${build.tenant}/${build.buildId}`, clock.monotonicMs(), 8);
       return true;
     } catch (error) {
       if (stop.aborted) throw error;

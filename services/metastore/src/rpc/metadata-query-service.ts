@@ -36,8 +36,8 @@ interface WireQuery {
   readonly matchers: readonly LabelMatcher[];
 }
 
-/** The capacity of the block metadata cache, in datasets. Each cached dataset takes about 2 kB. */
-const KEPT_DATASETS = 8_000;
+/** The budget of the block metadata cache. It holds about 8,000 datasets. */
+const CACHE_BYTES = 16 * 2 ** 20;
 
 /**
  * Implements `MetadataQueryService`, which finds the blocks or label sets that may match a query.
@@ -50,7 +50,7 @@ export function metadataQueryService(deps: {
    */
   newBlocksWait: () => boolean;
 }): ServiceRegistration {
-  const wire = new WireBlocks(KEPT_DATASETS);
+  const wire = new WireBlocks(CACHE_BYTES);
   const turns = new TenantTurns();
   return implement(MetadataQueryService, {
     async queryMetadata(request, context) {

@@ -1,5 +1,6 @@
 import type { CallTree, Rollup } from "@hearth/block";
 import { assertNever } from "@hearth/errors";
+import { LabelSetKeys } from "@hearth/labels";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
 import { distinctLabelSets, labelNames, labelValues, type SeriesIndex } from "@hearth/series-index";
 import type {
@@ -138,6 +139,7 @@ function labelValuesAccumulator(name: string, blockCount: number): Accumulator {
 }
 
 function seriesAccumulator(names: readonly string[]): Accumulator {
+  const keys = new LabelSetKeys();
   const sets = new Map<string, LabelSet>();
   return {
     needs: {},
@@ -145,7 +147,7 @@ function seriesAccumulator(names: readonly string[]): Accumulator {
       const wanted = names.length > 0 ? names : index.columns.map((column) => column.name);
       // Sort the names so that a label set produces the same map key in every dataset.
       const sorted = [...new Set(wanted)].sort();
-      for (const set of distinctLabelSets(index, series, sorted)) sets.set(JSON.stringify(set), set);
+      for (const set of distinctLabelSets(index, series, sorted)) sets.set(keys.of(set), set);
       return 0;
     },
     report: () => ({ type: "series", labelSets: [...sets.values()] }),

@@ -2,11 +2,12 @@ import { describe, expect, it } from "@jest/globals";
 import { CanceledError } from "@hearth/errors";
 import { type BlockMeta, BlockWriter, MemoryPartSink } from "@hearth/block";
 import { decodeProfileColumns, ProfileMerger } from "@hearth/profile";
-import { systemClock, Turns } from "@hearth/runtime";
+import { ResponseLimit, systemClock, Turns } from "@hearth/runtime";
 import type { LabelMatcher } from "@hearth/series-index";
 import { buildProfileColumns, type RowSketch, sketchRows } from "@hearth/testing";
 import fc from "fast-check";
 import { selfByPath } from "../../test/support/read-reports.ts";
+import { leafResponseToWire } from "../rpc/leaf-codec.ts";
 import { executeLeaf, type LeafDeps } from "./execute-leaf.ts";
 import type { LeafQuery, LeafReport, LeafRequest, SampleSelector } from "./leaf-request.ts";
 import { KnownFaults } from "./known-faults.ts";
@@ -290,8 +291,14 @@ describe("executeLeaf", () => {
       maxSeries: 0,
     } as const;
     const run = (stepMs: number) => runQueries([rows], { ...query, stepMs }, { endMs: START + 600 });
-    await expect(run(1)).rejects.toThrow("labels of the exemplars are too long");
-    await expect(run(10)).resolves.toMatchObject({ type: "timeSeries" });
+    const usage = { fetchedBytes: 0, profileCount: 0, sampleCount: 0 };
+    const encode = async (stepMs: number) =>
+      leafResponseToWire(
+        { reports: [await run(stepMs)], usage, omissions: [] },
+        new ResponseLimit(32 * 2 ** 20),
+      );
+    await expect(encode(1)).rejects.toThrow("-query-frontend.max-response-size");
+    await expect(encode(10)).resolves.toMatchObject({ reports: [{ report: { case: "timeSeries" } }] });
   });
 
   it("time series: an exemplar is the profile with the highest value, without the grouping labels", async () => {

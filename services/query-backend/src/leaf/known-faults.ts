@@ -12,7 +12,9 @@ export type Fault = DataLossError | NotFoundError;
  * have been restored.
  */
 const FAULT_TTL_MS = 15_000;
-const MAX_FAULTS = 10_000;
+const CACHE_BYTES = 16 * 2 ** 20;
+/** The memory of an error and its stack trace, without the message. */
+const ERROR_BYTES = 1500;
 
 /**
  * Briefly remembers which data is damaged or missing, so that queries do not keep trying to read
@@ -20,7 +22,7 @@ const MAX_FAULTS = 10_000;
  */
 export class KnownFaults {
   readonly #clock: Clock;
-  readonly #faults = new RecentMap<string, { readonly fault: Fault; readonly untilMs: number }>(MAX_FAULTS);
+  readonly #faults = new RecentMap<string, { readonly fault: Fault; readonly untilMs: number }>(CACHE_BYTES);
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -38,6 +40,10 @@ export class KnownFaults {
   }
 
   remember(key: string, fault: Fault): void {
-    this.#faults.set(key, { fault, untilMs: this.#clock.monotonicMs() + FAULT_TTL_MS }, 1);
+    this.#faults.set(
+      key,
+      { fault, untilMs: this.#clock.monotonicMs() + FAULT_TTL_MS },
+      ERROR_BYTES + 2 * fault.message.length,
+    );
   }
 }

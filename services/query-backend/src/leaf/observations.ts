@@ -5,8 +5,9 @@
  * The planner never divides the rows of a profile among leaves.
  */
 import { grown } from "@hearth/arena";
-import { InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
+import { ResourceExhaustedError } from "@hearth/errors";
 import { WORD, type ExactColumn } from "@hearth/exact-integers";
+import { LabelSetKeys } from "@hearth/labels";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
 import { labelsOf, type SeriesIndex } from "@hearth/series-index";
 import { finish, mix, SlotTable } from "@hearth/symbols";
@@ -15,11 +16,6 @@ import type { SamplePredicate } from "./select-samples.ts";
 
 /** The maximum number of observations per leaf. An observation takes about 70 bytes. */
 const MAX_OBSERVATIONS = 2 ** 21;
-/**
- * The maximum total length of the exemplars' labels per leaf. A series stores its labels once, but
- * each exemplar repeats them, so a report could otherwise become huge.
- */
-const MAX_EXEMPLAR_LABELS_LENGTH = 32 * 2 ** 20;
 
 /** A key holds a profile ID or trace ID, a span ID, a group number and a service number. */
 const KEY_WORDS = 8;
@@ -49,6 +45,7 @@ export class Observations {
   readonly #groupBy: readonly string[];
   readonly #table = new SlotTable();
   readonly #labelSets: LabelSet[] = [];
+  readonly #labelSetKeys = new LabelSetKeys();
   readonly #labelSetNumbers = new Map<string, number>();
   /** The key that is being looked up. */
   readonly #key = new Int32Array(KEY_WORDS);
@@ -57,7 +54,6 @@ export class Observations {
   #timesMs = new Float64Array(0);
   #values = new Float64Array(0);
   #labels = new Uint32Array(0);
-  #exemplarLabelsLength = 0;
 
   constructor(kind: ObservationKind, groupBy: readonly string[]) {
     this.#kind = kind;
@@ -115,13 +111,6 @@ export class Observations {
     const ids = this.#idsOf(observation);
     const [longId, spanId] = [ids.slice(0, SPAN_OFFSET), ids.slice(SPAN_OFFSET)];
     const labels = this.#labelSets[this.#labels[observation]!]!;
-    for (const { name, value } of labels) this.#exemplarLabelsLength += name.length + value.length;
-    if (this.#exemplarLabelsLength > MAX_EXEMPLAR_LABELS_LENGTH) {
-      throw new InvalidArgumentError(
-        `the labels of the exemplars are too long: limit=${MAX_EXEMPLAR_LABELS_LENGTH} characters (not configurable); ` +
-          "use a larger step, match fewer series, or omit exemplar_type",
-      );
-    }
     return {
       bucket,
       timeMs: this.timeMsOf(observation),
@@ -213,7 +202,7 @@ export class Observations {
   }
 
   #numberOf(labels: LabelSet): number {
-    const key = JSON.stringify(labels);
+    const key = this.#labelSetKeys.of(labels);
     let number = this.#labelSetNumbers.get(key);
     if (number === undefined) this.#labelSetNumbers.set(key, (number = this.#labelSets.push(labels) - 1));
     return number;

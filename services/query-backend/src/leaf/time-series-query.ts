@@ -1,3 +1,4 @@
+import { LabelSetKeys } from "@hearth/labels";
 import { labelsOf, type SeriesIndex } from "@hearth/series-index";
 import type { LabelSet, TimeSeries, TimeSeriesQuery } from "./leaf-request.ts";
 import { Observations, rowValue, type ObservedDataset } from "./observations.ts";
@@ -20,6 +21,7 @@ interface Group {
  */
 export class TimeSeriesSum {
   readonly #query: TimeSeriesQuery;
+  readonly #keys = new LabelSetKeys();
   readonly #groups = new Map<string, Group>();
   readonly #candidates: Observations | undefined;
 
@@ -69,7 +71,7 @@ export class TimeSeriesSum {
 
   #group(index: SeriesIndex, series: number): Group {
     const labels = labelsOf(index, series, this.#query.groupBy);
-    const key = JSON.stringify(labels);
+    const key = this.#keys.of(labels);
     let group = this.#groups.get(key);
     if (!group) this.#groups.set(key, (group = { labels, buckets: new Map() }));
     return group;
@@ -85,7 +87,7 @@ export class TimeSeriesSum {
 
   #chooseExemplars(candidates: Observations): void {
     for (const candidate of candidates.values.keys()) {
-      const { buckets } = this.#groups.get(JSON.stringify(candidates.groupOf(candidate)))!;
+      const { buckets } = this.#groups.get(this.#keys.of(candidates.groupOf(candidate)))!;
       const bucket = buckets.get(timeBucket(candidates.timeMsOf(candidate), this.#query))!;
       bucket.best = candidates.better(bucket.best ?? candidate, candidate);
     }

@@ -16,6 +16,7 @@ import {
   type SampleSelector as WireSelector,
   type UsageQuery as WireUsageQuery,
 } from "@hearth/proto/hearth/query/v1";
+import type { ResponseLimit } from "@hearth/runtime";
 import type { LeafAnswer } from "../leaf/execute-leaf.ts";
 import type {
   LabelSet,
@@ -62,8 +63,17 @@ const ALLOWED_OMISSIONS: Readonly<Record<AllowedOmissions, LeafRequest["omit"]>>
  * Converts a leaf's result to a protobuf response.
  *
  * @param answer.reports - one report per query, in the same order as the queries.
+ * @throws {InvalidArgumentError} if a report exceeds `limit`.
  */
-export function leafResponseToWire({ reports, usage, omissions }: LeafAnswer): InvokeResponse {
+export function leafResponseToWire(
+  { reports, usage, omissions }: LeafAnswer,
+  limit: ResponseLimit,
+): InvokeResponse {
+  // Trees and profiles are exempt, because they hold each name once and are truncated later.
+  limit.checkValue(
+    reports.filter(({ type }) => type !== "tree" && type !== "pprof"),
+    "binary",
+  );
   return create(InvokeResponseSchema, {
     reports: reports.map((report) => create(ReportSchema, reportToWire(report))),
     usage: {

@@ -42,7 +42,7 @@ const anyQuery = fc
 describe("BlockSender and BlockReceiver", () => {
   it("transfer any blocks, whatever the thread knows and however often it forgets", () => {
     fc.assert(
-      fc.property(fc.array(anyQuery), fc.nat(10), (queries, limit) => {
+      fc.property(fc.array(anyQuery), fc.nat(20_000), (queries, limit) => {
         const sender = new BlockSender(limit);
         const receiver = new BlockReceiver();
         for (const blocks of queries) {
@@ -53,7 +53,7 @@ describe("BlockSender and BlockReceiver", () => {
   });
 
   it("report unreadable metadata each time, without affecting other blocks", () => {
-    const sender = new BlockSender(100);
+    const sender = new BlockSender(2 ** 20);
     const receiver = new BlockReceiver();
     const broken = { ...blockMetaToWire(block(1, [1])), createdBy: 99 };
     const sound = blockMetaToWire(block(2, [1]));
@@ -68,7 +68,7 @@ describe("BlockSender and BlockReceiver", () => {
     { name: "as the same message", again: (wire: WireBlockMeta) => wire },
     { name: "as an equal message", again: (wire: WireBlockMeta) => structuredClone(wire) },
   ])("send metadata once, even if a block is sent again $name", ({ again }) => {
-    const sender = new BlockSender(100);
+    const sender = new BlockSender(2 ** 20);
     const wire = blockMetaToWire(block(1, [1, 2]));
     const first = sender.pack([wire]);
     const second = sender.pack([again(wire)]);
@@ -77,7 +77,7 @@ describe("BlockSender and BlockReceiver", () => {
   });
 
   it("send metadata again to a new thread", () => {
-    const sender = new BlockSender(100);
+    const sender = new BlockSender(2 ** 20);
     const wire = blockMetaToWire(block(1, [1]));
     sender.pack([wire]);
     sender.reset();

@@ -1,6 +1,6 @@
 import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
 import { invariant } from "@hearth/errors";
-import { blockMetaFromWire, type BlockMeta } from "@hearth/block";
+import { blockMetaFromWire, blockMetaMemoryBytes, type BlockMeta } from "@hearth/block";
 
 /*
  * A wide query refers to thousands of sections, and sending their metadata to a worker thread would
@@ -27,9 +27,9 @@ export interface PackedBlocks {
  * worker thread.
  */
 export class BlockSender {
-  readonly #limit: number;
+  readonly #budgetBytes: number;
   #next = 0;
-  #knownDatasets = 0;
+  #knownBytes = 0;
   /**
    * The numbers assigned to the blocks that have been sent to the worker thread. Each key consists
    * of a block's ID and its dataset offsets.
@@ -44,15 +44,15 @@ export class BlockSender {
   /**
    * Creates a sender for one worker thread.
    *
-   * @param limit - the maximum number of datasets in the thread's metadata cache. Once the limit is
-   *   exceeded, the thread is told to clear that cache.
+   * @param budgetBytes - the memory for the thread's metadata cache. Once it is exceeded, the
+   *   thread is told to clear that cache.
    */
-  constructor(limit: number) {
-    this.#limit = limit;
+  constructor(budgetBytes: number) {
+    this.#budgetBytes = budgetBytes;
   }
 
   pack(blocks: readonly WireBlockMeta[]): PackedBlocks {
-    const forget = this.#knownDatasets > this.#limit;
+    const forget = this.#knownBytes > this.#budgetBytes;
     if (forget) this.reset();
     const firstUnknown = this.#next;
     const unknown: WireBlockMeta[] = [];
@@ -68,7 +68,7 @@ export class BlockSender {
    * result of {@link pack} never reached the worker thread.
    */
   reset(): void {
-    this.#knownDatasets = 0;
+    this.#knownBytes = 0;
     this.#byName = new Map();
     this.#byIdentity = new WeakMap();
   }
@@ -79,7 +79,7 @@ export class BlockSender {
     if (number === undefined) {
       number = this.#next++;
       this.#byName.set(name, number);
-      this.#knownDatasets += block.datasets.length;
+      this.#knownBytes += blockMetaMemoryBytes(block) + 2 * name.length;
       unknown.push(block);
     }
     this.#byIdentity.set(block, number);

@@ -6,9 +6,9 @@ import { workerData } from "node:worker_threads";
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
 import { blockObjectKey, openBucketHandle } from "@hearth/object-store";
 import { InvokeRequestSchema, InvokeResponseSchema } from "@hearth/proto/hearth/query/v1";
-import { systemClock } from "@hearth/runtime";
-import { serveCalls, transferring } from "@hearth/worker-pool";
+import { ResponseLimit, systemClock } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
+import { serveCalls, transferring } from "@hearth/worker-pool";
 import { executeLeaf, type LeafDeps } from "../leaf/execute-leaf.ts";
 import { KnownFaults } from "../leaf/known-faults.ts";
 import { SectionCache } from "../leaf/section-cache.ts";
@@ -46,6 +46,7 @@ serveCalls(async ({ request, blocks: packed }: EncodedLeaf, signal) => {
     (turns) => executeLeaf({ ...leaf, blocks }, { ...deps, turns }, signal),
     signal,
   );
-  const response = toBinary(InvokeResponseSchema, leafResponseToWire(answer));
+  const limit = new ResponseLimit(Number(wire.maxResponseBytes) || Infinity);
+  const response = toBinary(InvokeResponseSchema, leafResponseToWire(answer, limit));
   return transferring(response, response.byteLength === response.buffer.byteLength ? [response.buffer] : []);
 });

@@ -17,11 +17,8 @@ export interface QueryWorkersSettings extends Omit<QueryWorkerSettings, "bucket"
   readonly threads: number;
 }
 
-/**
- * The maximum number of datasets in a worker thread's metadata cache. The metadata takes about one
- * kilobyte per dataset.
- */
-const MAX_KNOWN_DATASETS = 50_000;
+/** The budget of a worker thread's metadata cache. It holds about 50,000 datasets. */
+const METADATA_CACHE_BYTES = 80 * 2 ** 20;
 
 /**
  * Executes the leaves of query plans on worker threads. Each thread has its own share of the cache.
@@ -84,7 +81,7 @@ function setUpThread({
     cacheBytes: Math.floor(cacheBytes / threads),
     readAhead,
   };
-  const sender = new BlockSender(MAX_KNOWN_DATASETS);
+  const sender = new BlockSender(METADATA_CACHE_BYTES);
   return { workerData, transferList: transfer, encode: (request) => encodeLeaf(request, sender) };
 }
 

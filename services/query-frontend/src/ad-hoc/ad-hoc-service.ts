@@ -14,6 +14,7 @@ import type * as tasks from "./ad-hoc-worker.ts";
 
 export interface AdHocDeps extends TenantStoreDeps {
   readonly queryLimitsOf: (tenant: string) => QueryLimits;
+  readonly maxResponseBytes: number;
 }
 
 export type AdHocPool = WorkerPool<typeof tasks>;
@@ -24,11 +25,12 @@ const TIMEOUT_MS = 30_000;
 const CONCURRENT_READS = { perOwner: 2, total: 8 };
 
 export function adHocService(deps: AdHocDeps, pool: AdHocPool): ServiceImpl<typeof AdHocProfileService> {
+  const { maxResponseBytes } = deps;
   const files = new AdHocFiles(deps);
   const reads = new OwnerSemaphore(CONCURRENT_READS);
 
   async function draw<Method extends "get" | "diff">(
-    task: Omit<tasks.AnswerTask, "maxNodes" | "format"> & { readonly method: Method },
+    task: Omit<tasks.AnswerTask, "maxNodes" | "format" | "maxResponseBytes"> & { readonly method: Method },
     requestedNodes: bigint | undefined,
     context: HandlerContext,
   ): Promise<MessageShape<(typeof AdHocProfileService.method)[Method]["output"]>> {
@@ -38,7 +40,7 @@ export function adHocService(deps: AdHocDeps, pool: AdHocPool): ServiceImpl<type
     return await writtenAnswer<(typeof AdHocProfileService.method)[Method]["output"]>(
       AdHocProfileService.method[task.method].output,
       { answerForm: context.values.get(answerFormKey) },
-      (format) => pool.run("draw", { ...task, maxNodes, format }, [], limit.signal, tenant),
+      (format) => pool.run("draw", { ...task, maxNodes, format, maxResponseBytes }, [], limit.signal, tenant),
     );
   }
 

@@ -1,6 +1,7 @@
 import { create, type DescMessage, fromJsonString, toBinary } from "@bufbuild/protobuf";
 import { InvalidArgumentError } from "@hearth/errors";
 import { AdHocProfileService, AdHocProfilesUploadRequestSchema } from "@hearth/proto/adhocprofiles/v1";
+import { ResponseLimit } from "@hearth/runtime";
 import { transferring, workerTask } from "@hearth/worker-pool";
 
 import { encodeMessage, type MessageFormat } from "../merge/message-format.ts";
@@ -13,6 +14,7 @@ export interface AnswerTask extends DrawTask {
   /** The fields of the response that describe the file. */
   readonly file?: { readonly id: string; readonly name: string; readonly uploadedAt: bigint };
   readonly format: MessageFormat;
+  readonly maxResponseBytes: number;
 }
 
 /**
@@ -21,7 +23,13 @@ export interface AnswerTask extends DrawTask {
  */
 export const draw = workerTask((task: AnswerTask) => {
   const schema: DescMessage = AdHocProfileService.method[task.method].output;
-  const bytes = encodeMessage(schema, create(schema, { ...task.file, ...drawFiles(task) }), task.format);
+  const limit = new ResponseLimit(task.maxResponseBytes);
+  const bytes = encodeMessage(
+    schema,
+    create(schema, { ...task.file, ...drawFiles(task, limit) }),
+    task.format,
+    limit,
+  );
   return transferring(bytes, [bytes.buffer]);
 });
 

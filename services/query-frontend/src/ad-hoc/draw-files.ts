@@ -2,6 +2,7 @@ import { fromBinary } from "@bufbuild/protobuf";
 import { InvalidArgumentError } from "@hearth/errors";
 import { briefQuote } from "@hearth/labels";
 import { FlameGraphDiffSchema, FlameGraphSchema } from "@hearth/proto/querier/v1";
+import type { ResponseLimit } from "@hearth/runtime";
 import { encodeTree } from "@hearth/tree";
 
 import { drawDiff, drawFlameGraph } from "../merge/flame-graphs.ts";
@@ -23,10 +24,7 @@ export interface Drawing {
   readonly flamebearerProfile: string;
 }
 
-/** Limits the size of the response, because a small compressed file can yield a huge graph. */
-const MAX_DRAWING_LENGTH = 8 * 2 ** 20;
-
-export function drawFiles(task: DrawTask): Drawing {
+export function drawFiles(task: DrawTask, limit: ResponseLimit): Drawing {
   const left = readFile(task.left);
   const right = task.right && readFile(task.right);
   const profileTypes = [...left.keys()].filter((type) => right?.has(type) ?? true);
@@ -41,15 +39,9 @@ export function drawFiles(task: DrawTask): Drawing {
       `unknown profile type ${briefQuote(profileType)}: expected one of ${listed(profileTypes)}`,
     );
   }
-  const flamebearerProfile = JSON.stringify(
-    draw(profileType, left.get(profileType)!, right?.get(profileType), task.maxNodes),
-  );
-  if (flamebearerProfile.length > MAX_DRAWING_LENGTH) {
-    throw new InvalidArgumentError(
-      `the flame graph exceeds ${MAX_DRAWING_LENGTH} characters; set a lower max_nodes`,
-    );
-  }
-  return { profileType, profileTypes, flamebearerProfile };
+  const graph = draw(profileType, left.get(profileType)!, right?.get(profileType), task.maxNodes, limit);
+  limit.checkValue(graph, "json");
+  return { profileType, profileTypes, flamebearerProfile: JSON.stringify(graph) };
 }
 
 function draw(
@@ -57,14 +49,15 @@ function draw(
   left: FileProfile,
   right: FileProfile | undefined,
   maxNodes: number,
+  limit: ResponseLimit,
 ): object {
   const type = { name: "", sampleType, sampleUnit: left.unit, periodType: "", periodUnit: "" };
   const trees = [encodeTree(treeOf(left, maxNodes))];
   if (right) {
-    const { bytes } = drawDiff(trees, [encodeTree(treeOf(right, maxNodes))], maxNodes, "binary");
+    const { bytes } = drawDiff(trees, [encodeTree(treeOf(right, maxNodes))], maxNodes, "binary", limit);
     return doubleFlamebearer(type, fromBinary(FlameGraphDiffSchema, bytes));
   }
-  const graph = fromBinary(FlameGraphSchema, drawFlameGraph(trees, maxNodes, "binary").bytes);
+  const graph = fromBinary(FlameGraphSchema, drawFlameGraph(trees, maxNodes, "binary", limit).bytes);
   const single = singleFlamebearer(type, graph, { timeline: null, groups: null });
   // Match Pyroscope, which returns slightly different metadata for collapsed stacks.
   return left.unit === ""

@@ -168,3 +168,24 @@ describe("cached labels", () => {
     );
   });
 });
+
+describe("the label cache", () => {
+  it.each([
+    { name: "keeps short values", length: 10, wantReads: 1 },
+    { name: "does not keep as many long ones", length: 2000, wantReads: 2 },
+  ])("$name", async ({ length, wantReads }) => {
+    const test = testFrontend();
+    const A = Array.from({ length: 1000 }, (_, n) => String(n).padEnd(length, "x"));
+    const reads = serve(test, () => ({ A }));
+    for (let round = 0; round < 2; round++) expect(await queryLabels(test, ["A"], PODS)).toHaveLength(1000);
+    expect(reads).toHaveLength(wantReads);
+  });
+
+  it("counts the matchers of a query towards its budget", async () => {
+    const test = testFrontend();
+    const reads = serve(test, () => ({ A: ["u"] }));
+    const values = Array.from({ length: 20 }, (_, n) => String(n).padEnd(2 ** 20, "x"));
+    for (const value of [...values, values[0]]) await queryLabels(test, ["A"], PODS, value);
+    expect(reads).toHaveLength(21);
+  });
+});

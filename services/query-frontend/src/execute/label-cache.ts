@@ -12,12 +12,12 @@ import type { PlannedBlock } from "./planned-blocks.ts";
  * only new blocks. The cache is bounded; anything evicted is read again.
  */
 
-/**
- * Limits on the size of the cache: how many queries it holds, and how many bytes and distinct
- * strings it holds for each query.
- */
-const MAX_QUERIES = 64;
-const MAX_QUERY_BYTES = 256 * 2 ** 10;
+const CACHE_BYTES = 32 * 2 ** 20;
+/** The memory for the strings of one query. A query with more is not cached. */
+const MAX_STRINGS_BYTES = 2 * 2 ** 20;
+/** The memory for one query's lists of the strings in each block. */
+const BLOCK_LISTS_BYTES = 512 * 2 ** 10;
+/** The most strings that one report may add. Numbering more would block the main thread. */
 const MAX_STRINGS = 8192;
 
 export type LabelQuery =
@@ -36,15 +36,17 @@ export function uncacheableLabels({ report }: Report): string[] | undefined {
 
 /** Caches the results of label queries separately for each block. */
 export class LabelCache {
-  readonly #queries = new RecentMap<string, CachedLabels>(MAX_QUERIES);
+  readonly #queries = new RecentMap<string, CachedLabels>(CACHE_BYTES);
 
   get(query: LabelQuery, matchers: readonly Matcher[]): CachedLabels {
     const name = query.case === "labelValues" ? [query.value.name] : [];
     const key = JSON.stringify([name, ...matchers.map(({ name, value, type }) => [name, value, type])]);
     const known = this.#queries.get(key);
     if (known && known.stringCount <= MAX_STRINGS) return known;
-    const labels = new CachedLabels();
-    this.#queries.set(key, labels, 1);
+    const labels: CachedLabels = new CachedLabels((stringsBytes) => {
+      const sizeBytes = stringsBytes > MAX_STRINGS_BYTES ? Infinity : stringsBytes + BLOCK_LISTS_BYTES;
+      this.#queries.set(key, labels, sizeBytes);
+    });
     return labels;
   }
 }
@@ -59,7 +61,14 @@ type BlockLabels = Uint32Array;
 export class CachedLabels {
   readonly #strings: string[] = [];
   readonly #numbers = new Map<string, number>();
-  readonly #byBlock = new RecentMap<string, BlockLabels>(MAX_QUERY_BYTES);
+  readonly #byBlock = new RecentMap<string, BlockLabels>(BLOCK_LISTS_BYTES);
+  readonly #onAdded: (stringsBytes: number) => void;
+  #stringsBytes = 0;
+
+  /** Creates an empty entry, which tells `onAdded` its size whenever it has grown. */
+  constructor(onAdded: (stringsBytes: number) => void) {
+    this.#onAdded = onAdded;
+  }
 
   get stringCount(): number {
     return this.#strings.length;
@@ -96,6 +105,7 @@ export class CachedLabels {
   ): BlockLabels {
     const { strings, byBlock } = contentOf(report);
     const numbers = Uint32Array.from(strings, (string) => this.#numberOf(string));
+    this.#onAdded(this.#stringsBytes);
     if (byBlock.length === 0) return numbers;
     let at = 0;
     for (const [position, { datasetsKey }] of blocks.entries()) {
@@ -103,7 +113,7 @@ export class CachedLabels {
       const indexes = byBlock.slice(at + 1, (at += 1 + count));
       const labels = Uint32Array.from(indexes, (index) => numbers[index] ?? NO_NUMBER);
       if (labels.length < count || labels.includes(NO_NUMBER)) throw mismatchedBlocks();
-      if (!incomplete.has(position)) this.#byBlock.set(datasetsKey, labels, ENTRY_BYTES + labels.byteLength);
+      if (!incomplete.has(position)) this.#byBlock.set(datasetsKey, labels, ARRAY_BYTES + labels.byteLength);
     }
     if (at !== byBlock.length) throw mismatchedBlocks();
     return numbers;
@@ -123,17 +133,18 @@ export class CachedLabels {
 
   #numberOf(string: string): number {
     let number = this.#numbers.get(string);
-    if (number === undefined) this.#numbers.set(string, (number = this.#strings.push(string) - 1));
+    if (number === undefined) {
+      this.#numbers.set(string, (number = this.#strings.push(string) - 1));
+      this.#stringsBytes += STRING_BYTES + 2 * string.length;
+    }
     return number;
   }
 }
 
 const NO_NUMBER = 0xffffffff;
-/**
- * The estimated fixed overhead of a cache entry, which covers its key, its array object and its map
- * slot.
- */
-const ENTRY_BYTES = 250;
+/** The memory of a typed array and of a cached string, each without its content. */
+const ARRAY_BYTES = 150;
+const STRING_BYTES = 64;
 
 function contentOf(report: Report["report"]): { strings: readonly string[]; byBlock: readonly number[] } {
   switch (report.case) {

@@ -44,9 +44,10 @@ describe("QueryExecutor.run", () => {
     };
     const allowedOmissions = AllowedOmissions.DAMAGED;
     expect(test.metastore.queries).toEqual([common]);
+    const maxResponseBytes = 2n ** 26n;
     expect(test.backend.requests).toEqual([
-      { ...common, queries: [{ query }], blocks: [first], allowedOmissions },
-      { ...common, queries: [{ query }], blocks: [second], allowedOmissions },
+      { ...common, queries: [{ query }], blocks: [first], allowedOmissions, maxResponseBytes },
+      { ...common, queries: [{ query }], blocks: [second], allowedOmissions, maxResponseBytes },
     ]);
     expect(reports.map(({ report }) => report.value)).toMatchObject([{ names: ["A"] }, { names: ["B"] }]);
   });
@@ -228,6 +229,13 @@ describe("QueryExecutor.run", () => {
   it("refuses to read more than allowed", async () => {
     const test = testFrontend({}, { maxReadBytes: 9 });
     await expect(run(test)).rejects.toMatchObject({ code: Code.ResourceExhausted });
+  });
+
+  it("refuses partial results that are many times as large as a response may be", async () => {
+    const test = testFrontend({}, { maxResponseBytes: 1024 });
+    test.backend.answer = () => ({ case: "tree", value: { tree: new Uint8Array(9 * 1024) } });
+    await expect(run(test)).rejects.toThrow("-query-frontend.max-response-size");
+    expect(test.backend.requests).toMatchObject([{ maxResponseBytes: 1024n }]);
   });
 
   it("gives no metric label to a tenant without data", async () => {

@@ -8,7 +8,7 @@ import {
   type Report,
 } from "@hearth/proto/hearth/query/v1";
 import { planBlocks, planQuery, type PlanBounds, type QueryLeaf, type QueryPlan } from "@hearth/query-plan";
-import { childController, deadline, Semaphore, type Clock } from "@hearth/runtime";
+import { childController, deadline, ResponseLimit, Semaphore, sizeOf, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { shareOf } from "@hearth/tenancy";
 
@@ -45,7 +45,14 @@ export interface QueryExecutorSettings extends PlanBounds {
   readonly timeoutMs: number;
   /** Maximum number of queries that one tenant runs concurrently. */
   readonly maxConcurrentQueries: number;
+  readonly maxResponseBytes: number;
 }
+
+/**
+ * How many times as large as a response the partial results of a query may be. They are larger
+ * because they repeat each other and are not truncated yet.
+ */
+const PARTIAL_RESULTS_FACTOR = 8;
 
 export interface QueryExecutorDeps {
   readonly metadata: MetadataClient;
@@ -211,6 +218,9 @@ export class QueryExecutor {
     plan: QueryPlan<PlannedBlock>,
     { signal, allowedOmissions }: Attempt,
   ): Promise<InvokeResponse[]> {
+    const { maxResponseBytes } = this.#settings;
+    const limit = new ResponseLimit(maxResponseBytes);
+    let receivedBytes = 0;
     const slots = new Semaphore(this.#settings.maxConcurrentReads);
     using stop = childController(signal);
     const readLeaf = ({ blocks, ...part }: QueryLeaf<PlannedBlock>): Promise<InvokeResponse> =>
@@ -225,13 +235,19 @@ export class QueryExecutor {
             blocks: blocks.map(({ meta }) => meta),
             ...leafDeletions(blocks),
             allowedOmissions,
+            maxResponseBytes: BigInt(maxResponseBytes),
           },
           stop.signal,
         ),
       );
     try {
       const responses = await Promise.all(
-        plan.leaves.map((leaf) => slots.run(() => readLeaf(leaf), stop.signal)),
+        plan.leaves.map(async (leaf) => {
+          const response = await slots.run(() => readLeaf(leaf), stop.signal);
+          receivedBytes += sizeOf(response.reports);
+          limit.check(receivedBytes / PARTIAL_RESULTS_FACTOR);
+          return response;
+        }),
       );
       this.#countRead(scope.tenants, plan, responses);
       return responses;

@@ -1,7 +1,6 @@
 import { type DescMessage, fromBinary, fromJson, type JsonValue, toBinary } from "@bufbuild/protobuf";
 import {
   analyzeProfile,
-  type CallPair,
   compareProfiles,
   type ComparedTrees,
   coverageOf,
@@ -10,30 +9,30 @@ import {
   reportLabelTotals,
 } from "@hearth/analysis";
 import { type LabeledUsage, type LabelTally, mergeUsage } from "@hearth/usage";
-import { assertNever, InvalidArgumentError } from "@hearth/errors";
+import { assertNever } from "@hearth/errors";
 import { WORD } from "@hearth/exact-integers";
 import { UsageReportSchema } from "@hearth/proto/hearth/query/v1";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
+import type { ResponseLimit } from "@hearth/runtime";
 import { stringAt, type StringColumn } from "@hearth/symbols";
 import { type Tree, TreeBuilder } from "@hearth/tree";
 
 import type { AnalysisTask, ComparedParts, UsageParts } from "./analysis-task.ts";
 import { sumTrees } from "./flame-graphs.ts";
-import type { MessageFormat } from "./message-format.ts";
-
-/**
- * Limits the total length of the names in the list of call pairs. Each pair repeats two function
- * names, so a few long names could add up to gigabytes.
- */
-const MAX_CALLS_LENGTH = 32 * 2 ** 20;
+import { encodeJson, type MessageFormat } from "./message-format.ts";
 
 /**
  * Runs a task and encodes its response. The analysis library returns objects that already follow
  * protobuf's JSON mapping, so a JSON response needs no conversion.
  */
-export function encodeAnalysis(task: AnalysisTask, format: MessageFormat): Uint8Array<ArrayBuffer> {
+export function encodeAnalysis(
+  task: AnalysisTask,
+  format: MessageFormat,
+  limit: ResponseLimit,
+): Uint8Array<ArrayBuffer> {
   const [schema, result] = analyze(task);
-  if (format === "json") return new TextEncoder().encode(JSON.stringify(result));
+  if (format === "json") return encodeJson(result, limit);
+  limit.checkValue(result, format);
   return toBinary(schema, fromJson(schema, result as JsonValue));
 }
 
@@ -43,12 +42,12 @@ function analyze(task: AnalysisTask): [DescMessage, unknown] {
     case "profile": {
       const tree = sumTrees(task.trees);
       const named = { ...tree, names: decodeNames(tree.names), self: selfValues(tree) };
-      return [method.analyzeProfile.output, checkCalls(analyzeProfile(named, task.options))];
+      return [method.analyzeProfile.output, analyzeProfile(named, task.options)];
     }
     case "comparison":
       return [
         method.compareProfiles.output,
-        checkCalls(compareProfiles(align(task, isGauge(task.profileTypeId)), task.options)),
+        compareProfiles(align(task, isGauge(task.profileTypeId)), task.options),
       ];
     case "label-totals": {
       const { groups, tallies } = decodeUsage(task.usage);
@@ -65,14 +64,6 @@ function analyze(task: AnalysisTask): [DescMessage, unknown] {
     default:
       return assertNever(task);
   }
-}
-
-function checkCalls<Result extends { readonly calls: readonly CallPair[] }>(result: Result): Result {
-  const length = result.calls.reduce((sum, { caller, callee }) => sum + caller.length + callee.length, 0);
-  if (length <= MAX_CALLS_LENGTH) return result;
-  throw new InvalidArgumentError(
-    `the names in the call pairs are too long: length=${length} limit=${MAX_CALLS_LENGTH} (not configurable); lower options.max_rows`,
-  );
 }
 
 /** Maps both sides of a comparison onto one set of nodes. */

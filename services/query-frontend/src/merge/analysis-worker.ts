@@ -1,13 +1,20 @@
+import { ResponseLimit } from "@hearth/runtime";
 import { transferring, workerTask } from "@hearth/worker-pool";
 
 import { encodeAnalysis } from "./analysis-answers.ts";
 import type { AnalysisTask } from "./analysis-task.ts";
 import type { MessageFormat } from "./message-format.ts";
 
+interface AnalysisCall {
+  readonly task: AnalysisTask;
+  readonly format: MessageFormat;
+  readonly maxBytes: number;
+}
+
 /** Does nothing. Running this task forces a thread to start and to load this module. */
 export const warmUp = workerTask(() => undefined);
 
-export const analyze = workerTask(({ task, format }: { task: AnalysisTask; format: MessageFormat }) => {
-  const bytes = encodeAnalysis(task, format);
+export const analyze = workerTask(({ task, format, maxBytes }: AnalysisCall) => {
+  const bytes = encodeAnalysis(task, format, new ResponseLimit(maxBytes));
   return transferring(bytes, [bytes.buffer]);
 });

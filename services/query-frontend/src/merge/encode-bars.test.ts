@@ -2,6 +2,7 @@ import { create, toBinary, toJsonString } from "@bufbuild/protobuf";
 import { exactColumnFromBigInts } from "@hearth/exact-integers";
 import { FlameGraphDiffSchema, FlameGraphSchema } from "@hearth/proto/querier/v1";
 import { describe, expect, it } from "@jest/globals";
+import { ResponseLimit } from "@hearth/runtime";
 import fc from "fast-check";
 
 import { encodeBars, type Sums } from "./encode-bars.ts";
@@ -48,7 +49,7 @@ describe("encodeBars", () => {
             ["rightTicks", rightTicks],
           ];
           const written = (all: Sums, format: "binary" | "json"): Buffer =>
-            Buffer.from(encodeBars(barsOf(names, rows), all, format));
+            Buffer.from(encodeBars(barsOf(names, rows), all, format, ResponseLimit.NONE));
           expect(written(sums, "binary")).toEqual(Buffer.from(toBinary(FlameGraphSchema, graph)));
           expect(written(sums, "json").toString("utf8")).toBe(toJsonString(FlameGraphSchema, graph));
           expect(written([...sums, ...ticks], "binary")).toEqual(

@@ -1,5 +1,6 @@
 import { type ExactColumn, exactToBigInt } from "@hearth/exact-integers";
 import { JsonWriter, WireWriter } from "@hearth/protobuf-wire";
+import type { ResponseLimit } from "@hearth/runtime";
 import type { BarRows } from "@hearth/tree";
 
 import type { MessageFormat } from "./message-format.ts";
@@ -30,12 +31,21 @@ const HIGH_SHIFT = 2 ** 20;
 export type Sums = readonly (readonly [name: string, value: bigint])[];
 
 /** Encodes a `FlameGraph` or `FlameGraphDiff` message as JSON or binary protobuf. */
-export function encodeBars(bars: BarRows, sums: Sums, format: MessageFormat): Uint8Array<ArrayBuffer> {
-  return format === "json" ? toJson(bars, sums) : toBinary(bars, sums);
+export function encodeBars(
+  bars: BarRows,
+  sums: Sums,
+  format: MessageFormat,
+  limit: ResponseLimit,
+): Uint8Array<ArrayBuffer> {
+  return format === "json" ? toJson(bars, sums, limit) : toBinary(bars, sums, limit);
 }
 
-function toBinary({ names, rowStarts, values }: BarRows, sums: Sums): Uint8Array<ArrayBuffer> {
-  const out = new WireWriter(1 << 16);
+function toBinary(
+  { names, rowStarts, values }: BarRows,
+  sums: Sums,
+  limit: ResponseLimit,
+): Uint8Array<ArrayBuffer> {
+  const out = new WireWriter(1 << 16, limit.check);
   for (const name of names) out.bytes(NAMES, name);
   for (let row = 0; row + 1 < rowStarts.length; row++) {
     const level = out.begin(LEVELS);
@@ -54,8 +64,12 @@ function writeElement(out: WireWriter, { low, high }: ExactColumn, index: number
   out.element(value >>> 0, upper >>> 0);
 }
 
-function toJson({ names, rowStarts, values }: BarRows, sums: Sums): Uint8Array<ArrayBuffer> {
-  const out = new JsonWriter(1 << 16);
+function toJson(
+  { names, rowStarts, values }: BarRows,
+  sums: Sums,
+  limit: ResponseLimit,
+): Uint8Array<ArrayBuffer> {
+  const out = new JsonWriter(1 << 16, limit.check);
   out.beginObject();
   out.beginList("names");
   for (const name of names) out.text(name);

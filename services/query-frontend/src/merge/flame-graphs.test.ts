@@ -1,6 +1,7 @@
 import { fromBinary } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 import { FlameGraphDiffSchema, FlameGraphSchema } from "@hearth/proto/querier/v1";
+import { ResponseLimit } from "@hearth/runtime";
 import fc from "fast-check";
 
 import { encodedTree } from "../../test/answers.ts";
@@ -43,8 +44,8 @@ describe("the result does not depend on how stacks are spread over backends", ()
   it("for a flame graph", () => {
     fc.assert(
       fc.property(anyReports, maxNodes, (reports, maxNodes) => {
-        const whole = drawFlameGraph([encodedTree(...lines(reports))], maxNodes, "json");
-        expect(text(drawFlameGraph(spread(reports), maxNodes, "json"))).toBe(text(whole));
+        const whole = drawFlameGraph([encodedTree(...lines(reports))], maxNodes, "json", ResponseLimit.NONE);
+        expect(text(drawFlameGraph(spread(reports), maxNodes, "json", ResponseLimit.NONE))).toBe(text(whole));
       }),
     );
   });
@@ -66,8 +67,11 @@ describe("the result does not depend on how stacks are spread over backends", ()
           [encodedTree(...lines(right))],
           maxNodes,
           "json",
+          ResponseLimit.NONE,
         );
-        expect(text(drawDiff(spread(left), spread(right), maxNodes, "json"))).toBe(text(whole));
+        expect(text(drawDiff(spread(left), spread(right), maxNodes, "json", ResponseLimit.NONE))).toBe(
+          text(whole),
+        );
       }),
     );
   });
@@ -75,7 +79,7 @@ describe("the result does not depend on how stacks are spread over backends", ()
 
 describe("no reports", () => {
   it("give an empty flame graph", () => {
-    expect(text(drawFlameGraph([], 10, "json"))).toBe(
+    expect(text(drawFlameGraph([], 10, "json", ResponseLimit.NONE))).toBe(
       '{"names":["total"],"levels":[{"values":["0","0","0","0"]}]}',
     );
     expect(encodeMergedTree([], 10).bytes.length).toBe(0);
@@ -88,7 +92,7 @@ describe("sums beyond the largest signed 64-bit integer", () => {
   const trees = [encodedTree(`main;a ${huge}`, "main;b 5"), encodedTree(`main;a ${huge}`, `main;c ${huge}`)];
 
   it("are clamped in a flame graph, while small values stay exact", () => {
-    const drawn = drawFlameGraph(trees, 0, "binary");
+    const drawn = drawFlameGraph(trees, 0, "binary", ResponseLimit.NONE);
     const { total, names, levels } = fromBinary(FlameGraphSchema, drawn.bytes);
     expect({ total, isCut: drawn.isCut }).toEqual({ total: largest, isCut: true });
     const leaves = levels.at(-1)!.values;
@@ -104,7 +108,7 @@ describe("sums beyond the largest signed 64-bit integer", () => {
   });
 
   it("are clamped in a diff", () => {
-    const drawn = drawDiff(trees, trees, 0, "binary");
+    const drawn = drawDiff(trees, trees, 0, "binary", ResponseLimit.NONE);
     const { total, leftTicks, rightTicks } = fromBinary(FlameGraphDiffSchema, drawn.bytes);
     expect({ total, leftTicks, rightTicks, isCut: drawn.isCut }).toEqual({
       total: largest,

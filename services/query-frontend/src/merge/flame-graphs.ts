@@ -1,4 +1,5 @@
 import { fitTotal } from "@hearth/exact-integers";
+import type { ResponseLimit } from "@hearth/runtime";
 import {
   decodeTree,
   diffFlameGraph,
@@ -22,7 +23,12 @@ export type EncodedTrees = readonly Uint8Array[];
  *
  * @param maxNodes - the maximum number of nodes to keep, or 0 for no limit.
  */
-export function drawFlameGraph(trees: EncodedTrees, maxNodes: number, format: MessageFormat): EncodedAnswer {
+export function drawFlameGraph(
+  trees: EncodedTrees,
+  maxNodes: number,
+  format: MessageFormat,
+  limit: ResponseLimit,
+): EncodedAnswer {
   const { tree, isCut } = mergeTrees(trees);
   const { total, maxSelf, ...bars } = flameGraph(truncateTree(tree, maxNodes));
   const bytes = encodeBars(
@@ -32,6 +38,7 @@ export function drawFlameGraph(trees: EncodedTrees, maxNodes: number, format: Me
       ["maxSelf", maxSelf],
     ],
     format,
+    limit,
   );
   return { bytes, isCut };
 }
@@ -53,6 +60,7 @@ export function drawDiff(
   right: EncodedTrees,
   maxNodes: number,
   format: MessageFormat,
+  limit: ResponseLimit,
 ): EncodedAnswer {
   const sums = [mergeTrees(left), mergeTrees(right)] as const;
   const { total, maxSelf, leftTicks, rightTicks, ...bars } = diffFlameGraph(
@@ -66,7 +74,7 @@ export function drawDiff(
     ["leftTicks", leftTicks],
     ["rightTicks", rightTicks],
   ] as const;
-  return { bytes: encodeBars(bars, members, format), isCut: sums.some(({ isCut }) => isCut) };
+  return { bytes: encodeBars(bars, members, format, limit), isCut: sums.some(({ isCut }) => isCut) };
 }
 
 /** Merges trees and clamps the total to a signed 64-bit integer. */

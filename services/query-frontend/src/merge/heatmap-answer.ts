@@ -1,6 +1,7 @@
 import { create } from "@bufbuild/protobuf";
 import { ResourceExhaustedError } from "@hearth/errors";
 import { SelectHeatmapResponseSchema } from "@hearth/proto/querier/v1";
+import type { ResponseLimit } from "@hearth/runtime";
 
 import type { EncodedAnswer } from "./encoded-answer.ts";
 import { encodeMessage, type MessageFormat } from "./message-format.ts";
@@ -29,10 +30,11 @@ export function encodeHeatmapAnswer(
   reports: EncodedTimeSeries,
   options: HeatmapOptions,
   format: MessageFormat,
+  limit: ResponseLimit,
 ): EncodedAnswer {
   // The backends report cells as time series points, so we can merge them the same way. With an
   // origin of 0 and a step of 1, each point's timestamp is its cell number.
-  const merged = mergeReports(reports, { ...options, aggregation: "sum", originMs: 0, stepMs: 1 });
+  const merged = mergeReports(reports, { ...options, aggregation: "sum", originMs: 0, stepMs: 1 }, limit);
   let slotCount = 0;
   const series = merged.series.map(({ labels, points }) => {
     const slots = Map.groupBy(points, ({ timestampMs: cell }) => Math.floor(cell / ROW_COUNT));
@@ -48,7 +50,7 @@ export function encodeHeatmapAnswer(
     };
   });
   const schema = SelectHeatmapResponseSchema;
-  return { bytes: encodeMessage(schema, create(schema, { series }), format), isCut: false };
+  return { bytes: encodeMessage(schema, create(schema, { series }), format, limit), isCut: false };
 }
 
 function wireSlot(slot: number, cells: readonly MergedPoint[], options: HeatmapOptions) {

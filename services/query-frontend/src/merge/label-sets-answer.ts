@@ -1,12 +1,13 @@
-import { create, fromBinary, toBinary, toJsonString } from "@bufbuild/protobuf";
+import { create, fromBinary } from "@bufbuild/protobuf";
 import { isClassicLabelName, type Label } from "@hearth/labels";
 import { SeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 import { SeriesResponseSchema } from "@hearth/proto/querier/v1";
+import type { ResponseLimit } from "@hearth/runtime";
 
 import { PROFILE_TYPE_LABEL, profileTypeOrNone } from "../request/selectors.ts";
 import { labelsOf, distinctLabelSets } from "./label-sets.ts";
 import type { EncodedAnswer } from "./encoded-answer.ts";
-import type { MessageFormat } from "./message-format.ts";
+import { encodeMessage, type MessageFormat } from "./message-format.ts";
 
 /** The label sets reported by the query backends. Each element is an encoded `SeriesReport`. */
 export type EncodedLabelSets = readonly Uint8Array[];
@@ -33,32 +34,36 @@ export function encodeLabelSetsAnswer(
   reports: EncodedLabelSets,
   options: LabelSetOptions,
   format: MessageFormat,
+  limit: ResponseLimit,
 ): EncodedAnswer {
-  const labelsSet = mergeLabelSets(reports, options).map((labels) => ({ labels }));
+  const labelsSet = mergeLabelSets(reports, options, limit).map((labels) => ({ labels }));
   const answer = create(SeriesResponseSchema, { labelsSet });
-  const bytes =
-    format === "binary"
-      ? toBinary(SeriesResponseSchema, answer)
-      : new TextEncoder().encode(toJsonString(SeriesResponseSchema, answer));
-  return { bytes, isCut: false };
+  return { bytes: encodeMessage(SeriesResponseSchema, answer, format, limit), isCut: false };
 }
 
 function mergeLabelSets(
   reports: EncodedLabelSets,
-  { onlyClassicNames, onlyLabelled, withTypeParts }: LabelSetOptions,
+  options: LabelSetOptions,
+  limit: ResponseLimit,
 ): Label[][] {
-  const reported = reports
-    .flatMap((report) => fromBinary(SeriesReportSchema, report).labelSets)
-    .map(labelsOf);
-  const sets = withTypeParts ? reported.map(withParts) : reported;
-  const shown = onlyClassicNames
-    ? sets.map((labels) => labels.filter(({ name }) => isClassicLabelName(name)))
-    : sets;
-  const united = distinctLabelSets(shown);
+  const united = distinctLabelSets(shownLabelSets(reports, options), limit);
   // A series that has none of the requested labels normally appears as an empty label set. If no
   // series has any of the labels, we return an empty list rather than a single empty set.
   const isEmpty = united.every((labels) => labels.length === 0);
-  return isEmpty || onlyLabelled ? united.filter((labels) => labels.length > 0) : united;
+  return isEmpty || options.onlyLabelled ? united.filter((labels) => labels.length > 0) : united;
+}
+
+/** Decodes one report at a time, so that the repeated sets of all reports are never in memory. */
+function* shownLabelSets(
+  reports: EncodedLabelSets,
+  { onlyClassicNames, withTypeParts }: LabelSetOptions,
+): Generator<Label[]> {
+  for (const report of reports) {
+    for (const set of fromBinary(SeriesReportSchema, report).labelSets) {
+      const labels = withTypeParts ? withParts(labelsOf(set)) : labelsOf(set);
+      yield onlyClassicNames ? labels.filter(({ name }) => isClassicLabelName(name)) : labels;
+    }
+  }
 }
 
 function withParts(labels: readonly Label[]): Label[] {

@@ -1,13 +1,19 @@
-import { compareBytes, compareLabels, type Label } from "@hearth/labels";
+import { compareBytes, compareLabels, type Label, LabelSetKeys } from "@hearth/labels";
+import { type ResponseLimit, sizeOf } from "@hearth/runtime";
 
 /** Deduplicates and sorts label sets. The labels within each set are sorted by name. */
-export function distinctLabelSets(sets: readonly (readonly Label[])[]): Label[][] {
+export function distinctLabelSets(sets: Iterable<readonly Label[]>, limit: ResponseLimit): Label[][] {
+  const keys = new LabelSetKeys();
   const byKey = new Map<string, Label[]>();
+  let sizeBytes = 0;
   for (const set of sets) {
     const sorted = set
       .map(({ name, value }) => ({ name, value }))
       .sort((a, b) => compareBytes(a.name, b.name));
-    byKey.set(labelKey(sorted), sorted);
+    const key = keys.of(sorted);
+    if (byKey.has(key)) continue;
+    limit.check((sizeBytes += sizeOf(sorted)));
+    byKey.set(key, sorted);
   }
   return [...byKey.values()].sort(compareLabels);
 }

@@ -2,6 +2,7 @@ import { fromBinary, fromJsonString } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 import { encodeProfileColumns } from "@hearth/profile";
 import { ProfileSchema, type Profile } from "@hearth/proto/google/v1";
+import { ResponseLimit } from "@hearth/runtime";
 
 import { encodedColumns, profileColumns } from "../../test/answers.ts";
 import { mergePprof, type PprofOptions } from "./merge-pprof.ts";
@@ -26,8 +27,13 @@ function merged(parts: readonly (readonly string[])[], options: Partial<PprofOpt
  */
 function mergedColumns(columns: readonly Uint8Array[], options: Partial<PprofOptions> = {}): Profile {
   const all = { header, maxNodes: 0, goPgo: undefined, ...options };
-  const binary = fromBinary(ProfileSchema, mergePprof(columns, { ...all, format: "binary" }).bytes);
-  const json = Buffer.from(mergePprof(columns, { ...all, format: "json" }).bytes).toString();
+  const binary = fromBinary(
+    ProfileSchema,
+    mergePprof(columns, { ...all, format: "binary" }, ResponseLimit.NONE).bytes,
+  );
+  const json = Buffer.from(
+    mergePprof(columns, { ...all, format: "json" }, ResponseLimit.NONE).bytes,
+  ).toString();
   expect(fromJsonString(ProfileSchema, json)).toEqual(binary);
   return binary;
 }

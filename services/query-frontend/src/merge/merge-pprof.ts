@@ -1,4 +1,5 @@
 import { encodePprof, encodePprofJson } from "@hearth/pprof";
+import type { ResponseLimit } from "@hearth/runtime";
 
 import { truncateStacks } from "./truncate-stacks.ts";
 import { type GoPgo, prepareForPgo } from "./go-pgo.ts";
@@ -42,6 +43,7 @@ const EMPTY: Readonly<Record<MessageFormat, string>> = { binary: "", json: "{}" 
 export function mergePprof(
   columns: readonly Uint8Array[],
   { header, maxNodes, goPgo, format }: PprofOptions,
+  limit: ResponseLimit,
 ): EncodedAnswer {
   if (columns.length === 0) return { bytes: new TextEncoder().encode(EMPTY[format]), isCut: false };
   const whole = sumProfiles(columns);
@@ -55,6 +57,7 @@ export function mergePprof(
     period: header.period,
     timeNanos: header.timeNanos,
     durationNanos: 0n,
+    checkSize: limit.check,
   });
   return { bytes, isCut: whole.isCut };
 }

@@ -2,6 +2,7 @@ import { fromBinary } from "@bufbuild/protobuf";
 import { assertNever } from "@hearth/errors";
 import { ProfileSchema } from "@hearth/proto/google/v1";
 import { SelectMergeStacktracesResponseSchema } from "@hearth/proto/querier/v1";
+import type { ResponseLimit } from "@hearth/runtime";
 
 import { profileToDot } from "../dot/dot-text.ts";
 import { encodeBinariesAnswer } from "./binaries-answer.ts";
@@ -81,35 +82,42 @@ export type MergeTask =
  *
  * @returns the encoded response. Depending on the task, this is a protobuf message, JSON, a tree or
  *   a Graphviz graph.
+ * @throws {InvalidArgumentError} if the response would exceed `limit`.
  */
-export function runMergeTask(task: MergeTask): EncodedAnswer {
+export function runMergeTask(task: MergeTask, limit: ResponseLimit): EncodedAnswer {
+  const answer = encodeAnswer(task, limit);
+  limit.check(answer.bytes.length);
+  return answer;
+}
+
+function encodeAnswer(task: MergeTask, limit: ResponseLimit): EncodedAnswer {
   switch (task.type) {
     case "flame-graph":
-      return drawFlameGraph(task.trees, task.maxNodes, task.format);
+      return drawFlameGraph(task.trees, task.maxNodes, task.format, limit);
     case "tree":
       return encodeMergedTree(task.trees, task.maxNodes);
     case "stacktraces-json":
-      return stacktracesJson(task.response);
+      return stacktracesJson(task.response, limit);
     case "diff":
-      return drawDiff(task.left, task.right, task.maxNodes, task.format);
+      return drawDiff(task.left, task.right, task.maxNodes, task.format, limit);
     case "pprof":
-      return mergePprof(task.columns, task.options);
+      return mergePprof(task.columns, task.options, limit);
     case "dot":
-      return drawDot(task.columns, task.options, task.maxNodes);
+      return drawDot(task.columns, task.options, task.maxNodes, limit);
     case "time-series":
-      return encodeSeriesAnswer(task.reports, task.options, task.format);
+      return encodeSeriesAnswer(task.reports, task.options, task.format, limit);
     case "heatmap":
-      return encodeHeatmapAnswer(task.reports, task.options, task.format);
+      return encodeHeatmapAnswer(task.reports, task.options, task.format, limit);
     case "label-sets":
-      return encodeLabelSetsAnswer(task.reports, task.options, task.format);
+      return encodeLabelSetsAnswer(task.reports, task.options, task.format, limit);
     case "strings":
-      return encodeStringsAnswer(task.strings, task.options, task.format);
+      return encodeStringsAnswer(task.strings, task.options, task.format, limit);
     case "binaries":
       return encodeBinariesAnswer(task.columns);
     case "render":
-      return encodeRender(task.parts);
+      return encodeRender(task.parts, limit);
     case "render-diff":
-      return encodeRenderDiff(task.parts);
+      return encodeRenderDiff(task.parts, limit);
     default:
       return assertNever(task);
   }
@@ -156,7 +164,8 @@ const STRING_BYTES = 32;
  * as time series and label sets, are weighted more heavily.
  */
 export function taskCost(task: MergeTask): number {
-  if (task.type === "strings") return task.strings.length * STRING_BYTES;
+  if (task.type === "strings")
+    return task.strings.reduce((sum, text) => sum + STRING_BYTES + text.length / 4, 0);
   return taskParts(task).reduce((sum, part) => sum + part.length, 0) * byteWeight(task);
 }
 
@@ -167,17 +176,18 @@ function byteWeight(task: MergeTask): number {
   return task.type === "time-series" || task.type === "label-sets" || task.type === "dot" ? 8 : 1;
 }
 
-function stacktracesJson(response: Uint8Array): EncodedAnswer {
+function stacktracesJson(response: Uint8Array, limit: ResponseLimit): EncodedAnswer {
   const schema = SelectMergeStacktracesResponseSchema;
-  return { bytes: encodeMessage(schema, fromBinary(schema, response), "json"), isCut: false };
+  return { bytes: encodeMessage(schema, fromBinary(schema, response), "json", limit), isCut: false };
 }
 
 function drawDot(
   columns: readonly Uint8Array[],
   options: Omit<PprofOptions, "format">,
   maxNodes: number,
+  limit: ResponseLimit,
 ): EncodedAnswer {
-  const { bytes, isCut } = mergePprof(columns, { ...options, format: "binary" });
+  const { bytes, isCut } = mergePprof(columns, { ...options, format: "binary" }, limit);
   const graph = profileToDot(fromBinary(ProfileSchema, bytes), maxNodes);
   return { bytes: new TextEncoder().encode(graph), isCut };
 }

@@ -36,7 +36,7 @@ const options = {
 function newMerger(workerMergeBytes: number): Merger {
   const metrics = queryFrontendMetrics(new MetricRegistry());
   return new Merger(
-    { workerMergeBytes, mergeWorkers: 1, queryTimeoutMs: 30_000 },
+    { workerMergeBytes, mergeWorkers: 1, queryTimeoutMs: 30_000, maxResponseBytes: 2 ** 30 },
     { clock: systemClock, metrics },
   );
 }

@@ -1,4 +1,4 @@
-import { type Clock, deadline } from "@hearth/runtime";
+import { type Clock, deadline, ResponseLimit } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
 import { Threads, WorkerPool } from "@hearth/worker-pool";
 
@@ -29,6 +29,7 @@ export interface MergerSettings {
   readonly mergeWorkers: number;
   /** How long a merge on a worker thread may take before it is canceled. */
   readonly queryTimeoutMs: number;
+  readonly maxResponseBytes: number;
 }
 
 export interface MergerDeps {
@@ -221,7 +222,7 @@ export class Merger implements AsyncDisposable {
     try {
       return await this.#analysisPool.run(
         "analyze",
-        { task, format },
+        { task, format, maxBytes: this.#settings.maxResponseBytes },
         ownBuffers(parts),
         limit.signal,
         shareOf(call.tenants),
@@ -244,7 +245,7 @@ export class Merger implements AsyncDisposable {
     const startMs = this.#deps.clock.monotonicMs();
     const { bytes, isCut } = isLarge
       ? await this.#runInThread(task, taskParts(task), call)
-      : runMergeTask(task);
+      : runMergeTask(task, new ResponseLimit(this.#settings.maxResponseBytes));
     const seconds = (this.#deps.clock.monotonicMs() - startMs) / 1000;
     this.#deps.metrics.mergeSeconds.observe({ place: isLarge ? "worker" : "main" }, seconds);
     if (isCut) call.warnings.add(OVERFLOW_WARNING);
@@ -262,7 +263,8 @@ export class Merger implements AsyncDisposable {
   ): Promise<EncodedAnswer> {
     using limit = deadline(this.#settings.queryTimeoutMs, this.#deps.clock, signal);
     try {
-      return await this.#pool.run("merge", task, ownBuffers(parts), limit.signal, shareOf(tenants));
+      const input = { task, maxBytes: this.#settings.maxResponseBytes };
+      return await this.#pool.run("merge", input, ownBuffers(parts), limit.signal, shareOf(tenants));
     } catch (error) {
       throw queryError(error, limit.signal);
     }

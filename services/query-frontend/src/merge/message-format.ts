@@ -1,14 +1,24 @@
 import { type DescMessage, type MessageShape, toBinary, toJsonString } from "@bufbuild/protobuf";
+import { type Encoding, type ResponseLimit } from "@hearth/runtime";
 
 /** How a protobuf message is encoded: in the binary wire format or as UTF-8 JSON. */
-export type MessageFormat = "binary" | "json";
+export type MessageFormat = Encoding;
 
+const encoder = new TextEncoder();
+
+/** Encodes a message, unless it exceeds `limit`. */
 export function encodeMessage<Desc extends DescMessage>(
   schema: Desc,
   message: MessageShape<Desc>,
   format: MessageFormat,
+  limit: ResponseLimit,
 ): Uint8Array<ArrayBuffer> {
-  return format === "binary"
-    ? toBinary(schema, message)
-    : new TextEncoder().encode(toJsonString(schema, message));
+  limit.checkValue(message, format);
+  return format === "binary" ? toBinary(schema, message) : encoder.encode(toJsonString(schema, message));
+}
+
+/** Encodes plain data as JSON, unless it exceeds `limit`. */
+export function encodeJson(value: unknown, limit: ResponseLimit): Uint8Array<ArrayBuffer> {
+  limit.checkValue(value, "json");
+  return encoder.encode(JSON.stringify(value));
 }

@@ -1,11 +1,13 @@
 import { fromBinary } from "@bufbuild/protobuf";
 import type { ProfileType } from "@hearth/labels";
 import { FlameGraphDiffSchema, FlameGraphSchema } from "@hearth/proto/querier/v1";
+import type { ResponseLimit } from "@hearth/runtime";
 
-import { doubleFlamebearer, type Flamebearer, singleFlamebearer, type Timelines } from "./flamebearer.ts";
+import { doubleFlamebearer, singleFlamebearer, type Timelines } from "./flamebearer.ts";
 import { MAX_GROUPS, timeline, type TimelineGrid } from "./timeline.ts";
 import { drawDiff, drawFlameGraph, type EncodedTrees } from "./flame-graphs.ts";
 import type { EncodedAnswer } from "./encoded-answer.ts";
+import { encodeJson } from "./message-format.ts";
 import { type EncodedTimeSeries, mergeReports } from "./series-answer.ts";
 import type { MergedSeries, TimeSeriesOptions } from "./time-series.ts";
 
@@ -29,23 +31,22 @@ export interface RenderDiffParts {
 }
 
 /** Merges the partial results into the JSON response body for `/pyroscope/render`. */
-export function encodeRender(parts: RenderParts): EncodedAnswer {
-  const drawn = drawFlameGraph(parts.trees, parts.maxNodes, "binary");
+export function encodeRender(parts: RenderParts, limit: ResponseLimit): EncodedAnswer {
+  const drawn = drawFlameGraph(parts.trees, parts.maxNodes, "binary", limit);
   const graph = fromBinary(FlameGraphSchema, drawn.bytes);
-  const { series, isCut } = mergeReports(parts.reports, parts.options);
-  const bytes = json(singleFlamebearer(parts.profileType, graph, timelinesOf(series, parts)));
+  const { series, isCut } = mergeReports(parts.reports, parts.options, limit);
+  const bytes = encodeJson(singleFlamebearer(parts.profileType, graph, timelinesOf(series, parts)), limit);
   return { bytes, isCut: drawn.isCut || isCut };
 }
 
 /** Merges the partial results into the JSON response body for `/pyroscope/render-diff`. */
-export function encodeRenderDiff({ profileType, left, right, maxNodes }: RenderDiffParts): EncodedAnswer {
-  const drawn = drawDiff(left, right, maxNodes, "binary");
+export function encodeRenderDiff(
+  { profileType, left, right, maxNodes }: RenderDiffParts,
+  limit: ResponseLimit,
+): EncodedAnswer {
+  const drawn = drawDiff(left, right, maxNodes, "binary", limit);
   const graph = fromBinary(FlameGraphDiffSchema, drawn.bytes);
-  return { bytes: json(doubleFlamebearer(profileType, graph)), isCut: drawn.isCut };
-}
-
-function json(answer: Flamebearer): Uint8Array<ArrayBuffer> {
-  return new TextEncoder().encode(JSON.stringify(answer));
+  return { bytes: encodeJson(doubleFlamebearer(profileType, graph), limit), isCut: drawn.isCut };
 }
 
 function timelinesOf(

@@ -3,6 +3,7 @@ import { LARGEST } from "@hearth/exact-integers";
 import { TimeSeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 import { SelectSeriesResponseSchema } from "@hearth/proto/querier/v1";
 import type { ExemplarSchema, SeriesSchema } from "@hearth/proto/types/v1";
+import type { ResponseLimit } from "@hearth/runtime";
 
 import type { EncodedAnswer } from "./encoded-answer.ts";
 import { encodeMessage, type MessageFormat } from "./message-format.ts";
@@ -31,12 +32,13 @@ export interface TimeSeriesParts {
 export function mergeReports(
   reports: EncodedTimeSeries,
   options: TimeSeriesOptions,
+  limit: ResponseLimit,
 ): { series: MergedSeries[]; isCut: boolean } {
   const parts = reports.flatMap((report) => fromBinary(TimeSeriesReportSchema, report).series);
   // A profile total that overflows is clamped to 2^63 - 1, which rounds to 2^63 as a double. Any
   // sum that large may therefore include a clamped total.
   const isCut = parts.some(({ sum }) => sum.some((value) => value >= 2 ** 63));
-  return { series: mergeTimeSeries(parts, options), isCut };
+  return { series: mergeTimeSeries(parts, options, limit), isCut };
 }
 
 /** Merges time series into an encoded `querier.v1.SelectSeriesResponse`. */
@@ -44,10 +46,11 @@ export function encodeSeriesAnswer(
   reports: EncodedTimeSeries,
   options: TimeSeriesOptions,
   format: MessageFormat,
+  limit: ResponseLimit,
 ): EncodedAnswer {
-  const { series, isCut } = mergeReports(reports, options);
+  const { series, isCut } = mergeReports(reports, options, limit);
   const answer = create(SelectSeriesResponseSchema, { series: series.map(wireSeries) });
-  return { bytes: encodeMessage(SelectSeriesResponseSchema, answer, format), isCut };
+  return { bytes: encodeMessage(SelectSeriesResponseSchema, answer, format, limit), isCut };
 }
 
 function wireSeries({ labels, points }: MergedSeries): MessageInitShape<typeof SeriesSchema> {

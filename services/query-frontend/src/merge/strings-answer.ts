@@ -1,9 +1,10 @@
-import { create, toBinary, toJsonString } from "@bufbuild/protobuf";
+import { create } from "@bufbuild/protobuf";
 import { isClassicLabelName, sortByBytes } from "@hearth/labels";
 import { LabelValuesResponseSchema } from "@hearth/proto/types/v1";
+import type { ResponseLimit } from "@hearth/runtime";
 
 import type { EncodedAnswer } from "./encoded-answer.ts";
-import type { MessageFormat } from "./message-format.ts";
+import { encodeMessage, type MessageFormat } from "./message-format.ts";
 
 export interface StringsOptions {
   /**
@@ -21,12 +22,9 @@ export function encodeStringsAnswer(
   strings: readonly string[],
   { onlyClassicNames }: StringsOptions,
   format: MessageFormat,
+  limit: ResponseLimit,
 ): EncodedAnswer {
   const shown = onlyClassicNames ? strings.filter(isClassicLabelName) : strings;
   const answer = create(LabelValuesResponseSchema, { names: sortByBytes([...new Set(shown)]) });
-  const bytes =
-    format === "binary"
-      ? toBinary(LabelValuesResponseSchema, answer)
-      : new TextEncoder().encode(toJsonString(LabelValuesResponseSchema, answer));
-  return { bytes, isCut: false };
+  return { bytes: encodeMessage(LabelValuesResponseSchema, answer, format, limit), isCut: false };
 }

@@ -1,6 +1,7 @@
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 import { type TimeSeries, TimeSeriesSchema } from "@hearth/proto/hearth/query/v1";
+import { ResponseLimit } from "@hearth/runtime";
 
 import { mergeTimeSeries, type TimeSeriesOptions } from "./time-series.ts";
 
@@ -31,10 +32,12 @@ function series(a: string | undefined, ...buckets: readonly string[]): TimeSerie
 }
 
 function summary(parts: readonly TimeSeries[], overrides: Partial<TimeSeriesOptions> = {}): string[] {
-  return mergeTimeSeries(parts, { ...options, ...overrides }).map(({ labels, points }) => {
-    const values = points.map(({ timestampMs, value }) => `${timestampMs}:${value}`);
-    return [labels[0]?.value ?? "-", ...values].join(" ");
-  });
+  return mergeTimeSeries(parts, { ...options, ...overrides }, ResponseLimit.NONE).map(
+    ({ labels, points }) => {
+      const values = points.map(({ timestampMs, value }) => `${timestampMs}:${value}`);
+      return [labels[0]?.value ?? "-", ...values].join(" ");
+    },
+  );
 }
 
 describe("mergeTimeSeries", () => {
@@ -81,7 +84,7 @@ describe("mergeTimeSeries", () => {
       count: [1n],
       annotations: [{ bucket: 1n, key: "throttled", value: "{}" }],
     });
-    const [merged] = mergeTimeSeries([part, part], options);
+    const [merged] = mergeTimeSeries([part, part], options, ResponseLimit.NONE);
     expect(merged?.points[0]?.annotations).toEqual([{ key: "throttled", value: "{}" }]);
   });
 
@@ -102,7 +105,9 @@ describe("mergeTimeSeries", () => {
         ],
       });
     const exemplarsOf = (...parts: readonly TimeSeries[]) =>
-      mergeTimeSeries(parts, options).flatMap(({ points }) => points.flatMap(({ exemplars }) => exemplars));
+      mergeTimeSeries(parts, options, ResponseLimit.NONE).flatMap(({ points }) =>
+        points.flatMap(({ exemplars }) => exemplars),
+      );
 
     it("keeps the highest of each point, without the grouping labels", () => {
       const [exemplar, ...others] = exemplarsOf(

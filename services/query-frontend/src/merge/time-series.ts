@@ -1,5 +1,6 @@
-import { compareLabels, type Label } from "@hearth/labels";
+import { compareLabels, type Label, LabelSetKeys } from "@hearth/labels";
 import type { TimeSeries } from "@hearth/proto/hearth/query/v1";
+import type { ResponseLimit } from "@hearth/runtime";
 
 import { labelKey } from "./label-sets.ts";
 
@@ -49,37 +50,56 @@ export interface MergedExemplar {
  * Merges series that have the same labels. The result is sorted by descending total, with ties
  * broken by labels.
  */
-export function mergeTimeSeries(series: readonly TimeSeries[], options: TimeSeriesOptions): MergedSeries[] {
+export function mergeTimeSeries(
+  series: Iterable<TimeSeries>,
+  options: TimeSeriesOptions,
+  limit: ResponseLimit,
+): MergedSeries[] {
+  const keys = new LabelSetKeys();
   const byLabels = new Map<string, SeriesSums>();
   for (const part of series) {
-    const key = labelKey(part.labels);
+    const key = keys.of(part.labels);
     let sums = byLabels.get(key);
     if (!sums) byLabels.set(key, (sums = new SeriesSums(part.labels)));
     sums.add(part);
   }
   const ranked = [...byLabels.values()]
-    .map((sums) => sums.build(options))
-    .map((merged) => ({ merged, total: merged.points.reduce((sum, { value }) => sum + value, 0) }))
-    .sort((a, b) => b.total - a.total || compareLabels(a.merged.labels, b.merged.labels));
+    .map((sums) => ({ sums, total: sums.total(options.aggregation) }))
+    .sort((a, b) => b.total - a.total || compareLabels(a.sums.labels, b.sums.labels));
   const kept = options.limit > 0 ? ranked.slice(0, options.limit) : ranked;
-  return kept.map(({ merged }) => merged);
+  limit.check(kept.reduce((count, { sums }) => count + sums.pointCount, 0) * POINT_BYTES);
+  return kept.map(({ sums }) => sums.build(options));
 }
+
+/**
+ * The size of a point in a JSON response. We count it for binary responses too, because a point
+ * takes several hundred bytes while the response is being built.
+ */
+const POINT_BYTES = 48;
 
 interface PointSums {
   sum: number;
   count: number;
   /** The point's annotations, keyed by their (key, value) pair so that duplicates are removed. */
-  readonly annotations: Map<string, { readonly key: string; readonly value: string }>;
+  annotations?: Map<string, { readonly key: string; readonly value: string }>;
   /** The point's candidate exemplars, keyed by timestamp and ID. */
-  readonly exemplars: Map<string, MergedExemplar>;
+  exemplars?: Map<string, MergedExemplar>;
 }
 
 class SeriesSums {
-  readonly #labels: Label[];
+  readonly labels: Label[];
   readonly #points = new Map<number, PointSums>();
 
   constructor(labels: readonly Label[]) {
-    this.#labels = labels.map(({ name, value }) => ({ name, value }));
+    this.labels = labels.map(({ name, value }) => ({ name, value }));
+  }
+
+  get pointCount(): number {
+    return this.#points.size;
+  }
+
+  total(aggregation: Aggregation): number {
+    return this.#ascending().reduce((total, [, point]) => total + valueOf(point, aggregation), 0);
   }
 
   add(part: TimeSeries): void {
@@ -89,31 +109,39 @@ class SeriesSums {
       point.count += Number(part.count[index] ?? 0n);
     }
     for (const { bucket, key, value } of part.annotations) {
-      this.#point(bucket).annotations.set(JSON.stringify([key, value]), { key, value });
+      (this.#point(bucket).annotations ??= new Map()).set(JSON.stringify([key, value]), { key, value });
     }
     for (const { bucket, timeMs, ...exemplar } of part.exemplars) {
-      addExemplar(this.#point(bucket).exemplars, { ...exemplar, timeMs: Number(timeMs) });
+      addExemplar((this.#point(bucket).exemplars ??= new Map()), { ...exemplar, timeMs: Number(timeMs) });
     }
   }
 
   build({ originMs, stepMs, aggregation, groupBy }: TimeSeriesOptions): MergedSeries {
-    const ascending = [...this.#points].sort(([a], [b]) => a - b);
-    const points = ascending.map(([bucket, { sum, count, annotations, exemplars }]) => ({
+    const points = this.#ascending().map(([bucket, point]) => ({
       timestampMs: originMs + bucket * stepMs,
-      value: aggregation === "average" && count > 0 ? sum / count : sum,
-      annotations: [...annotations.values()],
-      exemplars: highest([...exemplars.values()]).map((exemplar) => withoutLabels(exemplar, groupBy)),
+      value: valueOf(point, aggregation),
+      annotations: [...(point.annotations?.values() ?? [])],
+      exemplars: highest([...(point.exemplars?.values() ?? [])]).map((exemplar) =>
+        withoutLabels(exemplar, groupBy),
+      ),
     }));
-    return { labels: this.#labels, points };
+    return { labels: this.labels, points };
+  }
+
+  #ascending(): [bucket: number, point: PointSums][] {
+    return [...this.#points].sort(([a], [b]) => a - b);
   }
 
   #point(wireBucket: bigint): PointSums {
     const bucket = Number(wireBucket);
     let point = this.#points.get(bucket);
-    if (!point)
-      this.#points.set(bucket, (point = { sum: 0, count: 0, annotations: new Map(), exemplars: new Map() }));
+    if (!point) this.#points.set(bucket, (point = { sum: 0, count: 0 }));
     return point;
   }
+}
+
+function valueOf({ sum, count }: PointSums, aggregation: Aggregation): number {
+  return aggregation === "average" && count > 0 ? sum / count : sum;
 }
 
 /**

@@ -69,6 +69,7 @@ function openDrilldownServices(
     tenantSettings: context.tenantSettings,
     openObjectStore: () => context.openObjectStore(),
     threads,
+    maxResponseBytes: context.settings.queryFrontend.maxResponseBytes,
     queryLimitsOf: (tenant) => combineQueryLimits([limits.limitsFor(tenant)]),
     maxRulesOf: (tenant) => limits.limitsFor(tenant).maxRecordingRules,
   });

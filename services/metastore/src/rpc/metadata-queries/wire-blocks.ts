@@ -1,4 +1,4 @@
-import { blockMetaToWire } from "@hearth/block";
+import { blockMetaMemoryBytes, blockMetaToWire } from "@hearth/block";
 import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
 import { RecentMap } from "@hearth/runtime";
 import type { MatchingBlock } from "../../state/metadata-query.ts";
@@ -21,14 +21,8 @@ export class WireBlocks {
   readonly #partitions = new WeakMap<Partition, number>();
   #partitionCount = 0;
 
-  /**
-   * Creates an empty cache.
-   *
-   * @param keptDatasets - the capacity of the cache, as the total number of datasets in the cached
-   *   blocks.
-   */
-  constructor(keptDatasets: number) {
-    this.#kept = new RecentMap(keptDatasets);
+  constructor(budgetBytes: number) {
+    this.#kept = new RecentMap(budgetBytes);
   }
 
   of(block: MatchingBlock): WireBlockMeta {
@@ -36,7 +30,7 @@ export class WireBlocks {
     const kept = this.#kept.get(key);
     if (kept) return kept;
     const wire = blockMetaToWire(block.read());
-    this.#kept.set(key, wire, wire.datasets.length);
+    this.#kept.set(key, wire, blockMetaMemoryBytes(wire));
     return wire;
   }
 

@@ -31,7 +31,7 @@ function indexOf(blocks: readonly BlockMeta[]): BlockIndex {
 describe("WireBlocks", () => {
   it("reuses the message of a block, unless other datasets or label sets are requested", () => {
     const index = indexOf([stored]);
-    const wire = new WireBlocks(100);
+    const wire = new WireBlocks(2 ** 20);
     for (const predicates of [all, shop, cpu]) {
       const [match] = matching(index, predicates);
       const message = wire.of(match!);
@@ -41,7 +41,7 @@ describe("WireBlocks", () => {
   });
 
   it("does not confuse a block of a restored index with the one that had its row before", () => {
-    const wire = new WireBlocks(100);
+    const wire = new WireBlocks(2 ** 20);
     const other = block(ulidAt(START_MS, seededRandom(2)), { datasets: stored.datasets });
     expect(wire.of(matching(indexOf([stored]), all)[0]!).id).toBe(stored.id);
     expect(wire.of(matching(indexOf([other]), all)[0]!).id).toBe(other.id);

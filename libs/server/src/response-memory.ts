@@ -1,0 +1,123 @@
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { constants, type Http2ServerResponse } from "node:http2";
+
+import type { RequestMetrics } from "@hearth/rpc";
+import type { Clock } from "@hearth/runtime";
+import type { Logger } from "@hearth/telemetry";
+
+const LOG_INTERVAL_MS = 60_000;
+/** Smaller responses are not counted. They take less memory than their connection or stream. */
+const MIN_COUNTED_BYTES = 1024;
+
+type Response = ServerResponse | Http2ServerResponse;
+
+/** The responses that wait for the clients of one tenant. */
+interface Waiting {
+  /** The size of each response, oldest first. */
+  readonly responses: Map<Response, number>;
+  sizeBytes: number;
+}
+
+/**
+ * Limits the memory of the responses that are complete but not sent yet. Such a response is out of
+ * reach of all limits on queries, and a client that reads nothing can keep it for minutes.
+ *
+ * A new response is never refused, since its client may well be reading. Instead, the tenant that
+ * has the most bytes waiting loses its oldest response.
+ */
+export class ResponseMemory {
+  readonly #maxBytes: number;
+  readonly #onCut: () => void;
+  readonly #byTenant = new Map<string, Waiting>();
+  #sizeBytes = 0;
+
+  /**
+   * Creates a limiter that allows `maxBytes` in total. Pass 0 to disable the limit.
+   *
+   * @param onCut - is called for each response that is cut off.
+   */
+  constructor(maxBytes: number, onCut: () => void) {
+    this.#maxBytes = maxBytes || Infinity;
+    this.#onCut = onCut;
+  }
+
+  /**
+   * Makes {@link countResponse} work for a request, until its response closes.
+   *
+   * @param tenant - the result of `shareOf` for the caller's tenants.
+   */
+  follow(request: IncomingMessage, response: Response, tenant: string): void {
+    counters.set(request, (sizeBytes) => this.#add(tenant, response, sizeBytes));
+    response.once("close", () => {
+      counters.delete(request);
+      this.#remove(tenant, response);
+    });
+  }
+
+  #add(tenant: string, response: Response, sizeBytes: number): void {
+    this.#remove(tenant, response);
+    while (this.#sizeBytes > 0 && this.#sizeBytes + sizeBytes > this.#maxBytes)
+      this.#cutOne(tenant, sizeBytes);
+    let waiting = this.#byTenant.get(tenant);
+    if (!waiting) this.#byTenant.set(tenant, (waiting = { responses: new Map(), sizeBytes: 0 }));
+    waiting.responses.set(response, sizeBytes);
+    waiting.sizeBytes += sizeBytes;
+    this.#sizeBytes += sizeBytes;
+  }
+
+  #cutOne(addingTenant: string, addedBytes: number): void {
+    let largest = { tenant: "", sizeBytes: 0 };
+    for (const [tenant, waiting] of this.#byTenant) {
+      const sizeBytes = waiting.sizeBytes + (tenant === addingTenant ? addedBytes : 0);
+      if (sizeBytes > largest.sizeBytes) largest = { tenant, sizeBytes };
+    }
+    const [oldest] = this.#byTenant.get(largest.tenant)!.responses.keys();
+    this.#remove(largest.tenant, oldest!);
+    cut(oldest!);
+    this.#onCut();
+  }
+
+  #remove(tenant: string, response: Response): void {
+    const waiting = this.#byTenant.get(tenant);
+    const sizeBytes = waiting?.responses.get(response);
+    if (waiting === undefined || sizeBytes === undefined) return;
+    waiting.responses.delete(response);
+    waiting.sizeBytes -= sizeBytes;
+    this.#sizeBytes -= sizeBytes;
+    if (waiting.responses.size === 0) this.#byTenant.delete(tenant);
+  }
+}
+
+const counters = new WeakMap<IncomingMessage, (sizeBytes: number) => void>();
+
+/**
+ * Counts the response to `request` until it has been sent. Pass its size before compression, since
+ * the uncompressed bytes may stay in memory for just as long.
+ */
+export function countResponse(request: IncomingMessage | undefined, sizeBytes: number): void {
+  if (request && sizeBytes >= MIN_COUNTED_BYTES) counters.get(request)?.(sizeBytes);
+}
+
+/** Returns a function that counts a cut response, and logs a warning at most once a minute. */
+export function reportCutResponses(deps: {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metrics: RequestMetrics;
+}): () => void {
+  let nextLogMs = -Infinity;
+  return () => {
+    deps.metrics.responsesCut.inc();
+    if (deps.clock.monotonicMs() < nextLogMs) return;
+    nextLogMs = deps.clock.monotonicMs() + LOG_INTERVAL_MS;
+    deps.logger.warn(
+      "too many responses are waiting for their clients, cutting off the oldest; find the client that reads slowly, " +
+        "or raise -server.max-response-memory",
+    );
+  };
+}
+
+/** Ends a response so that the client cannot mistake its beginning for the whole. */
+function cut(response: Response): void {
+  if ("stream" in response) response.stream.close(constants.NGHTTP2_CANCEL);
+  response.destroy();
+}

@@ -1,5 +1,5 @@
 import { ExactSums } from "@hearth/exact-integers";
-import { PairInterner, SymbolsBuilder } from "@hearth/symbols";
+import { PairInterner, SymbolsBuilder, type Symbols } from "@hearth/symbols";
 
 import { type ProfileSum, valuedStacktraces } from "./profile-sum.ts";
 
@@ -29,7 +29,7 @@ function keepLeafMost({ symbols, values }: ProfileSum, count: number): ProfileSu
   const { parent, location } = symbols.stacktraces;
   const stacks = new PairInterner();
   stacks.intern(0, 0);
-  const leafFirst = new Uint32Array(count);
+  const leafFirst = new Uint32Array(Math.min(count, parent.length));
   const own = valuedStacktraces({ symbols, values }).map((stacktrace) => {
     let depth = 0;
     for (let stack = stacktrace; stack !== 0 && depth < count; stack = parent[stack]!) {
@@ -52,21 +52,76 @@ function keepLeafMost({ symbols, values }: ProfileSum, count: number): ProfileSu
 /**
  * Clears the line number of every stack's leaf function, so that samples from different lines in
  * the same callee can be merged.
+ *
+ * A location that is the leaf of one stack can be a call site in another, or further up in the same
+ * stack, and the compiler needs the line of every call site. Each stack therefore gets a new leaf,
+ * which is a copy of the location.
  */
 function joinCallees(sum: ProfileSum): ProfileSum {
-  const { symbols } = sum;
-  const { locations, lines, stacktraces } = symbols;
-  const line = lines.line.slice();
+  const { parent, location } = sum.symbols.stacktraces;
   const valued = valuedStacktraces(sum);
-  for (const stacktrace of valued) {
-    const leaf = stacktraces.location[stacktrace]!;
-    const first = locations.firstLine[leaf]!;
-    if (first < locations.firstLine[leaf + 1]!) line[first] = 0;
-  }
+  const locationCount = sum.symbols.locations.mapping.length;
+  const copyOf = new Map<number, number>();
+  const leaves = valued.map((stack) => {
+    if (!copyOf.has(location[stack]!)) copyOf.set(location[stack]!, locationCount + copyOf.size);
+    return copyOf.get(location[stack]!)!;
+  });
+  const stacktraces = {
+    parent: joined(
+      parent,
+      valued.map((stack) => parent[stack]!),
+    ),
+    location: joined(location, leaves),
+  };
+  const added = valued.map((_, index) => parent.length + index);
   const builder = new SymbolsBuilder();
-  const map = builder.merge({ ...symbols, lines: { ...lines, line } }, valued);
-  const own = valued.map((stacktrace) => map[stacktrace]!);
+  const map = builder.merge({ ...withLeafCopies(sum.symbols, [...copyOf.keys()]), stacktraces }, added);
+  const own = added.map((stack) => map[stack]!);
   return { symbols: builder.build(), values: movedValues(sum, own, builder.stacktraceCount) };
+}
+
+/**
+ * Appends a copy of each given location, in which the innermost function has no line number. The
+ * functions that it was inlined into keep their lines, because those are call sites.
+ */
+function withLeafCopies(symbols: Symbols, originals: readonly number[]): Symbols {
+  const { locations, lines } = symbols;
+  const lineCount = locations.firstLine[locations.mapping.length]!;
+  const functionIndex: number[] = [];
+  const line: number[] = [];
+  const lineEnds = originals.map((original) => {
+    const first = locations.firstLine[original]!;
+    for (let at = first; at < locations.firstLine[original + 1]!; at++) {
+      functionIndex.push(lines.functionIndex[at]!);
+      line.push(at === first ? 0 : lines.line[at]!);
+    }
+    return lineCount + line.length;
+  });
+  const copied = <T extends Column>(column: T): T =>
+    joined(
+      column,
+      originals.map((original) => column[original]!),
+    );
+  return {
+    ...symbols,
+    locations: {
+      mapping: copied(locations.mapping),
+      addressLow: copied(locations.addressLow),
+      addressHigh: copied(locations.addressHigh),
+      isFolded: copied(locations.isFolded),
+      firstLine: joined(locations.firstLine, lineEnds),
+    },
+    lines: { functionIndex: joined(lines.functionIndex, functionIndex), line: joined(lines.line, line) },
+  };
+}
+
+type Column = Uint8Array | Uint32Array | Int32Array;
+
+function joined<T extends Column>(column: T, more: ArrayLike<number>): T {
+  const longer = new (column.constructor as new (length: number) => T)(column.length + more.length);
+  longer.set(column);
+  longer.set(more, column.length);
+  return longer;
 }
 
 /**

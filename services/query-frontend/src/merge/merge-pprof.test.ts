@@ -153,13 +153,31 @@ describe("mergePprof", () => {
     expect(samplesOf(merged([["a;b;c 4", "d;b;c 3"]], { goPgo, maxNodes: 1 }))).toEqual(want);
   });
 
-  it("clears line numbers of leaves for profile-guided optimization", () => {
-    const goPgo = { keepLocations: 0, aggregateCallees: true };
-    const { location, function: functions, stringTable } = merged([["a;b 4", "a 1", "a;b;c 2"]], { goPgo });
-    const leafLines = location.map(({ line }) => {
-      const index = functions.find(({ id }) => id === line[0]?.functionId)?.name ?? 0n;
-      return `${stringTable[Number(index)]} ${line[0]?.line}`;
+  // The test's symbols number their lines from 10, in order of first appearance.
+  it.each([
+    { name: "a leaf that also calls", stacks: ["a;b 4", "a;b;c 2"], want: ["a:10;b:0 4", "a:10;b:11;c:0 2"] },
+    { name: "recursion", stacks: ["a;a;a 3"], want: ["a:10;a:10;a:0 3"] },
+    { name: "an inlined leaf", stacks: ["a+b 1", "a+b;c 2"], want: ["a:11;b:0 1", "a:11;b:10;c:0 2"] },
+    {
+      name: "cut stacks",
+      keepLocations: 2,
+      stacks: ["a;b 4", "a;b;c 2", "b;c 1"],
+      want: ["a:10;b:0 4", "b:11;c:0 3"],
+    },
+    {
+      name: "the largest keep_locations",
+      keepLocations: 2 ** 32 - 1,
+      stacks: ["a;b 4"],
+      want: ["a:10;b:0 4"],
+    },
+  ])("clears the line of callees but not of call sites: $name", ({ stacks, keepLocations = 0, want }) => {
+    const profile = merged([stacks], { goPgo: { keepLocations, aggregateCallees: true } });
+    const names = new Map(profile.function.map(({ id, name }) => [id, profile.stringTable[Number(name)]]));
+    const lines = new Map(profile.location.map(({ id, line }) => [id, line]));
+    const samples = profile.sample.map(({ locationId, value }) => {
+      const frames = locationId.flatMap((id) => lines.get(id)!).toReversed();
+      return `${frames.map(({ functionId, line }) => `${names.get(functionId)}:${line}`).join(";")} ${value.join()}`;
     });
-    expect(leafLines.sort()).toEqual(["a 0", "b 0", "c 0"]);
+    expect(samples.sort()).toEqual(want);
   });
 });

@@ -27,7 +27,7 @@ export function halfOpenRange(
 ): TimeRange | undefined {
   const range = queriedRange(times, frontend.limitsFor(call.tenants), frontend.clock.nowMs());
   if (!range || range.startMs === range.endMs) return undefined;
-  return { startMs: range.startMs, endMs: range.endMs - 1, wholeEndMs: true };
+  return { startMs: range.startMs, endMs: range.endMs - 1 };
 }
 
 /**

@@ -46,8 +46,8 @@ describe("QueryExecutor.run", () => {
     expect(test.metastore.queries).toEqual([common]);
     const maxResponseBytes = 2n ** 26n;
     expect(test.backend.requests).toEqual([
-      { ...common, queries: [{ query }], blocks: [first], allowedOmissions, maxResponseBytes },
-      { ...common, queries: [{ query }], blocks: [second], allowedOmissions, maxResponseBytes },
+      { ...common, queries: [{ query }], blocks: [first], wholeEndMs: true, allowedOmissions, maxResponseBytes },
+      { ...common, queries: [{ query }], blocks: [second], wholeEndMs: true, allowedOmissions, maxResponseBytes },
     ]);
     expect(reports.map(({ report }) => report.value)).toMatchObject([{ names: ["A"] }, { names: ["B"] }]);
   });
@@ -73,13 +73,13 @@ describe("QueryExecutor.run", () => {
       ({ startTimeMs, endTimeMs, wholeEndMs, blocks: read = [] }) => ({
         from: Number(startTimeMs),
         to: Number(endTimeMs),
-        isCut: wholeEndMs === true,
+        wholeEndMs,
         read: read.map(({ id }) => id),
       }),
     );
     expect(requested).toEqual([
-      { from: START_MS, to: START_MS + 999, isCut: true, read: ["B1", "B2"] },
-      { from: START_MS + 1_000, to: END_MS, isCut: false, read: ["B2", "B3"] },
+      { from: START_MS, to: START_MS + 999, wholeEndMs: true, read: ["B1", "B2"] },
+      { from: START_MS + 1_000, to: END_MS, wholeEndMs: true, read: ["B2", "B3"] },
     ]);
   });
 

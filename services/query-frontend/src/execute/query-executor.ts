@@ -290,20 +290,13 @@ export class QueryExecutor {
   }
 }
 
-/**
- * Returns the intersection of the query's time range and the leaf's time range.
- *
- * A backend normally excludes rows that are even a nanosecond past the end time, which would leave
- * a gap between consecutive leaves. If the leaf ends before the query does, we therefore set
- * `wholeEndMs` to include all of the leaf's final millisecond.
- */
+/** Returns the intersection of the query's time range and the leaf's time range. */
 function leafRange(
-  { startMs, endMs, wholeEndMs }: TimeRange,
+  { startMs, endMs }: TimeRange,
   { fromMs, beforeMs }: Pick<QueryLeaf<PlannedBlock>, "fromMs" | "beforeMs">,
-): { startTimeMs: bigint; endTimeMs: bigint; wholeEndMs?: boolean } {
-  const from = Math.max(startMs, fromMs);
-  if (beforeMs > endMs) return { ...wireRange({ startMs: from, endMs }), ...(wholeEndMs && { wholeEndMs }) };
-  return { ...wireRange({ startMs: from, endMs: beforeMs - 1 }), wholeEndMs: true };
+): { startTimeMs: bigint; endTimeMs: bigint; wholeEndMs: true } {
+  const range = { startMs: Math.max(startMs, fromMs), endMs: Math.min(endMs, beforeMs - 1) };
+  return { ...wireRange(range), wholeEndMs: true };
 }
 
 function wireRange({ startMs, endMs }: TimeRange): { startTimeMs: bigint; endTimeMs: bigint } {

@@ -3,12 +3,13 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { durationText } from "./duration-text.ts";
 import type { QueryLimits } from "./query-limits.ts";
 
-/** A time range in Unix milliseconds. Both ends are inclusive. */
+/**
+ * A time range in Unix milliseconds. Both ends are inclusive. A profile's time counts as its whole
+ * millisecond, so that the profile is found at the time that answers show for it.
+ */
 export interface TimeRange {
   readonly startMs: number;
   readonly endMs: number;
-  /** Whether the range includes the whole millisecond at `endMs`, not just its first nanosecond. */
-  readonly wholeEndMs?: true;
 }
 
 /**

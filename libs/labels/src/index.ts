@@ -44,3 +44,11 @@ export {
 } from "./validate-labels.ts";
 export { checkLabelListSize, labelListEntrySize, MAX_LABEL_LIST_SIZE } from "./label-list.ts";
 export { LabelSetKeys } from "./label-set-keys.ts";
+export {
+  asksForFormerName,
+  FORMER_CPU_NAME,
+  formerValue,
+  REPLACED_NAME_LABEL,
+  STORED_CPU_NAME,
+  type NameMatcher,
+} from "./former-name.ts";

@@ -1,7 +1,7 @@
 import { type Memory } from "@hearth/arena";
 import type { ExactColumn } from "@hearth/exact-integers";
 import type { KeptRows } from "./kept-rows.ts";
-import type { RowColumns, SampleColumns } from "./profile-columns.ts";
+import type { RowColumns, SampleColumns, SummedCounts } from "./profile-columns.ts";
 import { SampleOrder } from "./sample-order.ts";
 
 /** The rows and samples of one input to a merge. */
@@ -62,9 +62,26 @@ export function copyRows(
       firstSample,
       period,
       durationNanos,
+      ...(sources.some(({ rows }) => rows.summed) && { summed: copyCounts(sources, kept, order, memory) }),
     },
     samples: samples.columns(),
   };
+}
+
+function copyCounts(
+  sources: readonly RowSource[],
+  kept: KeptRows,
+  order: Uint32Array,
+  memory: Memory,
+): SummedCounts {
+  const rowProfiles = memory.uint32(order.length);
+  const setProfiles = memory.uint32(order.length);
+  for (const [to, index] of order.entries()) {
+    const { summed } = sources[kept.source[index]!]!.rows;
+    rowProfiles[to] = summed?.rowProfiles[kept.row[index]!] ?? 1;
+    setProfiles[to] = summed?.setProfiles[kept.row[index]!] ?? 1;
+  }
+  return { rowProfiles, setProfiles };
 }
 
 /**

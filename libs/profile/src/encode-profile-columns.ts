@@ -68,8 +68,9 @@ export function decodeProfileColumns(bytes: Uint8Array): ProfileColumns {
   const rows = readRows(reader);
   const samples = readSamples(reader);
   const symbols = readSymbols(reader);
-  reader.end();
-  const columns = { series, rows, samples, symbols };
+  const summed = !reader.isAtEnd && { rowProfiles: reader.uint32(), setProfiles: reader.uint32() };
+  if (!reader.isAtEnd) throw new DataLossError("profile columns: too many columns");
+  const columns = { series, rows: summed ? { ...rows, summed } : rows, samples, symbols };
   checkSymbols(symbols);
   checkRows(columns);
   checkSamples(columns);
@@ -122,6 +123,7 @@ function columnsOf({ series, rows, samples, symbols }: ProfileColumns): readonly
     lines.line,
     stacktraces.parent,
     stacktraces.location,
+    ...(rows.summed ? [rows.summed.rowProfiles, rows.summed.setProfiles] : []),
   ];
 }
 
@@ -194,6 +196,8 @@ function checkRows({ series, rows, samples }: ProfileColumns): void {
   checkIntegers("rows.period", rows.period, 2 ** 64);
   checkLength("rows.duration_nanos", rows.durationNanos.length, count);
   checkIntegers("rows.duration_nanos", rows.durationNanos, 2 ** 64);
+  checkLength("rows.row_profiles", rows.summed?.rowProfiles.length ?? count, count);
+  checkLength("rows.set_profiles", rows.summed?.setProfiles.length ?? count, count);
   checkLength("rows.first_sample", rows.firstSample.length, count + 1);
   checkLength("rows.first_sample", rows.firstSample[count]!, samples.count);
   for (let row = 0; row < count; row++) {
@@ -297,8 +301,8 @@ export class ColumnReader {
     return { low, high: high.length === 0 ? undefined : high };
   }
 
-  end(): void {
-    if (this.#column !== this.#lengths.length) throw new DataLossError("profile columns: too many columns");
+  get isAtEnd(): boolean {
+    return this.#column === this.#lengths.length;
   }
 
   #next(elementSize: number): { offset: number; length: number } {

@@ -2,6 +2,7 @@ export { decodeProfileColumns, encodeProfileColumns } from "./encode-profile-col
 export { profileIdsIn, readColumnsHead, type ColumnsHead } from "./columns-head.ts";
 export { maxFrameCount, tooManyFrames } from "./frame-limit.ts";
 export type { ProfileColumns, RowColumns, SampleColumns, Series } from "./profile-columns.ts";
+export { ProfileCounter, profilesInRow, SharedProfiles } from "./profile-counter.ts";
 export { ProfileMerger, type ExcludedRows } from "./profile-merger.ts";
 export { seriesKey } from "./series-key.ts";
 export { numberProfileIds, profileIdOf, type ProfileContent } from "./profile-id.ts";

@@ -54,6 +54,16 @@ export interface RowColumns {
   /** Sampling period in units of the period type; 0 if unknown. */
   readonly period: Float64Array;
   readonly durationNanos: Float64Array;
+  /** Absent if no row is a sum of several profiles. */
+  readonly summed?: SummedCounts;
+}
+
+/** How many profiles each row stands for. Use `ProfileCounter` to count them. */
+export interface SummedCounts {
+  /** The number of profiles that contributed to the row, at least 1. */
+  readonly rowProfiles: Uint32Array;
+  /** The number of distinct profiles in all rows of the profile type that share the row's ID. */
+  readonly setProfiles: Uint32Array;
 }
 
 export interface SampleColumns {

@@ -1,6 +1,8 @@
 import { heap, type Memory } from "@hearth/arena";
 import { ExactSums } from "@hearth/exact-integers";
-import type { RowColumns } from "./profile-columns.ts";
+import { labelValue } from "@hearth/labels";
+import type { ProfileColumns, RowColumns } from "./profile-columns.ts";
+import { ProfileCounter, profilesInRow, SharedProfiles } from "./profile-counter.ts";
 import { xxHash64 } from "./xx-hash.ts";
 
 const ID_BYTES = 16;
@@ -11,70 +13,98 @@ const ID_BYTES = 16;
 const MAX_NANOS = 2 ** 63 - 2 ** 10;
 
 /**
- * The row columns that `RowSums` computes. The caller adds `series` and `firstSample` to get a
- * complete `RowColumns`.
+ * The row columns that `sumRowColumns` computes. The caller adds `series` and `firstSample` to get
+ * a complete `RowColumns`.
  */
 export type SummedColumns = Omit<RowColumns, "series" | "firstSample">;
+
+/** Describes which input rows are summed into which output row. */
+export interface RowGroups {
+  /** For each input row, the index of its output row. */
+  readonly target: Uint32Array;
+  /** For each output row, the input row whose time it takes. */
+  readonly timeFrom: Uint32Array;
+  /** Returns an input row's time bucket. Output rows of different buckets never share an ID. */
+  readonly periodOf: (row: number) => number;
+}
 
 /**
  * Combines each group of rows into a single row, by adding up their totals and durations and
  * keeping the largest period.
+ *
+ * @param input - its rows must be in a deterministic order, so that they always give the same IDs.
  */
-export class RowSums {
-  readonly #count: number;
-  readonly #timeMs: Float64Array;
-  readonly #timeRestNanos: Uint32Array;
-  readonly #profileId: Uint8Array;
-  readonly #total: ExactSums;
-  readonly #period: Float64Array;
-  readonly #durationNanos: Float64Array;
-
-  /** Creates `count` empty output rows, allocated from `memory`. */
-  constructor(count: number, memory: Memory = heap) {
-    this.#count = count;
-    this.#timeMs = memory.float64(count);
-    this.#timeRestNanos = memory.uint32(count);
-    this.#profileId = memory.uint8(count * ID_BYTES);
-    this.#total = new ExactSums(count, memory);
-    this.#period = memory.float64(count);
-    this.#durationNanos = memory.float64(count);
+export function sumRowColumns(
+  input: Pick<ProfileColumns, "series" | "rows">,
+  groups: RowGroups,
+  memory: Memory = heap,
+): SummedColumns {
+  const { rows } = input;
+  const count = groups.timeFrom.length;
+  const timeMs = memory.float64(count);
+  const timeRestNanos = memory.uint32(count);
+  for (const [to, row] of groups.timeFrom.entries()) {
+    timeMs[to] = rows.timeMs[row]!;
+    timeRestNanos[to] = rows.timeRestNanos[row]!;
   }
-
-  /** Adds an input row to output row `to`. */
-  add(to: number, from: RowColumns, row: number): void {
-    this.#total.add(to, from.total.low[row]!, from.total.high?.[row]);
-    this.#durationNanos[to] = Math.min(this.#durationNanos[to]! + from.durationNanos[row]!, MAX_NANOS);
-    if (from.period[row]! > this.#period[to]!) this.#period[to] = from.period[row]!;
+  const total = new ExactSums(count, memory);
+  const period = memory.float64(count);
+  const durationNanos = memory.float64(count);
+  for (let row = 0; row < rows.count; row++) {
+    const to = groups.target[row]!;
+    total.add(to, rows.total.low[row]!, rows.total.high?.[row]);
+    durationNanos[to] = Math.min(durationNanos[to]! + rows.durationNanos[row]!, MAX_NANOS);
+    period[to] = Math.max(period[to]!, rows.period[row]!);
   }
+  const sums = { count, timeMs, timeRestNanos, period, durationNanos };
+  return { ...sums, total: { low: total.low, high: total.high }, ...identify(input, groups, memory) };
+}
 
-  /** Copies an input row's timestamp to output row `to`. */
-  setTime(to: number, from: RowColumns, row: number): void {
-    this.#timeMs[to] = from.timeMs[row]!;
-    this.#timeRestNanos[to] = from.timeRestNanos[row]!;
+/**
+ * Gives the output rows their IDs and counts their profiles. Output rows that have a profile in
+ * common get the same ID, so that queries can count that profile once. The ID is a hash of the
+ * input IDs, unless there is only one.
+ */
+function identify(
+  { series, rows }: Pick<ProfileColumns, "series" | "rows">,
+  { target, timeFrom, periodOf }: RowGroups,
+  memory: Memory,
+): Pick<RowColumns, "profileId" | "summed"> {
+  const types = new Map<string, number>();
+  const typeOf = series.map(({ labels }) => {
+    const type = labelValue(labels, "__profile_type__");
+    if (!types.has(type)) types.set(type, types.size);
+    return types.get(type)!;
+  });
+  const count = timeFrom.length;
+  const counter = new ProfileCounter();
+  const shared = new SharedProfiles();
+  const rowProfiles = memory.uint32(count);
+  const firstRowOfSet: number[] = [];
+  for (let row = 0; row < rows.count; row++) {
+    const set = counter.add(rows, row, typeOf[rows.series[row]!]!, periodOf(row));
+    firstRowOfSet[set] ??= row;
+    shared.link(target[row]!, set);
+    rowProfiles[target[row]!]! += profilesInRow(rows, row);
   }
-
-  /**
-   * Sets the profile ID of output row `to`. If there is only one input row, its ID is reused.
-   * Otherwise, the new ID is a hash of all input IDs.
-   *
-   * @param ids - the concatenated IDs of the input rows. Their order must be deterministic, so that
-   *   the same rows always produce the same ID.
-   */
-  setId(to: number, ids: Uint8Array): void {
-    this.#profileId.set(ids.length === ID_BYTES ? ids : hashIds(ids), to * ID_BYTES);
+  const profileId = memory.uint8(count * ID_BYTES);
+  const setProfiles = memory.uint32(count);
+  const setsByRoot = Map.groupBy(firstRowOfSet.keys(), (set) => shared.rootOf(target[firstRowOfSet[set]!]!));
+  for (const [root, sets] of setsByRoot) {
+    const ids = new Uint8Array(sets.length * ID_BYTES);
+    for (const [index, set] of sets.entries()) {
+      const at = firstRowOfSet[set]! * ID_BYTES;
+      ids.set(rows.profileId.subarray(at, at + ID_BYTES), index * ID_BYTES);
+      setProfiles[root]! += counter.profilesIn(set);
+    }
+    profileId.set(sets.length === 1 ? ids : hashIds(ids), root * ID_BYTES);
   }
-
-  columns(): SummedColumns {
-    return {
-      count: this.#count,
-      timeMs: this.#timeMs,
-      timeRestNanos: this.#timeRestNanos,
-      profileId: this.#profileId,
-      total: { low: this.#total.low, high: this.#total.high },
-      period: this.#period,
-      durationNanos: this.#durationNanos,
-    };
+  for (let to = 0; to < count; to++) {
+    const root = shared.rootOf(to);
+    profileId.copyWithin(to * ID_BYTES, root * ID_BYTES, (root + 1) * ID_BYTES);
+    setProfiles[to] = setProfiles[root]!;
   }
+  return { profileId, ...(setProfiles.some((size) => size > 1) && { summed: { rowProfiles, setProfiles } }) };
 }
 
 function hashIds(ids: Uint8Array): Uint8Array {

@@ -1,4 +1,12 @@
-import { fingerprint, formatProfileType, storedLabels, type Labels } from "@hearth/labels";
+import {
+  fingerprint,
+  formatProfileType,
+  FORMER_CPU_NAME,
+  REPLACED_NAME_LABEL,
+  STORED_CPU_NAME,
+  storedLabels,
+  type Labels,
+} from "@hearth/labels";
 
 import type { Series } from "./profile-columns.ts";
 
@@ -67,8 +75,8 @@ function withTypeLabels(
   rules: SeriesLabelRules,
 ): Labels {
   const values = new Map(labels.map(({ name, value }) => [name, value]));
-  if (rules.renameWallCpu && values.get("__name__") === "wall" && sampleType.type === "cpu") {
-    values.set("__name__", "process_cpu").set("__name_replaced__", "wall");
+  if (rules.renameWallCpu && values.get("__name__") === FORMER_CPU_NAME && sampleType.type === "cpu") {
+    values.set("__name__", STORED_CPU_NAME).set(REPLACED_NAME_LABEL, FORMER_CPU_NAME);
   }
   const period = periodType ?? { type: "", unit: "" };
   const profileType = formatProfileType({

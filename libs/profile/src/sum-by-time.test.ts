@@ -129,7 +129,7 @@ describe("sumRowsByTime", () => {
     );
   });
 
-  it("does not depend on the order of rows, and keeps the id of a single row", () => {
+  it("does not depend on the order of rows, and keeps the id of a profile that is summed with no other", () => {
     fc.assert(
       fc.property(anyRows, (rows) => {
         const columns = columnsOf(rows);
@@ -137,7 +137,9 @@ describe("sumRowsByTime", () => {
         const back = sumRowsByTime(columnsOf(rows.toReversed()), FINE);
         expect(back.rows.profileId).toEqual(there.rows.profileId);
         const own = new Set(Array.from({ length: columns.rows.count }, (_, row) => idAt(columns, row)));
-        const kept = read(there).map(({ rows: count }, row) => count > 1 || own.has(idAt(there, row)));
+        const kept = read(there).map(
+          (_, row) => (there.rows.summed?.setProfiles[row] ?? 1) > 1 || own.has(idAt(there, row)),
+        );
         expect(kept).not.toContain(false);
       }),
     );

@@ -1,7 +1,7 @@
 import { heap, type Memory } from "@hearth/arena";
 import { ExactSums } from "@hearth/exact-integers";
 import type { ProfileColumns, RowColumns, SampleColumns } from "./profile-columns.ts";
-import { RowSums, type SummedColumns } from "./row-sums.ts";
+import { sumRowColumns } from "./row-sums.ts";
 
 /**
  * Downsamples each series by summing all its rows in a time bucket into one row. Buckets are
@@ -9,8 +9,8 @@ import { RowSums, type SummedColumns } from "./row-sums.ts";
  * are added up, and span and trace IDs are always dropped.
  *
  * Each output row takes the latest timestamp, the total duration and the largest period of its
- * input rows. Its profile ID is a hash of the input IDs, except that a row that is alone in its
- * bucket keeps its ID.
+ * input rows, and records how many profiles it stands for. Its profile ID is derived from the input
+ * IDs; see `sumRowColumns`.
  *
  * @param columns - the input, which is not modified. Its rows must be unique and sorted by series,
  *   time and profile ID, like the output of `ProfileMerger`.
@@ -30,9 +30,17 @@ export function sumRowsByTime(
   const { series, rows, symbols } = columns;
   const firstRow = bucketStarts(rows, resolutionMs, memory);
   const { samples, firstSample } = sumSamples(columns, firstRow, memory);
+  const target = memory.uint32(rows.count);
+  const timeFrom = memory.uint32(firstRow.length - 1);
+  for (let to = 0; to < timeFrom.length; to++) {
+    target.fill(to, firstRow[to], firstRow[to + 1]);
+    timeFrom[to] = firstRow[to + 1]! - 1;
+  }
+  const periodOf = (row: number): number => Math.floor(rows.timeMs[row]! / resolutionMs);
+  const sums = sumRowColumns(columns, { target, timeFrom, periodOf }, memory);
   return {
     series,
-    rows: { ...sumRowColumns(rows, firstRow, memory), series: seriesOf(rows, firstRow, memory), firstSample },
+    rows: { ...sums, series: seriesOf(rows, firstRow, memory), firstSample },
     samples,
     symbols,
   };
@@ -61,19 +69,6 @@ function seriesOf({ series }: RowColumns, firstRow: Uint32Array, memory: Memory)
   const summed = memory.uint32(count);
   for (let i = 0; i < count; i++) summed[i] = series[firstRow[i]!]!;
   return summed;
-}
-
-function sumRowColumns(rows: RowColumns, firstRow: Uint32Array, memory: Memory): SummedColumns {
-  const count = firstRow.length - 1;
-  const sums = new RowSums(count, memory);
-  for (let to = 0; to < count; to++) {
-    const first = firstRow[to]!;
-    const end = firstRow[to + 1]!;
-    for (let row = first; row < end; row++) sums.add(to, rows, row);
-    sums.setTime(to, rows, end - 1);
-    sums.setId(to, rows.profileId.subarray(first * 16, end * 16));
-  }
-  return sums.columns();
 }
 
 /**

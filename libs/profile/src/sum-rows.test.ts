@@ -5,6 +5,7 @@ import fc from "fast-check";
 import { readColumnsHead } from "./columns-head.ts";
 import { decodeProfileColumns, encodeProfileColumns } from "./encode-profile-columns.ts";
 import type { ProfileColumns } from "./profile-columns.ts";
+import { ProfileCounter } from "./profile-counter.ts";
 import { sumRows } from "./sum-rows.ts";
 
 const SESSION = "__session_id__";
@@ -158,5 +159,20 @@ describe("readColumnsHead", () => {
         expect([...head.profileId]).toEqual([...columns.rows.profileId.subarray(0, 16)]);
       }),
     );
+  });
+});
+
+describe("the sum of several instances' profiles", () => {
+  it("still counts as that many profiles, whatever their sample labels", () => {
+    const parts = [["a"], ["a", "b"], ["b", "c"]].map((jobs, id) =>
+      buildProfileColumns(
+        jobs.map((job) => ({ labels: { [SESSION]: String(id), job }, timeMs: id, id, samples: [["f", 1n]] })),
+      ),
+    );
+    const { rows } = decodeProfileColumns(encodeProfileColumns(sumRows(parts, SESSION)));
+    const counter = new ProfileCounter();
+    const sets = new Set(Array.from(rows.series.keys(), (row) => counter.add(rows, row, 0)));
+    expect(Array.from(sets, (set) => counter.profilesIn(set))).toEqual([3]);
+    expect([...rows.summed!.rowProfiles].sort((a, b) => a - b)).toEqual([1, 2, 2]);
   });
 });

@@ -3,7 +3,7 @@ import { fingerprint } from "@hearth/labels";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 import type { ProfileColumns, RowColumns, SampleColumns, Series } from "./profile-columns.ts";
 import { ProfileMerger } from "./profile-merger.ts";
-import { RowSums, type SummedColumns } from "./row-sums.ts";
+import { sumRowColumns, type SummedColumns } from "./row-sums.ts";
 import { seriesKey } from "./series-key.ts";
 
 /**
@@ -11,7 +11,8 @@ import { seriesKey } from "./series-key.ts";
  * same stack trace, span ID and trace ID are added up.
  *
  * Each output row takes the earliest timestamp, the total duration and the largest period of its
- * input rows. Its profile ID is derived from the input IDs and doesn't depend on their order.
+ * input rows, and records how many profiles it stands for. Its profile ID is derived from the input
+ * IDs and doesn't depend on their order.
  *
  * @param parts - validated profiles from one service, for example as returned by
  *   `decodeProfileColumns`.
@@ -32,7 +33,7 @@ export function sumRows(parts: readonly ProfileColumns[], withoutLabel: string):
   }
   return {
     series,
-    rows: { ...sumColumns(merged.rows, rowsOf), series: Uint32Array.from(rowsOf.keys()), firstSample },
+    rows: { ...sumColumns(merged, rowsOf), series: Uint32Array.from(rowsOf.keys()), firstSample },
     samples: samples.build(),
     symbols: merged.symbols,
   };
@@ -61,26 +62,17 @@ function groupRows(rows: RowColumns, seriesOf: Uint32Array, seriesCount: number)
   return groups;
 }
 
-function sumColumns(from: RowColumns, rowsOf: readonly (readonly number[])[]): SummedColumns {
-  const sums = new RowSums(rowsOf.length);
-  for (const [index, rows] of rowsOf.entries()) {
-    const earliest = rows.reduce((first, row) => (isEarlier(from, row, first) ? row : first));
-    sums.setTime(index, from, earliest);
-    sums.setId(index, sortedIds(from, rows));
-    for (const row of rows) sums.add(index, from, row);
-  }
-  return sums.columns();
+function sumColumns(from: ProfileColumns, rowsOf: readonly (readonly number[])[]): SummedColumns {
+  const target = new Uint32Array(from.rows.count);
+  for (const [index, rows] of rowsOf.entries()) for (const row of rows) target[row] = index;
+  const timeFrom = Uint32Array.from(rowsOf, (rows) =>
+    rows.reduce((first, row) => (isEarlier(from.rows, row, first) ? row : first)),
+  );
+  return sumRowColumns(from, { target, timeFrom, periodOf: () => 0 });
 }
 
 function isEarlier(rows: RowColumns, a: number, b: number): boolean {
   return (rows.timeMs[a]! - rows.timeMs[b]! || rows.timeRestNanos[a]! - rows.timeRestNanos[b]!) < 0;
-}
-
-function sortedIds({ profileId }: RowColumns, rows: readonly number[]): Uint8Array {
-  const ids = rows
-    .map((row) => profileId.subarray(16 * row, 16 * row + 16))
-    .sort((a, b) => Buffer.compare(a, b));
-  return Buffer.concat(ids);
 }
 
 /** Builds the summed samples, one output row at a time. */

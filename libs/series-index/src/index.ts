@@ -7,3 +7,4 @@ export {
   selectSeries,
   type LabelMatcher,
 } from "./select-series.ts";
+export { namedAsAsked } from "./named-as-asked.ts";

@@ -16,6 +16,12 @@ export interface Tally {
 export interface LabelTally extends Tally {
   readonly name: string;
   readonly value: string;
+  /**
+   * Sample labels can give one profile several values of a label. Subtract this number from
+   * `profileCount` before summing over a label's values. The sum is then the number of profiles in
+   * which every sample has the label.
+   */
+  sharedCount: number;
 }
 
 /** The totals of a group of series over time. */
@@ -32,10 +38,12 @@ export interface LabeledUsage extends Usage {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** The profiles of one series, in any order. */
+/** The profiles of one series, or of all series that sample labels made of it, in any order. */
 export interface SeriesProfiles {
   readonly timesMs: readonly number[];
   readonly totals: readonly number[];
+  /** How many profiles each entry stands for. By default, each stands for one. */
+  readonly profileCounts?: readonly number[];
 }
 
 export interface Coverage {
@@ -62,10 +70,10 @@ export function addTally(sum: Tally, part: Readonly<Tally>): Tally {
   return sum;
 }
 
-export function tallyOf({ timesMs, totals }: SeriesProfiles): Tally {
+export function tallyOf({ timesMs, totals, profileCounts }: SeriesProfiles): Tally {
   return {
     total: totals.reduce((sum, total) => sum + total, 0),
-    profileCount: totals.length,
+    profileCount: profileCounts?.reduce((sum, count) => sum + count, 0) ?? totals.length,
     firstMs: timesMs.reduce((first, timeMs) => Math.min(first, timeMs), Infinity),
     lastMs: timesMs.reduce((last, timeMs) => Math.max(last, timeMs), -Infinity),
   };
@@ -84,14 +92,14 @@ export function measureUsage(series: readonly SeriesProfiles[], grid: TimeGrid, 
     intervalsMs[intervalsMs.length >> 1] ?? (durationMs >= 1 ? durationMs : DEFAULT_INTERVAL_MS);
   const width = intervalMs / grid.stepMs;
   const [sums, counts] = [zeros(grid), zeros(grid)];
-  for (const { timesMs, totals } of series) {
+  for (const { timesMs, totals, profileCounts } of series) {
     for (let i = 0; i < timesMs.length; i++) {
       const start = (timesMs[i]! - grid.startMs) / grid.stepMs;
       const end = Math.min(start + width, grid.stepCount);
       for (let step = Math.max(0, Math.floor(start)); step < end; step++) {
         const part = (Math.min(end, step + 1) - Math.max(start, step)) / width;
         sums[step]! += part * totals[i]!;
-        counts[step]! += part;
+        counts[step]! += part * (profileCounts?.[i] ?? 1);
       }
     }
   }

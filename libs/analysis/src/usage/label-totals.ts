@@ -92,7 +92,8 @@ function valueTallies(parts: readonly LabelTally[], all: Tally): [string, Tally]
   const byValue = new Map<string, Tally>();
   for (const part of parts) byValue.set(part.value, addTally(byValue.get(part.value) ?? emptyTally(), part));
   const labeled = parts.reduce(addTally, emptyTally());
-  const profileCount = all.profileCount - labeled.profileCount;
+  const sharedCount = parts.reduce((sum, part) => sum + part.sharedCount, 0);
+  const profileCount = all.profileCount - (labeled.profileCount - sharedCount);
   if (profileCount > 0)
     byValue.set("", { ...all, profileCount, total: Math.max(0, all.total - labeled.total) });
   return [...byValue];

@@ -34,6 +34,12 @@ export function encodeProfiles({ rows, sharing }: StoredRows): Uint8Array {
     { name: "duration_ns", data: rows.durationNanos, encoding: "RLE_DICTIONARY" },
   ];
   if (rows.total.high) columns.push({ name: "total_high", data: rows.total.high, encoding: "PLAIN" });
+  if (rows.summed) {
+    columns.push(
+      { name: "row_profiles", data: asInt32(rows.summed.rowProfiles), encoding: "RLE_DICTIONARY" },
+      { name: "set_profiles", data: asInt32(rows.summed.setProfiles), encoding: "RLE_DICTIONARY" },
+    );
+  }
   const { like, likeValues, unit } = sharing;
   if (like) columns.push({ name: "like", data: like, encoding: "BYTE_STREAM_SPLIT" });
   if (likeValues) columns.push({ name: "like_values", data: likeValues, encoding: "RLE_DICTIONARY" });
@@ -67,6 +73,12 @@ export function decodeProfiles(bytes: Uint8Array, counts: { series: number; samp
     firstSample,
     period: float64(columns, "period"),
     durationNanos: float64(columns, "duration_ns"),
+    ...(columns.has("row_profiles") && {
+      summed: {
+        rowProfiles: asUint32(int32(columns, "row_profiles")),
+        setProfiles: asUint32(int32(columns, "set_profiles")),
+      },
+    }),
   };
   const sharing: SampleSharing = {
     like: columns.has("like") ? int32(columns, "like") : undefined,

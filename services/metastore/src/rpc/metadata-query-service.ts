@@ -112,7 +112,7 @@ function decodeQuery(request: WireQuery): MetadataQuery {
 function rememberingAnswers(predicate: LabelPredicate): LabelPredicate {
   const answers = new Map<string, boolean>();
   return {
-    name: predicate.name,
+    ...predicate,
     matches(value) {
       const known = answers.get(value);
       if (known !== undefined) return known;

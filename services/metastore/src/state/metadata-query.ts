@@ -1,4 +1,11 @@
-import { compareLabels, type Labels } from "@hearth/labels";
+import {
+  asksForFormerName,
+  compareLabels,
+  formerValue,
+  labelValue,
+  type Labels,
+  type NameMatcher,
+} from "@hearth/labels";
 import type { BlockMeta } from "@hearth/block";
 import type { Deletion } from "../deletions/deletion.ts";
 import type { DeletionScopes } from "../deletions/deletion-scopes.ts";
@@ -9,10 +16,7 @@ import type { RowList } from "../block-index/row-list.ts";
 import type { DatasetKind } from "../block-index/vocabulary.ts";
 
 /** A condition on one label. */
-export interface LabelPredicate {
-  readonly name: string;
-  matches(value: string): boolean;
-}
+export type LabelPredicate = NameMatcher;
 
 export interface MetadataQuery extends TimeRange {
   readonly tenants: readonly string[];
@@ -172,7 +176,17 @@ class KindMatcher {
     return { kind: { ...kind, labelSets }, sets: matching, narrowing: `(${matching.join()})` };
   }
 
+  /**
+   * The index doesn't record whether a series was renamed. If the query asks for a former name, we
+   * return every dataset that may have such a series, and leave the rest to the query backend.
+   */
   #matches(labels: Labels): boolean {
+    if (this.#matchesAll(labels)) return true;
+    if (!asksForFormerName(this.#predicates, labelValue(labels, "__profile_type__"))) return false;
+    return this.#matchesAll(labels.map(({ name, value }) => ({ name, value: formerValue(name, value) })));
+  }
+
+  #matchesAll(labels: Labels): boolean {
     return this.#predicates.every((predicate) => {
       const label = labels.find(({ name }) => name === predicate.name);
       return label === undefined || predicate.matches(label.value);

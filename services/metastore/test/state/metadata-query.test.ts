@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 import type { BlockMeta, DatasetMeta } from "@hearth/block";
-import { compareLabels, type Labels } from "@hearth/labels";
+import { compareLabels, type Labels, parseSelector } from "@hearth/labels";
 import { seededRandom } from "@hearth/runtime";
 import { BlockIndex, PARTITION_MS } from "../../src/block-index/block-index.ts";
 import { queryLabels, queryMetadata, type MetadataQuery } from "../../src/state/metadata-query.ts";
@@ -202,5 +202,21 @@ describe("the index", () => {
     const index = indexOf([block(id, { sizeBytes: 1_000 }), block(id, { sizeBytes: 2_000 })]);
     expect(index.get(id)?.sizeBytes).toBe(1_000);
     expect(index.blockCount).toBe(1);
+  });
+});
+
+describe("a query for CPU time that may have been renamed from wall", () => {
+  it.each([
+    ['{__profile_type__="wall:cpu:nanoseconds:wall:nanoseconds"}', 1],
+    ['{__name__=~"wall|memory"}', 1],
+    ['{__name__="wall",service_name="cart"}', 0],
+    ['{__name__!="process_cpu"}', 0],
+    ['{__profile_type__="wall:wall:nanoseconds:wall:nanoseconds"}', 0],
+  ])("%s finds %i blocks", (selector, count) => {
+    const labelSets = [labelsOf("shop", "process_cpu:cpu:nanoseconds:wall:nanoseconds")];
+    const datasets = [dataset({ tenant: "acme", service: "shop", labelSets })];
+    const index = indexOf([block(ulidAt(START_MS, seededRandom(1)), { datasets })]);
+    const query = { tenants: ["acme"], startMs: 0, endMs: 2 * START_MS, predicates: parseSelector(selector) };
+    expect(queryMetadata(index, noDeletions(), query)).toHaveLength(count);
   });
 });

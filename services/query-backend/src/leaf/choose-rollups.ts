@@ -1,7 +1,7 @@
 import { type DatasetRollups, type MarkedProfiles, profileMarks } from "@hearth/block";
 import { DataLossError, NotFoundError } from "@hearth/errors";
 import { throwIfAborted, type Turns } from "@hearth/runtime";
-import { selectSeries } from "@hearth/series-index";
+import { namedAsAsked, selectSeries } from "@hearth/series-index";
 import type { DatasetSource } from "./dataset-source.ts";
 import type { LeafRequest } from "./leaf-request.ts";
 import { usableRollups } from "./usable-rollups.ts";
@@ -121,7 +121,7 @@ async function rowMarks(
   { matchers }: LeafRequest,
   signal: AbortSignal,
 ): Promise<Uint32Array> {
-  const series = selectSeries(await source.series(signal), matchers);
+  const series = selectSeries(namedAsAsked(await source.series(signal), matchers), matchers);
   if (series.length === 0) return new Uint32Array(0);
   return profileMarks(await source.rows(signal), { startMs: minTimeMs, endMs: maxTimeMs + 1 });
 }

@@ -2,7 +2,7 @@ import type { DatasetRollups, RangeReader } from "@hearth/block";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { RowColumns } from "@hearth/profile";
 import { mapAhead, throwIfAborted, type Turns } from "@hearth/runtime";
-import { selectSeries } from "@hearth/series-index";
+import { namedAsAsked, selectSeries } from "@hearth/series-index";
 import { accumulatorOf, type Needs, type Selection } from "./accumulators.ts";
 import { chooseRollups } from "./choose-rollups.ts";
 import { DatasetSource, partKey } from "./dataset-source.ts";
@@ -152,10 +152,11 @@ async function read(
   { request, needs, rollups }: { request: LeafRequest; needs: Needs; rollups: DatasetRollups | undefined },
   signal: AbortSignal,
 ): Promise<Selection | undefined> {
-  const index = await source.series(signal);
+  const stored = await source.series(signal);
+  const index = namedAsAsked(stored, request.matchers);
   const block = source.blockPosition;
   const matching = selectSeries(index, request.matchers);
-  const spans = deletedSpansOf(index, source.meta, request.deletions.get(block) ?? []);
+  const spans = deletedSpansOf(stored, source.meta, request.deletions.get(block) ?? []);
   const loadRows = (): Promise<RowColumns> => source.rows(signal);
   const series = spans ? await visibleSeries(matching, spans, source.meta, loadRows) : matching;
   if (series.length === 0) return undefined;

@@ -73,6 +73,8 @@ export interface TimeSeriesQuery {
    * kept.
    */
   readonly maxSeries: number;
+  /** Saves the work of counting profiles, which only averages need. All counts are then 0. */
+  readonly sumsOnly?: boolean;
 }
 
 export type ObservationKind = "profile" | "span";

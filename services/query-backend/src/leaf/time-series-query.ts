@@ -1,4 +1,5 @@
 import { LabelSetKeys } from "@hearth/labels";
+import { ProfileCounter } from "@hearth/profile";
 import { labelsOf, type SeriesIndex } from "@hearth/series-index";
 import type { LabelSet, TimeSeries, TimeSeriesQuery } from "./leaf-request.ts";
 import { Observations, rowValue, type ObservedDataset } from "./observations.ts";
@@ -13,6 +14,14 @@ interface Bucket {
 interface Group {
   readonly labels: LabelSet;
   readonly buckets: Map<number, Bucket>;
+  /** For each service, the scope in which the group's profiles are counted. */
+  readonly scopes: Map<string, number>;
+}
+
+/** Where the rows of one series are summed and counted. */
+interface Place {
+  readonly buckets: Group["buckets"];
+  readonly scope: number;
 }
 
 /**
@@ -24,6 +33,10 @@ export class TimeSeriesSum {
   readonly #keys = new LabelSetKeys();
   readonly #groups = new Map<string, Group>();
   readonly #candidates: Observations | undefined;
+  readonly #profiles = new ProfileCounter();
+  /** The bucket that each set of `#profiles` belongs to. */
+  readonly #bucketOfSet: Bucket[] = [];
+  #scopeCount = 0;
 
   constructor(query: TimeSeriesQuery) {
     this.#query = query;
@@ -31,19 +44,27 @@ export class TimeSeriesSum {
   }
 
   add(dataset: ObservedDataset, selected: Uint32Array): void {
-    const groupOf = new Map<number, Group>();
+    const { index, rows } = dataset;
+    const places = new Map<number, Place>();
     this.#candidates?.add(dataset, selected);
     for (const row of selected) {
-      const series = dataset.rows.series[row]!;
-      let group = groupOf.get(series);
-      if (!group) groupOf.set(series, (group = this.#group(dataset.index, series)));
+      const series = rows.series[row]!;
+      let place = places.get(series);
+      if (!place) places.set(series, (place = this.#placeOf(index, series)));
       const value = rowValue(dataset, row);
-      if (value > 0) this.#addValue(group, dataset.rows.timeMs[row]!, value);
+      if (value === 0) continue;
+      const number = timeBucket(rows.timeMs[row]!, this.#query);
+      let bucket = place.buckets.get(number);
+      if (!bucket) place.buckets.set(number, (bucket = { sum: 0, count: 0 }));
+      bucket.sum += value;
+      if (!this.#query.sumsOnly)
+        this.#bucketOfSet[this.#profiles.add(rows, row, place.scope, number)] = bucket;
     }
   }
 
   report(): TimeSeries[] {
     const candidates = this.#candidates;
+    for (const [set, bucket] of this.#bucketOfSet.entries()) bucket.count += this.#profiles.profilesIn(set);
     if (candidates) this.#chooseExemplars(candidates);
     return Array.from(this.#reported(), ({ labels, buckets }) => {
       const ascending = [...buckets].sort(([a], [b]) => a - b);
@@ -69,20 +90,14 @@ export class TimeSeriesSum {
       .map(({ group }) => group);
   }
 
-  #group(index: SeriesIndex, series: number): Group {
+  #placeOf(index: SeriesIndex, series: number): Place {
     const labels = labelsOf(index, series, this.#query.groupBy);
     const key = this.#keys.of(labels);
     let group = this.#groups.get(key);
-    if (!group) this.#groups.set(key, (group = { labels, buckets: new Map() }));
-    return group;
-  }
-
-  #addValue(group: Group, timeMs: number, value: number): void {
-    const index = timeBucket(timeMs, this.#query);
-    let bucket = group.buckets.get(index);
-    if (!bucket) group.buckets.set(index, (bucket = { sum: 0, count: 0 }));
-    bucket.sum += value;
-    bucket.count++;
+    if (!group) this.#groups.set(key, (group = { labels, buckets: new Map(), scopes: new Map() }));
+    const service = labelsOf(index, series, ["service_name"])[0]?.value ?? "";
+    if (!group.scopes.has(service)) group.scopes.set(service, this.#scopeCount++);
+    return { buckets: group.buckets, scope: group.scopes.get(service)! };
   }
 
   #chooseExemplars(candidates: Observations): void {

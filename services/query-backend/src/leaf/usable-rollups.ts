@@ -1,5 +1,5 @@
 import { PROFILE_TYPE_LABEL, type DatasetMeta, type DatasetRollups } from "@hearth/block";
-import { selectSeries, type SeriesIndex } from "@hearth/series-index";
+import { namedAsAsked, selectSeries, type SeriesIndex } from "@hearth/series-index";
 import type { DatasetSource } from "./dataset-source.ts";
 import { deletedSpansOf } from "./deleted-series.ts";
 import type { LeafRequest, SampleSelector } from "./leaf-request.ts";
@@ -28,7 +28,7 @@ export async function usableRollups(
 ): Promise<DatasetRollups | undefined> {
   if (!mayRollUp(source.meta, request)) return undefined;
   const index = await source.series(signal);
-  const series = selectSeries(index, request.matchers);
+  const series = selectSeries(namedAsAsked(index, request.matchers), request.matchers);
   // Rollups are never updated and still include deleted rows, so we cannot use them if a deletion
   // affects any of the selected series.
   const deleted = deletedSpansOf(index, source.meta, request.deletions.get(source.blockPosition) ?? []);

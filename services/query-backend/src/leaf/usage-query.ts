@@ -1,89 +1,209 @@
-import { addTally, emptyTally, type LabelTally, measureUsage, tallyOf } from "@hearth/usage";
+import {
+  addTally,
+  emptyTally,
+  type LabelTally,
+  measureUsage,
+  type SeriesProfiles,
+  tallyOf,
+} from "@hearth/usage";
 import { PROFILE_TYPE_LABEL } from "@hearth/block";
 import { InvalidArgumentError } from "@hearth/errors";
 import { WORD } from "@hearth/exact-integers";
 import { checkLabelListSize, labelListEntrySize } from "@hearth/labels";
-import type { RowColumns } from "@hearth/profile";
-import { labelsOf, type SeriesIndex } from "@hearth/series-index";
+import { ProfileCounter, profilesInRow, type RowColumns, SharedProfiles } from "@hearth/profile";
+import { labelsOf, namedAsAsked, type SeriesIndex } from "@hearth/series-index";
 import { groupSeries } from "./group-series.ts";
 import type { LabelSet, UsageQuery, UsageReport } from "./leaf-request.ts";
 
-interface Series {
-  readonly labels: LabelSet;
-  readonly durationMs: number;
+/** Some rows, as parallel arrays. */
+interface Rows {
   readonly timesMs: number[];
   readonly totals: number[];
+  /** Each row's set in the `ProfileCounter`, and its `profilesInRow`. */
+  readonly sets: number[];
+  readonly inRows: number[];
+}
+
+interface Series extends Rows {
+  readonly number: number;
+  readonly labels: LabelSet;
+  readonly durationMs: number;
+  /** Stands for the series' service and profile type. */
+  readonly scope: number;
+  readonly isTallied: boolean;
 }
 
 /** The limit on the number of steps in all groups together. A step takes 16 bytes. */
 const MAX_REPORTED_STEPS = 4_000_000;
 
-/** Collects the times and totals of each series' profiles. No samples are read. */
+/**
+ * Collects the times and totals of profiles. No samples are read.
+ *
+ * Sample labels split the profiles of one sender into several series. We call the series that have
+ * profiles in common a source, and put their rows together again before we measure anything.
+ */
 export class UsageSum {
   readonly #query: UsageQuery;
   readonly #series = new Map<bigint, Series>();
+  readonly #scopes = new Map<string, number>();
+  readonly #profiles = new ProfileCounter();
+  readonly #shared = new SharedProfiles();
+  readonly #tallies = new Map<string, LabelTally>();
+  #talliesSize = 0;
 
   constructor(query: UsageQuery) {
     this.#query = query;
   }
 
-  add(index: SeriesIndex, rows: RowColumns, selected: Uint32Array): void {
+  add(stored: SeriesIndex, rows: RowColumns, selected: Uint32Array): void {
+    // The tallied type is not among the query's matchers, but it may be a former name too.
+    const isTallied = (type: string): boolean => type === this.#query.talliedType;
+    const index = namedAsAsked(stored, [{ name: PROFILE_TYPE_LABEL, operator: "=", matches: isTallied }]);
     const { low, high } = rows.total;
     const known: (Series | undefined)[] = [];
     for (const row of selected) {
       const position = rows.series[row]!;
       const series = (known[position] ??= this.#seriesAt(index, position, rows.durationNanos[row]! / 1e6));
+      const set = this.#profiles.add(rows, row, series.scope);
+      this.#shared.link(series.number, set);
       series.timesMs.push(rows.timeMs[row]!);
       series.totals.push(low[row]! + (high ? high[row]! * WORD : 0));
+      series.sets.push(set);
+      series.inRows.push(profilesInRow(rows, row));
     }
   }
 
   report(): UsageReport {
     const { grid, groupBy } = this.#query;
-    const byGroup = groupSeries([...this.#series.values()], groupBy);
+    const all = [...this.#series.values()];
+    const byGroup = groupSeries(all, groupBy);
     if (byGroup.size * grid.stepCount > MAX_REPORTED_STEPS) {
       throw new InvalidArgumentError(
         `too many combinations of ${groupBy.join(", ")}: count=${byGroup.size} ` +
           `limit=${Math.floor(MAX_REPORTED_STEPS / grid.stepCount)}; narrow the label selector`,
       );
     }
-    const groups = Array.from(byGroup, ([key, series]) => ({
-      labels: JSON.parse(key) as Record<string, string>,
-      ...measureUsage(series, grid, series[0]!.durationMs),
-    }));
-    return { groups, tallies: this.#tallies() };
+    const groups = Array.from(byGroup, ([key, series]) => {
+      const sources = this.#sourcesOf(series).map((source) => this.#shareOf(joinRows(source)));
+      const labels = JSON.parse(key) as Record<string, string>;
+      return { labels, ...measureUsage(sources, grid, series[0]!.durationMs) };
+    });
+    for (const source of this.#sourcesOf(all.filter(({ isTallied }) => isTallied))) this.#tallySource(source);
+    return { groups, tallies: [...this.#tallies.values()] };
   }
 
   #seriesAt(index: SeriesIndex, position: number, durationMs: number): Series {
     const fingerprint = index.fingerprints[position]!;
-    let series = this.#series.get(fingerprint);
-    if (!series) {
-      const { groupBy, talliedType } = this.#query;
-      const labels = labelsOf(index, position, talliedType === "" ? groupBy : undefined);
-      this.#series.set(fingerprint, (series = { labels, durationMs, timesMs: [], totals: [] }));
-    }
+    const known = this.#series.get(fingerprint);
+    if (known) return known;
+    const { groupBy, talliedType } = this.#query;
+    const kind = labelsOf(index, position, [PROFILE_TYPE_LABEL, "service_name"]);
+    const key = JSON.stringify(kind);
+    if (!this.#scopes.has(key)) this.#scopes.set(key, this.#scopes.size);
+    const isTallied = kind.some(({ name, value }) => name === PROFILE_TYPE_LABEL && value === talliedType);
+    const series = {
+      number: this.#series.size,
+      labels: labelsOf(index, position, isTallied ? undefined : groupBy),
+      durationMs,
+      scope: this.#scopes.get(key)!,
+      isTallied,
+      ...noRows(),
+    };
+    this.#series.set(fingerprint, series);
     return series;
   }
 
-  #tallies(): LabelTally[] {
-    const { talliedType } = this.#query;
-    const tallies = new Map<string, LabelTally>();
-    let size = 0;
-    for (const series of this.#series.values()) {
-      if (!series.labels.some(({ name, value }) => name === PROFILE_TYPE_LABEL && value === talliedType))
-        continue;
-      const part = tallyOf(series);
-      for (const { name, value } of series.labels) {
-        if (name.startsWith("__")) continue;
-        const key = `${name.length} ${name}${value}`;
-        let tally = tallies.get(key);
-        if (!tally) {
-          checkLabelListSize((size += labelListEntrySize(value)));
-          tallies.set(key, (tally = { name, value, ...emptyTally() }));
-        }
-        addTally(tally, part);
+  #sourcesOf(series: readonly Series[]): Series[][] {
+    return [...Map.groupBy(series, ({ number }) => this.#shared.rootOf(number)).values()];
+  }
+
+  /**
+   * Counts the profiles of a group. If sample labels put a profile into several groups, each gets a
+   * share of it, because the frontend adds up the groups of a service.
+   */
+  #shareOf({ timesMs, totals, sets, inRows }: Rows): SeriesProfiles {
+    const profiles = this.#profiles;
+    const profileCounts = sets.map(
+      (set, i) => profiles.profilesIn(set) * (inRows[i]! / profiles.addedTo(set)),
+    );
+    return { timesMs, totals, profileCounts };
+  }
+
+  #tallySource(source: readonly Series[]): void {
+    const whole = tallyOf(this.#shareOf(joinRows(source)));
+    for (const [name, values] of seriesByLabel(source)) {
+      const taken = new Map<number, number>();
+      for (const [value, series] of values) {
+        const tally = this.#tallyOf(name, value);
+        if (series.length === source.length) addTally(tally, whole);
+        else this.#tallyPart(tally, joinRows(series), taken);
       }
     }
-    return [...tallies.values()];
   }
+
+  /**
+   * Tallies a label value that only some series of a source have.
+   *
+   * @param taken - for each set, the sum of `inRows` for the label's earlier values. It is updated.
+   */
+  #tallyPart(tally: LabelTally, { timesMs, totals, sets, inRows }: Rows, taken: Map<number, number>): void {
+    const profiles = this.#profiles;
+    const profileCounts = sets.map((set, i) => {
+      const own = inRows[i]!;
+      const left = profiles.addedTo(set) - (taken.get(set) ?? 0);
+      taken.set(set, (taken.get(set) ?? 0) + own);
+      const count = profiles.profilesIn(set, own);
+      const nowhereElse = profiles.profilesIn(set, left) - profiles.profilesIn(set, left - own);
+      tally.sharedCount += count - nowhereElse;
+      return count;
+    });
+    addTally(tally, tallyOf({ timesMs, totals, profileCounts }));
+  }
+
+  #tallyOf(name: string, value: string): LabelTally {
+    const key = `${name.length} ${name}${value}`;
+    let tally = this.#tallies.get(key);
+    if (!tally) {
+      checkLabelListSize((this.#talliesSize += labelListEntrySize(value)));
+      this.#tallies.set(key, (tally = { name, value, sharedCount: 0, ...emptyTally() }));
+    }
+    return tally;
+  }
+}
+
+function noRows(): Rows {
+  return { timesMs: [], totals: [], sets: [], inRows: [] };
+}
+
+/** Sums the rows that belong to the same set. Each sum takes the latest time of its rows. */
+function joinRows(parts: readonly Rows[]): Rows {
+  if (parts.length === 1) return parts[0]!;
+  const joined = noRows();
+  const positions = new Map<number, number>();
+  for (const { timesMs, totals, sets, inRows } of parts) {
+    for (const [i, set] of sets.entries()) {
+      let at = positions.get(set);
+      if (at === undefined) positions.set(set, (at = joined.sets.push(set) - 1));
+      joined.timesMs[at] = Math.max(joined.timesMs[at] ?? -Infinity, timesMs[i]!);
+      joined.totals[at] = (joined.totals[at] ?? 0) + totals[i]!;
+      joined.inRows[at] = (joined.inRows[at] ?? 0) + inRows[i]!;
+    }
+  }
+  return joined;
+}
+
+/** Lists the series under the name and the value of each of their public labels. */
+function seriesByLabel(all: readonly Series[]): Map<string, Map<string, Series[]>> {
+  const byName = new Map<string, Map<string, Series[]>>();
+  for (const series of all) {
+    for (const { name, value } of series.labels) {
+      if (name.startsWith("__")) continue;
+      let byValue = byName.get(name);
+      if (!byValue) byName.set(name, (byValue = new Map()));
+      const known = byValue.get(value);
+      if (known) known.push(series);
+      else byValue.set(value, [series]);
+    }
+  }
+  return byName;
 }

@@ -98,6 +98,7 @@ function queryFromWire({ query }: Query): LeafQuery {
         type: "timeSeries",
         ...groupingFromWire(query.value),
         maxSeries: query.value.maxSeries,
+        sumsOnly: query.value.sumsOnly,
         callSite: query.value.callSite,
         exemplars: query.value.exemplars && (query.value.spanExemplars ? "span" : "profile"),
       };

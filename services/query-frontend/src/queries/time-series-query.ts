@@ -66,6 +66,7 @@ export async function fetchTimeSeries(
         exemplars: exemplars !== false,
         spanExemplars: exemplars === "span",
         maxSeries: maxReported,
+        sumsOnly: aggregation === "sum",
       },
     },
     call,

@@ -112,7 +112,7 @@ function domainDoesNoIo(packages: readonly Package[]): string[] {
 /**
  * Reports imports that reach into another package's files instead of using its package name.
  * Subpaths of `@hearth/proto` are allowed, because that library exports each protobuf package
- * separately.
+ * separately. So is the time parser, the only part of `@hearth/runtime` that browsers can load.
  */
 function packagesAreImportedByName(packages: readonly Package[]): string[] {
   return eachImport(packages, (pack, file, imported) => {
@@ -122,7 +122,8 @@ function packagesAreImportedByName(packages: readonly Package[]): string[] {
       return staysInside ? undefined : `${file.path} imports a file of another package: ${target}`;
     }
     const name = packageOf(imported);
-    const isByName = name === undefined || name === "proto" || imported === SCOPE + name;
+    const isExported = name === "proto" || imported === `${SCOPE}runtime/parse-time`;
+    const isByName = name === undefined || isExported || imported === SCOPE + name;
     return isByName ? undefined : `${file.path} imports an internal file of a package: ${imported}`;
   });
 }

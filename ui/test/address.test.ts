@@ -35,7 +35,7 @@ describe("URLs", () => {
       'query=a:b{service_name="x",pod="p"}&from=now-1h&until=now',
       './service?service=x&type=a:b&q=pod="p"&from=now-1h&to=now',
     ],
-    ["explore", "from=1700000000000000000", "./?from=1700000000000"],
+    ["explore", "from=1700000000000000000", "./?from=1700000000000000000"],
     [
       "comparison-diff",
       'leftQuery=t{service_name="x",v="1"}&rightQuery=t{service_name="x"}&leftFrom=now-2h',
@@ -97,6 +97,9 @@ describe("filters", () => {
 describe("time ranges", () => {
   it.each([
     ["now-90m", NOW_MS - 1.5 * HOUR_MS],
+    ["now-1h30min", NOW_MS - 1.5 * HOUR_MS],
+    ["now-500ms", NOW_MS - 500],
+    ["1700000000000000000", 1.7e12],
     ["14:30", NOW_MS - 4.5 * HOUR_MS],
     ["2026-02-10", NOW_MS - 19 * HOUR_MS],
     ["2023-11-14T22:13:20Z", 1.7e12],

@@ -43,3 +43,4 @@ export {
 } from "./undici-transport.ts";
 export { allowUtf8LabelNames } from "./utf8-label-names.ts";
 export { type AnswerForm, answerFormKey, encodedMessage } from "./answer-form.ts";
+export { sentMessageKey, unknownFieldsOf } from "./unknown-fields.ts";

@@ -15,6 +15,7 @@ import {
   statedSize,
   receivedMessageKey,
   tenantsKey,
+  sentMessageKey,
   toConnectError,
 } from "@hearth/rpc";
 import { shareOf } from "@hearth/tenancy";
@@ -201,6 +202,7 @@ class BoundedCall {
     // together exceed the memory limit.
     if (isGzip) this.#count(Math.min(statedSize(received), readMaxBytes));
     const content = isGzip ? await gzipCompression.decompress(received, readMaxBytes) : received;
+    this.#call.contextValues.set(sentMessageKey, { bytes: content, isJson: this.#call.isJson });
     if (content.length <= SMALL_BYTES) return content;
     const { isJson, contextValues, signal } = this.#call;
     const tenant = shareOf(contextValues.get(tenantsKey));

@@ -26,6 +26,11 @@ export class AnswerWarnings {
     this.#texts.add(text);
   }
 
+  /** Warns that parts of the request had no effect, unless `names` is empty. */
+  addIgnored(kind: "unknown fields" | "fields" | "parameters", names: readonly string[]): void {
+    if (names.length > 0) this.add(`these ${kind} of the query were ignored: ${names.join(", ")}`);
+  }
+
   /**
    * The value for {@link WARNING_HEADER}, or undefined if there are no warnings. Any character that
    * is not printable ASCII is replaced with `?`.

@@ -1,5 +1,6 @@
-import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
+import type { DescMessage, Message, MessageShape } from "@bufbuild/protobuf";
 import type { HandlerContext, ServiceImpl } from "@connectrpc/connect";
+import { UnimplementedError } from "@hearth/errors";
 import { AnalysisService, BinariesService } from "@hearth/proto/hearth/v1";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import {
@@ -8,6 +9,7 @@ import {
   implement,
   type ServiceRegistration,
   tenantsKey,
+  unknownFieldsOf,
 } from "@hearth/rpc";
 
 import type { AnalysisFrontend } from "./analysis/analysis-frontend.ts";
@@ -18,6 +20,7 @@ import type { AsyncQueries } from "./async/async-queries.ts";
 import { selectWithAsync } from "./async/select-async.ts";
 import type { AnalysisTask } from "./merge/analysis-task.ts";
 import type { QueryCall, QueryFrontend } from "./query-frontend.ts";
+import { unusedFields } from "./request/unused-fields.ts";
 import { analyzeQuery } from "./rpc/analyze-query.ts";
 import { diff } from "./rpc/diff.ts";
 import { getProfileStats } from "./rpc/get-profile-stats.ts";
@@ -48,18 +51,19 @@ export function querierService(frontend: QueryFrontend, asyncQueries?: AsyncQuer
 
 /** Creates the RPC service for function totals, comparisons, label totals and changes. */
 export function analysisService(frontend: AnalysisFrontend): ServiceRegistration {
-  const analyzing =
-    <Request, Output extends DescMessage>(
-      { output }: { readonly output: Output },
-      fetchTask: (frontend: AnalysisFrontend, request: Request, call: QueryCall) => Promise<AnalysisTask>,
-    ) =>
-    async (request: Request, context: HandlerContext): Promise<MessageShape<Output>> => {
-      const call = callOf(context);
+  const analyzing = <Input extends DescMessage, Output extends DescMessage>(
+    { output }: { readonly input: Input; readonly output: Output },
+    fetchTask: (
+      frontend: AnalysisFrontend,
+      request: MessageShape<Input>,
+      call: QueryCall,
+    ) => Promise<AnalysisTask>,
+  ) =>
+    queryHandler(async (request: MessageShape<Input>, call): Promise<MessageShape<Output>> => {
       frontend.merger.warmUpAnalysis();
       const task = await fetchTask(frontend, request, call);
-      warn(context, call.warnings);
       return writtenAnswer(output, call, (format) => frontend.merger.analysis(task, format, call));
-    };
+    });
   const { method } = AnalysisService;
   const methods: ServiceImpl<typeof AnalysisService> = {
     analyzeProfile: analyzing(method.analyzeProfile, fetchProfileTask),
@@ -73,12 +77,9 @@ export function analysisService(frontend: AnalysisFrontend): ServiceRegistration
 /** Creates the RPC service that lists binaries without symbols. */
 export function binariesService(frontend: BinariesFrontend): ServiceRegistration {
   const methods: ServiceImpl<typeof BinariesService> = {
-    async listUnsymbolizedBinaries(request, context) {
-      const call = callOf(context);
-      const response = await listUnsymbolizedBinaries(frontend, request, call);
-      warn(context, call.warnings);
-      return response;
-    },
+    listUnsymbolizedBinaries: queryHandler((request, call) =>
+      listUnsymbolizedBinaries(frontend, request, call),
+    ),
   };
   return implement(BinariesService, methods, { readMaxBytes: READ_MAX_BYTES });
 }
@@ -87,17 +88,9 @@ function implementation(
   frontend: QueryFrontend,
   asyncQueries?: AsyncQueries,
 ): ServiceImpl<typeof QuerierService> {
-  /** Wraps a query function as an RPC handler that attaches any warnings to the response. */
-  const answering =
-    <Request, Response>(
-      answer: (frontend: QueryFrontend, request: Request, call: QueryCall) => Promise<Response>,
-    ) =>
-    async (request: Request, context: HandlerContext): Promise<Response> => {
-      const call = callOf(context);
-      const response = await answer(frontend, request, call);
-      warn(context, call.warnings);
-      return response;
-    };
+  const answering = <Request extends Message, Response>(
+    answer: (frontend: QueryFrontend, request: Request, call: QueryCall) => Promise<Response>,
+  ) => queryHandler((request: Request, call) => answer(frontend, request, call));
   return {
     profileTypes: answering(profileTypes),
     labelValues: answering(labelValues),
@@ -109,8 +102,33 @@ function implementation(
     selectSeries: answering(selectSeries),
     selectHeatmap: answering(selectHeatmap),
     diff: answering(diff),
-    getProfileStats: (_, context) => getProfileStats(frontend, callOf(context)),
+    getProfileStats: queryHandler((_, call) => getProfileStats(frontend, call)),
     analyzeQuery: answering(analyzeQuery),
+    queryAnomalies() {
+      throw new UnimplementedError(
+        "QueryAnomalies is not implemented; hearth.v1.AnalysisService/ListChanges finds spikes and lasting changes",
+      );
+    },
+  };
+}
+
+/**
+ * Turns a query function into an RPC handler. Every query method goes through here, so that its
+ * response has the call's warnings and names the fields of the request that were ignored. Errors
+ * have them too, because a misspelled field is often their cause.
+ */
+function queryHandler<Request extends Message, Response>(
+  answer: (request: Request, call: QueryCall) => Promise<Response>,
+): (request: Request, context: HandlerContext) => Promise<Response> {
+  return async (request, context) => {
+    const call = callOf(context);
+    call.warnings.addIgnored("unknown fields", await unknownFieldsOf(context));
+    call.warnings.addIgnored("fields", unusedFields(request));
+    try {
+      return await answer(request, call);
+    } finally {
+      warn(context, call.warnings);
+    }
   };
 }
 

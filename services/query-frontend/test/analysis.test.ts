@@ -14,6 +14,7 @@ import { fetchOwnCodePrefixes } from "../src/analysis/own-code-prefixes.ts";
 import { queryFrontendSettings } from "../src/config.ts";
 import { encodeAnalysis } from "../src/merge/analysis-answers.ts";
 import { queryFrontendMetrics } from "../src/metrics.ts";
+import { QueryParameters } from "../src/render/query-parameters.ts";
 import { analysisService } from "../src/querier-service.ts";
 import { changes } from "../src/render/changes.ts";
 import type { QueryLimits } from "../src/request/query-limits.ts";
@@ -135,7 +136,11 @@ describe("AnalysisService", () => {
   });
 
   it("serves changes to a plain GET", async () => {
-    const json = await changes(setUp().frontend, new URLSearchParams("service=service-3"), callOf());
+    const json = await changes(
+      setUp().frontend,
+      new QueryParameters(new URLSearchParams("service=service-3")),
+      callOf(),
+    );
     expect(JSON.parse(Buffer.from(json).toString())).toMatchObject({
       services: [{ events: [{ totalChange: 0.5 }] }],
     });

@@ -68,6 +68,17 @@ function start(state: "healthy" | "slow" | "frozen" = "healthy") {
 const objects = () => Array.fromAsync(bucket.list("", {}, callOf().signal));
 
 describe("an asynchronous query", () => {
+  it("names its ignored fields again with the result", async () => {
+    const [first, second] = [start(), start()];
+    const requestId = await first.submit({ stackTraceSelector: { goPgo: {} } });
+    const onHeader = jest.fn((header: Headers) => header.get("x-hearth-warning"));
+    await querierClient(second, ["acme"], second.queries).selectMergeStacktraces(
+      { async: { requestId } },
+      { onHeader },
+    );
+    expect(onHeader).toHaveReturnedWith(expect.stringContaining("stack_trace_selector.go_pgo"));
+  });
+
   it.each(["FLAMEGRAPH", "TREE", "DOT", "PPROF"] as const)(
     "returns the usual %s from any frontend",
     async (name) => {

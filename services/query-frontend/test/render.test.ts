@@ -324,3 +324,36 @@ describe("requests without a tenant", () => {
     });
   });
 });
+
+describe("the time range of an HTTP query", () => {
+  const HOUR_MS = 3_600_000;
+  const routes = [
+    { path: "/pyroscope/render", fixed: { query: `${type}{}`, format: "dot" }, from: "from", until: "until" },
+    { path: "/pyroscope/label-values", fixed: { label: "pod" }, from: "from", until: "until" },
+    {
+      path: "/pyroscope/render-diff",
+      fixed: { leftQuery: `${type}{}`, rightQuery: `${type}{}` },
+      from: "leftFrom",
+      until: "leftUntil",
+    },
+  ];
+
+  describe.each(routes)("$path", ({ path, fixed, from: fromName, until: untilName }) => {
+    it.each([
+      { from: "", until: "", agoMs: [HOUR_MS, 0] },
+      { from: "", until: "now-2h", agoMs: [3 * HOUR_MS, 2 * HOUR_MS] },
+      { from: "now-500ms", until: "", agoMs: [500, 0] },
+      { from: new Date(NOW_MS - 5000).toISOString(), until: "now", agoMs: [5000, 0] },
+    ])("reads '$from' until '$until'", async (times) => {
+      test.metastore.blocks = [[]];
+      await getText(path, { ...fixed, [fromName]: times.from, [untilName]: times.until });
+      const { startTimeMs, endTimeMs } = test.metastore.queries[0]!;
+      expect([NOW_MS - Number(startTimeMs), NOW_MS - Number(endTimeMs)]).toEqual(times.agoMs);
+    });
+
+    it.each(["1h", "yesterday", "now/d", "now-5mx"])("refuses %s", async (text) => {
+      const answer = await getText(path, { ...fixed, [fromName]: text });
+      expect(answer).toMatchObject({ statusCode: 400, body: expect.stringContaining("is not a time") });
+    });
+  });
+});

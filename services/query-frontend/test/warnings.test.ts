@@ -59,7 +59,7 @@ const paths: readonly string[] = [
 
 async function warningOfPath(path: string): Promise<unknown> {
   await using app = renderApp(test.frontend);
-  const url = `/pyroscope/${path.replace("?", "?from=now-2h&")}`;
+  const url = `/pyroscope/${path}`;
   const { statusCode, headers } = await app.inject({ url, headers: { "x-scope-orgid": "acme" } });
   expect(statusCode).toBe(200);
   return headers["x-hearth-warning"];
@@ -123,5 +123,57 @@ describe("a complete answer", () => {
 
   it.each(paths)("has no warning: %s", async (path) => {
     expect(await warningOfPath(path)).toBeUndefined();
+  });
+});
+
+describe("an ignored part of a query", () => {
+  const goPgo = { keepLocations: 5 };
+  const pgo = { ...query, stackTraceSelector: { goPgo } };
+  const overridden = { ...query, maxNodes: 9n, stackTraceSelector: { goPgo, callSite: [{ name: "main" }] } };
+  const { DOT, PPROF, TREE } = ProfileFormat;
+
+  it.each<[string, Call]>([
+    ["stack_trace_selector.go_pgo", (client, options) => client.selectMergeStacktraces(pgo, options)],
+    [
+      "stack_trace_selector.go_pgo",
+      (client, options) => client.selectMergeStacktraces({ ...pgo, format: DOT }, options),
+    ],
+    ["stack_trace_selector.go_pgo", (client, options) => client.selectSeries({ ...pgo, step: 15 }, options)],
+    ["stack_trace_selector.call_site", (client, options) => client.selectMergeProfile(overridden, options)],
+    [
+      "max_nodes",
+      (client, options) => client.selectMergeStacktraces({ ...overridden, format: PPROF }, options),
+    ],
+    ["format", (client, options) => client.selectMergeSpanProfile({ ...query, format: PPROF }, options)],
+    [
+      "left.format",
+      (client, options) => client.diff({ left: { ...query, format: TREE }, right: query }, options),
+    ],
+    [
+      "right.async",
+      (client, options) => client.diff({ left: query, right: { ...query, async: { type: 1 } } }, options),
+    ],
+    [
+      "right.stack_trace_selector.go_pgo",
+      (client, options) => client.diff({ left: query, right: pgo }, options),
+    ],
+  ])("is named if it is a field: %s", async (field, call) => {
+    expect((await warningsOf(call)).header).toContain(` ${field} (`);
+  });
+
+  it("is not reported for go_pgo with pprof output", async () => {
+    expect(
+      (await warningsOf((client, options) => client.selectMergeProfile(pgo, options))).header,
+    ).toBeNull();
+  });
+
+  it.each([
+    ...paths.map((path) => [`${path}&frame=idle`, "frame=idle"]),
+    [`${paths[0]}&groupBy=pod&groupBy=zone&format=json&aggregation=sum`, "groupBy=zone"],
+    [`${paths[0]}&format=collapsed&aggregation=avg`, "format=collapsed, aggregation=avg"],
+    [`${paths[1]}&groupBy=pod`, "groupBy=pod"],
+    [`${paths[2]}&from=now-6h`, "from=now-6h"],
+  ])("is named if it is a parameter: %s", async (path, names) => {
+    expect(await warningOfPath(path)).toBe(`these parameters of the query were ignored: ${names}`);
   });
 });

@@ -7,7 +7,7 @@ export const PYROSCOPE_PATHS: readonly string[] = ["explore", "comparison", "com
 /** Returns our equivalent of a link to Pyroscope's UI, or undefined for any other link. */
 export function translatePyroscopeLink(path: string, { get }: Address): string | undefined {
   if (!PYROSCOPE_PATHS.includes(path) && !(path === "" && get("query"))) return undefined;
-  const time = { from: timeOf(get("from")), to: timeOf(get("until", get("to"))) };
+  const time = { from: get("from"), to: get("until", get("to")) };
   if (!path.startsWith("comparison")) {
     const { service, type, filters } = splitQuery(get("query"));
     return service
@@ -20,10 +20,10 @@ export function translatePyroscopeLink(path: string, { get }: Address): string |
     type: left.type,
     a: left.filters,
     b: splitQuery(get("rightQuery", get("query"))).filters,
-    afrom: timeOf(get("leftFrom")),
-    ato: timeOf(get("leftUntil")),
-    bfrom: timeOf(get("rightFrom")),
-    bto: timeOf(get("rightUntil")),
+    afrom: get("leftFrom"),
+    ato: get("leftUntil"),
+    bfrom: get("rightFrom"),
+    bto: get("rightUntil"),
     ...time,
   });
 }
@@ -36,9 +36,4 @@ function splitQuery(query: string): { service: string; type: string; filters: st
   // Text that we cannot parse is passed on, so that the view reports the error.
   const rest = error ? matchers : formatFilters(filters.filter((filter) => filter !== service));
   return { service: service?.value ?? "", type, filters: rest };
-}
-
-/** Converts Unix microseconds and nanoseconds, which Pyroscope accepts, to milliseconds. */
-function timeOf(text: string): string {
-  return /^\d{14,}$/u.test(text) ? text.slice(0, 13) : text;
 }

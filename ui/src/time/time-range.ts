@@ -1,3 +1,5 @@
+import { parseTimeMs } from "@hearth/runtime/parse-time";
+
 import { formatDuration, formatRange } from "../format/times.ts";
 
 /** A period in Unix milliseconds. It includes its start but not its end. */
@@ -23,33 +25,20 @@ export interface RangeProblem {
   readonly message: string;
 }
 
-const UNITS = {
-  s: [1000, "second"],
-  m: [60_000, "minute"],
-  h: [3_600_000, "hour"],
-  d: [86_400_000, "day"],
-  w: [604_800_000, "week"],
-} as const;
+const UNITS = { s: "second", m: "minute", h: "hour", d: "day", w: "week" } as const;
 const PRESETS = ["5m", "15m", "1h", "3h", "6h", "12h", "24h", "3d", "7d", "30d"];
 const RELATIVE = /^now-(\d+)([smhdw])$/u;
 const TIME_OF_DAY = /^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?$/u;
-const ISO_DATE = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d\S*))?$/u;
 
 /**
- * Parses `now`, `now-3h`, `14:30`, ISO 8601, or Unix seconds or milliseconds. Returns Unix
- * milliseconds, or NaN if the text is invalid.
+ * Parses the times that the server accepts, and also local times such as `14:30` or `2026-03-02`.
+ * Returns Unix milliseconds, or NaN if the text is invalid.
  */
 export function parseTime(text: string, nowMs: number): number {
-  if (text === "now") return nowMs;
-  if (/^\d{9,13}$/u.test(text)) return Number(text) * (text.length < 12 ? 1000 : 1);
-  const [, count, unit] = RELATIVE.exec(text) ?? [];
-  if (unit) return nowMs - Number(count) * UNITS[unit as keyof typeof UNITS][0];
   const [, hours, minutes, seconds = "0"] = TIME_OF_DAY.exec(text) ?? [];
   if (hours) return new Date(nowMs).setHours(Number(hours), Number(minutes), Number(seconds), 0);
-  const [, day = "", time = "00:00"] = ISO_DATE.exec(text) ?? [];
-  // Date.parse would turn 30 February into a day in March.
-  const dayExists = new Date(day).getUTCDate() === Number(day.slice(-2));
-  return dayExists ? Date.parse(`${day}T${time}`) : NaN;
+  // Whoever types a small number doesn't mean a time in January 1970.
+  return /^\d{1,7}$/u.test(text) ? NaN : parseTimeMs(text, nowMs, true);
 }
 
 export function resolveRange({ from, to }: RangeText, nowMs: number): TimeRange {
@@ -114,7 +103,7 @@ export function shiftRange({ fromMs, toMs }: TimeRange, direction: -1 | 1, nowMs
 export function describeRange(text: RangeText, nowMs: number): string {
   const [, count, unit] = RELATIVE.exec(text.from) ?? [];
   if (unit && text.to === "now") {
-    const [, noun] = UNITS[unit as keyof typeof UNITS];
+    const noun = UNITS[unit as keyof typeof UNITS];
     return count === "1" ? `Last ${noun}` : `Last ${count} ${noun}s`;
   }
   const range = resolveRange(text, nowMs);

@@ -1,11 +1,13 @@
-import { shorten } from "@hearth/errors";
+import { InvalidArgumentError, shorten } from "@hearth/errors";
+import { parseTimeNanos, TIME_EXAMPLES } from "@hearth/runtime/parse-time";
 import type { IngestFormat, UploadDescription } from "../recording/pushed-recording.ts";
 import { parseApplicationName } from "./application-name.ts";
 import { statedFormat } from "./formats.ts";
-import { parseTimeParameter } from "./time-parameter.ts";
 
 /** At any higher rate, a sample would represent less than a nanosecond. */
 const MAX_SAMPLE_RATE_HZ = 1e9;
+/** The latest time a profile can have, since timestamps are signed 64-bit nanoseconds. */
+const MAX_NANOS = 2n ** 63n - 1n;
 
 /** Query parameters of `/ingest`. */
 export interface IngestParameters {
@@ -50,6 +52,13 @@ export function parseIngestParameters(
     format,
     warnings: ignored.map(([name]) => `ignored the invalid parameter ${name}=${shorten(text(name))}`),
   };
+}
+
+/** Refuses what it can't read, because a wrong guess would store the profile at the wrong time. */
+function parseTimeParameter(name: string, text: string, nowNanos: bigint): bigint {
+  const nanos = parseTimeNanos(text, nowNanos);
+  if (nanos !== undefined && nanos >= 0n && nanos <= MAX_NANOS) return nanos;
+  throw new InvalidArgumentError(`${name}: not a time: ${shorten(text)}; expected ${TIME_EXAMPLES}`);
 }
 
 function parseRate(text: string): number | undefined {

@@ -1,10 +1,9 @@
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { create, toBinary } from "@bufbuild/protobuf";
 import { ConnectError } from "@connectrpc/connect";
 import { DomainError } from "@hearth/errors";
 import {
   AsyncQueryResponseSchema,
   AsyncQueryStatus,
-  SelectMergeStacktracesRequestSchema as RequestSchema,
   SelectMergeStacktracesResponseSchema as ResponseSchema,
 } from "@hearth/proto/querier/v1";
 
@@ -12,6 +11,7 @@ import { AnswerWarnings } from "../answer-warnings.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { selectMergeStacktraces } from "../rpc/select-merge-stacktraces.ts";
 import type { QueryResult } from "./query-folder.ts";
+import { decodeStoredRequest } from "./stored-request.ts";
 
 const MAX_RESULT_BYTES = 16 * 2 ** 20;
 
@@ -32,7 +32,7 @@ export async function runQuery(
   try {
     const message = create(
       ResponseSchema,
-      await selectMergeStacktraces(frontend, fromBinary(RequestSchema, request), call),
+      await selectMergeStacktraces(frontend, decodeStoredRequest(request, warnings), call),
     );
     message.async = create(AsyncQueryResponseSchema, { requestId: id, status: AsyncQueryStatus.SUCCESS });
     const response = toBinary(ResponseSchema, message);

@@ -1,10 +1,9 @@
-import { type MessageInitShape, toBinary } from "@bufbuild/protobuf";
+import type { MessageInitShape } from "@bufbuild/protobuf";
 import { FailedPreconditionError, InvalidArgumentError } from "@hearth/errors";
 import {
   AsyncQueryStatus,
   AsyncQueryType,
   type SelectMergeStacktracesRequest,
-  SelectMergeStacktracesRequestSchema as RequestSchema,
   SelectMergeStacktracesResponseSchema as ResponseSchema,
 } from "@hearth/proto/querier/v1";
 
@@ -12,6 +11,7 @@ import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { selectMergeStacktraces, treeQuery } from "../rpc/select-merge-stacktraces.ts";
 import { writtenAnswer } from "../rpc/written-answer.ts";
 import type { AsyncQueries } from "./async-queries.ts";
+import { encodeStoredRequest } from "./stored-request.ts";
 
 type Response = MessageInitShape<typeof ResponseSchema>;
 
@@ -35,7 +35,7 @@ export function selectWithAsync(queries: AsyncQueries | undefined): typeof selec
     if (id === "") {
       // Reject invalid requests at once. The node limit depends on the format and is checked later.
       treeQuery(frontend, { ...request, maxNodes: 1n }, call);
-      return inProgress(await queries.submit(toBinary(RequestSchema, request), call));
+      return inProgress(await queries.submit(encodeStoredRequest(request, call.warnings), call));
     }
     if (!UUID.test(id)) {
       throw new InvalidArgumentError(

@@ -46,8 +46,22 @@ describe("QueryExecutor.run", () => {
     expect(test.metastore.queries).toEqual([common]);
     const maxResponseBytes = 2n ** 26n;
     expect(test.backend.requests).toEqual([
-      { ...common, queries: [{ query }], blocks: [first], wholeEndMs: true, allowedOmissions, maxResponseBytes },
-      { ...common, queries: [{ query }], blocks: [second], wholeEndMs: true, allowedOmissions, maxResponseBytes },
+      {
+        ...common,
+        queries: [{ query }],
+        blocks: [first],
+        wholeEndMs: true,
+        allowedOmissions,
+        maxResponseBytes,
+      },
+      {
+        ...common,
+        queries: [{ query }],
+        blocks: [second],
+        wholeEndMs: true,
+        allowedOmissions,
+        maxResponseBytes,
+      },
     ]);
     expect(reports.map(({ report }) => report.value)).toMatchObject([{ names: ["A"] }, { names: ["B"] }]);
   });

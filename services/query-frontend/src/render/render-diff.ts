@@ -6,7 +6,8 @@ import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { allowedMaxNodes } from "../request/max-nodes.ts";
 import { profileSelectionOfQuery } from "../request/selectors.ts";
 import { queriedRange, type RequestedTimes } from "../request/time-range.ts";
-import { requestedMaxNodes, timesOf } from "./render.ts";
+import { requestedMaxNodes } from "./render.ts";
+import type { QueryParameters } from "./query-parameters.ts";
 
 /**
  * Handles `GET /pyroscope/render-diff`, which compares two flame graphs and returns the diff as
@@ -14,18 +15,19 @@ import { requestedMaxNodes, timesOf } from "./render.ts";
  */
 export async function renderDiff(
   frontend: QueryFrontend,
-  parameters: URLSearchParams,
+  parameters: QueryParameters,
   call: QueryCall,
 ): Promise<Uint8Array> {
   const nowMs = frontend.clock.nowMs();
-  const left = profileSelectionOfQuery(parameters.get("leftQuery") ?? "", "leftQuery");
-  const right = profileSelectionOfQuery(parameters.get("rightQuery") ?? "", "rightQuery");
+  const left = profileSelectionOfQuery(parameters.get("leftQuery"), "leftQuery");
+  const right = profileSelectionOfQuery(parameters.get("rightQuery"), "rightQuery");
   if (formatProfileType(left.profileType) !== formatProfileType(right.profileType)) {
     throw new InvalidArgumentError(
       `profile types must match: leftQuery=${briefQuote(formatProfileType(left.profileType))} ` +
         `rightQuery=${briefQuote(formatProfileType(right.profileType))}`,
     );
   }
+  parameters.accept("format", "json");
   const limits = frontend.limitsFor(call.tenants);
   const maxNodes = allowedMaxNodes(requestedMaxNodes(parameters), limits);
   const fetchSide = async (matchers: typeof left.matchers, times: RequestedTimes): Promise<Uint8Array[]> => {
@@ -35,8 +37,8 @@ export async function renderDiff(
     return range ? fetchTrees(frontend, { range, matchers, selector: {}, maxNodes: 0 }, call) : [];
   };
   const [leftTrees, rightTrees] = await Promise.all([
-    fetchSide(left.matchers, timesOf(parameters, { from: "leftFrom", until: "leftUntil" }, nowMs)),
-    fetchSide(right.matchers, timesOf(parameters, { from: "rightFrom", until: "rightUntil" }, nowMs)),
+    fetchSide(left.matchers, parameters.times(nowMs, { from: "leftFrom", until: "leftUntil" })),
+    fetchSide(right.matchers, parameters.times(nowMs, { from: "rightFrom", until: "rightUntil" })),
   ]);
   const parts = { profileType: left.profileType, left: leftTrees, right: rightTrees, maxNodes };
   return frontend.merger.renderDiff(parts, call);

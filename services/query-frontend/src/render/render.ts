@@ -8,9 +8,9 @@ import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { allowedMaxNodes } from "../request/max-nodes.ts";
 import { checkPointCount } from "../request/query-step.ts";
 import { profileSelectionOfQuery } from "../request/selectors.ts";
-import { queriedRange, type RequestedTimes } from "../request/time-range.ts";
-import { parseRenderTime } from "./relative-time.ts";
+import { queriedRange } from "../request/time-range.ts";
 import { MAX_GROUPS, timelineGrid } from "../merge/timeline.ts";
+import type { QueryParameters } from "./query-parameters.ts";
 
 /**
  * The maximum number of groups that each backend reports. We ask for ten times as many groups as we
@@ -21,13 +21,13 @@ const MAX_REPORTED = 10 * MAX_GROUPS;
 /** Handles `GET /pyroscope/render`, which returns a flame graph and a timeline as JSON. */
 export async function render(
   frontend: QueryFrontend,
-  parameters: URLSearchParams,
+  parameters: QueryParameters,
   call: QueryCall,
 ): Promise<Uint8Array> {
-  const selection = profileSelectionOfQuery(parameters.get("query") ?? "");
+  const selection = profileSelectionOfQuery(parameters.get("query"));
   const nowMs = frontend.clock.nowMs();
   const limits = frontend.limitsFor(call.tenants);
-  const times = timesOf(parameters, { from: "from", until: "until" }, nowMs);
+  const times = parameters.times(nowMs);
   const maxNodes = allowedMaxNodes(requestedMaxNodes(parameters), limits);
   const range = queriedRange(times, limits, nowMs);
   // `range` is undefined if the whole requested range is older than the tenant's lookback limit. In
@@ -35,15 +35,17 @@ export async function render(
   const drawn = range ?? { startMs: Number(times.start), endMs: Number(times.end) };
   const grid = timelineGrid(drawn);
   checkPointCount(drawn, grid.stepMs, frontend.settings.maxPointsPerSeries);
+  const groupBy = parameters.get("groupBy");
+  parameters.accept("format", "json");
+  parameters.accept("aggregation", "sum");
   const seriesQuery = {
     // Query the requested range rather than the rounded `grid.range`, because steps are counted
     // from the requested start time.
     range: drawn,
     stepMs: grid.stepMs,
     matchers: selection.matchers,
-    // The response can only be grouped by one label, so we ignore every `groupBy` parameter after
-    // the first.
-    groupBy: parameters.getAll("groupBy").slice(0, 1),
+    // The response can only be grouped by one label.
+    groupBy: groupBy === "" ? [] : [groupBy],
     aggregation: "sum",
     callSite: [],
     exemplars: false,
@@ -63,38 +65,16 @@ export async function render(
 /** Handles `GET /pyroscope/render?format=dot`, which returns a call graph in Graphviz format. */
 export async function renderDot(
   frontend: QueryFrontend,
-  parameters: URLSearchParams,
+  parameters: QueryParameters,
   call: QueryCall,
 ): Promise<string> {
-  const selection = profileSelectionOfQuery(parameters.get("query") ?? "");
+  const selection = profileSelectionOfQuery(parameters.get("query"));
   const nowMs = frontend.clock.nowMs();
-  const times = timesOf(parameters, { from: "from", until: "until" }, nowMs);
+  const times = parameters.times(nowMs);
   const range = queriedRange(times, frontend.limitsFor(call.tenants), nowMs);
   if (!range) return "";
   const maxNodes = Number(requestedMaxNodes(parameters) ?? 0n);
   return fetchDot(frontend, { range, ...selection, selector: {}, maxNodes }, call);
-}
-
-/**
- * Parses the start and end times of a query. If either is missing, it defaults to the current time.
- *
- * @throws {InvalidArgumentError} if a parameter is not a valid time.
- */
-export function timesOf(
-  parameters: URLSearchParams,
-  names: { readonly from: string; readonly until: string },
-  nowMs: number,
-): RequestedTimes {
-  const time = (name: string): bigint => {
-    const text = parameters.get(name) ?? "";
-    const timeMs = parseRenderTime(text, nowMs);
-    if (timeMs !== undefined) return BigInt(timeMs);
-    throw new InvalidArgumentError(
-      `${goQuote(name)} is not a time: ${briefQuote(text)}. Use Unix seconds or milliseconds, a date such as 20260302, ` +
-        "or a time relative to now such as now-1h",
-    );
-  };
-  return { start: time(names.from), end: time(names.until) };
 }
 
 /**
@@ -103,9 +83,9 @@ export function timesOf(
  * @returns undefined if the parameter is missing or empty.
  * @throws {InvalidArgumentError} if the value is not an integer.
  */
-export function requestedMaxNodes(parameters: URLSearchParams): bigint | undefined {
-  const name = parameters.has("maxNodes") ? "maxNodes" : "max-nodes";
-  const text = parameters.get(name) ?? "";
+export function requestedMaxNodes(parameters: QueryParameters): bigint | undefined {
+  const name = parameters.get("maxNodes") ? "maxNodes" : "max-nodes";
+  const text = parameters.get(name);
   if (text === "") return undefined;
   if (/^-?\d{1,18}$/u.test(text)) return BigInt(text);
   throw new InvalidArgumentError(

@@ -6,7 +6,8 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { AnswerWarnings, WARNING_HEADER } from "../answer-warnings.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { changes } from "./changes.ts";
-import { labelValuesOfLastHour } from "./label-values.ts";
+import { listLabelValues } from "./label-values.ts";
+import { QueryParameters } from "./query-parameters.ts";
 import { renderDiff } from "./render-diff.ts";
 import { render, renderDot } from "./render.ts";
 
@@ -16,7 +17,7 @@ import { render, renderDot } from "./render.ts";
  */
 type Answer = (
   frontend: QueryFrontend,
-  parameters: URLSearchParams,
+  parameters: QueryParameters,
   call: QueryCall,
 ) => Promise<string | Uint8Array | readonly string[] | null>;
 
@@ -28,7 +29,7 @@ export function registerRenderRoutes(app: FastifyInstance, frontend: QueryFronte
   const answers: readonly (readonly [path: string, answer: Answer])[] = [
     ["/pyroscope/render", renderInFormat],
     ["/pyroscope/render-diff", renderDiff],
-    ["/pyroscope/label-values", labelValuesOfLastHour],
+    ["/pyroscope/label-values", listLabelValues],
     ["/api/v1/changes", changes],
   ];
   for (const [path, answer] of answers) {
@@ -59,8 +60,9 @@ async function respond(
       signal: gone.signal,
       warnings: new AnswerWarnings(),
     };
-    const { searchParams } = new URL(request.url, "http://localhost");
-    const body = await answer(frontend, searchParams, call);
+    const parameters = new QueryParameters(new URL(request.url, "http://localhost").searchParams);
+    const body = await answer(frontend, parameters, call);
+    call.warnings.addIgnored("parameters", parameters.unused());
     const warning = call.warnings.header;
     if (warning !== undefined) void reply.header(WARNING_HEADER, warning);
     if (typeof body === "string") return reply.type("text/plain").send(body);

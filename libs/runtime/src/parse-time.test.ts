@@ -1,12 +1,11 @@
 import { describe, expect, it } from "@jest/globals";
-import { parseTimeParameter } from "./time-parameter.ts";
+import { parseTimeMs, parseTimeNanos } from "./parse-time.ts";
 
 const NOW = 1_772_445_600_000_000_000n;
 const SECOND = 1_000_000_000n;
 
-describe("parseTimeParameter", () => {
+describe("parseTimeNanos", () => {
   it.each([
-    { text: "", want: NOW },
     { text: "now", want: NOW },
     { text: "1772445600", want: NOW },
     { text: "1772445600000", want: NOW },
@@ -27,15 +26,30 @@ describe("parseTimeParameter", () => {
     { text: "now-1mon", want: NOW - 2_592_000n * SECOND },
     { text: "now-1M", want: NOW - 2_592_000n * SECOND },
     { text: "now-1y", want: NOW - 31_536_000n * SECOND },
+    { text: "now-500ms", want: NOW - SECOND / 2n },
+    { text: "now - 2 hours", want: NOW - 7200n * SECOND },
+    { text: "now 10s", want: NOW + 10n * SECOND },
+    { text: "2026-03-02T12:00:00 02:00", want: NOW },
+    { text: "1772445600000000001", want: NOW + 1n },
     { text: "now+10s", want: NOW + 10n * SECOND },
     { text: "2026-03-02T10:00:00Z", want: NOW },
     { text: "2026-03-02T12:00:00.5+02:00", want: NOW + SECOND / 2n },
   ])("parses '$text'", ({ text, want }) => {
-    expect(parseTimeParameter("from", text, NOW)).toBe(want);
+    expect(parseTimeNanos(text, NOW)).toBe(want);
   });
 
   it.each([
+    "",
     "yesterday",
+    "1h",
+    "now/d",
+    "now-1h/h",
+    "now-5mx",
+    "now-5us",
+    "now-1h+5m",
+    "now-99999999999y",
+    "2026-03-02T10:00:00",
+    "2026-03-02T25:00:00Z",
     "now-1x",
     "now-",
     "1.5",
@@ -45,6 +59,11 @@ describe("parseTimeParameter", () => {
     "now-1h30",
     "99999999999999999999",
   ])("refuses '%s'", (text) => {
-    expect(() => parseTimeParameter("until", text, NOW)).toThrow(`until: not a time: ${text}`);
+    expect(parseTimeNanos(text, NOW)).toBeUndefined();
+    expect(parseTimeMs(text, 0)).toBeNaN();
+  });
+
+  it("reads a time without a zone as local time on request", () => {
+    expect(parseTimeMs("2026-03-02 14:30", 0, true)).toBe(new Date(2026, 2, 2, 14, 30).getTime());
   });
 });

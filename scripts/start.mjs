@@ -21,7 +21,9 @@ if (major < 24) {
 const mallocSettings = { MALLOC_ARENA_MAX: "2", MALLOC_MMAP_THRESHOLD_: "131072" };
 const isMallocSet = Object.keys(mallocSettings).some((name) => process.env[name] !== undefined);
 if (process.platform === "linux" && process.execve !== undefined && !isMallocSet) {
-  const command = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
+  // `npm start` passes this flag too. Without it, each thread keeps over 100 MB of garbage.
+  const youngHeap = "--max-semi-space-size=8";
+  const command = [process.execPath, youngHeap, ...process.execArgv, ...process.argv.slice(1)];
   process.execve(process.execPath, command, { ...process.env, ...mallocSettings });
 }
 

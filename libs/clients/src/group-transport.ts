@@ -1,7 +1,7 @@
 import type { Transport } from "@connectrpc/connect";
 import { Code, DomainError, NotLeaderError, UnavailableError } from "@hearth/errors";
 import { abortReason } from "@hearth/rpc";
-import { deadline, type Clock, type Random } from "@hearth/runtime";
+import { deadline, runningMs, type Clock, type Random } from "@hearth/runtime";
 
 import type { Connection } from "./connection.ts";
 import type { ServicePool } from "./service-pool.ts";
@@ -66,11 +66,11 @@ export class GroupTransport implements Transport {
   readonly unary: Transport["unary"] = async (method, signal, timeoutMs, header, input, contextValues) => {
     const limitMs = timeoutMs ?? this.#settings.defaultTimeoutMs;
     using limit = deadline(limitMs, this.#deps.clock, signal);
-    const startMs = this.#deps.clock.monotonicMs();
+    const startMs = runningMs(this.#deps.clock);
     const endMs = startMs + limitMs;
     const unavailability = new UnavailabilityTracker(this.#deps.clock);
     const call = (member: Connection, attemptMs: number): ReturnType<Transport["unary"]> => {
-      const leftMs = Math.max(1, Math.min(attemptMs, endMs - this.#deps.clock.monotonicMs()));
+      const leftMs = Math.max(1, Math.min(attemptMs, endMs - runningMs(this.#deps.clock)));
       return unavailability.track(() =>
         member.unary(method, limit.signal, leftMs, header, input, contextValues),
       );
@@ -98,7 +98,7 @@ export class GroupTransport implements Transport {
   ): Promise<{ value: T } | undefined> {
     for (let attemptMs = this.#settings.attemptTimeoutMs; ; attemptMs *= 2) {
       const answer = await this.#tryEach((member) => call(member, attemptMs), signal);
-      if (answer || this.#deps.clock.monotonicMs() >= giveUpMs) return answer;
+      if (answer || runningMs(this.#deps.clock) >= giveUpMs) return answer;
       await this.#deps.clock.sleep(this.#deps.random.next() * this.#settings.pauseMs, signal);
     }
   }

@@ -1,7 +1,15 @@
 import type { Transport } from "@connectrpc/connect";
 import { Code, DomainError, UnavailableError } from "@hearth/errors";
 import { abortReason, type ClientTls, type ClosableTransport, undiciTransport } from "@hearth/rpc";
-import { type Clock, deadline, type Random, retry, type RetryPolicy, TaskGroup } from "@hearth/runtime";
+import {
+  type Clock,
+  deadline,
+  type Random,
+  retry,
+  runningMs,
+  type RetryPolicy,
+  TaskGroup,
+} from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
 import { Connection } from "./connection.ts";
@@ -105,10 +113,10 @@ export class ServicePool implements Transport, AsyncDisposable {
   readonly unary: Transport["unary"] = async (method, signal, timeoutMs, header, input, contextValues) => {
     const limitMs = timeoutMs ?? this.#settings.defaultTimeoutMs;
     using limit = deadline(limitMs, this.#deps.clock, signal);
-    const endMs = this.#deps.clock.monotonicMs() + limitMs;
+    const endMs = runningMs(this.#deps.clock) + limitMs;
     const unavailability = new UnavailabilityTracker(this.#deps.clock);
     const call = async () => {
-      const leftMs = Math.max(1, endMs - this.#deps.clock.monotonicMs());
+      const leftMs = Math.max(1, endMs - runningMs(this.#deps.clock));
       return unavailability.track(() =>
         this.#next().unary(method, limit.signal, leftMs, header, input, contextValues),
       );

@@ -2,6 +2,7 @@ import { create, type MessageShape } from "@bufbuild/protobuf";
 import { createHandlerContext, type Interceptor, type Transport } from "@connectrpc/connect";
 import { invokeUnaryImplementation } from "@connectrpc/connect/protocol";
 import { UnimplementedError } from "@hearth/errors";
+import { deadline, systemClock } from "@hearth/runtime";
 
 import { CALL_IS_OVER } from "./abort-reason.ts";
 import { fromConnectError } from "./error-mapping.ts";
@@ -25,14 +26,16 @@ export function inProcessTransport(
   return {
     async unary(method, signal, timeoutMs, header, input, contextValues) {
       const spec = unarySpec(methods, methodPath(method));
+      // Connect's own timer would also count the time in which the process could not run.
+      using limit = timeoutMs === undefined ? undefined : deadline(timeoutMs, systemClock, signal);
+      const requestSignal = limit?.signal ?? signal;
       const context = createHandlerContext({
         service: method.parent,
         method,
         protocolName: "in-process",
         requestMethod: "POST",
         url: methodPath(method),
-        ...(timeoutMs === undefined ? {} : { timeoutMs }),
-        ...(signal === undefined ? {} : { requestSignal: signal }),
+        ...(requestSignal === undefined ? {} : { requestSignal }),
         ...(header === undefined ? {} : { requestHeader: header }),
         ...(contextValues === undefined ? {} : { contextValues }),
       });

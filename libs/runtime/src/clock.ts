@@ -1,3 +1,5 @@
+import { systemStalls, type Stalls } from "./stall-meter.ts";
+
 /**
  * A source of time. Code takes a `Clock` as a dependency instead of reading the system time
  * directly, so that tests can control time.
@@ -17,6 +19,8 @@ export interface Clock {
   monotonicMs(): number;
   /** Waits for `ms` milliseconds, or rejects with the abort reason if `signal` aborts first. */
   sleep(ms: number, signal?: AbortSignal): Promise<void>;
+  /** Measures when the process could not run. A simulated clock has no stalls. */
+  readonly stalls?: Stalls;
 }
 
 /**
@@ -32,7 +36,16 @@ export const systemClock: Clock = {
   nowNanos: () => BigInt(Date.now()) * 1_000_000n,
   monotonicMs: () => performance.now(),
   sleep,
+  stalls: systemStalls,
 };
+
+/**
+ * Returns the monotonic time without the process's stalls. Time limits run on this scale, so use it
+ * to work out how much of a limit is left. Stalls are measured only while a `deadline` is pending.
+ */
+export function runningMs(clock: Pick<Clock, "monotonicMs" | "stalls">): number {
+  return clock.stalls?.runningMs() ?? clock.monotonicMs();
+}
 
 /**
  * Waits for `ms` milliseconds unless `signal` aborts first. We avoid `setTimeout` from

@@ -1,6 +1,6 @@
 import { DeadlineExceededError } from "@hearth/errors";
 
-import type { Clock } from "./clock.ts";
+import { runningMs, systemClock, type Clock } from "./clock.ts";
 
 /**
  * The abort reason for timers that are no longer needed. Using a shared value avoids creating an
@@ -8,27 +8,34 @@ import type { Clock } from "./clock.ts";
  */
 const DISPOSED = Symbol("disposed");
 
-/** The deadline of each signal, as a `performance.now()` timestamp. */
+/**
+ * Stalls extend a time limit to at most this multiple. That is enough for a twentieth of a core,
+ * and it still ends the calls of a process that is permanently overloaded.
+ */
+const MAX_STRETCH = 20;
+
+/** The deadline of each signal, on the scale of `runningMs(systemClock)`. */
 const endsMs = new WeakMap<AbortSignal, number>();
 
 /**
  * Returns a signal that aborts after `limitMs`. If `parent` aborts first, the signal aborts with
  * the parent's reason. Dispose the result when the work is done, to stop the timer.
  *
+ * Time in which this process could not run does not count (see `stall-meter.ts`).
+ *
  * @param what - names the operation in the error message, for example `the request`.
  */
 export function deadline(
   limitMs: number,
-  clock: Pick<Clock, "sleep">,
+  clock: Pick<Clock, "sleep" | "stalls">,
   parent?: AbortSignal,
   what = "the request",
 ): { readonly signal: AbortSignal } & Disposable {
   const controller = childController(parent);
-  endsMs.set(controller.signal, Math.min(endMsOf(parent), performance.now() + limitMs));
+  endsMs.set(controller.signal, Math.min(endMsOf(parent), runningMs(systemClock) + limitMs));
   const timer = new AbortController();
-  clock.sleep(limitMs, timer.signal).then(
-    () => controller.abort(new DeadlineExceededError(`${what} took too long: limit_ms=${limitMs}`)),
-    () => {},
+  afterRunning(limitMs, clock, timer.signal, () =>
+    controller.abort(new DeadlineExceededError(`${what} took too long: limit_ms=${limitMs}`)),
   );
   return {
     signal: controller.signal,
@@ -60,7 +67,31 @@ export function childController(parent: AbortSignal | undefined): AbortControlle
  * value to the processes that they call.
  */
 export function remainingMs(signal: AbortSignal | undefined): number {
-  return endMsOf(signal) - performance.now();
+  return endMsOf(signal) - runningMs(systemClock);
+}
+
+/** Calls `onEnd` when the process has been able to run for `ms`, unless `signal` aborts first. */
+function afterRunning(
+  ms: number,
+  clock: Pick<Clock, "sleep" | "stalls">,
+  signal: AbortSignal,
+  onEnd: () => void,
+): void {
+  const { stalls } = clock;
+  const watch = stalls?.watch();
+  const stop = (): void => watch?.[Symbol.dispose]();
+  const endMs = (stalls?.runningMs() ?? 0) + ms;
+  let sleptMs = 0;
+  const sleep = (stepMs: number): void => {
+    sleptMs += stepMs;
+    clock.sleep(stepMs, signal).then(() => {
+      const leftMs = stalls ? Math.min(endMs - stalls.runningMs(), ms * MAX_STRETCH - sleptMs) : 0;
+      if (leftMs >= 1) return sleep(leftMs);
+      stop();
+      onEnd();
+    }, stop);
+  };
+  sleep(ms);
 }
 
 function endMsOf(signal: AbortSignal | undefined): number {

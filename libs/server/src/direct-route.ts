@@ -17,6 +17,7 @@ import {
   type UnaryMethod,
   unaryMethods,
 } from "@hearth/rpc";
+import { deadline, systemClock } from "@hearth/runtime";
 
 import { incomingRequestKey } from "./bounded-requests.ts";
 import { callerOf } from "./callers.ts";
@@ -136,19 +137,21 @@ async function call(
   response.once("close", () => {
     if (!response.writableFinished) gone.abort(new CanceledError("the client disconnected"));
   });
+  // Connect's own timer would also count the time in which this process could not run. A caller
+  // that is no longer waiting disconnects, which ends the call too.
+  using limit = timeoutMs === undefined ? undefined : deadline(timeoutMs, systemClock, gone.signal);
   const context = createHandlerContext({
     service: spec.method.parent,
     method: spec.method,
     protocolName: "connect",
     requestMethod: "POST",
     url: request.url ?? "",
-    requestSignal: gone.signal,
+    requestSignal: limit?.signal ?? gone.signal,
     requestHeader: request.headers as Record<string, string>,
     contextValues: createContextValues()
       .set(requestIdKey, options.nextRequestId())
       .set(callerKey, callerOf(request))
       .set(incomingRequestKey, request),
-    ...(timeoutMs === undefined ? {} : { timeoutMs }),
   });
   try {
     gate(context);

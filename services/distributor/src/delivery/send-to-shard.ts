@@ -1,6 +1,6 @@
 import { Code, DomainError, RETRY_AFTER_MS, UnavailableError } from "@hearth/errors";
 import type { PushResponse } from "@hearth/proto/hearth/segmentwriter/v1";
-import { deadline, type Clock } from "@hearth/runtime";
+import { deadline, runningMs, type Clock } from "@hearth/runtime";
 import type { Batch, StoreOutcome } from "../batch.ts";
 import { attemptTimeoutMs } from "./attempt-timeout.ts";
 import { batchError } from "./batch-error.ts";
@@ -70,11 +70,11 @@ async function pushToFirstAvailable(
   { clock, timeLimitMs, onAttempt }: SendOptions,
   signal: AbortSignal,
 ): Promise<PushResponse> {
-  const endMs = clock.monotonicMs() + timeLimitMs;
+  const endMs = runningMs(clock) + timeLimitMs;
   const candidates = writers.slice(0, MAX_ATTEMPTS);
   let lastError: unknown;
   for (const [index, { address, client }] of candidates.entries()) {
-    const remainingMs = endMs - clock.monotonicMs();
+    const remainingMs = endMs - runningMs(clock);
     const writersLeft = candidates.length - index;
     // The last writer gets all the remaining time. It needs no deadline of its own, because the
     // caller's signal already enforces the overall time limit.

@@ -1,5 +1,5 @@
 import { WireWriter } from "@hearth/protobuf-wire";
-import { systemClock } from "@hearth/runtime";
+import { systemClock, type Clock } from "@hearth/runtime";
 
 import type { LabeledProfile, ScheduledProfile } from "./shop/shop.ts";
 
@@ -9,12 +9,15 @@ export const BACKFILL_FLAGS = ["-validation.reject-older-than=0", "-distributor.
 const PROFILES_PER_PUSH = 200;
 /** A push waits until its segment is flushed. Concurrent pushes keep the server busy meanwhile. */
 const CONCURRENT_PUSHES = 5;
-const MAX_ATTEMPTS = 10;
-const RETRY_DELAY_MS = 500;
+/** With the delays below, a push is retried for about ten minutes. */
+const MAX_ATTEMPTS = 64;
+const FIRST_RETRY_DELAY_MS = 500;
+const MAX_RETRY_DELAY_MS = 10_000;
 
 export interface PushOptions {
   readonly tenant?: string;
   readonly signal?: AbortSignal;
+  readonly clock?: Pick<Clock, "sleep">;
   readonly onProgress?: (storedCount: number) => void;
 }
 
@@ -58,7 +61,7 @@ async function push(
   url: string,
   profiles: readonly LabeledProfile[],
   expectedStatus: number,
-  { tenant, signal }: PushOptions,
+  { tenant, signal, clock = systemClock }: PushOptions,
 ): Promise<void> {
   const request = {
     method: "POST",
@@ -71,14 +74,26 @@ async function push(
     signal: signal ?? null,
   };
   for (let attempt = 1; ; attempt++) {
-    const response = await fetch(`${url}/push.v1.PusherService/Push`, request);
-    const text = await response.text();
-    if (response.status === expectedStatus) return;
+    const { status, text } = await send(`${url}/push.v1.PusherService/Push`, request);
+    if (status === expectedStatus) return;
     // A push may time out on a busy machine. Retrying is safe, because the server counts a
     // duplicate profile only once.
-    if (![429, 503].includes(response.status) || attempt === MAX_ATTEMPTS)
-      throw new Error(`a push returned status ${response.status}, expected ${expectedStatus}: ${text}`);
-    await systemClock.sleep(RETRY_DELAY_MS, signal);
+    if (![429, 503].includes(status) || attempt === MAX_ATTEMPTS)
+      throw new Error(`a push returned status ${status}, expected ${expectedStatus}: ${text}`);
+    await clock.sleep(Math.min(FIRST_RETRY_DELAY_MS * 2 ** (attempt - 1), MAX_RETRY_DELAY_MS), signal);
+  }
+}
+
+/** A broken connection is reported as a 503, since a slow server may close one that is in use. */
+async function send(url: string, request: RequestInit): Promise<{ status: number; text: string }> {
+  try {
+    const response = await fetch(url, request);
+    return { status: response.status, text: await response.text() };
+  } catch (error) {
+    const code = (error as { cause?: { code?: string } }).cause?.code;
+    // If the connection is refused, the server has ended, and waiting cannot help.
+    if (code === undefined || code === "ECONNREFUSED") throw error;
+    return { status: 503, text: `the connection failed: ${code}` };
   }
 }
 

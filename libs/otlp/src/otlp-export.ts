@@ -111,8 +111,8 @@ export interface OtlpAttribute {
 export type OtlpAttributeValue = string | number | undefined;
 
 /**
- * The lookup tables that all profiles in an export share. Entry 0 of each table, if present, is an
- * empty placeholder.
+ * The lookup tables that all profiles in an export share. Entry 0 of each table, if present, should
+ * be an empty placeholder (see `first-entries.ts`).
  */
 export interface OtlpDictionary {
   readonly strings: OtlpStrings;

@@ -302,8 +302,8 @@ describe("attributes of mappings", () => {
 
   it.each([
     { indexes: [1, 2, 3], want: "gnu" },
-    { indexes: [1, 2, 4], want: "go" },
-    { indexes: [4, 1], want: "htl" },
+    { indexes: [2, 1, 4], want: "htl" },
+    { indexes: [4, 2], want: "go" },
     { indexes: [4, 9], want: "" },
   ])("determine the build id: '$want'", ({ indexes, want }) => {
     const { symbols } = convertOne(

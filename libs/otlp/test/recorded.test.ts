@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "@jest/globals";
 import {
   convertOtlpExport,
@@ -150,4 +150,10 @@ it("an export of the eBPF profiler has one series per process, type and thread n
     `${CPU} {process.executable.name=sshd process.executable.path=/bin/sshd service_name=unknown_service:sshd thread.name=sshd} [0x1234=150000000]`,
     `${CPU} {service_name=unknown_service thread.name=kswapd0} [schedule=150000000]`,
   ]);
+});
+
+describe("real senders", () => {
+  it.each(readdirSync(new URL("fixtures", import.meta.url)))("get no warning for %s", (name) => {
+    expect(convertFixture(name).warnings).toEqual([]);
+  });
 });

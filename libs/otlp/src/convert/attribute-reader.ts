@@ -42,10 +42,10 @@ export class AttributeReader {
 
   /**
    * Returns entry `index` of the string table, or `undefined` if the index is out of range. Entry 0
-   * is always empty. Long strings are truncated to `MAX_TEXT_LENGTH` bytes.
+   * exists even in an empty table. Long strings are truncated to `MAX_TEXT_LENGTH` bytes.
    */
   text(index: number): string | undefined {
-    if (index === 0) return "";
+    if (index === 0 && this.#strings.count === 0) return "";
     const known = this.#texts.get(index);
     if (known !== undefined || index >= this.#strings.count) return known;
     const { bytes, offsets } = this.#strings;

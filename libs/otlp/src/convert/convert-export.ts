@@ -15,6 +15,7 @@ import {
   type ProfileRejection,
   type SkippedProfile,
 } from "./converted-export.ts";
+import { firstEntryWarnings } from "./first-entries.ts";
 import { GroupBuilder } from "./group-builder.ts";
 import { KindReader } from "./kind-reader.ts";
 import { LinkConverter } from "./link-converter.ts";
@@ -109,6 +110,7 @@ class ExportConverter {
       profiles: this.#profiles,
       symbols: this.#symbols.build(),
       rejections: this.#rejections,
+      warnings: firstEntryWarnings(this.#exported.dictionary),
       counts: {
         ...this.#counts,
         receivedSamples: this.#exported.samples.count,

@@ -17,6 +17,8 @@ export interface ConvertedExport {
    * `partial_success` field. Only the first {@link MAX_REJECTIONS} are listed.
    */
   readonly rejections: readonly ProfileRejection[];
+  /** Advice for the sender about defects that did not cause a rejection. */
+  readonly warnings: readonly string[];
   readonly counts: ConvertCounts;
 }
 

@@ -8,7 +8,7 @@ import {
 } from "@hearth/symbols";
 import type { OtlpDictionary } from "../otlp-export.ts";
 import { Uint32List } from "../uint32-list.ts";
-import { textIndex } from "./string-converter.ts";
+import { isFirstLocationEmpty } from "./first-entries.ts";
 
 /**
  * The location number that means "no location". It stands for the dictionary's empty entry 0, and
@@ -42,43 +42,49 @@ const ALL_FLAGS = HAS_FUNCTIONS | HAS_FILENAMES | HAS_LINE_NUMBERS;
  * file names and line numbers work the same way. When `HAS_FUNCTIONS` is set, we drop the
  * locations' addresses, which lets us merge locations that differ only in address.
  *
- * @param functions - the dictionary's functions at their original indexes, followed by a
- *   placeholder function for unknown frames.
+ * @param functions - an empty function, the dictionary's functions, and a placeholder function for
+ *   unknown frames.
+ * @param binaries - the string index of each mapping's file name.
  */
-export function convertLocations(dictionary: OtlpDictionary, functions: FunctionColumns): ConvertedLocations {
-  const flags = mappingFlags(dictionary, functions);
+export function convertLocations(
+  dictionary: OtlpDictionary,
+  functions: FunctionColumns,
+  binaries: Uint32Array,
+): ConvertedLocations {
+  // An empty location 0 is a placeholder that belongs to no mapping.
+  const first = isFirstLocationEmpty(dictionary) ? 1 : 0;
+  const flags = mappingFlags(dictionary, functions, first);
   const table = new LocationTable();
   const numbers = new Uint32Array(dictionary.locations.count);
-  for (let i = 0; i < numbers.length; i++)
-    numbers[i] = convertLocation(dictionary, i, { functions, flags, table });
+  for (let i = first; i < numbers.length; i++)
+    numbers[i] = convertLocation(dictionary, i, { functions, binaries, flags, table });
   return { ...table.build(), numbers, mappingFlags: flags };
 }
 
 interface Conversion {
   readonly functions: FunctionColumns;
+  readonly binaries: Uint32Array;
   /** Flags of each mapping. */
   readonly flags: Uint8Array;
   readonly table: LocationTable;
 }
 
 function convertLocation(
-  { locations, mappings, strings }: OtlpDictionary,
+  { locations }: OtlpDictionary,
   index: number,
-  { functions, flags, table }: Conversion,
+  { functions, binaries, flags, table }: Conversion,
 ): number {
   for (let at = locations.firstLine[index]!; at < locations.firstLine[index + 1]!; at++) {
-    const functionIndex = locations.lineFunction[at]!;
+    const functionIndex = locations.lineFunction[at]! + 1;
     if (isKnown(functions, functionIndex)) table.addLine(functionIndex, locations.line[at]!);
   }
   const mapping = mappingOf(locations.mapping[index]!, flags);
   const dropsAddress = (flags[mapping]! & HAS_FUNCTIONS) !== 0;
   const low = dropsAddress ? 0 : locations.addressLow[index]!;
   const high = dropsAddress ? 0 : locations.addressHigh[index]!;
-  const hasBinary = textIndex(strings, mappings.filename[mapping] ?? 0) !== 0;
-  if (!table.hasNewLines && !hasBinary && low === 0 && high === 0) {
-    if (index === 0) return NO_LOCATION;
+  const hasBinary = (binaries[mapping] ?? 0) !== 0;
+  if (!table.hasNewLines && !hasBinary && low === 0 && high === 0)
     table.addLine(unknownFunction(functions), 0);
-  }
   return table.intern(mapping, low, high);
 }
 
@@ -100,18 +106,21 @@ function mappingOf(index: number, flags: Uint8Array): number {
  * Computes the flags for each mapping. The result always has an entry for mapping 0, even if the
  * dictionary's mapping table is empty.
  */
-function mappingFlags({ mappings, locations }: OtlpDictionary, functions: FunctionColumns): Uint8Array {
+function mappingFlags(
+  { mappings, locations }: OtlpDictionary,
+  functions: FunctionColumns,
+  firstLocation: number,
+): Uint8Array {
   const flags = new Uint8Array(Math.max(1, mappings.count)).fill(ALL_FLAGS);
   const isUsed = new Uint8Array(flags.length);
-  // Start at 1, because location 0 is an empty placeholder that belongs to no mapping.
-  for (let i = 1; i < locations.count; i++) {
+  for (let i = firstLocation; i < locations.count; i++) {
     const mapping = mappingOf(locations.mapping[i]!, flags);
     isUsed[mapping] = 1;
     const first = locations.firstLine[i]!;
     const end = locations.firstLine[i + 1]!;
     if (first === end) flags[mapping] = 0;
     for (let at = first; at < end; at++) {
-      const functionIndex = locations.lineFunction[at]!;
+      const functionIndex = locations.lineFunction[at]! + 1;
       if (!isKnown(functions, functionIndex)) flags[mapping] = 0;
       if (functions.filename[functionIndex] === 0) flags[mapping]! &= ~HAS_FILENAMES;
       if (locations.line[at]! <= 0) flags[mapping]! &= ~HAS_LINE_NUMBERS;

@@ -1,4 +1,4 @@
-import type { StringColumn } from "@hearth/symbols";
+import { mayHaveGeneratedNames, stableJavaName, type StringColumn } from "@hearth/symbols";
 import type { OtlpStrings } from "../otlp-export.ts";
 
 /**
@@ -46,4 +46,62 @@ function keptStart(bytes: Uint8Array, start: number, end: number, maxLengthBytes
 /** Returns `index` if the string exists and is not empty, otherwise 0. */
 export function textIndex({ count, offsets }: OtlpStrings, index: number): number {
   return index < count && offsets[index] !== offsets[index + 1] ? index : 0;
+}
+
+/**
+ * Finds the index of a string in the converted table. Strings that the dictionary lacks, such as
+ * build IDs, get the indexes after the end of its table.
+ */
+export class StringIndexes {
+  /** The strings to append, in the order of their indexes. */
+  readonly added: string[] = [];
+  readonly #strings: OtlpStrings;
+  readonly #bytes: Buffer;
+  readonly #addedIndexes = new Map([["", 0]]);
+  readonly #functionNames = new Map<number, number>();
+  readonly #mayHaveGeneratedNames: boolean;
+  readonly #firstString: number;
+
+  constructor(strings: OtlpStrings) {
+    this.#strings = strings;
+    this.#bytes = Buffer.from(strings.bytes.buffer, strings.bytes.byteOffset, strings.bytes.length);
+    this.#mayHaveGeneratedNames = mayHaveGeneratedNames(this.#bytes);
+    this.#firstString = strings.count === 0 ? 0 : this.add(this.#ownText(0));
+  }
+
+  /** Returns the index of `text`, assigning a new one on first use. */
+  add(text: string): number {
+    let index = this.#addedIndexes.get(text);
+    if (index === undefined)
+      this.#addedIndexes.set(text, (index = this.#ownCount + this.added.push(text) - 1));
+    return index;
+  }
+
+  /**
+   * Converts the index in a field that senders always set. There, 0 refers to the dictionary's
+   * first string, which should be empty but may not be.
+   */
+  required(index: number): number {
+    return index === 0 ? this.#firstString : textIndex(this.#strings, index);
+  }
+
+  /** Takes the converted index of a function's name, and returns that of its stable form. */
+  functionName(index: number): number {
+    if (index === 0 || !this.#mayHaveGeneratedNames) return index;
+    let stableIndex = this.#functionNames.get(index);
+    if (stableIndex === undefined) {
+      const name = this.added[index - this.#ownCount] ?? this.#ownText(index);
+      const stable = stableJavaName(name);
+      this.#functionNames.set(index, (stableIndex = stable === name ? index : this.add(stable)));
+    }
+    return stableIndex;
+  }
+
+  get #ownCount(): number {
+    return Math.max(1, this.#strings.count);
+  }
+
+  #ownText(index: number): string {
+    return this.#bytes.toString("utf8", this.#strings.offsets[index], this.#strings.offsets[index + 1]);
+  }
 }

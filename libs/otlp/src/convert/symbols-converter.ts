@@ -10,18 +10,21 @@ import type { OtlpDictionary } from "../otlp-export.ts";
 import type { AttributeReader } from "./attribute-reader.ts";
 import { indexOutOfRange, RejectedProfile, type ConvertLimits } from "./converted-export.ts";
 import { finish, hashBytes, mix } from "./content-hash.ts";
+import { isFirstMappingEmpty } from "./first-entries.ts";
 import { convertLocations, NO_LOCATION, type ConvertedLocations } from "./location-converter.ts";
-import { convertStrings, textIndex } from "./string-converter.ts";
+import { convertStrings, StringIndexes, textIndex } from "./string-converter.ts";
 import { Uint32List } from "../uint32-list.ts";
 
 /**
  * The attributes that can hold a binary's build ID, in order of preference. The GNU build ID comes
- * first because every debugger understands it.
+ * first because every debugger understands it. The htlhash, which older profilers call `profiling`,
+ * comes before Go's ID, because debug files are uploaded under hexadecimal IDs and Go's is not one.
  */
 const BUILD_ID_KEYS = [
   "process.executable.build_id.gnu",
-  "process.executable.build_id.go",
   "process.executable.build_id.htlhash",
+  "process.executable.build_id.profiling",
+  "process.executable.build_id.go",
 ];
 
 /** The function name that we give to unknown frames. We use the same name for pprof profiles. */
@@ -61,11 +64,13 @@ export class SymbolsConverter {
   constructor(dictionary: OtlpDictionary, reader: AttributeReader, limits: ConvertLimits) {
     this.#dictionary = dictionary;
     this.#maxDepth = limits.maxStacktraceDepth === 0 ? Number.POSITIVE_INFINITY : limits.maxStacktraceDepth;
-    const buildIds = new BuildIds(dictionary, reader);
-    this.#functions = convertFunctions(dictionary, buildIds.number(UNKNOWN_FRAME));
-    this.#converted = convertLocations(dictionary, this.#functions);
-    this.#mappings = convertMappings(dictionary, buildIds, this.#converted.mappingFlags);
-    this.#strings = convertStrings(dictionary.strings, buildIds.texts, limits.maxSymbolValueLengthBytes);
+    const strings = new StringIndexes(dictionary.strings);
+    this.#functions = convertFunctions(dictionary, strings);
+    const binaries = binaryNames(dictionary, strings);
+    this.#converted = convertLocations(dictionary, this.#functions, binaries);
+    const buildIds = binaries.map((_, mapping) => strings.add(buildIdOf(dictionary, mapping, reader)));
+    this.#mappings = convertMappings(dictionary, { binaries, buildIds, flags: this.#converted.mappingFlags });
+    this.#strings = convertStrings(dictionary.strings, strings.added, limits.maxSymbolValueLengthBytes);
     this.#numbers = new Uint32Array(dictionary.stacks.count).fill(UNSEEN);
     this.#locationHashes = this.#hashLocations();
     const expectedCount = Math.min(dictionary.stacks.location.length, MAX_EXPECTED_STACKTRACES);
@@ -191,45 +196,26 @@ export class SymbolsConverter {
   }
 }
 
-/**
- * Assigns string indexes to build IDs and other strings that may be missing from the dictionary's
- * string table. The new indexes start right after the end of that table.
- */
-class BuildIds {
-  readonly texts: string[] = [];
-  readonly #numbers = new Map<string, number>();
-  readonly #dictionary: OtlpDictionary;
-  readonly #reader: AttributeReader;
-
-  constructor(dictionary: OtlpDictionary, reader: AttributeReader) {
-    this.#dictionary = dictionary;
-    this.#reader = reader;
+/** Returns a mapping's build ID, or an empty string if it has none. */
+function buildIdOf({ mappings }: OtlpDictionary, mapping: number, reader: AttributeReader): string {
+  const { firstAttribute, attribute } = mappings;
+  let text = "";
+  let rank = BUILD_ID_KEYS.length;
+  for (const index of attribute.subarray(firstAttribute[mapping], firstAttribute[mapping + 1])) {
+    const { key = "", value = "" } = reader.tableEntry(index) ?? {};
+    const entryRank = BUILD_ID_KEYS.indexOf(key);
+    if (entryRank < 0 || entryRank >= rank || value === "") continue;
+    rank = entryRank;
+    text = value;
   }
+  return text;
+}
 
-  /** Returns the string index of a mapping's build ID, or 0 if it has none. */
-  ofMapping(mapping: number): number {
-    const { firstAttribute, attribute } = this.#dictionary.mappings;
-    const indexes = attribute.subarray(firstAttribute[mapping], firstAttribute[mapping + 1]);
-    let text = "";
-    let rank = BUILD_ID_KEYS.length;
-    for (const index of indexes) {
-      const entry = this.#reader.tableEntry(index);
-      const entryRank = entry === undefined ? -1 : BUILD_ID_KEYS.indexOf(entry.key);
-      if (entryRank < 0 || entryRank >= rank || entry!.value === "") continue;
-      rank = entryRank;
-      text = entry!.value;
-    }
-    return text === "" ? 0 : this.number(text);
-  }
-
-  /** Returns the string index for `text`, assigning a new index on first use. */
-  number(text: string): number {
-    const known = this.#numbers.get(text);
-    if (known !== undefined) return known;
-    const number = Math.max(1, this.#dictionary.strings.count) + this.texts.push(text) - 1;
-    this.#numbers.set(text, number);
-    return number;
-  }
+/** Returns the string index of each mapping's file name. */
+function binaryNames({ mappings }: OtlpDictionary, strings: StringIndexes): Uint32Array {
+  return mappings.filename.map((filename, index) =>
+    index === 0 && isFirstMappingEmpty(mappings) ? 0 : strings.required(filename),
+  );
 }
 
 /**
@@ -238,9 +224,8 @@ class BuildIds {
  * it to hold the flags for locations that have no mapping.
  */
 function convertMappings(
-  { mappings, strings }: OtlpDictionary,
-  buildIds: BuildIds,
-  flags: Uint8Array,
+  { mappings }: OtlpDictionary,
+  { binaries, buildIds, flags }: { binaries: Uint32Array; buildIds: Uint32Array; flags: Uint8Array },
 ): MappingColumns {
   const count = flags.length + 1;
   const columns = {
@@ -255,9 +240,9 @@ function convertMappings(
     flags: new Uint8Array(count),
   };
   columns.flags.set(flags, 1);
+  columns.filename.set(binaries, 1);
+  columns.buildId.set(buildIds, 1);
   for (let i = 0; i < mappings.count; i++) {
-    columns.filename[i + 1] = textIndex(strings, mappings.filename[i]!);
-    columns.buildId[i + 1] = buildIds.ofMapping(i);
     // Skip the address range of a symbolized mapping. Addresses are needed only for locations that
     // have no functions.
     if (flags[i] !== 0) continue;
@@ -272,27 +257,27 @@ function convertMappings(
 }
 
 /**
- * Converts the dictionary's functions, and appends a placeholder function for unknown frames. If a
- * function has no name, we use its system name or file name, so that flame graphs have something to
- * show.
- *
- * @param unknownName - the string index of the placeholder's name.
+ * Converts the dictionary's functions, moving function `i` to index `i + 1` because index 0 must be
+ * empty, and appends a placeholder function for unknown frames. If a function has no name, we use
+ * its system name or file name, so that flame graphs have something to show.
  */
-function convertFunctions({ functions, strings }: OtlpDictionary, unknownName: number): FunctionColumns {
-  const count = Math.max(1, functions.count) + 1;
+function convertFunctions({ functions, strings }: OtlpDictionary, indexes: StringIndexes): FunctionColumns {
+  const count = functions.count + 2;
   const columns = {
     name: new Uint32Array(count),
     systemName: new Uint32Array(count),
     filename: new Uint32Array(count),
     startLine: new Int32Array(count),
   };
-  for (let i = 1; i < functions.count; i++) {
-    columns.systemName[i] = textIndex(strings, functions.systemName[i]!);
-    columns.filename[i] = textIndex(strings, functions.filename[i]!);
-    columns.name[i] =
-      textIndex(strings, functions.name[i]!) || columns.systemName[i]! || columns.filename[i]!;
-    columns.startLine[i] = functions.startLine[i]!;
+  for (let i = 0; i < functions.count; i++) {
+    const systemName = indexes.functionName(textIndex(strings, functions.systemName[i]!));
+    const filename = textIndex(strings, functions.filename[i]!);
+    columns.name[i + 1] =
+      indexes.functionName(indexes.required(functions.name[i]!)) || systemName || filename;
+    columns.systemName[i + 1] = systemName;
+    columns.filename[i + 1] = filename;
+    columns.startLine[i + 1] = functions.startLine[i]!;
   }
-  columns.name[count - 1] = unknownName;
+  columns.name[count - 1] = indexes.add(UNKNOWN_FRAME);
   return columns;
 }

@@ -2,8 +2,11 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
+import { parseRecording } from "@hearth/formats";
+import { stableJavaName } from "@hearth/symbols";
+
 import { COUNTING_RATE_HZ, differencesFromJdk } from "../../libs/formats/test/jfr/jdk-answers.ts";
-import { expectedText, hashStacks, realFile } from "../../libs/formats/test/real-files.ts";
+import { expectedText, hashStacks, realFile, stacksOf } from "../../libs/formats/test/real-files.ts";
 import { firstDifference } from "./first-difference.ts";
 import { pprofStacks } from "./pprof-stacks.ts";
 import { StoredProfiles, type Stacks } from "./stored-profiles.ts";
@@ -65,12 +68,14 @@ async function compare(file: string, facts: Facts, stored: StoredProfiles): Prom
     case "jfr":
       if (file.endsWith(".body")) return compareLabels(facts.events["jdk.ExecutionSample"]!, stored);
       return [
-        Object.keys(facts.events).length === 0 ? [...all.keys()] : differencesFromJdk(file, all, normalized),
+        Object.keys(facts.events).length === 0
+          ? [...all.keys()]
+          : differencesFromJdk(file, all, stableJavaName),
         [],
       ];
     case "folded":
       if (typeof facts.total === "number")
-        return [hashStacks(withEmptyRoots(of("process_cpu:cpu"))), facts.stacksSha256];
+        return compareFolded(file, facts, withEmptyRoots(of("process_cpu:cpu")));
       return [
         [of("wall:wall").size, total(of("wall:wall")) / 1000, total(of("memory:alloc_space"))],
         [facts.distinctStacks, facts.total[0], facts.total[2]],
@@ -92,11 +97,16 @@ async function compare(file: string, facts: Facts, stored: StoredProfiles): Prom
   }
 }
 
-function normalized(stack: string): string {
-  return stack
-    .replaceAll(/(\$\$Lambda)(?:\$\d+)?\.(?:0x)?[\da-f]+(?=\.[^.;]+(?:;|$))/g, "$1_")
-    .replaceAll(/(jdk\.internal\.reflect\.GeneratedMethodAccessor)\d+/g, "$1_")
-    .replaceAll(/(\$\$EnhancerBySpringCGLIB\$\$)[^.]*/g, "$1_");
+/** The expected hash covers the names of generated Java classes as they are in the file. */
+function compareFolded(file: string, facts: Facts, stored: Stacks): Comparison {
+  const parsed = stacksOf([...parseRecording("folded", realFile(file))]);
+  const renamed = new Map<string, number>();
+  for (const [stack, count] of parsed)
+    renamed.set(stableJavaName(stack), (renamed.get(stableJavaName(stack)) ?? 0) + count);
+  return [
+    [hashStacks(parsed), hashStacks(stored)],
+    [facts.stacksSha256, hashStacks(renamed)],
+  ];
 }
 
 async function compareLabels({ eventsByLabels }: Facts, stored: StoredProfiles): Promise<Comparison> {

@@ -13,9 +13,19 @@ const TRUNCATED_ONCE = [
   ),
 ];
 
+const WITH_HIDDEN_CLASSES = [
+  ...["in_new_tlab_bytes", "in_new_tlab_objects", "outside_tlab_bytes", "outside_tlab_objects"].map(
+    (type) => `memory-alloc_${type}`,
+  ),
+  "mutex-contentions",
+  "mutex-delay",
+  "process_cpu-cpu",
+].flatMap((type) => [`formats-jfr-plain/flame-${type}`, `formats-jfr-plain/pprof-${type}`]);
+
 /** The tolerated differences, keyed by `<case>/<step id>`. */
 export const tolerances: Readonly<Record<string, Tolerance>> = {
   ...Object.fromEntries(TRUNCATED_ONCE.map((place) => [place, allowMoreFrames])),
+  ...Object.fromEntries(WITH_HIDDEN_CLASSES.map((place) => [place, mergeHiddenClasses])),
   // Among an exemplar's sorted labels, `service_name` follows `__unit__`.
   "query-series-exemplars/by-both": replaceInRecorded(
     /(?<="__unit__","value":"\w+"\}),\{"name":"service_name","value":"\w+"\}/gu,
@@ -33,6 +43,30 @@ function allowMoreFrames(recorded: unknown, actual: unknown): readonly [unknown,
 function rowsOf(meaning: unknown): readonly string[] {
   const { body = [] } = meaning as { body?: string[] | { flamegraph: { rows: string[] } } };
   return Array.isArray(body) ? body : body.flamegraph.rows;
+}
+
+/** Removes the addresses from the recorded names of Java classes, and sums rows that then match. */
+function mergeHiddenClasses(recorded: unknown, actual: unknown): readonly [unknown, unknown] {
+  const renamed = JSON.stringify(recorded).replaceAll(
+    /([\w.$]+?)(?:\$\d+)?\+0x[\da-f]+\/\d+/gu,
+    (_, name: string) => `${name.replaceAll(".", "/")}_`,
+  );
+  const merged: unknown = JSON.parse(renamed, (key, value: unknown) =>
+    (key === "rows" || key === "samples") && Array.isArray(value) ? sumRows(value as string[]) : value,
+  );
+  return [merged, actual];
+}
+
+function sumRows(rows: readonly string[]): string[] {
+  const sums = new Map<string, number[]>();
+  for (const row of rows) {
+    const [, path = "", values = ""] = /^(.*?) ([\d ]+)$/u.exec(row) ?? [];
+    sums.set(
+      path,
+      values.split(" ").map((value, index) => Number(value) + (sums.get(path)?.[index] ?? 0)),
+    );
+  }
+  return Array.from(sums, ([path, values]) => `${path} ${values.join(" ")}`).sort();
 }
 
 function replaceInRecorded(pattern: RegExp, replacement: string): Tolerance {

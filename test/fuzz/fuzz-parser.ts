@@ -1,6 +1,6 @@
 /** Feeds mutated real files to the parsers in `libs/formats`. */
 import {
-  detectFormat,
+  chooseFormat,
   FormatError,
   parseRecording,
   splitByTime,
@@ -92,7 +92,7 @@ function timeParser(format: RecordingFormat, bytes: Uint8Array): { msPerByte: nu
 }
 
 function convert(format: RecordingFormat, bytes: Uint8Array): void {
-  detectFormat(bytes);
+  succeeds(() => chooseFormat(bytes));
   for (const profile of parseRecording(format, bytes))
     for (const period of splitByTime(profile, 1000))
       for (const pprof of toPprof(period, 50_000)) decodePprof(pprof);

@@ -82,9 +82,9 @@ describe("exports", () => {
     async (format) => {
       await fc.assert(
         fc.asyncProperty(anyTree, async (tree) => {
-          const { profiles } = await readFile(
-            writeProfile({ group: "", type: "space", unit: "bytes", tree }, format),
-          );
+          const written = writeProfile({ group: "", type: "space", unit: "bytes", tree }, format);
+          // Without its extension, a collapsed file with a single frame could be any text.
+          const { profiles } = await readFile(new File([written], `export.${format}`));
           expect(framesOf(profiles[0]!.tree)).toEqual(framesOf(tree));
         }),
         { numRuns: 20 },
@@ -144,9 +144,16 @@ describe("ready-made pairs", () => {
 
 describe("a local file", () => {
   it("is not blamed on pprof alone if its format is unknown", async () => {
-    await expect(readFile(new Blob([Uint8Array.of(255, 0, 7, 7)]))).rejects.toThrow(
-      "format was not recognized",
-    );
+    await expect(readFile(new Blob([Uint8Array.of(255, 0, 7, 7)]))).rejects.toThrow("looks like binary data");
+  });
+
+  it("is refused if it only resembles folded stacks", async () => {
+    await expect(readFile(new File(["a;b 1 2\n"], "diff.folded"))).rejects.toThrow("two counts");
+  });
+
+  it("has the server's names for generated Java classes", async () => {
+    const { profiles } = await readFile(new Blob(["main;$Proxy7.pay 1\n"]));
+    expect(profiles[0]!.tree.names).toContain("$Proxy_.pay");
   });
 
   it("comes with a warning if it lacks symbols", async () => {

@@ -1,12 +1,14 @@
 import { InvalidArgumentError } from "@hearth/errors";
+import { recognizeForeignFormat, type ForeignFormat } from "@hearth/pprof";
 import { bytesTag, numberTag, WireReader } from "@hearth/protobuf-wire";
 import { findSeparator, isComment, readValue } from "./folded/folded-line.ts";
+import { shapeOf } from "./folded/text-shape.ts";
 import { openWords } from "./gperftools/words.ts";
 import { findSymbol } from "./perf/frame-line.ts";
 import { isPerfData } from "./perf/parse-perf-script.ts";
 import { parseSampleHeader } from "./perf/sample-header.ts";
 import { scanKeyPaths } from "./reading/json.ts";
-import { decodeText, HASH, Lines, TAB, toUtf8 } from "./reading/text.ts";
+import { decodeText, Lines, TAB, toUtf8 } from "./reading/text.ts";
 
 export type DetectedFormat =
   | "pprof"
@@ -19,6 +21,10 @@ export type DetectedFormat =
   | "gperftools";
 
 const MAX_INSPECTED_LINES = 16;
+/** perf ends a frame with its binary or offset. It also pads the address to a fixed width. */
+const FRAME_END = /(?:\s\((?:[/[].*|inlined)\)|\+0x[\da-f]+)$/;
+const FRAME_START = /^\t[\da-f ]{15}[\da-f](?: |$)/;
+const FRAME_END_LENGTH = 512;
 
 const PPROF_STRING_TAG = bytesTag(6);
 const PPROF_TAGS = new Set([
@@ -42,7 +48,8 @@ const JSON_SIGNATURES: readonly (readonly [DetectedFormat, ...string[]])[] = [
 
 /**
  * Recognizes the format of uncompressed data without validating it. The `lines`, `tree` and `trie`
- * formats have no distinguishing features, so they are never detected.
+ * formats have no distinguishing features, so they are never detected. Use `chooseFormat` to get
+ * an error that describes an unknown file.
  */
 export function detectFormat(bytes: Uint8Array): DetectedFormat | undefined {
   if (decodeText(bytes, 0, 4) === "FLR\0") return "jfr";
@@ -51,7 +58,16 @@ export function detectFormat(bytes: Uint8Array): DetectedFormat | undefined {
   // We cannot read a binary perf.data file, but the perf parser's error says how to convert it.
   if (isPerfData(bytes)) return "perf";
   const text = toUtf8(bytes);
-  return detectJson(text) ?? detectText(text);
+  const json = detectJson(text);
+  if (json !== undefined) return json;
+  const shape = shapeOf(text);
+  if (shape === "binary") return undefined;
+  const isPerf = isPerfScript(text);
+  if (shape === "stacks" && !isPerf) return "folded";
+  // The remaining signs are weak, so another tool's signature overrules them.
+  if (otherToolsFormat(text) !== undefined) return undefined;
+  if (isPerf) return "perf";
+  return shape === "single-frames" || shape === "mixed-stacks" ? "folded" : undefined;
 }
 
 /**
@@ -83,23 +99,31 @@ function detectJson(text: Uint8Array): DetectedFormat | undefined {
   return undefined;
 }
 
-function detectText(text: Uint8Array): DetectedFormat | undefined {
+/** Returns the format of a file that has a known signature, unless it is one that we can read. */
+export function otherToolsFormat(bytes: Uint8Array): ForeignFormat | undefined {
+  const format = recognizeForeignFormat(bytes);
+  return format?.isGeneric === true || format?.remedy.includes("format=") ? undefined : format;
+}
+
+function isPerfScript(text: Uint8Array): boolean {
   const lines = new Lines(text);
-  let lineCount = 0;
-  let foldedCount = 0;
   let followsEvent = false;
-  while (lineCount < MAX_INSPECTED_LINES && lines.next()) {
+  for (let lineCount = 0; lineCount < MAX_INSPECTED_LINES && lines.next();) {
     if (lines.start === lines.end || isComment(lines)) continue;
-    const { hasTime, event, command, frame } = parseSampleHeader(lines.text());
-    const hasCount = readValue(lines, findSeparator(lines)) !== undefined;
+    const line = lines.text();
+    const { time, event, command, period, frame } = parseSampleHeader(line);
     // Check for a perf header even if the line has a count. The details of a tracepoint may end
     // with a number, which makes the line look like a folded stack.
-    if (hasTime && event !== "" && !command.includes(";")) return "perf";
+    const hasSource = command === "" ? period !== undefined : !command.includes(";");
+    if (time !== undefined && event !== "" && hasSource) return true;
+    const hasCount = readValue(lines, findSeparator(lines)) !== undefined;
     const isFrame = (followsEvent || text[lines.start] === TAB) && findSymbol(lines) !== undefined;
-    if (!hasCount && (isFrame || frame !== undefined)) return "perf";
+    // Assembly and symbol tables start with hexadecimal words too, so a frame needs a second sign.
+    const hasPerfLayout = FRAME_START.test(line) || FRAME_END.test(line.slice(-FRAME_END_LENGTH));
+    if (!hasCount && (isFrame || frame !== undefined) && hasPerfLayout) return true;
+    if (!hasCount && frame !== undefined && (time !== undefined || event !== "")) return true;
     followsEvent = event !== "" && !hasCount;
     lineCount++;
-    if (hasCount || text[lines.start] === HASH) foldedCount++;
   }
-  return lineCount > 0 && foldedCount === lineCount ? "folded" : undefined;
+  return false;
 }

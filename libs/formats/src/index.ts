@@ -1,3 +1,4 @@
+export { chooseFormat, type FileFormat } from "./choose-format.ts";
 export { detectFormat } from "./detect-format.ts";
 export { FormatError } from "./format-error.ts";
 export { parseRecording, type RecordingFormat, type RecordingOptions } from "./parse-recording.ts";

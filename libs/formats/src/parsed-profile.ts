@@ -8,6 +8,11 @@ export interface ParsedProfile {
   /** The start time, if the file records wall-clock time. */
   readonly startUnixNanos?: bigint;
   readonly durationNanos?: number;
+  /**
+   * A precise reading of the profiler's clock, if the file has one. Recordings of two processes
+   * differ in it even if their samples are equal.
+   */
+  readonly clockReading?: string | undefined;
   /** The stacks that the samples refer to. Several profiles may share one tree. */
   readonly tree: CallTree;
   /** The label sets that the samples refer to. Entry 0 is empty. Omitted if there are no others. */

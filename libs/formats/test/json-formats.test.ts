@@ -143,11 +143,17 @@ describe("parseCpuProfile", () => {
   ];
 
   it("reads a real profile", () => {
-    const { profiles, totals } = run(parseCpuProfile, realFile("node20.cpuprofile"));
     const want = JSON.parse(expectedText("node20.cpuprofile"));
+    const file = JSON.parse(realFile("node20.cpuprofile").toString());
+    // The expected answer ends with the last sample.
+    const { profiles, totals } = run(parseCpuProfile, {
+      ...file,
+      endTime: file.startTime + want.sumOfTimeDeltas,
+    });
     expect(hashStacks(stacksOf(profiles))).toBe(want.stacksSha256_bySamples);
-    expectTop(stacksOf(profiles, 1), want.topByDeltaBeforeSample_us);
-    expect(totals).toEqual({ [CPU_SAMPLES]: want.samples, [CPU]: want.sumOfTimeDeltas * 1000 });
+    expectTop(stacksOf(profiles, 1), want.topByDeltaAfterSample_us);
+    const micros = want.sumOfTimeDeltas - file.timeDeltas[0];
+    expect(totals).toEqual({ [CPU_SAMPLES]: want.samples, [CPU]: micros * 1000 });
   });
 
   it("reads a real profile in the old form", () => {
@@ -159,13 +165,26 @@ describe("parseCpuProfile", () => {
   });
 
   it.each<[string, object, Record<string, number>, number]>([
-    ["negative deltas", { nodes, samples: [2, 3, 3], timeDeltas: [10, -4, 9] }, { a: 10, "a;b": 5 }, 0],
+    ["negative deltas", { nodes, samples: [2, 3, 3, 2], timeDeltas: [1, 10, -4, 9] }, { a: 15, "a;b": 5 }, 0],
+    ["a late start", { nodes, samples: [2, 3, 3], timeDeltas: [9000, 4, 6] }, { a: 4, "a;b": 11 }, 0],
+    [
+      "a late end",
+      { nodes, samples: [2, 3], timeDeltas: [1, 4], startTime: 0, endTime: 9000 },
+      { a: 4, "a;b": 4 },
+      0,
+    ],
+    [
+      "a single late sample",
+      { nodes, samples: [2], timeDeltas: [9e5], startTime: 0, endTime: 1e6 },
+      { a: 1000 },
+      0,
+    ],
     ["hit counts only", { nodes, startTime: 100, endTime: 140 }, { a: 10, "a;b": 30 }, 0],
     ["hit counts in the old form", { head, startTime: 1, endTime: 3 }, { a: 2e6 }, 0],
-    ["one timestamp per sample", { head, samples: [2, 2, 2], timestamps: [50, 60, 75] }, { a: 35 }, 0],
+    ["one timestamp per sample", { head, samples: [2, 2, 2], timestamps: [50, 60, 75] }, { a: 37.5 }, 0],
     ["an inspector result without times", { profile: { nodes, samples: [2] } }, { a: 1000 }, 0],
-    ["missing nodes", { nodes, samples: [8, 9], timeDeltas: [1, 2] }, { "(unknown)": 3 }, 1],
-    ["a trace of two processes", { traceEvents }, { a: 5, "a;b": 5, c: 5 }, 0],
+    ["missing nodes", { nodes, samples: [8, 9], timeDeltas: [1, 2] }, { "(unknown)": 4 }, 1],
+    ["a trace of two processes", { traceEvents }, { a: 5, "a;b": 5, c: 1000 }, 0],
   ])("handles %s", (_, input, wantMicros, warningCount) => {
     const { profiles, warnings } = run(parseCpuProfile, input);
     expect(Object.fromEntries(stacksOf(profiles, 1))).toEqual(wantMicros);

@@ -234,6 +234,8 @@ describe("parsePerfScript", () => {
     ["app 34 [000] U     1.5: 7 cycles:", "app", "perf_cycles", 7],
     ["tmux: server 34 cycles:", "tmux: server", "perf_cycles", undefined],
     ["app    34          7 cycles:", "app", "perf_cycles", 7],
+    ["Render Thread\t41/43 [003] 1.5: 7 cycles:u:", "Render Thread", "perf_cycles", 7],
+    ["app\t43 [003] 1.5:\t\t7 cycles:", "app", "perf_cycles", 7],
     ["app 34 1.5:", "app", "perf_unknown", undefined],
     ["app 34", "app", "perf_unknown", undefined],
     ["cycles:", undefined, "perf_cycles", undefined],
@@ -249,6 +251,7 @@ describe("parsePerfScript", () => {
   it.each([
     ["\n\t 1f f(int (*)()) const+0x2a (/tmp/my app (deleted))", "f(int (*)()) const"],
     ["\n\t 1f f(int)\n\t 2f operator+", "operator+;f(int)"],
+    ["\n    1f\tf (/app)\n    2f\t g\t(/app)", "g;f"],
     ["\n\t 1f\n\t 2f (/app)", "2f;1f"],
     ["\n\t 1f f (/app)\n  app.c:12\n\t 2f g (/app)\n  app[2f]", "g;f"],
     ["\n    1f LazyCompile: f (/map)\nffff g (/app)", "g;LazyCompile: f"],
@@ -386,9 +389,10 @@ describe("detectFormat", () => {
     ['[{"args":{},"ph":"M","pid":1}]', "cpuprofile"],
     ['{"samples":[],"head":{"children":[],"selfSize":0}}', "heapprofile"],
     ['{"snapshot":{},"nodes":[1],"samples":[]}', undefined],
-    ["a;b\na;c 1\n", undefined],
+    ["a;b\na;c\n", undefined],
+    [" 41.227603: cpu-clock:  ffffffff816d92ca\n", "perf"],
     ["this is no profile", undefined],
-    ["", undefined],
+    ["", "folded"],
   ])("detects %j as %s", (text, want) => {
     expect(detectFormat(bytesOf(text))).toBe(want);
   });

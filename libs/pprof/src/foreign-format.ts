@@ -3,10 +3,8 @@
 /*
  * Recognizes formats that people send instead of pprof, so that the error can name them. Call this
  * only after decoding as pprof has failed: some of the signatures below could also begin a valid
- * protobuf message.
+ * protobuf message. This file also runs in browsers.
  */
-
-import { unmarkedCompression } from "./unmarked-compression.ts";
 
 export interface ForeignFormat {
   /** A description of the format, worded to follow "it looks like" in an error message. */
@@ -29,15 +27,20 @@ const HEAD_BYTES = 1024;
 /** The maximum number of characters of unrecognized text that we quote in an error message. */
 const QUOTED_CHARACTERS = 60;
 
+const SPACE = 0x20;
+
 /** The format name that is reported for a protobuf-encoded OpenTelemetry export. */
 export const OTLP_EXPORT = "an OpenTelemetry export";
 
-const RECOMPRESS = "send the profile uncompressed, or compressed with gzip";
+export const RECOMPRESS = "send the profile uncompressed, or compressed with gzip";
 const UNPACK = "unpack it and send the profile inside";
 const CONVERT = "convert it to pprof first";
 const KEEP_BYTES = "read and send the profile as bytes, not as text";
 const NO_DEBUG = "request the profile without the debug parameter";
 const LEGACY = "convert it with 'pprof -proto'";
+const NO_PROFILE = "send a profile in a supported format instead";
+const COLLAPSE = "fold it with a stackcollapse script first";
+const SEND_PERF_SCRIPT = "send the output of 'perf script' to /ingest";
 const CHECK_SOURCE = "check where the profile was read from: a proxy or a login page may have answered";
 
 /**
@@ -67,11 +70,11 @@ const BINARY: readonly Rule[] = [
   [/^[^]{257}ustar/, "a tar archive", UNPACK],
   [/^FLR\0/, "a Java Flight Recorder (JFR) recording", ingestAs("jfr")],
   [/^JAVA PROFILE /, "a Java heap dump (HPROF)", "send a pprof profile instead"],
-  [
-    /^(?:PERFILE2|2ELIFREP)/,
-    "a perf.data file from Linux perf",
-    "send the output of 'perf script' to /ingest",
-  ],
+  [/^(?:PERFILE2|2ELIFREP)/, "a perf.data file from Linux perf", SEND_PERF_SCRIPT],
+  [/^SIMPLEPERF/, "a report from Android's simpleperf", "send the output of report_sample.py instead"],
+  [/^gmon\x01/, "a gmon.out file from gprof", CONVERT],
+  [/^MOJ[\x01-\x09]/, "Austin's binary format (MOJO)", "convert it with mojo2austin first"],
+  [/^SQLite format 3\0/, "an SQLite database", NO_PROFILE],
   [/^go 1\.\d+ trace\0/, "a Go execution trace", "send the profile from /debug/pprof/profile instead"],
   [/^Nettrace/, "a .NET .nettrace file", CONVERT],
   [/^\x80[\x02-\x05]/, "a Python pickle", CONVERT],
@@ -108,6 +111,13 @@ const JSON_TEXT: readonly Rule[] = [
     "a V8 profile in JSON (.cpuprofile, .heapprofile)",
     ingestAs("cpuprofile or format=heapprofile"),
   ],
+  [
+    /^\{\s*"snapshot"\s*:\s*\{\s*"meta"/,
+    "a V8 heap snapshot in JSON",
+    "record a sampling heap profile instead",
+  ],
+  [/^\{\s*"(?:meta|libs)"[^]*"(?:interval|product|breakpadId)"/, "JSON from the Firefox Profiler", CONVERT],
+  [/"flamebearer"/, "a flame graph in JSON", "send the profile it was made from"],
   [/"traceEvents"/, "a Chrome trace in JSON", CONVERT],
   [
     /"resource_?[pP]rofiles"/,
@@ -124,26 +134,52 @@ const JSON_TEXT: readonly Rule[] = [
 
 const OTHER_JSON: ForeignFormat = {
   name: "JSON",
-  remedy: "send the profile in pprof format",
+  remedy: NO_PROFILE,
   isGeneric: true,
 };
 
 const TEXT: readonly Rule[] = [
+  [/^heap profile: .*@ (?:heapprofile|heap_v2|growth)/, "a heap profile from gperftools", LEGACY],
+  [/^heap_v2\//, "a heap profile from jemalloc", "convert it with 'jeprof --collapsed'"],
   [/^[\w./-]+ profile: +(?:total )?\d+/, "a text profile (debug=1)", NO_DEBUG],
   [/^--- (?:contention|mutex):/, "a text profile (debug=1)", NO_DEBUG],
-  [/^goroutine \d+ \[/, "a text dump of goroutines (debug=2)", NO_DEBUG],
-  [/^--- \w+/, "a profile in the legacy gperftools format", LEGACY],
-  [/^(?:<\?xml[^]*)?<svg/i, "an SVG image", "send the profile it was made from"],
-  [/^<(?:!doctype html|html|head|body|!--)/i, "an HTML page", CHECK_SOURCE],
-  [/^<[?a-z]/i, "an XML document", CHECK_SOURCE],
+  [/^goroutine \d+ (?:gp=.*)?\[/m, "a text dump of goroutines (debug=2)", NO_DEBUG],
+  [/^--- (?!Execution)\w+/, "a profile in the legacy gperftools format", LEGACY],
+  [/^(?:<\?xml[^]*|<!doctype svg[^]*)?<svg[\s>]/i, "an SVG image", "send the profile it was made from"],
+  [/^<(?:!doctype html|(?:html|head|body)[\s>]|!--)/i, "an HTML page", CHECK_SOURCE],
+  [/^<(?:\?xml|[a-z][^]*(?:<\/|\/>))/i, "an XML document", CHECK_SOURCE],
   [/^HTTP\/\d/, "an HTTP response with its headers", "send only its body (curl without -i)"],
   [
     /^--\S+\r?\ncontent-/i,
     "a multipart form",
     "send it with the content type multipart/form-data and the boundary",
   ],
-  [/^(?:version|creator|events|positions|# callgrind)\b.*:/i, "a Callgrind profile", CONVERT],
-  [/^[A-Za-z0-9+/\r\n]{40,}={0,2}\s*$/, "base64", "decode it first"],
+  [/^desc: [^]*\ntime_unit: /, "a heap profile from Valgrind's Massif", CONVERT],
+  [
+    /^# callgrind format|^(?:events|positions): [^]*^(?:fl|fn|ob)=|^creator: (?:callgrind|xdebug)/m,
+    "a Callgrind profile",
+    CONVERT,
+  ],
+  [
+    /^Full thread dump |^"[^"\n]*" .*\bprio=\d/m,
+    "a Java thread dump",
+    "record with JFR or async-profiler instead",
+  ],
+  [/^--- Execution profile ---/m, "a text report from async-profiler", "record with -o jfr or -o collapsed"],
+  [/^Flat profile:|^\s*Call graph\b[^]*^granularity:/m, "a report from gprof", CONVERT],
+  [/^ *\d+ function calls .*in [\d.]+ seconds/m, "a report from Python's cProfile", CONVERT],
+  [
+    /^# (?:Overhead|Children|Total Lost Samples|To display the perf\.data)/m,
+    "the output of 'perf report'",
+    SEND_PERF_SCRIPT,
+  ],
+  [/^Performance counter stats/m, "the output of 'perf stat'", SEND_PERF_SCRIPT],
+  [/^# tracer: /m, "a trace from ftrace", NO_PROFILE],
+  [/^@\w*\[/m, "the output of bpftrace", COLLAPSE],
+  [/^dtrace: |^CPU +ID +FUNCTION:NAME|^ +[\w.-]+`\S/m, "the output of DTrace", COLLAPSE],
+  [/^v8-version,\d/, "a V8 log from 'node --prof'", "record with 'node --cpu-prof' instead"],
+  [/^# (?:HELP|TYPE) \w+ /m, "Prometheus metrics", CHECK_SOURCE],
+  [/^[A-Za-z0-9+/]{40}[A-Za-z0-9+/\r\n]*={0,2}\s*$/, "base64", "decode it first"],
   [
     /^(?:# =+\r?\n# captured on|(?:#[^\n]*\n\s*)*\S.*\s\d+\.\d{6,9}: )/,
     "the output of 'perf script'",
@@ -155,7 +191,7 @@ const TEXT: readonly Rule[] = [
     "save the profile itself with 'pprof -proto'",
   ],
   [
-    /^(?:#[^\n]*\n\s*)*(?:[^\n]*\S[ \t][\d,]+\r?\n)*[^\n]*\S[ \t][\d,]+\s*$/,
+    /^(?=[^]*\S;\S)(?:#[^\n]*\n\s*)*(?:[^\n]*[^\s\d]\d*[ \t][\d,]+\r?\n)*[^\n]*[^\s\d]\d*[ \t][\d,]+\s*$/,
     "folded stacks",
     ingestAs("folded"),
   ],
@@ -165,27 +201,21 @@ const TEXT: readonly Rule[] = [
  * Tries to identify the format of input that failed to decode as pprof. Returns `undefined` if no
  * format matches, in which case the input may simply be a damaged pprof profile.
  */
-export function recognizeForeignFormat(bytes: Uint8Array): ForeignFormat | undefined {
-  const head = Buffer.from(bytes.buffer, bytes.byteOffset, Math.min(bytes.length, HEAD_BYTES));
-  return (
-    recognize(BINARY, head.toString("latin1")) ?? recognizeText(textOf(head)) ?? recognizeCompressed(bytes)
-  );
+export function recognizeSignature(bytes: Uint8Array): ForeignFormat | undefined {
+  const head = bytes.subarray(0, HEAD_BYTES);
+  const format = recognize(BINARY, String.fromCharCode(...head)) ?? recognizeText(textOf(head));
+  // One very long word looks like base64 too, unless we check what follows it.
+  return format?.name === "base64" && bytes.includes(SPACE, HEAD_BYTES) ? undefined : format;
 }
 
 function ingestAs(format: string): string {
   return `send it to /ingest with format=${format}`;
 }
 
-function recognizeCompressed(bytes: Uint8Array): ForeignFormat | undefined {
-  const compression = unmarkedCompression(bytes);
-  return compression === undefined
-    ? undefined
-    : { name: `data compressed with ${compression}`, remedy: RECOMPRESS };
-}
-
 function recognizeText(text: string | undefined): ForeignFormat | undefined {
   if (text === undefined) return undefined;
-  if (/^(?:\{|\[\s*[[{"\d])/.test(text)) return recognize(JSON_TEXT, text) ?? OTHER_JSON;
+  if (/^(?:\{\s*["}]|\[\s*(?:[[{"\]]|[\d.]+\s*,))/.test(text))
+    return recognize(JSON_TEXT, text) ?? OTHER_JSON;
   // If we have only the start of the input, drop the last line, because it may be incomplete.
   const lines = text.length < HEAD_BYTES ? text : text.slice(0, text.lastIndexOf("\n") + 1) || text;
   const [firstLine = ""] = text.split(/\r?\n/, 1);
@@ -194,19 +224,18 @@ function recognizeText(text: string | undefined): ForeignFormat | undefined {
   return (
     recognize(TEXT, lines) ?? {
       name: `text that begins with ${JSON.stringify(quoted)}`,
-      remedy: `send the profile in pprof format; if this is an error message, ${CHECK_SOURCE}`,
+      remedy: `${NO_PROFILE}; if this is an error message, ${CHECK_SOURCE}`,
       isGeneric: true,
     }
   );
 }
 
 /** Decodes the bytes as UTF-8, or returns `undefined` if they are not printable text. */
-function textOf(head: Buffer): string | undefined {
+function textOf(head: Uint8Array): string | undefined {
   // `head` may end in the middle of a character, which then decodes to U+FFFD. Remove a trailing
   // U+FFFD so that we don't mistake the text for binary data.
-  const text = head
-    .toString("utf8")
-    .replace(/^\ufeff/, "")
+  const text = new TextDecoder()
+    .decode(head)
     .replace(/\ufffd$/, "")
     .trimStart();
   return text === "" || /[^\P{Cc}\t\n\r\f\v\u001b]|\ufffd/u.test(text) ? undefined : text;

@@ -5,7 +5,7 @@ export type { ProfileColumns, RowColumns, SampleColumns, Series } from "./profil
 export { ProfileCounter, profilesInRow, SharedProfiles } from "./profile-counter.ts";
 export { ProfileMerger, type ExcludedRows } from "./profile-merger.ts";
 export { seriesKey } from "./series-key.ts";
-export { numberProfileIds, profileIdOf, type ProfileContent } from "./profile-id.ts";
+export { isPreciseTime, numberProfileIds, profileIdOf, type ProfileContent } from "./profile-id.ts";
 export { excessiveTotal, MAX_PROFILE_TOTAL } from "./profile-total.ts";
 export { RowBuilder, type ProfileHead, type SampleGroup } from "./row-builder.ts";
 export {

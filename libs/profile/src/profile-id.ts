@@ -62,3 +62,12 @@ export function numberProfileIds(profileIds: Uint8Array, number: number): void {
   const difference = Math.imul(number, 0x9e37_79b1);
   for (let at = 12; at < profileIds.length; at += 16) view.setInt32(at, view.getInt32(at) ^ difference);
 }
+
+/**
+ * Tells whether a time is so precise that two processes will not both state it. Times that are
+ * within a microsecond of a whole millisecond do not count, because JavaScript clients convert
+ * milliseconds to nanoseconds with a rounding error.
+ */
+export function isPreciseTime(timeNanos: bigint): boolean {
+  return (timeNanos + 1000n) % 1_000_000n > 2000n;
+}

@@ -209,3 +209,13 @@ describe("identical profiles without a time", () => {
     expect(senders.rowCount).toBe(want);
   });
 });
+
+describe("identical profiles with a time in nanoseconds", () => {
+  const precise = pushedCpu("api", { timeNanos: BigInt(NOW_MS) * 1_000_000n + 123_456n });
+
+  it("count once per place in the request, even if two requests are in flight", async () => {
+    const senders = new Senders([precise, precise]);
+    await senders.follow(["a sends", "b sends", "a is answered", "b is answered"]);
+    expect(senders.profileCount).toBe(2);
+  });
+});

@@ -14,6 +14,7 @@ import {
   ProfilesService,
   type ExportProfilesServiceRequest,
 } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
+import { PushResponseSchema, type PushResponse } from "@hearth/proto/hearth/segmentwriter/v1";
 import { errorInterceptor, methodPath, mountServices, tenantsKey } from "@hearth/rpc";
 import { noopLogger } from "@hearth/telemetry";
 import type { LightMyRequestResponse } from "fastify";
@@ -55,6 +56,28 @@ function statusOf(bytes: Uint8Array): { code: number; message: string } {
 
 describe("OTLP over HTTP", () => {
   const sent = exportOf([cpuProfile]);
+
+  it("warns about a dictionary that does not start with empty entries", async () => {
+    const request = exportOf([cpuProfile]);
+    request.dictionary!.stringTable = request.dictionary!.stringTable.with(0, "first");
+    const response = await post(testBench(), json(request), isJson);
+    expect(response.json().partialSuccess.errorMessage).toContain("entry 0 is not empty in string_table");
+  });
+
+  it.each([
+    { name: "as a retry if their time is precise", nanos: 123_456n, count: 1 },
+    { name: "separately otherwise", nanos: 0n, count: 2 },
+  ])("counts identical exports in flight $name", async ({ nanos, count }) => {
+    const bench = testBench();
+    const body = binary(exportOf([{ ...cpuProfile, timeUnixNano: NOW_NANOS + nanos }]));
+    const stored = Promise.withResolvers<PushResponse>();
+    bench.writer.answer = () => {
+      if (bench.writer.requests.length === 2) stored.resolve(create(PushResponseSchema));
+      return stored.promise;
+    };
+    await Promise.all([post(bench, body), post(bench, body)]);
+    expect(new Set(bench.writer.columns.map(({ rows }) => rows.profileId.join())).size).toBe(count);
+  });
 
   it.each([
     { name: "protobuf", body: binary(sent), headers: {} },

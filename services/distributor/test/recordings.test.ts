@@ -1,10 +1,13 @@
 /** Tests `/ingest` with formats other than pprof: labels, timestamps, splitting and limits. */
 import { readFileSync } from "node:fs";
 import { gunzipSync, gzipSync } from "node:zlib";
+import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import { CHUNK_NANOS, ThreadState, writeJfr, type ChunkSketch } from "@hearth/testing";
+import { parseRecording, toPprof } from "@hearth/formats";
+import { PushResponseSchema, type PushResponse } from "@hearth/proto/hearth/segmentwriter/v1";
+import { CHUNK_NANOS, constantPool, ThreadState, writeJfr, type ChunkSketch } from "@hearth/testing";
 import { rowView } from "./prepare/prepared-view.ts";
 import { NOW_MS, NOW_NANOS, testBench, type Setup, type TestBench } from "./support/fakes.ts";
 import { form, pprof, storedLabels, upload, type Upload } from "./support/upload.ts";
@@ -95,6 +98,67 @@ describe("profiles are dated", () => {
     const bench = testBench(setup);
     await send(bench, { body: writeJfr(chunk(60), chunk(40)), query });
     expect(bench.writer.columns.map(({ rows }) => (NOW_MS - rows.timeMs[0]!) / 1000)).toEqual(ages);
+  });
+});
+
+describe("generated Java classes of two JVMs get the same name", () => {
+  const names = ["shop/Till$$Lambda$1.0x00007f62440c74e8.run", "shop/Till$$Lambda$2.0x00007f1b380c8a10.run"];
+  const folded = names.map((name) => `${name} 1\n`).join("");
+  const pools = {
+    "jdk.types.Symbol": constantPool(["shop.Till$$Lambda$9+0x00007f285d11e850/1418555530"], ["run"]),
+  };
+  it.each([
+    { name: "folded stacks", body: Buffer.from(folded) },
+    {
+      name: "pprof",
+      body: Buffer.concat([...toPprof([...parseRecording("folded", Buffer.from(folded))][0]!)]),
+    },
+    {
+      name: "JFR",
+      body: writeJfr({ ...chunk(1), pools, events: [chunk(1).events[1]!, chunk(1).events[1]!] }),
+    },
+  ])("in $name", async ({ body }) => {
+    const bench = testBench();
+    await send(bench, { body });
+    expect(storedStacks(bench)).toEqual({ "shop/Till$$Lambda_.run": 20_000_000n });
+  });
+});
+
+describe("two requests that are in flight at the same time", () => {
+  const perf = "app 1 41.227603: 7 cpu-clock:\n\t1f main (/app)\n";
+  const nodes = [{ id: 1, callFrame: { functionName: "main" } }];
+  const cpuprofile = JSON.stringify({ nodes, samples: [1], startTime: 4011571386 });
+  const from = (nanos: bigint) => ({ query: { from: String(NOW_NANOS + nanos) } });
+  it.each<{ name: string; first: Upload; second?: Upload; count: number }>([
+    { name: "the same JFR recording", first: { body: jfr, ...from(0n) }, count: 1 },
+    { name: "the same output of perf", first: { body: perf }, count: 1 },
+    { name: "the same V8 profile", first: { body: cpuprofile }, count: 1 },
+    { name: "folded stacks with a precise time", first: from(123_456n), count: 1 },
+    { name: "folded stacks with a rounded time", first: from(0n), count: 2 },
+    { name: "folded stacks with a time from JavaScript", first: from(-128n), count: 2 },
+    { name: "folded stacks without a time", first: {}, count: 2 },
+    {
+      name: "JFR recordings that differ only in their start",
+      first: { body: jfr, ...from(0n) },
+      second: { body: writeJfr(chunk(61)), ...from(0n) },
+      count: 2,
+    },
+  ])("count as $count for $name", async ({ first, second = first, count }) => {
+    const bench = testBench();
+    const stored = Promise.withResolvers<PushResponse>();
+    const sent = [];
+    for (const request of [first, second]) {
+      const arrived = Promise.withResolvers<void>();
+      bench.writer.answer = () => (arrived.resolve(), stored.promise);
+      sent.push(send(bench, request));
+      await arrived.promise;
+      bench.clock.advance(1000);
+    }
+    stored.resolve(create(PushResponseSchema));
+    await Promise.all(sent);
+    expect(new Set(bench.writer.columns.map(({ rows }) => rows.profileId.slice(0, 16).join())).size).toBe(
+      count,
+    );
   });
 });
 
@@ -194,6 +258,12 @@ describe("a recording", () => {
       sent: { body: "<html>Sign in</html>" },
       status: 422,
       message: /an HTML page/,
+    },
+    {
+      name: "it is a log",
+      sent: { body: "2026-01-05 10:00:01 listening on 8080\n" },
+      status: 422,
+      message: /unknown format: the file looks like a log/,
     },
     {
       name: "its labels are corrupt",

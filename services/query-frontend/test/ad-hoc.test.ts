@@ -38,6 +38,18 @@ describe("ad hoc profiles", () => {
     expect(() => drawFiles({ ...task, right: heap })).toThrow("no common profile types");
   });
 
+  it("says what an unknown file looks like", () => {
+    expect(() => drawFiles({ left: collapsed("a;b 7 9\n"), maxNodes: 0 })).toThrow("two counts");
+  });
+
+  it("matches the generated Java classes of two JVMs", () => {
+    const task = { left: collapsed("$Proxy1.pay 7\n"), right: collapsed("$Proxy2.pay 9\n"), maxNodes: 0 };
+    expect(JSON.parse(drawFiles(task).flamebearerProfile).flamebearer.names).toEqual([
+      "total",
+      "$Proxy_.pay",
+    ]);
+  });
+
   it("refuses a file whose list of profile types is huge", () => {
     const sampleTypes = Array.from({ length: 20 }, (_, n) => [`${n}`.padEnd(4000, "x"), "count"] as const);
     const left = { name: "types", bytes: buildPprof({ sampleTypes, samples: [] }) };

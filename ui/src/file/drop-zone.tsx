@@ -9,8 +9,9 @@ import { isDraggingFile, openFile, type OpenFile } from "./open-file.ts";
 const INVITATION =
   "pprof, JFR, collapsed stacks, speedscope, perf script, gperftools, .cpuprofile or .heapprofile, gzipped or not. The file stays in this browser.";
 
-/** The formats that cannot be recognized by their content. */
+/** The formats that cannot always be recognized by their content. */
 const UNDETECTABLE = [
+  ["folded", "Stacks with counts (folded)"],
   ["lines", "Stacks without counts"],
   ["tree", "Pyroscope tree"],
   ["trie", "Pyroscope trie"],

@@ -1,13 +1,13 @@
 import { fromBinary } from "@bufbuild/protobuf";
 import type { CallTree } from "@hearth/analysis";
-import { detectFormat, parseRecording, toPprof, type RecordingFormat } from "@hearth/formats";
+import { chooseFormat, detectFormat, parseRecording, toPprof, type FileFormat } from "@hearth/formats";
 import { decodePprof } from "@hearth/pprof";
 import { PushRequestSchema } from "@hearth/proto/push/v1";
 
 import { textAt, TreeCollector } from "./tree-collector.ts";
 import { unwrap } from "./unwrap.ts";
 
-export type FileFormat = RecordingFormat | "pprof";
+export type { FileFormat };
 
 export interface SampleType {
   /** The kind of profile, such as `mutex`. A pprof file does not state it. */
@@ -40,14 +40,9 @@ const ADDRESS_FRAME = /!0x[\da-f]+$/u;
  */
 export async function readFile(file: Blob, chosenFormat?: FileFormat): Promise<FileContent> {
   const bytes = await unwrap(file);
-  const format = chosenFormat ?? detectFormat(bytes);
-  if (format) return readAs(format, bytes);
-  if (!bytes.subarray(0, 1000).includes(0)) return readAs("folded", bytes);
-  return readAs("pprof", bytes).catch((cause: Error) => {
-    throw new Error(`The format was not recognized. Reading the file as pprof failed: ${cause.message}`, {
-      cause,
-    });
-  });
+  const isPush = chosenFormat === undefined && pushedProfiles(bytes).length > 0;
+  const hints = { stated: chosenFormat, fileName: file instanceof File ? file.name : undefined };
+  return readAs(isPush ? "pprof" : chooseFormat(bytes, hints), bytes);
 }
 
 async function readAs(format: FileFormat, bytes: Uint8Array): Promise<FileContent> {
@@ -93,7 +88,7 @@ async function* pprofParts(
 
 /** Returns the profiles in the body of a Push request, or none if the bytes are something else. */
 function pushedProfiles(bytes: Uint8Array): Blob[] {
-  if (detectFormat(bytes) === "pprof") return [];
+  if (detectFormat(bytes) !== undefined) return [];
   try {
     const { series } = fromBinary(PushRequestSchema, bytes);
     return series.flatMap(({ samples }) => samples.map(({ rawProfile }) => new Blob([rawProfile.slice()])));

@@ -1,6 +1,6 @@
 import type { CallTree } from "@hearth/analysis";
 import { UNKNOWN, type PprofProfile } from "@hearth/pprof";
-import { PrefixTree } from "@hearth/symbols";
+import { PrefixTree, stableJavaName } from "@hearth/symbols";
 
 /** The pprof decoder splits a 64-bit value into two parts: `value = low + high * HIGH_WEIGHT`. */
 const HIGH_WEIGHT = 2 ** 52;
@@ -66,7 +66,7 @@ export class TreeCollector {
     if (inlined.length === 0) return [this.#intern(addressName(pprof, location))];
     return Array.from(inlined, (index) =>
       this.#intern(
-        textAt(pprof, functions.name[index]) || addressName(pprof, location),
+        stableJavaName(textAt(pprof, functions.name[index])) || addressName(pprof, location),
         textAt(pprof, functions.filename[index]),
       ),
     ).toReversed();

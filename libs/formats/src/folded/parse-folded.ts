@@ -7,6 +7,7 @@ import { SamplesBuilder } from "../samples-builder.ts";
 import { AustinProfiles } from "./austin.ts";
 import { findSeparator, isComment, readValue } from "./folded-line.ts";
 import { StackReader } from "./stack-reader.ts";
+import { shapeOf } from "./text-shape.ts";
 
 /** Only comments this close to the top are decoded and searched for settings. */
 const MAX_HEADER_LINES = 1000;
@@ -51,6 +52,10 @@ export function parseFolded(bytes: Uint8Array, options: OptionsWithKind): Parsed
 
   if (!hasStacks && firstSkipped !== undefined) throw new FormatError(firstSkipped);
   defects.report(options);
+  if (shapeOf(lines.bytes) === "two-counts")
+    options.warn?.(
+      "folded: every line ends with two numbers, as in a differential profile; the first was read as part of a name",
+    );
   const { tree } = stacks;
   return withoutEmpty([
     { kind: options.kind, labels: [], tree, samples: samples.build() },
@@ -78,8 +83,6 @@ function hasSemicolon(lines: Lines): boolean {
 
 function invalidCount(lines: Lines, separator: number): string {
   const lastWord = quote(lines.text(Math.max(separator + 1, lines.start)));
-  return (
-    `folded: line ${lines.number} ends with ${lastWord}, expected a space and a whole number below 2^63, as in "main;work 12"; ` +
-    "use format=lines for stacks without counts, or set format= to the file's format"
-  );
+  const advice = shapeOf(lines.bytes) === "no-counts" ? "; use format=lines for stacks without counts" : "";
+  return `folded: line ${lines.number} ends with ${lastWord}, expected a space and a whole number below 2^63, as in "main;work 12"${advice}`;
 }

@@ -6,6 +6,7 @@ import type { DamageLog } from "./damage-log.ts";
 import type { EventLabels } from "./event-labels.ts";
 import { FIXED_RULES, rulesFor } from "./event-rules.ts";
 import { EventScanner, type Handler } from "./event-scanner.ts";
+import { ALLOCATION_SAMPLE, THREAD_START, type FirstAllocations } from "./first-allocations.ts";
 import type { JfrType, MetadataReader } from "./metadata.ts";
 import { NO_STACK, SampleCollector, type StackLookup } from "./sample-collector.ts";
 import { CONFIGURED_TYPES, Settings } from "./settings.ts";
@@ -21,7 +22,8 @@ export interface RecordingContext {
   readonly labels: EventLabels;
   readonly damage: DamageLog;
   readonly statedIntervalNanos: number | undefined;
-  readonly keepGeneratedNames: boolean;
+  readonly firstAllocations: FirstAllocations;
+  readonly onTruncated: () => void;
 }
 
 /**
@@ -45,12 +47,23 @@ export class ChunkEvents {
 
   /**
    * Returns the chunk's settings, or undefined if it has none. This takes a pass of its own,
-   * because settings may come after the samples that they apply to.
+   * because settings may come after the samples that they apply to. The same pass looks at the
+   * weights of the allocation samples.
    */
   readSettings(): Settings | undefined {
     let found: Settings | undefined;
+    const { firstAllocations } = this.#recording;
+    firstAllocations.startChunk(this.#chunk);
     this.#scan((type) => {
       this.typeNames.add(type.name);
+      if (type.name === THREAD_START || type.name === ALLOCATION_SAMPLE) {
+        const event = new Struct(type, BATCH_SLOTS);
+        const observer =
+          type.name === THREAD_START
+            ? firstAllocations.startObserver(event)
+            : firstAllocations.sampleObserver(event);
+        return { event, consumers: [observer] };
+      }
       if (type.name !== "jdk.ActiveSetting") return undefined;
       const settings = (found ??= new Settings());
       const event = new Struct(type);
@@ -88,7 +101,8 @@ export class ChunkEvents {
           }),
       );
       collectors.push(...consumers);
-      return { event, consumers };
+      if (type.name !== ALLOCATION_SAMPLE) return { event, consumers };
+      return { event, consumers: [this.#recording.firstAllocations.remover(event), ...consumers] };
     });
     return collectors.reduce((sum, { withoutStackCount }) => sum + withoutStackCount, 0);
   }
@@ -111,7 +125,7 @@ export class ChunkEvents {
       pools: this.#pools,
       chunkBytes: this.#chunk.bytes.length,
       tree,
-      keepGeneratedNames: this.#recording.keepGeneratedNames,
+      onTruncated: this.#recording.onTruncated,
     };
     return (this.#lookUpStack ??= this.#pools.lookup(
       field.type,

@@ -70,7 +70,11 @@ export class ChunkProfiles {
   }
 
   build(labelSets: readonly LabelSet[]): ParsedProfile[] {
-    const time = { startUnixNanos: this.#startUnixNanos, durationNanos: this.#durationNanos };
+    const time = {
+      startUnixNanos: this.#startUnixNanos,
+      durationNanos: this.#durationNanos,
+      clockReading: String(this.#startUnixNanos),
+    };
     return [...this.#entries.values()]
       .filter(({ samples }) => samples.count > 0)
       .map((entry) => ({ ...entry, ...time, tree: this.tree, labelSets, samples: entry.samples.build() }));

@@ -1,12 +1,9 @@
 /**
- * Rules for names that change every time the JVM starts. Without them, the same code would show up
- * as a different function for each process. The results are the names that Pyroscope stores, so
- * saved searches keep working.
+ * Rules for the temporary copies of native libraries, whose names change every time the JVM starts.
+ * The results are the names that Pyroscope stores, so saved searches keep working. Generated
+ * classes occur in all formats, so `stableJavaName` handles them after parsing.
  */
-const GENERATED_NAMES: readonly (readonly [pattern: RegExp, replacement: string])[] = [
-  [/(?<=^jdk\/internal\/reflect\/GeneratedMethodAccessor)\d+$/, "_"],
-  [/(\$\$Lambda)(?:\d+|\$?\d*[./](?:0x)?[\da-f]+)$/, "$1_"],
-  [/(\$\$EnhancerBySpringCGLIB\$\$).*/s, "$1_"],
+const TEMPORARY_LIBRARIES: readonly (readonly [pattern: RegExp, replacement: string])[] = [
   [temporaryLibrary(String.raw`libzstd-jni-[\d.]+-\d+`), "libzstd-jni-_.so"],
   [
     temporaryLibrary(
@@ -19,29 +16,28 @@ const GENERATED_NAMES: readonly (readonly [pattern: RegExp, replacement: string]
   [temporaryLibrary(String.raw`libasyncProfiler-[\w-]{1,20}-[\da-f]{38}`), "libasyncProfiler-_.so"],
 ];
 
-const DOLLAR = 0x24;
 const DOT = 0x2e;
-const DIGIT_ZERO = 0x30;
-const MAY_BE_GENERATED = /\$\$|Accessor\d|zstd-jni|Corretto|asyncProfiler-/;
+const MAY_BE_TEMPORARY = /zstd-jni|Corretto|asyncProfiler-/;
+/** The end of a hidden class's name, as the JDK's recorder writes it. */
+const HIDDEN_CLASS = /(?:[+/]0x[\da-f]{8,16}(?:[./]\d+)?|\/\d+)$/;
 
-/** Replaces the variable part of a generated class name or temporary library name with `_`. */
+/**
+ * Replaces the variable part of a temporary library's name with `_`. The JDK separates the packages
+ * of hidden classes with dots, so those get slashes like all other classes.
+ */
 export function normalizeClassName(name: string): string {
-  if (!MAY_BE_GENERATED.test(name)) return name;
-  return GENERATED_NAMES.reduce((text, [pattern, replacement]) => text.replace(pattern, replacement), name);
+  if (HIDDEN_CLASS.test(name)) return name.replaceAll(".", "/");
+  if (!MAY_BE_TEMPORARY.test(name)) return name;
+  return TEMPORARY_LIBRARIES.reduce((text, [pattern, stable]) => text.replace(pattern, stable), name);
 }
 
 /**
  * Tells whether a name can be stored as it is, without decoding it. That is safe if the name is
- * ASCII and none of the rules can match, because they all need `$$`, a dot, or a final digit.
+ * ASCII and has no dot, which all of the rules need.
  */
 export function isOrdinaryName(name: Uint8Array): boolean {
-  let previous = 0;
-  for (let at = 0; at < name.length; at++) {
-    const byte = name[at]!;
-    if (byte >= 0x80 || byte === DOT || (byte === DOLLAR && previous === DOLLAR)) return false;
-    previous = byte;
-  }
-  return previous < DIGIT_ZERO || previous > DIGIT_ZERO + 9;
+  for (let at = 0; at < name.length; at++) if (name[at]! >= 0x80 || name[at] === DOT) return false;
+  return true;
 }
 
 function temporaryLibrary(stem: string): RegExp {

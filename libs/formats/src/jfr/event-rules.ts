@@ -88,11 +88,11 @@ export const FIXED_RULES: ReadonlyMap<string, EventRule> = new Map(
 /**
  * Returns the rules for an event type, or none if we do not turn such events into profiles.
  *
- * @param statedNanos - the sampling interval from the request. It overrides the recorded intervals.
+ * @param statedNanos - the sampling interval from the request.
  */
 export function rulesFor(eventType: string, settings: Settings, statedNanos?: number): EventRule[] {
-  const intervalNanos = statedNanos ?? settings.intervalNanos(eventType);
-  const wall = { ...WALL, intervalNanos: statedNanos ?? settings.wallIntervalNanos };
+  const intervalNanos = settings.intervalNanos(eventType, statedNanos);
+  const wall = { ...WALL, intervalNanos: settings.wallIntervalNanos(statedNanos) };
   // Without a CPU sampler, the wall-clock samples of running threads stand in for CPU samples.
   const wallRules =
     settings.wallMode === "alone" ? [wall, { ...wall, kind: CPU.kind, acceptsState: isAwake }] : [wall];

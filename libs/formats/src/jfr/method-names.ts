@@ -17,22 +17,30 @@ const MAX_NAME_BYTES = 256 << 20;
 const DOT = 0x2e;
 const encoder = new TextEncoder();
 
+/** Decodes names as valid UTF-8, and normalizes them. */
+const NAME_FORM: TextForm<Uint8Array> = {
+  empty: new Uint8Array(0),
+  decode: (reader) => {
+    const bytes = reader.utf8At(reader.position);
+    if (bytes !== undefined && isOrdinaryName(bytes)) return bytes;
+    return encoder.encode(normalizeClassName(reader.stringAt(reader.position)));
+  },
+};
+
 export interface MethodContext {
   readonly pools: ConstantPools;
   readonly tree: CallTree;
-  readonly keepGeneratedNames: boolean;
 }
 
 /** Returns a function that interns the full name of the method at the reader's position. */
 export function methodDecoder(type: JfrType, context: MethodContext): (reader: ChunkReader) => number {
   const { pools } = context;
   const { strings } = context.tree;
-  const form = nameForm(context);
   const method = new Struct(type);
-  const className = pools.textGetter(method, "type", form);
+  const className = pools.textGetter(method, "type", NAME_FORM);
   // The method name is normalized too, because async-profiler records a library's path as the
   // method name if the library has no symbols.
-  const methodName = pools.textGetter(method, "name", form);
+  const methodName = pools.textGetter(method, "name", NAME_FORM);
   let name = new Uint8Array(0);
   let totalLength = 0;
 
@@ -49,19 +57,6 @@ export function methodDecoder(type: JfrType, context: MethodContext): (reader: C
     name[owner.length] = DOT;
     name.set(member, owner.length + 1);
     return strings.intern(name, 0, length);
-  };
-}
-
-/** Decodes names as valid UTF-8, and normalizes them unless `keepGeneratedNames` is set. */
-function nameForm({ keepGeneratedNames }: MethodContext): TextForm<Uint8Array> {
-  return {
-    empty: new Uint8Array(0),
-    decode: (reader) => {
-      const bytes = reader.utf8At(reader.position);
-      if (bytes !== undefined && isOrdinaryName(bytes)) return bytes;
-      const text = reader.stringAt(reader.position);
-      return encoder.encode(keepGeneratedNames ? text : normalizeClassName(text));
-    },
   };
 }
 

@@ -7,8 +7,10 @@ import { ChunkProfiles } from "./chunk-profiles.ts";
 import { splitChunks, type Chunk } from "./chunks.ts";
 import { DamageLog } from "./damage-log.ts";
 import { EventLabels } from "./event-labels.ts";
+import { FirstAllocations } from "./first-allocations.ts";
 import { MetadataReader } from "./metadata.ts";
 import { Settings } from "./settings.ts";
+import { TRUNCATED_FRAME } from "./stack-traces.ts";
 
 /**
  * If a recording has more chunks than this, consecutive chunks are combined into groups, which
@@ -16,12 +18,13 @@ import { Settings } from "./settings.ts";
  */
 const MAX_CHUNK_GROUPS = 32;
 const MAX_LISTED_EVENTS = 30;
+const TRUNCATION_WARNING =
+  `jfr: the profiler cut off deep stacks, which are shown under ${TRUNCATED_FRAME}; ` +
+  "start the JVM with -XX:FlightRecorderOptions:stackdepth=1000, or raise async-profiler's jstackdepth";
 
 export interface JfrOptions extends ParseOptions {
   /** The `labels` part that the Java agent uploads with its recording, decompressed. */
   readonly agentLabels?: Uint8Array | undefined;
-  /** Whether to leave the names of generated classes exactly as they were recorded. */
-  readonly keepGeneratedNames?: boolean;
 }
 
 /**
@@ -32,19 +35,16 @@ export interface JfrOptions extends ParseOptions {
  * @throws {FormatError} if no part is readable, or if the recording was not set up for profiling.
  */
 export function* parseJfr(bytes: Uint8Array, options: JfrOptions = {}): Generator<ParsedProfile> {
-  const {
-    sampleRateHz,
-    agentLabels = new Uint8Array(0),
-    keepGeneratedNames = false,
-    warn = () => {},
-  } = options;
+  const { sampleRateHz, agentLabels = new Uint8Array(0), warn = () => {} } = options;
+  let hasTruncatedStacks = false;
   const chunks = splitChunks(bytes, warn);
   const context: RecordingContext = {
     metadata: new MetadataReader(),
     labels: new EventLabels(decodeAgentLabels(agentLabels)),
     damage: new DamageLog(),
     statedIntervalNanos: sampleRateHz ? Math.floor(1e9 / sampleRateHz) : undefined,
-    keepGeneratedNames,
+    firstAllocations: new FirstAllocations(),
+    onTruncated: () => void (hasTruncatedStacks = true),
   };
   const eventTypes = new Set<string>();
   let settings = new Settings();
@@ -71,12 +71,22 @@ export function* parseJfr(bytes: Uint8Array, options: JfrOptions = {}): Generato
   if (damage) warn(`${damage.message}; some samples or stack traces may be missing`);
   if (withoutStackCount > 0)
     warn(`jfr: skipped events that were recorded without a stack trace: count=${withoutStackCount}`);
+  if (hasTruncatedStacks) warn(TRUNCATION_WARNING);
+  reportFirstAllocations(context.firstAllocations, warn);
   if (profileCount === 0) reportNoSamples([...eventTypes], settings, warn);
 }
 
 function* inGroups(chunks: readonly Chunk[]): Generator<Chunk[]> {
   const size = Math.ceil(chunks.length / MAX_CHUNK_GROUPS);
   for (let first = 0; first < chunks.length; first += size) yield chunks.slice(first, first + size);
+}
+
+function reportFirstAllocations({ leftOut }: FirstAllocations, warn: (message: string) => void): void {
+  if (leftOut.count === 0) return;
+  warn(
+    "jfr: left out the bytes of a thread's first jdk.ObjectAllocationSample, because they include what it " +
+      `allocated before the recording: threads=${leftOut.count} bytes=${leftOut.bytes}`,
+  );
 }
 
 /** Having no samples is normal for an idle process, but a mistake if profiling was turned off. */

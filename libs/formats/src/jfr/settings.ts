@@ -19,7 +19,8 @@ export class Settings {
   event = "";
   /** Whether any event type that we turn into profiles is enabled. */
   isProfiling = false;
-  #intervalNanos = 0;
+  /** async-profiler's `interval` option. 0 selects the default interval. */
+  #intervalNanos: number | undefined;
   /** async-profiler's `wall` option. 0 selects the default interval. */
   #wallNanos: number | undefined;
   /** The JDK's sampling interval for each event type. */
@@ -32,7 +33,7 @@ export class Settings {
   set({ eventType, name }: { eventType: string; name: string }, read: () => string): void {
     const value = (): string => read().slice(0, MAX_VALUE_LENGTH);
     if (name === "event") this.event = value();
-    else if (name === "interval") this.#intervalNanos = parseNanos(value()) ?? 0;
+    else if (name === "interval") this.#intervalNanos = parseNanos(value());
     else if (name === "wall") this.#wallNanos = parseNanos(value());
     else if (name === "enabled")
       this.isProfiling ||= eventType !== "jdk.ActiveRecording" && value() === "true";
@@ -52,13 +53,30 @@ export class Settings {
     return /^(?:|cpu|cpu-clock|task-clock|itimer|ctimer|wall)$/.test(this.event);
   }
 
-  get wallIntervalNanos(): number {
-    return (this.#wallNanos ?? this.#intervalNanos) || DEFAULT_WALL_INTERVAL_NANOS;
+  /** Returns the time that one wall-clock sample represents. */
+  wallIntervalNanos(statedNanos: number | undefined): number {
+    // With the `wall` option, this sampler has an interval of its own, which no request states.
+    if (this.#wallNanos !== undefined) return this.#wallNanos || DEFAULT_WALL_INTERVAL_NANOS;
+    if (this.#intervalNanos === undefined) return statedNanos ?? DEFAULT_WALL_INTERVAL_NANOS;
+    return mainIntervalNanos(this.#intervalNanos || DEFAULT_WALL_INTERVAL_NANOS, statedNanos);
   }
 
-  intervalNanos(eventType: string): number {
-    return this.#periodNanos.get(eventType) || this.#intervalNanos || DEFAULT_INTERVAL_NANOS;
+  /** Returns the time that one event of another sampler represents. */
+  intervalNanos(eventType: string, statedNanos: number | undefined): number {
+    const periodNanos = this.#periodNanos.get(eventType);
+    if (periodNanos && eventType !== "jdk.ExecutionSample") return periodNanos;
+    // The interval of a counter such as `cache-misses` is not a time.
+    const recordedNanos = periodNanos || (this.isTimed && this.#intervalNanos) || DEFAULT_INTERVAL_NANOS;
+    return mainIntervalNanos(recordedNanos, statedNanos);
   }
+}
+
+/**
+ * A request's rate overrides the main sampler's interval, as in Pyroscope. The exception is the
+ * default rate, which the Java agent also sends if the profiler was set up in some other way.
+ */
+function mainIntervalNanos(recordedNanos: number, statedNanos = DEFAULT_INTERVAL_NANOS): number {
+  return statedNanos === DEFAULT_INTERVAL_NANOS ? recordedNanos : statedNanos;
 }
 
 function parseNanos(text: string): number | undefined {

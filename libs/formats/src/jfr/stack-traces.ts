@@ -7,6 +7,12 @@ import { methodDecoder, type MethodContext } from "./method-names.ts";
 import { RecentIds } from "./recent-ids.ts";
 import { Struct } from "./struct.ts";
 
+/**
+ * The root of the stacks that have lost their outermost frames to the profiler's depth limit.
+ * Without it, functions from the middle of those stacks would look like entry points.
+ */
+export const TRUNCATED_FRAME = "[truncated]";
+
 const NO_NAME = 0;
 const NO_FRAME = 0;
 /** A rough average, used only to size a cache. */
@@ -14,6 +20,8 @@ const BYTES_PER_DISTINCT_FRAME = 200;
 
 export interface StackContext extends MethodContext {
   readonly chunkBytes: number;
+  /** Called for each distinct stack that the profiler has cut off. */
+  readonly onTruncated: () => void;
 }
 
 /** Returns a function that adds the stack trace at the reader's position to the call tree. */
@@ -24,9 +32,13 @@ export function stackDecoder(type: JfrType, context: StackContext): (reader: Chu
     return () => ROOT;
   const head = new Struct({ ...type, fields: type.fields.slice(0, framesAt) });
   const frames = new FrameReader(field.type, context);
+  const truncatedSlot = head.slot("truncated");
+  const { tree, onTruncated } = context;
   return (reader) => {
     head.read(reader);
-    return frames.readStack(reader);
+    if (head.low[truncatedSlot] === 0) return frames.readStack(reader, ROOT);
+    onTruncated();
+    return frames.readStack(reader, tree.child(ROOT, tree.frame(tree.strings.internString(TRUNCATED_FRAME))));
   };
 }
 
@@ -60,8 +72,8 @@ class FrameReader {
     });
   }
 
-  /** Returns the node for the list of frames at the reader's position. */
-  readStack(reader: ChunkReader): number {
+  /** Returns the node for the list of frames at the reader's position, below `root`. */
+  readStack(reader: ChunkReader, root: number): number {
     const width = this.#frame.fields.length;
     const slotCount = reader.count() * width;
     if (slotCount > MAX_TABLE_ENTRIES) throw tooMany("frame fields in one stack");
@@ -70,7 +82,7 @@ class FrameReader {
     const highs = this.#highs;
     const method = this.#methodSlot;
     const line = this.#lineSlot;
-    let node = ROOT;
+    let node = root;
     // The recording lists the leaf first.
     for (let at = slotCount - width; at >= 0; at -= width) {
       const frame = this.#known.get(

@@ -33,6 +33,7 @@ export class EventProfiles {
   #hasUnlabeledCommands = false;
   #sampleCount = 0;
   #clockPeriodNanos: number | undefined;
+  #firstTime: string | undefined;
 
   constructor(options: ParseOptions) {
     this.#options = options;
@@ -49,7 +50,8 @@ export class EventProfiles {
     if (value > 0) this.#clockPeriodNanos = comment.includes(" freq = 1") ? Math.floor(1e9 / value) : value;
   }
 
-  add({ event, command, period }: SampleHeader, stack: number): void {
+  add({ event, command, period, time }: SampleHeader, stack: number): void {
+    this.#firstTime ??= time;
     const entry = this.#entryOf(event.slice(0, MAX_NAME_LENGTH));
     const { samples } = entry;
     const knownCount = samples.count;
@@ -77,7 +79,14 @@ export class EventProfiles {
       usedNames.add(kind.name);
       const columns = samples.build();
       const values = columns.values.slice(0, kind.sampleTypes.length);
-      return { kind, labels: label("perf_event", event), tree, labelSets, samples: { ...columns, values } };
+      return {
+        kind,
+        labels: label("perf_event", event),
+        tree,
+        labelSets,
+        samples: { ...columns, values },
+        clockReading: this.#firstTime,
+      };
     });
   }
 

@@ -1,4 +1,4 @@
-import { isWhitespace, SPACE } from "../reading/text.ts";
+import { isWhitespace } from "../reading/text.ts";
 
 const OPEN_PARENTHESIS = 0x28;
 const CLOSE_PARENTHESIS = 0x29;
@@ -22,10 +22,12 @@ export function findSymbol({ bytes, start, end }: ByteRange): ByteRange | undefi
   while (at < end && isWhitespace(bytes[at]!)) at++;
   const addressStart = at;
   while (at < end && isHexDigit(bytes[at]!)) at++;
-  if (at === addressStart || (at < end && bytes[at] !== SPACE)) return undefined;
+  if (at === addressStart || (at < end && !isWhitespace(bytes[at]!))) return undefined;
   const symbolEnd = binaryStart(bytes, at, end);
-  return symbolEnd > at + 1
-    ? { bytes, start: at + 1, end: symbolEnd }
+  let symbolStart = at;
+  while (symbolStart < symbolEnd && isWhitespace(bytes[symbolStart]!)) symbolStart++;
+  return symbolStart < symbolEnd
+    ? { bytes, start: symbolStart, end: symbolEnd }
     : { bytes, start: addressStart, end: at };
 }
 
@@ -49,7 +51,8 @@ function binaryStart(bytes: Uint8Array, start: number, end: number): number {
   let depth = 0;
   for (let at = end - 1; at > start; at--) {
     if (bytes[at] === CLOSE_PARENTHESIS) depth++;
-    else if (bytes[at] === OPEN_PARENTHESIS && --depth === 0) return bytes[at - 1] === SPACE ? at - 1 : end;
+    else if (bytes[at] === OPEN_PARENTHESIS && --depth === 0)
+      return isWhitespace(bytes[at - 1]!) ? at - 1 : end;
   }
   return end;
 }

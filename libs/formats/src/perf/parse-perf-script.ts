@@ -79,13 +79,13 @@ class SampleReader {
     // Options such as `--show-mmap-events` add records that are not samples.
     if (text.includes("PERF_RECORD_")) return true;
     const header = parseSampleHeader(text);
-    if (this.#header !== undefined && !header.hasTime) {
+    if (this.#header !== undefined && header.time === undefined) {
       // Frames lose their tab when the text is copied from a terminal.
       if (this.#header.frame === undefined && this.#readFrame(lines)) return true;
       if (header.frame === undefined && SOURCE_LINE.test(text)) return true;
     }
-    const endsWithEvent = header.command !== "" && text.endsWith(` ${header.event}:`);
-    if (!header.hasTime && !endsWithEvent && header.frame === undefined && lines.nextByte !== TAB)
+    const endsWithEvent = header.command !== "" && text.replaceAll("\t", " ").endsWith(` ${header.event}:`);
+    if (header.time === undefined && !endsWithEvent && header.frame === undefined && lines.nextByte !== TAB)
       return false;
     this.#endSample();
     this.#header = header;

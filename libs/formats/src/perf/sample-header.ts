@@ -3,7 +3,8 @@ export interface SampleHeader {
   readonly command: string;
   readonly event: string;
   readonly period: number | undefined;
-  readonly hasTime: boolean;
+  /** The time as it was printed, or undefined if the line has none. */
+  readonly time: string | undefined;
   /** The sampled address and its symbol, which are on this line if no stack was recorded. */
   readonly frame: string | undefined;
 }
@@ -34,7 +35,9 @@ const EXTRA_COLUMNS = [/^\d\d:\d\d:\d\d\.\d+$/, /^\d{4}-\d\d-\d\d$/, /^[KUHGgMES
  * Splits `command pid/tid [cpu] time: period event: details address symbol (binary)`. Commands may
  * contain spaces and digits, so columns are located relative to the time or the event.
  */
-export function parseSampleHeader(line: string): SampleHeader {
+export function parseSampleHeader(printed: string): SampleHeader {
+  // Android's simpleperf separates some of the columns with tabs.
+  const line = printed.replaceAll("\t", " ");
   const words = splitWords(line);
   const timeIndex = words.findIndex(({ text }) => TIME.test(text));
   const hasTime = timeIndex >= 0;
@@ -48,7 +51,7 @@ export function parseSampleHeader(line: string): SampleHeader {
     command: commandOf(words.slice(0, hasTime ? timeIndex : eventIndex - Number(hasPeriod)), line),
     event,
     period: hasPeriod ? Number(previous?.text) : undefined,
-    hasTime,
+    time: words[timeIndex]?.text,
     frame: address && line.slice(address.end - address.text.length),
   };
 }

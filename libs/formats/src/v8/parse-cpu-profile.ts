@@ -14,16 +14,24 @@ const DEFAULT_INTERVAL_MICROS = 1000;
 
 /**
  * Parses a CPU profile from Chrome or Node.js, or a DevTools trace that contains such profiles.
- * Each sample represents the time since the previous one.
+ * Each sample represents the time until the next one, as in DevTools and speedscope. The time
+ * before the first sample belongs to no function: V8 spends it on registering the existing code.
  *
  * @throws {FormatError} if the file is malformed.
  */
 export function parseCpuProfile(bytes: Uint8Array, options: ParseOptions): ParsedProfile[] {
   const reader = new CpuProfileReader();
-  for (const profile of profilesIn(json.parse(bytes))) reader.read(profile);
+  const profiles = profilesIn(json.parse(bytes));
+  for (const profile of profiles) reader.read(profile);
   reader.defects.report(options);
   return withoutEmpty([
-    { kind: sampledCpuTime(1000), labels: [], tree: reader.tree, samples: reader.samples.build() },
+    {
+      kind: sampledCpuTime(1000),
+      labels: [],
+      tree: reader.tree,
+      samples: reader.samples.build(),
+      clockReading: clockReadingOf(profiles[0]),
+    },
   ]);
 }
 
@@ -54,15 +62,18 @@ class CpuProfileReader {
 
   #readSamples(profile: JsonObject, nodes: readonly V8Node[], ids: readonly unknown[]): void {
     const stacks = new Map<unknown, number>(nodes.map(({ id, stack }) => [id, stack]));
-    const deltas = timeDeltasOf(profile, ids.length);
-    const meanMicros = meanIntervalMicros(profile, ids.length);
-    if (deltas.length > 0 && deltas.length < ids.length)
+    const { deltas, lastMicros } = intervalsOf(profile, ids.length);
+    const meanMicros =
+      deltas.length > 0 ? Math.max(0, sum(deltas) / deltas.length) : fallbackMicros(profile, ids.length);
+    if (deltas.length > 0 && deltas.length < ids.length - 1)
       this.defects.add("the list of times is too short, so the average interval was used", deltas.length);
     // V8 may record samples out of order, which makes a delta negative. Such a sample gets no time,
     // and we deduct the negative amount from the following samples to keep the total correct.
     let balanceMicros = 0;
     for (let index = 0; index < ids.length; index++) {
-      balanceMicros = Math.min(balanceMicros, 0) + (deltas[index] ?? meanMicros);
+      // Stopping the profiler takes time too, so the last sample gets at most an average interval.
+      const estimateMicros = index === ids.length - 1 ? Math.min(meanMicros, lastMicros) : meanMicros;
+      balanceMicros = Math.min(balanceMicros, 0) + (deltas[index] ?? estimateMicros);
       this.#add(stacks.get(ids[index]) ?? this.#unknown(index), 1, Math.max(balanceMicros, 0));
     }
   }
@@ -89,16 +100,36 @@ class CpuProfileReader {
   }
 }
 
-/** Returns the microseconds before each sample, or an empty list if the file has no times. */
-function timeDeltasOf({ timeDeltas, timestamps }: JsonObject, sampleCount: number): readonly number[] {
-  if (timeDeltas !== undefined) return numbers(timeDeltas, "timeDeltas");
-  const times = numbers(timestamps, "timestamps");
-  const deltas = times.slice(1).map((time, index) => time - (times[index] ?? time));
-  // Unless there is an extra timestamp for the start, we estimate the first interval by repeating
-  // the second. We cannot use `startTime`, because the old files that have `timestamps` often round
-  // it to whole seconds.
-  if (times.length <= sampleCount && deltas[0] !== undefined) deltas.unshift(Math.max(deltas[0], 0));
-  return deltas;
+/**
+ * Returns the microseconds from each sample to the next, as far as the file has them, and from the
+ * last sample to the end of the recording.
+ */
+function intervalsOf(
+  { timeDeltas, timestamps, startTime, endTime }: JsonObject,
+  sampleCount: number,
+): { readonly deltas: readonly number[]; readonly lastMicros: number } {
+  if (timeDeltas === undefined) {
+    const times = numbers(timestamps, "timestamps").slice(0, sampleCount + 1);
+    const deltas = times.slice(1).map((time, index) => time - (times[index] ?? time));
+    return { deltas, lastMicros: Infinity };
+  }
+  const before = numbers(timeDeltas, "timeDeltas").slice(0, sampleCount);
+  const hasEnd = isNumber(startTime) && isNumber(endTime) && endTime >= startTime + sum(before);
+  return { deltas: before.slice(1), lastMicros: hasEnd ? endTime - startTime - sum(before) : Infinity };
+}
+
+/** Estimates the interval of samples that have no distances. */
+function fallbackMicros(profile: JsonObject, sampleCount: number): number {
+  return sampleCount === 1 ? DEFAULT_INTERVAL_MICROS : meanIntervalMicros(profile, sampleCount);
+}
+
+function clockReadingOf({ startTime, head }: JsonObject = {}): string | undefined {
+  // The old form with `head` often rounds the time to whole seconds.
+  return head === undefined && isNumber(startTime) && startTime > 0 ? String(startTime) : undefined;
+}
+
+function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
 }
 
 function meanIntervalMicros({ head, startTime, endTime }: JsonObject, sampleCount: number): number {

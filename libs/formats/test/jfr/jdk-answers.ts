@@ -32,6 +32,11 @@ const TYPES: Record<string, string> = {
   "jdk.JavaExceptionThrow": "exceptions samples",
   "datadog.ExceptionSample": "exceptions datadog_samples",
 };
+/** The recorded intervals of the samplers that run beside the main one, and ignore its rate. */
+const SECOND_SAMPLER_NANOS: readonly (readonly [RegExp, number])[] = [
+  [/ jdk\.NativeMethodSample$/, 20e6],
+  [/^ap44-all-.* profiler\.WallClockSample$/, 50e6],
+];
 const WITHOUT_WEIGHT = /^(?:jdk\.(?:ThreadStart|Shutdown|Deoptimization)|datadog\.AvailableProcessorCores)$/;
 
 /**
@@ -57,13 +62,14 @@ export function differencesFromJdk(
     const [event = "", count, sums = "", stack = ""] = line.split("\t");
     if (WITHOUT_WEIGHT.test(event)) continue;
     const [name, ...sampleTypes] = (file.includes("wall-only") ? "wall wall" : TYPES[event]!).split(" ");
+    const scale = SECOND_SAMPLER_NANOS.find(([pattern]) => pattern.test(`${file} ${event}`))?.[1] ?? 1;
     for (const [type, field] of sampleTypes.map((each) => each.split("="))) {
       const value =
         field === undefined ? Number(count) : ((JSON.parse(sums) as Record<string, number>)[field] ?? 0);
       types.add(`${name}:${type}`);
       // The JDK rounds the start and the end of an event, whereas we round its duration. Durations
       // may therefore differ by one nanosecond per event.
-      book(`${name}:${type}`, rename(stack), -value, field === "duration" ? Number(count) : 0);
+      book(`${name}:${type}`, rename(stack), -value * scale, field === "duration" ? Number(count) : 0);
     }
   }
   for (const type of types) for (const [stack, value] of actual.get(type) ?? []) book(type, stack, value);
@@ -74,6 +80,7 @@ export function differencesFromJdk(
 
 function spelledLikeJdk(stack: string): string {
   return stack
+    .replace(/^\[truncated\];/, "")
     .replaceAll("/", ".")
     .replaceAll(/(^|;)\.+/g, "$1")
     .replaceAll(/[\ud800-\udfff]/g, "\ufffd");

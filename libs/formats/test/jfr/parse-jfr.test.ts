@@ -3,9 +3,10 @@ import fc from "fast-check";
 import { ChunkReader } from "../../src/jfr/chunk-reader.ts";
 import { isOrdinaryName, normalizeClassName } from "../../src/jfr/class-names.ts";
 import { parseJfr, type JfrOptions } from "../../src/jfr/parse-jfr.ts";
-import { realFile, realFileNames, stacksOf } from "../real-files.ts";
+import { expectedText, realFile, realFileNames, stacksOf } from "../real-files.ts";
 import { COUNTING_RATE_HZ, differencesFromJdk, type StacksByType } from "./jdk-answers.ts";
 import {
+  CHUNK_NANOS,
   EXECUTION_SAMPLE_ID,
   constantPool,
   STACK_FIELD,
@@ -49,10 +50,19 @@ describe("real recordings", () => {
     "%s has the stacks that the JDK finds",
     (file) => {
       const actual = stacksByType(realFile(file), {
-        keepGeneratedNames: true,
         sampleRateHz: COUNTING_RATE_HZ,
       });
       expect(differencesFromJdk(file, actual)).toEqual([]);
+    },
+  );
+
+  it.each(["jdk17-default.jfr", "jdk25-cputime-virtual.jfr", "jdk17-deep-stacks.jfr"])(
+    "%s has the cut stacks that the JDK finds under one root",
+    (file) => {
+      const stacks = stacksByType(realFile(file), { sampleRateHz: COUNTING_RATE_HZ }).get("process_cpu:cpu")!;
+      const cut = [...stacks].filter(([stack]) => stack.startsWith("[truncated];"));
+      const { truncatedStacks } = JSON.parse(expectedText(file)).events["jdk.ExecutionSample"];
+      expect(cut.reduce((sum, [, count]) => sum + count, 0)).toBe(truncatedStacks);
     },
   );
 
@@ -66,6 +76,7 @@ describe("real recordings", () => {
   it.each([
     ["ap44-empty.jfr", /has no samples; it contains jdk.ActiveRecording, jdk.ActiveSetting/],
     ["broken-cut-in-second-chunk.jfr", /chunk 2 is truncated after 152006 of 253344 bytes/],
+    ["jdk17-default.jfr", /under \[truncated\].*stackdepth/],
     ["jdk17-three-chunks.jfr", /without a stack trace: count=\d/],
   ])("%s comes with a warning", (file, warning) => {
     expect(read(realFile(file))["warning"]).toMatch(warning);
@@ -232,6 +243,21 @@ describe("samples become time", () => {
       events: batched,
       want: { "process_cpu:cpu": 20, "wall:wall": 420 },
     },
+    { settings: "period=20 ms", sampleRateHz: 100, events: single, want: { "process_cpu:cpu": 60e6 } },
+    { settings: "event=cpu,interval=1", sampleRateHz: 100, events: single, want: { "process_cpu:cpu": 3 } },
+    { settings: "event=cpu,wall=7", sampleRateHz: 100, events: batched, want: { "wall:wall": 42 * 7 } },
+    {
+      settings: "event=cpu,interval=1,wall=10",
+      sampleRateHz: 50,
+      events: single,
+      want: { "process_cpu:cpu": 20e6, "wall:wall": 60 },
+    },
+    {
+      settings: "event=wall,interval=1,wall=10",
+      sampleRateHz: 50,
+      events: batched,
+      want: { "process_cpu:cpu": 20, "wall:wall": 420 },
+    },
     { settings: "event=cpu,wall=0", events: batched, want: { "wall:wall": 42 * 50e6 } },
     { settings: "event=cache-misses,interval=1000", events: single, want: { "events:samples": 3 } },
   ])("with settings '$settings' and rate $sampleRateHz", ({ settings, events, sampleRateHz, want }) => {
@@ -241,6 +267,49 @@ describe("samples become time", () => {
     );
     const types = [...stacksByType(writeJfr({ events: [...events, ...active] }), { sampleRateHz })];
     expect(Object.fromEntries(types.map(([type, stacks]) => [type, stacks.get("App.main")]))).toEqual(want);
+  });
+});
+
+describe("the weight of a thread's first allocation sample", () => {
+  const MB = 1e6;
+  const types = {
+    "jdk.ObjectAllocationSample": `startTime:long eventThread:long ${STACK_FIELD} weight:long`,
+    "jdk.ThreadStart": "thread:long",
+  };
+  /** Thread 1 allocates in `App.work` at the given time. */
+  const work = (ticks: number, bytes: number, thread = 1) =>
+    ["jdk.ObjectAllocationSample", ticks, thread, 2, bytes] as const;
+  const later = [work(5, MB), work(6, 2 * MB)];
+  const afterMs = (ms: number): bigint => 10n ** 18n + BigInt(CHUNK_NANOS + ms * 1e6);
+
+  it.each<{ name: string; chunks: ChunkSketch[]; keptMb: number; leftOut?: string }>([
+    { name: "is kept if it is ordinary", chunks: [{ events: [work(1, 3 * MB), ...later] }], keptMb: 6 },
+    {
+      name: "is left out for each thread, wherever it is in the file",
+      chunks: [{ events: [...later, work(1, 900 * MB), work(7, 50 * MB, 2)] }],
+      keptMb: 3,
+      leftOut: "threads=2 bytes=950000000",
+    },
+    {
+      name: "is kept if the thread started during the recording",
+      chunks: [{ events: [work(1, 900 * MB), ...later, ["jdk.ThreadStart", 1]] }],
+      keptMb: 903,
+    },
+    {
+      name: "does not concern later chunks",
+      chunks: [{ events: later }, { events: [work(1, 900 * MB), ...later], startUnixNanos: afterMs(0) }],
+      keptMb: 906,
+    },
+    {
+      name: "is left out again in an appended recording",
+      chunks: [{ events: later }, { events: [work(1, 900 * MB), ...later], startUnixNanos: afterMs(60_000) }],
+      keptMb: 6,
+      leftOut: "threads=1 bytes=900000000",
+    },
+  ])("$name", ({ chunks, keptMb, leftOut }) => {
+    const result = read(writeJfr(...chunks.map((chunk) => ({ ...chunk, types }))));
+    expect(result["memory:alloc_sample_bytes"]).toEqual({ "App.main;App.work": keptMb * MB });
+    expect(/threads=.*/.exec(String(result["warning"]))?.[0]).toBe(leftOut);
   });
 });
 
@@ -291,7 +360,7 @@ describe("parseJfr", () => {
   });
 
   const hundred = Array.from({ length: 100 }, (_, index) => index + 1);
-  const long = `App$$EnhancerBySpringCGLIB$$${"x".repeat(1000)}`;
+  const long = `libzstd-jni-1.${"1".repeat(1000)}-1.so`;
   const firstString = Uint8Array.of(2, 1);
   it.each<{ name: string } & ChunkSketch>([
     {
@@ -331,15 +400,12 @@ describe("parseJfr", () => {
 
 describe("normalizeClassName", () => {
   it.each([
-    ["jdk/internal/reflect/GeneratedMethodAccessor204", "jdk/internal/reflect/GeneratedMethodAccessor_"],
-    ["shop/Cart$$Lambda$12.0x00007f0000c01000", "shop/Cart$$Lambda_"],
-    ["shop/Cart$$Lambda/0x00007f0000c01000", "shop/Cart$$Lambda_"],
-    ["shop/Cart$$Lambda$12/1831932724", "shop/Cart$$Lambda_"],
-    ["shop/Cart$$EnhancerBySpringCGLIB$$9f3e", "shop/Cart$$EnhancerBySpringCGLIB$$_"],
+    ["shop.Cart$$Lambda+0x00007f0000c01000/18319327", "shop/Cart$$Lambda+0x00007f0000c01000/18319327"],
+    ["shop.Cart$$Lambda/0x00007f0000c01000", "shop/Cart$$Lambda/0x00007f0000c01000"],
     ["/tmp/libzstd-jni-1.5.6-3123456.so (deleted)", "libzstd-jni-_.so"],
     ["libamazonCorrettoCryptoProvider0123456789abcdef.so", "libamazonCorrettoCryptoProvider_.so"],
     [`libasyncProfiler-linux-x64-${"a".repeat(38)}.so`, "libasyncProfiler-_.so"],
-    ["shop/Cart$1", "shop/Cart$1"],
+    ["libc.so.6", "libc.so.6"],
   ])("%s becomes %s", (name, want) => {
     expect(normalizeClassName(name)).toBe(want);
     expect(isOrdinaryName(Buffer.from(name))).toBe(false);

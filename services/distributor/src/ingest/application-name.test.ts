@@ -19,6 +19,10 @@ describe("parseApplicationName", () => {
     { text: "app{a=1,a=2}", want: "app a=2" },
     { text: "app{otel.scope.name=com.grafana/go}", want: "app otel.scope.name=com.grafana/go" },
     { text: "app{k=ü {x}", want: "app k=ü {x" },
+    { text: 'app{a="eu", b = "x,y}" ,c=1}', want: "app a=eu b=x,y} c=1" },
+    { text: "app{a='eu',b=`us`}", want: "app a=eu b=us" },
+    { text: String.raw`app{a="say \"hi\""}`, want: 'app a=say "hi"' },
+    { text: `app{a=5",b='til}`, want: `app a=5" b='til` },
   ])("parses $text", ({ text, want }) => {
     expect(parsed(text)).toBe(want);
   });
@@ -36,13 +40,16 @@ describe("parseApplicationName", () => {
     { text: "app{a=1", want: "name: missing '}' after the tags" },
     { text: "app{a}", want: "name: label has no value: a" },
     { text: "app{a=1}b", want: "name: unexpected text after '}': b" },
+    { text: 'app{a="eu}', want: "name: invalid quoting in label a" },
+    { text: 'app{a="eu"x}', want: "name: invalid quoting in label a" },
+    { text: 'app{a=~"eu"}', want: "name: invalid quoting in label a" },
   ])("refuses $text", ({ text, want }) => {
     expect(() => parseApplicationName(text)).toThrow(want);
   });
 
   it("parses every valid name", () => {
     const word = fc.stringMatching(/^[A-Za-z0-9_.]{1,8}$/);
-    const value = fc.stringMatching(/^[^,}\s]{0,8}$/);
+    const value = fc.stringMatching(/^[^,}\s"'`]{0,8}$/);
     fc.assert(
       fc.property(
         word,

@@ -44,7 +44,7 @@ export async function readUpload(
   const copyTo = (path: string): RequestCopy => bodyCopy(path, request.headers, body);
   return format === "pprof"
     ? { type: "pprof", profile: { ...pprofMetadata(description), ...file }, copyTo }
-    : { type: "recording", recording: { ...file, format, fallbackFormat: "folded", description }, copyTo };
+    : { type: "recording", recording: { ...file, format, description }, copyTo };
 }
 
 function formUpload(form: IngestForm, { format, description }: IngestParameters): Upload {

@@ -13,6 +13,8 @@ export interface PushedProfile {
   readonly hasGzipEncoding?: boolean;
   /** The ID that the client assigned to the profile. See {@link uploadIdOf}. */
   readonly id?: string;
+  /** Whether no other process can have produced the same profile with the same `id`. */
+  readonly isUnique?: boolean;
   /** Additional request parameters, present only if the profile was sent to `/ingest`. */
   readonly ingest?: IngestHints;
 }

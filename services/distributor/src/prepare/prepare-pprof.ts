@@ -9,7 +9,7 @@ import {
   isGzip,
   ProfileTooLargeError,
 } from "@hearth/pprof";
-import { profileIdOf, type ProfileHead, type TypeAndUnit } from "@hearth/profile";
+import { isPreciseTime, profileIdOf, type ProfileHead, type TypeAndUnit } from "@hearth/profile";
 
 import { SAMPLED_LABEL, type SeriesJudge, type UsageVerdict } from "../usage/judge-series.ts";
 import { buildServices } from "./build-services.ts";
@@ -19,6 +19,7 @@ import { detectLanguage } from "./detect-language.ts";
 import { removeGoShapes } from "./go-shapes.ts";
 import { repairGoStacks } from "./go-stack-repair.ts";
 import { applyIngestHints, isDotnet, timeOrFrom, withProfileName } from "./ingest-hints.ts";
+import { stabilizeJavaNames } from "./java-names.ts";
 import { leftOut } from "./left-out.ts";
 import { mendFrames } from "./mend-frames.ts";
 import { uploadIdOf, type PrepareInput, type Relabel, type Relabeling } from "./prepare-input.ts";
@@ -163,6 +164,7 @@ function prepare(
   const { timeNanos, ...mended } = checkAndMend(profile, named, input);
   const language = detectLanguage(profile, labelValue(named, "pyroscope_spy"));
   const repairedStacks = language === "go" ? mendGo(profile) : 0;
+  stabilizeJavaNames(profile);
 
   const types = storedTypes(profile, named, relabeling.sampleType);
   checkTotals(profile, types);
@@ -193,6 +195,7 @@ function prepare(
   return {
     type: "prepared",
     services,
+    isUnique: input.isUnique === true || isPreciseTime(timeNanos),
     counts: {
       decompressedSizeBytes: payload.length,
       profileName: labelValue(named, "__name__"),

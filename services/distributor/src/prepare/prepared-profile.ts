@@ -24,6 +24,8 @@ export interface PreparedProfile {
    * error.
    */
   readonly services: readonly ServiceProfile[];
+  /** Whether an identical profile in another request must be a retry, and not from a replica. */
+  readonly isUnique?: boolean;
   readonly counts: PrepareCounts;
   /**
    * The result of applying the tenant's usage group rules, or undefined if the tenant has no usage

@@ -178,6 +178,7 @@ export class Distributor {
     const content = {
       tenant,
       profiles: [{ labels: seriesLabels(pushed.description), body: copyEnds(pushed.body) }],
+      isRecording: true,
     };
     return this.#equalProfiles.track(content, signal, {
       store: (tracked) => this.#storeRecording(tenant, pushed, tracked, report, signal),
@@ -257,7 +258,7 @@ export class Distributor {
         sizeBytes: prepared.decompressedSizeBytes,
         ...sizesOf(prepared.batches),
       });
-      if (!prepared.hasUploadIds) numberProfiles(prepared.batches);
+      if (!prepared.hasUploadIds) numberProfiles(prepared.batches, prepared.isUnique);
       await this.#sendExport(push, prepared.batches, report, limited);
       return exportOutcome(prepared, refused);
     });
@@ -301,7 +302,7 @@ export class Distributor {
       outcome.type === "rejected" || errors[index] ? [] : [{ index, profile, encoded: outcome }],
     );
     for (const { profile, encoded } of accepted)
-      if (uploadIdOf(profile) === undefined) numberProfiles(encoded.batches);
+      if (uploadIdOf(profile) === undefined) numberProfiles(encoded.batches, encoded.isUnique === true);
     return this.#send(push, accepted, errors, signal);
   }
 

@@ -19,6 +19,9 @@ import { ProfileNumbers } from "./profile-numbers.ts";
  * reuses a number, a new profile gets a new one. It does not matter which client gets which number,
  * as long as there is exactly one number for each distinct profile.
  *
+ * A unique profile, such as one with a time in nanoseconds, cannot come from two replicas. It is
+ * numbered only within its request, so it counts once even if a proxy keeps the first attempt open.
+ *
  * A request may fail before its profiles are decoded and numbered. Its retry inherits the start
  * time of the first attempt, so it is not mistaken for a retry of another request that was in
  * flight back then.
@@ -51,6 +54,8 @@ const HASHED_PROFILES = 500;
 export interface PushContent {
   readonly tenant: string;
   readonly profiles: readonly Pick<PushedProfile, "labels" | "body" | "id">[];
+  /** Whether the body is a recording, which may be unique although it has no wall-clock time. */
+  readonly isRecording?: boolean;
 }
 
 /** Records when a request started. A retry inherits the start time of the original attempt. */
@@ -66,8 +71,10 @@ interface Start {
 /**
  * Assigns the final IDs to the profiles in `batches`. If identical profiles are being pushed at the
  * same time, each gets a different ID.
+ *
+ * @param isUnique - whether an identical profile in another request is certain to be a retry.
  */
-export type NumberProfiles = (batches: readonly PreparedBatch[]) => void;
+export type NumberProfiles = (batches: readonly PreparedBatch[], isUnique: boolean) => void;
 
 /** The context for storing a push. `EqualProfiles.track` passes it to the `store` callback. */
 export interface TrackedPush {
@@ -101,6 +108,8 @@ export class EqualProfiles {
    * request is recorded only if all of its profiles have client-assigned IDs.
    */
   readonly #uploads = new ExpiringMap<string, bigint>(MAX_UPLOADS);
+  /** The time at which each recording in flight was received, keyed by content hash. */
+  readonly #recordings = new Map<string, bigint>();
   /** A logical clock that advances whenever a request starts or succeeds. */
   #step = 0;
 
@@ -115,7 +124,8 @@ export class EqualProfiles {
    * @param client - a signal that aborts when the client disconnects.
    */
   async track<T>(content: PushContent, client: AbortSignal, work: PushWork<T>): Promise<T> {
-    const start = this.#start(content);
+    using start = this.#shareTime(content, this.#start(content));
+    const ownNumbers = new Map<string, ProfileNumbers>();
     const releases: Release[] = [];
     let isOver = false;
     const end = (answeredStep: number | undefined): void => {
@@ -127,9 +137,9 @@ export class EqualProfiles {
     const fail = (): void => end(undefined);
     client.addEventListener("abort", fail, { once: true });
     try {
-      const numberProfiles: NumberProfiles = (batches) => {
+      const numberProfiles: NumberProfiles = (batches, isUnique) => {
         for (const batch of batches) {
-          const release = this.#numberBatch(batch, start.step);
+          const release = numberBatch(batch, isUnique ? ownNumbers : this.#numbers, start.step);
           if (isOver) release(undefined);
           else releases.push(release);
         }
@@ -143,14 +153,18 @@ export class EqualProfiles {
     }
   }
 
-  #numberBatch({ serviceName, columns }: PreparedBatch, startStep: number): Release {
-    const ids = profileIdsIn(columns);
-    const content = `${Buffer.from(ids.buffer, ids.byteOffset, 16).toString("latin1")}${serviceName}`;
-    const numbers = this.#numbers.get(content) ?? new ProfileNumbers();
-    this.#numbers.set(content, numbers);
-    const number = numbers.take(startStep);
-    numberProfileIds(ids, number);
-    return (answeredStep) => numbers.release(number, answeredStep);
+  /**
+   * Gives a recording the time of an identical one that is still in flight, since it may turn out
+   * to be a retry. Dispose the result when the request ends.
+   */
+  #shareTime(content: PushContent, start: Start): Start & Disposable {
+    const unchanged = { ...start, [Symbol.dispose]() {} };
+    if (content.isRecording !== true) return unchanged;
+    const hash = hashOf(content);
+    const firstNanos = this.#recordings.get(hash);
+    if (firstNanos !== undefined) return { ...unchanged, nanos: firstNanos };
+    this.#recordings.set(hash, start.nanos);
+    return { ...start, [Symbol.dispose]: () => void this.#recordings.delete(hash) };
   }
 
   #start(content: PushContent): Start {
@@ -186,6 +200,20 @@ export class EqualProfiles {
     const hash = hashOf(content);
     this.#failed.set(hash, [...(this.#failed.get(hash) ?? []), start]);
   }
+}
+
+function numberBatch(
+  { serviceName, columns }: PreparedBatch,
+  numbersByContent: Pick<ExpiringMap<string, ProfileNumbers>, "get" | "set">,
+  startStep: number,
+): Release {
+  const ids = profileIdsIn(columns);
+  const content = `${Buffer.from(ids.buffer, ids.byteOffset, 16).toString("latin1")}${serviceName}`;
+  const numbers = numbersByContent.get(content) ?? new ProfileNumbers();
+  numbersByContent.set(content, numbers);
+  const number = numbers.take(startStep);
+  numberProfileIds(ids, number);
+  return (answeredStep) => numbers.release(number, answeredStep);
 }
 
 /** Copies the first and last `END_BYTES` of a body, which are enough to recognize a retry. */

@@ -24,7 +24,7 @@ export function reportRecording(
   report: ArrivalReport,
   { prepared, format, warnings }: Omit<PreparedRecording, "sizeBytes">,
 ): void {
-  report.format = format;
+  if (format !== undefined) report.format = format;
   report.warnings = [...(report.warnings ?? []), ...warnings];
   // If the recording has no profiles, keep the existing entry, which has the labels from the URL.
   if (prepared.length > 0) report.profiles = prepared.map(reportedProfile);

@@ -51,21 +51,23 @@ export function* extractProfiles(recording: Recording, options: ExtractOptions):
   const limitBytes = Math.min(baseBytes + factor * recording.content.length, maxBytes);
   let totalBytes = 0;
   let count = 0;
-  for (const profile of profilesOf(recording, options)) {
+  for (const { clockReading, ...profile } of profilesOf(recording, options)) {
     if (++count > options.maxProfiles)
       throw tooLarge(`${options.maxProfiles} profiles (-distributor.push.max-profiles)`);
     totalBytes += profile.body.length;
     if (totalBytes > limitBytes) throw tooLarge(`${limitBytes} bytes of profiles (not configurable)`);
     // Number the profiles. Otherwise, the second of two identical profiles would be mistaken for a
-    // retry of the first.
-    yield { ...profile, id: String(count) };
+    // retry of the first. The clock reading is part of the ID because `from` replaces the time.
+    yield clockReading === undefined
+      ? { ...profile, id: String(count) }
+      : { ...profile, id: `${count}@${clockReading}`, isUnique: true };
   }
 }
 
 function* profilesOf(
   recording: Recording,
   { limits, nowNanos, warn }: ExtractOptions,
-): Generator<PushedProfile> {
+): Generator<PushedProfile & Pick<ParsedProfile, "clockReading">> {
   const { format, agentLabels } = recording;
   const { buffer, byteOffset, length } = recording.content;
   // A Buffer finds line breaks many times faster, but a plain Uint8Array is faster to slice.
@@ -80,7 +82,8 @@ function* profilesOf(
   for (const profile of parseRecording(format, content, { ...description, agentLabels, warn })) {
     const labels = labelsOf(profile, description);
     for (const period of splitByTime(profile, limits.maxProfileStacktraceSamples || Infinity))
-      for (const body of toPprof(withTime(period), maxSizeBytes)) yield { labels, body };
+      for (const body of toPprof(withTime(period), maxSizeBytes))
+        yield { labels, body, clockReading: profile.clockReading };
   }
 }
 

@@ -13,8 +13,8 @@ export interface PushedRecording {
   readonly hasGzipEncoding?: boolean;
   /** The format that the request names. If undefined, we detect it from the content. */
   readonly format: RecordingFormat | undefined;
-  /** The format to assume if detection fails. */
-  readonly fallbackFormat: IngestFormat;
+  /** The format that a form's part implies, which is assumed if detection fails. */
+  readonly fallbackFormat?: "pprof" | "jfr";
   /** The Java agent's `labels` part, optionally gzipped. */
   readonly agentLabels?: Uint8Array | undefined;
   readonly description: UploadDescription;

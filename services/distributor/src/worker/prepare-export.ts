@@ -9,6 +9,7 @@ import {
   type ProfileRejection,
   type ServiceColumns,
 } from "@hearth/otlp";
+import { isPreciseTime } from "@hearth/profile";
 import type { Label, Labels } from "@hearth/labels";
 import type { ReportedProfile } from "../arrivals/report.ts";
 import { ExpansionBudget } from "../prepare/expansion-budget.ts";
@@ -77,6 +78,8 @@ export interface EncodedExport {
   readonly judged: readonly JudgedProfile[];
   /** Whether every profile has a `profile_id`, in which case retries are recognized by that ID. */
   readonly hasUploadIds: boolean;
+  /** Whether an identical export must be a retry, because no replica can have the same times. */
+  readonly isUnique: boolean;
   /** A summary of the profiles for the list of arrivals. */
   readonly reported: readonly ReportedProfile[];
 }
@@ -115,7 +118,7 @@ export function prepareExport(task: ExportTask, arena: Arena = new Arena()): Enc
     reported: tally.finish(batches),
     rejections,
     unlistedRejections: converted.counts.rejectedProfiles - converted.rejections.length,
-    warnings: exportWarnings(services.map(({ serviceName }) => serviceName)),
+    warnings: [...converted.warnings, ...exportWarnings(services.map(({ serviceName }) => serviceName))],
     receivedProfiles: converted.counts.receivedProfiles,
     receivedSamples: converted.counts.receivedSamples,
     relabelDroppedSamples: converted.counts.relabelDroppedSamples,
@@ -128,6 +131,7 @@ export function prepareExport(task: ExportTask, arena: Arena = new Arena()): Enc
     decompressedSizeBytes: payload.length,
     judged: usage.judged,
     hasUploadIds: profiles.every(({ uploadId }) => uploadId !== undefined),
+    isUnique: profiles.every(({ head }) => isPreciseTime(head.timeNanos)),
   };
 }
 

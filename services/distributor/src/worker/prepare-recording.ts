@@ -1,6 +1,6 @@
 import { Arena } from "@hearth/arena";
 import { InvalidArgumentError } from "@hearth/errors";
-import { detectFormat, FormatError } from "@hearth/formats";
+import { chooseFormat, detectFormat, FormatError } from "@hearth/formats";
 import type { Label } from "@hearth/labels";
 import { gunzipBounded, gunzipOnce, ProfileTooLargeError, recognizeForeignFormat } from "@hearth/pprof";
 import type { PrepareInput, PushedProfile, RejectedProfile } from "../prepare/index.ts";
@@ -24,7 +24,8 @@ export interface RecordingTask
 }
 
 export interface EncodedRecording {
-  readonly format: IngestFormat;
+  /** The format in which the recording was read, or undefined if it is unknown. */
+  readonly format: IngestFormat | undefined;
   /** The decompressed size, or 0 if the recording was rejected. */
   readonly sizeBytes: number;
   /** Either all of the recording's profiles, or a single rejection. */
@@ -46,14 +47,16 @@ export interface ExtractedProfile {
 export function prepareRecording(task: RecordingTask, arena: Arena = new Arena()): EncodedRecording {
   const warnings: string[] = [];
   let format = task.format ?? task.fallbackFormat;
-  let content: Uint8Array = new Uint8Array(0);
+  /** The content, once it has been handed to a parser. */
+  let parsed: Uint8Array | undefined;
   try {
-    content = decompress(task, {
+    const content = decompress(task, {
       bytes: task.maxSizeBytes,
       subject: "recording",
       key: "max_recording_size_bytes",
     });
-    format = task.format ?? detectFormat(content) ?? task.fallbackFormat;
+    const chosen = (format = formatOf(content, task));
+    parsed = content;
     const profiles = prepareAll(
       profilesIn(task, format, content, (message) => warnings.push(message)),
       task,
@@ -63,7 +66,7 @@ export function prepareRecording(task: RecordingTask, arena: Arena = new Arena()
     return {
       format,
       sizeBytes,
-      profiles: profiles.map((each) => withTimeHint(each, task, format)),
+      profiles: profiles.map((each) => withTimeHint(each, task, chosen)),
       warnings,
     };
   } catch (error) {
@@ -72,7 +75,7 @@ export function prepareRecording(task: RecordingTask, arena: Arena = new Arena()
     const outcome: RejectedProfile = {
       type: "rejected",
       reason: isUnreadable ? "malformed_profile" : error.reason,
-      message: error instanceof FormatError ? explain(error, format, content) : error.message,
+      message: error instanceof FormatError && parsed ? explain(error, format, parsed) : error.message,
       isUnreadable,
       decompressedSizeBytes: 0,
     };
@@ -83,6 +86,11 @@ export function prepareRecording(task: RecordingTask, arena: Arena = new Arena()
       warnings,
     };
   }
+}
+
+function formatOf(content: Uint8Array, { format, fallbackFormat }: RecordingTask): IngestFormat {
+  if (format === undefined && fallbackFormat !== undefined) return detectFormat(content) ?? fallbackFormat;
+  return chooseFormat(content, { stated: format });
 }
 
 function profilesIn(
@@ -141,7 +149,7 @@ function decompress(
 }
 
 /** Adds a hint to a parser's error if the file seems to be in a different format. */
-function explain({ message }: FormatError, format: IngestFormat, content: Uint8Array): string {
+function explain({ message }: FormatError, format: IngestFormat | undefined, content: Uint8Array): string {
   const detected = detectFormat(content);
   if (detected === format) return message;
   if (detected !== undefined)

@@ -1,7 +1,8 @@
 import { gzipSync } from "node:zlib";
 import { InvalidArgumentError } from "@hearth/errors";
-import { detectFormat, parseRecording, toPprof, type RecordingFormat } from "@hearth/formats";
+import { chooseFormat, detectFormat, parseRecording, toPprof, type RecordingFormat } from "@hearth/formats";
 import { decodePprof, gunzipBounded, type PprofProfile } from "@hearth/pprof";
+import { stableJavaName } from "@hearth/symbols";
 import { type Tree, TreeBuilder } from "@hearth/tree";
 
 import { decodeBundle, encodeBundle, isBundle, type EncodedProfile } from "./pprof-bundle.ts";
@@ -31,12 +32,10 @@ const MAX_NODES = 2_000_000;
 
 const decoder = new TextDecoder();
 
-/** These formats cannot be recognized by their content, so we go by the file's extension. */
-const EXTENSIONS = ["lines", "tree", "trie"] as const;
 /**
  * For these formats, clients expect plain sample counts, with the file name as the profile type.
  */
-const COUNTED: ReadonlySet<string> = new Set(["folded", "perf", ...EXTENSIONS]);
+const COUNTED: ReadonlySet<string> = new Set(["folded", "perf", "lines", "tree", "trie"]);
 
 /**
  * Returns the bytes to store for an upload. A JFR file also records environment variables and
@@ -63,13 +62,7 @@ function profilesOf(file: NamedFile): Map<string, FileProfile> {
     const { name, unit, tree } = readFlamebearer(bytes);
     return new Map([[name || file.name, { kind: "", unit, parts: [], tree }]]);
   }
-  const extension = file.name.replace(/\.gz$/u, "").split(".").at(-1);
-  const format = detectFormat(bytes) ?? EXTENSIONS.find((each) => each === extension);
-  if (format === undefined) {
-    throw new InvalidArgumentError(
-      `unknown format of ${file.name}: expected pprof, JFR, collapsed stacks, speedscope, perf script, gperftools, a V8 profile or flame graph JSON`,
-    );
-  }
+  const format = chooseFormat(bytes, { fileName: file.name });
   const parts = format === "pprof" ? [{ kind: "", encoded: bytes }] : convert(format, bytes);
   return groupByType(parts, file, COUNTED.has(format));
 }
@@ -144,7 +137,8 @@ function locationNames(pprof: PprofProfile, tree: TreeBuilder): (location: numbe
   const { locations, lines, functions } = pprof;
   const byString: number[] = [];
   const byLocation: Uint32Array[] = [];
-  const nameOf = (string = 0): number => (byString[string] ??= tree.name(textOf(pprof, string)));
+  const nameOf = (string = 0): number =>
+    (byString[string] ??= tree.name(stableJavaName(textOf(pprof, string))));
   const resolve = (location: number): Uint32Array => {
     const called = lines.functionIndex.subarray(
       locations.firstLine[location] ?? 0,

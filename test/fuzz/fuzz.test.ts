@@ -23,7 +23,7 @@ const TIMEOUT_MS = 90_000;
 describe("decoding mutated bytes", () => {
   // Run the fuzzer in a separate process, because unhandled rejections would go unnoticed inside
   // Jest.
-  it.each(["decoders", "parsers"])("throws only domain errors in %s", async (part) => {
+  it.each(["decoders", "parsers", "names"])("throws only domain errors in %s", async (part) => {
     const args = ["--part", part, "--count", String(INPUTS_PER_DECODER), "--seed", String(SEED)];
     expect(await outputOf([join(import.meta.dirname, "run.ts"), ...args])).toMatch(/^fuzz: 0 failures/mu);
   });

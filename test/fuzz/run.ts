@@ -1,7 +1,7 @@
 /**
  * Runs the long version of the fuzz tests:
  *
- *   npm run fuzz -- [--count 100000] [--seed N] [--part decoders|parsers|endpoints|internal]
+ *   npm run fuzz -- [--count 100000] [--seed N] [--part decoders|parsers|names|endpoints|internal]
  *                   [--format jfr] [--from INDEX] [--to INDEX] [--only INDEX]
  *
  * Each decoder receives `count` mutated inputs, and each public or internal endpoint receives
@@ -10,7 +10,7 @@
  *
  * Each file parser receives a million inputs unless `--count` is given. `--format` selects one
  * parser. In runs of 10,000 inputs or more, no input may take more than ten times the median time
- * per byte.
+ * per byte. The same runs check that taking function and file names apart takes linear time.
  *
  * To resume an interrupted run, set `--from` to the first index of the unfinished round. `--to`
  * stops the run before the given index, so the work can be split across several runs. `--only`
@@ -29,6 +29,7 @@ import { temporaryFolder } from "../support/temporary-folder.ts";
 import { loadDecoders } from "./decoders.ts";
 import { fuzzDecoder } from "./fuzz-decoder.ts";
 import { fuzzEndpoints, memoryOf } from "./fuzz-endpoints.ts";
+import { fuzzNames, NAME_PARSERS } from "./fuzz-names.ts";
 import { FUZZED_FORMATS, fuzzParser } from "./fuzz-parser.ts";
 import { mutant } from "./mutate-request.ts";
 import { INTERNAL_TARGETS, loadInternalSeeds, loadSeeds, type Seed } from "./seeds.ts";
@@ -71,12 +72,13 @@ process.on("unhandledRejection", (reason) => {
 say(`fuzz: seed=${seed}`);
 if (runs("decoders")) await fuzzDecoders();
 if (runs("parsers")) fuzzParsers(Number(values.count ?? 1_000_000));
+if (runs("names")) fuzzNameParsers();
 if (runs("endpoints")) await fuzzServer("endpoints", await loadSeeds(), []);
 if (runs("internal")) await fuzzServer("internal", loadInternalSeeds(), [INTERNAL_TARGETS]);
 say(`fuzz: ${failureCount} failures; seed ${seed}`);
 process.exitCode = failureCount === 0 ? 0 : 1;
 
-function runs(part: "decoders" | "parsers" | "endpoints" | "internal"): boolean {
+function runs(part: "decoders" | "parsers" | "names" | "endpoints" | "internal"): boolean {
   return values.part === undefined || values.part === part;
 }
 
@@ -102,6 +104,14 @@ function fuzzParsers(inputCount: number): void {
     const slowest = `parser ${format}: at most ${ratioToMedian.toFixed(1)} times the median time per byte (index ${index})`;
     if (ratioToMedian > MAX_RATIO_TO_MEDIAN) report([slowest]);
     else say(slowest);
+  }
+}
+
+function fuzzNameParsers(): void {
+  for (const parser of NAME_PARSERS) {
+    const failures = fuzzNames(parser, { seed, count, isTimed: count >= MIN_TIMED_INPUTS });
+    report(failures);
+    say(`names ${parser}: ${count} inputs, ${failures.length} failures`);
   }
 }
 

@@ -13,6 +13,7 @@ import { QuerierService } from "@hearth/proto/querier/v1";
 import { errorInterceptor, inProcessTransport, tenantsKey } from "@hearth/rpc";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { ManualClock } from "@hearth/testing";
+import { afterAll } from "@jest/globals";
 
 import { AnswerWarnings } from "../src/answer-warnings.ts";
 import type { AsyncQueries } from "../src/async/async-queries.ts";
@@ -134,6 +135,10 @@ export interface TestFrontend {
   readonly clock: ManualClock;
 }
 
+/** Some answers are always built on a worker thread, which has to end with the test file. */
+const mergers: Merger[] = [];
+afterAll(() => Promise.all(mergers.map((merger) => merger[Symbol.asyncDispose]())));
+
 export function testFrontend(
   limits: Partial<QueryLimits> = {},
   overrides: Partial<QueryFrontendSettings> = {},
@@ -145,12 +150,14 @@ export function testFrontend(
   const registry = new MetricRegistry();
   const metrics = queryFrontendMetrics(registry);
   const damagedBlocks = new DamagedBlocks({ metadata: metastore, clock, logger: noopLogger });
+  const merger = new Merger(settings, { clock, metrics });
+  mergers.push(merger);
   const frontend: QueryFrontend = {
     executor: new QueryExecutor(
       { ...settings, blockCostBytes: 1, timeoutMs: settings.queryTimeoutMs },
       { metadata: metastore, backend, damagedBlocks, clock, metrics, logger: noopLogger },
     ),
-    merger: new Merger(settings, { clock, metrics }),
+    merger,
     metadata: metastore,
     limitsFor: () => ({ ...noLimits, ...limits }),
     clock,

@@ -33,17 +33,22 @@ const SCRIPT_PATTERNS = [
  */
 export function parseFunctionName(name: string, file = ""): FunctionName {
   // async-profiler appends the kind of frame, such as `_[j]` for compiled Java.
-  const text = name.slice(0, MAX_PARSED_LENGTH).replace(/_\[\w\]$/u, "");
+  const text = oneLine(name.slice(0, MAX_PARSED_LENGTH)).replace(/_\[\w\]$/u, "");
   return (
     parseAddress(text) ??
     parseJavaSignature(text) ??
     parseScript(text) ??
-    (file === "" ? undefined : parseScript(`${file.slice(-MAX_PARSED_LENGTH)} ${text}`)) ??
+    (file === "" ? undefined : parseScript(`${oneLine(file.slice(-MAX_PARSED_LENGTH))} ${text}`)) ??
     parseDotnet(text) ??
     parseNative(text) ??
     parseDotted(text) ??
     parsed("plain", "", [text, text])
   );
+}
+
+/** A pattern that ends in `.*$` would fail at a line break, and retry from every position. */
+function oneLine(text: string): string {
+  return text.replaceAll(/[\n\r\u2028\u2029]/gu, "\uFFFD");
 }
 
 /** @param forms - the full form, the form for lists, and then any shorter forms. */
@@ -89,15 +94,19 @@ function scriptPackage(file: string): string {
 }
 
 /** Parses `Namespace!Type.Method`, and the tagged form `|ns:Namespace |ct:Type |fn:Method`. */
-function parseDotnet(text: string): FunctionName | undefined {
-  if (text.startsWith("|lm:")) {
-    const tag = (key: string): string => text.split(`|${key}:`)[1]?.split(" |")[0] ?? "";
-    return parseDotnet(`${tag("ns") || tag("lm")}!${tag("ct")}.${tag("fn")}`);
-  }
+function parseDotnet(name: string): FunctionName | undefined {
+  const text = name.startsWith("|lm:") ? withoutTags(name) : name;
   const [, namespace, member] = /^([\w.]+)!(\D.*)$/u.exec(text) ?? [];
   if (namespace === undefined || member === undefined) return undefined;
   const parts = withoutArguments(member).split(/(?<!\.)\./u);
   return parsed("dotnet", namespace, [text, parts.slice(-2).join("."), parts.at(-1) ?? ""]);
+}
+
+/** A value ends at the next tag, so that no part of the name is used twice. */
+function withoutTags(text: string): string {
+  const fields = text.split(/ \||\|(?=[a-z]{2}:)/u);
+  const tag = (key: string): string => fields.find((field) => field.startsWith(`${key}:`))?.slice(3) ?? "";
+  return `${tag("ns") || tag("lm")}!${tag("ct")}.${tag("fn")}`;
 }
 
 /** Parses C++ and Rust names, and names that start with their shared library. */
@@ -163,7 +172,8 @@ function parseJava(text: string): FunctionName | undefined {
 
 function parseGo(text: string): FunctionName | undefined {
   // Type arguments can contain import paths of their own.
-  const name = text.replace(/\[.*\]/u, "[...]");
+  const [open, close] = [text.indexOf("["), text.lastIndexOf("]")];
+  const name = open >= 0 && close > open ? `${text.slice(0, open)}[...]${text.slice(close + 1)}` : text;
   const match = /^((?:[\w.~-]+\/)*[\w%-]+(?:\.v\d+)?)\.([^\s/]+)$/u.exec(name);
   if (!match) return undefined;
   const [, path = "", member = ""] = match;

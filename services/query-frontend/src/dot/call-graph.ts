@@ -1,6 +1,9 @@
+import { hash } from "node:crypto";
 import { posix } from "node:path";
 
 import type { Location, Profile } from "@hearth/proto/google/v1";
+
+const MAX_TEXT_LENGTH = 500;
 
 /**
  * A graph of the function calls in a profile. Each node represents one source line in a function.
@@ -86,7 +89,7 @@ class CallGraphBuilder {
   readonly #steps: ReadonlyMap<bigint, readonly Step[]>;
 
   constructor(profile: Profile, kept: ReadonlySet<string> | undefined) {
-    this.#strings = profile.stringTable;
+    this.#strings = profile.stringTable.map(clipped);
     this.#functions = new Map(profile.function.map((of) => [of.id, of]));
     this.#mappings = new Map(profile.mapping.map((mapping) => [mapping.id, mapping]));
     this.#kept = kept;
@@ -180,6 +183,17 @@ function addCall(
   known.weight += call.weight;
   known.isResidual ||= call.isResidual;
   known.isInlined &&= call.isInlined;
+}
+
+/**
+ * Leaves out the middle of a long name. A graph repeats a name for each of its addresses and in
+ * each of their edges, so long names would make a small profile huge. A hash takes the place of the
+ * middle, which keeps different names apart.
+ */
+export function clipped(text: string): string {
+  if (text.length <= MAX_TEXT_LENGTH) return text;
+  const half = MAX_TEXT_LENGTH / 2 - 5;
+  return `${text.slice(0, half)}…${hash("sha256", text).slice(0, 8)}…${text.slice(-half)}`.toWellFormed();
 }
 
 function isNew<T>(seen: Set<T>, item: T): boolean {

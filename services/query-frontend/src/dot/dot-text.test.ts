@@ -155,3 +155,18 @@ describe("valueText, percentText", () => {
     expect(percentText(value, total)).toBe(want);
   });
 });
+
+describe("names from a profile", () => {
+  it("cannot end a string in the graph", () => {
+    expect(profileToDot(profileOf(['a"b\\.c:1 5']), 10)).toContain(
+      String.raw`label="a\"b\\\nc\na\"b\\.go:1\n`,
+    );
+  });
+
+  it("are shortened if they are long, and stay distinct", () => {
+    const names = ["x", "y"].map((middle) => `${"a/".repeat(6000)}${middle}${"a/".repeat(6000)}`);
+    const dot = profileToDot(profileOf([`${names.join(";")} 5`]), 10);
+    expect(dot).toContain(" -> ");
+    expect(dot.length).toBeLessThan(10_000);
+  });
+});

@@ -2,7 +2,7 @@ import { posix } from "node:path";
 
 import type { Profile } from "@hearth/proto/google/v1";
 
-import { type CallEdge, type CallNode, type Frame, frameParts, frameText } from "./call-graph.ts";
+import { type CallEdge, type CallNode, clipped, type Frame, frameParts, frameText } from "./call-graph.ts";
 import { byWeight, type DrawnGraph, selectGraph } from "./select-nodes.ts";
 import { shortFunctionName } from "./short-name.ts";
 import { percentText, valueText } from "./value-text.ts";
@@ -16,7 +16,7 @@ import { percentText, valueText } from "./value-text.ts";
  */
 export function profileToDot(profile: Profile, maxNodes: number): string {
   if (profile.sample.length === 0) return "";
-  const text = (index: bigint | undefined): string => profile.stringTable[Number(index ?? 0n)] ?? "";
+  const text = (index: bigint | undefined): string => clipped(profile.stringTable[Number(index ?? 0n)] ?? "");
   const [type] = profile.sampleType;
   const [mapping] = profile.mapping;
   const drawing = new Drawing(selectGraph(profile, maxNodes), {
@@ -56,7 +56,7 @@ class Drawing {
     const { nodes } = this.#graph;
     const edges = byWeight(nodes.flatMap(({ callees }) => [...callees.values()]));
     const lines = [
-      `digraph "${escaped(this.#facts.binary || "unnamed")}" {`,
+      `digraph ${quoted(this.#facts.binary || "unnamed")} {`,
       'node [style=filled fillcolor="#f8f8f8"]',
       this.#legend(),
       ...nodes.map((node) => this.#node(node)),
@@ -78,9 +78,9 @@ class Drawing {
       `Showing nodes accounting for ${this.#value(shown)}, ${percentText(shown, total)} of ${this.#value(total)} total`,
       ...(maxNodes < nodeCount ? [`Showing top ${maxNodes} nodes out of ${nodeCount}`] : []),
       "\nSee https://git.io/JfYMW for how to read the graph",
-    ].map(escaped);
-    const tooltip = binary === "" ? "" : ` tooltip="${escaped(binary)}"`;
-    return `subgraph cluster_L { "${labels[0]}" [shape=box fontsize=16 label="${labels.join("\\l")}\\l"${tooltip}] }`;
+    ];
+    const tooltip = binary === "" ? "" : ` tooltip=${quoted(binary)}`;
+    return `subgraph cluster_L { ${quoted(labels[0] ?? "")} [shape=box fontsize=16 label=${quoted(`${labels.join("\n")}\n`)}${tooltip}] }`;
   }
 
   #node(node: CallNode): string {
@@ -89,11 +89,11 @@ class Drawing {
     const share = this.#maxFlat === 0 ? 0 : Math.sqrt(flat / this.#maxFlat);
     const color = cumulative / total;
     const attributes = [
-      `label="${boxName(frame)}\\n${this.#values(node)}"`,
+      `label=${quoted(...boxLines(frame), ...this.#values(node))}`,
       `id="node${this.#numbers.get(node)}"`,
       `fontsize=${8 + Math.ceil(16 * share)}`,
       "shape=box",
-      `tooltip="${escaped(frameText(frame))} (${this.#value(cumulative)})"`,
+      `tooltip=${quoted(`${frameText(frame)} (${this.#value(cumulative)})`)}`,
       `color="${heatColor(color, LINE)}"`,
       `fillcolor="${heatColor(color, FILL)}"`,
     ];
@@ -101,22 +101,22 @@ class Drawing {
   }
 
   /** Formats the node's self value, followed by its cumulative value if the two differ. */
-  #values({ flat, cumulative }: CallNode): string {
+  #values({ flat, cumulative }: CallNode): string[] {
     const { total } = this.#graph;
     const own = flat === 0 ? "0" : `${this.#value(flat)} (${percentText(flat, total)})`;
-    if (cumulative === flat) return own;
-    return `${own}${flat === 0 ? " " : "\\n"}of ${this.#value(cumulative)} (${percentText(cumulative, total)})`;
+    if (cumulative === flat) return [own];
+    const all = `of ${this.#value(cumulative)} (${percentText(cumulative, total)})`;
+    return flat === 0 ? [`${own} ${all}`] : [own, all];
   }
 
   #edge({ caller, callee, weight, isResidual, isInlined }: CallEdge): string {
     const { total } = this.#graph;
     const value = this.#value(weight);
-    const [from, to] = [caller, callee].map(({ frame }) => escaped(frameText(frame)));
-    const tooltip = `"${from} ${isResidual ? "..." : "->"} ${to} (${value})"`;
+    const tooltip = quoted(`${caller.key} ${isResidual ? "..." : "->"} ${callee.key} (${value})`);
     const rank = 1 + Math.min(100, Math.trunc((weight * 100) / total));
     const width = 1 + Math.min(5, Math.trunc((weight * 5) / total));
     const attributes = [
-      `label=" ${value}${isInlined ? "\\n (inline)" : ""}"`,
+      `label=${quoted(` ${value}`, ...(isInlined ? [" (inline)"] : []))}`,
       ...(rank > 1 ? [`weight=${rank}`] : []),
       ...(width > 1 ? [`penwidth=${width}`] : []),
       `color="${heatColor(weight / total, LINE)}"`,
@@ -132,27 +132,29 @@ class Drawing {
   }
 }
 
-/**
- * Formats a frame's name for use as a box label, putting each component of the name on its own
- * line.
- */
-function boxName(frame: Frame): string {
-  const name = escaped(shortFunctionName(frame.name))
-    .replaceAll("::", "\\n")
-    // Go writes type parameters as `[...]`. Replace those dots with an ellipsis character so that
-    // the next step does not turn them into line breaks.
-    .replaceAll("[...]", "[…]")
-    .replaceAll(".", "\\n");
+/** Returns the lines of a box's label. Each component of the function's name gets its own line. */
+function boxLines(frame: Frame): string[] {
+  // Go writes type parameters as `[...]`. An ellipsis character keeps them on one line.
+  const name = shortFunctionName(frame.name).replaceAll("[...]", "[…]");
   const file = frame.file === "" ? "" : posix.basename(frame.file);
-  return frameParts({ ...frame, name, file }).join("\\n");
+  const nameIndex = name === "" ? -1 : Number(frame.address !== 0n);
+  return frameParts({ ...frame, name, file }).flatMap((part, index) =>
+    index === nameIndex ? part.split(/::|\./u) : part,
+  );
 }
 
 /**
- * Escapes text for use in a quoted Graphviz string. Newlines become `\l`, which is Graphviz's
- * left-aligned line break.
+ * Builds a quoted Graphviz string of centered lines. All text from a profile must pass through this
+ * function. A newline within a line becomes `\l`, which is Graphviz's left-aligned line break.
  */
-function escaped(text: string): string {
-  return text.replaceAll("\\", "\\\\").replaceAll('"', '\\"').replaceAll("\n", "\\l");
+function quoted(...lines: string[]): string {
+  const escaped = lines.map((line) =>
+    line
+      .replaceAll(/["\\]/gu, "\\$&")
+      .replaceAll("\n", "\\l")
+      .replaceAll(/\p{Cc}/gu, "\uFFFD"),
+  );
+  return `"${escaped.join("\\n")}"`;
 }
 
 const MONTHS = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];

@@ -164,6 +164,8 @@ const STRING_BYTES = 32;
  * as time series and label sets, are weighted more heavily.
  */
 export function taskCost(task: MergeTask): number {
+  // Drawing a graph is quadratic in its nodes, so even a small profile may take long.
+  if (task.type === "dot") return Infinity;
   if (task.type === "strings")
     return task.strings.reduce((sum, text) => sum + STRING_BYTES + text.length / 4, 0);
   return taskParts(task).reduce((sum, part) => sum + part.length, 0) * byteWeight(task);
@@ -173,7 +175,7 @@ function byteWeight(task: MergeTask): number {
   if (task.type === "stacktraces-json") return 16;
   if (task.type === "heatmap") return 100;
   if (task.type === "render" && task.parts.options.groupBy.length > 0) return 100;
-  return task.type === "time-series" || task.type === "label-sets" || task.type === "dot" ? 8 : 1;
+  return task.type === "time-series" || task.type === "label-sets" ? 8 : 1;
 }
 
 function stacktracesJson(response: Uint8Array, limit: ResponseLimit): EncodedAnswer {

@@ -49,7 +49,7 @@ export interface FolderEntry extends ObjectInfo {
 }
 
 /** Returns the ID of the upload that wrote a part, or undefined if the object is not a part. */
-export function uploadOf({ name }: FolderEntry): string | undefined {
+export function uploadOf({ name }: Pick<FolderEntry, "name">): string | undefined {
   return /^(\w{26})\.\d+$/u.exec(name)?.[1];
 }
 
@@ -90,6 +90,21 @@ export class BuildFolder {
         `damaged record of debug information: key=${key}; remove it with DeleteDebuginfo`,
         { cause },
       );
+    }
+  }
+
+  /**
+   * Returns whether the folder's upload was claimed before its tenant was deleted. A damaged record
+   * counts as deleted, so that it cannot outlive the tenant.
+   */
+  async isDeleted(tenantDeletedMs: number): Promise<boolean> {
+    if (tenantDeletedMs === 0) return false;
+    try {
+      const record = (await this.read(FINISHED)) ?? (await this.read(PENDING));
+      return record !== undefined && record.startedUnixMs < tenantDeletedMs;
+    } catch (error) {
+      if (error instanceof DataLossError) return true;
+      throw error;
     }
   }
 

@@ -29,8 +29,16 @@ function setUp() {
   const clock = new ManualClock();
   const random = seededRandom(1);
   const bucket = new MemoryObjectStore({ clock });
+  let deletedMs = 0;
+  const tenantDeletions = { tenantDeletedMs: async () => deletedMs };
+  const deleteTenant = async () => {
+    await clock.advance(1000);
+    deletedMs = clock.nowMs();
+    await clock.advance(1000);
+    return deletedMs;
+  };
   const open = (through: ObjectStore = bucket) =>
-    new DebugInfoStore({ clock, random, openObjectStore: async () => through });
+    new DebugInfoStore({ clock, random, tenantDeletions, openObjectStore: async () => through });
   const keys = async () =>
     (await Array.fromAsync(bucket.list("", {}, signal))).flatMap((entry) =>
       "key" in entry ? entry.key : [],
@@ -48,7 +56,7 @@ function setUp() {
         signal,
       ),
     );
-  return { clock, bucket, open, store: open(), keys, content, sweep };
+  return { clock, bucket, open, store: open(), keys, content, sweep, deleteTenant };
 }
 
 function check(file: Buffer, buildId = build.buildId): Promise<void> {
@@ -193,4 +201,64 @@ it("lists an upload that finishes between the reads of its two records", async (
     }
   };
   expect(await Array.fromAsync(store.list("acme", signal))).toMatchObject([build]);
+});
+
+describe("after its tenant was deleted, a file", () => {
+  it("is gone at once, and a new upload of it survives the sweep", async () => {
+    const { store, deleteTenant, sweep } = setUp();
+    await upload(store);
+    const deletedBeforeMs = await deleteTenant();
+    expect(await store.has(build, signal)).toBe(false);
+    expect(await Array.fromAsync(store.list("acme", signal))).toEqual([]);
+    await upload(store);
+    expect(await sweep({ deletedBeforeMs })).toEqual([]);
+    expect(await store.has(build, signal)).toBe(true);
+  });
+
+  it("cannot be finished if its upload began earlier", async () => {
+    const { store, deleteTenant, sweep, keys } = setUp();
+    await store.claim(build, offer, signal);
+    await store.receive(build, chunks(ELF), signal);
+    const deletedBeforeMs = await deleteTenant();
+    await expect(store.finish(build, signal)).rejects.toMatchObject({ code: Code.NotFound });
+    await sweep({ deletedBeforeMs });
+    expect(await keys()).toEqual([]);
+  });
+});
+
+describe("a quota of two files", () => {
+  const quotaBytes = 2 * ELF.length;
+  const send = async (store: DebugInfoStore, index: number, tenant = "acme") => {
+    const own = { tenant, buildId: `0123abc${index}` };
+    await store.claim(own, { ...offer, quotaBytes }, signal);
+    await store.receive({ ...own, quotaBytes }, chunks(buildElf(own)), signal);
+    await store.finish(own, signal);
+  };
+  const sendAtOnce = async (storeOf: () => DebugInfoStore) => {
+    const results = await Promise.allSettled([0, 1, 2, 3, 4, 5].map((index) => send(storeOf(), index)));
+    return results.filter(({ status }) => status === "fulfilled").length;
+  };
+
+  it("refuses a third, until a file or the tenant is deleted", async () => {
+    const { store, deleteTenant } = setUp();
+    for (const index of [0, 1]) await send(store, index);
+    await expect(send(store, 2)).rejects.toThrow(`limit_bytes=${quotaBytes}; remove files`);
+    await send(store, 2, "other");
+    await store.delete({ tenant: "acme", buildId: "0123abc0" }, signal);
+    await send(store, 2);
+    await deleteTenant();
+    for (const index of [3, 4]) await send(store, index);
+  });
+
+  it("admits exactly two of many simultaneous uploads in one process", async () => {
+    const { store, content } = setUp();
+    expect(await sendAtOnce(() => store)).toBe(2);
+    expect(await content()).toHaveLength(quotaBytes);
+  });
+
+  it("is not exceeded by simultaneous uploads in separate processes", async () => {
+    const { open, content } = setUp();
+    expect(await sendAtOnce(() => open())).toBeLessThanOrEqual(2);
+    expect((await content()).length).toBeLessThanOrEqual(quotaBytes);
+  });
 });

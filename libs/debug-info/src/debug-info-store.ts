@@ -10,6 +10,7 @@ import { deadline, mapAhead, UlidFactory, type Clock, type Random } from "@heart
 
 import { BuildFolder, FINISHED, PENDING, USED, type UploadRecord } from "./build-folder.ts";
 import { checkElf } from "./elf.ts";
+import { QuotaShare, type QuotaScope } from "./quota.ts";
 
 /**
  * An upload must be finished within this time. The sweep relies on this limit when it removes the
@@ -30,6 +31,10 @@ export type Claim = "granted" | "in_progress" | "exists";
 export interface DebugInfoStoreDeps {
   /** Opens the bucket on first use, since most installations never receive debug information. */
   readonly openObjectStore: () => Promise<ObjectStore>;
+  readonly tenantDeletions: {
+    /** Returns the time before which everything of the tenant is deleted, or 0. */
+    tenantDeletedMs(tenant: string, signal: AbortSignal): Promise<number>;
+  };
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -41,6 +46,7 @@ export interface DebugInfoStoreDeps {
 export class DebugInfoStore {
   readonly #deps: DebugInfoStoreDeps;
   readonly #ulids: UlidFactory;
+  readonly #receiving = new Set<QuotaShare>();
 
   constructor(deps: DebugInfoStoreDeps) {
     this.#deps = deps;
@@ -50,13 +56,21 @@ export class DebugInfoStore {
   /**
    * Decides whether the caller should upload a file. If so, records a pending upload, so that other
    * callers get the answer `in_progress`.
+   *
+   * @throws {ResourceExhaustedError} if the file is needed, but the tenant's quota is used up.
    */
   async claim(
     build: BuildLocation,
-    { file, staleMs }: { readonly file: UploadRecord["file"]; readonly staleMs: number },
+    {
+      file,
+      staleMs,
+      quotaBytes = 0,
+    }: { readonly file: UploadRecord["file"]; readonly staleMs: number; readonly quotaBytes?: number },
     signal: AbortSignal,
   ): Promise<Claim> {
-    const folder = await this.#folder(build, signal);
+    const scope = await this.#scope(build, quotaBytes, signal);
+    const folder = new BuildFolder(scope.bucket, build, signal);
+    if (await folder.isDeleted(scope.tenantDeletedMs)) await folder.remove(await folder.entries());
     // Check PENDING before FINISHED. `finish` creates FINISHED and then removes PENDING, so in the
     // opposite order we could miss both records.
     const pending = await folder.read(PENDING);
@@ -66,7 +80,12 @@ export class DebugInfoStore {
     const mayRetry = pending?.hasFailed === true && failureCount < MAX_QUICK_ATTEMPTS;
     if (pending && !mayRetry && nowMs - pending.startedUnixMs < Math.min(staleMs, MAX_UPLOAD_MS))
       return "in_progress";
-    const record = { file, startedUnixMs: nowMs, failureCount, hasFailed: false };
+    const share = new QuotaShare(scope);
+    await share.measure(signal);
+    share.add(1);
+    // Our clock may be behind the metastore's, but this upload starts after the deletion.
+    const startedUnixMs = Math.max(nowMs, scope.tenantDeletedMs);
+    const record = { file, startedUnixMs, failureCount, hasFailed: false };
     try {
       await folder.write(PENDING, record, pending ? {} : { ifNoneMatch: "*" });
       return "granted";
@@ -81,23 +100,37 @@ export class DebugInfoStore {
    *
    * @throws {FailedPreconditionError} if no upload is pending.
    * @throws {InvalidArgumentError} if the body is not the ELF file with this build ID.
+   * @throws {ResourceExhaustedError} if the file does not fit into `quotaBytes`, unless that is 0.
    */
-  async receive(build: BuildLocation, body: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
-    const folder = await this.#folder(build, signal);
-    if (!(await this.#pending(folder, build))) throw new FailedPreconditionError(notPending(build));
+  async receive(
+    { quotaBytes = 0, ...build }: BuildLocation & { readonly quotaBytes?: number },
+    body: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const scope = await this.#scope(build, quotaBytes, signal);
+    const folder = new BuildFolder(scope.bucket, build, signal);
+    if (!(await this.#pending(folder, build, signal))) throw new FailedPreconditionError(notPending(build));
     const uploadId = this.#ulids.next();
+    const share = new QuotaShare(scope, uploadId, this.#receiving);
+    this.#receiving.add(share);
     let record: UploadRecord;
     try {
-      const content = await folder.writeParts(uploadId, body);
+      await share.measure(signal);
+      const content = await folder.writeParts(uploadId, share.meter(body));
       await checkElf(folder.open(content), build.buildId);
+      await share.measure(signal);
+      share.add(0);
       // Somebody may have finished or deleted the upload in the meantime.
-      const pending = await this.#pending(folder, build);
+      const pending = await this.#pending(folder, build, signal);
       if (!pending) throw new FailedPreconditionError(notPending(build));
       record = { ...pending, content, hasFailed: false };
     } catch (error) {
+      share.release();
       // The caller needs the original error. If cleaning up fails too, the sweep does it later.
       await this.#discard(build, uploadId).catch(() => undefined);
       throw error;
+    } finally {
+      this.#receiving.delete(share);
     }
     // This write is outside the `try` block on purpose. A write that reports a failure may still
     // have stored the record, so we must not discard the parts that the record refers to.
@@ -112,7 +145,7 @@ export class DebugInfoStore {
    */
   async finish(build: BuildLocation, signal: AbortSignal): Promise<void> {
     const folder = await this.#folder(build, signal);
-    const pending = await this.#pending(folder, build);
+    const pending = await this.#pending(folder, build, signal);
     if (!pending) throw new NotFoundError(notPending(build));
     const parts = pending.content ? await folder.partsOf(pending.content.uploadId) : [];
     if (parts.reduce((sum, part) => sum + part.sizeBytes, 0) !== pending.content?.sizeBytes) {
@@ -134,7 +167,8 @@ export class DebugInfoStore {
 
   /** Returns whether an upload has been finished for the build ID. */
   async has(build: BuildLocation, signal: AbortSignal): Promise<boolean> {
-    return (await this.#folder(build, signal)).has(FINISHED);
+    const folder = await this.#folder(build, signal);
+    return (await folder.has(FINISHED)) && !(await this.#isDeleted(folder, build, signal));
   }
 
   /** Restarts the retention period of a file. Does nothing if the file does not exist. */
@@ -146,6 +180,7 @@ export class DebugInfoStore {
   /** Yields a tenant's finished and pending uploads, sorted by build ID. */
   async *list(tenant: string, signal: AbortSignal): AsyncGenerator<UploadRecord & BuildLocation> {
     const bucket = await this.#deps.openObjectStore();
+    const deletedMs = await this.#deps.tenantDeletions.tenantDeletedMs(tenant, signal);
     const folders = bucket.list(debugInfoPrefix(tenant), { delimiter: "/" }, signal);
     const uploads = mapAhead(folders, CONCURRENT_READS, async (entry) => {
       const build = entry.type === "prefix" ? parseDebugInfoKey(entry.prefix) : undefined;
@@ -156,7 +191,7 @@ export class DebugInfoStore {
       const record = (await folder.read(FINISHED)) ?? pending;
       return record && { ...record, tenant, buildId: build.buildId };
     });
-    for await (const upload of uploads) if (upload) yield upload;
+    for await (const upload of uploads) if (upload && upload.startedUnixMs >= deletedMs) yield upload;
   }
 
   async delete(build: BuildLocation, signal: AbortSignal): Promise<void> {
@@ -164,11 +199,25 @@ export class DebugInfoStore {
     await folder.remove(await folder.entries());
   }
 
-  async #pending(folder: BuildFolder, { buildId }: BuildLocation): Promise<UploadRecord | undefined> {
+  async #isDeleted(folder: BuildFolder, { tenant }: BuildLocation, signal: AbortSignal): Promise<boolean> {
+    return folder.isDeleted(await this.#deps.tenantDeletions.tenantDeletedMs(tenant, signal));
+  }
+
+  async #scope({ tenant }: BuildLocation, quotaBytes: number, signal: AbortSignal): Promise<QuotaScope> {
+    const tenantDeletedMs = await this.#deps.tenantDeletions.tenantDeletedMs(tenant, signal);
+    return { bucket: await this.#deps.openObjectStore(), tenant, quotaBytes, tenantDeletedMs };
+  }
+
+  async #pending(
+    folder: BuildFolder,
+    build: BuildLocation,
+    signal: AbortSignal,
+  ): Promise<UploadRecord | undefined> {
+    if (await this.#isDeleted(folder, build, signal)) return undefined;
     const pending = await folder.read(PENDING);
     if (await folder.has(FINISHED)) {
       throw new FailedPreconditionError(
-        `the upload is already finished: gnu_build_id=${buildId}; to replace the file, call DeleteDebuginfo first`,
+        `the upload is already finished: gnu_build_id=${build.buildId}; to replace the file, call DeleteDebuginfo first`,
       );
     }
     return pending && this.#deps.clock.nowMs() - pending.startedUnixMs < MAX_UPLOAD_MS ? pending : undefined;

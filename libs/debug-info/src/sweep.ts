@@ -77,13 +77,16 @@ async function planRemoval(
     entries.filter((entry) => entry.modifiedUnixMs < unixMs);
   const finishedMs = timeOf(FINISHED);
   const old = olderThan(rules.nowMs - ABANDONED_MS);
+  // The records decide, because an upload may have been running when its tenant was deleted.
+  const recordMs = finishedMs ?? timeOf(PENDING);
+  const mayBeDeleted = recordMs !== undefined && recordMs < rules.deletedBeforeMs + ABANDONED_MS;
+  if (mayBeDeleted && (await folder.isDeleted(rules.deletedBeforeMs))) return { reason: "deleted", entries };
   if (finishedMs === undefined) {
-    const deleted = olderThan(rules.deletedBeforeMs);
+    const deleted = recordMs === undefined ? olderThan(rules.deletedBeforeMs) : [];
     return deleted.length > old.length
       ? { reason: "deleted", entries: deleted }
       : { reason: "abandoned", entries: old };
   }
-  if (finishedMs < rules.deletedBeforeMs) return { reason: "deleted", entries };
   if (Math.max(finishedMs, timeOf(USED) ?? 0) < rules.usedBeforeMs) return { reason: "expired", entries };
   const uploads = new Set(entries.flatMap((entry) => uploadOf(entry) ?? []));
   // A deletion that races with the end of an upload can leave a record without parts.

@@ -13,3 +13,12 @@ export {
   deletionsOfBlock,
   deletionToWire,
 } from "./deletion-codec.ts";
+export {
+  deletesTenant,
+  deletionInForceFromWire,
+  EVERY_SERIES,
+  mayCover,
+  tenantDeletedMs,
+  type DeletionInForce,
+  type ProfileExtent,
+} from "./deletion-in-force.ts";

@@ -39,6 +39,7 @@ export {
   REFUSED_LETTERS_PREFIX,
   refusedLetterKey,
   SEGMENTS_PREFIX,
+  TENANT_FOLDERS,
   TENANTS_PREFIX,
   type BlockLocation,
   type BuildLocation,
@@ -46,6 +47,7 @@ export {
   type LetterKey,
   type ParsedKey,
   type SnapshotLocation,
+  type TenantFolder,
 } from "./object-keys.ts";
 export {
   ObjectExistsError,

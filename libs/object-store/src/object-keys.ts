@@ -229,10 +229,15 @@ export function parseDebugInfoKey(key: string): (BuildLocation & { readonly name
   return normalizeBuildId(buildId) === buildId ? { tenant, buildId, name } : undefined;
 }
 
+/** The folders that a tenant has below {@link TENANTS_PREFIX}. */
+export const TENANT_FOLDERS = ["settings", "recording-rules", "ad-hoc"] as const;
+export type TenantFolder = (typeof TENANT_FOLDERS)[number];
+
 /** Parses the key of an object that Hearth stores below {@link TENANTS_PREFIX}. */
-export function parseTenantObjectKey(key: string): { tenant: string; isAdHocProfile: boolean } | undefined {
-  const [, tenant = "", folder] = /^tenants\/([^/]+)\/(settings|recording-rules|ad-hoc)\//.exec(key) ?? [];
-  return isTenant(tenant) ? { tenant, isAdHocProfile: folder === "ad-hoc" } : undefined;
+export function parseTenantObjectKey(key: string): { tenant: string; folder: TenantFolder } | undefined {
+  const [, tenant = "", name] = /^tenants\/([^/]+)\/([^/]+)\//.exec(key) ?? [];
+  const folder = TENANT_FOLDERS.find((known) => known === name);
+  return folder && isTenant(tenant) ? { tenant, folder } : undefined;
 }
 
 /** Returns the prefix of the files that a tenant has uploaded as ad hoc profiles. */
@@ -240,7 +245,7 @@ export function adHocPrefix(tenant: string): string {
   return `${TENANTS_PREFIX}${checkTenant(tenant)}/ad-hoc/`;
 }
 
-export type DocumentName = "settings" | "recording-rules";
+export type DocumentName = Exclude<TenantFolder, "ad-hoc">;
 
 /** Returns the prefix of all versions of a tenant's document. */
 export function documentPrefix(tenant: string, name: DocumentName): string {

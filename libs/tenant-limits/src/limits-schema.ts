@@ -461,6 +461,19 @@ const storing = {
     min: 0,
     doc: "Maximum number of recording rules that a tenant can store. 0: no limit.",
   }),
+  debugInfoQuotaBytes: setting.sizeBytes({
+    flag: "debug-info.quota-bytes",
+    yaml: "limits.debug_info_quota_bytes",
+    default: 20 * 2 ** 30,
+    doc: "Maximum total size of the debug information that a tenant can store. 0: no limit.",
+  }),
+  adHocUploadsPerMinute: setting.int({
+    flag: "ad-hoc-profiles.uploads-per-minute",
+    yaml: "limits.ad_hoc_uploads_per_minute",
+    default: 60,
+    min: 0,
+    doc: "Rate limit for a tenant's ad hoc uploads on each query frontend. A tenant may send this many at once. 0: no limit.",
+  }),
 };
 
 /**

@@ -37,7 +37,7 @@ export class AdHocFiles {
   async put(tenant: string, { id }: AdHocFile, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
     const bucket = await this.#deps.openObjectStore();
     await bucket.put(keyOf(tenant, id), bytes, {}, signal);
-    const surplus = (await this.list(tenant, signal)).slice(MAX_AD_HOC_FILES);
+    const surplus = (await this.#stored(tenant, signal)).slice(MAX_AD_HOC_FILES);
     // The next upload retries any removal that fails.
     await Promise.allSettled(surplus.map((old) => bucket.delete(keyOf(tenant, old.id), signal)));
   }
@@ -48,6 +48,7 @@ export class AdHocFiles {
       throw new InvalidArgumentError(`id '${shown}' is invalid: can only contain [a-zA-Z0-9_-.]`);
     const missing = new NotFoundError(`profile ${shown} not found`);
     if (shown !== id || !isUlid(id.slice(0, ULID_LENGTH))) throw missing;
+    if (ulidTimeMs(id) < (await this.#deps.tenantDeletions.tenantDeletedMs(tenant, signal))) throw missing;
     const bucket = await this.#deps.openObjectStore();
     try {
       return { ...fileOf(id), bytes: await bucket.get(keyOf(tenant, id), signal) };
@@ -58,6 +59,11 @@ export class AdHocFiles {
 
   /** Returns the tenant's files, newest first. */
   async list(tenant: string, signal: AbortSignal): Promise<AdHocFile[]> {
+    const deletedMs = await this.#deps.tenantDeletions.tenantDeletedMs(tenant, signal);
+    return (await this.#stored(tenant, signal)).filter(({ uploadedUnixMs }) => uploadedUnixMs >= deletedMs);
+  }
+
+  async #stored(tenant: string, signal: AbortSignal): Promise<AdHocFile[]> {
     const prefix = adHocPrefix(tenant);
     const entries = await Array.fromAsync((await this.#deps.openObjectStore()).list(prefix, {}, signal));
     const ids = entries.flatMap((entry) =>
@@ -75,6 +81,12 @@ export class AdHocFiles {
  * extension that the user chose.
  */
 const SUFFIX = ".bin";
+
+/** Returns when the file under `key` was uploaded, or undefined if the key is not a file's. */
+export function uploadTimeOfKey(key: string): number | undefined {
+  const ulid = key.slice(key.lastIndexOf("/") + 1).slice(0, ULID_LENGTH);
+  return isUlid(ulid) ? ulidTimeMs(ulid) : undefined;
+}
 
 function keyOf(tenant: string, id: string): string {
   return `${adHocPrefix(tenant)}${id}${SUFFIX}`;

@@ -1,3 +1,20 @@
 export { AdHocFiles, type AdHocFile } from "./ad-hoc-files.ts";
 export { TenantSettings, type TenantSetting } from "./tenant-settings.ts";
 export { VersionedDocument, type TenantStoreDeps } from "./versioned-document.ts";
+export {
+  encodeSources,
+  isOutdatedBy,
+  readSources,
+  removeOutdatedQueries,
+  SOURCES_NAME,
+  type QuerySources,
+} from "./query-sources.ts";
+export {
+  effectOfDeleting,
+  TENANT_DATA,
+  type DeletableKind,
+  type TenantData,
+  type TenantDataKind,
+} from "./tenant-data.ts";
+export { TenantDeletions } from "./tenant-deletions.ts";
+export { isDeletedObject } from "./tenant-objects.ts";

@@ -33,6 +33,7 @@ export class TenantSettings {
     this.#deps = deps;
     const entry = z.object({ name: z.string(), value: z.string(), modifiedUnixMs: z.number() });
     this.#document = new VersionedDocument("settings", entry, deps);
+    deps.tenantDeletions.register("settings", ({ tenant }) => this.#remember(tenant, []));
   }
 
   /** Reads all settings from the bucket, sorted by name. */

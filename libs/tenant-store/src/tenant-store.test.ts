@@ -1,4 +1,12 @@
 import { describe, expect, it, jest } from "@jest/globals";
+import {
+  compileDeletion,
+  deletionToWire,
+  EVERY_SERIES,
+  tenantDeletedMs,
+  type DeletionInForce,
+  type LabelCondition,
+} from "@hearth/deletions";
 import { Code, UnavailableError } from "@hearth/errors";
 import { documentKey, MemoryObjectStore } from "@hearth/object-store";
 import { seededRandom } from "@hearth/runtime";
@@ -6,6 +14,8 @@ import { ManualClock, settled } from "@hearth/testing";
 import { z } from "zod";
 
 import { AdHocFiles, MAX_AD_HOC_FILES } from "./ad-hoc-files.ts";
+import { TenantDeletions } from "./tenant-deletions.ts";
+import { isDeletedObject } from "./tenant-objects.ts";
 import { TenantSettings } from "./tenant-settings.ts";
 import { KEPT_VERSIONS, VersionedDocument } from "./versioned-document.ts";
 
@@ -14,10 +24,32 @@ const { signal } = new AbortController();
 function setUp() {
   const clock = new ManualClock();
   const bucket = new MemoryObjectStore({ clock });
-  const deps = { clock, random: seededRandom(1), openObjectStore: async () => bucket };
+  const deletions: DeletionInForce[] = [];
+  const tenantDeletions = new TenantDeletions({
+    clock,
+    fetch: async ({ afterNumber = Infinity }) => ({
+      lastNumber: BigInt(deletions.at(-1)?.number ?? 0),
+      tenantDeletedMs: BigInt(tenantDeletedMs(deletions)),
+      deletions: deletions
+        .filter(({ number }) => number > afterNumber)
+        .map((each) => ({
+          $typeName: "hearth.metastore.v1.DeletionInForce",
+          deletion: deletionToWire(each),
+          requestedMs: BigInt(each.requestedMs),
+        })),
+    }),
+  });
+  const remove = async (matchers: LabelCondition[] = []) => {
+    const nowMs = clock.nowMs();
+    const range = { startMs: 0, endMs: nowMs + 1, requestedMs: nowMs };
+    deletions.push(compileDeletion({ number: nowMs, tenant: "a", matchers, ...range }));
+    await clock.advance(1);
+    return nowMs + 1;
+  };
+  const deps = { clock, tenantDeletions, random: seededRandom(1), openObjectStore: async () => bucket };
   const countObjects = async () => (await Array.fromAsync(bucket.list("", {}, signal))).length;
   const openDocument = () => new VersionedDocument("settings", z.number(), deps);
-  return { clock, bucket, deps, countObjects, openDocument };
+  return { clock, bucket, deps, countObjects, openDocument, remove };
 }
 
 const append = (document: VersionedDocument<number>, entry: number) =>
@@ -63,6 +95,36 @@ describe("VersionedDocument", () => {
     expect((await reads).flat()).toHaveLength(50);
   });
 
+  it("drops an update that copied the entries just before the tenant was deleted", async () => {
+    const { bucket, openDocument, remove } = setUp();
+    await append(openDocument(), 1);
+    let deletedMs = 0;
+    jest.spyOn(bucket, "put").mockImplementationOnce(async (...call) => {
+      deletedMs = await remove();
+      await bucket.put(...call);
+    });
+    await append(openDocument(), 2);
+    expect(await append(openDocument(), 3)).toEqual([3]);
+    // The bucket's clock does not matter, because S3 rounds it to seconds.
+    const isDeleted = (version: number) => {
+      const object = {
+        key: documentKey("a", "settings", version),
+        folder: "settings",
+        modifiedUnixMs: 0,
+      } as const;
+      return isDeletedObject(bucket, object, deletedMs, signal);
+    };
+    expect(await Promise.all([1, 2, 3].map(isDeleted))).toEqual([true, true, false]);
+  });
+
+  it("reads a version in the older format until the tenant is deleted", async () => {
+    const { bucket, openDocument, remove } = setUp();
+    await bucket.put(documentKey("a", "settings", 1), Buffer.from('{"entries":[1]}'), {}, signal);
+    expect(await openDocument().read("a", signal)).toEqual([1]);
+    await remove();
+    expect(await openDocument().read("a", signal)).toEqual([]);
+  });
+
   it("names a damaged version instead of overwriting it", async () => {
     const { bucket, openDocument } = setUp();
     await bucket.put(documentKey("a", "settings", 7), Buffer.from("{"), {}, signal);
@@ -80,6 +142,19 @@ describe("TenantSettings", () => {
     await settings.set("a", setting("1", futureMs), signal);
     await expect(settings.set("a", setting("2", futureMs - 1), signal)).rejects.toThrow("newer update");
     expect(await settings.set("a", setting("3"), signal)).toEqual(setting("3", futureMs));
+  });
+
+  it("drops cached values with the tenant, but not with its profiles", async () => {
+    const { deps, remove } = setUp();
+    const settings = new TenantSettings(deps);
+    await settings.set("a", setting("1"), signal);
+    const valueAfter = async (matchers: LabelCondition[]) => {
+      await remove(matchers);
+      await deps.tenantDeletions.catchUp(signal);
+      return settings.cachedValue("a", "x", signal);
+    };
+    expect(await valueAfter([EVERY_SERIES])).toBe("1");
+    expect(await valueAfter([])).toBeUndefined();
   });
 
   it("limits the stored size", async () => {

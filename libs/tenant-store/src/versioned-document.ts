@@ -3,6 +3,10 @@
  * object conditionally, but all of them can create an object only if its key is unused. Each change
  * therefore creates the next numbered version, and the highest version is the current one. Of two
  * writers that started from the same version, one fails to create the object and starts over.
+ *
+ * Each version records the last deletion of the tenant that its writer knew about. A version that
+ * missed a deletion counts as empty, even if it was written later, since it may be a copy of
+ * deleted entries.
  */
 import { DataLossError, ResourceExhaustedError, UnavailableError } from "@hearth/errors";
 import {
@@ -17,6 +21,8 @@ import {
 import { OwnerSemaphore, retry, type Clock, type Random, type RetryPolicy } from "@hearth/runtime";
 import { z } from "zod";
 
+import type { TenantDeletions } from "./tenant-deletions.ts";
+
 /** Version `n` is removed only after version `n + KEPT_VERSIONS` has been written. */
 export const KEPT_VERSIONS = 16;
 const MAX_DOCUMENT_BYTES = 2 ** 20;
@@ -30,6 +36,7 @@ const CONFLICT_RETRIES: RetryPolicy = {
 
 export interface TenantStoreDeps {
   readonly openObjectStore: () => Promise<ObjectStore>;
+  readonly tenantDeletions: Pick<TenantDeletions, "tenantDeletedMs" | "register">;
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -76,7 +83,7 @@ export class VersionedDocument<Entry> {
       const latest = await this.#readLatest(bucket, tenant, signal);
       const entries = change(latest.entries);
       if (entries !== latest.entries)
-        await this.#write(bucket, tenant, { version: latest.version + 1, entries }, signal);
+        await this.#write(bucket, tenant, { ...latest, version: latest.version + 1, entries }, signal);
       return entries;
     };
     return this.#writes.run(tenant, () => this.#retrying(attempt, signal), signal);
@@ -92,12 +99,16 @@ export class VersionedDocument<Entry> {
   }
 
   async #readLatest(bucket: ObjectStore, tenant: string, signal: AbortSignal): Promise<Versioned<Entry>> {
-    const version = (await this.#listVersions(bucket, tenant, signal)).at(-1);
-    if (version === undefined) return { version: 0, entries: [] };
+    const latest = (await this.#listVersions(bucket, tenant, signal)).at(-1);
+    const tenantDeletedMs = await this.#deps.tenantDeletions.tenantDeletedMs(tenant, signal);
+    if (latest === undefined) return { version: 0, tenantDeletedMs, entries: [] };
+    const { version, modifiedUnixMs } = latest;
     const key = documentKey(tenant, this.#name, version);
     const text = new TextDecoder().decode(await bucket.get(key, signal));
+    if (isDeletedVersion({ text, modifiedUnixMs }, tenantDeletedMs))
+      return { version, tenantDeletedMs, entries: [] };
     try {
-      return { version, entries: this.#schema.parse(JSON.parse(text)).entries };
+      return { version, tenantDeletedMs, entries: this.#schema.parse(JSON.parse(text)).entries };
     } catch (cause) {
       throw new DataLossError(
         `the stored ${this.#name} are damaged: key=${key}; remove this object to restore the previous version`,
@@ -109,16 +120,17 @@ export class VersionedDocument<Entry> {
   async #write(
     bucket: ObjectStore,
     tenant: string,
-    { version, entries }: Versioned<Entry>,
+    document: Versioned<Entry>,
     signal: AbortSignal,
   ): Promise<void> {
+    const { version } = document;
     await bucket.put(
       documentKey(tenant, this.#name, version),
-      this.#encode(entries),
+      this.#encode(document),
       { ifNoneMatch: "*" },
       signal,
     );
-    const versions = await this.#listVersions(bucket, tenant, signal);
+    const versions = (await this.#listVersions(bucket, tenant, signal)).map((each) => each.version);
     // If this process stalled for a long time, other writers may have created this version and
     // removed it again. Our put then succeeded, but the newest version lacks our change, so we must
     // not report success.
@@ -131,12 +143,12 @@ export class VersionedDocument<Entry> {
     );
   }
 
-  #encode(entries: readonly Entry[]): Uint8Array {
+  #encode({ tenantDeletedMs, entries }: Versioned<Entry>): Uint8Array {
     // When a retried put finds an object with identical bytes, the object store assumes that the
     // earlier try wrote it, and reports success. The random ID makes each writer's bytes unique, so
     // two writers that make the same change cannot both succeed.
     const writeId = Buffer.from(this.#deps.random.fill(new Uint8Array(12))).toString("hex");
-    const bytes = new TextEncoder().encode(JSON.stringify({ writeId, entries }));
+    const bytes = new TextEncoder().encode(JSON.stringify({ tenantDeletedMs, writeId, entries }));
     if (bytes.length <= MAX_DOCUMENT_BYTES) return bytes;
     throw new ResourceExhaustedError(
       `the tenant's ${this.#name} are too large: size_bytes=${bytes.length} limit_bytes=${MAX_DOCUMENT_BYTES} (not configurable); delete or shorten some`,
@@ -144,11 +156,17 @@ export class VersionedDocument<Entry> {
   }
 
   /** Returns the stored versions in ascending order. */
-  async #listVersions(bucket: ObjectStore, tenant: string, signal: AbortSignal): Promise<number[]> {
+  async #listVersions(
+    bucket: ObjectStore,
+    tenant: string,
+    signal: AbortSignal,
+  ): Promise<{ version: number; modifiedUnixMs: number }[]> {
     const listed = await Array.fromAsync(bucket.list(documentPrefix(tenant, this.#name), {}, signal));
-    return listed.flatMap((entry) =>
-      entry.type === "object" ? (parseDocumentVersion(entry.key) ?? []) : [],
-    );
+    return listed.flatMap((entry) => {
+      if (entry.type !== "object") return [];
+      const version = parseDocumentVersion(entry.key);
+      return version === undefined ? [] : { version, modifiedUnixMs: entry.modifiedUnixMs };
+    });
   }
 
   #contended(): UnavailableError {
@@ -156,7 +174,18 @@ export class VersionedDocument<Entry> {
   }
 }
 
+/** Returns whether a stored version may contain entries from before the tenant was deleted. */
+export function isDeletedVersion(
+  { text, modifiedUnixMs }: { readonly text: string; readonly modifiedUnixMs: number },
+  tenantDeletedMs: number,
+): boolean {
+  // Versions in the older format, and damaged ones, are judged by the time when they were written.
+  const knownMs = /^\{"tenantDeletedMs":(\d+),/u.exec(text)?.[1] ?? modifiedUnixMs;
+  return Number(knownMs) < tenantDeletedMs;
+}
+
 interface Versioned<Entry> {
   readonly version: number;
+  readonly tenantDeletedMs: number;
   readonly entries: readonly Entry[];
 }

@@ -50,7 +50,7 @@ const IDLE_TIMEOUT_MS = 60_000;
 export class DistributorService implements AsyncDisposable {
   /**
    * Records arrivals. The caller must attach `arrivals.observer` to the public port, and serve
-   * `arrivals.service` on the internal port.
+   * `arrivals.serve` on the internal port.
    */
   readonly arrivals: ArrivalRecorder;
   readonly #deps: DistributorServiceDeps;

@@ -134,7 +134,12 @@ const server = createServer(
     },
   },
 );
-const members = [{ address: "own", transport: inProcessTransport([service.arrivals.service], []) }];
+const members = [
+  {
+    address: "own",
+    transport: inProcessTransport([service.arrivals.serve({ register() {}, async catchUp() {} })], []),
+  },
+];
 const collector = new ArrivalCollector({ clock, distributors: () => ({ members }) });
 
 beforeAll(() => server.listen());

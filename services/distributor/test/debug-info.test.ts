@@ -26,7 +26,12 @@ async function start(settings: Partial<DebugInfoSettings> = {}) {
   const clock = new ManualClock();
   const bucket = new MemoryObjectStore({ clock });
   const shared = { registry: new MetricRegistry(), logger: noopLogger };
-  const store = new DebugInfoStore({ clock, random: seededRandom(1), openObjectStore: async () => bucket });
+  const store = new DebugInfoStore({
+    clock,
+    random: seededRandom(1),
+    tenantDeletions: { tenantDeletedMs: async () => 0 },
+    openObjectStore: async () => bucket,
+  });
   const limits = fixedLimits({ ...defaultsOf(limitsSettings), debugInfoRateMb: 1, debugInfoBurstSizeMb: 4 });
   const receiver = new DebugInfoReceiver(
     { ...defaultsOf(debugInfoSettings), ...settings },

@@ -1,6 +1,7 @@
 import type { ServiceRegistration } from "@hearth/rpc";
 import { type Clock, TaskGroup } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
+import type { TenantDeletions } from "@hearth/tenant-store";
 import type { Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
 
@@ -23,6 +24,7 @@ import type { BinariesFrontend } from "./rpc/list-unsymbolized-binaries.ts";
 export interface QueryFrontendServiceDeps extends AsyncQueriesDeps {
   readonly metadata: MetadataClient;
   readonly deletions: DeletionClient;
+  readonly tenantDeletions: TenantDeletions;
   readonly listTenants: ChangeMonitorDeps["listTenants"];
   readonly backend: BackendClient;
   readonly hasDebugInfo: BinariesFrontend["hasDebugInfo"];
@@ -51,10 +53,12 @@ export class QueryFrontendService implements AsyncDisposable {
   readonly #tasks: TaskGroup;
   readonly #asyncQueries: AsyncQueries | undefined;
   readonly #deletions: DeletionClient;
+  readonly #tenantDeletions: TenantDeletions;
   readonly #damagedBlocks: DamagedBlocks;
 
   constructor(settings: QueryFrontendSettings, deps: QueryFrontendServiceDeps) {
     this.#deletions = deps.deletions;
+    this.#tenantDeletions = deps.tenantDeletions;
     this.#damagedBlocks = new DamagedBlocks(deps);
     const metrics = queryFrontendMetrics(deps.registry);
     deps.registry.onScrape(() => metrics.damagedBlocks.set(this.#damagedBlocks.list().length));
@@ -88,6 +92,8 @@ export class QueryFrontendService implements AsyncDisposable {
   /** Starts the background tasks. */
   start(): void {
     const monitor = this.#changeMonitor;
+    this.#tenantDeletions.register("changes", (deletion) => monitor?.forget(deletion));
+    this.#tenantDeletions.register("damagedBlocks", ({ tenant }) => this.#damagedBlocks.forget(tenant));
     if (monitor) this.#tasks.spawn("change checks", (stop) => monitor.run(stop));
     this.#asyncQueries?.start();
   }
@@ -103,7 +109,7 @@ export class QueryFrontendService implements AsyncDisposable {
 
   /** The RPC services for operators. They provide the profile deletion API. */
   get operatorServices(): readonly ServiceRegistration[] {
-    return [profileDeletionService(this.#deletions)];
+    return [profileDeletionService(this.#deletions, this.#tenantDeletions)];
   }
 
   /** Returns the blocks that queries have recently failed to read, for display to operators. */

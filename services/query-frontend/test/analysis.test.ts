@@ -166,6 +166,14 @@ describe("ChangeMonitor", () => {
     };
     metastore.tenant = { newestProfileTimeMs: BigInt(NOW_MS) };
     expect(await check()).toHaveLength(20);
+    const exported = async () =>
+      (await registry.expose()).body.match(/^pyroscope_service_change_ratio/gmu) ?? [];
+    const deletion = { number: 1, matchers: [], startMs: 0, endMs: NOW_MS + 1, requestedMs: NOW_MS };
+    monitor.forget({ ...deletion, tenant: "other" });
+    expect(await exported()).toHaveLength(20);
+    monitor.forget({ ...deletion, tenant: "acme" });
+    expect(await exported()).toEqual([]);
+    expect(await check()).toHaveLength(20);
 
     metastore.failure = new Error("down");
     expect(await check()).toHaveLength(20);
@@ -173,6 +181,6 @@ describe("ChangeMonitor", () => {
     metastore.failure = undefined;
     await clock.advance(2 * HOUR_MS);
     expect(await check()).toEqual([]);
-    expect(backend.requests).toHaveLength(1);
+    expect(backend.requests).toHaveLength(2);
   });
 });

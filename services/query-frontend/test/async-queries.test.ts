@@ -1,8 +1,10 @@
+import { compileDeletion, type DataDeletion, type DeletionInForce } from "@hearth/deletions";
 import { Code, UnavailableError } from "@hearth/errors";
 import { MemoryObjectStore } from "@hearth/object-store";
 import { AsyncQueryStatus, AsyncQueryType, ProfileFormat } from "@hearth/proto/querier/v1";
 import { seededRandom, untilAborted } from "@hearth/runtime";
 import { noopLogger } from "@hearth/telemetry";
+import { removeOutdatedQueries } from "@hearth/tenant-store";
 import { ManualClock, settled } from "@hearth/testing";
 import { beforeEach, describe, expect, it, jest } from "@jest/globals";
 
@@ -22,8 +24,10 @@ const async = { type: AsyncQueryType.FORCE };
 const random = seededRandom(1);
 let clock: ManualClock;
 let bucket: MemoryObjectStore;
+let deletions: DeletionInForce[];
 
 beforeEach(() => {
+  deletions = [];
   clock = new ManualClock();
   bucket = new MemoryObjectStore({ clock });
 });
@@ -45,6 +49,12 @@ function start(state: "healthy" | "slow" | "frozen" = "healthy") {
     random,
     logger: noopLogger,
     openBucket: async () => bucket,
+    tenantDeletions: {
+      lastNumber: async () => deletions.length,
+      async *after(number) {
+        yield* deletions.slice(number);
+      },
+    },
   });
   queries.start();
   const select = async (request: object, tenants = ["acme"]) => {
@@ -85,6 +95,8 @@ describe("an asynchronous query", () => {
       const [first, second] = [start(), start()];
       const format = ProfileFormat[name];
       const requestId = await first.submit({ format });
+      // A DOT graph is drawn on a worker thread.
+      while ((await second.status(requestId)) === IN_PROGRESS) await settled();
       const { async: state, ...result } = await second.poll(requestId);
       expect(state).toMatchObject({ requestId, status: SUCCESS });
       expect(result).toEqual(await first.select({ ...query, format }));
@@ -109,14 +121,45 @@ describe("an asynchronous query", () => {
     const gate = Promise.withResolvers<void>();
     const get = bucket.get.bind(bucket);
     const loads = jest.spyOn(bucket, "get").mockImplementation(async (key, signal) => {
-      if (key.includes(id)) await gate.promise;
+      if (key.endsWith(`${id}.result`)) await gate.promise;
       return get(key, signal);
     });
     const polls = Promise.all(Array.from({ length: 20 }, () => poll(id)));
     expect((await poll(otherId, ["other"])).async?.status).toBe(SUCCESS);
-    expect(loads).toHaveBeenCalledTimes(3);
+    expect(loads.mock.calls.filter(([key]) => key.endsWith(".result"))).toHaveLength(3);
     gate.resolve();
     expect(await polls).toHaveLength(20);
+  });
+
+  const service = (value: string) => [{ name: "service_name", operator: "=", value } as const];
+  it.each<{ name: string; deletion: Partial<DataDeletion>; isKept: boolean }>([
+    { name: "one of its tenants", deletion: { endMs: END_MS + 1 }, isKept: false },
+    { name: "its service", deletion: { matchers: service("shop") }, isKept: false },
+    {
+      name: "a label that it may have",
+      deletion: { matchers: [{ name: "pod", operator: "=", value: "a" }] },
+      isKept: false,
+    },
+    { name: "another service", deletion: { matchers: service("till") }, isKept: true },
+    { name: "another time", deletion: { endMs: 1000 }, isKept: true },
+    { name: "another tenant", deletion: { tenant: "other" }, isKept: true },
+  ])("outlives the deletion of $name: $isKept", async ({ deletion, isKept }) => {
+    const { submit, poll } = start();
+    const tenants = ["acme", "zeta"];
+    const ask = () => submit({ labelSelector: '{service_name="shop"}' }, tenants);
+    const exists = (id: string) =>
+      poll(id, tenants).then(
+        () => true,
+        () => false,
+      );
+    const before = await ask();
+    const all = { number: 1, tenant: "zeta", matchers: [], startMs: 0, endMs: END_MS, requestedMs: END_MS };
+    deletions.push(compileDeletion({ ...all, ...deletion }));
+    const after = await ask();
+    expect([await exists(before), await exists(after)]).toEqual([isKept, true]);
+    await removeOutdatedQueries(bucket, () => deletions, callOf().signal);
+    const stored = JSON.stringify(await objects());
+    expect([stored.includes(before), stored.includes(after)]).toEqual([isKept, true]);
   });
 
   it("is invisible to other tenants", async () => {

@@ -1,9 +1,17 @@
 import { readFile } from "node:fs/promises";
 import type { Transport } from "@connectrpc/connect";
-import { defaultPoolSettings, GroupTransport, parseTarget, ServicePool } from "@hearth/clients";
+import {
+  defaultPoolSettings,
+  GroupTransport,
+  metastoreClients,
+  parseTarget,
+  ServicePool,
+  type MetastoreClients,
+} from "@hearth/clients";
 import { targetsOf, type Target } from "@hearth/config";
 import { DebugInfoStore } from "@hearth/debug-info";
 import { decodingThreads } from "@hearth/distributor";
+import { invariant } from "@hearth/errors";
 import { hasPeers, type MetastoreService } from "@hearth/metastore";
 import {
   bucketLocation,
@@ -24,7 +32,7 @@ import { systemClock, systemRandom, TaskGroup, type Clock, type Random } from "@
 import { buildThreads } from "@hearth/segment-writer";
 import { MetricRegistry, type RootLogger } from "@hearth/telemetry";
 import { RuntimeLimits } from "@hearth/tenant-limits";
-import { TenantSettings } from "@hearth/tenant-store";
+import { TenantDeletions, TenantSettings } from "@hearth/tenant-store";
 import { Threads } from "@hearth/worker-pool";
 import { readInternalTls } from "./internal-tls.ts";
 import { MetastoreGroup } from "./metastore-group.ts";
@@ -58,6 +66,13 @@ export class ProcessContext {
    * The internal RPC services that this process provides, in the order in which they were started.
    */
   readonly services: ServiceRegistration[] = [];
+  readonly tenantDeletions: TenantDeletions = new TenantDeletions({
+    clock: this.clock,
+    fetch: (request, signal) => {
+      invariant(this.#deletionsClient, "deletions were looked up before followDeletions was called");
+      return this.#deletionsClient.getDeletionsInForce(request, { signal });
+    },
+  });
   readonly debugInfo: DebugInfoStore = new DebugInfoStore(this);
   readonly tenantSettings: TenantSettings = new TenantSettings(this);
   /**
@@ -69,6 +84,7 @@ export class ProcessContext {
   #ingestThreads: Threads | undefined;
   #objectStore: Promise<ObjectStore> | undefined;
   #metastoreGroup: MetastoreGroup | undefined;
+  #deletionsClient: MetastoreClients["deletions"] | undefined;
 
   constructor(
     settings: HearthSettings,
@@ -205,6 +221,19 @@ export class ProcessContext {
     const own = { name: this.settings.metastore.serverId, transport: this.inProcess() };
     this.#metastoreGroup = new MetastoreGroup(own, metastore, this.clock);
     this.resources.use(this.#metastoreGroup);
+  }
+
+  /**
+   * Connects {@link tenantDeletions} to the metastore. Call this before starting a part that keeps
+   * tenants' data outside of blocks.
+   */
+  async followDeletions(): Promise<void> {
+    const transport = await this.transportTo("metastore", this.settings.addresses.metastore);
+    this.#deletionsClient = metastoreClients(transport).deletions;
+    // Closing a connection waits for its calls, so polling must stop before the connection closes.
+    const tasks = new TaskGroup((name, error) => this.logger.error("task failed", { name, error }));
+    this.resources.defer(() => tasks.stop());
+    tasks.spawn("deletions", (stop) => this.tenantDeletions.followUntil(stop));
   }
 
   /**

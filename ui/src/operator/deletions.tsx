@@ -52,7 +52,8 @@ export function Deletions(): VNode {
           {({ deletions }) =>
             deletions?.map((each) => (
               <Row key={each.number} value={each.state}>
-                <code>{each.selector}</code> {periodOf(Number(each.start ?? 0), Number(each.end))}
+                {each.wholeTenant ? "The whole tenant" : <code>{each.selector}</code>}{" "}
+                {periodOf(Number(each.start ?? 0), Number(each.end))}
                 <p class="quiet">
                   {[formatTime(Number(each.requested), nowMs()), each.requestedBy, each.reason]
                     .filter(Boolean)

@@ -1,7 +1,16 @@
 import { create } from "@bufbuild/protobuf";
+import { deletesTenant, type DeletionInForce } from "@hearth/deletions";
 import { ReadLogResponseSchema, type ReadLogResponse } from "@hearth/proto/hearth/distributor/v1";
 import type { Arrival } from "@hearth/proto/hearth/v1";
 import { arrivalBytes, buildArrival, clip, stringBytes, type Origin } from "./build-arrival.ts";
+import {
+  isDeletedArrival,
+  spanOf,
+  unlistedBytes,
+  unlistedOf,
+  type Span,
+  type Unlisted,
+} from "./deleted-arrivals.ts";
 import type { ProfileGroup } from "./group-profiles.ts";
 import { ACCEPTED, outcomeOf } from "./reasons.ts";
 import { RecentCounts } from "./recent-counts.ts";
@@ -17,10 +26,11 @@ import {
 interface Entry {
   readonly sequence: number;
   readonly arrival: Arrival;
+  readonly unlisted: Unlisted;
   readonly sizeBytes: number;
 }
 
-interface LastArrival {
+interface LastArrival extends Span {
   readonly timeMs: number;
   readonly reason: string;
   readonly acceptedTimeMs: number;
@@ -34,7 +44,7 @@ const SPARE_PROBLEMS = 25;
  */
 const MAX_LISTED_PER_REQUEST = 50;
 const EMPTY_LOG_BYTES = 1500;
-const SERVICE_BYTES = 160;
+const SERVICE_BYTES = 200;
 
 /**
  * The latest arrivals of one tenant at one distributor. All lists and maps in this class are
@@ -42,7 +52,7 @@ const SERVICE_BYTES = 160;
  */
 export class ArrivalLog {
   readonly #id: string;
-  readonly #accepted: Entry[] = [];
+  #accepted: Entry[] = [];
   /**
    * The problems (rejected and dropped arrivals) by ID. They are stored separately so that accepted
    * arrivals cannot displace them.
@@ -75,10 +85,37 @@ export class ArrivalLog {
       if (seenCount === MAX_LISTED_PER_REQUEST) continue;
       seen.set(reason, seenCount + 1);
       const arrival = buildArrival(group, origin, nowMs);
-      if (reason === ACCEPTED) this.#addAccepted(arrival);
-      else this.#addProblem(arrival);
+      if (reason === ACCEPTED) this.#addAccepted(arrival, unlistedOf(group, arrival));
+      else this.#addProblem(arrival, unlistedOf(group, arrival));
     }
     this.#trimServices();
+  }
+
+  /** Removes what the log says about deleted profiles. Later arrivals are kept. */
+  forget(deletion: DeletionInForce): void {
+    const isDeleted = ({ arrival, unlisted }: Entry): boolean =>
+      isDeletedArrival(deletion, arrival, unlisted);
+    const deleted = new Set([...this.#accepted, ...this.#problems.values()].filter(isDeleted));
+    this.#accepted = this.#accepted.filter((entry) => !deleted.has(entry));
+    for (const { arrival, sizeBytes } of deleted) {
+      this.#problems.delete(arrival.id);
+      this.#listedBytes -= sizeBytes;
+    }
+    const affected = new Set(Array.from(deleted, ({ arrival }) => arrival.serviceName));
+    const spared = new Set(
+      [...this.#accepted, ...this.#problems.values()].map(({ arrival }) => arrival.serviceName),
+    );
+    for (const [serviceName, { timeMs, startMs, endMs }] of this.#services) {
+      if (spared.has(serviceName)) continue;
+      // If a service's arrivals are no longer listed, its name is the only label that we know.
+      const last = { timeMs: BigInt(timeMs), serviceName, labels: [], profileTypes: [] };
+      if (affected.has(serviceName) || isDeletedArrival(deletion, last, { startMs, endMs, labelNames: [] }))
+        this.#removeService(serviceName);
+    }
+    // The counts name no service or label, so they go only with the tenant.
+    if (!deletesTenant(deletion)) return;
+    this.#acceptedBySecond.forgetUntil(deletion.requestedMs);
+    this.#byMinute.forgetUntil(deletion.requestedMs);
   }
 
   read(nowMs: number): ReadLogResponse {
@@ -110,18 +147,18 @@ export class ArrivalLog {
     });
   }
 
-  #addAccepted(arrival: Arrival): void {
+  #addAccepted(arrival: Arrival, unlisted: Unlisted): void {
     arrival.id = `${this.#id}-${this.#sequence + 1}`;
-    this.#accepted.push(this.#newEntry(arrival));
+    this.#accepted.push(this.#newEntry(arrival, unlisted));
     if (this.#accepted.length > MAX_ACCEPTED) this.#listedBytes -= this.#accepted.shift()?.sizeBytes ?? 0;
   }
 
-  #addProblem(arrival: Arrival): void {
+  #addProblem(arrival: Arrival, unlisted: Unlisted): void {
     arrival.id = problemId(arrival);
     const earlier = this.#problems.get(arrival.id);
     if (earlier) this.#removeProblem(earlier);
     const combined = earlier ? combineRepeats({ newer: arrival, older: earlier.arrival }) : arrival;
-    this.#problems.set(arrival.id, this.#newEntry(combined));
+    this.#problems.set(arrival.id, this.#newEntry(combined, unlisted));
     if (this.#problems.size <= MAX_PROBLEMS + SPARE_PROBLEMS) return;
     const kept = chooseProblems(Array.from(this.#problems.values(), (entry) => entry.arrival).reverse());
     for (const entry of this.#problems.values()) if (!kept.has(entry.arrival)) this.#removeProblem(entry);
@@ -132,24 +169,29 @@ export class ArrivalLog {
     this.#listedBytes -= sizeBytes;
   }
 
-  #newEntry(arrival: Arrival): Entry {
-    const sizeBytes = arrivalBytes(arrival);
+  #newEntry(arrival: Arrival, unlisted: Unlisted): Entry {
+    const sizeBytes = arrivalBytes(arrival) + unlistedBytes(unlisted);
     this.#listedBytes += sizeBytes;
-    return { sequence: ++this.#sequence, arrival, sizeBytes };
+    return { sequence: ++this.#sequence, arrival, unlisted, sizeBytes };
   }
 
-  #updateService({ serviceName, reason }: ProfileGroup, timeMs: number): void {
+  #updateService(group: ProfileGroup, timeMs: number): void {
+    const { serviceName, reason } = group;
     const name = clip(serviceName);
     const acceptedTimeMs = reason === ACCEPTED ? timeMs : (this.#services.get(name)?.acceptedTimeMs ?? 0);
     if (!this.#services.delete(name)) this.#listedBytes += SERVICE_BYTES + stringBytes(name);
-    this.#services.set(name, { timeMs, reason, acceptedTimeMs });
+    this.#services.set(name, { timeMs, reason, acceptedTimeMs, ...spanOf(group, timeMs) });
   }
 
   #trimServices(): void {
     for (const name of this.#services.keys()) {
       if (this.#services.size <= MAX_SERVICES) return;
-      this.#services.delete(name);
-      this.#listedBytes -= SERVICE_BYTES + stringBytes(name);
+      this.#removeService(name);
     }
+  }
+
+  #removeService(name: string): void {
+    this.#services.delete(name);
+    this.#listedBytes -= SERVICE_BYTES + stringBytes(name);
   }
 }

@@ -4,6 +4,7 @@ import { ArrivalOutcome } from "@hearth/proto/hearth/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
 import { RecentMap, type Clock, type Random } from "@hearth/runtime";
 import { callerOf, type RequestObserver } from "@hearth/server";
+import type { TenantDeletions } from "@hearth/tenant-store";
 import type { DistributorMetrics } from "../metrics.ts";
 import { ArrivalLog } from "./arrival-log.ts";
 import { clip, type Origin } from "./build-arrival.ts";
@@ -63,10 +64,17 @@ export class ArrivalRecorder {
     };
   };
 
-  /** The internal service through which the logs are read. It trusts the tenant in the request. */
-  get service(): ServiceRegistration {
+  /**
+   * Returns the internal service through which the logs are read. It trusts the tenant in the
+   * request, and applies the latest deletions before it answers.
+   */
+  serve(deletions: Pick<TenantDeletions, "register" | "catchUp">): ServiceRegistration {
+    deletions.register("arrivals", (deletion) => this.#logs.get(copyOf(deletion.tenant))?.forget(deletion));
     return implement(ArrivalLogService, {
-      readLog: ({ tenant }) => this.#logs.get(copyOf(tenant))?.read(this.#deps.clock.nowMs()) ?? {},
+      readLog: async ({ tenant }, { signal }) => {
+        await deletions.catchUp(signal);
+        return this.#logs.get(copyOf(tenant))?.read(this.#deps.clock.nowMs()) ?? {};
+      },
     });
   }
 

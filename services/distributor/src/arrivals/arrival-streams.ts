@@ -86,6 +86,11 @@ export class ArrivalStreams {
     }
   }
 
+  /** Makes the tenant's streams poll again, instead of sharing logs from before a deletion. */
+  forget(tenant: string): void {
+    delete this.#feeds.get(tenant)?.collected;
+  }
+
   #subscribe(tenant: string): Disposable & { readonly feed: Feed } {
     const feed = this.#feeds.get(tenant) ?? { streamCount: 0, expiresMs: 0 };
     if (this.#streamCount >= MAX_STREAMS || feed.streamCount >= MAX_STREAMS_PER_TENANT)

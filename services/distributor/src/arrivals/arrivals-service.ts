@@ -3,6 +3,7 @@ import { ArrivalsService } from "@hearth/proto/hearth/v1";
 import { implement, tenantsKey, type ServiceRegistration } from "@hearth/rpc";
 import { incomingRequestKey } from "@hearth/server";
 import { onlyTenant } from "@hearth/tenancy";
+import type { TenantDeletions } from "@hearth/tenant-store";
 import { ArrivalCollector, type ArrivalCollectorDeps } from "./arrival-collector.ts";
 import { ArrivalStreams, type ArrivalStreamsDeps } from "./arrival-streams.ts";
 
@@ -12,9 +13,11 @@ const MAX_REQUEST_BYTES = 64 * 1024;
 /** Implements `hearth.v1.ArrivalsService`, which runs next to the query frontend. */
 export function arrivalsService(
   deps: ArrivalCollectorDeps & Omit<ArrivalStreamsDeps, "collector">,
+  deletions: Pick<TenantDeletions, "register">,
 ): ServiceRegistration {
   const collector = new ArrivalCollector(deps);
   const streams = new ArrivalStreams({ ...deps, collector });
+  deletions.register("arrivals", ({ tenant }) => streams.forget(tenant));
   const registration = implement(ArrivalsService, {
     listArrivals: (request, { values, signal }) => collector.list(tenantOf(values), request, signal),
     watchArrivals(request, { values, signal, responseHeader }) {

@@ -17,6 +17,11 @@ export interface ProfileGroup extends Verdict {
   readonly labels: readonly Label[];
   readonly profileTypes: Set<string>;
   readonly warnings: Set<string>;
+  /** The label names of the first profile as it is stored, after relabeling and splitting. */
+  readonly labelNames: readonly string[];
+  /** The times of the profiles. If they are unknown, `minTimeMs` exceeds `maxTimeMs`. */
+  minTimeMs: number;
+  maxTimeMs: number;
   profileCount: number;
 }
 
@@ -34,7 +39,14 @@ export function groupProfiles(report: ArrivalReport, failure: RequestFailure | u
       profile,
       report.outcomes ? failureOf(report.outcomes[index]) : failure,
     );
-    for (const { serviceName, profileTypes } of servicesOf(profile)) {
+    for (const batch of servicesOf(profile)) {
+      const {
+        serviceName,
+        profileTypes,
+        labelNames = [],
+        minTimeMs = Infinity,
+        maxTimeMs = -Infinity,
+      } = batch;
       const key = `${reason} ${serviceName}`;
       const group = groups.get(key) ?? {
         reason,
@@ -43,10 +55,15 @@ export function groupProfiles(report: ArrivalReport, failure: RequestFailure | u
         labels,
         profileTypes: new Set(),
         warnings: new Set(report.warnings),
+        labelNames,
+        minTimeMs,
+        maxTimeMs,
         profileCount: 0,
       };
       groups.set(key, group);
       group.profileCount += profileCount;
+      group.minTimeMs = Math.min(group.minTimeMs, minTimeMs);
+      group.maxTimeMs = Math.max(group.maxTimeMs, maxTimeMs);
       for (const type of profileTypes) group.profileTypes.add(type);
       for (const warning of warnings) group.warnings.add(warning);
     }

@@ -27,6 +27,11 @@ export class RecentCounts {
     else this.#counts = [...this.read(nowMs), { startMs, reason, profileCount }];
   }
 
+  /** Drops the intervals that had started by `timeMs`. */
+  forgetUntil(timeMs: number): void {
+    this.#counts = this.#counts.filter(({ startMs }) => startMs > timeMs);
+  }
+
   read(nowMs: number): Readonly<Count>[] {
     return this.#counts.filter(
       ({ startMs }) => startMs <= nowMs && nowMs - startMs < STEP_COUNT * this.#stepMs,

@@ -3,6 +3,16 @@ import type { StoreOutcome } from "../batch.ts";
 
 export const STRIPPED_WARNING = "sampling kept only the totals, without stacks (distributor_sampling)";
 
+/** The part of a profile that belongs to one service. */
+export interface ReportedBatch {
+  readonly serviceName: string;
+  readonly profileTypes: readonly string[];
+  /** The remaining fields tell whether a deletion covers the batch. */
+  readonly labelNames?: readonly string[];
+  readonly minTimeMs?: number;
+  readonly maxTimeMs?: number;
+}
+
 /** A request handler's findings about one profile, or about several similar ones. */
 export interface ReportedProfile {
   readonly labels: readonly Label[];
@@ -12,7 +22,7 @@ export interface ReportedProfile {
    * The data to store. If the request succeeds and there are no batches, the profile is listed as
    * empty.
    */
-  readonly batches?: readonly { readonly serviceName: string; readonly profileTypes: readonly string[] }[];
+  readonly batches?: readonly ReportedBatch[];
   /**
    * Why the profile was rejected or dropped during preparation. The reason is used as a metric
    * label.

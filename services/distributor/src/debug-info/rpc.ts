@@ -78,7 +78,11 @@ async function answerOffer(
   // offer the file again.
   limits.check(tenant);
   const staleMs = settings.uploadStaleMs + settings.uploadTimeoutMs;
-  const claim = await store.claim(build, { file, staleMs }, context.signal);
+  const claim = await store.claim(
+    build,
+    { file, staleMs, quotaBytes: limits.quotaBytes(tenant) },
+    context.signal,
+  );
   if (claim === "granted") limits.charge(tenant, REQUEST_COST_BYTES);
   if (claim === "exists") inUse.note(tenant, [build.buildId]);
   return claim;

@@ -50,6 +50,10 @@ export class UploadLimits {
     return { [Symbol.dispose]: () => this.#running.splice(this.#running.indexOf(tenant), 1) };
   }
 
+  quotaBytes(tenant: string): number {
+    return this.#limits.limitsFor(tenant).debugInfoQuotaBytes;
+  }
+
   charge(tenant: string, sizeBytes: number): void {
     this.#rates.overdraw(tenant, sizeBytes, this.#rateOf(tenant));
   }

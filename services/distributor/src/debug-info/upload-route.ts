@@ -68,7 +68,8 @@ async function upload(
   const timeoutMs = Math.min(settings.uploadTimeoutMs || Infinity, MAX_UPLOAD_MS);
   using limit = deadline(timeoutMs, clock, client, "the upload (-debug-info.upload-timeout)");
   replaceReadTimeout(request.raw, timeoutMs + ANSWER_MS, clock);
-  await store.receive(build, meteredBody(request.raw, build.tenant, uploads, limit.signal), limit.signal);
+  const body = meteredBody(request.raw, build.tenant, uploads, limit.signal);
+  await store.receive({ ...build, quotaBytes: limits.quotaBytes(build.tenant) }, body, limit.signal);
 }
 
 /** Yields the body while enforcing the size limit and charging the tenant. */

@@ -48,11 +48,15 @@ export class ExportTally {
   }
 
   finish(batches: readonly PreparedBatch[]): ReportedProfile[] {
-    const typesOf = new Map(batches.map(({ serviceName, profileTypes }) => [serviceName, profileTypes]));
+    const batchOf = new Map(
+      batches.map(({ serviceName, profileTypes, labelNames, minTimeMs, maxTimeMs }) => [
+        serviceName,
+        { serviceName, profileTypes, labelNames, minTimeMs, maxTimeMs },
+      ]),
+    );
     return Array.from(this.#entries.values(), (entry) => {
-      const serviceName = labelValue(entry.labels, "service_name");
-      const profileTypes = entry.reason === undefined && typesOf.get(serviceName);
-      return profileTypes ? { ...entry, batches: [{ serviceName, profileTypes }] } : entry;
+      const batch = entry.reason === undefined && batchOf.get(labelValue(entry.labels, "service_name"));
+      return batch ? { ...entry, batches: [batch] } : entry;
     });
   }
 

@@ -16,6 +16,9 @@ export interface PreparedBatch extends Batch {
    * `MAX_PROFILE_TYPES_BYTES`.
    */
   readonly profileTypes: readonly string[];
+  /** The times of the first and the last row, in Unix milliseconds. */
+  readonly minTimeMs: number;
+  readonly maxTimeMs: number;
   /** The build IDs of the binaries that have unnamed frames. */
   readonly buildIds: readonly string[];
   readonly columns: Uint8Array<ArrayBuffer>;
@@ -37,6 +40,8 @@ export function encodeBatches(
       rowCount: profile.rows.count,
       labelNames: [...new Set(profile.series.flatMap(({ labels }) => labels.map(({ name }) => name)))],
       profileTypes: [...new Set(profile.series.map(({ labels }) => labelValue(labels, "__profile_type__")))],
+      minTimeMs: profile.rows.timeMs.reduce((a, b) => Math.min(a, b)),
+      maxTimeMs: profile.rows.timeMs.reduce((a, b) => Math.max(a, b)),
       buildIds: unsymbolizedBuildIds(profile.symbols),
       columns: encodeProfileColumns(withSourceVersion(profile)),
     }));

@@ -1,5 +1,5 @@
 import { create } from "@bufbuild/protobuf";
-import { deletionToWire } from "@hearth/deletions";
+import { deletionToWire, tenantDeletedMs } from "@hearth/deletions";
 import { InvalidArgumentError } from "@hearth/errors";
 import {
   DataDeletionService,
@@ -48,6 +48,21 @@ export function deletionService(deps: DeletionServiceDeps): ServiceRegistration 
           ({ deletion }) => request.number === 0n || BigInt(deletion.number) === request.number,
         );
         return create(ListDeletionsResponseSchema, { deletions: wanted.map(statusToWire) });
+      }),
+    getDeletionsInForce: ({ tenants, afterNumber }, context) =>
+      deps.reader.read(context.signal, ({ deletions: { table } }) => {
+        const all =
+          tenants.length === 0
+            ? [...table.inForce()]
+            : [...new Set(tenants)].flatMap((tenant) => table.ofTenant(tenant));
+        const later = all.filter(({ number }) => number > (afterNumber ?? Infinity));
+        return {
+          lastNumber: BigInt(table.lastNumber),
+          tenantDeletedMs: BigInt(tenantDeletedMs(all)),
+          deletions: later
+            .sort((a, b) => a.number - b.number)
+            .map((each) => ({ deletion: deletionToWire(each), requestedMs: BigInt(each.requestedMs) })),
+        };
       }),
   });
 }

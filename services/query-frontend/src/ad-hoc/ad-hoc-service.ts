@@ -11,8 +11,9 @@ import type { QueryLimits } from "../request/query-limits.ts";
 import { singleTenant } from "../request/single-tenant.ts";
 import { writtenAnswer } from "../rpc/written-answer.ts";
 import type * as tasks from "./ad-hoc-worker.ts";
+import { UploadRate, type UploadRateDeps } from "./upload-rate.ts";
 
-export interface AdHocDeps extends TenantStoreDeps {
+export interface AdHocDeps extends TenantStoreDeps, UploadRateDeps {
   readonly queryLimitsOf: (tenant: string) => QueryLimits;
   readonly maxResponseBytes: number;
 }
@@ -27,6 +28,7 @@ const CONCURRENT_READS = { perOwner: 2, total: 8 };
 export function adHocService(deps: AdHocDeps, pool: AdHocPool): ServiceImpl<typeof AdHocProfileService> {
   const { maxResponseBytes } = deps;
   const files = new AdHocFiles(deps);
+  const rate = new UploadRate(deps);
   const reads = new OwnerSemaphore(CONCURRENT_READS);
 
   async function draw<Method extends "get" | "diff">(
@@ -47,6 +49,7 @@ export function adHocService(deps: AdHocDeps, pool: AdHocPool): ServiceImpl<type
   return {
     async upload({ name, profile, maxNodes }, context) {
       const tenant = singleTenant(context);
+      rate.admit(tenant);
       using limit = deadline(TIMEOUT_MS, deps.clock, context.signal);
       const bytes = await pool.run("decodeUpload", profile, [], limit.signal, tenant);
       const left = { ...files.plan(name), bytes };

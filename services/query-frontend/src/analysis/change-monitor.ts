@@ -1,4 +1,5 @@
 import type { ChangeReport } from "@hearth/analysis";
+import { mayCover, type DeletionInForce } from "@hearth/deletions";
 import { deadline, throwIfAborted } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 
@@ -48,6 +49,8 @@ export class ChangeMonitor {
   readonly #settings: QueryFrontendSettings;
   readonly #deps: ChangeMonitorDeps;
   readonly #checks = new Map<string, TenantCheck>();
+  /** The deletions that arrived during the current check, which may have read deleted profiles. */
+  #missed: DeletionInForce[] = [];
 
   constructor(settings: QueryFrontendSettings, deps: ChangeMonitorDeps) {
     this.#settings = settings;
@@ -68,14 +71,36 @@ export class ChangeMonitor {
     for (const tenant of this.#checks.keys()) if (!tenants.has(tenant)) this.#checks.delete(tenant);
     for (const tenant of tenants) {
       const startMs = clock.monotonicMs();
+      this.#missed = [];
       const check = await this.#attempt({ tenant }, (signal) => this.#check(tenant, signal), stop);
       if (check) this.#checks.set(tenant, check);
       else if (startMs - (this.#checks.get(tenant)?.timeMs ?? 0) > MAX_RESULT_AGE_MS)
         this.#checks.delete(tenant);
+      for (const deletion of this.#missed) this.#drop(deletion);
       const pauseMs = PAUSE_FACTOR * (clock.monotonicMs() - startMs);
       if (pauseMs > 0) await clock.sleep(pauseMs, stop);
     }
     this.#export();
+  }
+
+  /** Stops exporting the changes that may stem from deleted profiles. */
+  forget(deletion: DeletionInForce): void {
+    this.#missed.push(deletion);
+    if (this.#drop(deletion)) this.#export();
+  }
+
+  #drop(deletion: DeletionInForce): boolean {
+    const check = this.#checks.get(deletion.tenant);
+    if (!check) return false;
+    const samples = check.samples.filter(({ labels }) => {
+      const known = new Map([
+        ["service_name", [labels.service_name]],
+        ["__profile_type__", [labels.profile_type]],
+      ]);
+      return !mayCover(deletion, { startMs: 0, endMs: Infinity, valuesOf: (name) => known.get(name) });
+    });
+    this.#checks.set(deletion.tenant, { ...check, samples });
+    return true;
   }
 
   async #attempt<T>(

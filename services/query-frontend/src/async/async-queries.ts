@@ -15,6 +15,7 @@ import {
   TaskGroup,
 } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
+import { isOutdatedBy, type QuerySources, type TenantDeletions } from "@hearth/tenant-store";
 
 import { uuid } from "../merge/series-answer.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
@@ -43,6 +44,7 @@ const CONCURRENT_LOADS = { perOwner: 2, total: 8 };
 
 export interface AsyncQueriesDeps {
   readonly openBucket: () => Promise<ObjectStore>;
+  readonly tenantDeletions: Pick<TenantDeletions, "lastNumber" | "after">;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -53,6 +55,7 @@ interface Attempt {
   readonly id: string;
   readonly number: number;
   readonly request: Uint8Array;
+  readonly sources: QuerySources;
 }
 
 /** Runs queries in the background, and keeps their results in the bucket until they expire. */
@@ -80,18 +83,25 @@ export class AsyncQueries implements AsyncDisposable {
   }
 
   /** Starts an encoded `SelectMergeStacktracesRequest`, and returns its ID. */
-  async submit(request: Uint8Array, { tenants, signal }: QueryCall): Promise<string> {
+  async submit(
+    request: Uint8Array,
+    extent: Pick<QuerySources, "startMs" | "endMs" | "labels">,
+    { tenants, signal }: QueryCall,
+  ): Promise<string> {
+    const lastDeletion = await this.#deps.tenantDeletions.lastNumber(tenants, signal);
+    const sources = { ...extent, tenants: [...tenants], lastDeletion };
     const folder = new QueryFolder(await this.#deps.openBucket(), tenants);
     const stored = await folder.list("", signal);
     const refusal = this.#refusal(folder, stored);
     if (refusal !== undefined) throw new ResourceExhaustedError(refusal, { retryAfterMs: RETRY_AFTER_MS });
     const id = randomUuid(this.#deps.random);
-    await this.#launch({ folder, id, number: 1, request }, async () => {
+    await this.#launch({ folder, id, number: 1, request, sources }, async () => {
       for (const query of surplus(stored.filter((each) => !this.#isRunning(each))))
         await folder.remove(query, signal);
       // Write the heartbeat before the request. Otherwise, a concurrent submission could mistake
       // this query for an abandoned one and remove it.
       await folder.renew(id, 1, signal);
+      await folder.putSources(id, sources, signal);
       await folder.putRequest(id, request, signal);
       return true;
     });
@@ -104,7 +114,13 @@ export class AsyncQueries implements AsyncDisposable {
     const [query] = await folder.list(id, signal);
     if (!query || this.#deps.clock.nowMs() - query.submittedMs >= QUERY_LIFETIME_MS) {
       throw new NotFoundError(
-        `async query not found: request_id=${id}; it has expired or belongs to another tenant, so submit it again`,
+        `async query not found: request_id=${id}; it has expired, was deleted or belongs to another tenant, so submit it again`,
+      );
+    }
+    const sources = await folder.getSources(query, signal);
+    if (await this.#isOutdated(sources, signal)) {
+      throw new NotFoundError(
+        `async query not found: request_id=${id}; profiles that it covers were deleted, so submit it again`,
       );
     }
     if (query.isFinished) return this.#loads.run(folder.prefix, () => folder.getResult(id, signal), signal);
@@ -112,17 +128,23 @@ export class AsyncQueries implements AsyncDisposable {
     if (query.attemptCount >= MAX_ATTEMPTS)
       return failedResult(
         id,
-        `the query was interrupted ${MAX_ATTEMPTS} times; check the query frontends' logs`,
+        `the query was interrupted ${MAX_ATTEMPTS} times, because its query frontend stopped or could not store the result; submit it again, or run it without async`,
       );
     const [request, stored] = await Promise.all([folder.getRequest(id, signal), folder.list("", signal)]);
     const number = query.attemptCount + 1;
     if (this.#refusal(folder, stored) === undefined)
-      await this.#launch({ folder, id, number, request }, () => folder.claim(id, number, signal));
+      await this.#launch({ folder, id, number, request, sources }, () => folder.claim(id, number, signal));
     return undefined;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#tasks.stop();
+  }
+
+  async #isOutdated(sources: QuerySources, signal: AbortSignal): Promise<boolean> {
+    const later = this.#deps.tenantDeletions.after(sources.lastDeletion, sources.tenants, signal);
+    for await (const deletion of later) if (isOutdatedBy(sources, deletion)) return true;
+    return false;
   }
 
   #isRunning({ isFinished, heartbeatMs }: StoredQuery): boolean {
@@ -166,12 +188,15 @@ export class AsyncQueries implements AsyncDisposable {
   }
 
   async #run(attempt: Attempt, stop: AbortSignal): Promise<void> {
-    const { folder, id, number, request } = attempt;
+    const { folder, id, number, request, sources } = attempt;
     using finished = childController(stop);
     const heartbeat = this.#renewUntil(attempt, finished.signal);
     try {
       const result = await runQuery(this.#frontend, { id, request, tenants: folder.tenants }, stop);
       await folder.putResult(id, result, stop);
+      // The metastore may have removed this query's objects before the result was written.
+      if (await this.#isOutdated(sources, stop))
+        for (const query of await folder.list(id, stop)) await folder.remove(query, stop);
     } catch (error) {
       if (!stop.aborted) throw error;
       // On shutdown, let the next poll take over without waiting for the lease to end.

@@ -4,6 +4,7 @@
  *     {id}.request       the encoded request
  *     {id}.attempt-{n}   empty; the frontend that runs the query rewrites it as a heartbeat
  *     {id}.result        one line of warnings, followed by the encoded response
+ *     {id}.sources       which profiles the query reads, so that deletions can find it
  */
 import {
   ASYNC_QUERIES_PREFIX,
@@ -11,6 +12,7 @@ import {
   ObjectExistsError,
   type ObjectStore,
 } from "@hearth/object-store";
+import { encodeSources, type QuerySources, readSources, SOURCES_NAME } from "@hearth/tenant-store";
 
 export const QUERY_LIFETIME_MS = 30 * 60_000;
 const NO_BYTES = new Uint8Array(0);
@@ -79,6 +81,18 @@ export class QueryFolder {
 
   getRequest(id: string, signal: AbortSignal): Promise<Uint8Array> {
     return this.#bucket.get(this.#key(id, "request"), signal);
+  }
+
+  putSources(id: string, sources: QuerySources, signal: AbortSignal): Promise<void> {
+    return this.#bucket.put(this.#key(id, SOURCES_NAME), encodeSources(sources), {}, signal);
+  }
+
+  /** A query without recorded sources may contain anything that its tenants had at submission. */
+  async getSources({ id, submittedMs }: StoredQuery, signal: AbortSignal): Promise<QuerySources> {
+    const stored = await readSources(this.#bucket, this.#key(id, SOURCES_NAME), signal);
+    // A deletion's number is never less than its time.
+    const lastDeletion = Math.floor(submittedMs);
+    return stored ?? { tenants: [...this.tenants], lastDeletion, startMs: 0, endMs: Infinity, labels: [] };
   }
 
   /** Returns false if another frontend has already claimed the attempt. */

@@ -1,5 +1,6 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { FailedPreconditionError, InvalidArgumentError } from "@hearth/errors";
+import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import {
   AsyncQueryStatus,
   AsyncQueryType,
@@ -15,6 +16,7 @@ import { encodeStoredRequest } from "./stored-request.ts";
 
 type Response = MessageInitShape<typeof ResponseSchema>;
 
+const HOUR_MS = 3_600_000;
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/u;
 
 /**
@@ -34,8 +36,13 @@ export function selectWithAsync(queries: AsyncQueries | undefined): typeof selec
     }
     if (id === "") {
       // Reject invalid requests at once. The node limit depends on the format and is checked later.
-      treeQuery(frontend, { ...request, maxNodes: 1n }, call);
-      return inProgress(await queries.submit(encodeStoredRequest(request, call.warnings), call));
+      const { matchers = [] } = treeQuery(frontend, { ...request, maxNodes: 1n }, call) ?? {};
+      // The profile type is left out, because a query may also read a type under its other name.
+      const labels = matchers
+        .filter(({ name, type }) => type === MatchType.EQUAL && !name?.startsWith("__"))
+        .map(({ name = "", value = "" }) => ({ name, value }));
+      const extent = { ...readRange(request), labels };
+      return inProgress(await queries.submit(encodeStoredRequest(request, call.warnings), extent, call));
     }
     if (!UUID.test(id)) {
       throw new InvalidArgumentError(
@@ -48,6 +55,14 @@ export function selectWithAsync(queries: AsyncQueries | undefined): typeof selec
     return writtenAnswer(ResponseSchema, call, async (format) =>
       format === "binary" ? result.response : frontend.merger.stacktracesJson(result.response, call),
     );
+  };
+}
+
+/** Widens the range to full hours, because a sum of old profiles may reach beyond the range. */
+function readRange({ start, end }: SelectMergeStacktracesRequest): { startMs: number; endMs: number } {
+  return {
+    startMs: Math.floor(Number(start) / HOUR_MS) * HOUR_MS,
+    endMs: Math.ceil(Number(end) / HOUR_MS) * HOUR_MS,
   };
 }
 

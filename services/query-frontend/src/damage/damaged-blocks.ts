@@ -76,6 +76,13 @@ export class DamagedBlocks {
     this.#log({ ...block, meta });
   }
 
+  /** Drops the blocks that hold data of `tenant`. The queries of other tenants list them again. */
+  forget(tenant: string): void {
+    for (const [id, { meta }] of this.#blocks)
+      if (meta.datasets.some((dataset) => meta.stringTable[dataset.tenant] === tenant))
+        this.#blocks.delete(id);
+  }
+
   async #wholeMeta(meta: BlockMeta, signal: AbortSignal): Promise<BlockMeta> {
     try {
       const { blocks } = await this.#deps.metadata.getBlocks({ ids: [meta.id] }, signal);

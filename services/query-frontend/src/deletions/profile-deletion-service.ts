@@ -1,6 +1,12 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { HandlerContext } from "@connectrpc/connect";
-import { conditionFromWire } from "@hearth/deletions";
+import {
+  conditionFromWire,
+  conditionToWire,
+  deletesTenant,
+  EVERY_SERIES,
+  type LabelCondition,
+} from "@hearth/deletions";
 import { InvalidArgumentError, NotFoundError } from "@hearth/errors";
 import { goQuote } from "@hearth/labels";
 import {
@@ -16,12 +22,17 @@ import {
   type RequestDeletionResponse,
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration, tenantsKey } from "@hearth/rpc";
+import { effectOfDeleting, type TenantDeletions } from "@hearth/tenant-store";
 
 import { queryError } from "../execute/query-errors.ts";
-import { labelMatchers } from "../request/selectors.ts";
+import { labelMatchers, type Matcher } from "../request/selectors.ts";
 import type { DeletionClient } from "./deletion-client.ts";
 
 type Wire<T extends typeof DeletionSchema | typeof DeleteProfilesResponseSchema> = MessageInitShape<T>;
+
+interface Request extends Omit<DeleteProfilesRequest, "$typeName" | "$unknown" | "selector"> {
+  readonly matchers: Matcher[];
+}
 
 /** The maximum request size. It is kept small because selectors are parsed on the main thread. */
 const MAX_REQUEST_BYTES = 2 ** 20;
@@ -38,11 +49,19 @@ const STATE_NAMES: Readonly<Record<DeletionState, string>> = {
  * Creates the RPC service that lets users delete profiles. The server must add the caller's tenant
  * IDs to the context of every call.
  */
-export function profileDeletionService(metastore: DeletionClient): ServiceRegistration {
+export function profileDeletionService(
+  metastore: DeletionClient,
+  tenantDeletions: Pick<TenantDeletions, "catchUp">,
+): ServiceRegistration {
+  const run = async (request: Request, context: HandlerContext) => {
+    const response = await requestDeletion(metastore, request, context);
+    if (!request.dryRun) await tenantDeletions.catchUp(context.signal);
+    return { ...response, ...effectOfDeleting(request.matchers.length === 0 ? "tenant" : "profiles") };
+  };
   const registration = implement(ProfileDeletionService, {
-    deleteProfiles: (request, context) => deleteProfiles(metastore, request, context),
-    deleteTenant: (request, context) =>
-      deleteProfiles(metastore, { ...request, selector: "{}", start: 0n, end: 0n, dryRun: false }, context),
+    deleteProfiles: (request, context) =>
+      run({ ...request, matchers: matchersOf(request.selector) }, context),
+    deleteTenant: (request, context) => run({ ...request, matchers: [], start: 0n, end: 0n }, context),
     async listDeletions(_, context) {
       return { deletions: (await list(metastore, 0n, context)).map(deletionOf) };
     },
@@ -58,18 +77,23 @@ export function profileDeletionService(metastore: DeletionClient): ServiceRegist
   return { ...registration, refusesUnknownFields: true, readMaxBytes: MAX_REQUEST_BYTES };
 }
 
-async function deleteProfiles(
+/** Parses a selector into at least one matcher, because no matchers would delete the tenant. */
+function matchersOf(selector: string): Matcher[] {
+  if (selector === "") throw new InvalidArgumentError("selector is required; use {} to select all profiles");
+  const matchers = labelMatchers([selector], "failed to parse selector");
+  return matchers.length > 0 ? matchers : [conditionToWire(EVERY_SERIES)];
+}
+
+async function requestDeletion(
   metastore: DeletionClient,
-  request: Omit<DeleteProfilesRequest, "$typeName" | "$unknown">,
+  request: Request,
   context: HandlerContext,
 ): Promise<Wire<typeof DeleteProfilesResponseSchema>> {
-  const { selector, start, end, reason, requestedBy, requestId, dryRun } = request;
-  if (selector === "") throw new InvalidArgumentError("selector is required; use {} to select everything");
+  const { matchers, start, end, reason, requestedBy, requestId, dryRun } = request;
   if (reason === "" && !dryRun) throw new InvalidArgumentError("reason is required: it is stored for audits");
   checkMilliseconds("start", start);
   checkMilliseconds("end", end);
   const tenant = tenantOf(context);
-  const matchers = labelMatchers([selector], "failed to parse selector");
   const times = { startTimeMs: start, endTimeMs: end };
   const audit = { reason, requestedBy, requestId };
   let answer: RequestDeletionResponse;
@@ -145,10 +169,20 @@ function deletionOf(status: DeletionStatus): Wire<typeof DeletionSchema> {
     cleared: status.clearedMs,
     gone: status.goneMs,
     ended: status.endedMs,
+    wholeTenant: deletesTenant({
+      matchers: deletion?.matchers ?? [],
+      startMs: Number(deletion?.startTimeMs),
+      endMs: Number(deletion?.endTimeMs),
+      requestedMs: Number(status.requestedMs),
+    }),
   };
 }
 
 function selectorOf(matchers: readonly LabelMatcher[]): string {
-  const conditions = matchers.map(conditionFromWire);
-  return `{${conditions.map(({ name, operator, value }) => `${name}${operator}${goQuote(value)}`).join(", ")}}`;
+  const text = matchers.map(conditionFromWire).map(conditionText).join(", ");
+  return text === conditionText(EVERY_SERIES) ? "{}" : `{${text}}`;
+}
+
+function conditionText({ name, operator, value }: LabelCondition): string {
+  return `${name}${operator}${goQuote(value)}`;
 }

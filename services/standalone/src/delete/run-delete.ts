@@ -41,6 +41,10 @@ export async function runDelete(task: DeleteTask, deps: RunDeleteDeps, signal: A
     signal,
   );
   if (answer.reach) out.write(`${reachLine(answer.reach, dryRun)}\n`);
+  if (answer.deletes.length > 0) {
+    out.write(`${dryRun ? "would delete" : "deletes"} the matching: ${answer.deletes.join("; ")}\n`);
+    out.write(`${dryRun ? "would keep" : "keeps"}: ${answer.keeps.join("; ")}\n`);
+  }
   const { deletion } = answer;
   if (!deletion) return dryRun ? 0 : 1;
   out.write(`${deletionLine(deletion)}\n`);
@@ -99,7 +103,7 @@ export function deletionLine(deletion: Deletion): string {
   const { number, selector, start, end, requested, requestedBy, reason } = deletion;
   const range = `${timeText(start)}..${timeText(end)}`;
   const who = requestedBy === "" ? "" : ` by ${requestedBy}`;
-  return `${number} ${selector} ${range} requested ${timeText(requested)}${who}: ${reason} [${progressLine(deletion)}]`;
+  return `${number} ${deletion.wholeTenant ? "whole tenant" : selector} ${range} requested ${timeText(requested)}${who}: ${reason} [${progressLine(deletion)}]`;
 }
 
 function timeText(ms: bigint): string {

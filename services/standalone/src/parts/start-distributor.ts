@@ -56,7 +56,7 @@ export async function startDistributor(context: ProcessContext, limits: LimitsSo
   // In a cluster, a process gets its share of pushes as soon as it is ready. We start the thread
   // before that, because starting it can take seconds on a busy node and would delay those pushes.
   if (pool) await distributor.startThread();
-  context.services.push(distributor.arrivals.service);
+  context.services.push(distributor.arrivals.serve(context.tenantDeletions));
   return {
     ...internalPart(),
     publicServices: [...distributor.services, ...debugInfo.services],

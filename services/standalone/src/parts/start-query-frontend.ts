@@ -35,6 +35,7 @@ export async function startQueryFrontend(context: ProcessContext, limits: Limits
       requestDeletion: (request, signal) => metastore.deletions.requestDeletion(request, { signal }),
       listDeletions: (request, signal) => metastore.deletions.listDeletions(request, { signal }),
     },
+    tenantDeletions: context.tenantDeletions,
     backend: { invoke: (request, signal) => backend.invoke(request, { signal }) },
     openBucket: () => context.openObjectStore(),
     hasDebugInfo: (build, signal) => context.debugInfo.has(build, signal),
@@ -67,10 +68,12 @@ function openDrilldownServices(
     ...context.shared,
     vcs: context.settings.vcs,
     tenantSettings: context.tenantSettings,
+    tenantDeletions: context.tenantDeletions,
     openObjectStore: () => context.openObjectStore(),
     threads,
     maxResponseBytes: context.settings.queryFrontend.maxResponseBytes,
     queryLimitsOf: (tenant) => combineQueryLimits([limits.limitsFor(tenant)]),
     maxRulesOf: (tenant) => limits.limitsFor(tenant).maxRecordingRules,
+    adHocUploadsPerMinuteOf: (tenant) => limits.limitsFor(tenant).adHocUploadsPerMinute,
   });
 }

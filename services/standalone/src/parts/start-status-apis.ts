@@ -22,7 +22,10 @@ export async function startStatusApis(context: ProcessContext, limits: LimitsSou
   return {
     ...internalPart(),
     publicServices: [
-      arrivalsService({ clock: context.clock, distributors, closing: closing.signal }),
+      arrivalsService(
+        { clock: context.clock, distributors, closing: closing.signal },
+        context.tenantDeletions,
+      ),
       limitsService(limits),
     ],
     routes: [routes],

@@ -8,7 +8,14 @@ import { expireTenantObjectsUntil } from "./tenant-object-retention.ts";
 
 const HOUR_MS = 3_600_000;
 const NOW_MS = new ManualClock().nowMs();
-const ALL = { matchers: [], startMs: 0, endMs: NOW_MS + 2, requestedMs: NOW_MS + 1 };
+const ALL = {
+  number: 1,
+  tenant: "acme",
+  matchers: [],
+  startMs: 0,
+  endMs: NOW_MS + 2,
+  requestedMs: NOW_MS + 1,
+};
 
 describe("ten hours after an upload, debug information is", () => {
   it.each([

@@ -1,19 +1,17 @@
 import { sweepTenant, tenantsWithDebugInfo, usePrecisionMs } from "@hearth/debug-info";
+import { tenantDeletedMs, type DeletionInForce } from "@hearth/deletions";
 import type { ObjectStore } from "@hearth/object-store";
 import type { Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-import type { Deletion } from "../../deletions/deletion.ts";
 import { readCutoffs } from "./cutoff-record.ts";
 import { wantedCutoffs } from "./retention.ts";
-
-type DeletionExtent = Pick<Deletion, "matchers" | "startMs" | "endMs" | "requestedMs">;
 
 export interface DebugInfoRetentionDeps {
   readonly objectStore: ObjectStore;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly retentionMsOf: (tenant: string) => number;
-  readonly deletionsOf: (tenant: string) => readonly DeletionExtent[];
+  readonly deletionsOf: (tenant: string) => readonly DeletionInForce[];
   /** Returns whether this node is the leader and the metastore still owns the bucket. */
   readonly mayCleanUp: (signal: AbortSignal) => Promise<boolean>;
   readonly onRemoved: (reason: string, sizeBytes: number) => void;
@@ -60,7 +58,7 @@ async function sweepIfDue(
 ): Promise<LastSweep> {
   const atMs = clock.monotonicMs();
   const precisionMs = usePrecisionMs(retentionMsOf(tenant));
-  const deletedBeforeMs = tenantDeletedBeforeMs(deletionsOf(tenant));
+  const deletedBeforeMs = tenantDeletedMs(deletionsOf(tenant));
   if (last?.deletedBeforeMs === deletedBeforeMs && atMs - last.atMs < precisionMs) return last;
   const nowMs = clock.nowMs();
   const wantedMs = wantedCutoffs([tenant], { nowMs, graceMs, retentionMsOf }).get(tenant) ?? 0;
@@ -71,16 +69,4 @@ async function sweepIfDue(
   for await (const { reason, entries } of sweepTenant(objectStore, tenant, rules, signal))
     for (const { sizeBytes } of entries) onRemoved(reason, sizeBytes);
   return { atMs, deletedBeforeMs };
-}
-
-/**
- * Returns the time before which all of a tenant's data is deleted, or 0 if the tenant has never
- * been deleted as a whole.
- */
-export function tenantDeletedBeforeMs(deletions: readonly DeletionExtent[]): number {
-  return Math.max(0, ...deletions.filter(deletesAll).map(({ endMs }) => endMs));
-}
-
-function deletesAll({ matchers, startMs, endMs, requestedMs }: DeletionExtent): boolean {
-  return matchers.length === 0 && startMs === 0 && endMs > requestedMs;
 }

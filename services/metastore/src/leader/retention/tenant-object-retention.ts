@@ -1,6 +1,8 @@
+import { tenantDeletedMs } from "@hearth/deletions";
 import { parseTenantObjectKey, TENANTS_PREFIX } from "@hearth/object-store";
+import { isDeletedObject, removeOutdatedQueries } from "@hearth/tenant-store";
 import { readCutoffs } from "./cutoff-record.ts";
-import { tenantDeletedBeforeMs, type DebugInfoRetentionDeps } from "./debug-info-retention.ts";
+import type { DebugInfoRetentionDeps } from "./debug-info-retention.ts";
 import { wantedCutoffs } from "./retention.ts";
 
 const SWEEP_INTERVAL_MS = 24 * 3_600_000;
@@ -11,9 +13,9 @@ export interface TenantObjectRetentionDeps extends Omit<DebugInfoRetentionDeps, 
 }
 
 /**
- * Removes expired ad hoc profiles, and everything that a deleted tenant has below `tenants/`. The
- * leader sweeps only once a day and after each new deletion, so that an idle server sends few
- * requests to the bucket.
+ * Removes expired ad hoc profiles, everything that a deleted tenant has below `tenants/`, and
+ * asynchronous results that may contain deleted profiles. The leader sweeps only once a day and
+ * after each new deletion, so that an idle server sends few requests to the bucket.
  */
 export async function expireTenantObjectsUntil(
   deps: TenantObjectRetentionDeps,
@@ -28,10 +30,14 @@ export async function expireTenantObjectsUntil(
     if (!isDue || !(await deps.mayCleanUp(stop))) continue;
     try {
       await sweep(deps, cleanupGraceMs, stop);
+      if (now.deletionNumber !== last.deletionNumber)
+        await removeOutdatedQueries(deps.objectStore, deps.deletionsOf, stop);
       last = now;
     } catch (error) {
       if (stop.aborted) throw error;
-      deps.logger.warn("removing old settings and ad hoc profiles failed; will retry", { error });
+      deps.logger.warn("removing old settings, ad hoc profiles or query results failed; will retry", {
+        error,
+      });
     }
   }
 }
@@ -45,14 +51,18 @@ async function sweep(
   for await (const entry of objectStore.list(TENANTS_PREFIX, {}, signal)) {
     const parsed = entry.type === "object" ? parseTenantObjectKey(entry.key) : undefined;
     if (entry.type !== "object" || parsed === undefined) continue;
-    const { tenant, isAdHocProfile } = parsed;
+    const { tenant, folder } = parsed;
     const wantedMs =
       wantedCutoffs([tenant], { nowMs: clock.nowMs(), graceMs, retentionMsOf }).get(tenant) ?? 0;
     // Ad hoc files must not expire before stored profiles do. When the retention cutoff jumps
     // ahead, it takes effect only a day later, so we also respect the cutoff that was really
     // applied.
-    const cutoffMs = isAdHocProfile ? Math.min(wantedMs, applied?.get(tenant)?.cutoffMs ?? wantedMs) : 0;
-    if (entry.modifiedUnixMs < Math.max(cutoffMs, tenantDeletedBeforeMs(deletionsOf(tenant))))
+    const cutoffMs = folder === "ad-hoc" ? Math.min(wantedMs, applied?.get(tenant)?.cutoffMs ?? wantedMs) : 0;
+    const deletedMs = tenantDeletedMs(deletionsOf(tenant));
+    if (
+      entry.modifiedUnixMs < cutoffMs ||
+      (await isDeletedObject(objectStore, { ...entry, folder }, deletedMs, signal))
+    )
       await objectStore.delete(entry.key, signal);
   }
 }

@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hearth/deletion/v1/deletion.proto.
  */
 export const file_hearth_deletion_v1_deletion: GenFile = /*@__PURE__*/
-  fileDesc("CiFoZWFydGgvZGVsZXRpb24vdjEvZGVsZXRpb24ucHJvdG8SEmhlYXJ0aC5kZWxldGlvbi52MSKQAQoVRGVsZXRlUHJvZmlsZXNSZXF1ZXN0EhAKCHNlbGVjdG9yGAEgASgJEg0KBXN0YXJ0GAIgASgDEgsKA2VuZBgDIAEoAxIOCgZyZWFzb24YBCABKAkSFAoMcmVxdWVzdGVkX2J5GAUgASgJEg8KB2RyeV9ydW4YBiABKAgSEgoKcmVxdWVzdF9pZBgHIAEoDCJPChNEZWxldGVUZW5hbnRSZXF1ZXN0Eg4KBnJlYXNvbhgBIAEoCRIUCgxyZXF1ZXN0ZWRfYnkYAiABKAkSEgoKcmVxdWVzdF9pZBgDIAEoDCJyChZEZWxldGVQcm9maWxlc1Jlc3BvbnNlEi4KCGRlbGV0aW9uGAEgASgLMhwuaGVhcnRoLmRlbGV0aW9uLnYxLkRlbGV0aW9uEigKBXJlYWNoGAIgASgLMhkuaGVhcnRoLmRlbGV0aW9uLnYxLlJlYWNoIlsKBVJlYWNoEhQKDHdob2xlX2Jsb2NrcxgBIAEoBBIWCg5wYXJ0aWFsX2Jsb2NrcxgCIAEoBBIQCghwcm9maWxlcxgDIAEoBBISCgpzaXplX2J5dGVzGAQgASgEIhYKFExpc3REZWxldGlvbnNSZXF1ZXN0IkgKFUxpc3REZWxldGlvbnNSZXNwb25zZRIvCglkZWxldGlvbnMYASADKAsyHC5oZWFydGguZGVsZXRpb24udjEuRGVsZXRpb24iJAoSR2V0RGVsZXRpb25SZXF1ZXN0Eg4KBm51bWJlchgBIAEoBCJFChNHZXREZWxldGlvblJlc3BvbnNlEi4KCGRlbGV0aW9uGAEgASgLMhwuaGVhcnRoLmRlbGV0aW9uLnYxLkRlbGV0aW9uIosCCghEZWxldGlvbhIOCgZudW1iZXIYASABKAQSEAoIc2VsZWN0b3IYAiABKAkSDQoFc3RhcnQYAyABKAMSCwoDZW5kGAQgASgDEg4KBnJlYXNvbhgFIAEoCRIUCgxyZXF1ZXN0ZWRfYnkYBiABKAkSEQoJcmVxdWVzdGVkGAcgASgDEg0KBXN0YXRlGAggASgJEhYKDnRvdWNoZWRfYmxvY2tzGAkgASgEEhoKEnF1YXJhbnRpbmVkX2Jsb2NrcxgKIAEoBBIXCg9wZW5kaW5nX29iamVjdHMYCyABKAQSDwoHY2xlYXJlZBgMIAEoAxIMCgRnb25lGA0gASgDEg0KBWVuZGVkGA4gASgDMroDChZQcm9maWxlRGVsZXRpb25TZXJ2aWNlEmkKDkRlbGV0ZVByb2ZpbGVzEikuaGVhcnRoLmRlbGV0aW9uLnYxLkRlbGV0ZVByb2ZpbGVzUmVxdWVzdBoqLmhlYXJ0aC5kZWxldGlvbi52MS5EZWxldGVQcm9maWxlc1Jlc3BvbnNlIgASZQoMRGVsZXRlVGVuYW50EicuaGVhcnRoLmRlbGV0aW9uLnYxLkRlbGV0ZVRlbmFudFJlcXVlc3QaKi5oZWFydGguZGVsZXRpb24udjEuRGVsZXRlUHJvZmlsZXNSZXNwb25zZSIAEmkKDUxpc3REZWxldGlvbnMSKC5oZWFydGguZGVsZXRpb24udjEuTGlzdERlbGV0aW9uc1JlcXVlc3QaKS5oZWFydGguZGVsZXRpb24udjEuTGlzdERlbGV0aW9uc1Jlc3BvbnNlIgOQAgESYwoLR2V0RGVsZXRpb24SJi5oZWFydGguZGVsZXRpb24udjEuR2V0RGVsZXRpb25SZXF1ZXN0GicuaGVhcnRoLmRlbGV0aW9uLnYxLkdldERlbGV0aW9uUmVzcG9uc2UiA5ACAWIGcHJvdG8z");
+  fileDesc("CiFoZWFydGgvZGVsZXRpb24vdjEvZGVsZXRpb24ucHJvdG8SEmhlYXJ0aC5kZWxldGlvbi52MSKQAQoVRGVsZXRlUHJvZmlsZXNSZXF1ZXN0EhAKCHNlbGVjdG9yGAEgASgJEg0KBXN0YXJ0GAIgASgDEgsKA2VuZBgDIAEoAxIOCgZyZWFzb24YBCABKAkSFAoMcmVxdWVzdGVkX2J5GAUgASgJEg8KB2RyeV9ydW4YBiABKAgSEgoKcmVxdWVzdF9pZBgHIAEoDCJgChNEZWxldGVUZW5hbnRSZXF1ZXN0Eg4KBnJlYXNvbhgBIAEoCRIUCgxyZXF1ZXN0ZWRfYnkYAiABKAkSEgoKcmVxdWVzdF9pZBgDIAEoDBIPCgdkcnlfcnVuGAQgASgIIpIBChZEZWxldGVQcm9maWxlc1Jlc3BvbnNlEi4KCGRlbGV0aW9uGAEgASgLMhwuaGVhcnRoLmRlbGV0aW9uLnYxLkRlbGV0aW9uEigKBXJlYWNoGAIgASgLMhkuaGVhcnRoLmRlbGV0aW9uLnYxLlJlYWNoEg8KB2RlbGV0ZXMYAyADKAkSDQoFa2VlcHMYBCADKAkiWwoFUmVhY2gSFAoMd2hvbGVfYmxvY2tzGAEgASgEEhYKDnBhcnRpYWxfYmxvY2tzGAIgASgEEhAKCHByb2ZpbGVzGAMgASgEEhIKCnNpemVfYnl0ZXMYBCABKAQiFgoUTGlzdERlbGV0aW9uc1JlcXVlc3QiSAoVTGlzdERlbGV0aW9uc1Jlc3BvbnNlEi8KCWRlbGV0aW9ucxgBIAMoCzIcLmhlYXJ0aC5kZWxldGlvbi52MS5EZWxldGlvbiIkChJHZXREZWxldGlvblJlcXVlc3QSDgoGbnVtYmVyGAEgASgEIkUKE0dldERlbGV0aW9uUmVzcG9uc2USLgoIZGVsZXRpb24YASABKAsyHC5oZWFydGguZGVsZXRpb24udjEuRGVsZXRpb24ioQIKCERlbGV0aW9uEg4KBm51bWJlchgBIAEoBBIQCghzZWxlY3RvchgCIAEoCRINCgVzdGFydBgDIAEoAxILCgNlbmQYBCABKAMSDgoGcmVhc29uGAUgASgJEhQKDHJlcXVlc3RlZF9ieRgGIAEoCRIRCglyZXF1ZXN0ZWQYByABKAMSDQoFc3RhdGUYCCABKAkSFgoOdG91Y2hlZF9ibG9ja3MYCSABKAQSGgoScXVhcmFudGluZWRfYmxvY2tzGAogASgEEhcKD3BlbmRpbmdfb2JqZWN0cxgLIAEoBBIPCgdjbGVhcmVkGAwgASgDEgwKBGdvbmUYDSABKAMSDQoFZW5kZWQYDiABKAMSFAoMd2hvbGVfdGVuYW50GA8gASgIMroDChZQcm9maWxlRGVsZXRpb25TZXJ2aWNlEmkKDkRlbGV0ZVByb2ZpbGVzEikuaGVhcnRoLmRlbGV0aW9uLnYxLkRlbGV0ZVByb2ZpbGVzUmVxdWVzdBoqLmhlYXJ0aC5kZWxldGlvbi52MS5EZWxldGVQcm9maWxlc1Jlc3BvbnNlIgASZQoMRGVsZXRlVGVuYW50EicuaGVhcnRoLmRlbGV0aW9uLnYxLkRlbGV0ZVRlbmFudFJlcXVlc3QaKi5oZWFydGguZGVsZXRpb24udjEuRGVsZXRlUHJvZmlsZXNSZXNwb25zZSIAEmkKDUxpc3REZWxldGlvbnMSKC5oZWFydGguZGVsZXRpb24udjEuTGlzdERlbGV0aW9uc1JlcXVlc3QaKS5oZWFydGguZGVsZXRpb24udjEuTGlzdERlbGV0aW9uc1Jlc3BvbnNlIgOQAgESYwoLR2V0RGVsZXRpb24SJi5oZWFydGguZGVsZXRpb24udjEuR2V0RGVsZXRpb25SZXF1ZXN0GicuaGVhcnRoLmRlbGV0aW9uLnYxLkdldERlbGV0aW9uUmVzcG9uc2UiA5ACAWIGcHJvdG8z");
 
 /**
  * @generated from message hearth.deletion.v1.DeleteProfilesRequest
@@ -95,6 +95,13 @@ export type DeleteTenantRequest = Message<"hearth.deletion.v1.DeleteTenantReques
    * @generated from field: bytes request_id = 3;
    */
   requestId: Uint8Array;
+
+  /**
+   * If set, nothing is deleted, and the response only says what would be affected.
+   *
+   * @generated from field: bool dry_run = 4;
+   */
+  dryRun: boolean;
 };
 
 /**
@@ -119,6 +126,18 @@ export type DeleteProfilesResponse = Message<"hearth.deletion.v1.DeleteProfilesR
    * @generated from field: hearth.deletion.v1.Reach reach = 2;
    */
   reach?: Reach | undefined;
+
+  /**
+   * The kinds of data that the request deletes, and those that it keeps, in plain words.
+   *
+   * @generated from field: repeated string deletes = 3;
+   */
+  deletes: string[];
+
+  /**
+   * @generated from field: repeated string keeps = 4;
+   */
+  keeps: string[];
 };
 
 /**
@@ -321,6 +340,13 @@ export type Deletion = Message<"hearth.deletion.v1.Deletion"> & {
    * @generated from field: int64 ended = 14;
    */
   ended: bigint;
+
+  /**
+   * Whether the deletion was requested with `DeleteTenant`.
+   *
+   * @generated from field: bool whole_tenant = 15;
+   */
+  wholeTenant: boolean;
 };
 
 /**
@@ -336,7 +362,7 @@ export const DeletionSchema: GenMessage<Deletion> = /*@__PURE__*/
 export const ProfileDeletionService: GenService<{
   /**
    * Deletes the matching profiles. They are hidden from any query that starts after this call
-   * returns, and are removed from storage later.
+   * returns, and are removed from storage later. The tenant's settings and files are kept.
    *
    * @generated from rpc hearth.deletion.v1.ProfileDeletionService.DeleteProfiles
    */
@@ -346,7 +372,7 @@ export const ProfileDeletionService: GenService<{
     output: typeof DeleteProfilesResponseSchema;
   },
   /**
-   * Deletes everything that the tenant has stored so far.
+   * Deletes everything that the tenant has stored so far, including its settings and files.
    *
    * @generated from rpc hearth.deletion.v1.ProfileDeletionService.DeleteTenant
    */

@@ -14,7 +14,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file hearth/metastore/v1/deletion.proto.
  */
 export const file_hearth_metastore_v1_deletion: GenFile = /*@__PURE__*/
-  fileDesc("CiJoZWFydGgvbWV0YXN0b3JlL3YxL2RlbGV0aW9uLnByb3RvEhNoZWFydGgubWV0YXN0b3JlLnYxItQBChZSZXF1ZXN0RGVsZXRpb25SZXF1ZXN0Eg4KBnRlbmFudBgBIAEoCRIzCghtYXRjaGVycxgCIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxNYXRjaGVyEhUKDXN0YXJ0X3RpbWVfbXMYAyABKAMSEwoLZW5kX3RpbWVfbXMYBCABKAMSFAoMcmVxdWVzdGVkX2J5GAUgASgJEg4KBnJlYXNvbhgGIAEoCRISCgpyZXF1ZXN0X2lkGAcgASgMEg8KB2RyeV9ydW4YCCABKAgigwEKF1JlcXVlc3REZWxldGlvblJlc3BvbnNlEjUKCGRlbGV0aW9uGAEgASgLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5EZWxldGlvblN0YXR1cxIxCgVyZWFjaBgCIAEoCzIiLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVsZXRpb25SZWFjaCJjCg1EZWxldGlvblJlYWNoEhQKDHdob2xlX2Jsb2NrcxgBIAEoBBIWCg5wYXJ0aWFsX2Jsb2NrcxgCIAEoBBIQCghwcm9maWxlcxgDIAEoBBISCgpzaXplX2J5dGVzGAQgASgEIjYKFExpc3REZWxldGlvbnNSZXF1ZXN0Eg4KBnRlbmFudBgBIAEoCRIOCgZudW1iZXIYAiABKAQiTwoVTGlzdERlbGV0aW9uc1Jlc3BvbnNlEjYKCWRlbGV0aW9ucxgBIAMoCzIjLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVsZXRpb25TdGF0dXMiuAIKDkRlbGV0aW9uU3RhdHVzEjMKCGRlbGV0aW9uGAEgASgLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SFAoMcmVxdWVzdGVkX2J5GAIgASgJEg4KBnJlYXNvbhgDIAEoCRIUCgxyZXF1ZXN0ZWRfbXMYBCABKAMSMQoFc3RhdGUYBSABKA4yIi5oZWFydGgubWV0YXN0b3JlLnYxLkRlbGV0aW9uU3RhdGUSFgoOdG91Y2hlZF9ibG9ja3MYBiABKAQSGgoScXVhcmFudGluZWRfYmxvY2tzGAcgASgEEhcKD3BlbmRpbmdfb2JqZWN0cxgIIAEoBBISCgpjbGVhcmVkX21zGAkgASgDEg8KB2dvbmVfbXMYCiABKAMSEAoIZW5kZWRfbXMYCyABKAMqnQEKDURlbGV0aW9uU3RhdGUSHgoaREVMRVRJT05fU1RBVEVfVU5TUEVDSUZJRUQQABIcChhERUxFVElPTl9TVEFURV9SRVdSSVRJTkcQARIbChdERUxFVElPTl9TVEFURV9SRU1PVklORxACEhcKE0RFTEVUSU9OX1NUQVRFX0dPTkUQAxIYChRERUxFVElPTl9TVEFURV9FTkRFRBAEMu8BChNEYXRhRGVsZXRpb25TZXJ2aWNlEm4KD1JlcXVlc3REZWxldGlvbhIrLmhlYXJ0aC5tZXRhc3RvcmUudjEuUmVxdWVzdERlbGV0aW9uUmVxdWVzdBosLmhlYXJ0aC5tZXRhc3RvcmUudjEuUmVxdWVzdERlbGV0aW9uUmVzcG9uc2UiABJoCg1MaXN0RGVsZXRpb25zEikuaGVhcnRoLm1ldGFzdG9yZS52MS5MaXN0RGVsZXRpb25zUmVxdWVzdBoqLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGlzdERlbGV0aW9uc1Jlc3BvbnNlIgBiBnByb3RvMw", [file_hearth_metastore_v1_metastore]);
+  fileDesc("CiJoZWFydGgvbWV0YXN0b3JlL3YxL2RlbGV0aW9uLnByb3RvEhNoZWFydGgubWV0YXN0b3JlLnYxItQBChZSZXF1ZXN0RGVsZXRpb25SZXF1ZXN0Eg4KBnRlbmFudBgBIAEoCRIzCghtYXRjaGVycxgCIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxNYXRjaGVyEhUKDXN0YXJ0X3RpbWVfbXMYAyABKAMSEwoLZW5kX3RpbWVfbXMYBCABKAMSFAoMcmVxdWVzdGVkX2J5GAUgASgJEg4KBnJlYXNvbhgGIAEoCRISCgpyZXF1ZXN0X2lkGAcgASgMEg8KB2RyeV9ydW4YCCABKAgigwEKF1JlcXVlc3REZWxldGlvblJlc3BvbnNlEjUKCGRlbGV0aW9uGAEgASgLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5EZWxldGlvblN0YXR1cxIxCgVyZWFjaBgCIAEoCzIiLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVsZXRpb25SZWFjaCJjCg1EZWxldGlvblJlYWNoEhQKDHdob2xlX2Jsb2NrcxgBIAEoBBIWCg5wYXJ0aWFsX2Jsb2NrcxgCIAEoBBIQCghwcm9maWxlcxgDIAEoBBISCgpzaXplX2J5dGVzGAQgASgEIjYKFExpc3REZWxldGlvbnNSZXF1ZXN0Eg4KBnRlbmFudBgBIAEoCRIOCgZudW1iZXIYAiABKAQiTwoVTGlzdERlbGV0aW9uc1Jlc3BvbnNlEjYKCWRlbGV0aW9ucxgBIAMoCzIjLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVsZXRpb25TdGF0dXMiWQoaR2V0RGVsZXRpb25zSW5Gb3JjZVJlcXVlc3QSDwoHdGVuYW50cxgBIAMoCRIZCgxhZnRlcl9udW1iZXIYAiABKARIAIgBAUIPCg1fYWZ0ZXJfbnVtYmVyIoYBChtHZXREZWxldGlvbnNJbkZvcmNlUmVzcG9uc2USEwoLbGFzdF9udW1iZXIYASABKAQSGQoRdGVuYW50X2RlbGV0ZWRfbXMYAiABKAMSNwoJZGVsZXRpb25zGAMgAygLMiQuaGVhcnRoLm1ldGFzdG9yZS52MS5EZWxldGlvbkluRm9yY2UiXAoPRGVsZXRpb25JbkZvcmNlEjMKCGRlbGV0aW9uGAEgASgLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SFAoMcmVxdWVzdGVkX21zGAIgASgDIrgCCg5EZWxldGlvblN0YXR1cxIzCghkZWxldGlvbhgBIAEoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGF0YURlbGV0aW9uEhQKDHJlcXVlc3RlZF9ieRgCIAEoCRIOCgZyZWFzb24YAyABKAkSFAoMcmVxdWVzdGVkX21zGAQgASgDEjEKBXN0YXRlGAUgASgOMiIuaGVhcnRoLm1ldGFzdG9yZS52MS5EZWxldGlvblN0YXRlEhYKDnRvdWNoZWRfYmxvY2tzGAYgASgEEhoKEnF1YXJhbnRpbmVkX2Jsb2NrcxgHIAEoBBIXCg9wZW5kaW5nX29iamVjdHMYCCABKAQSEgoKY2xlYXJlZF9tcxgJIAEoAxIPCgdnb25lX21zGAogASgDEhAKCGVuZGVkX21zGAsgASgDKp0BCg1EZWxldGlvblN0YXRlEh4KGkRFTEVUSU9OX1NUQVRFX1VOU1BFQ0lGSUVEEAASHAoYREVMRVRJT05fU1RBVEVfUkVXUklUSU5HEAESGwoXREVMRVRJT05fU1RBVEVfUkVNT1ZJTkcQAhIXChNERUxFVElPTl9TVEFURV9HT05FEAMSGAoUREVMRVRJT05fU1RBVEVfRU5ERUQQBDLrAgoTRGF0YURlbGV0aW9uU2VydmljZRJuCg9SZXF1ZXN0RGVsZXRpb24SKy5oZWFydGgubWV0YXN0b3JlLnYxLlJlcXVlc3REZWxldGlvblJlcXVlc3QaLC5oZWFydGgubWV0YXN0b3JlLnYxLlJlcXVlc3REZWxldGlvblJlc3BvbnNlIgASaAoNTGlzdERlbGV0aW9ucxIpLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGlzdERlbGV0aW9uc1JlcXVlc3QaKi5oZWFydGgubWV0YXN0b3JlLnYxLkxpc3REZWxldGlvbnNSZXNwb25zZSIAEnoKE0dldERlbGV0aW9uc0luRm9yY2USLy5oZWFydGgubWV0YXN0b3JlLnYxLkdldERlbGV0aW9uc0luRm9yY2VSZXF1ZXN0GjAuaGVhcnRoLm1ldGFzdG9yZS52MS5HZXREZWxldGlvbnNJbkZvcmNlUmVzcG9uc2UiAGIGcHJvdG8z", [file_hearth_metastore_v1_metastore]);
 
 /**
  * @generated from message hearth.metastore.v1.RequestDeletionRequest
@@ -26,6 +26,9 @@ export type RequestDeletionRequest = Message<"hearth.metastore.v1.RequestDeletio
   tenant: string;
 
   /**
+   * A request without matchers and without a time range deletes the whole tenant, including its
+   * settings and files.
+   *
    * @generated from field: repeated hearth.metastore.v1.LabelMatcher matchers = 2;
    */
   matchers: LabelMatcher[];
@@ -185,6 +188,87 @@ export const ListDeletionsResponseSchema: GenMessage<ListDeletionsResponse> = /*
   messageDesc(file_hearth_metastore_v1_deletion, 4);
 
 /**
+ * @generated from message hearth.metastore.v1.GetDeletionsInForceRequest
+ */
+export type GetDeletionsInForceRequest = Message<"hearth.metastore.v1.GetDeletionsInForceRequest"> & {
+  /**
+   * The tenants whose deletions count. An empty list selects all tenants.
+   *
+   * @generated from field: repeated string tenants = 1;
+   */
+  tenants: string[];
+
+  /**
+   * If set, the response lists the deletions that have a higher number.
+   *
+   * @generated from field: optional uint64 after_number = 2;
+   */
+  afterNumber?: bigint | undefined;
+};
+
+/**
+ * Describes the message hearth.metastore.v1.GetDeletionsInForceRequest.
+ * Use `create(GetDeletionsInForceRequestSchema)` to create a new message.
+ */
+export const GetDeletionsInForceRequestSchema: GenMessage<GetDeletionsInForceRequest> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_deletion, 5);
+
+/**
+ * @generated from message hearth.metastore.v1.GetDeletionsInForceResponse
+ */
+export type GetDeletionsInForceResponse = Message<"hearth.metastore.v1.GetDeletionsInForceResponse"> & {
+  /**
+   * Any later deletion, of any tenant, gets a number higher than this one.
+   *
+   * @generated from field: uint64 last_number = 1;
+   */
+  lastNumber: bigint;
+
+  /**
+   * When one of the tenants was last deleted as a whole, in Unix milliseconds, or 0.
+   *
+   * @generated from field: int64 tenant_deleted_ms = 2;
+   */
+  tenantDeletedMs: bigint;
+
+  /**
+   * The deletions after `after_number`, oldest first.
+   *
+   * @generated from field: repeated hearth.metastore.v1.DeletionInForce deletions = 3;
+   */
+  deletions: DeletionInForce[];
+};
+
+/**
+ * Describes the message hearth.metastore.v1.GetDeletionsInForceResponse.
+ * Use `create(GetDeletionsInForceResponseSchema)` to create a new message.
+ */
+export const GetDeletionsInForceResponseSchema: GenMessage<GetDeletionsInForceResponse> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_deletion, 6);
+
+/**
+ * @generated from message hearth.metastore.v1.DeletionInForce
+ */
+export type DeletionInForce = Message<"hearth.metastore.v1.DeletionInForce"> & {
+  /**
+   * @generated from field: hearth.metastore.v1.DataDeletion deletion = 1;
+   */
+  deletion?: DataDeletion | undefined;
+
+  /**
+   * @generated from field: int64 requested_ms = 2;
+   */
+  requestedMs: bigint;
+};
+
+/**
+ * Describes the message hearth.metastore.v1.DeletionInForce.
+ * Use `create(DeletionInForceSchema)` to create a new message.
+ */
+export const DeletionInForceSchema: GenMessage<DeletionInForce> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_deletion, 7);
+
+/**
  * @generated from message hearth.metastore.v1.DeletionStatus
  */
 export type DeletionStatus = Message<"hearth.metastore.v1.DeletionStatus"> & {
@@ -266,7 +350,7 @@ export type DeletionStatus = Message<"hearth.metastore.v1.DeletionStatus"> & {
  * Use `create(DeletionStatusSchema)` to create a new message.
  */
 export const DeletionStatusSchema: GenMessage<DeletionStatus> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_deletion, 5);
+  messageDesc(file_hearth_metastore_v1_deletion, 8);
 
 /**
  * @generated from enum hearth.metastore.v1.DeletionState
@@ -344,6 +428,16 @@ export const DataDeletionService: GenService<{
     methodKind: "unary";
     input: typeof ListDeletionsRequestSchema;
     output: typeof ListDeletionsResponseSchema;
+  },
+  /**
+   * Tells the services that keep data outside of blocks what they must no longer show.
+   *
+   * @generated from rpc hearth.metastore.v1.DataDeletionService.GetDeletionsInForce
+   */
+  getDeletionsInForce: {
+    methodKind: "unary";
+    input: typeof GetDeletionsInForceRequestSchema;
+    output: typeof GetDeletionsInForceResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_hearth_metastore_v1_deletion, 0);

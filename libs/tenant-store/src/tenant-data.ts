@@ -1,0 +1,80 @@
+/*
+ * The list of everything that Hearth keeps about a tenant. Deletion requests answer with this list,
+ * and `test/deletion` fails if a bucket folder, an API or a cache belongs to no entry, or if an
+ * entry's data can still be read after it was deleted.
+ */
+import {
+  ASYNC_QUERIES_PREFIX,
+  BLOCKS_PREFIX,
+  DEAD_LETTERS_PREFIX,
+  DEBUG_INFO_PREFIX,
+  METASTORE_RETENTION_KEY,
+  METASTORE_SNAPSHOTS_PREFIX,
+  REFUSED_LETTERS_PREFIX,
+  SEGMENTS_PREFIX,
+  TENANTS_PREFIX,
+} from "@hearth/object-store";
+
+export interface TenantData {
+  /** Names the data in the response to a deletion request. */
+  readonly title: string;
+  /**
+   * - `profiles`: the data goes with the profiles that it was derived from.
+   * - `tenant`: the data goes only when the whole tenant is deleted.
+   * - `nothing`: no request deletes the data. The title says when it goes instead.
+   */
+  readonly deletedWith: "profiles" | "tenant" | "nothing";
+  /** The prefixes of its keys in the bucket, where `*` stands for the tenant. */
+  readonly prefixes?: readonly string[];
+}
+
+export const TENANT_DATA = {
+  profiles: {
+    title: "profiles, with their labels and statistics",
+    deletedWith: "profiles",
+    prefixes: [SEGMENTS_PREFIX, BLOCKS_PREFIX, DEAD_LETTERS_PREFIX],
+  },
+  asyncResults: {
+    title: "results of asynchronous queries",
+    deletedWith: "profiles",
+    prefixes: [ASYNC_QUERIES_PREFIX],
+  },
+  arrivals: { title: "arrivals", deletedWith: "profiles" },
+  changes: { title: "lasting changes in the metrics", deletedWith: "profiles" },
+  damagedBlocks: { title: "entries in the list of damaged blocks", deletedWith: "tenant" },
+  settings: { title: "settings", deletedWith: "tenant", prefixes: [`${TENANTS_PREFIX}*/settings/`] },
+  recordingRules: {
+    title: "recording rules",
+    deletedWith: "tenant",
+    prefixes: [`${TENANTS_PREFIX}*/recording-rules/`],
+  },
+  adHocFiles: { title: "ad hoc profiles", deletedWith: "tenant", prefixes: [`${TENANTS_PREFIX}*/ad-hoc/`] },
+  debugInfo: { title: "debug information", deletedWith: "tenant", prefixes: [DEBUG_INFO_PREFIX] },
+  audit: { title: "the list of deletions", deletedWith: "nothing" },
+  counters: { title: "counters for limits and metrics, until the server restarts", deletedWith: "nothing" },
+  metastoreRecords: {
+    title: "names of tenants and services in metastore backups, until newer backups replace them",
+    deletedWith: "nothing",
+    prefixes: [METASTORE_SNAPSHOTS_PREFIX, METASTORE_RETENTION_KEY],
+  },
+  refusedLetters: {
+    title: "segments that the metastore refused, which no query can read, until you remove them",
+    deletedWith: "nothing",
+    prefixes: [REFUSED_LETTERS_PREFIX],
+  },
+} as const satisfies Record<string, TenantData>;
+
+export type TenantDataKind = keyof typeof TENANT_DATA;
+
+/** The kinds of data that some request deletes. */
+export type DeletableKind = {
+  [Kind in TenantDataKind]: (typeof TENANT_DATA)[Kind]["deletedWith"] extends "nothing" ? never : Kind;
+}[TenantDataKind];
+
+/** Lists what a deletion of profiles or of a whole tenant deletes, and what it keeps. */
+export function effectOfDeleting(scope: "profiles" | "tenant"): { deletes: string[]; keeps: string[] } {
+  const effect = { deletes: [] as string[], keeps: [] as string[] };
+  for (const { title, deletedWith } of Object.values(TENANT_DATA))
+    effect[deletedWith === "profiles" || deletedWith === scope ? "deletes" : "keeps"].push(title);
+  return effect;
+}

@@ -1,0 +1,55 @@
+import { mayCover, type DeletionInForce } from "@hearth/deletions";
+import type { Arrival } from "@hearth/proto/hearth/v1";
+import { clip, stringBytes } from "./build-arrival.ts";
+import type { ProfileGroup } from "./group-profiles.ts";
+
+/** The times of some profiles, in Unix milliseconds. Both ends are inclusive. */
+export interface Span {
+  readonly startMs: number;
+  readonly endMs: number;
+}
+
+/** What a deletion has to know about an arrival's profiles, but the arrival does not show. */
+export interface Unlisted extends Span {
+  /** The stored labels that the arrival lacks, such as sample labels. */
+  readonly labelNames: readonly string[];
+}
+
+const MAX_LABEL_NAMES = 32;
+
+/** Profiles that were never decoded count as taken when they arrived. */
+export function spanOf({ minTimeMs, maxTimeMs }: ProfileGroup, nowMs: number): Span {
+  return minTimeMs <= maxTimeMs ? { startMs: minTimeMs, endMs: maxTimeMs } : { startMs: nowMs, endMs: nowMs };
+}
+
+export function unlistedOf(group: ProfileGroup, { labels, timeMs }: Arrival): Unlisted {
+  const isListed = (name: string): boolean =>
+    name.startsWith("__") || name === "service_name" || labels.some((label) => label.name === name);
+  const labelNames = group.labelNames.filter((name) => !isListed(name)).slice(0, MAX_LABEL_NAMES);
+  return { ...spanOf(group, Number(timeMs)), labelNames: labelNames.map((name) => clip(name)) };
+}
+
+export function unlistedBytes({ labelNames }: Unlisted): number {
+  return labelNames.reduce((sum, name) => sum + stringBytes(name), 100);
+}
+
+/** Returns whether an arrival from before a deletion may describe profiles that it covers. */
+export function isDeletedArrival(
+  deletion: DeletionInForce,
+  {
+    timeMs,
+    serviceName,
+    labels,
+    profileTypes,
+  }: Pick<Arrival, "timeMs" | "serviceName" | "labels" | "profileTypes">,
+  { labelNames, ...span }: Unlisted,
+): boolean {
+  const valuesOf = (name: string): readonly string[] | undefined => {
+    if (name === "__profile_type__" && profileTypes.length > 0) return profileTypes;
+    if (name.startsWith("__") || labelNames.includes(name)) return undefined;
+    const value = name === "service_name" ? serviceName : labels.find((label) => label.name === name)?.value;
+    // A shortened value cannot be compared.
+    return value?.includes("…") ? undefined : [value ?? ""];
+  };
+  return timeMs <= deletion.requestedMs && mayCover(deletion, { ...span, valuesOf });
+}

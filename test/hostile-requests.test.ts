@@ -41,7 +41,7 @@ afterAll(async () => {
 
 describe("a deletion that would remove more than intended", () => {
   it.each([
-    { method: "DeleteTenant", request: { dryRun: true }, want: /^400 .*dryRun/ },
+    { method: "DeleteTenant", request: { selector: "{}" }, want: /^400 .*selector/ },
     { method: "DeleteProfiles", request: { selector: "{}", from: TIME_MS }, want: /^400 .*from/ },
     { method: "DeleteProfiles", request: { selector: "{}", start: TIME_MS / 1000 }, want: /^400 .*seconds/ },
   ])("is refused: $method $request", async ({ method, request, want }) => {

@@ -1,5 +1,5 @@
 import type { Transport } from "@connectrpc/connect";
-import { Code, DomainError, NotLeaderError, UnavailableError } from "@hearth/errors";
+import { Code, DomainError, isStorageFailure, NotLeaderError, UnavailableError } from "@hearth/errors";
 import type { ClosableTransport } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 
@@ -24,6 +24,8 @@ export class Connection implements Transport, AsyncDisposable {
   readonly #transport: MemberTransport;
   readonly #clock: Clock;
   #breaker: Breaker = closedBreaker;
+  /** The last error that counted against the breaker. */
+  #lastFailure: unknown;
 
   constructor(address: Address, transport: MemberTransport, clock: Clock) {
     this.address = address;
@@ -46,8 +48,10 @@ export class Connection implements Transport, AsyncDisposable {
 
   readonly unary: Transport["unary"] = async (...call) => {
     if (!admits(this.#breaker, this.#clock.monotonicMs())) {
+      if (isStorageFailure(this.#lastFailure)) throw this.#lastFailure;
+      const last = this.#lastFailure instanceof Error ? `: ${this.#lastFailure.message}` : "";
       throw new UnavailableError(
-        `circuit breaker is open after failed calls, retry later: address=${this.address.id}`,
+        `circuit breaker is open after failed calls, retry later: address=${this.address.id}${last}`,
       );
     }
     this.#breaker = stepAdmit(this.#breaker);
@@ -56,6 +60,7 @@ export class Connection implements Transport, AsyncDisposable {
       return await this.#transport.unary(...call);
     } catch (error) {
       outcome = outcomeOf(error);
+      if (outcome === "unavailable") this.#lastFailure = error;
       throw error;
     } finally {
       this.#breaker = stepOutcome(this.#breaker, outcome, this.#clock.monotonicMs());

@@ -21,3 +21,4 @@ export { DiskError, diskErrorOf, withDiskErrors } from "./disk-error.ts";
 export { assertNever, invariant, InvariantError } from "./invariant.ts";
 export { isRetryable, RETRY_AFTER_MS } from "./retryable.ts";
 export { shorten } from "./shorten.ts";
+export { isStorageFailure, STORAGE_FAILED } from "./storage-failure.ts";

@@ -1,4 +1,4 @@
-import { type ContextKey, createContextKey } from "@connectrpc/connect";
+import { type ContextKey, createContextKey, type HandlerContext } from "@connectrpc/connect";
 import type { Caller } from "@hearth/tenancy";
 
 /**
@@ -20,3 +20,11 @@ export const callerKey: ContextKey<Caller | undefined> = createContextKey<Caller
 
 /** The context key for the ID that identifies a request in logs. The server sets the ID. */
 export const requestIdKey: ContextKey<string> = createContextKey("", { description: "request id" });
+
+/** The time that an in-process caller had left when it made the call. */
+export const callerTimeKey = createContextKey(Infinity, { description: "the caller's time" });
+
+/** Returns how long the caller will wait. Call this when the handler starts. */
+export function timeLimitMs(context: HandlerContext): number {
+  return Math.min(context.timeoutMs() ?? Infinity, context.values.get(callerTimeKey));
+}

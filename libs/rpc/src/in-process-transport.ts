@@ -2,9 +2,10 @@ import { create, type MessageShape } from "@bufbuild/protobuf";
 import { createHandlerContext, type Interceptor, type Transport } from "@connectrpc/connect";
 import { invokeUnaryImplementation } from "@connectrpc/connect/protocol";
 import { UnimplementedError } from "@hearth/errors";
-import { deadline, systemClock } from "@hearth/runtime";
+import { deadline, remainingMs, systemClock } from "@hearth/runtime";
 
 import { CALL_IS_OVER } from "./abort-reason.ts";
+import { callerTimeKey } from "./call-context.ts";
 import { fromConnectError } from "./error-mapping.ts";
 import { methodPath, type ServiceRegistration } from "./service-registration.ts";
 import { type UnaryMethod, unaryMethods } from "./unary-methods.ts";
@@ -40,6 +41,7 @@ export function inProcessTransport(
         ...(contextValues === undefined ? {} : { contextValues }),
       });
       try {
+        context.values.set(callerTimeKey, remainingMs(requestSignal));
         const request = create(method.input, input);
         const message = await invokeUnaryImplementation(spec, context, request, chain);
         return {

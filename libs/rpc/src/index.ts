@@ -1,5 +1,5 @@
 export { abortReason, CALL_IS_OVER, isAbort } from "./abort-reason.ts";
-export { callerKey, requestIdKey, tenantsKey, type Tenants } from "./call-context.ts";
+export { callerKey, requestIdKey, tenantsKey, timeLimitMs, type Tenants } from "./call-context.ts";
 export {
   callMetricsInterceptor,
   outcomeOf,

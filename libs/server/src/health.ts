@@ -20,6 +20,12 @@ export const PROCESS_ONLY = "process";
  */
 const MAX_REQUEST_BYTES = 4096;
 
+/**
+ * The response header in which a `Check` says why a service is not serving. The protocol itself has
+ * no field for that. The value is percent-encoded.
+ */
+export const NOT_SERVING_HEADER = "x-hearth-not-serving";
+
 /** How often a `Watch` stream refreshes the health status. */
 const WATCH_INTERVAL_MS = 5_000;
 /**
@@ -35,6 +41,8 @@ const MAX_WATCHES = 1_000;
 export class HealthStatus {
   readonly #refresh: (service: string) => Promise<void>;
   readonly #serving = new Map<string, boolean>([[WHOLE_PROCESS, false]]);
+  /** Why each service is not serving. Set this only on a port that clients cannot reach. */
+  readonly reasons = new Map<string, string>();
   readonly #listeners = new Set<() => void>();
 
   /**
@@ -115,12 +123,15 @@ export class HealthStatus {
 export function healthService(status: HealthStatus, closing: AbortSignal): ServiceRegistration {
   let watchCount = 0;
   const registration = implement(Health, {
-    async check({ service }) {
+    async check({ service }, { responseHeader }) {
       await status.refresh(service);
       const current = status.statusOf(service);
       if (current === ServingStatus.SERVICE_UNKNOWN) {
         throw new NotFoundError(`unknown service: service=${shorten(service)}`);
       }
+      const reason = status.reasons.get(service);
+      if (reason)
+        responseHeader.set(NOT_SERVING_HEADER, encodeURIComponent(reason.slice(0, 1000).toWellFormed()));
       return { status: current };
     },
     async *watch({ service }, context) {

@@ -10,7 +10,7 @@ export {
   type ServerDeps,
 } from "./create-server.ts";
 export { DualProtocolServer, type ConnectionLimits } from "./dual-protocol-server.ts";
-export { HealthStatus, PROCESS_ONLY } from "./health.ts";
+export { HealthStatus, NOT_SERVING_HEADER, PROCESS_ONLY } from "./health.ts";
 export { listenProblem, type ListenPlace } from "./listen-problem.ts";
 export { readTlsFiles, serverTls, type ServerTls, type TlsPaths } from "./mutual-tls.ts";
 export { noteFailure, type RequestFailure, type RequestObserver } from "./observed-requests.ts";
@@ -21,3 +21,4 @@ export { readBody } from "./read-body.ts";
 export { replaceReadTimeout } from "./read-timeout.ts";
 export { Readiness, type CheckResult, type ReadinessCheck, type ReadinessScope } from "./readiness.ts";
 export { acceptsEncoding } from "./response-gzip.ts";
+export { loggingOutages } from "./outage-log.ts";

@@ -1,17 +1,21 @@
 import { untilAborted, deadline, type Clock } from "@hearth/runtime";
 
 /** A condition that must hold for requests to succeed. */
-export interface ReadinessCheck {
+export interface ReadinessCheck<Found extends Problem = Problem> {
   readonly name: string;
   readonly covers: Coverage;
   /**
    * Runs the check, and returns undefined if it passes. If it fails, returns a message that
    * describes the problem and how to fix it. A rejected promise also counts as a failure.
    *
+   * A check that finds another dependency at fault returns that dependency's name as well.
+   *
    * Runs of the same check never overlap, so a check that hangs ties up at most one thread.
    */
-  readonly check: (signal: AbortSignal) => Promise<string | undefined> | string | undefined;
+  readonly check: (signal: AbortSignal) => Promise<Found | undefined> | Found | undefined;
 }
+
+type Problem = string | { readonly name: string; readonly reason: string };
 
 /**
  * A readiness check examines this process, its storage, or the other processes that it
@@ -74,12 +78,16 @@ export class Readiness {
     this.#shuttingDown = true;
   }
 
-  /** Returns the results of all checks in `scope`, in order. */
-  async evaluate(scope: ReadinessScope = "all"): Promise<CheckResult[]> {
+  /**
+   * Returns the results of all checks in `scope`, in order.
+   *
+   * @param withinMs - how long to wait for a check, if the caller has less time than usual.
+   */
+  async evaluate(scope: ReadinessScope = "all", withinMs?: number): Promise<CheckResult[]> {
     if (this.#shuttingDown) return [{ name: "process", ready: false, reason: "shutting down" }];
     const covered = COVERED[scope];
     return Promise.all(
-      this.#checks.filter(({ covers }) => covered.has(covers)).map((check) => check.result()),
+      this.#checks.filter(({ covers }) => covered.has(covers)).map((check) => check.result(withinMs)),
     );
   }
 }
@@ -102,12 +110,12 @@ class SharedCheck {
     return this.#check.covers;
   }
 
-  async result(): Promise<CheckResult> {
+  async result(withinMs = this.#answerWithinMs): Promise<CheckResult> {
     const last = this.#last;
     if (last !== undefined && this.#clock.monotonicMs() - last.atMs < RESULT_TTL_MS) return last.result;
     this.#running ??= { result: this.#run(), startMs: this.#clock.monotonicMs() };
     const { result, startMs } = this.#running;
-    using limit = deadline(this.#answerWithinMs, this.#clock);
+    using limit = deadline(withinMs, this.#clock);
     try {
       return await untilAborted(result, limit.signal);
     } catch {
@@ -123,10 +131,11 @@ class SharedCheck {
   async #run(): Promise<CheckResult> {
     const { name, covers, check } = this.#check;
     using limit = deadline(this.#answerWithinMs, this.#clock);
-    const reason = await Promise.resolve(limit.signal)
+    const problem = await Promise.resolve(limit.signal)
       .then(check)
       .catch((error: unknown) => (error instanceof Error ? error.message : String(error)));
-    const result = reason === undefined ? { name, ready: true } : { name, ready: false, reason };
+    const failure = typeof problem === "string" ? { reason: problem } : problem;
+    const result = { name, ready: failure === undefined, ...failure };
     this.#running = undefined;
     if (covers !== "process") this.#last = { result, atMs: this.#clock.monotonicMs() };
     return result;

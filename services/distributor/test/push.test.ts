@@ -167,6 +167,22 @@ describe("a failure of a segment writer", () => {
     expect(writers.filter(({ requests }) => requests.length > 0)).toHaveLength(6);
   });
 
+  it("that the bucket caused is passed on, also to a push that times out behind it", async () => {
+    const writers = [new FakeWriter(), new FakeWriter()];
+    const bench = testBench({ writers });
+    const messageOf = async (service: string) =>
+      (await failureOf(pushAll(bench, [pushedCpu(service)]))).message;
+    writers[0]!.fail(new UnavailableError("object storage failed with AccessDenied"));
+    writers[1]!.fail(new UnavailableError("connection refused"));
+    expect(await messageOf("a")).toBe("object storage failed with AccessDenied");
+    for (const writer of writers) writer.fail(new DeadlineExceededError("too slow"));
+    expect(await messageOf("b")).toBe("object storage failed with AccessDenied");
+    for (const writer of writers) writer.fail(new UnavailableError("connection refused"));
+    expect(await messageOf("c")).toBe(
+      "no segment writer could store the profiles: connection refused; retry",
+    );
+  });
+
   it("for one batch only fails the profile of that batch", async () => {
     const bench = testBench();
     bench.writer.refuseBatches([{ batch: 1, code: Code.Unavailable, message: "the segment was not stored" }]);

@@ -6,13 +6,14 @@ import {
   type InvokeRequest,
   type InvokeResponse,
 } from "@hearth/proto/hearth/query/v1";
-import { implement, type ServiceRegistration } from "@hearth/rpc";
+import { implement, timeLimitMs, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import { OwnerRoom } from "@hearth/worker-pool";
 import { shareOf } from "@hearth/tenancy";
 import type { QueryBackendSettings } from "./config.ts";
 import { queryBackendMetrics, type QueryBackendMetrics } from "./metrics.ts";
+import { WatchedReads } from "./watched-reads.ts";
 import { QueryWorkers } from "./worker/query-workers.ts";
 
 export interface QueryBackendServiceDeps {
@@ -32,15 +33,18 @@ export class QueryBackendService implements AsyncDisposable {
   readonly #metrics: QueryBackendMetrics;
   readonly #workers: QueryWorkers;
   readonly #running: OwnerRoom;
+  /** Only the reads of a remote bucket pass through this thread. */
+  readonly #reads: WatchedReads | undefined;
 
   constructor(settings: QueryBackendSettings, deps: QueryBackendServiceDeps) {
     this.#running = new OwnerRoom(settings.maxConcurrentLeaves);
     this.#settings = settings;
     this.#clock = deps.clock;
     this.#metrics = queryBackendMetrics(deps.registry);
+    this.#reads = "store" in deps.bucket ? new WatchedReads(deps.bucket.store, deps.clock) : undefined;
     this.#workers = new QueryWorkers(
       {
-        bucket: deps.bucket,
+        bucket: this.#reads ? { store: this.#reads } : deps.bucket,
         cacheBytes: settings.cacheBytes,
         readAhead: settings.readAhead,
         threads:
@@ -53,7 +57,9 @@ export class QueryBackendService implements AsyncDisposable {
   /** The RPC services that the query backend exposes to the other parts of Hearth. */
   get services(): readonly ServiceRegistration[] {
     return [
-      implement(QueryBackendRpc, { invoke: (request, context) => this.#invoke(request, context.signal) }),
+      implement(QueryBackendRpc, {
+        invoke: (request, context) => this.#invoke(request, timeLimitMs(context), context.signal),
+      }),
     ];
   }
 
@@ -66,7 +72,7 @@ export class QueryBackendService implements AsyncDisposable {
     await this.#workers[Symbol.asyncDispose]();
   }
 
-  async #invoke(request: InvokeRequest, signal: AbortSignal): Promise<InvokeResponse> {
+  async #invoke(request: InvokeRequest, limitMs: number, signal: AbortSignal): Promise<InvokeResponse> {
     const limit = this.#settings.maxConcurrentLeaves;
     const tenant = shareOf(request.tenants);
     if (!this.#running.hasPlaceFor(tenant)) {
@@ -85,7 +91,8 @@ export class QueryBackendService implements AsyncDisposable {
       // Leaves from the same shard tend to use the same symbols. Route these leaves to the same
       // thread, so that they find the symbols in that thread's cache.
       const affinity = request.blocks[0]?.shard ?? 0;
-      const response = await this.#workers.invoke(request, affinity, signal);
+      const invoke = (stop: AbortSignal) => this.#workers.invoke(request, affinity, stop);
+      const response = await (this.#reads?.run(limitMs, invoke, signal) ?? invoke(signal));
       this.#metrics.fetchedBytes.inc(Number(response.usage?.fetchedBytes ?? 0n));
       status = "success";
       return response;

@@ -15,6 +15,7 @@ import {
   DeadlineExceededError,
   DomainError,
   InternalError,
+  isStorageFailure,
   ResourceExhaustedError,
   UnavailableError,
 } from "@hearth/errors";
@@ -63,6 +64,8 @@ export class SegmentWriter implements AsyncDisposable {
    */
   #inFlightBytes = 0;
   #isDraining = false;
+  /** The error of the last flush, if the bucket caused it. */
+  #storageFailure: DomainError | undefined;
 
   constructor(settings: SegmentWriterSettings, deps: SegmentWriterDeps) {
     this.#settings = settings;
@@ -134,6 +137,8 @@ export class SegmentWriter implements AsyncDisposable {
     const sizeBytes = pushSizeBytes(push);
     if (this.#inFlightBytes + sizeBytes > maxInFlightBytes) {
       metrics.refusedPushes.inc({ tenant: push.tenant });
+      // While the bucket fails, pushes pile up, and more segment writers would not help.
+      if (this.#storageFailure && this.#inFlightBytes > 0) throw this.#storageFailure;
       throw new ResourceExhaustedError(
         `segment writer is overloaded: in_flight_bytes=${this.#inFlightBytes} push_bytes=${sizeBytes} limit_bytes=${maxInFlightBytes} ` +
           "(segment-writer.max-in-flight-bytes); retry, and if this persists, add segment writers or raise the limit",
@@ -209,9 +214,11 @@ export class SegmentWriter implements AsyncDisposable {
     const startedMs = clock.monotonicMs();
     try {
       const failed = await this.#flushSlots.run(() => this.#store(shard, segment));
+      this.#storageFailure = undefined;
       answerAll(segment, failed);
       for (const { tenant } of failedDatasets(segment, failed)) metrics.failedDatasets.inc({ tenant });
     } catch (error) {
+      this.#storageFailure = isStorageFailure(error) ? error : undefined;
       logger.error("segment was not stored", { shard: shard.id, error });
       for (const { answer } of segment.pushes) answer.reject(pushError(error));
     } finally {

@@ -8,6 +8,7 @@ import {
   defaultLimits,
   HealthStatus,
   listenProblem,
+  loggingOutages,
   operationsRoutes,
   PROCESS_ONLY,
   Readiness,
@@ -41,7 +42,8 @@ import { startQueryFrontend } from "./parts/start-query-frontend.ts";
 import { startStatusApis } from "./parts/start-status-apis.ts";
 import { startMetastore, startQueryBackend, startSegmentWriter } from "./parts/start-storage-parts.ts";
 import { ProcessContext } from "./process-context.ts";
-import { dependencyChecks } from "./parts/dependency-checks.ts";
+import { withDependencyChecks } from "./parts/dependency-checks.ts";
+import { HEALTH_ANSWER_MS } from "./readiness-checks.ts";
 import { schemas, type HearthSettings } from "./settings.ts";
 import { ProcessStatus } from "./status/process-status.ts";
 import { uiRoutes } from "./ui/ui-listeners.ts";
@@ -134,7 +136,10 @@ export class HearthProcess implements AsyncDisposable {
     const limits = await this.#context.openLimits();
     const parts = await this.#startParts(limits);
     const ui = uiRoutes(this.#context, limits);
-    const checks = [...parts.flatMap((part) => part.checks), ...(await dependencyChecks(this.#context))];
+    const checks = await withDependencyChecks(
+      this.#context,
+      parts.flatMap((part) => part.checks),
+    );
     this.#readiness = new Readiness(checks, this.#context.clock);
     await this.#options.beforeListening?.();
     const publicServer = await this.#listen(
@@ -231,7 +236,9 @@ export class HearthProcess implements AsyncDisposable {
    */
   async #refreshHealth(service: string): Promise<void> {
     const scope = service === "" ? "all" : service === PROCESS_ONLY ? "process" : "own";
-    this.#setHealth(await this.#isReady(scope), service);
+    const failed = (await this.#readiness.evaluate(scope, HEALTH_ANSWER_MS)).find(({ ready }) => !ready);
+    this.#internalHealth.reasons.set(service, failed ? `${failed.name} not ready: ${failed.reason}` : "");
+    this.#setHealth(failed === undefined, service);
   }
 
   #setHealth(isServing: boolean, service: string): void {
@@ -329,6 +336,7 @@ export class HearthProcess implements AsyncDisposable {
       metrics: this.#context.requestMetrics,
       health: this.#health,
       ...content,
+      observer: flags === INTERNAL_FLAGS ? undefined : loggingOutages(content.observer, this.#context),
     });
     this.#context.resources.use(server);
     try {

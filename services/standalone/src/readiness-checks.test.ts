@@ -92,11 +92,16 @@ describe("partCheck", () => {
       members: [notServing],
       want: /not ready; check its \/ready/u,
     },
+    {
+      name: "blames the bucket if the process does",
+      members: [refused, failing(new UnavailableError("object storage failed with AccessDenied"))],
+      want: /"name":"object storage","reason":"object storage failed with AccessDenied/u,
+    },
     { name: "reports a name without addresses", members: [], want: /no address/u },
   ])("$name", async ({ members, want }) => {
     const pool = { members: members.map(connection) };
     const reason = await partCheck(pool, part).check(signal);
-    expect(reason === undefined || want?.test(reason)).toBe(true);
+    expect(reason === undefined || want?.test(JSON.stringify(reason))).toBe(true);
     expect(reason === undefined).toBe(want === undefined);
   });
 

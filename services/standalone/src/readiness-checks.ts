@@ -1,17 +1,25 @@
 import { createClient, type Transport } from "@connectrpc/connect";
 import type { DescService } from "@bufbuild/protobuf";
 import { metastoreClients, type Connection } from "@hearth/clients";
-import { diskErrorOf } from "@hearth/errors";
+import { diskErrorOf, isStorageFailure } from "@hearth/errors";
 import { Health, HealthCheckResponse_ServingStatus as ServingStatus } from "@hearth/proto/grpc/health/v1";
 import { checkReadAccess, StorageError, type ObjectStore } from "@hearth/object-store";
-import type { ReadinessCheck } from "@hearth/server";
+import { NOT_SERVING_HEADER, type ReadinessCheck } from "@hearth/server";
 
 /**
  * Readiness checks for a process's dependencies, namely object storage and other processes. Each
  * check costs one request or one small write.
  */
 
+const STORAGE = "object storage";
+const STORAGE_NOT_READY = `${STORAGE} not ready: `;
 const TIMEOUT_MS = 2_000;
+/**
+ * How long a process waits for its own checks when another process asks. The asking process waits
+ * longer, so that it learns which check hangs, but not as long as `/ready` waits for it.
+ */
+export const HEALTH_ANSWER_MS = 2_000;
+const PART_TIMEOUT_MS = 2_700;
 
 /**
  * Returns a readiness check that verifies access to the bucket.
@@ -22,14 +30,14 @@ const TIMEOUT_MS = 2_000;
 export function storageCheck(
   objectStore: Pick<ObjectStore, "checkAccess" | "head">,
   { path, use }: { readonly path: string; readonly use: "read" | "write" },
-): ReadinessCheck {
+): ReadinessCheck<string> {
   // This signal is never aborted. If a check is stuck in a system call, aborting it would not free
   // its thread. It would only allow the next check to start and tie up a second thread.
   const { signal } = new AbortController();
   const access =
     use === "write" ? () => objectStore.checkAccess(signal) : () => checkReadAccess(objectStore, signal);
   return {
-    name: "object storage",
+    name: STORAGE,
     covers: "storage",
     async check() {
       try {
@@ -94,7 +102,13 @@ export function partCheck(
       const { members } = pool;
       const answers = await Promise.all(members.map((member) => problemOf(member, service.typeName)));
       if (answers.includes(undefined)) return undefined;
-      const [reason = "the host name resolves to no address"] = answers;
+      const stated = answers.find((answer) => answer?.isRunning);
+      if (stated) {
+        const reason = `${stated.reason} (reported from ${address})`;
+        const isStorage = reason.startsWith(STORAGE_NOT_READY);
+        return isStorage ? { name: STORAGE, reason: reason.slice(STORAGE_NOT_READY.length) } : reason;
+      }
+      const reason = answers[0]?.reason ?? "the host name resolves to no address";
       return `no ${name} is ready at ${address}; start one there, or correct ${flag}: ${reason}`;
     },
   };
@@ -104,11 +118,24 @@ export function partCheck(
  * Sends a health check for `service` to one process. Returns a description of the problem, or
  * undefined if the service is healthy.
  */
-async function problemOf(member: Transport, service: string): Promise<string | undefined> {
+async function problemOf(
+  member: Transport,
+  service: string,
+): Promise<{ reason: string; isRunning: boolean } | undefined> {
+  let reason = "";
+  const onHeader = (header: Headers): void => {
+    reason = decodeURIComponent(header.get(NOT_SERVING_HEADER) ?? "");
+  };
   try {
-    const { status } = await createClient(Health, member).check({ service }, { timeoutMs: TIMEOUT_MS });
-    return status === ServingStatus.SERVING ? undefined : "it is not ready; check its /ready";
+    const { status } = await createClient(Health, member).check(
+      { service },
+      { timeoutMs: PART_TIMEOUT_MS, onHeader },
+    );
+    if (status === ServingStatus.SERVING) return undefined;
+    return { reason: reason || "it is not ready; check its /ready", isRunning: true };
   } catch (error) {
-    return (error as Error).message;
+    // After several failed calls, the connection repeats their error without asking the process.
+    if (isStorageFailure(error)) return { reason: STORAGE_NOT_READY + error.message, isRunning: true };
+    return { reason: (error as Error).message, isRunning: false };
   }
 }

@@ -1,4 +1,10 @@
-import { diskErrorOf, DomainError, FailedPreconditionError, UnavailableError } from "@hearth/errors";
+import {
+  diskErrorOf,
+  DomainError,
+  FailedPreconditionError,
+  STORAGE_FAILED,
+  UnavailableError,
+} from "@hearth/errors";
 
 import { ObjectNotFoundError, ObjectUnreadableError } from "../object-store.ts";
 
@@ -36,7 +42,7 @@ export function writeFailure(key: string, error: unknown): unknown {
  */
 function storageFailure(key: string, error: unknown): unknown {
   if (error instanceof DomainError || errnoOf(error) === undefined) return error;
-  return new UnavailableError(`object storage failed: ${problemOf(error)}: key=${key}`, { cause: error });
+  return new UnavailableError(`${STORAGE_FAILED}: ${problemOf(error)}: key=${key}`, { cause: error });
 }
 
 function problemOf(error: unknown): string {

@@ -2,6 +2,7 @@ import type { StorageSettings } from "@hearth/config";
 import {
   deadline,
   hedged,
+  remainingMs,
   retry,
   TokenBucket,
   untilAborted,
@@ -46,6 +47,7 @@ interface Request {
 
 const MIB = 1 << 20;
 const TIMEOUT_MS_PER_MIB = 1_000;
+const ANSWER_MARGIN_MS = 500;
 const HEDGE_MS_PER_MIB = 50;
 /**
  * The object size that we assume when computing the timeout for reading a whole object, since the
@@ -167,12 +169,24 @@ export class RetryingBucket {
     attempt: (signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
     throwIfAborted(signal);
+    // Give up just before the caller does, so that its error names the bucket. A caller with less
+    // time than one request may take cannot blame the bucket.
+    const leftMs = remainingMs(signal) - ANSWER_MARGIN_MS;
+    const isLimited = Number.isFinite(leftMs) && leftMs > this.#settings.requestTimeoutMs;
+    using limit = isLimited ? deadline(leftMs, this.#deps.clock, signal) : undefined;
+    const stop = limit?.signal ?? signal;
     try {
-      return await retry(() => this.#limited(request, attempt, signal), this.#retries, this.#deps, signal);
+      return await retry(() => this.#limited(request, attempt, stop), this.#retries, this.#deps, stop);
     } catch (error) {
       throwIfAborted(signal);
       const { operation, key, range } = request;
-      const failure = asRequestError(error);
+      const failure = stop.aborted
+        ? new RequestError(
+            "transient",
+            "Timeout",
+            `no complete response within ${Math.round(leftMs / 1000)} s`,
+          )
+        : asRequestError(error);
       if (failure.kind === "missing") throw new ObjectNotFoundError(key);
       if (failure.kind === "exists") throw new ObjectExistsError(key);
       if (failure.kind === "unreadable") throw new ObjectUnreadableError(key, failure.code);

@@ -80,7 +80,7 @@ const DEFAULTS: Readonly<Record<string, Partial<Explanation>>> = {
   malformed_profile: { remedy: "check that the profile is complete and in the stated format" },
   canceled: { remedy: "check the timeouts of the sender and of any proxy; the profile may have been stored" },
   overloaded: { remedy: "retry; if this continues, add distributors or segment writers" },
-  unavailable: { remedy: "retry; if this continues, check /ready, the object storage and the server's log" },
+  unavailable: { remedy: "retry; if this continues, check /ready and the object storage" },
   internal_error: { remedy: "look for the cause in the server's log" },
 };
 

@@ -1,3 +1,4 @@
+import { DeadlineExceededError, isStorageFailure } from "@hearth/errors";
 import { deadline, TaskGroup, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { TenantLimits } from "@hearth/tenant-limits";
@@ -22,6 +23,7 @@ export interface BatchSenderDeps {
  * background. Once this limit is reached, further pushes are handled synchronously.
  */
 const MAX_BACKGROUND_BYTES = 64 * 2 ** 20;
+const OUTAGE_MEMORY_MS = 60_000;
 
 /**
  * Sends batches to segment writers, using one request per shard. If the tenant has `async_ingest`
@@ -31,6 +33,8 @@ export class BatchSender implements AsyncDisposable {
   readonly #deps: BatchSenderDeps;
   readonly #background: TaskGroup;
   #backgroundBytes = 0;
+  /** The last failure of the bucket, until a later push succeeds. */
+  #outage: { readonly error: Error; readonly atMs: number } | undefined;
 
   constructor(deps: BatchSenderDeps) {
     this.#deps = deps;
@@ -106,7 +110,23 @@ export class BatchSender implements AsyncDisposable {
       { route: "segment-writer", primary: "1", status: hasFailed ? "500" : "200" },
       (clock.monotonicMs() - startMs) / 1000,
     );
-    return outcomes;
+    return this.#explainTimeouts(outcomes);
+  }
+
+  /**
+   * Pushes queue up behind a bucket that hangs, and some time out before a writer can say why. They
+   * get the error that the pushes before them got.
+   */
+  #explainTimeouts(outcomes: StoreOutcome[]): StoreOutcome[] {
+    const atMs = this.#deps.clock.monotonicMs();
+    const error = outcomes.find(isStorageFailure);
+    if (error) this.#outage = { error, atMs };
+    else if (outcomes.includes(undefined)) this.#outage = undefined;
+    const outage = this.#outage;
+    if (!outage || atMs - outage.atMs > OUTAGE_MEMORY_MS) return outcomes;
+    return outcomes.map((outcome) =>
+      outcome?.cause instanceof DeadlineExceededError ? outage.error : outcome,
+    );
   }
 
   async #sendToShards(

@@ -1,4 +1,11 @@
-import { Code, DomainError, RETRY_AFTER_MS, UnavailableError } from "@hearth/errors";
+import {
+  Code,
+  DeadlineExceededError,
+  DomainError,
+  isStorageFailure,
+  RETRY_AFTER_MS,
+  UnavailableError,
+} from "@hearth/errors";
 import type { PushResponse } from "@hearth/proto/hearth/segmentwriter/v1";
 import { deadline, runningMs, type Clock } from "@hearth/runtime";
 import type { Batch, StoreOutcome } from "../batch.ts";
@@ -84,8 +91,10 @@ async function pushToFirstAvailable(
       onAttempt(address);
       return await client.push({ tenant, shard, batches: [...batches] }, limit?.signal ?? signal);
     } catch (error) {
+      if (signal.aborted && isStorageFailure(lastError)) throw lastError;
       if (signal.aborted || failsOnAnyWriter(error) || isTransferred(batches)) throw error;
-      lastError = error;
+      // All writers share the bucket, so its failure explains more than a later writer's timeout.
+      if (!isStorageFailure(lastError)) lastError = error;
     }
   }
   throw writerFailure(lastError);
@@ -136,7 +145,11 @@ function outcomesOf(count: number, failures: PushResponse["failures"]): StoreOut
  */
 function writerFailure(cause: unknown): DomainError {
   if (cause instanceof DomainError && cause.code === Code.ResourceExhausted) return cause;
-  return new UnavailableError("no segment writer could store the profiles; retry", {
+  if (isStorageFailure(cause)) return cause;
+  // A writer logs its internal errors itself. Nobody else would learn why it was unreachable.
+  const isOutage = cause instanceof UnavailableError || cause instanceof DeadlineExceededError;
+  const reason = isOutage ? `: ${cause.message.replace(/; retry$/u, "")}` : "";
+  return new UnavailableError(`no segment writer could store the profiles${reason}; retry`, {
     cause,
     retryAfterMs: RETRY_AFTER_MS,
   });

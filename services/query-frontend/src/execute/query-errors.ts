@@ -1,5 +1,12 @@
 import { ConnectError } from "@connectrpc/connect";
-import { CanceledError, Code, DeadlineExceededError, DomainError, UnavailableError } from "@hearth/errors";
+import {
+  CanceledError,
+  Code,
+  DeadlineExceededError,
+  DomainError,
+  isStorageFailure,
+  UnavailableError,
+} from "@hearth/errors";
 import { abortReason } from "@hearth/rpc";
 
 /** Returns the code of an error, or undefined if it has none. */
@@ -17,13 +24,14 @@ export function isMissingObject(error: unknown): boolean {
 
 /**
  * Awaits a call to another service. If the call fails with an `Unavailable` error, we add the
- * service's name to the error message to show which service is down.
+ * service's name to the error message to show which service is down. A failure of the bucket is
+ * passed on unchanged.
  */
 export async function withServiceName<T>(part: string, work: Promise<T>): Promise<T> {
   try {
     return await work;
   } catch (error) {
-    if (!(error instanceof UnavailableError)) throw error;
+    if (isStorageFailure(error) || !(error instanceof UnavailableError)) throw error;
     const { message, retryAfterMs } = error;
     const options = { cause: error, ...(retryAfterMs !== undefined && { retryAfterMs }) };
     throw new UnavailableError(`the ${part} is unavailable, see /ready for details: ${message}`, options);

@@ -1,4 +1,12 @@
-import { diskErrorOf, DomainError, isRetryable, UnavailableError } from "@hearth/errors";
+import {
+  DeadlineExceededError,
+  diskErrorOf,
+  DomainError,
+  isRetryable,
+  isStorageFailure,
+  STORAGE_FAILED,
+  UnavailableError,
+} from "@hearth/errors";
 import type { ObjectStore } from "@hearth/object-store";
 import {
   hedged,
@@ -21,15 +29,8 @@ export interface SegmentUploaderDeps {
   readonly metrics: SegmentWriterMetrics;
 }
 
-/**
- * Describes an upload error in a way that is safe to show to the client. For unexpected errors, we
- * hide the details and refer the client to the server's log.
- */
-function reasonOf(error: unknown): string {
-  const failure = diskErrorOf(error, "");
-  if (failure) return failure.message;
-  return error instanceof DomainError ? error.message : "see the server's log";
-}
+/** Stores an object, and reports each failed attempt. */
+type Put = (key: string, bytes: Uint8Array, signal: AbortSignal) => Promise<void>;
 
 /**
  * Uploads objects with a timeout and retries. A slow segment upload is hedged by starting a second
@@ -63,13 +64,14 @@ export class SegmentUploader {
   async upload(key: string, bytes: Uint8Array): Promise<void> {
     const { clock, metrics } = this.#deps;
     const policy = { afterMs: this.#settings.uploadHedgeAfterMs, mayHedge: () => this.#hedges.tryTake() };
-    const put = (runner: Runner, signal: AbortSignal): Promise<void> =>
-      runner === "first"
-        ? this.#put(key, bytes, signal)
-        : this.#timed(metrics.hedgedUploadSeconds, () => this.#put(key, bytes, signal));
-    await this.#timed(metrics.uploadSeconds, () =>
-      this.#limited("segment upload", (signal) => hedged(put, policy, clock, signal)),
-    );
+    const hedgedPut = (put: Put, limit: AbortSignal): Promise<void> => {
+      const run = (runner: Runner, signal: AbortSignal): Promise<void> =>
+        runner === "first"
+          ? put(key, bytes, signal)
+          : this.#timed(metrics.hedgedUploadSeconds, () => put(key, bytes, signal));
+      return hedged(run, policy, clock, limit);
+    };
+    await this.#timed(metrics.uploadSeconds, () => this.#limited("segment upload", hedgedPut));
   }
 
   /**
@@ -82,7 +84,7 @@ export class SegmentUploader {
   async putDeadLetter(key: string, meta: Uint8Array): Promise<void> {
     const { metrics } = this.#deps;
     try {
-      await this.#limited("dead letter upload", (signal) => this.#put(key, meta, signal));
+      await this.#limited("dead letter upload", (put, signal) => put(key, meta, signal));
       metrics.deadLetters.inc({ status: "success" });
     } catch (error) {
       metrics.deadLetters.inc({ status: "error" });
@@ -90,18 +92,24 @@ export class SegmentUploader {
     }
   }
 
-  #put(key: string, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
-    return retry(() => this.#deps.objectStore.put(key, bytes, {}, signal), this.#retries, this.#deps, signal);
-  }
-
-  async #limited(what: string, work: (signal: AbortSignal) => Promise<void>): Promise<void> {
+  /** Runs `work` under the upload timeout, with a function that retries its puts. */
+  async #limited(what: string, work: (put: Put, signal: AbortSignal) => Promise<void>): Promise<void> {
+    const { objectStore, clock } = this.#deps;
+    const { uploadTimeoutMs, uploadRetryMaxPeriodMs } = this.#settings;
+    let lastFailure: unknown;
+    const remember = (error: unknown): never => {
+      if (isStorageFailure(error)) lastFailure = error;
+      throw error;
+    };
+    const put: Put = (key, bytes, signal) =>
+      retry(() => objectStore.put(key, bytes, {}, signal).catch(remember), this.#retries, this.#deps, signal);
     try {
-      await withTimeLimit({ ms: this.#settings.uploadTimeoutMs, what }, this.#deps.clock, work);
+      await withTimeLimit({ ms: uploadTimeoutMs, what }, clock, (signal) => work(put, signal));
     } catch (error) {
-      throw new UnavailableError(`${what} failed: ${reasonOf(error)}`, {
-        cause: error,
-        retryAfterMs: this.#settings.uploadRetryMaxPeriodMs,
-      });
+      // If the time ran out between retries, the last failure says more than the timeout.
+      const cause = error instanceof DeadlineExceededError ? (lastFailure ?? error) : error;
+      const message = `${problemOf(cause, uploadTimeoutMs)}, so the ${what} failed; retry`;
+      throw new UnavailableError(message, { cause, retryAfterMs: uploadRetryMaxPeriodMs });
     }
   }
 
@@ -117,4 +125,13 @@ export class SegmentUploader {
       throw error;
     }
   }
+}
+
+/** Describes why a put failed, in a way that is safe to show to clients. */
+function problemOf(error: unknown, timeoutMs: number): string {
+  if (isStorageFailure(error)) return error.message;
+  if (error instanceof DeadlineExceededError)
+    return `${STORAGE_FAILED} to answer within ${timeoutMs} ms (-segment-writer.upload-timeout)`;
+  const known = diskErrorOf(error, "") ?? (error instanceof DomainError ? error : undefined);
+  return `${STORAGE_FAILED}: ${known?.message ?? `unexpected ${error instanceof Error ? error.name : "error"}`}`;
 }

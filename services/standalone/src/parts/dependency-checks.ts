@@ -4,9 +4,15 @@ import type { ReadinessCheck } from "@hearth/server";
 import type { ProcessContext } from "../process-context.ts";
 import { metastoreCheck, storageCheck } from "../readiness-checks.ts";
 
-/** Returns the readiness checks for the bucket and the metastore, which several parts depend on. */
-export async function dependencyChecks(context: ProcessContext): Promise<ReadinessCheck[]> {
-  return [...(await storageChecks(context)), ...(await metastoreChecks(context))];
+/**
+ * Adds the checks for the bucket and the metastore, which several parts depend on. The bucket comes
+ * first, because its failure makes other checks fail too, and `/ready` reports the first failure.
+ */
+export async function withDependencyChecks(
+  context: ProcessContext,
+  partChecks: readonly ReadinessCheck[],
+): Promise<ReadinessCheck[]> {
+  return [...(await storageChecks(context)), ...partChecks, ...(await metastoreChecks(context))];
 }
 
 async function storageChecks(context: ProcessContext): Promise<ReadinessCheck[]> {

@@ -112,7 +112,8 @@ async function connectToOwner(
   const { wasForeign } = isRemote ? await retry(takeOver, OUTAGE_RETRIES, context, signal) : await takeOver();
   for (const { check } of checks) {
     const problem = await check(signal);
-    if (problem !== undefined) throw new FailedPreconditionError(problem);
+    if (problem !== undefined)
+      throw new FailedPreconditionError(typeof problem === "string" ? problem : problem.reason);
   }
   if (wasForeign) {
     terminal.stdout.write(

@@ -15,7 +15,7 @@ const TOKENS = [
   ...String.raw`a A 1 _ - / . : :: ! ( ) < > [ ] { } * & $ $$ @ | " \ \" ; = ~ % -> [...] 0x 0x1f .so .so.1 .go .js
     .py .java :12 |lm: |ns: |ct: |fn: JS: node: <frozen <internal: <locals> operator /v2 .func1 _[j] _[k]
     node_modules/ /pkg/mod/ @v1 /go1.2 /src/ $$Lambda libzstd-jni- github.com/ é 😀`.split(/\s+/u),
-  ...[" ", " |", " - ", " as ", " const", "\n", "\r", "\0", "\uD800", "(anonymous namespace)::"],
+  ..." , |, - , as , const,\n,\r,\0,\uD800,(anonymous namespace)::".split(","),
 ];
 const LENGTHS = [30, 590, 1000, 20_000];
 const MAX_FAILURES = 5;

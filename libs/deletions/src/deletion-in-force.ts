@@ -45,7 +45,7 @@ export function mayCover(deletion: DeletionInForce, { startMs, endMs, valuesOf }
   if (deletesTenant(deletion)) return true;
   if (startMs >= deletion.endMs || endMs < deletion.startMs) return false;
   return deletion.matchers.every(
-    ({ name, matches }) => valuesOf(name)?.some((value) => matches(value)) ?? true,
+    (matcher) => valuesOf(matcher.name)?.some((value) => matcher.matches(value)) ?? true,
   );
 }
 

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { CanceledError } from "@hearth/errors";
+import { deadline } from "@hearth/runtime";
 import { ManualClock, S3TestServer, type S3Call, type S3Fault } from "@hearth/testing";
 
 import { ObjectExistsError, StorageError, type ObjectStore } from "../src/index.ts";
@@ -136,6 +137,15 @@ describe("an S3 bucket", () => {
     await arrived;
     await clock.advance(5_001);
     expect(await read).toHaveLength(50);
+  });
+
+  it("blames a bucket that hangs just before the caller's deadline", async () => {
+    using limit = deadline(60_000, new ManualClock());
+    const arrived = failOnce("hang");
+    const outcome = store.get("k", limit.signal).catch((error: Error) => error.message);
+    await arrived;
+    await clock.advance(59_500);
+    expect(await outcome).toBe("object storage failed with Timeout on GetObject");
   });
 
   it("stops waiting when the caller cancels", async () => {

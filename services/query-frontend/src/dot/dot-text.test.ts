@@ -163,6 +163,13 @@ describe("names from a profile", () => {
     );
   });
 
+  it("count against the size limit while the graph is drawn", () => {
+    const sizes: number[] = [];
+    const dot = profileToDot(profileOf(["a;b;c 5"]), 10, (sizeBytes) => sizes.push(sizeBytes));
+    expect(sizes).toHaveLength(5);
+    expect(sizes.at(-1)).toBeGreaterThan(dot.length / 2);
+  });
+
   it("are shortened if they are long, and stay distinct", () => {
     const names = ["x", "y"].map((middle) => `${"a/".repeat(6000)}${middle}${"a/".repeat(6000)}`);
     const dot = profileToDot(profileOf([`${names.join(";")} 5`]), 10);

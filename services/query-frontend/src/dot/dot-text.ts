@@ -12,9 +12,14 @@ import { percentText, valueText } from "./value-text.ts";
  * value grows and redder as its cumulative value grows. Edges that pass through omitted nodes are
  * dotted.
  *
+ * @param checkSize - is told the size so far after each line, and throws to stop the drawing.
  * @returns the DOT source, or an empty string if the profile has no samples.
  */
-export function profileToDot(profile: Profile, maxNodes: number): string {
+export function profileToDot(
+  profile: Profile,
+  maxNodes: number,
+  checkSize: (sizeBytes: number) => void = () => {},
+): string {
   if (profile.sample.length === 0) return "";
   const text = (index: bigint | undefined): string => clipped(profile.stringTable[Number(index ?? 0n)] ?? "");
   const [type] = profile.sampleType;
@@ -27,7 +32,7 @@ export function profileToDot(profile: Profile, maxNodes: number): string {
     timeMs: Number(profile.timeNanos / 1_000_000n),
     maxNodes,
   });
-  return drawing.draw();
+  return drawing.draw(checkSize);
 }
 
 interface Facts {
@@ -52,15 +57,20 @@ class Drawing {
     this.#maxFlat = graph.nodes.reduce((max, { flat }) => Math.max(max, flat), 0);
   }
 
-  draw(): string {
+  draw(checkSize: (sizeBytes: number) => void): string {
+    let sizeBytes = 0;
+    const counted = (line: string): string => {
+      checkSize((sizeBytes += Buffer.byteLength(line)));
+      return line;
+    };
     const { nodes } = this.#graph;
     const edges = byWeight(nodes.flatMap(({ callees }) => [...callees.values()]));
     const lines = [
       `digraph ${quoted(this.#facts.binary || "unnamed")} {`,
       'node [style=filled fillcolor="#f8f8f8"]',
       this.#legend(),
-      ...nodes.map((node) => this.#node(node)),
-      ...edges.map((edge) => this.#edge(edge)),
+      ...nodes.map((node) => counted(this.#node(node))),
+      ...edges.map((edge) => counted(this.#edge(edge))),
       "}",
     ];
     return `${lines.join("\n")}\n`;

@@ -190,6 +190,6 @@ function drawDot(
   limit: ResponseLimit,
 ): EncodedAnswer {
   const { bytes, isCut } = mergePprof(columns, { ...options, format: "binary" }, limit);
-  const graph = profileToDot(fromBinary(ProfileSchema, bytes), maxNodes);
+  const graph = profileToDot(fromBinary(ProfileSchema, bytes), maxNodes, limit.check);
   return { bytes: new TextEncoder().encode(graph), isCut };
 }

@@ -72,6 +72,10 @@ export const AMBIENT_EXCEPTIONS: readonly { readonly path: RegExp; readonly reas
     reason: "must agree with the AWS SDK, which reads the environment itself",
   },
   {
+    path: /^libs\/config\/src\/command-line\.ts$/u,
+    reason: "looks at PATH to word the commands that messages recommend",
+  },
+  {
     path: /^libs\/symbols\/src\/hash\.ts$/u,
     reason: "also runs in browsers, and its random key never affects a result",
   },

@@ -12,14 +12,21 @@ export interface CommandResult {
   readonly stderr: string;
 }
 
+/** Runs the `rebuild-index` command with the given flags. */
+export function runRebuildCommand(flags: readonly string[]): Promise<CommandResult> {
+  return runHearth(["rebuild-index", ...flags]);
+}
+
 /**
- * Runs the `rebuild-index` command with the given flags. The script is invoked directly rather than
- * through npm, and does not inherit any Hearth settings from the developer's environment.
+ * Runs a maintenance command. The script is invoked directly rather than through npm, and does not
+ * inherit any Hearth settings from the developer's environment.
  */
-export async function runRebuildCommand(flags: readonly string[]): Promise<CommandResult> {
-  const env = cleanEnvironment();
-  const child = spawn(process.execPath, [HEARTH, "rebuild-index", ...flags], {
-    env,
+export async function runHearth(
+  words: readonly string[],
+  env: Readonly<Record<string, string>> = {},
+): Promise<CommandResult> {
+  const child = spawn(process.execPath, [HEARTH, ...words], {
+    env: { ...cleanEnvironment(), ...env },
     stdio: ["ignore", "pipe", "pipe"],
   });
   const printed = { stdout: "", stderr: "" };

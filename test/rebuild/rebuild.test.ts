@@ -1,22 +1,19 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { afterAll, describe, expect, it } from "@jest/globals";
+import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { queryStored, push, type Stored } from "../durability/client.ts";
 import { valueOf } from "../durability/ledger.ts";
 import { goldenFlags, ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
-import { runRebuildCommand } from "./rebuild-command.ts";
+import { runHearth, runRebuildCommand } from "./rebuild-command.ts";
 
 const SERVICES = ["api", "billing", "cart"];
 const SECONDS = [1, 2, 3, 4, 5];
 const TIMEOUT_MS = 120_000;
-/**
- * This flag lists the parts explicitly, because with `-target=all` the server would not open its
- * internal RPC port to other processes.
- */
-const ALL_PARTS = "-target=metastore,segment-writer,query-backend,distributor,query-frontend";
+/** The previous owner of the bucket is known to have stopped in these tests. */
+const NO_WAIT = "-metastore.takeover-wait=0s";
 
 async function pushAll(url: string): Promise<void> {
   for (const second of SECONDS) {
@@ -65,6 +62,7 @@ describe("a server that lost its metastore's folders", () => {
         `-storage.filesystem.dir=${bucket}`,
         `-metastore.raft.dir=${join(metastore, "raft")}`,
         `-metastore.raft.snapshots-dir=${join(metastore, "snapshots")}`,
+        NO_WAIT,
       ];
       const result = await runRebuildCommand(flags);
       expect(result.stderr).toBe(
@@ -74,31 +72,93 @@ describe("a server that lost its metastore's folders", () => {
       expect(result.exitCode).toBe(1);
       await using server = await ServerProcess.start(options);
       expect(await askForAll(server.url)).toEqual(pushed);
-      const second = await runRebuildCommand(flags);
-      expect(second).toMatchObject({ exitCode: 1, stdout: "" });
-      expect(second.stderr).toMatch(/another process/u);
     },
     TIMEOUT_MS,
   );
 
   it(
-    "returns the same data after the index is lost again and rebuilt through the running metastore",
+    "returns the same data after the index is lost again and rebuilt with the command that /ready prints",
     async () => {
       rmSync(metastore, { recursive: true });
       rmSync(join(bucket, "segments", "notes.txt"));
-      await using server = await ServerProcess.launch({ ...options, flags: [...goldenFlags, ALL_PARTS] });
+      await using server = await ServerProcess.launch({ ...options, flags: [...goldenFlags, NO_WAIT] });
       await server.waitUntilReady({ orLogs: /this metastore does not own the bucket/u });
       const ready = await fetch(`${server.url}/ready`);
       expect(ready.status).toBe(503);
-      expect(await ready.text()).toContain("npm run rebuild-index");
-      const result = await runRebuildCommand([
-        `-storage.filesystem.dir=${bucket}`,
-        `-metastore.address=${server.rpcAddress}`,
-      ]);
+      const [, advice = ""] =
+        /'(?:npm start --|hearth) (rebuild-index[^']*)'/u.exec(await ready.text()) ?? [];
+      const result = await runHearth(advice.split(" "));
       expect(result).toMatchObject({ exitCode: 0, stderr: "" });
       const { listed, registered, superseded } = countsOf(result.stdout);
       expect(registered).toBeGreaterThan(0);
       expect(registered + superseded).toBe(listed);
+      expect(await askForAll(server.url)).toEqual(pushed);
+    },
+    TIMEOUT_MS,
+  );
+});
+
+describe("a command beside a running server, which sees only the name of its configuration file", () => {
+  const folder = temporaryFolder("beside");
+  const file = join(folder.path, "config.yaml");
+  const run = (...words: string[]) => runHearth(words, { HEARTH_CONFIG_FILE: file });
+  let server: ServerProcess;
+  beforeAll(async () => {
+    writeFileSync(file, "storage:\n  prefix: ${ONLY_THE_SERVER_KNOWS}\n");
+    const flags = [...goldenFlags, `-config.file=${file}`, "-config.expand-env"];
+    server = await ServerProcess.start({ dir: folder.path, flags, env: { ONLY_THE_SERVER_KNOWS: "team" } });
+    await pushAll(server.url);
+  }, TIMEOUT_MS);
+  afterAll(async () => {
+    await server[Symbol.asyncDispose]();
+    folder.remove();
+  });
+
+  it.each([
+    { command: "rebuild-index", exitCode: 0, says: /The index is rebuilt: [1-9]/u },
+    { command: "rebuild-index -after-restore", exitCode: 0, says: /The index is rebuilt: [1-9]/u },
+    { command: "storage check", exitCode: 0, says: /Checking .*bucket\/team\n/u },
+    {
+      command: "delete-profiles --tenant nobody --selector {} --reason test",
+      exitCode: 0,
+      says: /requested .*: test/u,
+    },
+    {
+      command: "recover-metastore -accept-data-loss",
+      exitCode: 1,
+      says: /still running.*\n.* -metastore.raft.dir=\S*beside/u,
+    },
+  ])(
+    "$command uses the server's settings and leaves it serving",
+    async ({ command, exitCode, says }) => {
+      const result = await run(...command.split(" "));
+      expect(result.stdout + result.stderr).toMatch(says);
+      expect(result.exitCode).toBe(exitCode);
+      expect(await askForAll(server.url)).toEqual(pushed);
+    },
+    TIMEOUT_MS,
+  );
+
+  it(
+    "rebuild-index does not take the bucket from a server that hangs",
+    async () => {
+      process.kill(server.pid, "SIGSTOP");
+      const flags = [`-storage.filesystem.dir=${join(folder.path, "bucket", "team")}`, NO_WAIT];
+      const result = await runRebuildCommand(flags).finally(() => process.kill(server.pid, "SIGCONT"));
+      expect(result).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("does not answer") });
+    },
+    TIMEOUT_MS,
+  );
+
+  it(
+    "rebuild-index does not take the bucket for another index",
+    async () => {
+      const result = await runRebuildCommand([
+        `-storage.filesystem.dir=${join(folder.path, "bucket", "team")}`,
+        `-metastore.raft.dir=${join(folder.path, "second")}`,
+        "-metastore.takeover-wait=100s",
+      ]);
+      expect(result).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("still running") });
       expect(await askForAll(server.url)).toEqual(pushed);
     },
     TIMEOUT_MS,

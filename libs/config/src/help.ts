@@ -1,16 +1,12 @@
 import type { Catalog } from "./catalog.ts";
+import { COMMANDS, programName } from "./command-line.ts";
 
-const USAGE = `Usage of hearth:
-  hearth [flags]              run the server
-  hearth storage check        check access to the bucket
-  hearth delete-profiles      delete profiles on request
-  hearth rebuild-index        restore the metastore's index from the bucket
-  hearth recover-metastore    continue after most metastore nodes were lost
-
-Each command has its own -help. In a clone, write "npm start --" instead of "hearth".
-
-Flags of the server:
-`;
+function usageText(): string {
+  const lines = Object.entries({ "[flags]": "run the server", ...COMMANDS }).map(
+    ([name, purpose]) => `  ${programName()} ${name.padEnd(21)}${purpose}\n`,
+  );
+  return `Usage of hearth:\n${lines.join("")}\nEach command has its own -help.\n\nFlags of the server:\n`;
+}
 
 /**
  * Returns the output of `-help` (common flags only) or `-help-all` (all flags). Flags are sorted by
@@ -40,5 +36,5 @@ export function helpText(catalog: Catalog, which: "common" | "all"): string {
     which === "common"
       ? "\n\nUse -help-all to see all flags. Each can also be set as an environment variable (HEARTH_…) or in -config.file."
       : "";
-  return `${USAGE}${sorted.map(({ text }) => text).join("\n")}${more}\n`;
+  return `${usageText()}${sorted.map(({ text }) => text).join("\n")}${more}\n`;
 }

@@ -1,4 +1,11 @@
 export { buildCatalog, type AllSettings, type Catalog, type Entry, type Schemas } from "./catalog.ts";
+export {
+  commandForThisServer,
+  commandLine,
+  COMMANDS,
+  programName,
+  type CommandName,
+} from "./command-line.ts";
 export { judgeYamlPath, type CompatVerdict } from "./compat-flags.ts";
 export { fileProblem } from "./file-problem.ts";
 export { formatDuration, parseDuration } from "./duration.ts";

@@ -10,6 +10,8 @@
  *     async-queries/{hash of tenants}/{uuid}.…          asynchronous queries and their results
  *     metastore/snapshots/{cluster}/{index}-{term}.bin  metastore backups
  *     metastore/owner.json                              identifies the metastore that owns the bucket
+ *     metastore/roll-call                               asks the owner whether it is still running
+ *     metastore/deletions/{number}.bin                  deletions on request that are in force
  *     metastore/retention.json                          the retention cutoff last applied to each tenant
  *     debug-info/{tenant}/{build ID}/…                  uploaded files; see @hearth/debug-info
  *     tenants/{tenant}/…                                settings and more; see @hearth/tenant-store
@@ -37,6 +39,8 @@ export const DEAD_LETTERS_PREFIX = "dlq/";
 export const REFUSED_LETTERS_PREFIX = "dlq-refused/";
 export const METASTORE_SNAPSHOTS_PREFIX = "metastore/snapshots/";
 export const METASTORE_OWNER_KEY = "metastore/owner.json";
+export const METASTORE_ROLL_CALL_KEY = "metastore/roll-call";
+export const METASTORE_DELETIONS_PREFIX = "metastore/deletions/";
 export const METASTORE_RETENTION_KEY = "metastore/retention.json";
 
 const CLUSTER_PATTERN = /^[0-9a-f]{32}$/;
@@ -153,6 +157,17 @@ export function parseMetastoreSnapshotKey(key: string): SnapshotLocation | undef
   if (!match || rest.length > 0 || !CLUSTER_PATTERN.test(clusterId)) return undefined;
   const [index, term] = [Number(match[1]), Number(match[2])];
   return Number.isSafeInteger(index) && Number.isSafeInteger(term) ? { clusterId, index, term } : undefined;
+}
+
+/** Returns the key of a deletion's record. */
+export function deletionRecordKey(number: number): string {
+  return `${METASTORE_DELETIONS_PREFIX}${number}.bin`;
+}
+
+/** Returns the number in a {@link deletionRecordKey}, or undefined for any other key. */
+export function parseDeletionRecordKey(key: string): number | undefined {
+  const match = /^metastore\/deletions\/([1-9]\d{0,15})\.bin$/.exec(key);
+  return match ? Number(match[1]) : undefined;
 }
 
 function checkParts(block: BlockLocation): { shard: number; id: string } {

@@ -32,6 +32,7 @@ export {
   type JsonToBinary,
   type ServiceRegistration,
 } from "./service-registration.ts";
+export { serveOnSocket } from "./socket-server.ts";
 export { receivedMessageInterceptor, receivedMessageKey, type ReceivedMessage } from "./received-message.ts";
 export { requestGate, type AdmitCall } from "./request-gate.ts";
 export { unaryMethods, type UnaryMethod } from "./unary-methods.ts";

@@ -26,6 +26,8 @@ export interface UndiciTransportSettings {
    * UndiciTransportSettings.tls} is set.
    */
   readonly origin: string;
+  /** A Unix socket to connect to, instead of the host and port in `origin`. */
+  readonly socketPath?: string;
   /**
    * The maximum number of connections, which is also the maximum number of concurrent calls.
    * Additional calls wait until a connection is free or their deadline passes.
@@ -71,6 +73,7 @@ export function undiciTransport(settings: UndiciTransportSettings): ClosableTran
   const pool = new Pool(settings.origin, {
     connections: settings.maxConnections,
     connect: { timeout: settings.connectTimeoutMs, noDelay: true, ...tlsOptions(settings.tls) },
+    ...(settings.socketPath !== undefined && { socketPath: settings.socketPath }),
     // Disable undici's timeouts. Some responses take a long time to start, and every call has its
     // own deadline anyway.
     headersTimeout: 0,

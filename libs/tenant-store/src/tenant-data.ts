@@ -8,6 +8,7 @@ import {
   BLOCKS_PREFIX,
   DEAD_LETTERS_PREFIX,
   DEBUG_INFO_PREFIX,
+  METASTORE_DELETIONS_PREFIX,
   METASTORE_RETENTION_KEY,
   METASTORE_SNAPSHOTS_PREFIX,
   REFUSED_LETTERS_PREFIX,
@@ -50,7 +51,7 @@ export const TENANT_DATA = {
   },
   adHocFiles: { title: "ad hoc profiles", deletedWith: "tenant", prefixes: [`${TENANTS_PREFIX}*/ad-hoc/`] },
   debugInfo: { title: "debug information", deletedWith: "tenant", prefixes: [DEBUG_INFO_PREFIX] },
-  audit: { title: "the list of deletions", deletedWith: "nothing" },
+  audit: { title: "the list of deletions", deletedWith: "nothing", prefixes: [METASTORE_DELETIONS_PREFIX] },
   counters: { title: "counters for limits and metrics, until the server restarts", deletedWith: "nothing" },
   metastoreRecords: {
     title: "names of tenants and services in metastore backups, until newer backups replace them",

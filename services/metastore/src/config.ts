@@ -116,6 +116,12 @@ export const metastoreSettings = defineSettings(
       default: false,
       doc: "Whether the leader copies each snapshot to the bucket, under metastore/snapshots/.",
     }),
+    backupIntervalMs: setting.durationMs({
+      flag: "metastore.backup.interval",
+      default: "1h",
+      min: "1s",
+      doc: "Longest time between two backups. The leader also makes one soon after it is elected, and when it stops.",
+    }),
     backupSnapshotsRetain: setting.int({
       flag: "metastore.backup.snapshots-retain",
       default: 3,
@@ -127,6 +133,11 @@ export const metastoreSettings = defineSettings(
       default: "5m",
       min: "1s",
       doc: "How long copying one snapshot may take.",
+    }),
+    takeoverWaitMs: setting.durationMs({
+      flag: "metastore.takeover-wait",
+      default: "10s",
+      doc: "Before this metastore takes over a bucket, the previous owner has this long to show that it is still running. An owner looks every 3 seconds. 0: the owner is not asked.",
     }),
     deadLetterIntervalMs: setting.durationMs({
       flag: "metastore.index.dlq-recovery-check-interval",

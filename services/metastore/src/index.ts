@@ -1,8 +1,10 @@
 export { metastoreSettings, type MetastoreSettings } from "./config.ts";
-export { MetastoreService, type MetastoreServiceDeps } from "./service.ts";
+export type { MetastoreServiceDeps } from "./components.ts";
+export { MetastoreService } from "./service.ts";
 export type { LogRole, LogStatus } from "./raft/replicated-log/replicated-log.ts";
 export {
   defaultRebuildSettings,
+  rebuildClients,
   rebuildIndex,
   type RebuildDeps,
   type RebuildObserver,

@@ -1,89 +1,39 @@
 import type { DiskError } from "@hearth/errors";
-import type { ObjectStore } from "@hearth/object-store";
-import type { AdaptivePlacement } from "@hearth/placement";
 import { nameOf } from "@hearth/raft";
 import {
   undiciTransport,
   type ClientTls,
   type ClosableTransport,
-  type RequestMetrics,
   type ServiceRegistration,
 } from "@hearth/rpc";
-import { TaskGroup, type Clock, type Random } from "@hearth/runtime";
-import type { Logger, MetricRegistry } from "@hearth/telemetry";
+import { TaskGroup } from "@hearth/runtime";
 import { compactionSettingsOf } from "./compaction/config.ts";
-import type { TierAges } from "./compaction/tier-plan.ts";
+import { createComponents, type Components, type MetastoreServiceDeps } from "./components.ts";
 import type { MetastoreSettings } from "./config.ts";
 import { monitorDiskUntil } from "./disk-monitor.ts";
-import { JobBroker } from "./leader/job-broker.ts";
 import { startLeaderLoops } from "./leader/leader-loops.ts";
-import { BucketOwnership } from "./leader/ownership/bucket-ownership.ts";
-import { ownerOnlyReader } from "./leader/ownership/owner-only-reader.ts";
-import { BlockRegistry } from "./leader/proposals/block-registry.ts";
-import { notLeader } from "./raft/node/not-leader.ts";
-import { CommandProposer } from "./leader/proposals/command-proposer.ts";
-import { DeletionRegistry } from "./leader/proposals/deletion-registry.ts";
+import type { BucketOwnership } from "./leader/ownership/bucket-ownership.ts";
 import { CompactionMetrics } from "./metrics/compaction-metrics.ts";
 import { observeLog, reportVerdict } from "./metrics/group-observer.ts";
 import { metastoreMetrics, type MetastoreMetrics } from "./metrics/metrics.ts";
 import { RaftMetrics } from "./metrics/raft-metrics.ts";
 import { publishStateMetrics } from "./metrics/state-metrics.ts";
-import { clusterOf, openNodeFiles } from "./node-files.ts";
-import type { Build } from "./raft/admin/node-info.ts";
-import { raftNodeService } from "./raft/admin/raft-node-service.ts";
+import { clusterOf, openNodeFiles, type NodeFiles } from "./node-files.ts";
 import type { Directory } from "./raft/disk/directory.ts";
 import { diskProblem } from "./raft/disk/disk-watch.ts";
 import { hasPeers, parseBindAddress } from "./raft/group/group-settings.ts";
-import { RaftGroup } from "./raft/group/raft-group.ts";
+import { RaftGroup, type Standing } from "./raft/group/raft-group.ts";
 import { HARD_STATE_FILE } from "./raft/replicated-log/hard-state.ts";
 import type { LogStatus } from "./raft/replicated-log/replicated-log.ts";
 import { readPeerTls } from "./raft/transport/index.ts";
 import { backupObserver } from "./recovery/backup/backup-observer.ts";
+import { BackupSchedule } from "./recovery/backup/backup-schedule.ts";
 import { importAtStart } from "./recovery/backup/import-at-start.ts";
 import { SnapshotBackup } from "./recovery/backup/snapshot-backup.ts";
-import { compactionAdminService } from "./rpc/compaction-admin-service.ts";
-import { compactionService } from "./rpc/compaction-service.ts";
-import { deletionService } from "./rpc/deletion-service.ts";
-import { indexService } from "./rpc/index-service.ts";
-import { metadataQueryService } from "./rpc/metadata-query-service.ts";
-import { observeSegments, placementService } from "./rpc/placement-service.ts";
-import { tenantService } from "./rpc/tenant-service.ts";
 import { SNAPSHOT_BYTES, SnapshotTaker } from "./snapshot-taker.ts";
-import { StateReader } from "./state-reader.ts";
 import { OLDEST_COMMAND_VERSION, STATE_VERSION } from "./state/command-codec.ts";
 import type { CommandResult } from "./state/command-result.ts";
 import { MetastoreStateMachine, SuccessorStateMachine } from "./state/metastore-state-machine.ts";
-import type { MetastoreState } from "./state/metastore-state.ts";
-
-export interface MetastoreServiceDeps {
-  readonly objectStore: ObjectStore;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly registry: MetricRegistry;
-  /** Metrics of the calls between metastore nodes. */
-  readonly requestMetrics: RequestMetrics;
-  readonly logger: Logger;
-  /** Whether this process was started to take the bucket over from its current owner. */
-  readonly takesOverBucket?: boolean;
-  /** The build version reported for this node when an operator lists the nodes. */
-  readonly build?: Build;
-  /**
-   * Called when this node can no longer register blocks and the process must restart. If `cause` is
-   * a disk failure, the process should wait for the disk to recover before restarting.
-   */
-  readonly onFatal: (problem: string, cause?: unknown) => void;
-  /**
-   * Returns a tenant's retention period in milliseconds, or 0 if its data is kept forever. The
-   * value may change at run time.
-   */
-  readonly retentionMsOf: (tenant: string) => number;
-  readonly tierAgesMsOf: TierAges;
-  /**
-   * Computes the placement rules that spread large datasets over several shards. If this dependency
-   * is omitted, the node produces no rules.
-   */
-  readonly placement?: AdaptivePlacement;
-}
 
 const MB = 1_000_000;
 /**
@@ -105,18 +55,9 @@ const PEER_CONNECTION = {
   readMaxBytes: 100 * 2 ** 20,
 };
 
-/** The components that the background tasks depend on. */
-interface Parts {
-  readonly isLeader: () => boolean;
-  readonly reader: StateReader;
-  readonly proposer: CommandProposer;
-  readonly ownership: BucketOwnership;
-  readonly registry: BlockRegistry;
-}
-
 /**
- * A single metastore node. This class wires the node's components together and reports its
- * readiness.
+ * A single metastore node. This class opens the node's files, runs its background tasks and reports
+ * its readiness.
  */
 export class MetastoreService implements AsyncDisposable {
   readonly #settings: MetastoreSettings;
@@ -131,6 +72,7 @@ export class MetastoreService implements AsyncDisposable {
   #directory: Directory | undefined;
   /** Copies snapshots to the bucket; undefined when backups are disabled. */
   #backup: SnapshotBackup | undefined;
+  #backups: BackupSchedule | undefined;
   /**
    * The monotonic time at which this node last caught up with the leader, or undefined while it is
    * lagging behind.
@@ -163,17 +105,20 @@ export class MetastoreService implements AsyncDisposable {
   async start(): Promise<void> {
     const { clock, logger } = this.#deps;
     const startMs = clock.monotonicMs();
-    const group = await this.#openGroup();
+    const files = await openNodeFiles(this.#settings, clock);
+    const group = await this.#openGroup(files);
     this.#group = group;
-    const parts = this.#connect(group);
+    const parts = this.#connect(group, files.directory);
     const open = async (stop: AbortSignal): Promise<void> => {
       await group.start(stop);
       this.#metrics.restoreSeconds.observe((clock.monotonicMs() - startMs) / 1000);
       const status = group.log.status();
       if (status.role === "corrupt" || status.role === "failed") return;
       logger.info("metastore is open", { ...status, blockCount: this.#stateMachine.state.index.blockCount });
+      await parts.catchUp.start(this.#stateMachine.state.lastStampMs, stop);
       this.#startLoops(group, parts);
       await parts.ownership.confirm(stop);
+      await parts.catchUp.wait(stop);
     };
     // A node in a multi-node group may have to wait for its peers. Start it in the background, so
     // that it can report why it is not ready while it waits.
@@ -233,7 +178,8 @@ export class MetastoreService implements AsyncDisposable {
     const status = group.log.status();
     if (status.problem !== undefined) return status.problem;
     if (!hasPeers(this.#settings)) return this.#singleNodeProblem(status) ?? this.#ownership?.problem;
-    const problem = lagProblem(status, group.log.node?.status().leader) ?? this.#ownership?.problem;
+    const problem =
+      groupProblem(status, group.log.node?.status().leader, group.standing) ?? this.#ownership?.problem;
     if (problem !== undefined) {
       this.#caughtUpSinceMs = undefined;
       return problem;
@@ -264,6 +210,9 @@ export class MetastoreService implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#tasks.stop();
+    const backups = this.#backups;
+    this.#backups = undefined;
+    await backups?.atStop();
     await this.#group?.[Symbol.asyncDispose]();
   }
 
@@ -275,81 +224,33 @@ export class MetastoreService implements AsyncDisposable {
       : `the metastore's files belong to a group with other nodes: restart with -metastore.raft.bootstrap-peers=${peers.join(",")}`;
   }
 
-  /**
-   * Creates the components that use the replicated log, and then builds the RPC services on top of
-   * those components.
-   */
-  #connect(group: RaftGroup<CommandResult>): Parts {
+  #connect(group: RaftGroup<CommandResult>, directory: Directory): Components {
     const { log } = group;
-    const { objectStore, clock, logger, registry: metricRegistry } = this.#deps;
-    const settings = this.#settings;
     const metrics = this.#metrics;
     const stateMachine = this.#stateMachine;
-    const commandVersion = (): number => group.commandVersion;
-    const isLeader = (): boolean => log.status().role === "leader";
-    const state = (): MetastoreState => stateMachine.state;
-    const shared = { log, stateMachine, clock, commandVersion, metrics };
-    const reader = new StateReader(shared);
-    const expectOwner = (signal: AbortSignal): Promise<void> | undefined => ownership.expect(signal);
-    const expectLeader = (): void => {
-      if (!isLeader()) throw notLeader(log.node?.status().leader);
-    };
-    const proposer = new CommandProposer({ ...shared, expectLeader, expectOwner }, settings);
-    const ownership = new BucketOwnership({ ...this.#deps, metrics, proposer, reader, state, isLeader });
-    this.#ownership = ownership;
-    const registry = new BlockRegistry({ ...shared, proposer, objectStore });
-    const deletions = new DeletionRegistry({ ...shared, proposer, reader, logger });
-    const onDeletionsDone = (numbers: readonly number[]): void => deletions.noteDone(numbers);
-    const plan = compactionSettingsOf(settings);
-    const broker = new JobBroker({ ...shared, proposer, ownership, onDeletionsDone }, plan);
-    const ownerReader = ownerOnlyReader(reader, ownership);
-    const { cleanupGraceMs: graceMs, deletionsPerTenant: maxInForce } = settings;
-    const { placement, retentionMsOf, tierAgesMsOf, build = { version: "", revision: "" } } = this.#deps;
-    this.#services = [
-      indexService({
-        registry,
-        reader: ownerReader,
-        ownership,
-        onAdded: (blocks) => placement && observeSegments(placement, blocks, clock.monotonicMs()),
-      }),
-      ...(placement
-        ? [placementService({ placement, clock, isLeader, leader: () => log.node?.status().leader })]
-        : []),
-      compactionService({ broker }),
-      compactionAdminService({
-        reader,
-        proposer,
-        objectStore,
-        settings: { plan, graceMs, retentionMsOf, tierAgesMsOf },
-      }),
-      metadataQueryService({ reader: ownerReader, newBlocksWait: () => log.isHeld }),
-      tenantService({ reader: ownerReader, deletions, maxInForce }),
-      deletionService({ registry: deletions, reader, maxInForce }),
-      raftNodeService({
-        ...shared,
-        logger,
-        name: settings.serverId,
-        takesPeers: hasPeers(settings),
-        newestCommandVersion: STATE_VERSION,
-        build,
-      }),
-    ];
-    const compactionMetrics = new CompactionMetrics(metrics, plan);
-    metricRegistry.onScrape(() => {
-      publishStateMetrics(metrics, log.status(), state());
+    const connectPeer = (name: string): ClosableTransport => this.connectPeer(name);
+    const node = { ...this.#deps, group, stateMachine, directory, metrics, connectPeer };
+    const parts = createComponents(node, this.#settings);
+    this.#ownership = parts.ownership;
+    this.#services = parts.services;
+    const compactionMetrics = new CompactionMetrics(metrics, compactionSettingsOf(this.#settings));
+    this.#deps.registry.onScrape(() => {
+      const { state } = stateMachine;
+      publishStateMetrics(metrics, log.status(), state);
       this.#raftMetrics.publishPeers(log.node?.peers ?? []);
-      compactionMetrics.publish(state().compaction, state().lastStampMs);
+      compactionMetrics.publish(state.compaction, state.lastStampMs);
     });
-    return { isLeader, reader, proposer, ownership, registry };
+    return parts;
   }
 
-  #startLoops({ log }: RaftGroup<CommandResult>, parts: Parts): void {
+  #startLoops({ log }: RaftGroup<CommandResult>, parts: Components): void {
     const { clock, logger, onFatal } = this.#deps;
-    const { isLeader, ownership } = parts;
+    const { isLeader, ownership, catchUp } = parts;
     const metrics = this.#metrics;
     const tasks = this.#tasks;
     const onSnapshot = (): void => {
-      if (isLeader()) this.#copySnapshot(ownership);
+      const backups = this.#backups;
+      if (backups) tasks.spawn("snapshot copy", (signal) => backups.afterSnapshot(signal));
     };
     const snapshots = new SnapshotTaker({ log, clock, metrics, logger, onSnapshot });
     const monitor = {
@@ -364,28 +265,24 @@ export class MetastoreService implements AsyncDisposable {
     tasks.spawn("disk monitor", (stop) => monitorDiskUntil(monitor, stop));
     tasks.spawn("snapshots", (stop) => snapshots.takeUntil(this.#settings, stop));
     const mayCleanUp = async (signal: AbortSignal): Promise<boolean> =>
-      isLeader() && (await ownership.confirm(signal));
+      isLeader() && (await ownership.confirm(signal)) && catchUp.hasBlocks;
     const leaderDeps = { ...this.#deps, ...parts, metrics, stateMachine: this.#stateMachine, mayCleanUp };
     startLeaderLoops(tasks, leaderDeps, this.#settings);
     tasks.spawn("bucket owner", (stop) => ownership.watchUntil(stop));
-  }
-
-  /** Copies the newest snapshot to the bucket in the background, if backups are enabled. */
-  #copySnapshot(ownership: BucketOwnership): void {
+    tasks.spawn("roll calls", (stop) => ownership.answerUntil(stop));
+    tasks.spawn("catch-up", (stop) => catchUp.keepUpUntil(stop));
     const backup = this.#backup;
     if (!backup) return;
-    this.#tasks.spawn("snapshot copy", async (signal) => {
-      // Taking a backup also prunes old backups, so we take one only if we own the bucket. Another
-      // metastore with the same name would use the same backup folder, and we must not delete that
-      // metastore's backups.
-      if (await ownership.confirm(signal)) await backup.backUp(signal);
-    });
+    const takeSnapshot = (signal: AbortSignal): Promise<boolean> => snapshots.write(signal);
+    const backupDeps = { backup, takeSnapshot, mayBackUp: mayCleanUp, clock };
+    const backups = new BackupSchedule(backupDeps, this.#settings.backupIntervalMs);
+    this.#backups = backups;
+    tasks.spawn("backups", (stop) => backups.backUpUntil(stop));
   }
 
-  async #openGroup(): Promise<RaftGroup<CommandResult>> {
+  async #openGroup({ snapshotsDirectory, ...files }: NodeFiles): Promise<RaftGroup<CommandResult>> {
     const settings = this.#settings;
     const { clock, random, logger, requestMetrics, objectStore, onFatal } = this.#deps;
-    const { snapshotsDirectory, ...files } = await openNodeFiles(settings, clock);
     const { snapshots } = files;
     this.#directory = files.directory;
     const cluster = clusterOf(settings);
@@ -447,11 +344,15 @@ async function tlsOf({ tlsCaPath: caPath, tlsCertPath: certPath, tlsKeyPath: key
 }
 
 /**
- * Returns the reason why this node is lagging behind its multi-node group, or undefined if the node
- * has caught up.
+ * Returns the reason why this node is cut off from its multi-node group or lags behind it, or
+ * undefined if the node has caught up.
  */
-function lagProblem(status: LogStatus, leader: string | undefined): string | undefined {
+function groupProblem(status: LogStatus, leader: string | undefined, standing: Standing): string | undefined {
   if (status.role === "starting") return "the metastore is opening its files or waiting for its peers";
+  if (standing === "removed")
+    return "this node was removed from the metastore's group, which works without it: stop it, or empty its directories and start it again to rejoin";
+  if (leader === undefined && standing === "unreached")
+    return "the metastore has a leader, but this node does not hear from it: check that the other nodes can reach the address in -metastore.raft.server-id";
   if (leader === undefined)
     return "the metastore has no leader: if this lasts, start the nodes that are down, since more than half must run";
   const lag = status.commitIndex - status.appliedIndex;

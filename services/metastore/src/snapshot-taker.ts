@@ -50,20 +50,25 @@ export class SnapshotTaker {
     }
   }
 
-  /**
-   * Takes a snapshot immediately. A failure is reported as a warning rather than thrown, because
-   * the Raft log still has every entry and no data is lost.
-   */
+  /** Takes a snapshot immediately, and announces it with `onSnapshot`. */
   async take(stop: AbortSignal): Promise<void> {
-    const { log, logger, metrics, onSnapshot } = this.#deps;
+    if (await this.write(stop)) this.#deps.onSnapshot();
+  }
+
+  /**
+   * Writes a snapshot and returns whether that succeeded. A failure is reported as a warning rather
+   * than thrown, because the Raft log still has every entry and no data is lost.
+   */
+  async write(stop: AbortSignal): Promise<boolean> {
+    const { log, logger, metrics } = this.#deps;
     try {
       await log.takeSnapshot(stop);
+      return true;
     } catch (error) {
-      if (stop.aborted) return;
+      if (stop.aborted) return false;
       metrics.snapshotFailures.inc();
       logger.warn("taking a snapshot failed", { error });
-      return;
+      return false;
     }
-    onSnapshot();
   }
 }

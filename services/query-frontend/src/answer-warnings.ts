@@ -11,7 +11,7 @@ export const OVERFLOW_WARNING = "values were clamped because their sum exceeds 2
  * could not register them yet.
  */
 export const UNREGISTERED_WARNING =
-  "the newest profiles are missing: the metastore cannot write (see its /ready); they will appear once it can";
+  "the newest profiles may be missing: the metastore is still catching up with the bucket, or cannot write (see its /ready); they will appear by themselves";
 
 /** Collects the warnings for one call. */
 export class AnswerWarnings {

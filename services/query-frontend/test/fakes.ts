@@ -75,6 +75,7 @@ export class FakeMetastore implements MetadataClient {
     this.labelQueries.push(request);
     if (this.failure) throw this.failure;
     return create(QueryMetadataLabelsResponseSchema, {
+      newBlocksWait: this.newBlocksWait,
       labelSets: this.labelSets.map((set) => ({
         labels: Object.entries(set).map(([name, value]) => ({ name, value })),
       })),

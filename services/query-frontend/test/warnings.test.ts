@@ -111,6 +111,11 @@ describe("an answer without unregistered blocks", () => {
     expect(await warningsOf(call)).toMatchObject({ header: expect.stringContaining("newest profiles") });
   });
 
+  it("has a warning even if the index alone answers it", async () => {
+    const call: Call = (client, options) => client.profileTypes(range, options);
+    expect(await warningsOf(call)).toMatchObject({ header: expect.stringContaining("newest profiles") });
+  });
+
   it.each(paths)("has a warning in the header: %s", async (path) => {
     expect(await warningOfPath(path)).toContain("newest profiles");
   });

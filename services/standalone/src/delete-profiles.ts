@@ -1,7 +1,7 @@
 import { userInfo } from "node:os";
-import { DomainError } from "@hearth/errors";
+import { DomainError, FailedPreconditionError } from "@hearth/errors";
 import { systemClock, systemRandom } from "@hearth/runtime";
-import { DELETE_HELP, readDeleteArguments } from "./delete/delete-arguments.ts";
+import { DEFAULT_URL, DELETE_HELP, readDeleteArguments } from "./delete/delete-arguments.ts";
 import { DeletionApi } from "./delete/deletion-api.ts";
 import { runDelete } from "./delete/run-delete.ts";
 import { ignoreOutputErrors } from "./ignore-output-errors.ts";
@@ -22,9 +22,24 @@ async function main(): Promise<number> {
   }
   const stop = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => stop.abort());
-  const api = new DeletionApi(parsed.server, fetch);
+  const { url, pid, tenant } = parsed.server;
+  const api = new DeletionApi({ url: url ?? (await findUrl(pid)), tenant }, fetch);
   const deps = { api, clock: systemClock, random: systemRandom, out: process.stdout };
   return await runDelete(parsed.task, deps, stop.signal);
+}
+
+async function findUrl(pid: string | undefined): Promise<string> {
+  // These modules load the settings of every service, which a command with --url does not need.
+  const { commandSchemas: schemas } = await import("./maintenance/command-settings.ts");
+  const { findServer } = await import("./maintenance/find-server.ts");
+  const argv = pid === undefined ? [] : [`-server-pid=${pid}`];
+  const { server } = await findServer({ schemas, argv }, process, ({ deletionUrl }) => deletionUrl !== "");
+  if (server?.deletionUrl === "") {
+    throw new FailedPreconditionError(
+      `this server has not started yet or runs no query frontend; run the command beside a query frontend: pid=${server.pid}`,
+    );
+  }
+  return server?.deletionUrl ?? DEFAULT_URL;
 }
 
 ignoreOutputErrors(process);

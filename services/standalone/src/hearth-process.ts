@@ -1,3 +1,4 @@
+import type { Transport } from "@connectrpc/connect";
 import { renderSettings } from "@hearth/config";
 import { adaptationLimitsOf } from "@hearth/distributor";
 import { diskErrorOf, type DiskError } from "@hearth/errors";
@@ -31,8 +32,9 @@ import {
 } from "@hearth/telemetry";
 import type { LimitsSource } from "@hearth/tenant-limits";
 import { clientFeatures } from "./client-features.ts";
-import { startupMessage } from "./startup-message.ts";
+import { localUrl, startupMessage } from "./startup-message.ts";
 import { readInternalTls } from "./internal-tls.ts";
+import type { MaintenanceSocket } from "./maintenance/maintenance-socket.ts";
 import { movedServices } from "./moved-services.ts";
 import { accessOnAdminPort, accessOnClientPort } from "./operator-access.ts";
 import type { Part } from "./parts/part.ts";
@@ -74,6 +76,7 @@ export interface StartOptions {
   readonly warnings: readonly string[];
   /** The configuration for exporting trace spans, or undefined if tracing is disabled. */
   readonly tracing: TracingPlan | undefined;
+  readonly maintenance: Pick<MaintenanceSocket, "started">;
   /**
    * Called just before the server binds its ports. If a temporary listener is holding one of the
    * ports, this callback can close that listener first.
@@ -160,6 +163,7 @@ export class HearthProcess implements AsyncDisposable {
           routes: [],
         })
       : undefined;
+    this.#serveCommands({ port: publicServer.port, adminPort: adminServer?.port });
     const services = this.#context.services.map(({ service }) => service.typeName);
     for (const service of ["", PROCESS_ONLY, ...services]) this.#setHealth(true, service);
     this.#logger.info("listening", {
@@ -216,6 +220,25 @@ export class HearthProcess implements AsyncDisposable {
    */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#context.resources.disposeAsync();
+  }
+
+  /** Lets maintenance commands use this run of the server, until it is closed. */
+  #serveCommands({ port, adminPort }: { port: number; adminPort: number | undefined }): void {
+    const context = this.#context;
+    const { addresses, adminServer, server } = this.#settings;
+    const { maintenance } = this.#options;
+    const url =
+      adminPort === undefined
+        ? `${localUrl(server.httpListenAddress, port)}${server.pathPrefix}`
+        : localUrl(adminServer.httpListenAddress, adminPort);
+    let metastore: Promise<Transport> | undefined;
+    maintenance.started = {
+      deletionUrl: context.runs("query-frontend") ? url : "",
+      metastore: () => (metastore ??= context.transportTo("metastore", addresses.metastore)),
+    };
+    context.resources.defer(() => {
+      maintenance.started = undefined;
+    });
   }
 
   async #waitForDisk(outage: DiskError, stop: AbortSignal): Promise<void> {

@@ -1,8 +1,10 @@
+import { readFileSync } from "node:fs";
 import { MAX_TIMER_MS } from "@hearth/runtime";
 import { SettingsError, targetWarnings } from "@hearth/config";
 import { planTracing } from "@hearth/telemetry";
 import { failureText } from "./failure-text.ts";
 import { ignoreOutputErrors } from "./ignore-output-errors.ts";
+import { MaintenanceSocket } from "./maintenance/maintenance-socket.ts";
 import { readSettings } from "./read-settings.ts";
 import { runServer } from "./run-server.ts";
 import { schemas } from "./settings.ts";
@@ -19,7 +21,12 @@ const FLUSH_TIMEOUT_MS = 60_000;
  * with 0 after a clean shutdown, 1 on failure or 2 if the settings are invalid.
  */
 async function main(): Promise<number> {
-  const outcome = readSettings(schemas, { argv: process.argv.slice(2), env: process.env });
+  let config: { path: string; text: string } | undefined;
+  const readFile = (path: string): string => {
+    config = { path, text: readFileSync(path, "utf8") };
+    return config.text;
+  };
+  const outcome = readSettings(schemas, { argv: process.argv.slice(2), env: process.env, readFile });
   if (outcome.type === "print") {
     process.stdout.write(outcome.text);
     return 0;
@@ -34,8 +41,10 @@ async function main(): Promise<number> {
     FLUSH_TIMEOUT_MS;
   stop.signal.addEventListener("abort", () => forceExitAfter(limitMs));
   const tracing = outcome.settings.tracing.enabled ? planTracing(process.env) : undefined;
-  const warnings = [...outcome.warnings, ...targetWarnings(target)];
-  return runServer(outcome.settings, { warnings, tracing }, stop.signal);
+  await using maintenance = new MaintenanceSocket();
+  const socketWarnings = await maintenance.open(outcome.settings, config, process);
+  const warnings = [...outcome.warnings, ...targetWarnings(target), ...socketWarnings];
+  return await runServer(outcome.settings, { warnings, tracing, maintenance }, stop.signal);
 }
 
 /**

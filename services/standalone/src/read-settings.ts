@@ -10,11 +10,11 @@ import { version } from "./version.ts";
  */
 export function readSettings<S extends Schemas>(
   schemas: S,
-  from: Pick<LoadInput, "argv" | "env">,
+  from: Pick<LoadInput, "argv" | "env"> & Partial<Pick<LoadInput, "readFile">>,
 ): LoadOutcome<S> {
   return loadSettings(schemas, {
-    ...from,
     readFile: (path) => readFileSync(path, "utf8"),
+    ...from,
     versionText: `hearth, version ${version}\n`,
     modulesText: modulesText(),
   });

@@ -11,7 +11,7 @@ await runCommand(
     schemas: rebuildSchemas,
     helpText: rebuildHelpText,
     stopMessage: "stopped; run the command again to continue",
-    run: (settings, stop) => runRebuild(settings, process, stop),
+    run: (settings, search, stop) => runRebuild(settings, search, process, stop),
   },
   process,
 );

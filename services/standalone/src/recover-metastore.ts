@@ -9,7 +9,7 @@ await runCommand(
     schemas: recoverSchemas,
     helpText: recoverHelpText,
     stopMessage: "stopped; nothing was changed",
-    run: (settings, stop) => runRecover(settings, process.stdout, stop),
+    run: (settings, { server }, stop) => runRecover(settings, server, process.stdout, stop),
   },
   process,
 );

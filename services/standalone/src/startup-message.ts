@@ -1,4 +1,5 @@
 import { isIPv6 } from "node:net";
+import { programName } from "@hearth/config";
 import { bucketLocation } from "@hearth/object-store";
 import type { HearthSettings } from "./settings.ts";
 
@@ -16,7 +17,7 @@ export function startupMessage(
   }: Pick<HearthSettings, "server" | "storage" | "metastore" | "adminServer" | "process">,
   { version, port, adminPort }: { version: string; port: number; adminPort: number | undefined },
 ): string {
-  const address = `http://${hostOf(server.httpListenAddress)}:${port}${server.pathPrefix}`;
+  const address = `${localUrl(server.httpListenAddress, port)}${server.pathPrefix}`;
   if (!own.target.includes("all"))
     return `Hearth ${version}, ${own.target.join(", ")}: listens on ${address}\n`;
   const tenant = own.multitenancyEnabled ? " -H 'X-Scope-OrgID: my-tenant'" : "";
@@ -25,10 +26,8 @@ export function startupMessage(
     `  data   profiles in ${storage.backend === "filesystem" ? storage.filesystemDir : bucketLocation(storage)}, index in ${metastore.raftDir}`,
     `  send   curl${tenant} --data-binary @cpu.pb.gz '${address}/ingest?name=my-service&format=pprof'`,
     `  view   ${address}/ in a browser, or in Grafana as a data source of type Grafana Pyroscope`,
-    ...(adminPort === undefined
-      ? []
-      : [`  admin  http://${hostOf(adminServer.httpListenAddress)}:${adminPort}/`]),
-    "  help   npm start -- -help",
+    ...(adminPort === undefined ? [] : [`  admin  ${localUrl(adminServer.httpListenAddress, adminPort)}/`]),
+    `  help   ${programName()} -help`,
     "  stop   Ctrl-C",
     "",
   ].join("\n");
@@ -36,8 +35,8 @@ export function startupMessage(
 
 const ALL_ADDRESSES: ReadonlySet<string> = new Set(["", "0.0.0.0", "::", "[::]"]);
 
-/** Returns the host to put in a URL in order to reach `listenAddress` from this machine. */
-function hostOf(listenAddress: string): string {
-  if (ALL_ADDRESSES.has(listenAddress)) return "localhost";
-  return isIPv6(listenAddress) ? `[${listenAddress}]` : listenAddress;
+/** Returns the URL at which this machine reaches a listener. */
+export function localUrl(listenAddress: string, port: number): string {
+  if (ALL_ADDRESSES.has(listenAddress)) return `http://localhost:${port}`;
+  return `http://${isIPv6(listenAddress) ? `[${listenAddress}]` : listenAddress}:${port}`;
 }

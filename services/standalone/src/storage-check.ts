@@ -3,16 +3,16 @@
  * read, listed and deleted.
  */
 import { runCommand } from "./command.ts";
-import { schemas } from "./settings.ts";
+import { commandSchemas } from "./maintenance/command-settings.ts";
 import { runStorageCheck, storageCheckHelpText } from "./storage/run-storage-check.ts";
 
 await runCommand(
   {
     name: "storage check",
-    schemas,
+    schemas: commandSchemas,
     helpText: storageCheckHelpText,
     stopMessage: "stopped",
-    run: (settings, stop) => runStorageCheck(settings.storage, process.stdout, stop),
+    run: (settings, _search, stop) => runStorageCheck(settings.storage, process.stdout, stop),
   },
   process,
 );

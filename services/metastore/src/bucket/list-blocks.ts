@@ -7,6 +7,8 @@ export interface ListedObject {
   readonly sizeBytes: number;
 }
 
+type Listed = ListedObject & { readonly modifiedUnixMs: number };
+
 /**
  * Lists every object under the block prefix and then under the segment prefix, including objects
  * with unrecognized keys. If the listing fails, it resumes from the last key that was returned.
@@ -17,7 +19,7 @@ export interface ListedObject {
 export async function* listBlockObjects(
   deps: { readonly objectStore: Pick<ObjectStore, "list">; readonly clock: Clock; readonly random: Random },
   signal: AbortSignal,
-): AsyncGenerator<ListedObject, void, undefined> {
+): AsyncGenerator<Listed, void, undefined> {
   for (const prefix of [BLOCKS_PREFIX, SEGMENTS_PREFIX]) yield* listAll(deps, prefix, signal);
 }
 
@@ -25,7 +27,7 @@ async function* listAll(
   deps: Parameters<typeof listBlockObjects>[0],
   prefix: string,
   signal: AbortSignal,
-): AsyncGenerator<ListedObject, void, undefined> {
+): AsyncGenerator<Listed, void, undefined> {
   let lastKey: string | undefined;
   const open = () => objectsOf(deps.objectStore, { prefix, startAfter: lastKey }, signal);
   let objects = open();
@@ -45,9 +47,9 @@ async function* objectsOf(
   objectStore: Pick<ObjectStore, "list">,
   { prefix, startAfter }: { prefix: string; startAfter: string | undefined },
   signal: AbortSignal,
-): AsyncGenerator<ListedObject, void, undefined> {
+): AsyncGenerator<Listed, void, undefined> {
   const options = startAfter === undefined ? {} : { startAfter };
   for await (const entry of objectStore.list(prefix, options, signal)) {
-    if (entry.type === "object") yield { key: entry.key, sizeBytes: entry.sizeBytes };
+    if (entry.type === "object") yield entry;
   }
 }

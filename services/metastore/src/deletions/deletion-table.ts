@@ -103,6 +103,10 @@ export class DeletionTable {
   #list(tenant: string): void {
     const own = [...this.#inForce.values()].filter((deletion) => deletion.tenant === tenant);
     if (own.length === 0) this.#byTenant.delete(tenant);
-    else this.#byTenant.set(tenant, own);
+    else
+      this.#byTenant.set(
+        tenant,
+        own.sort((a, b) => a.number - b.number),
+      );
   }
 }

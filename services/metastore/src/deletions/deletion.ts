@@ -43,6 +43,8 @@ export interface DeletionRequest extends Omit<DataDeletion, "number"> {
   readonly reason: string;
   /** Maximum number of deletions in force per tenant. */
   readonly maxInForce: number;
+  /** Set if the deletion was accepted earlier, and is restored from its record in the bucket. */
+  readonly restored?: Pick<Deletion, "number" | "requestedMs">;
 }
 
 export const DELETION_LIMITS = {
@@ -75,6 +77,9 @@ export function requestRefusal(request: DeletionRequest): string | undefined {
   if (!isTime(startMs)) return "start is out of range";
   if (!isTime(endMs)) return "end is out of range";
   if (endMs !== 0 && startMs >= endMs) return `start must be before end: start=${startMs} end=${endMs}`;
+  const { restored } = request;
+  if (restored && !(isTime(restored.number) && isTime(restored.requestedMs) && endMs !== 0))
+    return "the number or a time of the restored deletion is out of range";
   if (requestId !== "" && requestId.length !== 16) return "request_id must be 16 bytes long";
   const tooLong = [
     { field: "matchers", length: matchers.length, limit: DELETION_LIMITS.matchers },

@@ -50,7 +50,12 @@ export class Deletions {
   request(request: DeletionRequest, nowMs: number): RequestOutcome {
     const reason = requestRefusal(request);
     if (reason !== undefined) return { type: "rejected", reason };
-    const { tenant, requestId, maxInForce } = request;
+    const { tenant, requestId, maxInForce, restored } = request;
+    // A restored deletion was acknowledged once, so no limit may refuse it now.
+    if (restored) {
+      if (this.table.get(restored.number)) return { type: "deletion-requested", number: restored.number };
+      return this.#enforce(request, { ...restored, endMs: request.endMs });
+    }
     const known = this.table.findRequest(tenant, requestId);
     if (known) return { type: "deletion-requested", number: known.number };
     const inForce = this.table.ofTenant(tenant).length;
@@ -64,13 +69,20 @@ export class Deletions {
     if (request.startMs >= endMs) {
       return { type: "rejected", reason: `start is not in the past: start=${request.startMs} now=${nowMs}` };
     }
-    const { matchers, startMs, requestedBy, reason: why } = request;
     // After an index rebuild, blocks can refer to earlier deletions that are missing from the
     // table. We derive the new deletion's number from the log time, so that it is higher than the
     // numbers of those deletions too.
     const number = Math.max(this.table.lastNumber + 1, nowMs);
+    return this.#enforce(request, { number, endMs, requestedMs: nowMs });
+  }
+
+  #enforce(
+    request: DeletionRequest,
+    { number, endMs, requestedMs }: Pick<Deletion, "number" | "endMs" | "requestedMs">,
+  ): RequestOutcome {
+    const { tenant, matchers, startMs, requestId, requestedBy, reason } = request;
     const range = { number, tenant, matchers, startMs, endMs };
-    const audit = { requestId, requestedMs: nowMs, requestedBy, reason: why };
+    const audit = { requestId, requestedMs, requestedBy, reason };
     const progress = { clearedMs: undefined, goneMs: undefined, endedMs: undefined };
     this.table.set(compileDeletion({ ...range, ...audit, ...progress }));
     this.#findTouched(tenant);

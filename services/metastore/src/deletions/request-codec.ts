@@ -21,6 +21,8 @@ export function requestToWire(
     reason: request.reason,
     requestId: Uint8Array.from(request.requestId, (character) => character.charCodeAt(0)),
     maxInForce: request.maxInForce,
+    restoredNumber: BigInt(request.restored?.number ?? 0),
+    restoredRequestedMs: BigInt(request.restored?.requestedMs ?? 0),
   };
 }
 
@@ -30,7 +32,10 @@ export function requestToWire(
  * @returns the request, or an error message if it is invalid.
  */
 export function requestFromWire(wire: RequestDeletionCommand): DeletionRequest | string {
-  return readRequest(wire, wire.maxInForce);
+  const request = readRequest(wire, wire.maxInForce);
+  if (typeof request === "string" || wire.restoredNumber === 0n) return request;
+  const restored = { number: Number(wire.restoredNumber), requestedMs: Number(wire.restoredRequestedMs) };
+  return { ...request, restored };
 }
 
 /**

@@ -19,12 +19,14 @@ import type { ReplicatedLog } from "../raft/replicated-log/replicated-log.ts";
 
 export interface JobBrokerDeps {
   readonly log: Pick<ReplicatedLog<CommandResult>, "status">;
-  readonly clock: Pick<Clock, "nowMs">;
+  readonly clock: Pick<Clock, "monotonicMs" | "nowMs">;
   readonly proposer: CommandProposer;
   readonly stateMachine: MetastoreStateMachine;
   readonly metrics: MetastoreMetrics;
   /** Used to check that this metastore owns the bucket. If it does not, no jobs are handed out. */
   readonly ownership: Pick<BucketOwnership, "confirm" | "isForeign">;
+  /** Returns whether the index has caught up with the bucket. Until then, compaction waits. */
+  readonly hasBlocks: () => boolean;
   /**
    * Called with the sequence numbers of the deletions that have just completed. A deletion is
    * complete when its data is gone from the bucket.
@@ -49,6 +51,7 @@ export interface WorkOrder extends Pick<PollResult, "revoked" | "refusals"> {
 
 const NOTHING = { compactions: [], removals: [], revoked: [], refusals: [] };
 const MAX_SILENCE_MS = 60_000;
+const MAX_PAUSE_MS = 60_000;
 
 /**
  * Handles polls from compaction workers. The scheduling decisions themselves are made by
@@ -57,10 +60,17 @@ const MAX_SILENCE_MS = 60_000;
 export class JobBroker {
   readonly #deps: JobBrokerDeps;
   readonly #settings: CompactionSettings;
+  /** The monotonic time at which the pause for a rebuild ends. */
+  #pauseEndsMs = -Infinity;
 
   constructor(deps: JobBrokerDeps, settings: CompactionSettings) {
     this.#deps = deps;
     this.#settings = settings;
+  }
+
+  /** Keeps jobs from starting and finishing for `durationMs`. 0 ends the pause. */
+  pause(durationMs: number): void {
+    this.#pauseEndsMs = this.#deps.clock.monotonicMs() + Math.min(durationMs, MAX_PAUSE_MS);
   }
 
   /**
@@ -79,6 +89,11 @@ export class JobBroker {
       );
     }
     if (ownership.isForeign) return { ...revokeAll(request), leaseMs: this.#settings.leaseMs };
+    if (this.#isPaused) {
+      if (request.held.length + request.reports.length === 0)
+        return { ...NOTHING, leaseMs: this.#settings.leaseMs };
+      throw new UnavailableError("compaction is paused while the index catches up with the bucket");
+    }
     if (this.#isIdle(request)) return { ...NOTHING, leaseMs: this.#settings.leaseMs };
     const result = await proposer.propose(
       (envelope) => encodePollJobs(request, this.#settings, { ...envelope, requestId: new Uint8Array() }),
@@ -92,6 +107,12 @@ export class JobBroker {
     // We could not confirm that we still own the bucket, so withhold the removal jobs. They stay
     // assigned to the worker and are offered again on its next poll.
     return { ...order, removals: [] };
+  }
+
+  /** A follower is never paused, since it must refer the worker to the leader. */
+  get #isPaused(): boolean {
+    const { clock, hasBlocks, log } = this.#deps;
+    return log.status().role === "leader" && (!hasBlocks() || clock.monotonicMs() < this.#pauseEndsMs);
   }
 
   /**

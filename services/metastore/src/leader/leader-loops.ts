@@ -6,9 +6,7 @@ import type { MetastoreSettings } from "../config.ts";
 import type { MetastoreMetrics } from "../metrics/metrics.ts";
 import type { StateReader } from "../state-reader.ts";
 import type { MetastoreStateMachine } from "../state/metastore-state-machine.ts";
-import { recoverDeadLettersUntil } from "./dead-letters/recover-dead-letters.ts";
 import { sweepUntil } from "./orphans/sweep-loop.ts";
-import type { BlockRegistry } from "./proposals/block-registry.ts";
 import type { CommandProposer } from "./proposals/command-proposer.ts";
 import { expireDebugInfoUntil, type DebugInfoRetentionDeps } from "./retention/debug-info-retention.ts";
 import { expireTenantObjectsUntil } from "./retention/tenant-object-retention.ts";
@@ -20,14 +18,13 @@ export interface LeaderLoopDeps {
   readonly stateMachine: MetastoreStateMachine;
   readonly reader: StateReader;
   readonly proposer: CommandProposer;
-  readonly registry: BlockRegistry;
   readonly clock: Clock;
   readonly random: Random;
   readonly metrics: MetastoreMetrics;
   readonly logger: Logger;
   readonly retentionMsOf: (tenant: string) => number;
   readonly tierAgesMsOf: TierAges;
-  /** Returns whether this node is the leader and the metastore still owns the bucket. */
+  /** Returns whether this node leads a metastore that owns the bucket and has caught up with it. */
   readonly mayCleanUp: (signal: AbortSignal) => Promise<boolean>;
 }
 
@@ -38,10 +35,7 @@ export interface LeaderLoopDeps {
 export function startLeaderLoops(tasks: TaskGroup, deps: LeaderLoopDeps, settings: MetastoreSettings): void {
   const { metrics, stateMachine } = deps;
   const state = () => stateMachine.state;
-  const { cleanupIntervalMs, deadLetterIntervalMs, gatherDatasetBytes, orphanSweepIntervalMs } = settings;
-  if (deadLetterIntervalMs > 0) {
-    tasks.spawn("dead letters", (stop) => recoverDeadLettersUntil(deps, deadLetterIntervalMs, stop));
-  }
+  const { cleanupIntervalMs, gatherDatasetBytes, orphanSweepIntervalMs } = settings;
   const onExpired = (blockCount: number): void => metrics.expiredBlocks.inc(blockCount);
   tasks.spawn("retention", (stop) => expireBlocksUntil({ ...deps, onExpired }, settings, stop));
   const debugInfo: DebugInfoRetentionDeps = {

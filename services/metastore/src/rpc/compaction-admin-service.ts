@@ -8,6 +8,7 @@ import {
   GetCompactionReportResponseSchema,
   type JobStatusSchema,
   type LevelReportSchema,
+  PauseCompactionResponseSchema,
   ReleaseBlocksResponseSchema,
   type TenantReportSchema,
   type GetCompactionReportResponse,
@@ -34,6 +35,8 @@ export interface CompactionAdminDeps {
   readonly proposer: CommandProposer;
   readonly objectStore: Pick<ObjectStore, "head">;
   readonly settings: ReportSettings;
+  /** Pauses compaction, or throws a `NotLeaderError`. */
+  readonly pause: (durationMs: number) => void;
 }
 
 /** The maximum number of block IDs per request. */
@@ -58,6 +61,10 @@ export function compactionAdminService(deps: CompactionAdminDeps): ServiceRegist
         releasedCount: await releaseBlocks(deps, request, context.signal),
       }),
     findMissingBlocks: ({ afterBlock }, context) => findMissingBlocks(deps, afterBlock, context.signal),
+    pauseCompaction({ durationMs }) {
+      deps.pause(durationMs);
+      return create(PauseCompactionResponseSchema);
+    },
   });
 }
 

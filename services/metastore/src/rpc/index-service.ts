@@ -4,6 +4,7 @@ import { InvalidArgumentError } from "@hearth/errors";
 import {
   AddBlocksResponseSchema,
   GetBlocksResponseSchema,
+  GetCatchUpResponseSchema,
   IndexService,
   TakeOverBucketResponseSchema,
   type AddBlocksRequest,
@@ -15,6 +16,7 @@ import { implement, type ServiceRegistration } from "@hearth/rpc";
 import type { BlockRegistry } from "../leader/proposals/block-registry.ts";
 import { MAX_COMMAND_BYTES } from "../state/command-codec.ts";
 import type { BucketOwnership } from "../leader/ownership/bucket-ownership.ts";
+import type { CatchUpProgress } from "../recovery/catch-up/catch-up.ts";
 import type { Reader } from "../state-reader.ts";
 
 /** The maximum number of block IDs in a `getBlocks` request. */
@@ -33,6 +35,7 @@ export function indexService(deps: {
   registry: BlockRegistry;
   reader: Reader;
   ownership: Pick<BucketOwnership, "lossProblem" | "takeOver">;
+  catchUpProgress: (signal: AbortSignal) => Promise<CatchUpProgress>;
   /** Called after an `addBlocks` request, but only if all of its blocks were registered. */
   onAdded?: (blocks: AddBlocksRequest["blocks"]) => void;
 }): ServiceRegistration {
@@ -45,6 +48,10 @@ export function indexService(deps: {
         return response;
       },
       getBlocks: (request, context) => getBlocks(deps.reader, request, context.signal),
+      async getCatchUp(_request, context) {
+        const { hasDeletions, completeUntilMs } = await deps.catchUpProgress(context.signal);
+        return create(GetCatchUpResponseSchema, { hasDeletions, completeUntilMs: BigInt(completeUntilMs) });
+      },
       takeOverBucket: async (_request, context) =>
         create(TakeOverBucketResponseSchema, { wasForeign: await deps.ownership.takeOver(context.signal) }),
     },

@@ -44,10 +44,7 @@ const CACHE_BYTES = 16 * 2 ** 20;
  */
 export function metadataQueryService(deps: {
   reader: Reader;
-  /**
-   * Returns whether block registration is suspended. During a suspension, new blocks wait in the
-   * bucket as dead letters.
-   */
+  /** Returns whether the bucket may hold acknowledged blocks that are not registered yet. */
   newBlocksWait: () => boolean;
 }): ServiceRegistration {
   const wire = new WireBlocks(CACHE_BYTES);
@@ -73,6 +70,7 @@ export function metadataQueryService(deps: {
         return create(QueryMetadataLabelsResponseSchema, {
           labelSets: labelSets.map(encodeLabels),
           mayBeDeleted,
+          newBlocksWait: deps.newBlocksWait(),
         });
       });
     },

@@ -32,7 +32,7 @@ import { checkWireBlock, type CheckedBlock } from "../block-index/check-wire-blo
  * effects, adding to the digest, and rewording text that is stored in the state, such as the reason
  * for refusing or quarantining a block.
  */
-export const STATE_VERSION = 5;
+export const STATE_VERSION = 6;
 /** The oldest command version that this build can encode. The newest is {@link STATE_VERSION}. */
 export const OLDEST_COMMAND_VERSION = 1;
 /**
@@ -60,6 +60,8 @@ export const TIERS_VERSION = 4;
 export const GIVE_UP_VERSION = 5;
 /** The first command version in which a metastore can claim ownership of its bucket. */
 export const OWNER_VERSION = 5;
+/** The first command version in which a deletion can be restored from its record in the bucket. */
+export const RESTORED_DELETION_VERSION = 6;
 export const REQUEST_ID_BYTES = 16;
 /**
  * The maximum size of an encoded command. The limit is checked before a command is proposed, and
@@ -335,6 +337,7 @@ export function decodeCommand(bytes: Uint8Array): DecodedCommand {
       return { type: "release-blocks", ...envelope, ids, givesUp };
     }
     case "requestDeletion": {
+      if (command.version < RESTORED_DELETION_VERSION) command.body.value.restoredNumber = 0n;
       const request = requestFromWire(command.body.value);
       return typeof request === "string"
         ? { type: "invalid", reason: request }

@@ -23,6 +23,7 @@ class Fixture {
   version = STATE_VERSION;
   role: LogRole = "leader";
   entryCount = 0;
+  hasBlocks = true;
   readonly ownership = {
     isForeign: false,
     isConfirmed: true,
@@ -49,7 +50,13 @@ class Fixture {
     };
     const proposer = new CommandProposer(deps, { applyTimeoutMs: 1_000 });
     this.broker = new JobBroker(
-      { ...deps, proposer, ownership: this.ownership, onDeletionsDone: () => {} },
+      {
+        ...deps,
+        proposer,
+        ownership: this.ownership,
+        hasBlocks: () => this.hasBlocks,
+        onDeletionsDone: () => {},
+      },
       defaultCompactionSettings,
     );
     this.register(0);
@@ -87,6 +94,23 @@ describe("a poll for jobs", () => {
     const [first] = compactions;
     expect(first?.sources.map(({ id }) => id)).toEqual(first?.job.blocks);
     expect(first?.sources[0]?.datasets.length).toBe(1);
+  });
+
+  it.each([
+    { name: "the index is catching up", set: (f: Fixture, isOn: boolean) => void (f.hasBlocks = !isOn) },
+    { name: "a rebuild runs", set: (f: Fixture, isOn: boolean) => f.broker.pause(isOn ? 60_000 : 0) },
+  ])("neither starts nor finishes a job while $name", async ({ set }) => {
+    const fixture = new Fixture();
+    fixture.register(20);
+    set(fixture, true);
+    expect((await fixture.poll()).compactions).toEqual([]);
+    const report = create(PollJobsRequestSchema, {
+      worker: "w1",
+      reports: [{ claim: { job: 1n, token: 1n } }],
+    });
+    await expect(fixture.broker.poll(report, signal)).rejects.toThrow("compaction is paused");
+    set(fixture, false);
+    expect((await fixture.poll()).compactions).toHaveLength(1);
   });
 
   it("is not logged while there is nothing to do", async () => {

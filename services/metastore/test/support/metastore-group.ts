@@ -124,6 +124,7 @@ export function memberSettings(folder: string, { name, names, more = {} }: Membe
     serverId: name,
     bootstrapPeers: names.length > 1 ? [...names] : [],
     minReadyDurationMs: 0,
+    takeoverWaitMs: 0,
     ...more,
   };
 }

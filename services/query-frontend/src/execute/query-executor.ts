@@ -129,7 +129,7 @@ export class QueryExecutor {
   async datasetLabels(
     scope: QueryScope,
     labelNames: readonly string[],
-    signal: AbortSignal,
+    { signal, warnings }: QueryContext,
   ): Promise<LabelSet[] | undefined> {
     using limit = deadline(this.#settings.timeoutMs, this.#deps.clock, signal);
     const request = {
@@ -143,6 +143,7 @@ export class QueryExecutor {
         "metastore",
         this.#deps.metadata.queryMetadataLabels(request, limit.signal),
       );
+      if (answer.newBlocksWait) warnings.add(UNREGISTERED_WARNING);
       return answer.mayBeDeleted ? undefined : answer.labelSets;
     } catch (error) {
       throw queryError(error, limit.signal);

@@ -65,7 +65,7 @@ export async function fetchDatasetLabels(
   const sets = await frontend.executor.datasetLabels(
     { tenants: call.tenants, ...query, sections: [] },
     labelNames,
-    call.signal,
+    call,
   );
   return sets ? encodedInParts(sets, frontend.clock) : fetchSeries(frontend, { labelNames, ...query }, call);
 }

@@ -8,7 +8,7 @@ describe("arguments of delete-profiles", () => {
   it("default to all times, the local server and the current user", () => {
     expect(read(...TASK)).toEqual({
       type: "run",
-      server: { url: "http://localhost:4040", tenant: "" },
+      server: { url: undefined, pid: undefined, tenant: "" },
       task: {
         type: "delete",
         selector: "{}",

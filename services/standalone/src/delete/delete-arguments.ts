@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import type { ServerAddress } from "./deletion-api.ts";
+import { commandLine } from "@hearth/config";
 
 export type DeleteTask =
   | {
@@ -22,18 +22,30 @@ export type DeleteTask =
 export type DeleteArguments =
   | { readonly type: "help" }
   | { readonly type: "wrong"; readonly problem: string }
-  | { readonly type: "run"; readonly server: ServerAddress; readonly task: DeleteTask };
+  | { readonly type: "run"; readonly server: WantedServer; readonly task: DeleteTask };
+
+/** Without a URL, the command looks for the server on this machine. */
+export interface WantedServer {
+  readonly url: string | undefined;
+  readonly pid: string | undefined;
+  readonly tenant: string;
+}
+
+export const DEFAULT_URL = "http://localhost:4040";
+const COMMAND = commandLine("delete-profiles");
 
 export const DELETE_HELP = `Usage of delete-profiles:
 Deletes profiles of a tenant. Queries no longer return them once the command has finished; their bytes are removed from
 the bucket some time later (docs/delete-profiles.md). This cannot be undone.
 
-  npm run delete-profiles -- --selector '{service_name="shop", pod=~"web-.*"}' --start 2026-03-01T00:00:00Z \\
+  ${COMMAND} --selector '{service_name="shop", pod=~"web-.*"}' --start 2026-03-01T00:00:00Z \\
       --end 2026-03-02T00:00:00Z --reason "ticket 4711" [--dry-run] [--wait]
-  npm run delete-profiles -- --selector '{}' --reason "customer left"               all profiles of the tenant
-  npm run delete-profiles -- --list                                                 earlier requests and their progress
+  ${COMMAND} --selector '{}' --reason "customer left"               all profiles of the tenant
+  ${COMMAND} --list                                                 earlier requests and their progress
 
-  --url URL            address of the server or its query frontend (default: http://localhost:4040)
+  --url URL            address of the server or its query frontend (default: the server that runs on this machine,
+                       or else ${DEFAULT_URL})
+  --server-pid PID     process ID of that server, if several run on this machine
   --tenant TENANT      tenant, sent as X-Scope-OrgID (default: none, for servers without multi-tenancy)
   --selector SELECTOR  series to delete: those that satisfy all matchers. {} selects all series
   --start TIME         start of the range, inclusive: RFC 3339 or Unix milliseconds (default: the oldest profile)
@@ -56,10 +68,12 @@ export function readDeleteArguments(argv: readonly string[], user: string): Dele
   let values;
   try {
     ({ values } = parseArgs({
-      args: [...argv],
+      // Messages write this flag with one dash, as the other commands take it.
+      args: argv.map((argument) => argument.replace(/^-server-pid/u, "-$&")),
       options: {
         help: { type: "boolean", short: "h", default: false },
-        url: { type: "string", default: "http://localhost:4040" },
+        url: { type: "string" },
+        "server-pid": { type: "string" },
         tenant: { type: "string", default: "" },
         selector: { type: "string" },
         start: { type: "string", default: "0" },
@@ -75,8 +89,9 @@ export function readDeleteArguments(argv: readonly string[], user: string): Dele
     return wrong((error as Error).message);
   }
   if (values.help) return { type: "help" };
-  if (!URL.canParse(values.url)) return wrong(`--url is not a valid URL: ${values.url}`);
-  const server = { url: values.url, tenant: values.tenant };
+  if (values.url !== undefined && !URL.canParse(values.url))
+    return wrong(`--url is not a valid URL: ${values.url}`);
+  const server = { url: values.url, pid: values["server-pid"], tenant: values.tenant };
   if (values.list) return { type: "run", server, task: { type: "list" } };
   if (values.selector === undefined) return wrong("--selector is required; {} selects everything");
   if (values.reason === "" && !values["dry-run"])

@@ -44,7 +44,9 @@ describe("settings of rebuild-index", () => {
   it("include every flag that the help text names", () => {
     const flags = [...rebuildHelpText().matchAll(/^ {2}-(\S+) \S+$/gmu)].map((match) => match[1]!);
     expect(flags).toContain("metastore.raft.dir");
-    for (const flag of flags.filter((name) => !/backend|level|address|config|after-restore/u.test(name))) {
+    for (const flag of flags.filter(
+      (name) => !/backend|level|address|config|after-restore|pid/u.test(name),
+    )) {
       expect(() => load([`-${flag}=x`])).not.toThrow();
     }
   });

@@ -1,8 +1,15 @@
-import { defineSettings, loggingSettings, setting, sourceSettings, type Setting } from "@hearth/config";
+import {
+  commandLine,
+  defineSettings,
+  loggingSettings,
+  setting,
+  sourceSettings,
+  type Setting,
+} from "@hearth/config";
 import { metastoreSettings } from "@hearth/metastore";
 import { addressSettings } from "../address-settings.ts";
 import { helpOf } from "../command.ts";
-import { schemas } from "../settings.ts";
+import { commandSchemas } from "../maintenance/command-settings.ts";
 
 /**
  * The settings of `rebuild-index`. The command accepts every server setting, so it can be run with
@@ -10,12 +17,12 @@ import { schemas } from "../settings.ts";
  * the metastore address and the log level.
  */
 export const rebuildSchemas = {
-  ...schemas,
+  ...commandSchemas,
   rebuild: defineSettings("Rebuild", {
     afterRestore: setting.bool({
       flag: "after-restore",
       default: false,
-      doc: "Also remove blocks from the index that were compacted into others, or whose objects are missing. Use it after restoring a backup, while no compaction worker is running.",
+      doc: "Also remove blocks from the index whose objects are missing. Use it after restoring a backup.",
     }),
   }),
   addresses: defineSettings("Addresses", {
@@ -23,7 +30,7 @@ export const rebuildSchemas = {
     metastore: setting.string({
       flag: "metastore.address",
       default: "",
-      doc: "Address of the metastore that registers the blocks: host:port, several separated by commas, or dns:///host:port. If empty, the command opens the metastore's directories itself; no server may be using them.",
+      doc: "Address of the metastore that registers the blocks: host:port, several separated by commas, or dns:///host:port. If empty, the command uses the server that runs on this machine, or else opens the metastore's directories itself.",
     }),
   }),
   logging: defineSettings("Logging", {
@@ -40,11 +47,15 @@ export const rebuildSchemas = {
 
 const INTRODUCTION = `Usage of rebuild-index:
 Registers the blocks of a bucket with a metastore, using the metadata inside each block. It skips blocks that were
-compacted into others, and outputs of unfinished compactions. Blocks that are already registered do not change, so you
-can stop the command with Ctrl-C and run it again at any time.
+compacted into others, and outputs of unfinished compactions. You can run it at any time, and stop it with Ctrl-C.
+It never takes the bucket from another metastore that is still running.
 
-  npm run rebuild-index -- -storage.filesystem.dir=DIR                          if no server is running
-  npm run rebuild-index -- -storage.filesystem.dir=DIR -metastore.address=H:P   if a metastore is running
+  ${commandLine("rebuild-index")}
+      if the server runs on this machine
+  ${commandLine("rebuild-index", "-storage.filesystem.dir=DIR", "-metastore.raft.dir=DIR")}
+      if no server is running
+  ${commandLine("rebuild-index", "-storage.filesystem.dir=DIR", "-metastore.address=H:P")}
+      if the metastore runs elsewhere
 
 Exit codes: 0 all blocks registered, 1 some not registered (each one is named), 2 invalid settings.
 
@@ -54,6 +65,7 @@ The command accepts all flags of the server. The relevant ones are:
 export function rebuildHelpText(): string {
   const { storage, addresses, logging } = rebuildSchemas;
   const shown: readonly Setting<unknown>[] = [
+    commandSchemas.maintenance.fields.serverPid,
     sourceSettings.fields.configFile,
     ...Object.values(storage.fields).filter(({ isCommon }) => isCommon),
     addresses.fields.metastore,

@@ -2,22 +2,25 @@ import { access } from "node:fs/promises";
 import { createClient, type Transport } from "@connectrpc/connect";
 import { GroupTransport, metastoreClients } from "@hearth/clients";
 import type { AllSettings } from "@hearth/config";
-import { FailedPreconditionError, UnavailableError } from "@hearth/errors";
+import { DomainError, FailedPreconditionError, UnavailableError } from "@hearth/errors";
 import {
   defaultRebuildSettings,
   exitCodeOf,
   hasPeers,
   OUTAGE_RETRIES,
   progressLine,
+  rebuildClients,
   rebuildIndex,
   summaryText,
   type RebuildObserver,
 } from "@hearth/metastore";
 import { bucketLocation } from "@hearth/object-store";
-import { retry, systemClock } from "@hearth/runtime";
+import { retry, systemClock, TaskGroup } from "@hearth/runtime";
 import { CompactionAdminService } from "@hearth/proto/hearth/metastore/v1";
 import type { ReadinessCheck } from "@hearth/server";
 import { createLogger, type LogSink } from "@hearth/telemetry";
+import { bucketIdentity } from "../maintenance/choose-server.ts";
+import type { RunningServer, Search } from "../maintenance/find-server.ts";
 import { startMetastore } from "../parts/start-storage-parts.ts";
 import { ProcessContext } from "../process-context.ts";
 import type { HearthSettings } from "../settings.ts";
@@ -37,9 +40,11 @@ export interface Terminal {
  */
 export async function runRebuild(
   settings: AllSettings<typeof rebuildSchemas>,
+  search: Search<typeof rebuildSchemas>,
   terminal: Terminal,
   signal: AbortSignal,
 ): Promise<0 | 1> {
+  if (search.server) expectFitting(settings, search, search.server);
   const logger = createLogger(settings.logging, { clock: systemClock, sink: terminal.stderr });
   const failed = new AbortController();
   const fail = (problem: string): void => failed.abort(new UnavailableError(problem));
@@ -48,24 +53,74 @@ export async function runRebuild(
   if (settings.storage.backend === "filesystem") await expectBucket(bucketLocation(settings.storage));
   const objectStore = await context.openObjectStore();
   const stop = AbortSignal.any([signal, failed.signal]);
-  const transport = await connectToOwner(context, { terminal, onFatal: fail }, stop);
-  const { index } = metastoreClients(transport);
-  const restored = { ...index, ...createClient(CompactionAdminService, transport) };
+  // The server's own -metastore.address may be unused, so only an address given to us counts.
+  const { server, given } = search;
+  const address = (server ? given : settings).addresses.metastore;
+  const transport = await connectToOwner(context, { server, address, terminal, onFatal: fail }, stop);
+  await using _pause = await pauseCompaction(context, transport, stop);
   const summary = await rebuildIndex(
     {
       objectStore,
-      index: { addBlocks: (request, signal) => index.addBlocks(request, { signal }) },
-      ...(settings.rebuild.afterRestore && { restored }),
+      ...rebuildClients(transport),
       clock: context.clock,
       random: context.random,
       observer: observerOn(terminal),
     },
-    defaultRebuildSettings,
+    { ...defaultRebuildSettings, removesMissing: settings.rebuild.afterRestore },
     stop,
   );
   failed.signal.throwIfAborted();
   terminal.stdout.write(summaryText(summary));
   return exitCodeOf(summary);
+}
+
+/** Refuses flags that a running server cannot honor. */
+function expectFitting(
+  { storage }: HearthSettings,
+  { given }: Search<typeof rebuildSchemas>,
+  { bucket, environment, pid, workingDirectory }: RunningServer,
+): void {
+  if (bucketIdentity(storage, workingDirectory) !== bucket)
+    throw new FailedPreconditionError(`the flags name another bucket than the server uses: pid=${pid}`);
+  // In a container, we inherit the variables with which the server has imported its backup.
+  const backup = given.metastore.snapshotsImportKey || given.metastore.snapshotsImportDir;
+  if (backup !== "" && !Object.values(environment).includes(backup)) {
+    throw new FailedPreconditionError(
+      `a backup cannot be imported into a running server; stop it and empty its metastore's directories first: pid=${pid}`,
+    );
+  }
+}
+
+/** How long one request pauses compaction. We repeat the request long before the pause ends. */
+const PAUSE_MS = 30_000;
+const PAUSE_AGAIN_MS = 3_000;
+
+/**
+ * Pauses compaction until the result is disposed of. Otherwise, jobs would replace blocks after we
+ * have listed them, and we could register rows that the index already has.
+ */
+async function pauseCompaction(
+  context: ProcessContext,
+  transport: Transport,
+  signal: AbortSignal,
+): Promise<AsyncDisposable> {
+  const admin = createClient(CompactionAdminService, transport);
+  const pause = (stop: AbortSignal) => admin.pauseCompaction({ durationMs: PAUSE_MS }, { signal: stop });
+  await retry(() => pause(signal), OUTAGE_RETRIES, context, signal);
+  const repeating = new TaskGroup(() => undefined);
+  repeating.spawn("pause", async (stop) => {
+    for (;;) {
+      await context.clock.sleep(PAUSE_AGAIN_MS, stop);
+      // If the metastore is unavailable, compaction is too, and the rebuild reports it.
+      await pause(stop).catch(() => undefined);
+    }
+  });
+  return {
+    async [Symbol.asyncDispose]() {
+      await repeating.stop();
+      await admin.pauseCompaction({ durationMs: 0 }, { timeoutMs: PAUSE_AGAIN_MS }).catch(() => undefined);
+    },
+  };
 }
 
 /**
@@ -84,11 +139,19 @@ async function expectBucket(path: string): Promise<void> {
 }
 
 /**
- * How long we give the bucket's previous owner to notice the change of ownership. Until that
- * metastore notices, it keeps accepting new blocks. The rebuild would miss those blocks if it
- * listed the bucket too early.
+ * How long we give the bucket's previous owner to notice the change of ownership. It did not answer
+ * the roll call, but it may run an older version. Until it notices, it keeps accepting new blocks,
+ * which the rebuild would miss if it listed the bucket too early.
  */
 const OWNER_CHANGE_MS = 5_000;
+
+/** Says where the metastore is: at `address`, behind `server`, or else in this process. */
+interface Destination {
+  readonly address: string;
+  readonly server: RunningServer | undefined;
+  readonly terminal: Terminal;
+  readonly onFatal: (problem: string) => void;
+}
 
 /**
  * Connects to the metastore whose index is being rebuilt, makes it the owner of the bucket, and
@@ -96,29 +159,37 @@ const OWNER_CHANGE_MS = 5_000;
  */
 async function connectToOwner(
   context: ProcessContext,
-  { terminal, onFatal }: { readonly terminal: Terminal; readonly onFatal: (problem: string) => void },
+  { server, address, terminal, onFatal }: Destination,
   signal: AbortSignal,
 ): Promise<Transport> {
-  const { addresses } = context.settings;
-  const isRemote = addresses.metastore !== "";
+  const isRemote = address !== "" || server !== undefined;
   const checks = isRemote ? [] : await startOwnMetastore(context, onFatal);
-  const transport = isRemote
-    ? new GroupTransport(await context.openPool(addresses.metastore), context)
-    : context.inProcess();
+  const nearby = () => (server ? context.resources.use(server.connect()) : context.inProcess());
+  const transport = address === "" ? nearby() : new GroupTransport(await context.openPool(address), context);
   const { index } = metastoreClients(transport);
   const takeOver = () => index.takeOverBucket({}, { signal });
+  let lastProblem = "";
+  const takeOverAloud = () =>
+    takeOver().catch((error: unknown) => {
+      const problem =
+        error instanceof DomainError && OUTAGE_RETRIES.isRetryable(error) ? error.message : lastProblem;
+      if (problem !== lastProblem) terminal.stdout.write(`Waiting for the metastore: ${problem}\n`);
+      lastProblem = problem;
+      throw error;
+    });
   // A remote metastore may be in the middle of an election, so we retry. A local metastore should
   // already be the leader, so we report its errors immediately.
-  const { wasForeign } = isRemote ? await retry(takeOver, OUTAGE_RETRIES, context, signal) : await takeOver();
+  const { wasForeign } = isRemote
+    ? await retry(takeOverAloud, OUTAGE_RETRIES, context, signal)
+    : await takeOver();
   for (const { check } of checks) {
     const problem = await check(signal);
     if (problem !== undefined)
       throw new FailedPreconditionError(typeof problem === "string" ? problem : problem.reason);
   }
   if (wasForeign) {
-    terminal.stdout.write(
-      "This metastore now owns the bucket. If the previous owner is still running, it stops using the bucket within seconds.\n",
-    );
+    const which = isRemote ? "The metastore" : `The index in ${context.settings.metastore.raftDir}`;
+    terminal.stdout.write(`${which} now owns the bucket, since no previous owner answered.\n`);
     await context.clock.sleep(OWNER_CHANGE_MS, signal);
   }
   return transport;
@@ -131,7 +202,7 @@ async function startOwnMetastore(
 ): Promise<readonly ReadinessCheck[]> {
   if (hasPeers(context.settings.metastore)) {
     throw new FailedPreconditionError(
-      "the metastore has peers: start its nodes, and pass their address as -metastore.address",
+      "the metastore has peers: start its nodes, then run this command beside one of them or pass their address as -metastore.address",
     );
   }
   // Disable retention and tiering, so that no data expires or is downsampled during the rebuild.

@@ -1,7 +1,14 @@
-import { defineSettings, setting, sourceSettings, type AllSettings, type Setting } from "@hearth/config";
+import {
+  commandLine,
+  defineSettings,
+  setting,
+  sourceSettings,
+  type AllSettings,
+  type Setting,
+} from "@hearth/config";
 import { metastoreSettings } from "@hearth/metastore";
 import { helpOf } from "../command.ts";
-import { schemas } from "../settings.ts";
+import { commandSchemas } from "../maintenance/command-settings.ts";
 
 const recoverySettings = defineSettings("Recovery", {
   acceptDataLoss: setting.bool({
@@ -16,7 +23,7 @@ const recoverySettings = defineSettings("Recovery", {
  * The settings of `recover-metastore`. Besides `-accept-data-loss`, the command accepts every
  * server setting, so it can be run with the same flags and configuration file as the server.
  */
-export const recoverSchemas = { ...schemas, recovery: recoverySettings };
+export const recoverSchemas = { ...commandSchemas, recovery: recoverySettings };
 
 export type RecoverSettings = AllSettings<typeof recoverSchemas>;
 
@@ -25,7 +32,7 @@ Use this command if a majority of the metastore's nodes is lost for good. It tur
 into the only member of a new group that continues from the end of its log. Anything that only the lost nodes had is lost.
 Without --accept-data-loss, nothing is changed.
 
-  npm run recover-metastore -- -metastore.raft.dir=DIR -metastore.raft.snapshots-dir=DIR -metastore.raft.server-id=H:P
+  ${commandLine("recover-metastore")} -metastore.raft.dir=DIR -metastore.raft.snapshots-dir=DIR -metastore.raft.server-id=H:P
 
 Exit codes: 0 recovered, 1 refused or failed (with the reason), 2 nothing changed or invalid settings.
 

@@ -1,16 +1,24 @@
-import { sharedSchemas, sourceSettings, type Setting, type StorageSettings } from "@hearth/config";
+import {
+  commandLine,
+  sharedSchemas,
+  sourceSettings,
+  type Setting,
+  type StorageSettings,
+} from "@hearth/config";
 import { accessSteps, bucketLocation, openObjectStore } from "@hearth/object-store";
 import { systemClock, systemRandom, throwIfAborted, UlidFactory } from "@hearth/runtime";
 import type { LogSink } from "@hearth/telemetry";
 import { helpOf } from "../command.ts";
 import { failureText } from "../failure-text.ts";
+import { commandSchemas } from "../maintenance/command-settings.ts";
 
 const INTRODUCTION = `Usage of storage check:
 Writes, reads, lists and deletes one small object, and explains every step that fails. It is safe to run while
 servers use the bucket.
 
-  hearth storage check -config.file=hearth.yaml
-  npm start -- storage check -storage.backend=s3 -storage.s3.bucket-name=profiles
+  ${commandLine("storage check")}
+      checks the bucket of the server that runs on this machine
+  ${commandLine("storage check", "-storage.backend=s3", "-storage.s3.bucket-name=profiles")}
 
 Exit codes: 0 all steps passed, 1 some failed, 2 invalid settings.
 
@@ -19,6 +27,7 @@ The command accepts all flags of the server. The relevant ones are:
 
 export function storageCheckHelpText(): string {
   const shown: readonly Setting<unknown>[] = [
+    commandSchemas.maintenance.fields.serverPid,
     sourceSettings.fields.configFile,
     ...Object.values(sharedSchemas.storage.fields),
   ];

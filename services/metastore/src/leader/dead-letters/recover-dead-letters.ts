@@ -43,13 +43,16 @@ interface ReadableLetter extends Letter {
  * discarded as an orphan before the letter arrived. If the block is refused for any other reason,
  * the letter is moved aside for an operator to inspect.
  *
+ * @returns the number of letters that were found.
  * @throws if a bucket operation or the registration fails. The next call starts from the beginning.
  */
-export async function recoverDeadLetters(deps: DeadLetterDeps, signal: AbortSignal): Promise<void> {
+export async function recoverDeadLetters(deps: DeadLetterDeps, signal: AbortSignal): Promise<number> {
+  let count = 0;
   let batch: ReadableLetter[] = [];
   for await (const entry of deps.objectStore.list(DEAD_LETTERS_PREFIX, {}, signal)) {
     const letter = entry.type === "object" ? parseObjectKey(entry.key) : undefined;
     if (entry.type !== "object" || letter?.type !== "deadLetter") continue;
+    count++;
     const found = { key: entry.key, letter };
     const outcome = await readLetter(deps, found, signal);
     if (outcome.type === "refused") await putAside(deps, found, outcome.reason, signal);
@@ -60,31 +63,7 @@ export async function recoverDeadLetters(deps: DeadLetterDeps, signal: AbortSign
     batch = [];
   }
   if (batch.length > 0) await registerLetters(deps, batch, signal);
-}
-
-export interface DeadLetterLoopDeps extends DeadLetterDeps {
-  /** Returns whether this node is the leader and the metastore still owns the bucket. */
-  readonly mayCleanUp: (signal: AbortSignal) => Promise<boolean>;
-}
-
-/**
- * Runs {@link recoverDeadLetters} immediately and then every `intervalMs`, skipping any round in
- * which this node is not the leader.
- */
-export async function recoverDeadLettersUntil(
-  deps: DeadLetterLoopDeps,
-  intervalMs: number,
-  stop: AbortSignal,
-): Promise<void> {
-  for (;;) {
-    try {
-      if (await deps.mayCleanUp(stop)) await recoverDeadLetters(deps, stop);
-    } catch (error) {
-      if (stop.aborted) return;
-      deps.logger.warn("could not register the blocks of dead letters; will retry", { error });
-    }
-    await deps.clock.sleep(intervalMs, stop);
-  }
+  return count;
 }
 
 async function registerLetters(

@@ -18,11 +18,11 @@ export const orphanFields = {
     default: 0.1,
     min: 0,
     max: 1,
-    doc: "If a sweep finds more than 100 unknown objects, and more than this share of all objects, it notes none and logs an error: the index has probably lost blocks, and must be restored with rebuild-index.",
+    doc: "If a sweep finds more than 100 unknown objects, and more than this share of all objects, it notes none and logs an error: the index has probably lost blocks, and must be rebuilt.",
   }),
   orphanIncludesOld: setting.bool({
     flag: "metastore.index.orphan-include-old",
     default: false,
-    doc: "Whether to also remove unknown objects that are older than the index. Enable it only temporarily, after a rebuild-index that ended with exit code 0 and found nothing doubtful, to remove what the rebuild left out.",
+    doc: "Whether to also remove unknown objects that are older than the index. Enable it only temporarily, after a rebuild of the index that ended with exit code 0 and found nothing doubtful, to remove what the rebuild left out.",
   }),
 };

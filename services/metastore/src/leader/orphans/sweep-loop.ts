@@ -1,3 +1,4 @@
+import { commandForThisServer } from "@hearth/config";
 import type { Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { MetastoreMetrics } from "../../metrics/metrics.ts";
@@ -48,14 +49,12 @@ export async function sweepUntil(
 
 /**
  * Warns about unregistered blocks that were created before the metastore started watching for
- * orphans. We warn whenever a sweep finds more such blocks than the previous sweep did. If the
- * metastore's files were restored from an outdated copy, this warning is the only sign that
- * profiles are missing from query results.
+ * orphans. We warn whenever a sweep finds more such blocks than the previous sweep did.
  */
 function warnOfOld(blockCount: number, logger: Logger): void {
   logger.warn(
-    "the bucket has blocks that the index does not know, so queries miss them: if the metastore's files were restored from an older copy, run rebuild-index",
-    { blockCount },
+    "the bucket has blocks that the index does not know, so queries may miss profiles: rebuild the index, unless a rebuild left them out",
+    { blockCount, command: commandForThisServer("rebuild-index") },
   );
 }
 
@@ -69,8 +68,8 @@ function report(
   if (outcome.type === "refused") {
     const { objectCount, unknownCount } = outcome;
     logger.error(
-      "many objects in the bucket are missing from the index, so no orphan was noted: if the index was lost, run rebuild-index",
-      { objectCount, unknownCount, maxShare: orphanMaxShare },
+      "many objects in the bucket are missing from the index, so no orphan was noted: if the index was lost, rebuild it",
+      { objectCount, unknownCount, maxShare: orphanMaxShare, command: commandForThisServer("rebuild-index") },
     );
     return;
   }

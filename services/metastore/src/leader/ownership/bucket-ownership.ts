@@ -17,15 +17,18 @@ import type { StateReader } from "../../state-reader.ts";
 import { bucketContent } from "./bucket-content.ts";
 import type { OwnerClaim } from "../../state/owner-claim.ts";
 import { encodeOwner, readOwner, type FoundOwner } from "./owner-record.ts";
-import { isSignedWith, planOwnership, type OwnershipPlan } from "./plan-ownership.ts";
+import { isSignedWith, livingOwnerProblem, planOwnership, type OwnershipPlan } from "./plan-ownership.ts";
+import { answerRollCall, RollCall } from "./roll-call.ts";
 
 export interface BucketOwnershipDeps {
-  readonly objectStore: Pick<ObjectStore, "checkAccess" | "get" | "head" | "list" | "put">;
+  readonly objectStore: Pick<ObjectStore, "checkAccess" | "delete" | "get" | "head" | "list" | "put">;
   readonly proposer: Pick<CommandProposer, "commandVersion" | "proposeClaim">;
   readonly reader: Pick<StateReader, "read">;
   /** Returns this node's local copy of the metastore state. */
   readonly state: () => MetastoreState;
   readonly isLeader: () => boolean;
+  /** Throws a `NotLeaderError` if this node is not the leader. */
+  readonly expectLeader: () => void;
   readonly clock: Clock;
   readonly random: Random;
   readonly metrics: Pick<MetastoreMetrics, "bucketOwned">;
@@ -41,6 +44,8 @@ type Verdict =
   | { readonly type: "owner" }
   /** The owner is not known yet, because the bucket or the Raft group has not responded. */
   | { readonly type: "unknown"; readonly reason: string }
+  /** This metastore wants to take the bucket over, and is waiting for the owner to answer. */
+  | { readonly type: "asking"; readonly reason: string }
   /** The bucket belongs to another metastore, or its owner cannot be determined. */
   | { readonly type: "foreign"; readonly reason: string; readonly isLost: boolean };
 
@@ -61,6 +66,7 @@ const RETRY_MS = 500;
  * than {@link LOOK_AGAIN_MS} because the check may have to list part of the bucket.
  */
 const LOOK_AT_FOREIGN_MS = 10_000;
+const PAUSES_MS = { owner: LOOK_AGAIN_MS, unknown: RETRY_MS, asking: RETRY_MS, foreign: LOOK_AT_FOREIGN_MS };
 /**
  * The maximum number of times we read the owner record during one ownership check. We re-read the
  * record after every attempt to write it, because another metastore may have won the race.
@@ -78,11 +84,13 @@ const MAX_LOOKS = 4;
  */
 export class BucketOwnership {
   readonly #deps: BucketOwnershipDeps;
+  readonly #rollCall: RollCall;
   readonly #turn = new Semaphore(1);
   #verdict: Verdict = { type: "unknown", reason: "the owner record has not been read yet" };
 
-  constructor(deps: BucketOwnershipDeps) {
+  constructor(deps: BucketOwnershipDeps, settings: { readonly takeoverWaitMs: number }) {
     this.#deps = deps;
+    this.#rollCall = new RollCall(deps, settings.takeoverWaitMs);
   }
 
   /**
@@ -96,6 +104,7 @@ export class BucketOwnership {
         return undefined;
       case "unknown":
         return `the owner of the bucket is not known yet; will retry: ${verdict.reason}`;
+      case "asking":
       case "foreign":
         return verdict.reason;
       default:
@@ -144,9 +153,11 @@ export class BucketOwnership {
   }
 
   /**
-   * Makes this metastore the owner of the bucket. The previous owner notices within seconds.
+   * Makes this metastore the owner of the bucket, unless the previous owner is still running.
+   * Finding that out takes some seconds. If the call is canceled, the next one continues the wait.
    *
    * @returns true if a takeover was needed, or false if this metastore was already the owner.
+   * @throws {FailedPreconditionError} if the previous owner is running.
    * @throws {UnavailableError} if the takeover may have failed. The caller should retry.
    */
   async takeOver(signal: AbortSignal): Promise<boolean> {
@@ -154,13 +165,17 @@ export class BucketOwnership {
     // error that explains why.
     await this.#deps.reader.read(signal, () => undefined);
     if (await this.confirm(signal)) return false;
-    if (this.#verdict.type !== "foreign")
+    if (this.#verdict.type === "unknown" || this.#verdict.type === "owner")
       throw new UnavailableError(this.problem ?? "the bucket does not respond");
+    this.#deps.expectLeader();
     if (this.#deps.proposer.commandVersion < OWNER_VERSION) {
       throw new UnavailableError(
         "not all metastore nodes are known to support bucket ownership: start and upgrade all nodes",
       );
     }
+    // Ask before the claim is committed. Otherwise, a refused takeover would stay pending, and
+    // would succeed the next time that the owner restarts.
+    await this.#expectSilentOwner(signal);
     await this.#claim({ takesOver: true }, signal);
     if (!(await this.confirm(signal)))
       throw new UnavailableError(`taking over the bucket failed: ${this.problem}`);
@@ -170,10 +185,45 @@ export class BucketOwnership {
   async watchUntil(stop: AbortSignal): Promise<void> {
     for (;;) {
       const { type } = this.#verdict;
-      const pauseMs = { owner: LOOK_AGAIN_MS, unknown: RETRY_MS, foreign: LOOK_AT_FOREIGN_MS }[type];
-      await this.#deps.clock.sleep(pauseMs, stop);
+      await this.#deps.clock.sleep(PAUSES_MS[type], stop);
       await this.#look(stop);
     }
+  }
+
+  /** Answers roll calls while this node leads the metastore that owns the bucket. */
+  async answerUntil(stop: AbortSignal): Promise<void> {
+    const { clock, isLeader, logger, objectStore } = this.#deps;
+    for (;;) {
+      await clock.sleep(LOOK_AGAIN_MS, stop);
+      if (!isLeader() || this.#verdict.type !== "owner") continue;
+      await withTimeLimit(LOOK_LIMIT, clock, (limited) => answerRollCall(objectStore, limited), stop).catch(
+        (error: unknown) => logger.debug("looking for a roll call failed", { error }),
+      );
+    }
+  }
+
+  async #expectSilentOwner(signal: AbortSignal): Promise<void> {
+    const { clock, objectStore, state } = this.#deps;
+    const ask = async (): Promise<Verdict | undefined> => {
+      const found = await readOwner(objectStore, signal);
+      return isSignedWith(found, state().ownerClaim) ? undefined : this.#askOwner(found, signal);
+    };
+    for (;;) {
+      const verdict = await this.#turn.run(ask, signal);
+      if (verdict === undefined) return;
+      if (verdict.type === "foreign") throw new FailedPreconditionError(verdict.reason);
+      await clock.sleep(RETRY_MS, signal);
+    }
+  }
+
+  /** Returns the verdict that forbids replacing the owner, or undefined if the owner is gone. */
+  async #askOwner(found: FoundOwner, signal: AbortSignal): Promise<Verdict | undefined> {
+    if (found.type !== "signed") return undefined;
+    const answer = await this.#rollCall.poll(signal);
+    if (answer === "silent") return undefined;
+    return answer === "running"
+      ? { type: "foreign", reason: livingOwnerProblem(found.record), isLost: false }
+      : { type: "asking", reason: "the metastore is checking that the bucket's previous owner has stopped" };
   }
 
   async #expectSlowly(signal: AbortSignal): Promise<void> {
@@ -240,8 +290,15 @@ export class BucketOwnership {
         ? { type: "owner" }
         : { type: "unknown", reason: "the leader of the metastore is taking the bucket over" };
     }
-    if (plan.type === "settle") await this.#claim({ takesOver: false }, signal);
-    else await this.#sign(plan, signal);
+    if (plan.type === "settle") {
+      await this.#claim({ takesOver: false }, signal);
+      return undefined;
+    }
+    // Every takeover passes this point, whether it follows a rebuild, an import or a recovery.
+    const objection = await this.#askOwner(found, signal);
+    if (objection) return objection;
+    await this.#sign(plan, signal);
+    this.#rollCall.end();
     return undefined;
   }
 

@@ -1,3 +1,4 @@
+import { commandForThisServer } from "@hearth/config";
 import { METASTORE_OWNER_KEY } from "@hearth/object-store";
 import type { OwnerClaim } from "../../state/owner-claim.ts";
 import type { FoundOwner, OwnerRecord } from "./owner-record.ts";
@@ -60,9 +61,19 @@ export function isSignedWith(found: FoundOwner, { ownerId }: OwnerClaim): boolea
   return found.type === "signed" && found.record.ownerId === ownerId;
 }
 
+/** Explains why the bucket is not taken from an owner that has answered a roll call. */
+export function livingOwnerProblem(record: OwnerRecord): string {
+  return (
+    "the bucket belongs to a metastore that is still running, so it was not taken over: " +
+    `run maintenance commands beside that one, or stop it first: ${factsOf(record)}`
+  );
+}
+
+const REBUILD = commandForThisServer("rebuild-index");
+
 const LOST =
   "the bucket contains none of the indexed blocks: mount its disk, correct -storage.filesystem.dir or -storage.prefix, " +
-  "or run rebuild-index to continue with what is there. Until then this server stores nothing and answers no queries.";
+  `or run '${REBUILD}' to continue with what is there. Until then this server stores nothing and answers no queries.`;
 
 /**
  * The advice appended to ownership errors. Keep it short, because users see only the first line of
@@ -70,8 +81,8 @@ const LOST =
  */
 const WAYS_OUT =
   "this server answers no queries and removes nothing. Use a separate directory (-storage.filesystem.dir or -storage.prefix), join the owner's cluster " +
-  "(-metastore.raft.bootstrap-peers), or take over the bucket (npm run rebuild-index, or import a backup). " +
-  "If this server's metastore directory was deleted, npm run rebuild-index restores the index.";
+  "(-metastore.raft.bootstrap-peers), or take over the bucket from an owner that is gone, as when this server's metastore directory was deleted: " +
+  `'${REBUILD}' restores the index.`;
 
 function refuse(problem: string, facts: string): OwnershipPlan {
   return { type: "refuse", reason: `${problem}: ${WAYS_OUT} ${facts}` };

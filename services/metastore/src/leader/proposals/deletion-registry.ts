@@ -1,22 +1,38 @@
 import {
+  DataLossError,
   FailedPreconditionError,
   InvalidArgumentError,
   invariant,
   ResourceExhaustedError,
+  UnavailableError,
 } from "@hearth/errors";
 import { createMatchers, MatchingLimit } from "@hearth/labels";
+import { deletionRecordKey, type ObjectStore } from "@hearth/object-store";
 import type { Logger } from "@hearth/telemetry";
 import type { CommandProposer } from "./command-proposer.ts";
-import { DELETION_VERSION, encodeRequestDeletion } from "../../state/command-codec.ts";
+import {
+  listDeletionRecords,
+  readDeletionRecord,
+  writeDeletionRecord,
+} from "../../bucket/deletion-records.ts";
+import {
+  DELETION_VERSION,
+  encodeRequestDeletion,
+  RESTORED_DELETION_VERSION,
+} from "../../state/command-codec.ts";
 import type { MetastoreStateMachine } from "../../state/metastore-state-machine.ts";
-import type { StateReader } from "../../state-reader.ts";
+import type { Reader } from "../../state-reader.ts";
 import { requestRefusal, type Deletion, type DeletionRequest } from "../../deletions/deletion.ts";
 import { reachOf, type DeletionReach } from "../../deletions/deletion-reach.ts";
 import { patternsProblem } from "./pattern-limit.ts";
 
 export interface DeletionRegistryDeps {
   readonly proposer: CommandProposer;
-  readonly reader: StateReader;
+  /** A reader that waits until the recorded deletions have been restored. */
+  readonly reader: Reader;
+  readonly objectStore: Pick<ObjectStore, "delete" | "get" | "list" | "put">;
+  /** Throws a `NotLeaderError` if this node is not the leader. */
+  readonly expectLeader: () => void;
   readonly stateMachine: MetastoreStateMachine;
   /**
    * The logger for the audit trail, which records when each deletion is requested and when it
@@ -25,9 +41,11 @@ export interface DeletionRegistryDeps {
   readonly logger: Logger;
 }
 
-/** Accepts deletion requests and records them in the audit log. */
+/** Accepts deletion requests, and records them in the bucket and in the audit log. */
 export class DeletionRegistry {
   readonly #deps: DeletionRegistryDeps;
+  /** The numbers of the deletions that are known to have a record in the bucket. */
+  readonly #recorded = new Set<number>();
 
   constructor(deps: DeletionRegistryDeps) {
     this.#deps = deps;
@@ -35,7 +53,7 @@ export class DeletionRegistry {
 
   /**
    * Deletes the rows that match `request`. Once this call returns, new queries no longer see those
-   * rows.
+   * rows, even if the metastore loses all its files.
    *
    * @throws {InvalidArgumentError} if the request is invalid.
    * @throws {ResourceExhaustedError} if the tenant has too many deletions in force.
@@ -45,8 +63,10 @@ export class DeletionRegistry {
    *   with the same request ID.
    */
   async request(request: DeletionRequest, signal: AbortSignal): Promise<Deletion> {
-    const { proposer, stateMachine, logger } = this.#deps;
+    const { proposer, stateMachine, logger, reader, expectLeader } = this.#deps;
     checkRequest(request);
+    expectLeader();
+    await reader.read(signal, () => undefined);
     if (!proposer.supports(DELETION_VERSION)) {
       throw new FailedPreconditionError(
         "deletion is suspended while a metastore node runs an older version: upgrade all nodes",
@@ -54,6 +74,68 @@ export class DeletionRegistry {
     }
     const patterns = patternsProblem(request, stateMachine.state.deletions.table.ofTenant(request.tenant));
     if (patterns !== undefined) throw new ResourceExhaustedError(patterns);
+    // While the bucket is down, each retry without a request ID would add another deletion. We
+    // prevent that by first recording what an earlier attempt left behind.
+    await this.#recordAll(signal);
+    const deletion = await this.#propose(request, signal);
+    logger.info("profiles are deleted on request", auditOf(deletion));
+    await this.#recordAll(signal);
+    return deletion;
+  }
+
+  /**
+   * Puts every deletion into force that has a record in the bucket but is unknown to the state.
+   * That happens after the state was lost, or was replaced with a backup or an older copy.
+   *
+   * @throws if the bucket or the log fails. The call can be repeated.
+   */
+  async restore(signal: AbortSignal): Promise<void> {
+    const { logger, objectStore, proposer, stateMachine } = this.#deps;
+    const numbers = await listDeletionRecords(objectStore, signal);
+    this.#recorded.clear();
+    for (const number of numbers) this.#recorded.add(number);
+    for (const number of numbers) {
+      if (stateMachine.state.deletions.table.get(number)) continue;
+      if (!proposer.supports(RESTORED_DELETION_VERSION)) {
+        throw new UnavailableError(
+          "not all metastore nodes are known to support restoring deletions: start and upgrade all nodes",
+        );
+      }
+      try {
+        const deletion = await this.#propose(await readDeletionRecord(objectStore, number, signal), signal);
+        logger.info("a deletion was restored from its record in the bucket", auditOf(deletion));
+      } catch (error) {
+        if (!(error instanceof DataLossError)) throw error;
+        logger.error("a deletion cannot be restored: request it again, then remove its record", { error });
+      }
+    }
+  }
+
+  /**
+   * Records the deletions that have no record yet, such as those of an older version, and removes
+   * the records of those that have ended. This sends no request if there is nothing to do.
+   */
+  async updateRecords(signal: AbortSignal): Promise<void> {
+    const { objectStore, stateMachine } = this.#deps;
+    await this.#recordAll(signal);
+    for (const number of this.#recorded) {
+      if (stateMachine.state.deletions.table.get(number)?.endedMs === undefined) continue;
+      await objectStore.delete(deletionRecordKey(number), signal);
+      this.#recorded.delete(number);
+    }
+  }
+
+  async #recordAll(signal: AbortSignal): Promise<void> {
+    const { objectStore, stateMachine } = this.#deps;
+    for (const deletion of Array.from(stateMachine.state.deletions.table.inForce())) {
+      if (this.#recorded.has(deletion.number)) continue;
+      await writeDeletionRecord(objectStore, deletion, signal);
+      this.#recorded.add(deletion.number);
+    }
+  }
+
+  async #propose(request: DeletionRequest, signal: AbortSignal): Promise<Deletion> {
+    const { proposer, stateMachine } = this.#deps;
     const result = await proposer.propose(
       (envelope) => encodeRequestDeletion(request, { ...envelope, requestId: new Uint8Array() }),
       signal,
@@ -65,7 +147,6 @@ export class DeletionRegistry {
     );
     const deletion = stateMachine.state.deletions.table.get(result.number);
     invariant(deletion, "the requested deletion is missing from the state");
-    logger.info("profiles are deleted on request", auditOf(deletion));
     return deletion;
   }
 

@@ -6,6 +6,7 @@ import {
   NodeState,
   RaftMembershipService,
 } from "@hearth/proto/hearth/raft/v1";
+import { membersOf } from "@hearth/raft";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
 
 import { notLeader } from "../node/not-leader.ts";
@@ -62,13 +63,14 @@ function statusOf(log: GroupLog, isEmpty: boolean) {
   if (isEmpty) return { state: NodeState.EMPTY };
   // The node is still reading its files, so it cannot report its state yet.
   if (!identity || !node) throw new UnavailableError("this metastore node is still starting");
-  const { term, leader = "" } = node.status();
+  const { term, leader = "", role: raftRole } = node.status();
   return {
     state: term <= FIRST_TERM ? NodeState.BEGUN : NodeState.MEMBER,
     clusterId: identity.clusterId,
     nodeId: identity.nodeId,
     term: BigInt(term),
     leaderId: leader,
+    memberIds: raftRole === "leader" ? [...membersOf(node.membership)] : [],
   };
 }
 

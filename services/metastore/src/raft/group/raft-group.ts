@@ -1,8 +1,8 @@
-import { nameOf } from "@hearth/raft";
+import { membersOf, nameOf } from "@hearth/raft";
 import { UnavailableError } from "@hearth/errors";
 import { RaftTransportService } from "@hearth/proto/hearth/raft/v1";
 import { implement, type ClientTls, type RequestMetrics, type ServiceRegistration } from "@hearth/rpc";
-import { TaskGroup, type Clock, type Random } from "@hearth/runtime";
+import { TaskGroup, untilAborted, type Clock, type Random } from "@hearth/runtime";
 import {
   createServer,
   defaultLimits,
@@ -73,8 +73,15 @@ export interface RaftGroupSettings extends RaftLogSettings {
   readonly checkEveryMs?: number | undefined;
 }
 
+/**
+ * What a node without a leader has learned from its peers. It is `unreached` if the group has a
+ * leader and counts this node as a member, and `unknown` if no leader was found.
+ */
+export type Standing = "removed" | "unreached" | "unknown";
+
 const TICK_MS = 100;
 const MEMBERS_INTERVAL_MS = 500;
+const STANDING_INTERVAL_MS = 2_000;
 const CHECK_INTERVAL_MS = 5_000;
 const READ_MAX_BYTES = 1024 * 1024;
 /**
@@ -105,6 +112,7 @@ export class RaftGroup<Result> implements AsyncDisposable {
   readonly #opened = new AsyncDisposableStack();
   readonly #closing = new AbortController();
   #isEmpty = false;
+  #standing: Standing = "unknown";
   #startSignal: AbortSignal | undefined;
   #transportService: ServiceRegistration | undefined;
   #transport: RaftTransport | undefined;
@@ -143,6 +151,7 @@ export class RaftGroup<Result> implements AsyncDisposable {
     await this.#connect(identity);
     this.#tasks.spawn("raft", (stop) => this.#takePartUntil(stop));
     this.#tasks.spawn("members", (stop) => this.#maintainMembersUntil(stop));
+    this.#tasks.spawn("standing", (stop) => this.#watchStandingUntil(identity, stop));
     this.#tasks.spawn("member check", (stop) => this.#checkUntil(stop));
   }
 
@@ -152,6 +161,10 @@ export class RaftGroup<Result> implements AsyncDisposable {
    */
   get commandVersion(): number {
     return this.#check.commandVersion;
+  }
+
+  get standing(): Standing {
+    return this.#standing;
   }
 
   /**
@@ -314,6 +327,28 @@ export class RaftGroup<Result> implements AsyncDisposable {
       if (!target) continue;
       const index = node.changeMembership(target);
       this.#deps.logger.info("promoting a learner to voter", { voters: target.voters.join(","), index });
+    }
+  }
+
+  /**
+   * A leader stops sending to a node as soon as it removes it, so the node cannot tell its removal
+   * from the loss of the leader. It has to ask its peers. So does a node that is not a voter, since
+   * it holds no elections and therefore never notices that its leader is silent.
+   */
+  async #watchStandingUntil({ clusterId, nodeId }: Identity, stop: AbortSignal): Promise<void> {
+    for (;;) {
+      await this.#deps.clock.sleep(STANDING_INTERVAL_MS, stop);
+      const { node } = this.log;
+      if (!node) continue;
+      if (node.status().leader !== undefined && node.membership.voters.includes(nodeId)) {
+        this.#standing = "unknown";
+        continue;
+      }
+      const names = new Set([...membersOf(node.membership).map(nameOf), ...this.#settings.initialPeers]);
+      names.delete(nameOf(nodeId));
+      const members = await untilAborted(this.#client.membersOf(clusterId, [...names]), stop);
+      if (members) this.#standing = members.includes(nodeId) ? "unreached" : "removed";
+      else if (this.#standing !== "removed") this.#standing = "unknown";
     }
   }
 

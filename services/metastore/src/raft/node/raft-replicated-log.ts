@@ -1,3 +1,4 @@
+import { commandLine } from "@hearth/config";
 import { diskErrorOf, ResourceExhaustedError, RETRY_AFTER_MS, UnavailableError } from "@hearth/errors";
 import { defaultRaftSettings, type Alarm, type LogEntry, type RaftStatus } from "@hearth/raft";
 import { untilAborted, type Clock, type Random } from "@hearth/runtime";
@@ -402,13 +403,13 @@ export class RaftReplicatedLog<Result> implements ReplicatedLog<Result>, AsyncDi
 
 function problemOf({ reason, detail }: { reason: RefusalReason; detail?: string | undefined }): string {
   return reason === "RECOVERY_UNFINISHED"
-    ? `a recovery was interrupted, run recover-metastore again: reason=${reason}`
+    ? `a recovery was interrupted, stop this node and run '${commandLine("recover-metastore")}' again with the same flags: reason=${reason}`
     : `the metastore's files are damaged: reason=${reason}${detail === undefined ? REMEDY : ` ${detail}`}`;
 }
 
 const REMEDY =
-  "; move the folders of -metastore.raft.dir away, then start this node again if it has peers, or run rebuild-index if it has none " +
-  "(docs/operate-metastore.md)";
+  "; stop this node, move the folders of -metastore.raft.dir away and start it again. If it has no peers, then run " +
+  `'${commandLine("rebuild-index")}' (docs/operate-metastore.md)`;
 
 function factsOf({ term, vote, witness }: HardState): Omit<HardState, "identity"> {
   return { term, vote, witness };

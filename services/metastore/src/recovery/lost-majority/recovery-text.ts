@@ -1,3 +1,4 @@
+import { commandLine } from "@hearth/config";
 import { assertNever } from "@hearth/errors";
 import { membersOf, type Membership } from "@hearth/raft";
 import type { HardState } from "../../raft/replicated-log/hard-state.ts";
@@ -98,7 +99,7 @@ function recoveredText({ identity, term, witness }: HardState, survivor: Survivo
     "1. Start this node. It becomes the leader at once.",
     `2. Empty the folders of ${others}.`,
     `   Start them with ${nodeName(identity)} in their -metastore.raft.bootstrap-peers. They join automatically.`,
-    "3. Run npm run rebuild-index to register blocks that are in the bucket but not in the index.",
+    `3. Beside this node, run '${commandLine("rebuild-index", "-after-restore")}' to catch up with the bucket.`,
     "4. When everything works, delete the old state.",
     "",
   ].join("\n");

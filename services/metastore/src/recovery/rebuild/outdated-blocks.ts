@@ -1,7 +1,8 @@
 /**
- * Removes outdated blocks from an index that was restored from a backup. Such an index still lists
- * blocks that were compacted or deleted after the backup was taken. If these blocks stayed in the
- * index, queries would either count rows twice or warn about missing objects forever.
+ * Removes outdated blocks from an index. A restored index still lists blocks that were compacted or
+ * deleted after the backup was taken. A current one still lists the sources of a job whose outputs
+ * the rebuild found before the worker reported them. If these blocks stayed in the index, queries
+ * would either count rows twice or warn about missing objects forever.
  *
  * Dropping a block from the index also deletes its object, so we must be sure that the block is
  * outdated. The rebuild's own findings are not enough, because the rebuild may have been pointed at
@@ -15,11 +16,11 @@ import { retry, type Clock, type Random } from "@hearth/runtime";
 import { OUTAGE_RETRIES } from "../../bucket/retry-policy.ts";
 import type { BucketInventory } from "./bucket-inventory.ts";
 
-export type RestoredIndex = Pick<Client<typeof IndexService>, "getBlocks"> &
+export type PrunedIndex = Pick<Client<typeof IndexService>, "getBlocks"> &
   Pick<Client<typeof CompactionAdminService>, "findMissingBlocks" | "releaseBlocks">;
 
 interface Deps {
-  readonly restored: RestoredIndex;
+  readonly pruning: PrunedIndex;
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -27,7 +28,7 @@ interface Deps {
 const BLOCKS_PER_CALL = 100;
 
 /**
- * Removes blocks from the restored index if they have been replaced or their objects are missing.
+ * Removes blocks from the index if they have been replaced or their objects are missing.
  *
  * @param inventory - the bucket's inventory, after the rebuild has finished registering blocks.
  * @returns the number of blocks removed from the index.
@@ -35,12 +36,14 @@ const BLOCKS_PER_CALL = 100;
 export async function removeOutdated(
   deps: Deps,
   inventory: BucketInventory,
+  { removesMissing }: { readonly removesMissing: boolean },
   signal: AbortSignal,
 ): Promise<number> {
-  const outdated = [...(await findReplaced(deps, inventory, signal)), ...(await findMissing(deps, signal))];
+  const replaced = await findReplaced(deps, inventory, signal);
+  const outdated = [...replaced, ...(removesMissing ? await findMissing(deps, signal) : [])];
   let removedCount = 0;
   for (const blocks of batchesOf(outdated)) {
-    const giveUp = () => deps.restored.releaseBlocks({ blocks, giveUp: true }, { signal });
+    const giveUp = () => deps.pruning.releaseBlocks({ blocks, giveUp: true }, { signal });
     removedCount += (await retry(giveUp, OUTAGE_RETRIES, deps, signal)).releasedCount;
   }
   return removedCount;
@@ -50,7 +53,7 @@ async function findReplaced(deps: Deps, inventory: BucketInventory, signal: Abor
   // Confirm that the registered compaction outputs are really in the index. If the metastore has
   // already marked a block as lost, registration reports success without adding it.
   for (const entries of batchesOf(inventory.inState("registered").filter(({ isSegment }) => !isSegment))) {
-    const lookUp = () => deps.restored.getBlocks({ ids: entries.map(({ id }) => id) }, { signal });
+    const lookUp = () => deps.pruning.getBlocks({ ids: entries.map(({ id }) => id) }, { signal });
     const { blocks } = await retry(lookUp, OUTAGE_RETRIES, deps, signal);
     for (const entry of entries) if (!blocks.some(({ id }) => id === entry.id)) entry.state = "left-out";
   }
@@ -69,7 +72,7 @@ async function findMissing(deps: Deps, signal: AbortSignal): Promise<string[]> {
   const missing: string[] = [];
   let afterBlock = "";
   do {
-    const find = () => deps.restored.findMissingBlocks({ afterBlock }, { signal });
+    const find = () => deps.pruning.findMissingBlocks({ afterBlock }, { signal });
     const { blocks, lastBlock } = await retry(find, OUTAGE_RETRIES, deps, signal);
     missing.push(...blocks);
     afterBlock = lastBlock;

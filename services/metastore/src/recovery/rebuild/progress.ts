@@ -47,10 +47,7 @@ export interface RebuildSummary {
    * blocks registered so far stay in the index, but the next run starts from the beginning.
    */
   readonly outcome: "complete" | "stopped";
-  /**
-   * The number of outdated blocks removed from the index. This is only set if the index was
-   * restored from a backup.
-   */
+  /** The number of outdated blocks that were removed from the index. */
   readonly outdatedCount?: number;
 }
 
@@ -123,11 +120,9 @@ export function summaryText({ counts, elapsedMs, outcome, outdatedCount }: Rebui
     ...(doubtful > 0
       ? [`Doubtful: ${doubtful}. Queries may count some of their data twice. Each is named above.`]
       : []),
-    ...(outdatedCount === undefined
+    ...(outdatedCount === undefined || outdatedCount === 0
       ? []
-      : [
-          `Outdated: ${outdatedCount}. They were compacted or deleted after the backup, and have left the index.`,
-        ]),
+      : [`Outdated: ${outdatedCount}. They were compacted or deleted, and have left the index.`]),
     ...(gone > 0 ? [`Removed from the bucket meanwhile: ${gone}.`] : []),
     ...(refused === "" ? [] : [`Not registered: ${refused}. Each is named above.`]),
     "",

@@ -1,10 +1,12 @@
+import { createClient, type Transport } from "@connectrpc/connect";
 import type { ObjectStore } from "@hearth/object-store";
+import { CompactionAdminService, IndexService } from "@hearth/proto/hearth/metastore/v1";
 import { bufferAhead, type Clock, mapAhead, type Random } from "@hearth/runtime";
 import { BlockRegistration, type BlockRegistrationDeps } from "./block-registration.ts";
 import { BucketInventory, type InventoryEntry } from "./bucket-inventory.ts";
 import type { Refusal } from "../../bucket/judge-object.ts";
 import { listBlockObjects } from "../../bucket/list-blocks.ts";
-import { removeOutdated, type RestoredIndex } from "./outdated-blocks.ts";
+import { removeOutdated, type PrunedIndex } from "./outdated-blocks.ts";
 import { NOTHING_YET, type RebuildCounts, type RebuildSummary } from "./progress.ts";
 import { readBlock, type ReadBlock, type ReadOutcome } from "../../bucket/read-block.ts";
 
@@ -16,10 +18,10 @@ export interface RebuildDeps {
    */
   readonly index: BlockRegistrationDeps["index"];
   /**
-   * The client that removes outdated blocks after the rebuild. Set this field only if the index was
-   * restored from a backup.
+   * The client that removes outdated blocks after the rebuild. It may be omitted only if the index
+   * starts out empty, because otherwise a block could end up in the index beside its sources.
    */
-  readonly restored?: RestoredIndex;
+  readonly pruning?: PrunedIndex;
   readonly clock: Clock;
   readonly random: Random;
   readonly observer: RebuildObserver;
@@ -43,6 +45,8 @@ export interface RebuildSettings {
   /** Maximum size of the metadata in one registration request. */
   readonly maxBatchBytes: number;
   readonly progressIntervalMs: number;
+  /** Whether blocks without an object leave the index, as they must after a backup was restored. */
+  readonly removesMissing: boolean;
 }
 
 export const defaultRebuildSettings: RebuildSettings = {
@@ -51,6 +55,7 @@ export const defaultRebuildSettings: RebuildSettings = {
   // Each batch becomes one entry in the replicated log, so this also limits the size of that entry.
   maxBatchBytes: 1 << 20,
   progressIntervalMs: 1_000,
+  removesMissing: false,
 };
 
 /**
@@ -88,6 +93,15 @@ export async function rebuildIndex(
   }
 }
 
+/** Returns the clients with which a rebuild calls the metastore behind `transport`. */
+export function rebuildClients(transport: Transport): Required<Pick<RebuildDeps, "index" | "pruning">> {
+  const index = createClient(IndexService, transport);
+  return {
+    index: { addBlocks: (request, signal) => index.addBlocks(request, { signal }) },
+    pruning: { ...index, ...createClient(CompactionAdminService, transport) },
+  };
+}
+
 /** An inventory entry, together with the result of reading its block metadata. */
 interface Reading {
   readonly entry: InventoryEntry;
@@ -122,11 +136,11 @@ class Rebuild {
     try {
       await this.#readMerged(signal);
       await this.#registerPlanned(signal);
-      const { restored } = this.#deps;
-      if (restored)
-        removal = {
-          outdatedCount: await removeOutdated({ ...this.#deps, restored }, this.#inventory, signal),
-        };
+      const { pruning } = this.#deps;
+      if (pruning) {
+        const deps = { ...this.#deps, pruning };
+        removal = { outdatedCount: await removeOutdated(deps, this.#inventory, this.#settings, signal) };
+      }
     } catch (error) {
       await this.#registration.settle();
       if (!signal.aborted) throw error;

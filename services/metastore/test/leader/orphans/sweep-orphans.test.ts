@@ -358,20 +358,19 @@ describe("the sweep loop", () => {
     await fixture.put(...fixture.segments(101));
     const { events, text } = await run(fixture, 2);
     expect(events.map(({ level }) => level)).toEqual(["error", "error"]);
-    expect(events[0]?.message).toMatch(/rebuild-index/u);
+    expect(events[0]?.fields).toMatchObject({ command: expect.stringContaining("rebuild-index") });
     expect(text).toContain('metastore_index_orphan_sweeps_total{outcome="refused"} 2');
     expect(fixture.candidates).toEqual([]);
   });
 
-  it("reports once that the index may come from an older copy", async () => {
+  it("reports once that the bucket has old blocks that the index lacks", async () => {
     const fixture = new Fixture();
     await fixture.put(...fixture.segments(20));
     const { events } = await run(fixture, 3);
     const warnings = events.filter(({ level }) => level === "warn");
     expect(warnings).toEqual([
       expect.objectContaining({
-        message: expect.stringContaining("rebuild-index"),
-        fields: { blockCount: 20 },
+        fields: { blockCount: 20, command: expect.stringContaining("rebuild-index") },
       }),
     ]);
   });

@@ -11,6 +11,7 @@ import {
   FaultyObjectStore,
   MemoryObjectStore,
   METASTORE_OWNER_KEY,
+  METASTORE_ROLL_CALL_KEY,
   type ObjectStore,
 } from "@hearth/object-store";
 import {
@@ -48,7 +49,7 @@ async function startMetastore(
   const dir = join(folder, name);
   const registry = new MetricRegistry();
   const metastore = new MetastoreService(
-    { ...defaultsOf(metastoreSettings), raftDir: dir, snapshotsDir: dir, ...settings },
+    { ...defaultsOf(metastoreSettings), raftDir: dir, snapshotsDir: dir, takeoverWaitMs: 0, ...settings },
     {
       objectStore,
       clock: clockOfBlocks,
@@ -114,7 +115,7 @@ describe("a bucket", () => {
   it("without an owner record belongs to the metastore whose index knows its blocks", async () => {
     await startKnowing("a");
     await using empty = await startMetastore("b");
-    expect(empty.readinessProblem()).toMatch(/index does not know.*npm run rebuild-index/u);
+    expect(empty.readinessProblem()).toMatch(/index does not know.*rebuild-index/u);
     await using knowing = await startMetastore("a");
     expect(knowing.readinessProblem()).toBeUndefined();
   });
@@ -167,8 +168,7 @@ describe("a bucket", () => {
 
 describe("a metastore whose bucket belongs to another one", () => {
   it("registers, returns and removes nothing, and revokes jobs", async () => {
-    await using first = await startMetastore("a");
-    expect(first.readinessProblem()).toBeUndefined();
+    await (await startMetastore("a"))[Symbol.asyncDispose]();
     await putObjects(bucket, objects);
     const [letter] = objects;
     await bucket.put(deadLetterKey(letter!.meta), encodeBlockMeta(letter!.meta), {}, signal);
@@ -209,8 +209,26 @@ describe("a metastore whose bucket belongs to another one", () => {
     expect(await keysOf(bucket)).toEqual(before);
   });
 
-  it("takes the bucket over on request, and the previous owner stops using it", async () => {
-    await using former = await startMetastore("a");
+  it.each([
+    { name: "on request", imports: false },
+    { name: "with an imported snapshot", imports: true },
+  ])("does not take the bucket from an owner that is running, $name", async ({ imports }) => {
+    await using owner = await startMetastore("a", { snapshotThresholdEntries: 1, snapshotIntervalMs: 1 });
+    await until(async () => (owner.status()?.snapshotIndex ?? 0) > 1);
+    const record = await bucket.get(METASTORE_OWNER_KEY, signal);
+    const snapshotsImportDir = imports ? join(folder, "a", "snapshots") : "";
+    await using next = await startMetastore("b", { snapshotsImportDir, takeoverWaitMs: 600_000 });
+    await expect(clientsOf(next).index.takeOverBucket({})).rejects.toThrow(/still running.* host=/u);
+    expect(next.readinessProblem()).toBeDefined();
+    expect(owner.readinessProblem()).toBeUndefined();
+    expect(await bucket.get(METASTORE_OWNER_KEY, signal)).toEqual(record);
+  });
+
+  it("takes the bucket from an owner that does not answer, which then stops using it", async () => {
+    const plan = ({ key }: { key: string }) =>
+      key === METASTORE_ROLL_CALL_KEY ? { error: new UnavailableError("cut off") } : {};
+    const objectStore = new FaultyObjectStore(bucket, { clock: systemClock, plan });
+    await using former = await startMetastore("a", { objectStore });
     await using next = await startMetastore("b");
     const { index } = clientsOf(next);
     expect(await index.takeOverBucket({})).toMatchObject({ wasForeign: true });
@@ -229,7 +247,10 @@ describe("a metastore whose bucket belongs to another one", () => {
       await clientsOf(former).index.addBlocks({ blocks: [wireBlock(ids[0]!)] });
       await until(async () => (former.status()?.snapshotIndex ?? 0) > 2);
     }
-    await (await startMetastore("b", { snapshotsImportDir }))[Symbol.asyncDispose]();
+    {
+      await using successor = await startMetastore("b", { snapshotsImportDir });
+      await until(async () => successor.readinessProblem() === undefined);
+    }
     await using former = await startMetastore("a");
     expect(former.readinessProblem()).toMatch(NOT_OWNER);
     expect(await clientsOf(former).index.takeOverBucket({})).toMatchObject({ wasForeign: true });

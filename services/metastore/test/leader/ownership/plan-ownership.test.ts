@@ -117,7 +117,7 @@ describe("the owner of a bucket", () => {
       "meta-0",
       "-storage.filesystem.dir",
       "-metastore.raft.bootstrap-peers",
-      "npm run rebuild-index",
+      "rebuild-index -server-pid=",
       // The message must not claim that nothing is being stored. Pushed profiles are still written
       // to the bucket, where they wait for the owner to register them.
       "answers no queries and removes nothing",

@@ -141,6 +141,8 @@ describe("a metastore that grows from one node to three, and back", () => {
         await until(async () => !(await votersOf(leader)).includes(name));
       }
       expect(await votersOf(leader)).toEqual([first]);
+      for (const { metastore } of members.slice(1))
+        await until(async () => metastore.readinessProblem()?.includes("was removed from the") === true);
       const whileAlone = registering.acknowledged.length;
       await until(async () => registering.acknowledged.length > whileAlone + 20);
       await registering.stop();

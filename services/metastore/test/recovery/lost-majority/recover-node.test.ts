@@ -371,7 +371,7 @@ describe("a recovery that is killed before any change on disk", () => {
     const { log, problems } = await startLog(files);
     expect(log.status().role).toBe("corrupt");
     expect(problems).toEqual([
-      "a recovery was interrupted, run recover-metastore again: reason=RECOVERY_UNFINISHED",
+      expect.stringMatching(/recovery was interrupted.* recover-metastore' again.*RECOVERY_UNFINISHED/u),
     ]);
     expect(await files.recover(true)).toMatchObject({ type: "recovered", survivor: undefined });
     expect(await startAfter(files)).toBe("new");

@@ -51,7 +51,7 @@ What to do next:
 1. Start this node. It becomes the leader at once.
 2. Empty the folders of b:1, c:1, d:1.
    Start them with a:1 in their -metastore.raft.bootstrap-peers. They join automatically.
-3. Run npm run rebuild-index to register blocks that are in the bucket but not in the index.
+3. Beside this node, run 'npm start -- rebuild-index -after-restore' to catch up with the bucket.
 4. When everything works, delete the old state.
 `,
     );

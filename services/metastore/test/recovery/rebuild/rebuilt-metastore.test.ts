@@ -40,7 +40,7 @@ async function startMetastore(folder: string): Promise<MetastoreService> {
   const dir = join(directory, folder);
   const registry = new MetricRegistry();
   const metastore = new MetastoreService(
-    { ...defaultsOf(metastoreSettings), raftDir: dir, snapshotsDir: dir },
+    { ...defaultsOf(metastoreSettings), raftDir: dir, snapshotsDir: dir, takeoverWaitMs: 0 },
     {
       objectStore: bucket,
       clock: clockOfBlocks,
@@ -102,6 +102,7 @@ describe("a metastore whose index was rebuilt from the bucket", () => {
       await createClient(IndexService, writers).addBlocks({ blocks: [blockMetaToWire(meta)] });
     }
     const expected = await answersOf(writers, ids);
+    await written[Symbol.asyncDispose]();
     await using rebuilt = await startMetastore("rebuilt");
     const transport = inProcessTransport(rebuilt.services, []);
     const index = createClient(IndexService, transport);
@@ -155,17 +156,18 @@ describe("a rebuild of an index that is older than the last compaction", () => {
   async function rebuild(
     restored: Awaited<ReturnType<typeof outdatedIndex>>,
     objectStore = bucket,
+    removesMissing = true,
   ): Promise<string[]> {
     await rebuildIndex(
       {
         objectStore,
-        restored,
+        pruning: restored,
         index: { addBlocks: (request) => restored.addBlocks(request) },
         clock: systemClock,
         random: systemRandom,
         observer: { onRefusal() {}, onDoubt() {}, onProgress() {} },
       },
-      defaultRebuildSettings,
+      { ...defaultRebuildSettings, removesMissing },
       signal,
     );
     const { blocks } = await restored.getBlocks({ ids: idsOf([...segments, ...outputs]) });
@@ -177,6 +179,13 @@ describe("a rebuild of an index that is older than the last compaction", () => {
     const restored = await outdatedIndex(metastore);
     for (const { key } of sources.slice(0, count)) await bucket.delete(key, signal);
     expect(await rebuild(restored)).toEqual(idsOf([...untouched, ...outputs]));
+  });
+
+  it("never leaves sources beside their outputs, even if it is told to keep missing blocks", async () => {
+    await using metastore = await startMetastore("restored");
+    const restored = await outdatedIndex(metastore);
+    await bucket.delete(untouched[0]!.key, signal);
+    expect(await rebuild(restored, bucket, false)).toEqual(idsOf([...untouched, ...outputs]));
   });
 
   it("keeps the sources if the index has given up their outputs", async () => {

@@ -15,7 +15,39 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file hearth/metastore/v1/metastore.proto.
  */
 export const file_hearth_metastore_v1_metastore: GenFile = /*@__PURE__*/
-  fileDesc("CiNoZWFydGgvbWV0YXN0b3JlL3YxL21ldGFzdG9yZS5wcm90bxITaGVhcnRoLm1ldGFzdG9yZS52MSIcChpHZXRDb21wYWN0aW9uUmVwb3J0UmVxdWVzdCKAAwobR2V0Q29tcGFjdGlvblJlcG9ydFJlc3BvbnNlEhMKC2xvZ190aW1lX21zGAEgASgDEjAKBmxldmVscxgCIAMoCzIgLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGV2ZWxSZXBvcnQSLAoEam9icxgDIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iU3RhdHVzEhEKCWpvYl9jb3VudBgEIAEoDRI6CgtxdWFyYW50aW5lZBgFIAMoCzIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuUXVhcmFudGluZWRCbG9jaxIZChFxdWFyYW50aW5lZF9jb3VudBgGIAEoDRI4Cgp0b21ic3RvbmVzGAcgASgLMiQuaGVhcnRoLm1ldGFzdG9yZS52MS5Ub21ic3RvbmVSZXBvcnQSMgoHdGVuYW50cxgIIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuVGVuYW50UmVwb3J0EhQKDHRlbmFudF9jb3VudBgJIAEoDSLCAQoLTGV2ZWxSZXBvcnQSDQoFbGV2ZWwYASABKA0SEwoLYmxvY2tfY291bnQYAiABKA0SEgoKc2l6ZV9ieXRlcxgDIAEoBBIbChN3YWl0aW5nX2Jsb2NrX2NvdW50GAQgASgNEhUKDXdhaXRpbmdfYnl0ZXMYBSABKAQSEwoLcXVldWVfY291bnQYBiABKA0SFwoPcmVhZHlfam9iX2NvdW50GAcgASgNEhkKEW9sZGVzdF93YWl0aW5nX21zGAggASgDIvQBCglKb2JTdGF0dXMSLAoFY2xhaW0YASABKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEhMKC2lzX2RlbGV0aW9uGAIgASgIEg4KBnRlbmFudBgDIAEoCRINCgVzaGFyZBgEIAEoDRINCgVsZXZlbBgFIAEoDRITCgtibG9ja19jb3VudBgGIAEoDRISCgpzaXplX2J5dGVzGAcgASgEEg4KBndvcmtlchgIIAEoCRIVCg1sZWFzZV9lbmRzX21zGAkgASgDEhAKCGZhaWx1cmVzGAogASgNEhQKDG91dHB1dF9sZXZlbBgLIAEoDSJjChBRdWFyYW50aW5lZEJsb2NrEi0KBWJsb2NrGAEgASgLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5PYmplY3RSZWYSDgoGcmVhc29uGAIgASgJEhAKCHNpbmNlX21zGAMgASgDIm0KD1RvbWJzdG9uZVJlcG9ydBIUCgxzdG9yZWRfY291bnQYASABKA0SFAoMc3RvcmVkX2J5dGVzGAIgASgEEhcKD29sZGVzdF9zaW5jZV9tcxgDIAEoAxIVCg1kZWxldGVkX2NvdW50GAQgASgNIv8BCgxUZW5hbnRSZXBvcnQSDgoGdGVuYW50GAEgASgJEhIKCnNpemVfYnl0ZXMYAiABKAQSEwoLYmxvY2tfY291bnQYAyABKA0SHgoWb2xkZXN0X3Byb2ZpbGVfdGltZV9tcxgEIAEoAxIeChZuZXdlc3RfcHJvZmlsZV90aW1lX21zGAUgASgDEhQKDHJldGVudGlvbl9tcxgGIAEoAxIYChBleHBpcnlfYmVnaW5zX21zGAcgASgDEhYKDmV4cGlyeV9lbmRzX21zGAggASgDEi4KBXRpZXJzGAkgAygLMh8uaGVhcnRoLm1ldGFzdG9yZS52MS5UZW5hbnRUaWVyIlYKClRlbmFudFRpZXISDQoFbGV2ZWwYASABKA0SEAoIYWZ0ZXJfbXMYAiABKAMSEwoLYmxvY2tfY291bnQYAyABKA0SEgoKc2l6ZV9ieXRlcxgEIAEoBCI3ChRSZWxlYXNlQmxvY2tzUmVxdWVzdBIOCgZibG9ja3MYASADKAkSDwoHZ2l2ZV91cBgCIAEoCCIvChVSZWxlYXNlQmxvY2tzUmVzcG9uc2USFgoOcmVsZWFzZWRfY291bnQYASABKA0iLwoYRmluZE1pc3NpbmdCbG9ja3NSZXF1ZXN0EhMKC2FmdGVyX2Jsb2NrGAEgASgJIj8KGUZpbmRNaXNzaW5nQmxvY2tzUmVzcG9uc2USDgoGYmxvY2tzGAEgAygJEhIKCmxhc3RfYmxvY2sYAiABKAkiJgoISm9iQ2xhaW0SCwoDam9iGAEgASgEEg0KBXRva2VuGAIgASgEItoBCg9Qb2xsSm9ic1JlcXVlc3QSDgoGd29ya2VyGAEgASgJEhQKDGpvYl9jYXBhY2l0eRgCIAEoDRIVCg1ieXRlX2NhcGFjaXR5GAMgASgEEisKBGhlbGQYBCADKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEi8KB3JlcG9ydHMYBSADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkpvYlJlcG9ydBIZChFhcHBsaWVzX2RlbGV0aW9ucxgGIAEoCBIRCglzdW1zX3Jvd3MYByABKAgimAIKCUpvYlJlcG9ydBIsCgVjbGFpbRgBIAEoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SNgoJY29tcGFjdGVkGAIgASgLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JDb21wYWN0ZWRIABIwCgZmYWlsZWQYAyABKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkZhaWxlZEgAEjIKB2RlbGV0ZWQYBCABKAsyHy5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkRlbGV0ZWRIABI0CghyZXR1cm5lZBgFIAEoCzIgLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iUmV0dXJuZWRIAEIJCgdvdXRjb21lIp4BCgxKb2JDb21wYWN0ZWQSKwoHb3V0cHV0cxgBIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESFQoNcmVwZWF0ZWRfcm93cxgCIAEoBBI1CgxkZWxldGVkX3Jvd3MYAyADKAsyHy5oZWFydGgubWV0YXN0b3JlLnYxLlRlbmFudFJvd3MSEwoLc3VtbWVkX3Jvd3MYBCABKAQiKgoKVGVuYW50Um93cxIOCgZ0ZW5hbnQYASABKAkSDAoEcm93cxgCIAEoBCJNCglKb2JGYWlsZWQSDgoGcmVhc29uGAEgASgJEjAKBmZhdWx0cxgCIAMoCzIgLmhlYXJ0aC5tZXRhc3RvcmUudjEuU291cmNlRmF1bHQiYAoLU291cmNlRmF1bHQSDQoFYmxvY2sYASABKAkSMgoEa2luZBgCIAEoDjIkLmhlYXJ0aC5tZXRhc3RvcmUudjEuU291cmNlRmF1bHRLaW5kEg4KBnJlYXNvbhgDIAEoCSIMCgpKb2JEZWxldGVkIg0KC0pvYlJldHVybmVkIvgBChBQb2xsSm9ic1Jlc3BvbnNlEjcKC2NvbXBhY3Rpb25zGAEgAygLMiIuaGVhcnRoLm1ldGFzdG9yZS52MS5Db21wYWN0aW9uSm9iEjMKCWRlbGV0aW9ucxgCIAMoCzIgLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVsZXRpb25Kb2ISLgoHcmV2b2tlZBgDIAMoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SNAoIcmVmdXNhbHMYBCADKAsyIi5oZWFydGgubWV0YXN0b3JlLnYxLlJlcG9ydFJlZnVzYWwSEAoIbGVhc2VfbXMYBSABKAMiTQoNUmVwb3J0UmVmdXNhbBIsCgVjbGFpbRgBIAEoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SDgoGcmVhc29uGAIgASgJIoMCCg1Db21wYWN0aW9uSm9iEiwKBWNsYWltGAEgASgLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JDbGFpbRINCgVzaGFyZBgCIAEoDRINCgVsZXZlbBgDIAEoDRIrCgdzb3VyY2VzGAQgAygLMhouaGVhcnRoLmJsb2NrLnYxLkJsb2NrTWV0YRI0CglkZWxldGlvbnMYBSADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkRhdGFEZWxldGlvbhIZChFkZWxldGlvbnNfYXBwbGllZBgGIAEoBBISCgppc19yZXdyaXRlGAcgASgIEhQKDG91dHB1dF9sZXZlbBgIIAEoDSKPAQoMRGF0YURlbGV0aW9uEg4KBm51bWJlchgBIAEoBBIOCgZ0ZW5hbnQYAiABKAkSMwoIbWF0Y2hlcnMYAyADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlchIVCg1zdGFydF90aW1lX21zGAQgASgDEhMKC2VuZF90aW1lX21zGAUgASgDIjIKDkJsb2NrRGVsZXRpb25zEg0KBWJsb2NrGAEgASgNEhEKCWRlbGV0aW9ucxgCIAMoDSJsCgtEZWxldGlvbkpvYhIsCgVjbGFpbRgBIAEoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SLwoHb2JqZWN0cxgCIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuT2JqZWN0UmVmIkgKCU9iamVjdFJlZhINCgVibG9jaxgBIAEoCRIOCgZ0ZW5hbnQYAiABKAkSDQoFc2hhcmQYAyABKA0SDQoFbGV2ZWwYBCABKA0ibQoQQWRkQmxvY2tzUmVxdWVzdBIqCgZibG9ja3MYASADKAsyGi5oZWFydGguYmxvY2sudjEuQmxvY2tNZXRhEhIKCnJlcXVlc3RfaWQYAiABKAwSGQoRb2JqZWN0c193ZXJlX3JlYWQYAyABKAgiSAoRQWRkQmxvY2tzUmVzcG9uc2USMwoIcmVmdXNhbHMYASADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkJsb2NrUmVmdXNhbCItCgxCbG9ja1JlZnVzYWwSDQoFYmxvY2sYASABKAkSDgoGcmVhc29uGAIgASgJIhcKFVRha2VPdmVyQnVja2V0UmVxdWVzdCItChZUYWtlT3ZlckJ1Y2tldFJlc3BvbnNlEhMKC3dhc19mb3JlaWduGAEgASgIIh8KEEdldEJsb2Nrc1JlcXVlc3QSCwoDaWRzGAEgAygJIj8KEUdldEJsb2Nrc1Jlc3BvbnNlEioKBmJsb2NrcxgBIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGEiWQoMTGFiZWxNYXRjaGVyEgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAkSLAoEdHlwZRgDIAEoDjIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuTWF0Y2hUeXBlIogBChRRdWVyeU1ldGFkYXRhUmVxdWVzdBIPCgd0ZW5hbnRzGAEgAygJEhUKDXN0YXJ0X3RpbWVfbXMYAiABKAMSEwoLZW5kX3RpbWVfbXMYAyABKAMSMwoIbWF0Y2hlcnMYBCADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsTWF0Y2hlciLQAQoVUXVlcnlNZXRhZGF0YVJlc3BvbnNlEioKBmJsb2NrcxgBIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESNAoJZGVsZXRpb25zGAIgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5EYXRhRGVsZXRpb24SPAoPYmxvY2tfZGVsZXRpb25zGAMgAygLMiMuaGVhcnRoLm1ldGFzdG9yZS52MS5CbG9ja0RlbGV0aW9ucxIXCg9uZXdfYmxvY2tzX3dhaXQYBCABKAgiowEKGlF1ZXJ5TWV0YWRhdGFMYWJlbHNSZXF1ZXN0Eg8KB3RlbmFudHMYASADKAkSFQoNc3RhcnRfdGltZV9tcxgCIAEoAxITCgtlbmRfdGltZV9tcxgDIAEoAxIzCghtYXRjaGVycxgEIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxNYXRjaGVyEhMKC2xhYmVsX25hbWVzGAUgAygJImgKG1F1ZXJ5TWV0YWRhdGFMYWJlbHNSZXNwb25zZRIxCgpsYWJlbF9zZXRzGAEgAygLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFNldBIWCg5tYXlfYmVfZGVsZXRlZBgCIAEoCCI6CghMYWJlbFNldBIuCgZsYWJlbHMYASADKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLkxhYmVsUGFpciIoCglMYWJlbFBhaXISDAoEbmFtZRgBIAEoCRINCgV2YWx1ZRgCIAEoCSITChFHZXRUZW5hbnRzUmVxdWVzdCIlChJHZXRUZW5hbnRzUmVzcG9uc2USDwoHdGVuYW50cxgBIAMoCSIiChBHZXRUZW5hbnRSZXF1ZXN0Eg4KBnRlbmFudBgBIAEoCSJLChNEZWxldGVUZW5hbnRSZXF1ZXN0Eg4KBnRlbmFudBgBIAEoCRIUCgxyZXF1ZXN0ZWRfYnkYAiABKAkSDgoGcmVhc29uGAMgASgJIiYKFERlbGV0ZVRlbmFudFJlc3BvbnNlEg4KBm51bWJlchgBIAEoBCKwAQoRR2V0VGVuYW50UmVzcG9uc2USFQoNZGF0YV9pbmdlc3RlZBgBIAEoCBIeChZvbGRlc3RfcHJvZmlsZV90aW1lX21zGAIgASgDEh4KFm5ld2VzdF9wcm9maWxlX3RpbWVfbXMYAyABKAMSEgoKc2l6ZV9ieXRlcxgEIAEoBBITCgtibG9ja19jb3VudBgFIAEoBBIbChNsYXN0X2luZ2VzdF90aW1lX21zGAYgASgDKnIKD1NvdXJjZUZhdWx0S2luZBIhCh1TT1VSQ0VfRkFVTFRfS0lORF9VTlNQRUNJRklFRBAAEh0KGVNPVVJDRV9GQVVMVF9LSU5EX01JU1NJTkcQARIdChlTT1VSQ0VfRkFVTFRfS0lORF9EQU1BR0VEEAIqawoJTWF0Y2hUeXBlEhQKEE1BVENIX1RZUEVfRVFVQUwQABIYChRNQVRDSF9UWVBFX05PVF9FUVVBTBABEhQKEE1BVENIX1RZUEVfUkVHRVgQAhIYChRNQVRDSF9UWVBFX05PVF9SRUdFWBADMrcCCgxJbmRleFNlcnZpY2USXAoJQWRkQmxvY2tzEiUuaGVhcnRoLm1ldGFzdG9yZS52MS5BZGRCbG9ja3NSZXF1ZXN0GiYuaGVhcnRoLm1ldGFzdG9yZS52MS5BZGRCbG9ja3NSZXNwb25zZSIAElwKCUdldEJsb2NrcxIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0QmxvY2tzUmVxdWVzdBomLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0QmxvY2tzUmVzcG9uc2UiABJrCg5UYWtlT3ZlckJ1Y2tldBIqLmhlYXJ0aC5tZXRhc3RvcmUudjEuVGFrZU92ZXJCdWNrZXRSZXF1ZXN0GisuaGVhcnRoLm1ldGFzdG9yZS52MS5UYWtlT3ZlckJ1Y2tldFJlc3BvbnNlIgAy/AEKFE1ldGFkYXRhUXVlcnlTZXJ2aWNlEmgKDVF1ZXJ5TWV0YWRhdGESKS5oZWFydGgubWV0YXN0b3JlLnYxLlF1ZXJ5TWV0YWRhdGFSZXF1ZXN0GiouaGVhcnRoLm1ldGFzdG9yZS52MS5RdWVyeU1ldGFkYXRhUmVzcG9uc2UiABJ6ChNRdWVyeU1ldGFkYXRhTGFiZWxzEi8uaGVhcnRoLm1ldGFzdG9yZS52MS5RdWVyeU1ldGFkYXRhTGFiZWxzUmVxdWVzdBowLmhlYXJ0aC5tZXRhc3RvcmUudjEuUXVlcnlNZXRhZGF0YUxhYmVsc1Jlc3BvbnNlIgAytQIKDVRlbmFudFNlcnZpY2USXwoKR2V0VGVuYW50cxImLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0VGVuYW50c1JlcXVlc3QaJy5oZWFydGgubWV0YXN0b3JlLnYxLkdldFRlbmFudHNSZXNwb25zZSIAElwKCUdldFRlbmFudBIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0VGVuYW50UmVxdWVzdBomLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0VGVuYW50UmVzcG9uc2UiABJlCgxEZWxldGVUZW5hbnQSKC5oZWFydGgubWV0YXN0b3JlLnYxLkRlbGV0ZVRlbmFudFJlcXVlc3QaKS5oZWFydGgubWV0YXN0b3JlLnYxLkRlbGV0ZVRlbmFudFJlc3BvbnNlIgAybgoRQ29tcGFjdGlvblNlcnZpY2USWQoIUG9sbEpvYnMSJC5oZWFydGgubWV0YXN0b3JlLnYxLlBvbGxKb2JzUmVxdWVzdBolLmhlYXJ0aC5tZXRhc3RvcmUudjEuUG9sbEpvYnNSZXNwb25zZSIAMvQCChZDb21wYWN0aW9uQWRtaW5TZXJ2aWNlEnoKE0dldENvbXBhY3Rpb25SZXBvcnQSLy5oZWFydGgubWV0YXN0b3JlLnYxLkdldENvbXBhY3Rpb25SZXBvcnRSZXF1ZXN0GjAuaGVhcnRoLm1ldGFzdG9yZS52MS5HZXRDb21wYWN0aW9uUmVwb3J0UmVzcG9uc2UiABJoCg1SZWxlYXNlQmxvY2tzEikuaGVhcnRoLm1ldGFzdG9yZS52MS5SZWxlYXNlQmxvY2tzUmVxdWVzdBoqLmhlYXJ0aC5tZXRhc3RvcmUudjEuUmVsZWFzZUJsb2Nrc1Jlc3BvbnNlIgASdAoRRmluZE1pc3NpbmdCbG9ja3MSLS5oZWFydGgubWV0YXN0b3JlLnYxLkZpbmRNaXNzaW5nQmxvY2tzUmVxdWVzdBouLmhlYXJ0aC5tZXRhc3RvcmUudjEuRmluZE1pc3NpbmdCbG9ja3NSZXNwb25zZSIAYgZwcm90bzM", [file_hearth_block_v1_block]);
+  fileDesc("CiNoZWFydGgvbWV0YXN0b3JlL3YxL21ldGFzdG9yZS5wcm90bxITaGVhcnRoLm1ldGFzdG9yZS52MSItChZQYXVzZUNvbXBhY3Rpb25SZXF1ZXN0EhMKC2R1cmF0aW9uX21zGAEgASgNIhkKF1BhdXNlQ29tcGFjdGlvblJlc3BvbnNlIhwKGkdldENvbXBhY3Rpb25SZXBvcnRSZXF1ZXN0IoADChtHZXRDb21wYWN0aW9uUmVwb3J0UmVzcG9uc2USEwoLbG9nX3RpbWVfbXMYASABKAMSMAoGbGV2ZWxzGAIgAygLMiAuaGVhcnRoLm1ldGFzdG9yZS52MS5MZXZlbFJlcG9ydBIsCgRqb2JzGAMgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JTdGF0dXMSEQoJam9iX2NvdW50GAQgASgNEjoKC3F1YXJhbnRpbmVkGAUgAygLMiUuaGVhcnRoLm1ldGFzdG9yZS52MS5RdWFyYW50aW5lZEJsb2NrEhkKEXF1YXJhbnRpbmVkX2NvdW50GAYgASgNEjgKCnRvbWJzdG9uZXMYByABKAsyJC5oZWFydGgubWV0YXN0b3JlLnYxLlRvbWJzdG9uZVJlcG9ydBIyCgd0ZW5hbnRzGAggAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5UZW5hbnRSZXBvcnQSFAoMdGVuYW50X2NvdW50GAkgASgNIsIBCgtMZXZlbFJlcG9ydBINCgVsZXZlbBgBIAEoDRITCgtibG9ja19jb3VudBgCIAEoDRISCgpzaXplX2J5dGVzGAMgASgEEhsKE3dhaXRpbmdfYmxvY2tfY291bnQYBCABKA0SFQoNd2FpdGluZ19ieXRlcxgFIAEoBBITCgtxdWV1ZV9jb3VudBgGIAEoDRIXCg9yZWFkeV9qb2JfY291bnQYByABKA0SGQoRb2xkZXN0X3dhaXRpbmdfbXMYCCABKAMi9AEKCUpvYlN0YXR1cxIsCgVjbGFpbRgBIAEoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SEwoLaXNfZGVsZXRpb24YAiABKAgSDgoGdGVuYW50GAMgASgJEg0KBXNoYXJkGAQgASgNEg0KBWxldmVsGAUgASgNEhMKC2Jsb2NrX2NvdW50GAYgASgNEhIKCnNpemVfYnl0ZXMYByABKAQSDgoGd29ya2VyGAggASgJEhUKDWxlYXNlX2VuZHNfbXMYCSABKAMSEAoIZmFpbHVyZXMYCiABKA0SFAoMb3V0cHV0X2xldmVsGAsgASgNImMKEFF1YXJhbnRpbmVkQmxvY2sSLQoFYmxvY2sYASABKAsyHi5oZWFydGgubWV0YXN0b3JlLnYxLk9iamVjdFJlZhIOCgZyZWFzb24YAiABKAkSEAoIc2luY2VfbXMYAyABKAMibQoPVG9tYnN0b25lUmVwb3J0EhQKDHN0b3JlZF9jb3VudBgBIAEoDRIUCgxzdG9yZWRfYnl0ZXMYAiABKAQSFwoPb2xkZXN0X3NpbmNlX21zGAMgASgDEhUKDWRlbGV0ZWRfY291bnQYBCABKA0i/wEKDFRlbmFudFJlcG9ydBIOCgZ0ZW5hbnQYASABKAkSEgoKc2l6ZV9ieXRlcxgCIAEoBBITCgtibG9ja19jb3VudBgDIAEoDRIeChZvbGRlc3RfcHJvZmlsZV90aW1lX21zGAQgASgDEh4KFm5ld2VzdF9wcm9maWxlX3RpbWVfbXMYBSABKAMSFAoMcmV0ZW50aW9uX21zGAYgASgDEhgKEGV4cGlyeV9iZWdpbnNfbXMYByABKAMSFgoOZXhwaXJ5X2VuZHNfbXMYCCABKAMSLgoFdGllcnMYCSADKAsyHy5oZWFydGgubWV0YXN0b3JlLnYxLlRlbmFudFRpZXIiVgoKVGVuYW50VGllchINCgVsZXZlbBgBIAEoDRIQCghhZnRlcl9tcxgCIAEoAxITCgtibG9ja19jb3VudBgDIAEoDRISCgpzaXplX2J5dGVzGAQgASgEIjcKFFJlbGVhc2VCbG9ja3NSZXF1ZXN0Eg4KBmJsb2NrcxgBIAMoCRIPCgdnaXZlX3VwGAIgASgIIi8KFVJlbGVhc2VCbG9ja3NSZXNwb25zZRIWCg5yZWxlYXNlZF9jb3VudBgBIAEoDSIvChhGaW5kTWlzc2luZ0Jsb2Nrc1JlcXVlc3QSEwoLYWZ0ZXJfYmxvY2sYASABKAkiPwoZRmluZE1pc3NpbmdCbG9ja3NSZXNwb25zZRIOCgZibG9ja3MYASADKAkSEgoKbGFzdF9ibG9jaxgCIAEoCSImCghKb2JDbGFpbRILCgNqb2IYASABKAQSDQoFdG9rZW4YAiABKAQi2gEKD1BvbGxKb2JzUmVxdWVzdBIOCgZ3b3JrZXIYASABKAkSFAoMam9iX2NhcGFjaXR5GAIgASgNEhUKDWJ5dGVfY2FwYWNpdHkYAyABKAQSKwoEaGVsZBgEIAMoCzIdLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iQ2xhaW0SLwoHcmVwb3J0cxgFIAMoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iUmVwb3J0EhkKEWFwcGxpZXNfZGVsZXRpb25zGAYgASgIEhEKCXN1bXNfcm93cxgHIAEoCCKYAgoJSm9iUmVwb3J0EiwKBWNsYWltGAEgASgLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JDbGFpbRI2Cgljb21wYWN0ZWQYAiABKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNvbXBhY3RlZEgAEjAKBmZhaWxlZBgDIAEoCzIeLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iRmFpbGVkSAASMgoHZGVsZXRlZBgEIAEoCzIfLmhlYXJ0aC5tZXRhc3RvcmUudjEuSm9iRGVsZXRlZEgAEjQKCHJldHVybmVkGAUgASgLMiAuaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JSZXR1cm5lZEgAQgkKB291dGNvbWUingEKDEpvYkNvbXBhY3RlZBIrCgdvdXRwdXRzGAEgAygLMhouaGVhcnRoLmJsb2NrLnYxLkJsb2NrTWV0YRIVCg1yZXBlYXRlZF9yb3dzGAIgASgEEjUKDGRlbGV0ZWRfcm93cxgDIAMoCzIfLmhlYXJ0aC5tZXRhc3RvcmUudjEuVGVuYW50Um93cxITCgtzdW1tZWRfcm93cxgEIAEoBCIqCgpUZW5hbnRSb3dzEg4KBnRlbmFudBgBIAEoCRIMCgRyb3dzGAIgASgEIk0KCUpvYkZhaWxlZBIOCgZyZWFzb24YASABKAkSMAoGZmF1bHRzGAIgAygLMiAuaGVhcnRoLm1ldGFzdG9yZS52MS5Tb3VyY2VGYXVsdCJgCgtTb3VyY2VGYXVsdBINCgVibG9jaxgBIAEoCRIyCgRraW5kGAIgASgOMiQuaGVhcnRoLm1ldGFzdG9yZS52MS5Tb3VyY2VGYXVsdEtpbmQSDgoGcmVhc29uGAMgASgJIgwKCkpvYkRlbGV0ZWQiDQoLSm9iUmV0dXJuZWQi+AEKEFBvbGxKb2JzUmVzcG9uc2USNwoLY29tcGFjdGlvbnMYASADKAsyIi5oZWFydGgubWV0YXN0b3JlLnYxLkNvbXBhY3Rpb25Kb2ISMwoJZGVsZXRpb25zGAIgAygLMiAuaGVhcnRoLm1ldGFzdG9yZS52MS5EZWxldGlvbkpvYhIuCgdyZXZva2VkGAMgAygLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JDbGFpbRI0CghyZWZ1c2FscxgEIAMoCzIiLmhlYXJ0aC5tZXRhc3RvcmUudjEuUmVwb3J0UmVmdXNhbBIQCghsZWFzZV9tcxgFIAEoAyJNCg1SZXBvcnRSZWZ1c2FsEiwKBWNsYWltGAEgASgLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JDbGFpbRIOCgZyZWFzb24YAiABKAkigwIKDUNvbXBhY3Rpb25Kb2ISLAoFY2xhaW0YASABKAsyHS5oZWFydGgubWV0YXN0b3JlLnYxLkpvYkNsYWltEg0KBXNoYXJkGAIgASgNEg0KBWxldmVsGAMgASgNEisKB3NvdXJjZXMYBCADKAsyGi5oZWFydGguYmxvY2sudjEuQmxvY2tNZXRhEjQKCWRlbGV0aW9ucxgFIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGF0YURlbGV0aW9uEhkKEWRlbGV0aW9uc19hcHBsaWVkGAYgASgEEhIKCmlzX3Jld3JpdGUYByABKAgSFAoMb3V0cHV0X2xldmVsGAggASgNIo8BCgxEYXRhRGVsZXRpb24SDgoGbnVtYmVyGAEgASgEEg4KBnRlbmFudBgCIAEoCRIzCghtYXRjaGVycxgDIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxNYXRjaGVyEhUKDXN0YXJ0X3RpbWVfbXMYBCABKAMSEwoLZW5kX3RpbWVfbXMYBSABKAMiMgoOQmxvY2tEZWxldGlvbnMSDQoFYmxvY2sYASABKA0SEQoJZGVsZXRpb25zGAIgAygNImwKC0RlbGV0aW9uSm9iEiwKBWNsYWltGAEgASgLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5Kb2JDbGFpbRIvCgdvYmplY3RzGAIgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5PYmplY3RSZWYiSAoJT2JqZWN0UmVmEg0KBWJsb2NrGAEgASgJEg4KBnRlbmFudBgCIAEoCRINCgVzaGFyZBgDIAEoDRINCgVsZXZlbBgEIAEoDSJtChBBZGRCbG9ja3NSZXF1ZXN0EioKBmJsb2NrcxgBIAMoCzIaLmhlYXJ0aC5ibG9jay52MS5CbG9ja01ldGESEgoKcmVxdWVzdF9pZBgCIAEoDBIZChFvYmplY3RzX3dlcmVfcmVhZBgDIAEoCCJIChFBZGRCbG9ja3NSZXNwb25zZRIzCghyZWZ1c2FscxgBIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuQmxvY2tSZWZ1c2FsIi0KDEJsb2NrUmVmdXNhbBINCgVibG9jaxgBIAEoCRIOCgZyZWFzb24YAiABKAkiFwoVVGFrZU92ZXJCdWNrZXRSZXF1ZXN0Ii0KFlRha2VPdmVyQnVja2V0UmVzcG9uc2USEwoLd2FzX2ZvcmVpZ24YASABKAgiEwoRR2V0Q2F0Y2hVcFJlcXVlc3QiRgoSR2V0Q2F0Y2hVcFJlc3BvbnNlEhUKDWhhc19kZWxldGlvbnMYASABKAgSGQoRY29tcGxldGVfdW50aWxfbXMYAiABKAMiHwoQR2V0QmxvY2tzUmVxdWVzdBILCgNpZHMYASADKAkiPwoRR2V0QmxvY2tzUmVzcG9uc2USKgoGYmxvY2tzGAEgAygLMhouaGVhcnRoLmJsb2NrLnYxLkJsb2NrTWV0YSJZCgxMYWJlbE1hdGNoZXISDAoEbmFtZRgBIAEoCRINCgV2YWx1ZRgCIAEoCRIsCgR0eXBlGAMgASgOMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5NYXRjaFR5cGUiiAEKFFF1ZXJ5TWV0YWRhdGFSZXF1ZXN0Eg8KB3RlbmFudHMYASADKAkSFQoNc3RhcnRfdGltZV9tcxgCIAEoAxITCgtlbmRfdGltZV9tcxgDIAEoAxIzCghtYXRjaGVycxgEIAMoCzIhLmhlYXJ0aC5tZXRhc3RvcmUudjEuTGFiZWxNYXRjaGVyItABChVRdWVyeU1ldGFkYXRhUmVzcG9uc2USKgoGYmxvY2tzGAEgAygLMhouaGVhcnRoLmJsb2NrLnYxLkJsb2NrTWV0YRI0CglkZWxldGlvbnMYAiADKAsyIS5oZWFydGgubWV0YXN0b3JlLnYxLkRhdGFEZWxldGlvbhI8Cg9ibG9ja19kZWxldGlvbnMYAyADKAsyIy5oZWFydGgubWV0YXN0b3JlLnYxLkJsb2NrRGVsZXRpb25zEhcKD25ld19ibG9ja3Nfd2FpdBgEIAEoCCKjAQoaUXVlcnlNZXRhZGF0YUxhYmVsc1JlcXVlc3QSDwoHdGVuYW50cxgBIAMoCRIVCg1zdGFydF90aW1lX21zGAIgASgDEhMKC2VuZF90aW1lX21zGAMgASgDEjMKCG1hdGNoZXJzGAQgAygLMiEuaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbE1hdGNoZXISEwoLbGFiZWxfbmFtZXMYBSADKAkigQEKG1F1ZXJ5TWV0YWRhdGFMYWJlbHNSZXNwb25zZRIxCgpsYWJlbF9zZXRzGAEgAygLMh0uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFNldBIWCg5tYXlfYmVfZGVsZXRlZBgCIAEoCBIXCg9uZXdfYmxvY2tzX3dhaXQYAyABKAgiOgoITGFiZWxTZXQSLgoGbGFiZWxzGAEgAygLMh4uaGVhcnRoLm1ldGFzdG9yZS52MS5MYWJlbFBhaXIiKAoJTGFiZWxQYWlyEgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAkiEwoRR2V0VGVuYW50c1JlcXVlc3QiJQoSR2V0VGVuYW50c1Jlc3BvbnNlEg8KB3RlbmFudHMYASADKAkiIgoQR2V0VGVuYW50UmVxdWVzdBIOCgZ0ZW5hbnQYASABKAkiSwoTRGVsZXRlVGVuYW50UmVxdWVzdBIOCgZ0ZW5hbnQYASABKAkSFAoMcmVxdWVzdGVkX2J5GAIgASgJEg4KBnJlYXNvbhgDIAEoCSImChREZWxldGVUZW5hbnRSZXNwb25zZRIOCgZudW1iZXIYASABKAQisAEKEUdldFRlbmFudFJlc3BvbnNlEhUKDWRhdGFfaW5nZXN0ZWQYASABKAgSHgoWb2xkZXN0X3Byb2ZpbGVfdGltZV9tcxgCIAEoAxIeChZuZXdlc3RfcHJvZmlsZV90aW1lX21zGAMgASgDEhIKCnNpemVfYnl0ZXMYBCABKAQSEwoLYmxvY2tfY291bnQYBSABKAQSGwoTbGFzdF9pbmdlc3RfdGltZV9tcxgGIAEoAypyCg9Tb3VyY2VGYXVsdEtpbmQSIQodU09VUkNFX0ZBVUxUX0tJTkRfVU5TUEVDSUZJRUQQABIdChlTT1VSQ0VfRkFVTFRfS0lORF9NSVNTSU5HEAESHQoZU09VUkNFX0ZBVUxUX0tJTkRfREFNQUdFRBACKmsKCU1hdGNoVHlwZRIUChBNQVRDSF9UWVBFX0VRVUFMEAASGAoUTUFUQ0hfVFlQRV9OT1RfRVFVQUwQARIUChBNQVRDSF9UWVBFX1JFR0VYEAISGAoUTUFUQ0hfVFlQRV9OT1RfUkVHRVgQAzKYAwoMSW5kZXhTZXJ2aWNlElwKCUFkZEJsb2NrcxIlLmhlYXJ0aC5tZXRhc3RvcmUudjEuQWRkQmxvY2tzUmVxdWVzdBomLmhlYXJ0aC5tZXRhc3RvcmUudjEuQWRkQmxvY2tzUmVzcG9uc2UiABJcCglHZXRCbG9ja3MSJS5oZWFydGgubWV0YXN0b3JlLnYxLkdldEJsb2Nrc1JlcXVlc3QaJi5oZWFydGgubWV0YXN0b3JlLnYxLkdldEJsb2Nrc1Jlc3BvbnNlIgASawoOVGFrZU92ZXJCdWNrZXQSKi5oZWFydGgubWV0YXN0b3JlLnYxLlRha2VPdmVyQnVja2V0UmVxdWVzdBorLmhlYXJ0aC5tZXRhc3RvcmUudjEuVGFrZU92ZXJCdWNrZXRSZXNwb25zZSIAEl8KCkdldENhdGNoVXASJi5oZWFydGgubWV0YXN0b3JlLnYxLkdldENhdGNoVXBSZXF1ZXN0GicuaGVhcnRoLm1ldGFzdG9yZS52MS5HZXRDYXRjaFVwUmVzcG9uc2UiADL8AQoUTWV0YWRhdGFRdWVyeVNlcnZpY2USaAoNUXVlcnlNZXRhZGF0YRIpLmhlYXJ0aC5tZXRhc3RvcmUudjEuUXVlcnlNZXRhZGF0YVJlcXVlc3QaKi5oZWFydGgubWV0YXN0b3JlLnYxLlF1ZXJ5TWV0YWRhdGFSZXNwb25zZSIAEnoKE1F1ZXJ5TWV0YWRhdGFMYWJlbHMSLy5oZWFydGgubWV0YXN0b3JlLnYxLlF1ZXJ5TWV0YWRhdGFMYWJlbHNSZXF1ZXN0GjAuaGVhcnRoLm1ldGFzdG9yZS52MS5RdWVyeU1ldGFkYXRhTGFiZWxzUmVzcG9uc2UiADK1AgoNVGVuYW50U2VydmljZRJfCgpHZXRUZW5hbnRzEiYuaGVhcnRoLm1ldGFzdG9yZS52MS5HZXRUZW5hbnRzUmVxdWVzdBonLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0VGVuYW50c1Jlc3BvbnNlIgASXAoJR2V0VGVuYW50EiUuaGVhcnRoLm1ldGFzdG9yZS52MS5HZXRUZW5hbnRSZXF1ZXN0GiYuaGVhcnRoLm1ldGFzdG9yZS52MS5HZXRUZW5hbnRSZXNwb25zZSIAEmUKDERlbGV0ZVRlbmFudBIoLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVsZXRlVGVuYW50UmVxdWVzdBopLmhlYXJ0aC5tZXRhc3RvcmUudjEuRGVsZXRlVGVuYW50UmVzcG9uc2UiADJuChFDb21wYWN0aW9uU2VydmljZRJZCghQb2xsSm9icxIkLmhlYXJ0aC5tZXRhc3RvcmUudjEuUG9sbEpvYnNSZXF1ZXN0GiUuaGVhcnRoLm1ldGFzdG9yZS52MS5Qb2xsSm9ic1Jlc3BvbnNlIgAy5AMKFkNvbXBhY3Rpb25BZG1pblNlcnZpY2USegoTR2V0Q29tcGFjdGlvblJlcG9ydBIvLmhlYXJ0aC5tZXRhc3RvcmUudjEuR2V0Q29tcGFjdGlvblJlcG9ydFJlcXVlc3QaMC5oZWFydGgubWV0YXN0b3JlLnYxLkdldENvbXBhY3Rpb25SZXBvcnRSZXNwb25zZSIAEmgKDVJlbGVhc2VCbG9ja3MSKS5oZWFydGgubWV0YXN0b3JlLnYxLlJlbGVhc2VCbG9ja3NSZXF1ZXN0GiouaGVhcnRoLm1ldGFzdG9yZS52MS5SZWxlYXNlQmxvY2tzUmVzcG9uc2UiABJ0ChFGaW5kTWlzc2luZ0Jsb2NrcxItLmhlYXJ0aC5tZXRhc3RvcmUudjEuRmluZE1pc3NpbmdCbG9ja3NSZXF1ZXN0Gi4uaGVhcnRoLm1ldGFzdG9yZS52MS5GaW5kTWlzc2luZ0Jsb2Nrc1Jlc3BvbnNlIgASbgoPUGF1c2VDb21wYWN0aW9uEisuaGVhcnRoLm1ldGFzdG9yZS52MS5QYXVzZUNvbXBhY3Rpb25SZXF1ZXN0GiwuaGVhcnRoLm1ldGFzdG9yZS52MS5QYXVzZUNvbXBhY3Rpb25SZXNwb25zZSIAYgZwcm90bzM", [file_hearth_block_v1_block]);
+
+/**
+ * @generated from message hearth.metastore.v1.PauseCompactionRequest
+ */
+export type PauseCompactionRequest = Message<"hearth.metastore.v1.PauseCompactionRequest"> & {
+  /**
+   * The length of the pause, which is at most a minute. 0 ends the pause.
+   *
+   * @generated from field: uint32 duration_ms = 1;
+   */
+  durationMs: number;
+};
+
+/**
+ * Describes the message hearth.metastore.v1.PauseCompactionRequest.
+ * Use `create(PauseCompactionRequestSchema)` to create a new message.
+ */
+export const PauseCompactionRequestSchema: GenMessage<PauseCompactionRequest> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_metastore, 0);
+
+/**
+ * @generated from message hearth.metastore.v1.PauseCompactionResponse
+ */
+export type PauseCompactionResponse = Message<"hearth.metastore.v1.PauseCompactionResponse"> & {
+};
+
+/**
+ * Describes the message hearth.metastore.v1.PauseCompactionResponse.
+ * Use `create(PauseCompactionResponseSchema)` to create a new message.
+ */
+export const PauseCompactionResponseSchema: GenMessage<PauseCompactionResponse> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_metastore, 1);
 
 /**
  * @generated from message hearth.metastore.v1.GetCompactionReportRequest
@@ -28,7 +60,7 @@ export type GetCompactionReportRequest = Message<"hearth.metastore.v1.GetCompact
  * Use `create(GetCompactionReportRequestSchema)` to create a new message.
  */
 export const GetCompactionReportRequestSchema: GenMessage<GetCompactionReportRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 0);
+  messageDesc(file_hearth_metastore_v1_metastore, 2);
 
 /**
  * The current state of compaction. All times are in Unix milliseconds.
@@ -98,7 +130,7 @@ export type GetCompactionReportResponse = Message<"hearth.metastore.v1.GetCompac
  * Use `create(GetCompactionReportResponseSchema)` to create a new message.
  */
 export const GetCompactionReportResponseSchema: GenMessage<GetCompactionReportResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 1);
+  messageDesc(file_hearth_metastore_v1_metastore, 3);
 
 /**
  * @generated from message hearth.metastore.v1.LevelReport
@@ -158,7 +190,7 @@ export type LevelReport = Message<"hearth.metastore.v1.LevelReport"> & {
  * Use `create(LevelReportSchema)` to create a new message.
  */
 export const LevelReportSchema: GenMessage<LevelReport> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 2);
+  messageDesc(file_hearth_metastore_v1_metastore, 4);
 
 /**
  * @generated from message hearth.metastore.v1.JobStatus
@@ -233,7 +265,7 @@ export type JobStatus = Message<"hearth.metastore.v1.JobStatus"> & {
  * Use `create(JobStatusSchema)` to create a new message.
  */
 export const JobStatusSchema: GenMessage<JobStatus> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 3);
+  messageDesc(file_hearth_metastore_v1_metastore, 5);
 
 /**
  * @generated from message hearth.metastore.v1.QuarantinedBlock
@@ -260,7 +292,7 @@ export type QuarantinedBlock = Message<"hearth.metastore.v1.QuarantinedBlock"> &
  * Use `create(QuarantinedBlockSchema)` to create a new message.
  */
 export const QuarantinedBlockSchema: GenMessage<QuarantinedBlock> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 4);
+  messageDesc(file_hearth_metastore_v1_metastore, 6);
 
 /**
  * @generated from message hearth.metastore.v1.TombstoneReport
@@ -297,7 +329,7 @@ export type TombstoneReport = Message<"hearth.metastore.v1.TombstoneReport"> & {
  * Use `create(TombstoneReportSchema)` to create a new message.
  */
 export const TombstoneReportSchema: GenMessage<TombstoneReport> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 5);
+  messageDesc(file_hearth_metastore_v1_metastore, 7);
 
 /**
  * @generated from message hearth.metastore.v1.TenantReport
@@ -361,7 +393,7 @@ export type TenantReport = Message<"hearth.metastore.v1.TenantReport"> & {
  * Use `create(TenantReportSchema)` to create a new message.
  */
 export const TenantReportSchema: GenMessage<TenantReport> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 6);
+  messageDesc(file_hearth_metastore_v1_metastore, 8);
 
 /**
  * Describes one of a tenant's downsampling tiers, in which profiles are summed over fixed time
@@ -401,7 +433,7 @@ export type TenantTier = Message<"hearth.metastore.v1.TenantTier"> & {
  * Use `create(TenantTierSchema)` to create a new message.
  */
 export const TenantTierSchema: GenMessage<TenantTier> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 7);
+  messageDesc(file_hearth_metastore_v1_metastore, 9);
 
 /**
  * @generated from message hearth.metastore.v1.ReleaseBlocksRequest
@@ -429,7 +461,7 @@ export type ReleaseBlocksRequest = Message<"hearth.metastore.v1.ReleaseBlocksReq
  * Use `create(ReleaseBlocksRequestSchema)` to create a new message.
  */
 export const ReleaseBlocksRequestSchema: GenMessage<ReleaseBlocksRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 8);
+  messageDesc(file_hearth_metastore_v1_metastore, 10);
 
 /**
  * @generated from message hearth.metastore.v1.ReleaseBlocksResponse
@@ -446,7 +478,7 @@ export type ReleaseBlocksResponse = Message<"hearth.metastore.v1.ReleaseBlocksRe
  * Use `create(ReleaseBlocksResponseSchema)` to create a new message.
  */
 export const ReleaseBlocksResponseSchema: GenMessage<ReleaseBlocksResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 9);
+  messageDesc(file_hearth_metastore_v1_metastore, 11);
 
 /**
  * @generated from message hearth.metastore.v1.FindMissingBlocksRequest
@@ -465,7 +497,7 @@ export type FindMissingBlocksRequest = Message<"hearth.metastore.v1.FindMissingB
  * Use `create(FindMissingBlocksRequestSchema)` to create a new message.
  */
 export const FindMissingBlocksRequestSchema: GenMessage<FindMissingBlocksRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 10);
+  messageDesc(file_hearth_metastore_v1_metastore, 12);
 
 /**
  * @generated from message hearth.metastore.v1.FindMissingBlocksResponse
@@ -490,7 +522,7 @@ export type FindMissingBlocksResponse = Message<"hearth.metastore.v1.FindMissing
  * Use `create(FindMissingBlocksResponseSchema)` to create a new message.
  */
 export const FindMissingBlocksResponseSchema: GenMessage<FindMissingBlocksResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 11);
+  messageDesc(file_hearth_metastore_v1_metastore, 13);
 
 /**
  * Identifies one assignment of a job to a worker. The token increases every time the job is
@@ -515,7 +547,7 @@ export type JobClaim = Message<"hearth.metastore.v1.JobClaim"> & {
  * Use `create(JobClaimSchema)` to create a new message.
  */
 export const JobClaimSchema: GenMessage<JobClaim> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 12);
+  messageDesc(file_hearth_metastore_v1_metastore, 14);
 
 /**
  * @generated from message hearth.metastore.v1.PollJobsRequest
@@ -576,7 +608,7 @@ export type PollJobsRequest = Message<"hearth.metastore.v1.PollJobsRequest"> & {
  * Use `create(PollJobsRequestSchema)` to create a new message.
  */
 export const PollJobsRequestSchema: GenMessage<PollJobsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 13);
+  messageDesc(file_hearth_metastore_v1_metastore, 15);
 
 /**
  * @generated from message hearth.metastore.v1.JobReport
@@ -624,7 +656,7 @@ export type JobReport = Message<"hearth.metastore.v1.JobReport"> & {
  * Use `create(JobReportSchema)` to create a new message.
  */
 export const JobReportSchema: GenMessage<JobReport> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 14);
+  messageDesc(file_hearth_metastore_v1_metastore, 16);
 
 /**
  * @generated from message hearth.metastore.v1.JobCompacted
@@ -667,7 +699,7 @@ export type JobCompacted = Message<"hearth.metastore.v1.JobCompacted"> & {
  * Use `create(JobCompactedSchema)` to create a new message.
  */
 export const JobCompactedSchema: GenMessage<JobCompacted> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 15);
+  messageDesc(file_hearth_metastore_v1_metastore, 17);
 
 /**
  * @generated from message hearth.metastore.v1.TenantRows
@@ -689,7 +721,7 @@ export type TenantRows = Message<"hearth.metastore.v1.TenantRows"> & {
  * Use `create(TenantRowsSchema)` to create a new message.
  */
 export const TenantRowsSchema: GenMessage<TenantRows> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 16);
+  messageDesc(file_hearth_metastore_v1_metastore, 18);
 
 /**
  * @generated from message hearth.metastore.v1.JobFailed
@@ -711,7 +743,7 @@ export type JobFailed = Message<"hearth.metastore.v1.JobFailed"> & {
  * Use `create(JobFailedSchema)` to create a new message.
  */
 export const JobFailedSchema: GenMessage<JobFailed> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 17);
+  messageDesc(file_hearth_metastore_v1_metastore, 19);
 
 /**
  * Describes a source block that caused a job to fail.
@@ -740,7 +772,7 @@ export type SourceFault = Message<"hearth.metastore.v1.SourceFault"> & {
  * Use `create(SourceFaultSchema)` to create a new message.
  */
 export const SourceFaultSchema: GenMessage<SourceFault> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 18);
+  messageDesc(file_hearth_metastore_v1_metastore, 20);
 
 /**
  * Reports that an object removal job has removed all of its objects.
@@ -755,7 +787,7 @@ export type JobDeleted = Message<"hearth.metastore.v1.JobDeleted"> & {
  * Use `create(JobDeletedSchema)` to create a new message.
  */
 export const JobDeletedSchema: GenMessage<JobDeleted> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 19);
+  messageDesc(file_hearth_metastore_v1_metastore, 21);
 
 /**
  * @generated from message hearth.metastore.v1.JobReturned
@@ -768,7 +800,7 @@ export type JobReturned = Message<"hearth.metastore.v1.JobReturned"> & {
  * Use `create(JobReturnedSchema)` to create a new message.
  */
 export const JobReturnedSchema: GenMessage<JobReturned> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 20);
+  messageDesc(file_hearth_metastore_v1_metastore, 22);
 
 /**
  * @generated from message hearth.metastore.v1.PollJobsResponse
@@ -813,7 +845,7 @@ export type PollJobsResponse = Message<"hearth.metastore.v1.PollJobsResponse"> &
  * Use `create(PollJobsResponseSchema)` to create a new message.
  */
 export const PollJobsResponseSchema: GenMessage<PollJobsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 21);
+  messageDesc(file_hearth_metastore_v1_metastore, 23);
 
 /**
  * @generated from message hearth.metastore.v1.ReportRefusal
@@ -835,7 +867,7 @@ export type ReportRefusal = Message<"hearth.metastore.v1.ReportRefusal"> & {
  * Use `create(ReportRefusalSchema)` to create a new message.
  */
 export const ReportRefusalSchema: GenMessage<ReportRefusal> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 22);
+  messageDesc(file_hearth_metastore_v1_metastore, 24);
 
 /**
  * A job that merges blocks. A regular job produces one block per tenant at the next level, while a
@@ -903,7 +935,7 @@ export type CompactionJob = Message<"hearth.metastore.v1.CompactionJob"> & {
  * Use `create(CompactionJobSchema)` to create a new message.
  */
 export const CompactionJobSchema: GenMessage<CompactionJob> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 23);
+  messageDesc(file_hearth_metastore_v1_metastore, 25);
 
 /**
  * Describes a deletion, which covers all rows that belong to a matching series and fall within the
@@ -950,7 +982,7 @@ export type DataDeletion = Message<"hearth.metastore.v1.DataDeletion"> & {
  * Use `create(DataDeletionSchema)` to create a new message.
  */
 export const DataDeletionSchema: GenMessage<DataDeletion> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 24);
+  messageDesc(file_hearth_metastore_v1_metastore, 26);
 
 /**
  * Lists the deletions that affect one block. The fields are indexes into the `blocks` and
@@ -975,7 +1007,7 @@ export type BlockDeletions = Message<"hearth.metastore.v1.BlockDeletions"> & {
  * Use `create(BlockDeletionsSchema)` to create a new message.
  */
 export const BlockDeletionsSchema: GenMessage<BlockDeletions> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 25);
+  messageDesc(file_hearth_metastore_v1_metastore, 27);
 
 /**
  * A job that removes objects from the bucket. Despite its name, it is unrelated to `DataDeletion`.
@@ -1000,7 +1032,7 @@ export type DeletionJob = Message<"hearth.metastore.v1.DeletionJob"> & {
  * Use `create(DeletionJobSchema)` to create a new message.
  */
 export const DeletionJobSchema: GenMessage<DeletionJob> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 26);
+  messageDesc(file_hearth_metastore_v1_metastore, 28);
 
 /**
  * @generated from message hearth.metastore.v1.ObjectRef
@@ -1034,7 +1066,7 @@ export type ObjectRef = Message<"hearth.metastore.v1.ObjectRef"> & {
  * Use `create(ObjectRefSchema)` to create a new message.
  */
 export const ObjectRefSchema: GenMessage<ObjectRef> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 27);
+  messageDesc(file_hearth_metastore_v1_metastore, 29);
 
 /**
  * @generated from message hearth.metastore.v1.AddBlocksRequest
@@ -1068,7 +1100,7 @@ export type AddBlocksRequest = Message<"hearth.metastore.v1.AddBlocksRequest"> &
  * Use `create(AddBlocksRequestSchema)` to create a new message.
  */
 export const AddBlocksRequestSchema: GenMessage<AddBlocksRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 28);
+  messageDesc(file_hearth_metastore_v1_metastore, 30);
 
 /**
  * @generated from message hearth.metastore.v1.AddBlocksResponse
@@ -1088,7 +1120,7 @@ export type AddBlocksResponse = Message<"hearth.metastore.v1.AddBlocksResponse">
  * Use `create(AddBlocksResponseSchema)` to create a new message.
  */
 export const AddBlocksResponseSchema: GenMessage<AddBlocksResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 29);
+  messageDesc(file_hearth_metastore_v1_metastore, 31);
 
 /**
  * @generated from message hearth.metastore.v1.BlockRefusal
@@ -1110,7 +1142,7 @@ export type BlockRefusal = Message<"hearth.metastore.v1.BlockRefusal"> & {
  * Use `create(BlockRefusalSchema)` to create a new message.
  */
 export const BlockRefusalSchema: GenMessage<BlockRefusal> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 30);
+  messageDesc(file_hearth_metastore_v1_metastore, 32);
 
 /**
  * @generated from message hearth.metastore.v1.TakeOverBucketRequest
@@ -1123,7 +1155,7 @@ export type TakeOverBucketRequest = Message<"hearth.metastore.v1.TakeOverBucketR
  * Use `create(TakeOverBucketRequestSchema)` to create a new message.
  */
 export const TakeOverBucketRequestSchema: GenMessage<TakeOverBucketRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 31);
+  messageDesc(file_hearth_metastore_v1_metastore, 33);
 
 /**
  * @generated from message hearth.metastore.v1.TakeOverBucketResponse
@@ -1143,7 +1175,47 @@ export type TakeOverBucketResponse = Message<"hearth.metastore.v1.TakeOverBucket
  * Use `create(TakeOverBucketResponseSchema)` to create a new message.
  */
 export const TakeOverBucketResponseSchema: GenMessage<TakeOverBucketResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 32);
+  messageDesc(file_hearth_metastore_v1_metastore, 34);
+
+/**
+ * @generated from message hearth.metastore.v1.GetCatchUpRequest
+ */
+export type GetCatchUpRequest = Message<"hearth.metastore.v1.GetCatchUpRequest"> & {
+};
+
+/**
+ * Describes the message hearth.metastore.v1.GetCatchUpRequest.
+ * Use `create(GetCatchUpRequestSchema)` to create a new message.
+ */
+export const GetCatchUpRequestSchema: GenMessage<GetCatchUpRequest> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_metastore, 35);
+
+/**
+ * @generated from message hearth.metastore.v1.GetCatchUpResponse
+ */
+export type GetCatchUpResponse = Message<"hearth.metastore.v1.GetCatchUpResponse"> & {
+  /**
+   * Whether every deletion that is recorded in the bucket is in force.
+   *
+   * @generated from field: bool has_deletions = 1;
+   */
+  hasDeletions: boolean;
+
+  /**
+   * The index has every block that was acknowledged before this time, in Unix milliseconds. It is 0
+   * while the leader is still catching up.
+   *
+   * @generated from field: int64 complete_until_ms = 2;
+   */
+  completeUntilMs: bigint;
+};
+
+/**
+ * Describes the message hearth.metastore.v1.GetCatchUpResponse.
+ * Use `create(GetCatchUpResponseSchema)` to create a new message.
+ */
+export const GetCatchUpResponseSchema: GenMessage<GetCatchUpResponse> = /*@__PURE__*/
+  messageDesc(file_hearth_metastore_v1_metastore, 36);
 
 /**
  * @generated from message hearth.metastore.v1.GetBlocksRequest
@@ -1160,7 +1232,7 @@ export type GetBlocksRequest = Message<"hearth.metastore.v1.GetBlocksRequest"> &
  * Use `create(GetBlocksRequestSchema)` to create a new message.
  */
 export const GetBlocksRequestSchema: GenMessage<GetBlocksRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 33);
+  messageDesc(file_hearth_metastore_v1_metastore, 37);
 
 /**
  * @generated from message hearth.metastore.v1.GetBlocksResponse
@@ -1179,7 +1251,7 @@ export type GetBlocksResponse = Message<"hearth.metastore.v1.GetBlocksResponse">
  * Use `create(GetBlocksResponseSchema)` to create a new message.
  */
 export const GetBlocksResponseSchema: GenMessage<GetBlocksResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 34);
+  messageDesc(file_hearth_metastore_v1_metastore, 38);
 
 /**
  * @generated from message hearth.metastore.v1.LabelMatcher
@@ -1206,7 +1278,7 @@ export type LabelMatcher = Message<"hearth.metastore.v1.LabelMatcher"> & {
  * Use `create(LabelMatcherSchema)` to create a new message.
  */
 export const LabelMatcherSchema: GenMessage<LabelMatcher> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 35);
+  messageDesc(file_hearth_metastore_v1_metastore, 39);
 
 /**
  * @generated from message hearth.metastore.v1.QueryMetadataRequest
@@ -1244,7 +1316,7 @@ export type QueryMetadataRequest = Message<"hearth.metastore.v1.QueryMetadataReq
  * Use `create(QueryMetadataRequestSchema)` to create a new message.
  */
 export const QueryMetadataRequestSchema: GenMessage<QueryMetadataRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 36);
+  messageDesc(file_hearth_metastore_v1_metastore, 40);
 
 /**
  * @generated from message hearth.metastore.v1.QueryMetadataResponse
@@ -1274,8 +1346,8 @@ export type QueryMetadataResponse = Message<"hearth.metastore.v1.QueryMetadataRe
   blockDeletions: BlockDeletions[];
 
   /**
-   * Whether block registration is currently suspended. If so, recently written blocks are missing
-   * from this response, and the caller should warn its client.
+   * Whether block registration is suspended, or the index is still catching up with the bucket. If
+   * so, blocks may be missing from this response, and the caller should warn its client.
    *
    * @generated from field: bool new_blocks_wait = 4;
    */
@@ -1287,7 +1359,7 @@ export type QueryMetadataResponse = Message<"hearth.metastore.v1.QueryMetadataRe
  * Use `create(QueryMetadataResponseSchema)` to create a new message.
  */
 export const QueryMetadataResponseSchema: GenMessage<QueryMetadataResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 37);
+  messageDesc(file_hearth_metastore_v1_metastore, 41);
 
 /**
  * @generated from message hearth.metastore.v1.QueryMetadataLabelsRequest
@@ -1328,7 +1400,7 @@ export type QueryMetadataLabelsRequest = Message<"hearth.metastore.v1.QueryMetad
  * Use `create(QueryMetadataLabelsRequestSchema)` to create a new message.
  */
 export const QueryMetadataLabelsRequestSchema: GenMessage<QueryMetadataLabelsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 38);
+  messageDesc(file_hearth_metastore_v1_metastore, 42);
 
 /**
  * @generated from message hearth.metastore.v1.QueryMetadataLabelsResponse
@@ -1349,6 +1421,13 @@ export type QueryMetadataLabelsResponse = Message<"hearth.metastore.v1.QueryMeta
    * @generated from field: bool may_be_deleted = 2;
    */
   mayBeDeleted: boolean;
+
+  /**
+   * See `QueryMetadataResponse.new_blocks_wait`.
+   *
+   * @generated from field: bool new_blocks_wait = 3;
+   */
+  newBlocksWait: boolean;
 };
 
 /**
@@ -1356,7 +1435,7 @@ export type QueryMetadataLabelsResponse = Message<"hearth.metastore.v1.QueryMeta
  * Use `create(QueryMetadataLabelsResponseSchema)` to create a new message.
  */
 export const QueryMetadataLabelsResponseSchema: GenMessage<QueryMetadataLabelsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 39);
+  messageDesc(file_hearth_metastore_v1_metastore, 43);
 
 /**
  * @generated from message hearth.metastore.v1.LabelSet
@@ -1375,7 +1454,7 @@ export type LabelSet = Message<"hearth.metastore.v1.LabelSet"> & {
  * Use `create(LabelSetSchema)` to create a new message.
  */
 export const LabelSetSchema: GenMessage<LabelSet> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 40);
+  messageDesc(file_hearth_metastore_v1_metastore, 44);
 
 /**
  * @generated from message hearth.metastore.v1.LabelPair
@@ -1397,7 +1476,7 @@ export type LabelPair = Message<"hearth.metastore.v1.LabelPair"> & {
  * Use `create(LabelPairSchema)` to create a new message.
  */
 export const LabelPairSchema: GenMessage<LabelPair> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 41);
+  messageDesc(file_hearth_metastore_v1_metastore, 45);
 
 /**
  * @generated from message hearth.metastore.v1.GetTenantsRequest
@@ -1410,7 +1489,7 @@ export type GetTenantsRequest = Message<"hearth.metastore.v1.GetTenantsRequest">
  * Use `create(GetTenantsRequestSchema)` to create a new message.
  */
 export const GetTenantsRequestSchema: GenMessage<GetTenantsRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 42);
+  messageDesc(file_hearth_metastore_v1_metastore, 46);
 
 /**
  * @generated from message hearth.metastore.v1.GetTenantsResponse
@@ -1429,7 +1508,7 @@ export type GetTenantsResponse = Message<"hearth.metastore.v1.GetTenantsResponse
  * Use `create(GetTenantsResponseSchema)` to create a new message.
  */
 export const GetTenantsResponseSchema: GenMessage<GetTenantsResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 43);
+  messageDesc(file_hearth_metastore_v1_metastore, 47);
 
 /**
  * @generated from message hearth.metastore.v1.GetTenantRequest
@@ -1446,7 +1525,7 @@ export type GetTenantRequest = Message<"hearth.metastore.v1.GetTenantRequest"> &
  * Use `create(GetTenantRequestSchema)` to create a new message.
  */
 export const GetTenantRequestSchema: GenMessage<GetTenantRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 44);
+  messageDesc(file_hearth_metastore_v1_metastore, 48);
 
 /**
  * @generated from message hearth.metastore.v1.DeleteTenantRequest
@@ -1475,7 +1554,7 @@ export type DeleteTenantRequest = Message<"hearth.metastore.v1.DeleteTenantReque
  * Use `create(DeleteTenantRequestSchema)` to create a new message.
  */
 export const DeleteTenantRequestSchema: GenMessage<DeleteTenantRequest> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 45);
+  messageDesc(file_hearth_metastore_v1_metastore, 49);
 
 /**
  * @generated from message hearth.metastore.v1.DeleteTenantResponse
@@ -1494,7 +1573,7 @@ export type DeleteTenantResponse = Message<"hearth.metastore.v1.DeleteTenantResp
  * Use `create(DeleteTenantResponseSchema)` to create a new message.
  */
 export const DeleteTenantResponseSchema: GenMessage<DeleteTenantResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 46);
+  messageDesc(file_hearth_metastore_v1_metastore, 50);
 
 /**
  * @generated from message hearth.metastore.v1.GetTenantResponse
@@ -1543,7 +1622,7 @@ export type GetTenantResponse = Message<"hearth.metastore.v1.GetTenantResponse">
  * Use `create(GetTenantResponseSchema)` to create a new message.
  */
 export const GetTenantResponseSchema: GenMessage<GetTenantResponse> = /*@__PURE__*/
-  messageDesc(file_hearth_metastore_v1_metastore, 47);
+  messageDesc(file_hearth_metastore_v1_metastore, 51);
 
 /**
  * @generated from enum hearth.metastore.v1.SourceFaultKind
@@ -1642,7 +1721,7 @@ export const IndexService: GenService<{
     output: typeof GetBlocksResponseSchema;
   },
   /**
-   * Makes this metastore the owner of its bucket, replacing any previous owner.
+   * Makes this metastore the owner of its bucket. The call fails if the previous owner still runs.
    *
    * @generated from rpc hearth.metastore.v1.IndexService.TakeOverBucket
    */
@@ -1650,6 +1729,16 @@ export const IndexService: GenService<{
     methodKind: "unary";
     input: typeof TakeOverBucketRequestSchema;
     output: typeof TakeOverBucketResponseSchema;
+  },
+  /**
+   * Reports how far the index has caught up with the bucket. Only the leader answers.
+   *
+   * @generated from rpc hearth.metastore.v1.IndexService.GetCatchUp
+   */
+  getCatchUp: {
+    methodKind: "unary";
+    input: typeof GetCatchUpRequestSchema;
+    output: typeof GetCatchUpResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_hearth_metastore_v1_metastore, 0);
@@ -1773,6 +1862,17 @@ export const CompactionAdminService: GenService<{
     methodKind: "unary";
     input: typeof FindMissingBlocksRequestSchema;
     output: typeof FindMissingBlocksResponseSchema;
+  },
+  /**
+   * Keeps compaction from changing the index for a short time. A rebuild of the index repeats this
+   * call while it runs, so compaction resumes by itself if the rebuild is killed.
+   *
+   * @generated from rpc hearth.metastore.v1.CompactionAdminService.PauseCompaction
+   */
+  pauseCompaction: {
+    methodKind: "unary";
+    input: typeof PauseCompactionRequestSchema;
+    output: typeof PauseCompactionResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_hearth_metastore_v1_metastore, 4);

@@ -1,0 +1,65 @@
+/**
+ * Every deletion that is in force has a record in the bucket, so that it survives the loss of all
+ * metastore nodes. A record is a CRC-32 followed by the command that restores the deletion. Without
+ * the checksum, a damaged record could lose a matcher and delete too much.
+ */
+import { crc32 } from "node:zlib";
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { DataLossError } from "@hearth/errors";
+import {
+  deletionRecordKey,
+  METASTORE_DELETIONS_PREFIX,
+  parseDeletionRecordKey,
+  type ObjectStore,
+} from "@hearth/object-store";
+import { RequestDeletionCommandSchema } from "@hearth/proto/hearth/metastore/v1";
+import { requestRefusal, type Deletion, type DeletionRequest } from "../deletions/deletion.ts";
+import { requestFromWire, requestToWire } from "../deletions/request-codec.ts";
+
+const CRC_BYTES = 4;
+
+export async function writeDeletionRecord(
+  objectStore: Pick<ObjectStore, "put">,
+  deletion: Deletion,
+  signal: AbortSignal,
+): Promise<void> {
+  const wire = requestToWire({ ...deletion, maxInForce: 0, restored: deletion });
+  const command = toBinary(RequestDeletionCommandSchema, create(RequestDeletionCommandSchema, wire));
+  const bytes = Buffer.concat([Buffer.alloc(CRC_BYTES), command]);
+  bytes.writeUInt32LE(crc32(command));
+  await objectStore.put(deletionRecordKey(deletion.number), bytes, {}, signal);
+}
+
+/**
+ * Returns the request that restores a deletion.
+ *
+ * @throws {DataLossError} if the record is damaged.
+ */
+export async function readDeletionRecord(
+  objectStore: Pick<ObjectStore, "get">,
+  number: number,
+  signal: AbortSignal,
+): Promise<DeletionRequest> {
+  const key = deletionRecordKey(number);
+  const bytes = Buffer.from(await objectStore.get(key, signal));
+  const command = bytes.subarray(CRC_BYTES);
+  if (command.length > 0 && bytes.readUInt32LE() === crc32(command)) {
+    const request = requestFromWire(fromBinary(RequestDeletionCommandSchema, command));
+    const isOwn = typeof request !== "string" && request.restored?.number === number;
+    if (isOwn && requestRefusal(request) === undefined) return request;
+  }
+  throw new DataLossError(`the record of a deletion is damaged: key=${key}`);
+}
+
+/** Returns the numbers of all recorded deletions, in ascending order. */
+export async function listDeletionRecords(
+  objectStore: Pick<ObjectStore, "list">,
+  signal: AbortSignal,
+): Promise<number[]> {
+  const numbers: number[] = [];
+  for await (const entry of objectStore.list(METASTORE_DELETIONS_PREFIX, {}, signal)) {
+    const number = entry.type === "object" ? parseDeletionRecordKey(entry.key) : undefined;
+    if (number !== undefined) numbers.push(number);
+  }
+  return numbers.sort((a, b) => a - b);
+}

@@ -1,0 +1,198 @@
+/** Creates the components of a metastore node that use the replicated log, and its RPC services. */
+import { createClient } from "@connectrpc/connect";
+import { Code, DomainError } from "@hearth/errors";
+import type { ObjectStore } from "@hearth/object-store";
+import type { AdaptivePlacement } from "@hearth/placement";
+import { IndexService } from "@hearth/proto/hearth/metastore/v1";
+import { nameOf } from "@hearth/raft";
+import {
+  inProcessTransport,
+  type ClosableTransport,
+  type RequestMetrics,
+  type ServiceRegistration,
+} from "@hearth/rpc";
+import type { Clock, Random } from "@hearth/runtime";
+import type { Logger, MetricRegistry } from "@hearth/telemetry";
+import { compactionSettingsOf } from "./compaction/config.ts";
+import type { TierAges } from "./compaction/tier-plan.ts";
+import type { MetastoreSettings } from "./config.ts";
+import { recoverDeadLetters } from "./leader/dead-letters/recover-dead-letters.ts";
+import { JobBroker } from "./leader/job-broker.ts";
+import { BucketOwnership } from "./leader/ownership/bucket-ownership.ts";
+import { ownerOnlyReader } from "./leader/ownership/owner-only-reader.ts";
+import { BlockRegistry } from "./leader/proposals/block-registry.ts";
+import { CommandProposer } from "./leader/proposals/command-proposer.ts";
+import { DeletionRegistry } from "./leader/proposals/deletion-registry.ts";
+import type { MetastoreMetrics } from "./metrics/metrics.ts";
+import type { Build } from "./raft/admin/node-info.ts";
+import { raftNodeService } from "./raft/admin/raft-node-service.ts";
+import type { Directory } from "./raft/disk/directory.ts";
+import { hasPeers } from "./raft/group/group-settings.ts";
+import type { RaftGroup } from "./raft/group/raft-group.ts";
+import { notLeader } from "./raft/node/not-leader.ts";
+import { CatchUp, type CatchUpProgress } from "./recovery/catch-up/catch-up.ts";
+import { completeMark } from "./recovery/catch-up/complete-mark.ts";
+import { restoreBlocks } from "./recovery/catch-up/restore-blocks.ts";
+import { rebuildClients } from "./recovery/rebuild/rebuild-index.ts";
+import { compactionAdminService } from "./rpc/compaction-admin-service.ts";
+import { compactionService } from "./rpc/compaction-service.ts";
+import { deletionService } from "./rpc/deletion-service.ts";
+import { indexService } from "./rpc/index-service.ts";
+import { metadataQueryService } from "./rpc/metadata-query-service.ts";
+import { observeSegments, placementService } from "./rpc/placement-service.ts";
+import { tenantService } from "./rpc/tenant-service.ts";
+import { StateReader, type Reader } from "./state-reader.ts";
+import { STATE_VERSION } from "./state/command-codec.ts";
+import type { CommandResult } from "./state/command-result.ts";
+import type { MetastoreStateMachine } from "./state/metastore-state-machine.ts";
+import type { MetastoreState } from "./state/metastore-state.ts";
+
+export interface MetastoreServiceDeps {
+  readonly objectStore: ObjectStore;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly registry: MetricRegistry;
+  /** Metrics of the calls between metastore nodes. */
+  readonly requestMetrics: RequestMetrics;
+  readonly logger: Logger;
+  /** Whether this process was started to take the bucket over from its current owner. */
+  readonly takesOverBucket?: boolean;
+  /** The build version reported for this node when an operator lists the nodes. */
+  readonly build?: Build;
+  /**
+   * Called when this node can no longer register blocks and the process must restart. If `cause` is
+   * a disk failure, the process should wait for the disk to recover before restarting.
+   */
+  readonly onFatal: (problem: string, cause?: unknown) => void;
+  /**
+   * Returns a tenant's retention period in milliseconds, or 0 if its data is kept forever. The
+   * value may change at run time.
+   */
+  readonly retentionMsOf: (tenant: string) => number;
+  readonly tierAgesMsOf: TierAges;
+  /**
+   * Computes the placement rules that spread large datasets over several shards. If this dependency
+   * is omitted, the node produces no rules.
+   */
+  readonly placement?: AdaptivePlacement;
+}
+
+/** What a node has opened before its components are created. */
+export interface OpenNode extends MetastoreServiceDeps {
+  readonly group: RaftGroup<CommandResult>;
+  readonly stateMachine: MetastoreStateMachine;
+  readonly directory: Directory;
+  readonly metrics: MetastoreMetrics;
+  readonly connectPeer: (name: string) => ClosableTransport;
+}
+
+export interface Components {
+  readonly isLeader: () => boolean;
+  readonly reader: StateReader;
+  readonly proposer: CommandProposer;
+  readonly ownership: BucketOwnership;
+  readonly catchUp: CatchUp;
+  readonly services: readonly ServiceRegistration[];
+}
+
+const ASK_LEADER_MS = 5_000;
+
+export function createComponents(node: OpenNode, settings: MetastoreSettings): Components {
+  const { group, stateMachine, objectStore, clock, random, logger, metrics } = node;
+  const { log } = group;
+  const commandVersion = (): number => group.commandVersion;
+  const isLeader = (): boolean => log.status().role === "leader";
+  const leader = (): string | undefined => log.node?.status().leader;
+  const expectLeader = (): void => {
+    if (!isLeader()) throw notLeader(leader());
+  };
+  const state = (): MetastoreState => stateMachine.state;
+  const shared = { log, stateMachine, clock, commandVersion, metrics };
+  const reader = new StateReader(shared);
+  const expectOwner = (signal: AbortSignal): Promise<void> | undefined => ownership.expect(signal);
+  const proposer = new CommandProposer({ ...shared, expectLeader, expectOwner }, settings);
+  const ownership = new BucketOwnership(
+    { ...node, proposer, reader, state, isLeader, expectLeader },
+    settings,
+  );
+  const ownerReader = ownerOnlyReader(reader, ownership);
+  /** The reader for everything that tells clients about profiles or deletions. */
+  const queryReader: Reader = { read: (signal, answer) => catchUp.guard(ownerReader).read(signal, answer) };
+  const registry = new BlockRegistry({ ...shared, proposer, objectStore });
+  const working = { ...shared, objectStore, random, logger, proposer, registry, state };
+  const deletions = new DeletionRegistry({ ...working, reader: queryReader, expectLeader });
+  const catchUp: CatchUp = new CatchUp(
+    {
+      ...working,
+      reader,
+      ownership,
+      deletions,
+      mark: completeMark(node.directory),
+      group: () => ({ term: log.status().term, isLeader: isLeader(), leader: leader() }),
+      askLeader: (id, signal) => askLeader(node, id, signal),
+      recoverLetters: (signal) => recoverDeadLetters(working, signal),
+      restoreBlocks: (untilMs, signal) =>
+        restoreBlocks({ ...working, ...rebuildClients(inProcessTransport(services, [])) }, untilMs, signal),
+    },
+    settings,
+  );
+  const onDeletionsDone = (numbers: readonly number[]): void => deletions.noteDone(numbers);
+  const plan = compactionSettingsOf(settings);
+  const hasBlocks = (): boolean => catchUp.hasBlocks;
+  const broker = new JobBroker({ ...shared, proposer, ownership, hasBlocks, onDeletionsDone }, plan);
+  const { cleanupGraceMs: graceMs, deletionsPerTenant: maxInForce } = settings;
+  const { placement, retentionMsOf, tierAgesMsOf, build = { version: "", revision: "" } } = node;
+  const services: readonly ServiceRegistration[] = [
+    indexService({
+      registry,
+      reader: ownerReader,
+      ownership,
+      async catchUpProgress(signal) {
+        expectLeader();
+        await catchUp.wait(signal);
+        return catchUp.progress;
+      },
+      onAdded: (blocks) => placement && observeSegments(placement, blocks, clock.monotonicMs()),
+    }),
+    ...(placement ? [placementService({ placement, clock, isLeader, leader })] : []),
+    compactionService({ broker }),
+    compactionAdminService({
+      reader,
+      proposer,
+      objectStore,
+      settings: { plan, graceMs, retentionMsOf, tierAgesMsOf },
+      pause(durationMs) {
+        expectLeader();
+        broker.pause(durationMs);
+      },
+    }),
+    metadataQueryService({ reader: queryReader, newBlocksWait: () => log.isHeld || catchUp.isBehind }),
+    tenantService({ reader: queryReader, deletions, maxInForce }),
+    deletionService({ registry: deletions, reader: queryReader, maxInForce }),
+    raftNodeService({
+      ...shared,
+      logger,
+      name: settings.serverId,
+      takesPeers: hasPeers(settings),
+      newestCommandVersion: STATE_VERSION,
+      build,
+    }),
+  ];
+  return { isLeader, reader, proposer, ownership, catchUp, services };
+}
+
+async function askLeader(node: OpenNode, leader: string, signal: AbortSignal): Promise<CatchUpProgress> {
+  await using transport = node.connectPeer(nameOf(leader));
+  try {
+    const options = { signal, timeoutMs: ASK_LEADER_MS };
+    const { hasDeletions, completeUntilMs } = await createClient(IndexService, transport).getCatchUp(
+      {},
+      options,
+    );
+    return { hasDeletions, completeUntilMs: Number(completeUntilMs) };
+  } catch (error) {
+    if (!(error instanceof DomainError) || error.code !== Code.Unimplemented) throw error;
+    // A leader of an older version never catches up, so there is nothing to wait for.
+    return { hasDeletions: true, completeUntilMs: node.clock.nowMs() };
+  }
+}

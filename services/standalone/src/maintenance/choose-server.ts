@@ -1,0 +1,77 @@
+import { resolve } from "node:path";
+import type { StorageSettings } from "@hearth/config";
+import { bucketLocation } from "@hearth/object-store";
+
+export interface ServerFacts {
+  readonly pid: number;
+  readonly workingDirectory: string;
+  /** The absolute path of the configuration file, or an empty string. */
+  readonly configFile: string;
+  /** See {@link bucketIdentity}. */
+  readonly bucket: string;
+  readonly raftDir: string;
+}
+
+/** The places that a command was told to work on. A place that was not given is undefined. */
+export interface Places {
+  readonly bucket: string | undefined;
+  readonly raftDir: string | undefined;
+}
+
+/** What a command's flags, environment and configuration file say about the server it means. */
+export interface Wish {
+  readonly pid: number | undefined;
+  readonly workingDirectory: string;
+  readonly configFile: string | undefined;
+  /** The places according to flags and environment. */
+  readonly withoutFile: Places;
+  /** The places according to the file too, or undefined if the command cannot read it alone. */
+  readonly withFile: Places | undefined;
+  /** Whether the default bucket exists in the working directory. */
+  readonly hasOwnData: boolean;
+}
+
+export type Choice<S> =
+  | { readonly type: "none" }
+  | { readonly type: "one"; readonly server: S }
+  | { readonly type: "several"; readonly servers: readonly S[] };
+
+/**
+ * Picks the running server that a command is meant for. A server is never picked if the command was
+ * given another bucket or another index.
+ */
+export function chooseServer<S extends ServerFacts>(servers: readonly S[], wish: Wish): Choice<S> {
+  const fitting = candidates(servers, wish).toSorted((a, b) => a.pid - b.pid);
+  const [first] = fitting;
+  if (!first) return { type: "none" };
+  // The processes of one installation share a bucket, and any of them can reach the metastore.
+  const isOneInstallation = fitting.every(({ bucket }) => bucket === first.bucket);
+  return isOneInstallation ? { type: "one", server: first } : { type: "several", servers: fitting };
+}
+
+function candidates<S extends ServerFacts>(servers: readonly S[], wish: Wish): readonly S[] {
+  const { pid, configFile, withoutFile, withFile } = wish;
+  if (pid !== undefined) return servers.filter((server) => server.pid === pid && fits(server, withoutFile));
+  if (configFile !== undefined) {
+    // Only the server knows what its file means, since its flags expand and override the file.
+    const sharing = servers.filter((server) => server.configFile === configFile);
+    if (sharing.length > 0) return sharing.filter((server) => fits(server, withoutFile));
+    return servers.filter((server) => withFile !== undefined && fits(server, withFile));
+  }
+  if (withoutFile.bucket !== undefined || withoutFile.raftDir !== undefined)
+    return servers.filter((server) => fits(server, withoutFile));
+  const nearby = servers.filter(({ workingDirectory }) => workingDirectory === wish.workingDirectory);
+  return nearby.length > 0 || wish.hasOwnData ? nearby : servers;
+}
+
+function fits(server: ServerFacts, { bucket = server.bucket, raftDir = server.raftDir }: Places): boolean {
+  return bucket === server.bucket && raftDir === server.raftDir;
+}
+
+/** Returns a text that is equal for two processes if they use the same bucket. */
+export function bucketIdentity(storage: StorageSettings, workingDirectory: string): string {
+  const location = bucketLocation(storage);
+  if (storage.backend === "filesystem") return resolve(workingDirectory, location);
+  const host = { s3: storage.s3Endpoint, gcs: "", azure: storage.azureAccountName }[storage.backend];
+  return host === "" ? location : `${location} at ${host}`;
+}

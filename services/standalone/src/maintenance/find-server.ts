@@ -1,0 +1,158 @@
+import { existsSync, readFileSync } from "node:fs";
+import { resolve } from "node:path";
+import { createClient } from "@connectrpc/connect";
+import { defaultsOf, SettingsError, type AllSettings } from "@hearth/config";
+import { FailedPreconditionError, invariant } from "@hearth/errors";
+import { MaintenanceService, type DescribeServerResponse } from "@hearth/proto/hearth/maintenance/v1";
+import { undiciTransport, type ClosableTransport } from "@hearth/rpc";
+import { readSettings } from "../read-settings.ts";
+import { commandSchemas, type CommandSchemas } from "./command-settings.ts";
+import { bucketIdentity, chooseServer, type Places, type Wish } from "./choose-server.ts";
+import { isSocketOf, liveSockets } from "./server-sockets.ts";
+
+/** A server that runs on this machine, as the same user. */
+export interface RunningServer extends DescribeServerResponse {
+  /** Connects to the server, which passes calls on to its metastore. */
+  readonly connect: () => ClosableTransport;
+}
+
+export interface Search<S extends CommandSchemas> {
+  /** The command's own settings, from its flags and environment but without a file. */
+  readonly given: AllSettings<S>;
+  readonly server: RunningServer | undefined;
+}
+
+const DESCRIBE_TIMEOUT_MS = 5_000;
+const CONNECTION = {
+  origin: "http://localhost",
+  maxConnections: 4,
+  connectTimeoutMs: DESCRIBE_TIMEOUT_MS,
+  defaultTimeoutMs: 60_000,
+  readMaxBytes: 100 * 2 ** 20,
+};
+
+/**
+ * Finds the running server that a maintenance command is meant for, if there is one. Under `kubectl
+ * exec`, for example, the command sees none of the server's flags.
+ *
+ * @param prefers - tells which processes of an installation are of use to the command.
+ * @throws {SettingsError} if `argv` is invalid.
+ * @throws {FailedPreconditionError} if several installations fit, or the server does not answer.
+ */
+export async function findServer<S extends CommandSchemas>(
+  { schemas, argv }: { readonly schemas: S; readonly argv: readonly string[] },
+  host: NodeJS.Process,
+  prefers: (server: RunningServer) => boolean = () => true,
+): Promise<Search<S>> {
+  const { given, wish } = readWish(schemas, argv, host);
+  const sockets = await liveSockets(host.getuid?.());
+  const answers = await Promise.all(sockets.map(describe));
+  const servers = answers.flat();
+  const choice = chooseServer(servers, wish);
+  if (choice.type === "several") {
+    const lines = choice.servers.map(({ pid, bucket }) => `\n  -server-pid=${pid}  for the bucket ${bucket}`);
+    throw new FailedPreconditionError(
+      `several servers are running; add one of these flags:${lines.join("")}`,
+    );
+  }
+  if (choice.type === "none") {
+    // A server that hangs would miss the roll call too, and lose its bucket.
+    const bucket = wish.withFile?.bucket ?? "";
+    const hanging = sockets.find((path, at) => answers[at]?.length === 0 && isSocketOf(bucket, path));
+    if (hanging !== undefined) {
+      throw new FailedPreconditionError(
+        `a server of this bucket is running but does not answer; try again, or stop it: socket=${hanging}`,
+      );
+    }
+    if (wish.pid === undefined) return { given, server: undefined };
+    throw new FailedPreconditionError(
+      `no server of this user runs with this process ID and bucket; leave out -server-pid, or give the server's flags instead: pid=${wish.pid}`,
+    );
+  }
+  const preferred = chooseServer(servers.filter(prefers), wish);
+  const isSame = preferred.type === "one" && preferred.server.bucket === choice.server.bucket;
+  const { server } = isSame ? preferred : choice;
+  host.stdout.write(
+    `Using the running server with the process ID ${server.pid} and the bucket ${server.bucket}.\n`,
+  );
+  return { given, server };
+}
+
+/**
+ * Returns the settings to run a command with. If a server was found, these are its settings with
+ * the command's flags on top. This process then also takes over the server's environment and
+ * working directory, because the storage SDKs find their credentials there.
+ */
+export function commandSettings<S extends CommandSchemas>(
+  { schemas, argv }: { readonly schemas: S; readonly argv: readonly string[] },
+  { given, server }: Search<S>,
+  host: NodeJS.Process,
+): AllSettings<S> {
+  if (!server) return settingsOf(schemas, { argv, env: host.env });
+  const { filesystemDir } = (given as AllSettings<CommandSchemas>).storage;
+  const hasDir = filesystemDir !== defaultsOf(commandSchemas.storage).filesystemDir;
+  const ownDir = hasDir ? [`-storage.filesystem.dir=${resolve(host.cwd(), filesystemDir)}`] : [];
+  host.chdir(server.workingDirectory);
+  Object.assign(host.env, server.environment);
+  const flags = [...server.flags, ...argv, ...ownDir];
+  return settingsOf(schemas, { argv: flags, env: host.env, readFile: () => server.configText });
+}
+
+function readWish<S extends CommandSchemas>(
+  schemas: S,
+  argv: readonly string[],
+  host: NodeJS.Process,
+): { given: AllSettings<S>; wish: Wish } {
+  const workingDirectory = host.cwd();
+  // The command's own settings may be incomplete, so we do not check how they fit together.
+  const entries = Object.entries(schemas).map(([name, schema]) => [name, { ...schema, check: () => [] }]);
+  const unchecked = Object.fromEntries(entries) as S;
+  const read = (readFile: (path: string) => string) =>
+    settingsOf(unchecked, { argv, env: host.env, readFile });
+  let configFile: string | undefined;
+  const given = read((path) => {
+    configFile = resolve(workingDirectory, path);
+    return "";
+  });
+  const defaultBucket = bucketIdentity(defaultsOf(commandSchemas.storage), workingDirectory);
+  const placesOf = ({ storage, metastore }: AllSettings<CommandSchemas>): Places => {
+    const bucket = bucketIdentity(storage, workingDirectory);
+    const hasDir = metastore.raftDir !== defaultsOf(commandSchemas.metastore).raftDir;
+    return {
+      bucket: bucket === defaultBucket ? undefined : bucket,
+      raftDir: hasDir ? resolve(workingDirectory, metastore.raftDir) : undefined,
+    };
+  };
+  let withFile: Places | undefined;
+  try {
+    const { bucket = defaultBucket, raftDir } = placesOf(read((path) => readFileSync(path, "utf8")));
+    withFile = { bucket, raftDir };
+  } catch (error) {
+    if (!(error instanceof SettingsError)) throw error;
+  }
+  const pid = (given as AllSettings<CommandSchemas>).maintenance.serverPid || undefined;
+  const hasOwnData = existsSync(defaultBucket);
+  const withoutFile = placesOf(given);
+  return { given, wish: { pid, workingDirectory, configFile, withoutFile, withFile, hasOwnData } };
+}
+
+/** Reads settings for a command line that does not ask for a text such as `-version`. */
+function settingsOf<S extends CommandSchemas>(
+  schemas: S,
+  from: Parameters<typeof readSettings>[1],
+): AllSettings<S> {
+  const outcome = readSettings(schemas, from);
+  invariant(outcome.type === "run", "the flags ask for a text");
+  return outcome.settings;
+}
+
+/** Returns the server behind a socket, or nothing if it hangs or is just stopping. */
+async function describe(socketPath: string): Promise<RunningServer[]> {
+  const connect = (): ClosableTransport => undiciTransport({ ...CONNECTION, socketPath });
+  await using transport = connect();
+  const client = createClient(MaintenanceService, transport);
+  return await client.describeServer({}, { timeoutMs: DESCRIBE_TIMEOUT_MS }).then(
+    (description) => [{ ...description, connect }],
+    () => [],
+  );
+}

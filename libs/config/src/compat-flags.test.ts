@@ -36,7 +36,6 @@ describe("judgeFlag", () => {
     { flag: "metastore.grpc-client-config.tls-enabled", value: "true", want: "refused" },
     { flag: "metastore.grpc-client-config.tls-enabled", value: undefined, want: "refused" },
     { flag: "metastore.grpc-client-config.tls-enabled", value: "false", want: "ignored" },
-    { flag: "storage.storage-prefix", value: "a", want: "refused" },
   ])("-$flag=$value, which would be dangerous to ignore, is $want", ({ flag, value, want }) => {
     expect(judgeFlag(flag, value)?.type).toBe(want);
   });

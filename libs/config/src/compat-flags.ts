@@ -21,14 +21,14 @@ const IGNORED: readonly CompatRule[] = [
       "*.{ring,sharding-ring,consul,etcd,multi,lifecycler}.*",
       "segment-writer.{num-tokens,heartbeat-period,heartbeat-timeout,observe-period,join-after,final-sleep}",
       "segment-writer.{tokens-file-path,unregister-on-shutdown,readiness-check-ring-health,availability-zone}",
-      "segment-writer.{enable-inet6,prefix,store,min-ready-duration}",
+      "segment-writer.{enable-inet6,prefix,store,min-ready-duration,auto-forget-unhealthy-periods}",
       "*distributor.{excluded-zones,replication-factor,zone-awareness-enabled}",
       "distributor.{client-cleanup-period,health-check-ingesters,health-check-timeout}",
     ],
     yaml: [
       "{memberlist,overrides_exporter}",
       "*.{ring,kvstore,pool_config}",
-      "segment_writer.lifecycler",
+      "segment_writer.{lifecycler,auto_forget_unhealthy_periods}",
       "distributor.{replication_factor,zone_awareness_enabled}",
     ],
   },
@@ -79,13 +79,13 @@ const IGNORED: readonly CompatRule[] = [
     flags: [
       "metastore.index.{shard-cache-size,block-write-cache-size,block-read-cache-size}",
       "metastore.raft.{wal-cache-entries,log-index-check-interval,read-index-max-distance}",
-      "metastore.raft.transport-conn-pool-size",
+      "metastore.raft.{transport-conn-pool-size,exit-on-log-store-timeout}",
       "metastore.snapshot-compact-on-restore",
     ],
     yaml: [
       "metastore.index.{shard_cache_size,block_write_cache_size,block_read_cache_size}",
       "metastore.raft.{wal_cache_entries,log_index_check_interval,read_index_max_distance}",
-      "metastore.raft.transport_conn_pool_size",
+      "metastore.raft.{transport_conn_pool_size,exit_on_log_store_timeout}",
       "metastore.snapshot_compact_on_restore",
     ],
   },
@@ -104,7 +104,7 @@ const IGNORED: readonly CompatRule[] = [
       "adaptive-placement.{export-*,placement-rules-*,stats-*}",
       "metastore.index.cleanup-max-partitions",
       "metastore.raft.{advertise-address,auto-join,bootstrap-*,log-store-timeout,transport-timeout}",
-      "self-profiling.{block-profile-rate,mutex-profile-fraction,use-k6-middleware,tenant-id}",
+      "self-profiling.{block-profile-rate,mutex-profile-fraction,use-k6-middleware,tenant-id,push-url}",
       "tracing.profiling-enabled",
     ],
     yaml: [
@@ -113,7 +113,7 @@ const IGNORED: readonly CompatRule[] = [
       "adaptive_placement.{export_*,placement_rules_*,stats_*}",
       "metastore.index.cleanup_max_partitions",
       "metastore.raft.{advertise_address,auto_join,bootstrap_*,log_store_timeout,transport_timeout}",
-      "self_profiling.{block_profile_rate,mutex_profile_fraction,use_k6_middleware,tenant_id}",
+      "self_profiling.{block_profile_rate,mutex_profile_fraction,use_k6_middleware,tenant_id,push_url}",
       "tracing.profiling_enabled",
       "distributor.{debug_info,adaptive_placement}",
       "limits.recording_rules",
@@ -121,8 +121,8 @@ const IGNORED: readonly CompatRule[] = [
   },
   {
     reason: "because recording rules can always be stored, although they are not evaluated yet",
-    flags: ["tenant-settings.*"],
-    yaml: ["tenant_settings"],
+    flags: ["tenant-settings.*", "recording-rules.{enabled,client-address}"],
+    yaml: ["tenant_settings", "recording_rules.{enabled,client_address}"],
   },
   {
     reason: "because queued blocks are never dropped, and blocks of all levels are deleted in the same way",
@@ -146,6 +146,21 @@ const IGNORED: readonly CompatRule[] = [
     reason: "because the AWS credential chain is used whenever no access key is set",
     flags: ["storage.s3.native-aws-auth-enabled"],
     yaml: ["storage.s3.native_aws_auth_enabled"],
+  },
+  {
+    reason: "because -server.max-request-memory limits the memory of all requests",
+    flags: ["distributor.max-inflight-bytes"],
+    yaml: ["distributor.max_inflight_bytes"],
+  },
+  {
+    reason: "because a profile that is pushed twice is always recognized by its content",
+    flags: ["validation.profile-id-deterministic"],
+    yaml: ["limits.profile_id_deterministic"],
+  },
+  {
+    reason: "because queries are planned in only one way",
+    flags: ["query-frontend.query-planner-strategy"],
+    yaml: ["frontend.query_planner_strategy"],
   },
   {
     reason: "because there are no usage reports and no banner",
@@ -176,11 +191,6 @@ const REFUSED: readonly CompatRule[] = [
       "segments hold data of several tenants, so encryption applies to the whole bucket; use storage.s3.sse",
     flags: [],
     yaml: ["limits.s3_sse_*"],
-  },
-  {
-    reason: "use -storage.prefix",
-    flags: ["storage.storage-prefix"],
-    yaml: ["storage.storage_prefix"],
   },
 ];
 

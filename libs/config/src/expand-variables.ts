@@ -1,22 +1,61 @@
+import type { Setting } from "./setting.ts";
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
 const VARIABLE = /\$\{([A-Za-z_]\w*)(?::-([^}]*))?\}/gu;
+/**
+ * Everything that looks like a reference to a variable. This includes forms that only other
+ * programs replace: `${NAME:default}`, `${NAME-default}`, and the `$(NAME)` of Kubernetes.
+ */
+const REFERENCE = /\$\{([A-Za-z_]\w*)(?:[-:=?+][^}]*)?\}|\$\(([A-Za-z_]\w*)\)/u;
+
+export interface Reference {
+  /** The reference as it was written. Its default may be a secret, so messages don't show it. */
+  readonly text: string;
+  /** The reference without its default. */
+  readonly shown: string;
+}
 
 /**
  * Implements `-config.expand-env` by replacing `${NAME}` and `${NAME:-default}` with the values of
  * environment variables. An unset variable with no default expands to an empty string. `$1`, `${1}`
  * and a lone `$` are left unchanged, because relabeling rules use them.
  */
-export function expandVariables(text: string, env: Readonly<Record<string, string | undefined>>): string {
+export function expandVariables(text: string, env: Environment): string {
   return text.replaceAll(
     VARIABLE,
     (_, name: string, fallback: string | undefined) => (env[name] ?? "") || (fallback ?? ""),
   );
 }
 
+/** Returns the variables that a YAML file uses without a default, and that are not set. */
+export function unsetVariables(text: string, env: Environment): string[] {
+  const names = [...withoutComments(text).matchAll(VARIABLE)]
+    .filter(([, name = "", fallback]) => env[name] === undefined && fallback === undefined)
+    .map(([, name = ""]) => name);
+  return [...new Set(names)];
+}
+
+/** Returns the first reference to a variable in a YAML file. */
+export function referenceInFile(text: string): Reference | undefined {
+  return referenceIn(withoutComments(text));
+}
+
 /**
- * Returns the first variable reference in a YAML file, skipping comments. It recognizes the same
- * references as {@link expandVariables}.
+ * Returns the first reference to a variable in the value of a setting. Structured settings are
+ * exempt, because `${name}` is a named group in a relabeling rule.
  */
-export function findVariable(text: string): string | undefined {
-  const withoutComments = text.replaceAll(/(?:^|\s)#.*$/gmu, "");
-  return withoutComments.match(VARIABLE)?.[0];
+export function referenceInValue({ kind }: Setting<unknown>, value: unknown): Reference | undefined {
+  if (kind.name === "yaml") return undefined;
+  const texts = [value].flat().filter((item) => typeof item === "string");
+  return referenceIn(texts.join(","));
+}
+
+function referenceIn(text: string): Reference | undefined {
+  const match = REFERENCE.exec(text);
+  return match ? { text: match[0], shown: match[1] === undefined ? match[0] : `\${${match[1]}}` } : undefined;
+}
+
+function withoutComments(text: string): string {
+  return text.replaceAll(/(?:^|\s)#.*$/gmu, "");
 }

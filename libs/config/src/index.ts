@@ -7,6 +7,7 @@ export {
   type CommandName,
 } from "./command-line.ts";
 export { judgeYamlPath, type CompatVerdict } from "./compat-flags.ts";
+export { referenceInFile, referenceInValue } from "./expand-variables.ts";
 export { fileProblem } from "./file-problem.ts";
 export { formatDuration, parseDuration } from "./duration.ts";
 export { loadSettings, SettingsError, sourceSettings, type LoadInput, type LoadOutcome } from "./load.ts";

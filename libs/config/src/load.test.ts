@@ -222,10 +222,49 @@ describe("-config.expand-env", () => {
     });
   });
 
-  it("is off by default, with a warning if the file contains variables", () => {
-    const { key, warnings } = settingsFrom({ file, env });
-    expect(key).toBe("${KEY}");
-    expect(warnings).toEqual([expect.stringContaining("set -config.expand-env")]);
+  it("is off by default, and every setting with a variable is refused", () => {
+    expect(problemsFrom({ file, env })).toEqual([
+      "storage.filesystem.dir contains ${DIR}, which was not replaced: set -config.expand-env",
+      "storage.key contains ${KEY}, which was not replaced: set -config.expand-env",
+    ]);
+  });
+
+  it.each([
+    { name: "a flag replaces the value", file: "storage: { key: '${KEY}' }", argv: ["-storage.key=a"] },
+    { name: "it may be a named group", file: "limits: { rules: [{ action: '${name}' }] }" },
+    { name: "the setting is ignored", file: "memberlist: { join: '${PEERS}' }" },
+  ])("only warns about a variable if $name", (given) => {
+    expect(settingsFrom(given).warnings).toContainEqual(expect.stringContaining("set -config.expand-env"));
+  });
+
+  it.each(["${KEY:hidden}", "${KEY-hidden}", "${KEY:=hidden}", "$(KEY)"])(
+    "refuses the form %s, without showing its default",
+    (form) => {
+      expect(
+        problemsFrom({ file: `storage: { key: '${form}' }`, env, argv: ["-config.expand-env"] }),
+      ).toEqual([
+        expect.stringMatching(/^storage.key contains \$.KEY., which was not replaced: .* knows only/u),
+      ]);
+    },
+  );
+
+  it.each([
+    { name: "a flag", argv: ["-storage.key=a${b}"] },
+    { name: "a variable", env: { HEARTH_STORAGE_KEY: "a${b}" } },
+    {
+      name: "the file",
+      file: "storage: { key: '${KEY}' }",
+      env: { KEY: "a${b}" },
+      argv: ["-config.expand-env"],
+    },
+  ])("accepts a secret with a part that only looks like a variable, from $name", (given) => {
+    expect(settingsFrom(given).key).toBe("a${b}");
+  });
+
+  it("names the variables that are not set", () => {
+    expect(settingsFrom({ file, argv: ["-config.expand-env"] }).warnings).toEqual([
+      expect.stringMatching(/not set.*: KEY$/u),
+    ]);
   });
 
   it.each([

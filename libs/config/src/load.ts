@@ -1,13 +1,13 @@
+import { isDeepStrictEqual } from "node:util";
 import { InvalidArgumentError } from "@hearth/errors";
 import { buildCatalog, type AllSettings, type Catalog, type Entry, type Schemas } from "./catalog.ts";
 import { closest } from "./closest.ts";
 import { judgeFlag, judgeYamlPath, type CompatVerdict } from "./compat-flags.ts";
-import { expandVariables, findVariable } from "./expand-variables.ts";
+import { expandVariables, referenceInFile, referenceInValue, unsetVariables } from "./expand-variables.ts";
 import { fileProblem } from "./file-problem.ts";
 import { parseFlags, type FlagShape, type GivenFlag } from "./flags.ts";
 import { helpText } from "./help.ts";
 import { BadValue } from "./kind.ts";
-import { received } from "./received.ts";
 import { isServiceLink } from "./service-link.ts";
 import { defineSettings, setting } from "./setting.ts";
 import { YamlFile, type UnknownKey } from "./yaml-settings.ts";
@@ -61,7 +61,7 @@ export const sourceSettings = defineSettings("Configuration file", {
     yaml: false,
     default: false,
     common: true,
-    doc: "Replace ${NAME} and ${NAME:-default} in the YAML file with environment variables.",
+    doc: "Replace ${NAME} and ${NAME:-default} in the file of -config.file with environment variables. A setting whose value still contains a variable is refused.",
   }),
 });
 
@@ -91,24 +91,32 @@ export function loadSettings<S extends Schemas>(schemas: S, input: LoadInput): L
  */
 const RANK = { default: 0, file: 1, environment: 2, flag: 3 } as const;
 
+interface Source {
+  /** The flag, variable or YAML path under which a value was given. */
+  readonly where: string;
+  readonly rank: number;
+}
+
 class Loader {
   readonly #schemas: Schemas;
   readonly #catalog: Catalog;
-  readonly #values = new Map<Entry, { value: unknown; rank: number }>();
+  readonly #values = new Map<Entry, Source & { readonly value: unknown }>();
   readonly #problems: string[] = [];
   /** The names of the ignored settings, grouped by the reason for ignoring them. */
   readonly #ignored = new Map<string, string[]>();
+  /** The configuration file, before any variables are replaced. */
+  #fileText = "";
   /**
-   * A hint to show if the configuration file contains a `${NAME}` reference but
-   * `-config.expand-env` is off. The unexpanded reference is then the likely cause of any other
-   * errors.
+   * A hint to show if the configuration file refers to variables that are not replaced or not set.
+   * They are then the likely cause of any other errors.
    */
-  #literalVariable: string | undefined;
+  #variableHint: string | undefined;
 
   constructor(schemas: Schemas) {
     this.#schemas = schemas;
     this.#catalog = buildCatalog(schemas);
-    for (const entry of this.#catalog.entries) this.#assign(entry, entry.setting.default, RANK.default);
+    for (const entry of this.#catalog.entries)
+      this.#assign(entry, entry.setting.default, { where: "", rank: RANK.default });
   }
 
   /**
@@ -143,7 +151,9 @@ class Loader {
     if (typeof configFile !== "string" || configFile === "") return;
     const text = this.#readText(configFile, input.readFile);
     if (text === undefined) return;
-    if (expandEnv !== true) this.#literalVariable = literalVariable(configFile, text);
+    this.#fileText = text;
+    this.#variableHint =
+      expandEnv === true ? unsetHint(configFile, text, input.env) : unreplacedHint(configFile, text);
     const file = new YamlFile(configFile, expandEnv === true ? expandVariables(text, input.env) : text);
     const { root } = file;
     const assignments = root
@@ -152,25 +162,49 @@ class Loader {
         )
       : [];
     this.#problems.push(...file.problems);
-    for (const { entry, value } of assignments) this.#assign(entry, value, RANK.file);
+    for (const { entry, value, path } of assignments)
+      this.#assign(entry, value, { where: path, rank: RANK.file });
   }
 
   finish(): Readonly<Record<string, unknown>> {
     const settings = Object.entries(this.#schemas).map(([name]) => [name, this.#valuesOf(name)] as const);
+    this.#problems.push(...this.#catalog.entries.flatMap((entry) => this.#variableProblem(entry) ?? []));
     if (this.#problems.length === 0) {
       for (const [name, values] of settings)
         this.#problems.push(...(this.#schemas[name]?.check(values) ?? []));
     }
-    if (this.#problems.length > 0)
-      throw new SettingsError([...this.#problems, ...(this.#literalVariable ? [this.#literalVariable] : [])]);
-    return Object.fromEntries(settings);
+    if (this.#problems.length === 0) return Object.fromEntries(settings);
+    const isExplained = this.#problems.some((problem) => problem.includes("-config.expand-env"));
+    const hints = this.#variableHint === undefined || isExplained ? [] : [this.#variableHint];
+    throw new SettingsError([...this.#problems, ...hints]);
   }
 
   warnings(): string[] {
     const ignored = [...this.#ignored].map(
       ([reason, names]) => `settings without effect, ${reason}: ${names.join(", ")}`,
     );
-    return this.#literalVariable ? [...ignored, this.#literalVariable] : ignored;
+    return this.#variableHint ? [...ignored, this.#variableHint] : ignored;
+  }
+
+  /**
+   * Refuses a value that still refers to a variable. Its text would otherwise be used as a key, a
+   * bucket or a directory, and fail with an error that hides the cause.
+   */
+  #variableProblem(entry: Entry): string | undefined {
+    const { value, where, rank } = this.#values.get(entry)!;
+    const reference = referenceInValue(entry.setting, value);
+    if (reference === undefined) return undefined;
+    const problem = `${where} contains ${reference.shown}, which was not replaced`;
+    if (rank !== RANK.file) {
+      // A generated password may contain anything, so there must be a way to give it.
+      if (entry.setting.kind.isSecret && value !== reference.text) return undefined;
+      return `${problem}: -config.expand-env applies only to the file of -config.file; in Kubernetes, write $(NAME) and define NAME before it is used`;
+    }
+    if (this.#valuesOf("source")["expandEnv"] !== true) return `${problem}: set -config.expand-env`;
+    // A reference that is not in the file is part of the value of a variable.
+    return this.#fileText.includes(reference.text)
+      ? `${problem}: -config.expand-env knows only \${NAME} and \${NAME:-default}`
+      : undefined;
   }
 
   #shapeOf(name: string): FlagShape {
@@ -230,18 +264,26 @@ class Loader {
     );
   }
 
-  #parse(entry: Entry, text: string, source: { where: string; rank: number }): void {
+  #parse(entry: Entry, text: string, source: Source): void {
     try {
-      this.#assign(entry, entry.setting.kind.parse(text), source.rank);
+      this.#assign(entry, entry.setting.kind.parse(text), source);
     } catch (error) {
       if (!(error instanceof BadValue)) throw error;
       this.#problems.push(`${source.where} ${error.message}`);
     }
   }
 
-  #assign(entry: Entry, value: unknown, rank: number): void {
+  #assign(entry: Entry, value: unknown, source: Source): void {
+    const { flagAliases, yamlAliases } = entry.setting;
     const before = this.#values.get(entry);
-    if (before === undefined || rank >= before.rank) this.#values.set(entry, { value, rank });
+    // Pyroscope prints its configuration with both names of a setting, and leaves one of them
+    // empty. The empty one must not erase the other.
+    const isAlias = [...flagAliases.map((flag) => `-${flag}`), ...yamlAliases].includes(source.where);
+    const isSecondName = before?.rank === source.rank && before.where !== source.where;
+    if (value === "" && (isAlias || isSecondName)) return;
+    if (isSecondName && before.value !== "" && !isDeepStrictEqual(before.value, value))
+      this.#problems.push(`${before.where} and ${source.where} are the same setting, but differ: remove one`);
+    if (before === undefined || source.rank >= before.rank) this.#values.set(entry, { value, ...source });
   }
 
   #readText(path: string, readFile: (path: string) => string): string | undefined {
@@ -259,9 +301,17 @@ class Loader {
   }
 }
 
-function literalVariable(file: string, text: string): string | undefined {
-  const variable = findVariable(text);
-  return variable === undefined
+function unreplacedHint(file: string, text: string): string | undefined {
+  const reference = referenceInFile(text);
+  return (
+    reference &&
+    `${file} contains ${reference.shown}, which is not replaced; set -config.expand-env if it is an environment variable`
+  );
+}
+
+function unsetHint(file: string, text: string, env: LoadInput["env"]): string | undefined {
+  const names = unsetVariables(text, env);
+  return names.length === 0
     ? undefined
-    : `${file} contains ${received(variable)}, which is not replaced; set -config.expand-env if it is an environment variable`;
+    : `${file} refers to variables that are not set, so -config.expand-env left them empty: ${names.join(", ")}`;
 }

@@ -18,6 +18,8 @@ import { received } from "./received.ts";
 export interface Assignment {
   readonly entry: Entry;
   readonly value: unknown;
+  /** The YAML path under which the value was found. */
+  readonly path: string;
 }
 
 /** How to treat an unknown key: report it as unknown, ignore it, or report a specific problem. */
@@ -120,7 +122,7 @@ export class YamlFile {
 
   #readValue(entry: Entry, node: Node, path: string): Assignment[] {
     try {
-      return [{ entry, value: entry.setting.kind.read(node, this.#document) }];
+      return [{ entry, value: entry.setting.kind.read(node, this.#document), path }];
     } catch (error) {
       if (!(error instanceof BadValue)) throw error;
       this.report(node, `${path} ${error.message}`);

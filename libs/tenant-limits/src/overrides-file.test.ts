@@ -85,6 +85,11 @@ describe("parseOverrides", () => {
       text: "overrides: { acme: x }",
       want: "the overrides of acme must be a mapping",
     },
+    ...["ingestion_rate_mb", "otlp_allowed_attributes"].map((key) => ({
+      name: `a variable in ${key}`,
+      text: `overrides: { acme: { ${key}: '\${VALUE}' } }`,
+      want: "variables are not replaced in this file, even with -config.expand-env",
+    })),
     { name: "invalid YAML", text: "overrides: {", want: "o.yaml:1:" },
     {
       name: "a sample type rule that replaces",

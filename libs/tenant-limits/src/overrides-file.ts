@@ -1,4 +1,12 @@
-import { buildCatalog, judgeYamlPath, YamlFile, type Assignment, type UnknownKey } from "@hearth/config";
+import {
+  buildCatalog,
+  judgeYamlPath,
+  referenceInFile,
+  referenceInValue,
+  YamlFile,
+  type Assignment,
+  type UnknownKey,
+} from "@hearth/config";
 import { InvalidArgumentError } from "@hearth/errors";
 import { isScalar } from "yaml";
 import { limitsSettings, type TenantLimits } from "./limits-schema.ts";
@@ -15,9 +23,20 @@ const catalog = buildCatalog({ limits: limitsSettings });
  * Parses an overrides file of the form `overrides: { <tenant>: { <limit>: value } }`. Pyroscope
  * settings that do not apply to Hearth are accepted and ignored.
  *
+ * @param onIgnored - called for each of Pyroscope's limits that has no effect here.
  * @throws {OverridesError} if the file is invalid or contains an unknown key.
  */
-export function parseOverrides(fileName: string, text: string): Overrides {
+export function parseOverrides(
+  fileName: string,
+  text: string,
+  onIgnored: (warning: string) => void = () => {},
+): Overrides {
+  const judge = (path: string, value: unknown): UnknownKey => {
+    const verdict = judgeYamlPath(path, value);
+    if (verdict?.type !== "ignored") return "unknown";
+    onIgnored(`override without effect, ${verdict.reason}: ${path.replace("limits.", "")}`);
+    return "ignored";
+  };
   const file = new YamlFile(fileName, text);
   const overrides = new Map<string, Partial<TenantLimits>>();
   for (const { key, value } of file.root?.items ?? []) {
@@ -29,13 +48,19 @@ export function parseOverrides(fileName: string, text: string): Overrides {
       const limits = file.asMap(tenant.value, `the overrides of ${keyText(tenant.key)}`);
       const firstProblem = file.problems.length;
       const assignments = limits ? file.readSettings(limits, catalog, "limits", judge) : [];
+      for (const { entry, value: limit, path } of assignments) {
+        const reference = referenceInValue(entry.setting, limit);
+        if (reference) file.report(tenant.key, `${path} contains ${reference.shown}`);
+      }
       nameTenant(file.problems, firstProblem, keyText(tenant.key));
       overrides.set(keyText(tenant.key), toLimits(assignments));
     }
   }
-  if (file.problems.length > 0)
-    throw new OverridesError(`invalid overrides in -runtime-config.file: ${file.problems.join("; ")}`);
-  return overrides;
+  if (file.problems.length === 0) return overrides;
+  const hint = referenceInFile(text)
+    ? "; variables are not replaced in this file, even with -config.expand-env"
+    : "";
+  throw new OverridesError(`invalid overrides in -runtime-config.file: ${file.problems.join("; ")}${hint}`);
 }
 
 /**
@@ -55,10 +80,6 @@ export function mergeOverrides(files: readonly Overrides[]): Overrides {
  */
 function nameTenant(problems: string[], first: number, tenant: string): void {
   for (let index = first; index < problems.length; index++) problems[index] += ` (tenant ${tenant})`;
-}
-
-function judge(path: string, value: unknown): UnknownKey {
-  return judgeYamlPath(path, value)?.type === "ignored" ? "ignored" : "unknown";
 }
 
 function toLimits(assignments: readonly Assignment[]): Partial<TenantLimits> {

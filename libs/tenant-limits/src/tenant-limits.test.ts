@@ -62,6 +62,17 @@ describe("RuntimeLimits", () => {
     expect(fixture.limits.limitsFor("other")).toBe(defaults);
   });
 
+  it("warns once about a limit of Pyroscope that has no effect", async () => {
+    const fixture = new Fixture({
+      a: "overrides: { a: { profile_id_deterministic: true }, b: { profile_id_deterministic: true } }",
+    });
+    await fixture.limits.start();
+    await fixture.limits.reload();
+    expect(fixture.events).toMatchObject([
+      { level: "warn", message: expect.stringMatching(/without effect.*: profile_id_deterministic$/u) },
+    ]);
+  });
+
   it("applies changes of the file", async () => {
     const fixture = new Fixture({
       a: "overrides: { acme: { ingestion_rate_mb: 1 }, gone: { ingestion_rate_mb: 1 } }",

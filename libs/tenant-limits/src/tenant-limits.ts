@@ -49,6 +49,8 @@ export class RuntimeLimits implements LimitsSource {
   #overrides: Overrides = new Map();
   /** The paths of the override files that were non-empty at the last successful reload. */
   #filled: ReadonlySet<string> = new Set();
+  /** The warnings about the current files, which a reload does not repeat. */
+  #warnings: ReadonlySet<string> = new Set();
 
   constructor(defaults: TenantLimits, settings: RuntimeConfigSettings, deps: RuntimeLimitsDeps) {
     this.#defaults = defaults;
@@ -105,7 +107,12 @@ export class RuntimeLimits implements LimitsSource {
   async #read(): Promise<ReadFiles> {
     const texts = await Promise.all(this.#settings.files.map((path) => this.#readText(path)));
     const files = this.#settings.files.map((path, index) => ({ path, text: texts[index]! }));
-    const overrides = mergeOverrides(files.map(({ path, text }) => parseOverrides(path, text)));
+    const warnings = new Set<string>();
+    const overrides = mergeOverrides(
+      files.map(({ path, text }) => parseOverrides(path, text, (warning) => warnings.add(warning))),
+    );
+    for (const warning of warnings) if (!this.#warnings.has(warning)) this.#deps.logger.warn(warning);
+    this.#warnings = warnings;
     return { overrides, filled: new Set(files.flatMap(({ path, text }) => (isBlank(text) ? [] : [path]))) };
   }
 

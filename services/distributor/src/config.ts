@@ -8,6 +8,7 @@ export const distributorSettings = defineSettings(
   {
     pushTimeoutMs: setting.durationMs({
       flag: "distributor.push.timeout",
+      yamlAliases: ["distributor.pushtimeout"],
       default: "10s",
       min: "1ms",
       doc: "Time limit for storing a push. When it is exceeded, the request fails with an error that clients retry.",

@@ -66,16 +66,14 @@ function fileWith(values: readonly (readonly [path: string, text: string])[]): s
   return JSON.stringify(root);
 }
 
+function load(given: Partial<LoadInput>) {
+  const nothing = { argv: [], env: {}, readFile: () => "", versionText: "", modulesText: "" };
+  return loadSettings(schemas, { ...nothing, ...given });
+}
+
 function problemsFrom(given: Partial<LoadInput>): readonly string[] {
   try {
-    loadSettings(schemas, {
-      argv: [],
-      env: {},
-      readFile: () => "",
-      versionText: "",
-      modulesText: "",
-      ...given,
-    });
+    load(given);
   } catch (error) {
     if (error instanceof SettingsError) return error.problems;
     throw error;
@@ -119,4 +117,61 @@ describe.each(PLACES)("an invalid value in $place", ({ nameOf, provide }) => {
       expect(problems).toHaveLength(names.length);
     },
   );
+});
+
+describe.each(PLACES)("a variable that was not replaced in $place", ({ nameOf, provide }) => {
+  it("is refused for each setting, with a mention of -config.expand-env for those that take text", () => {
+    for (const { setting } of catalog.entries) {
+      const name = nameOf(setting);
+      if (name === undefined || setting.kind.name === "yaml") continue;
+      const problems = problemsFrom(provide([[name, "${NAME}"]])).join("\n");
+      const takesText = typeof setting.default === "string" && !problems.includes(" must ");
+      expect(problems).toContain(name);
+      expect(problems).toContain(takesText ? "-config.expand-env" : "${NAME}");
+    }
+  });
+});
+
+describe("Pyroscope's settings", () => {
+  const [FLAG, , FILE] = PLACES as [Place, Place, Place];
+
+  it.each([
+    ["-distributor.max-inflight-bytes", "distributor.max_inflight_bytes", "1000000"],
+    ["-validation.profile-id-deterministic", "limits.profile_id_deterministic", "true"],
+    ["-segment-writer.auto-forget-unhealthy-periods", "segment_writer.auto_forget_unhealthy_periods", "4"],
+    ["-recording-rules.enabled", "recording_rules.enabled", "true"],
+    ["-query-frontend.query-planner-strategy", "frontend.query_planner_strategy", "balanced"],
+    ["-metastore.raft.exit-on-log-store-timeout", "metastore.raft.exit_on_log_store_timeout", "true"],
+    ["-self-profiling.push-url", "self_profiling.push_url", "http://localhost:4040"],
+  ])("%s and %s are accepted with a warning", (flag, path, text) => {
+    expect(load(FLAG.provide([[flag, text]]))).toMatchObject({ warnings: [expect.stringContaining(flag)] });
+    expect(load(FILE.provide([[path, text]]))).toMatchObject({ warnings: [expect.stringContaining(path)] });
+  });
+
+  it("distributor.pushtimeout is the time limit of pushes", () => {
+    expect(load(FILE.provide([["distributor.pushtimeout", "7s"]]))).toMatchObject({
+      settings: { distributor: { pushTimeoutMs: 7000 } },
+    });
+  });
+
+  describe.each([
+    { ...FLAG, newer: "-storage.prefix", older: "-storage.storage-prefix" },
+    { ...FILE, newer: "storage.prefix", older: "storage.storage_prefix" },
+  ])("$older", ({ provide, newer, older }) => {
+    const inBothOrders = (newText: string, oldText: string): Partial<LoadInput>[] => {
+      const values = [[newer, newText] as const, [older, oldText] as const];
+      return [provide(values), provide(values.toReversed())];
+    };
+
+    it("sets the prefix, and an empty value under one name does not erase the other", () => {
+      const same = [provide([[older, "a"]]), ...inBothOrders("a", "a")];
+      for (const given of [...same, ...inBothOrders("", "a"), ...inBothOrders("a", "")])
+        expect(load(given)).toMatchObject({ settings: { storage: { prefix: "a" } } });
+    });
+
+    it("must not contradict the newer name", () => {
+      for (const given of inBothOrders("a", "b"))
+        expect(problemsFrom(given)).toEqual([expect.stringContaining("are the same setting, but differ")]);
+    });
+  });
 });

@@ -29,6 +29,8 @@ const fields = {
   }),
   prefix: setting.string({
     flag: "storage.prefix",
+    flagAliases: ["storage.storage-prefix"],
+    yamlAliases: ["storage.storage_prefix"],
     default: "",
     common: true,
     doc: "Prefix for the names of all objects. It may contain letters, digits, and the characters _ - . /",

@@ -89,6 +89,10 @@ export class MetastoreService implements AsyncDisposable {
     this.#settings = settings;
     this.#deps = deps;
     this.#metrics = metastoreMetrics(deps.registry);
+    this.#metrics.backupEnabled.set(Number(settings.backupEnabled));
+    deps.registry.onScrape(() =>
+      this.#metrics.voters.set(this.#group?.log.node?.membership.voters.length ?? 0),
+    );
     this.#raftMetrics = new RaftMetrics(this.#metrics, deps.registry);
     this.#tasks = new TaskGroup((name, error) =>
       deps.onFatal(`task ${name} failed: ${String(error)}`, error),
@@ -165,6 +169,11 @@ export class MetastoreService implements AsyncDisposable {
    */
   get isCutOffFromDisk(): boolean {
     return this.#group?.log.isCutOffFromDisk ?? false;
+  }
+
+  /** Whether this node is healthy, but has no leader because other nodes are down. */
+  get waitsForPeers(): boolean {
+    return this.#group?.peerOutage.isProven === true && this.status()?.problem === undefined;
   }
 
   /**

@@ -8,6 +8,7 @@ export function metastoreMetrics(registry: MetricRegistry) {
     state: gauge("metastore_raft_state", "1 for the current state of the node; other states are absent.", [
       "state",
     ]),
+    voters: gauge("metastore_raft_voters", "Number of voters in the group, as far as this node knows."),
     term: gauge("metastore_raft_term", "Current Raft term."),
     appliedIndex: gauge("metastore_raft_applied_index", "Index of the last applied log entry."),
     commitIndex: gauge("metastore_raft_commit_index", "Index of the last committed log entry."),
@@ -108,6 +109,7 @@ export function metastoreMetrics(registry: MetricRegistry) {
       "metastore_backup_snapshot_size_bytes",
       "Size of the last snapshot copied to the bucket.",
     ),
+    backupEnabled: gauge("metastore_backup_enabled", "1 if backups are turned on, otherwise 0."),
     snapshotCopySeconds: gauge(
       "metastore_backup_last_success_timestamp_seconds",
       "When the newest snapshot was last known to be in the bucket.",

@@ -42,9 +42,19 @@ export async function startMetastore(
   };
 }
 
-function metastoreChecks(metastore: MetastoreService): ReadinessCheck[] {
+export function metastoreChecks(
+  metastore: Pick<
+    MetastoreService,
+    "diskProblem" | "isCutOffFromDisk" | "readinessProblem" | "waitsForPeers"
+  >,
+): ReadinessCheck[] {
   return [
-    { name: "metastore", covers: "process", check: () => metastore.readinessProblem() },
+    // If other nodes are to blame, the process counts as ready, so that a rollout reaches them.
+    {
+      name: "metastore",
+      covers: "process",
+      check: () => (metastore.waitsForPeers ? undefined : metastore.readinessProblem()),
+    },
     {
       name: "metastore's disk",
       covers: "storage",
@@ -53,8 +63,10 @@ function metastoreChecks(metastore: MetastoreService): ReadinessCheck[] {
     {
       name: "metastore",
       covers: "others",
-      check: () =>
-        metastore.isCutOffFromDisk ? "its disk failed; it restarts once the disk works again" : undefined,
+      check() {
+        if (metastore.isCutOffFromDisk) return "its disk failed; it restarts once the disk works again";
+        return metastore.waitsForPeers ? metastore.readinessProblem() : undefined;
+      },
     },
   ];
 }

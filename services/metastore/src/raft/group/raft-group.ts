@@ -41,6 +41,7 @@ import { decideFirstIdentity, waitForBeginning } from "./first-boot.ts";
 import { MembershipClient } from "./membership-client.ts";
 import { membershipService } from "./membership-service.ts";
 import { PeerNetwork } from "./peer-network.ts";
+import { PeerOutage, sight, type GroupSightings } from "./peer-outage.ts";
 import { planPromotion } from "./plan-membership.ts";
 
 export interface RaftGroupDeps<Result> extends StorageDeps {
@@ -109,6 +110,7 @@ export class RaftGroup<Result> implements AsyncDisposable {
   readonly #client: MembershipClient;
   readonly #check: MemberCheck;
   readonly log: RaftReplicatedLog<Result>;
+  readonly peerOutage: PeerOutage;
   readonly #opened = new AsyncDisposableStack();
   readonly #closing = new AbortController();
   #isEmpty = false;
@@ -133,6 +135,8 @@ export class RaftGroup<Result> implements AsyncDisposable {
       log,
       requestState: (...request) => checkClient.requestState(...request),
     });
+    const hasLeader = (): boolean => log.node?.status().leader !== undefined;
+    this.peerOutage = new PeerOutage({ clock: deps.clock, hasLeader, look: () => this.#sightVoters() });
   }
 
   /**
@@ -144,7 +148,10 @@ export class RaftGroup<Result> implements AsyncDisposable {
    */
   async start(signal: AbortSignal): Promise<void> {
     this.#startSignal = signal;
-    if (this.#settings.listen) await this.#listen(this.#settings.listen);
+    if (this.#settings.listen) {
+      await this.#listen(this.#settings.listen);
+      this.#tasks.spawn("peer outage", (stop) => this.peerOutage.watchUntil(stop));
+    }
     await this.log.start();
     const { identity } = this.log;
     if (!identity || !this.#settings.listen) return;
@@ -210,6 +217,17 @@ export class RaftGroup<Result> implements AsyncDisposable {
       const flag = "-metastore.raft.bind-address";
       throw listenProblem(error, { host, port, addressFlag: flag, portFlag: flag });
     });
+  }
+
+  async #sightVoters(): Promise<GroupSightings> {
+    const { nodeName, initialPeers } = this.#settings;
+    const voters = this.log.node?.membership.voters.map(nameOf) ?? [];
+    // A node that has not joined yet, or has not received the log, knows only the founders.
+    const others = (voters.length > 0 ? voters : initialPeers).filter((name) => name !== nodeName);
+    const [self = "unknown", ...otherVoters] = await Promise.all(
+      [nodeName, ...others].map((name) => sight(this.#client, name)),
+    );
+    return { self, otherVoters };
   }
 
   #membershipService(): ServiceRegistration {

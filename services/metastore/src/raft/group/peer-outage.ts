@@ -1,0 +1,89 @@
+/**
+ * A rollout replaces one node at a time, and waits for it to become ready. If most nodes are down,
+ * for example because of a wrong secret, the first corrected node never gets a leader, and the
+ * correction never reaches the others. Such a node therefore reports that it is healthy itself.
+ *
+ * It must not do so if the fault may be its own, because the rollout would then take a working
+ * group down. So it needs proof that the group does not work: silence proves nothing.
+ */
+import { NodeState } from "@hearth/proto/hearth/raft/v1";
+import type { Clock } from "@hearth/runtime";
+
+import type { MembershipClient } from "./membership-client.ts";
+
+/** What a node found out by asking another one. */
+export type Sighting =
+  /** The node knows a leader. */
+  | "led"
+  /** The node runs, and waits for a leader. */
+  | "waiting"
+  /** The node is damaged, its port is closed, or its name does not exist. */
+  | "down"
+  /** The node is still opening its files, or did not answer for a reason that may be ours. */
+  | "unknown";
+
+export interface GroupSightings {
+  /** The result of asking ourselves by name, which also shows whether we can resolve names. */
+  readonly self: Sighting;
+  readonly otherVoters: readonly Sighting[];
+}
+
+export interface PeerOutageDeps {
+  readonly clock: Pick<Clock, "monotonicMs" | "sleep">;
+  /** Whether this node knows a leader. While it does, no other node is asked. */
+  readonly hasLeader: () => boolean;
+  readonly look: () => Promise<GroupSightings>;
+}
+
+/** The errors which show that nothing runs at an address, as opposed to that we cannot reach it. */
+const ABSENT = new Set(["ECONNREFUSED", "ENOTFOUND"]);
+const LOOK_EVERY_MS = 1_000;
+/** Nodes that can form a majority elect a leader within this time. */
+const ELECTION_MS = 10_000;
+
+/** Watches whether this node lacks a leader only because other nodes are down. */
+export class PeerOutage {
+  readonly #deps: PeerOutageDeps;
+  /** When the outage was first seen, or undefined if the latest look did not prove one. */
+  #sinceMs: number | undefined;
+
+  constructor(deps: PeerOutageDeps) {
+    this.#deps = deps;
+  }
+
+  get isProven(): boolean {
+    const { clock, hasLeader } = this.#deps;
+    return this.#sinceMs !== undefined && clock.monotonicMs() - this.#sinceMs >= ELECTION_MS && !hasLeader();
+  }
+
+  async watchUntil(stop: AbortSignal): Promise<void> {
+    const { clock, hasLeader, look } = this.#deps;
+    for (;;) {
+      await clock.sleep(LOOK_EVERY_MS, stop);
+      const isOutage = !hasLeader() && provesOutage(await look());
+      this.#sinceMs = isOutage ? (this.#sinceMs ?? clock.monotonicMs()) : undefined;
+    }
+  }
+}
+
+export async function sight(client: MembershipClient, name: string): Promise<Sighting> {
+  try {
+    const { state, leaderId } = await client.call(name, (node) => node.getStatus({}));
+    if (state === NodeState.CORRUPT) return "down";
+    return leaderId === "" ? "waiting" : "led";
+  } catch (error) {
+    return isAbsent(error) ? "down" : "unknown";
+  }
+}
+
+function isAbsent(error: unknown): boolean {
+  if (typeof error !== "object" || error === null) return false;
+  const { code = "", cause } = error as NodeJS.ErrnoException;
+  return ABSENT.has(code) || isAbsent(cause);
+}
+
+function provesOutage({ self, otherVoters }: GroupSightings): boolean {
+  const unknownCount = otherVoters.filter((sighting) => sighting === "unknown").length;
+  const mayWorkUnseen = unknownCount > (otherVoters.length + 1) / 2;
+  return self === "waiting" && otherVoters.includes("down") && !otherVoters.includes("led") && !mayWorkUnseen;
+}

@@ -12,15 +12,27 @@ import { CHART, DEPLOY } from "./render.ts";
 const RULES_PATH = join(CHART, "alerts.yaml");
 const START_TIMEOUT_MS = 180_000;
 const { groups } = parse(readFileSync(RULES_PATH, "utf8")) as {
-  groups: { rules: { alert: string; expr: string }[] }[];
+  groups: { rules: { alert: string; expr: string; annotations: { runbook_url?: string } }[] }[];
 };
 const rules = groups.flatMap((group) => group.rules);
 const folder = temporaryFolder("alerts");
 afterAll(() => folder.remove());
 
-it("docs/operate.md explains every alert", () => {
-  const page = readFileSync(join(DEPLOY, "..", "docs", "operate.md"), "utf8");
-  expect(page.match(/(?<=^\| `)Hearth\w+/gmu)).toEqual(rules.map(({ alert }) => alert));
+it("every alert links to its own runbook, and every runbook has an alert", () => {
+  const anchors = anchorsOf("docs/alerts.md").filter((anchor) => anchor.startsWith("hearth"));
+  expect(rules.map(({ alert }) => alert.toLowerCase())).toEqual(anchors);
+  expect(rules.map(({ annotations }) => annotations.runbook_url)).toEqual(
+    anchors.map((anchor) => `docs/alerts.md#${anchor}`),
+  );
+});
+
+it("the runbooks link only to sections that exist", () => {
+  const links = [...readPage("docs/alerts.md").matchAll(/\]\(([^)#]*)#([^)]+)\)/gu)];
+  const broken = links.filter(
+    ([, page, anchor]) => !anchorsOf(`docs/${page || "alerts.md"}`).includes(anchor!),
+  );
+  expect(links).not.toHaveLength(0);
+  expect(broken.map(([link]) => link)).toEqual([]);
 });
 
 it(
@@ -51,7 +63,10 @@ it(
       string,
       Record<string, string>
     >;
-    expect(Object.keys(symptoms)).toEqual(["healthy", ...rules.map(({ alert }) => alert)]);
+    expect([...new Set(Object.keys(symptoms).map(outcomeOf))]).toEqual([
+      "healthy",
+      ...rules.map(({ alert }) => alert),
+    ]);
     const tests = Object.entries(symptoms).map(([name, changes]) => ({
       name,
       interval: "1m",
@@ -63,7 +78,8 @@ it(
         {
           expr: 'group by (alertname) (ALERTS{alertstate="firing"})',
           eval_time: "30m",
-          exp_samples: name === "healthy" ? [] : [{ labels: `{alertname="${name}"}`, value: 1 }],
+          exp_samples:
+            outcomeOf(name) === "healthy" ? [] : [{ labels: `{alertname="${outcomeOf(name)}"}`, value: 1 }],
         },
       ],
     }));
@@ -72,3 +88,21 @@ it(
     await runProgram("promtool", ["test", "rules", path]);
   });
 });
+
+function outcomeOf(symptom: string): string {
+  return symptom.split(",")[0]!;
+}
+
+function readPage(path: string): string {
+  return readFileSync(join(DEPLOY, "..", path), "utf8");
+}
+
+function anchorsOf(path: string): string[] {
+  const headings = readPage(path).match(/(?<=^#+ ).*/gmu) ?? [];
+  return headings.map((heading) =>
+    heading
+      .toLowerCase()
+      .replaceAll(/[^\w -]/gu, "")
+      .replaceAll(" ", "-"),
+  );
+}

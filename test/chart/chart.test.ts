@@ -5,26 +5,17 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { parse } from "yaml";
 
 import { loadRoutes } from "../cluster/routes.ts";
-import { findProgram, runProgram } from "../support/commands.ts";
+import { runProgram } from "../support/commands.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { writeSchemas } from "./kubernetes-schemas.ts";
 import { CHART, DEPLOY, render, renderGolden, valueSets } from "./render.ts";
 import { parseManifests, settingsOf, settingsOfWorkloads } from "./settings-of.ts";
+import { withTools } from "./with-tools.ts";
 
 const MICROSERVICES = `--values=${join(CHART, "values-microservices.yaml")}`;
 const DOWNLOAD_TIMEOUT_MS = 300_000;
 const EXCLUSIVE = "pyroscope.structuredConfig.admin_server.mode=exclusive";
 const GATEWAY = "--set=httpRoute.enabled=true,httpRoute.gateway.name=public";
-
-/**
- * Returns the `describe` function for a suite that needs the named tools. If a tool is missing, the
- * suite is skipped under `npm test`, but fails under `npm run test:chart`.
- */
-function withTools(...names: string[]): typeof describe | typeof describe.skip {
-  return process.env["REQUIRE_CHART_TOOLS"] !== undefined || names.every(findProgram)
-    ? describe
-    : describe.skip;
-}
 
 it("the schema and the README of the chart match its values", async () => {
   await runProgram("node", [join(DEPLOY, "..", "scripts", "generate-chart.mjs"), "--check"]);
@@ -113,8 +104,8 @@ withTools("helm")("the chart", () => {
     // `helm template` does not print NOTES.txt, so we embed the notes in an extra object that it
     // does print.
     const notes = `--set-literal=extraObjects[0]=notes: {{ include "hearth/templates/NOTES.txt" . | quote }}`;
-    expect(await render(notes, GATEWAY)).toContain("POST /metastore-nodes");
-    expect(await render(notes, GATEWAY, "--set", EXCLUSIVE)).not.toContain("POST /metastore-nodes");
+    expect(await render(notes, GATEWAY)).toContain("read the operator pages");
+    expect(await render(notes, GATEWAY, "--set", EXCLUSIVE)).not.toContain("read the operator pages");
   });
 
   it.each([

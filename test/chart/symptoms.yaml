@@ -1,8 +1,13 @@
 # Thirty minutes of a healthy cluster in promtool's notation, and the change that fires each alert.
+# A name may be followed by a comma and a description, to tell several cases apart.
 healthy:
   objstore_bucket_operation_failures_total{}: "0+1x30"
   objstore_bucket_operations_total{}: "0+60x30"
+  process_start_time_seconds{}: "1x9 2x9 3x10"
   pyroscope_discarded_bytes_total{reason="rate_limited"}: "1x30"
+  pyroscope_metastore_backup_enabled{}: "1x30"
+  pyroscope_metastore_backup_last_success_timestamp_seconds{}: "0+60x30"
+  pyroscope_metastore_backup_last_success_timestamp_seconds{instance="b"}: "-11000+0x30"
   pyroscope_metastore_bucket_owned{}: "1x30"
   pyroscope_metastore_compaction_oldest_waiting_seconds{level="0"}: "30x30"
   pyroscope_metastore_compaction_quarantined_blocks{}: "0x30"
@@ -10,6 +15,7 @@ healthy:
   pyroscope_metastore_raft_log_store_write_timeouts_total{}: "0x30"
   pyroscope_metastore_raft_peer_match_index{peer="b"}: "0 50+60x29"
   pyroscope_metastore_raft_state{state="Leader"}: "1x30"
+  pyroscope_metastore_raft_voters{}: "1x9 3x20"
   pyroscope_query_backend_refused_reads_total{}: "1x30"
   pyroscope_query_frontend_incomplete_queries_total{}: "1x30"
   pyroscope_request_duration_seconds_bucket{route="ingest",le="+Inf"}: "0+60x30"
@@ -23,8 +29,15 @@ healthy:
   pyroscope_segment_writer_refused_pushes_total{}: "1x30"
   pyroscope_segment_writer_store_metadata_dlq{}: "1x30"
   up{}: "1x30"
+healthy, without backups:
+  pyroscope_metastore_backup_enabled{}: "0x30"
+  pyroscope_metastore_backup_last_success_timestamp_seconds{}: "-11000+0x30"
+healthy, while a node is replaced:
+  pyroscope_metastore_raft_voters{}: "3x24 2x5"
 HearthPodDown:
   up{}: "0x30"
+HearthPodRestarting:
+  process_start_time_seconds{}: "1x9 2x9 3x4 4x5"
 HearthPushesFailing:
   pyroscope_request_duration_seconds_count{route="push_v1_pusherservice_push",status_code="503"}: "0+2x30"
 HearthPushesSlow:
@@ -49,6 +62,11 @@ HearthDeadLetters:
   pyroscope_segment_writer_store_metadata_dlq{}: "0+60x30"
 HearthMetastoreNoLeader:
   pyroscope_metastore_raft_state{state="Leader"}: "1x25 stale"
+HearthMetastoreGroupShrunk, by nodes that were removed and stopped:
+  pyroscope_metastore_raft_voters{}: "3x9 1x20"
+HearthMetastoreGroupShrunk, by a node that still runs:
+  pyroscope_metastore_raft_voters{}: "1x30"
+  pyroscope_metastore_raft_state{instance="b",state="Follower"}: "1x30"
 HearthMetastoreNodeBehind:
   pyroscope_metastore_raft_peer_match_index{peer="b"}: "0+60x10 600x19"
 HearthMetastoreAlarm:
@@ -57,6 +75,8 @@ HearthMetastoreDiskSlow:
   pyroscope_metastore_raft_log_store_write_timeouts_total{}: "0x20 1x9"
 HearthBackupFailing:
   pyroscope_metastore_backup_snapshots_total{status="error"}: "_x20 1x10"
+HearthBackupOld:
+  pyroscope_metastore_backup_last_success_timestamp_seconds{}: "-11000+0x30"
 HearthCompactionBehind:
   pyroscope_metastore_compaction_oldest_waiting_seconds{level="0"}: "0+60x30"
 HearthBlocksQuarantined:

@@ -1,10 +1,14 @@
 import assert from "node:assert/strict";
 import { basename } from "node:path";
 
+import { systemClock } from "@hearth/runtime";
+
 import { eventually, type Namespace } from "./namespace.ts";
 import type { Release } from "./release.ts";
 import { BUCKET_DIR } from "./tool-pods.ts";
 
+/** Within this time, a metastore notices that another one has taken its bucket. */
+const OWNER_CHECKED_MS = 8_000;
 /** A shell script that prints the PID of the Hearth process inside a pod. */
 const FIND_SERVER =
   "cd /proc; for id in [0-9]*; do if [ $id/exe -ef /usr/local/bin/node ]; then echo $id; fi; done";
@@ -47,6 +51,17 @@ export async function deleteLeader(release: Release, { withVolume }: { withVolum
   await release.settle();
   const isNew = (await namespace.kubectl("logs", leader)).includes("first start of this node");
   assert.equal(isNew, withVolume, "a node joins as a new member if and only if it has lost its volume");
+}
+
+/** Runs `rebuild-index` without any flags, and checks that the server does not suffer from it. */
+export async function rebuildBesideServer(release: Release, pod: string): Promise<void> {
+  const { namespace } = release;
+  const pods = await namespace.pods();
+  await namespace.exec(pod, "hearth", "rebuild-index");
+  await systemClock.sleep(OWNER_CHECKED_MS);
+  assert.match(await namespace.get(pod, "/metrics"), /^pyroscope_metastore_bucket_owned 1$/mu);
+  await namespace.exec(pod, "hearth-ready");
+  assert.deepEqual(await namespace.pods(), pods);
 }
 
 /**

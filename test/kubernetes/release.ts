@@ -5,6 +5,18 @@ import { CHART } from "../chart/render.ts";
 import { runProgram } from "../support/commands.ts";
 import { eventually, type Namespace } from "./namespace.ts";
 
+/**
+ * The load is kept light, so that a two-core machine still has most of its CPU available for
+ * starting pods.
+ */
+export const LIGHT_LOAD = { agentCount: 4, pauseMs: 500 };
+/** Three metastore nodes, and one pod of each other service. */
+export const SMALL_MICROSERVICES = Object.fromEntries(
+  ["distributor", "segment-writer", "compaction-worker", "query-frontend", "query-backend"].map(
+    (component) => [`pyroscope.components.${component}.replicaCount`, 1],
+  ),
+);
+
 interface Workload {
   readonly metadata: { readonly name: string; readonly generation: number };
   readonly spec: { readonly replicas: number };
@@ -29,10 +41,11 @@ export class Release {
   /**
    * Installs or upgrades the release.
    *
-   * @param changes - the Helm values to change, keyed by dotted path as with `--set`.
+   * @param changes - the Helm values to change, keyed by dotted path as with `--set`. An earlier
+   *   change is undone by `undefined`.
    */
   async submit(changes: Readonly<Record<string, unknown>>): Promise<void> {
-    const values = Object.entries({ ...this.#values, ...changes });
+    const values = Object.entries({ ...this.#values, ...changes }).filter(([, value]) => value !== undefined);
     const flags = values.map(([path, value]) => `--set-json=${path}=${JSON.stringify(value)}`);
     await this.#helm(
       "upgrade",

@@ -2,9 +2,10 @@
  * Installs the Helm chart in the cluster that `KUBECONFIG` points to, and disrupts the installation
  * under load. See test/README.md for the required tools and environment variables.
  *
- *   npm run test:kubernetes -- [--only single-binary|microservices] [--keep]
+ *   npm run test:kubernetes -- [--only SCENARIO]... [--keep]
  *
- * With `--keep`, a failed run leaves its namespace in place for inspection.
+ * The scenarios are single-binary, microservices, corrections and mode-switch. With `--keep`, a
+ * failed run leaves its namespace in place for inspection.
  */
 import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
@@ -14,10 +15,13 @@ import { systemClock } from "@hearth/runtime";
 import { describeLoad, judgeLoad } from "../cluster/load-report.ts";
 import { SteadyLoad } from "../cluster/steady-load.ts";
 import { checkClients, checkOverrides } from "./clients.ts";
+import { testCorrections } from "./corrections.ts";
 import { deleteLeader, evictTwo, killProcess, restoreBackup } from "./disruptions.ts";
-import { imageValues, provideImages } from "./images.ts";
+import { imageValues, provideImages, type Images } from "./images.ts";
+import { testModeSwitch } from "./mode-switch.ts";
 import { Namespace } from "./namespace.ts";
-import { Release } from "./release.ts";
+import { say, step } from "./progress.ts";
+import { LIGHT_LOAD, Release } from "./release.ts";
 import { startProxy, startS3Server } from "./tool-pods.ts";
 
 const COMPONENTS = [
@@ -28,22 +32,24 @@ const COMPONENTS = [
   "query-frontend",
   "query-backend",
 ];
-/**
- * The load is kept light, so that a two-core machine still has most of its CPU available for
- * starting pods.
- */
-const LOAD = { agentCount: 4, pauseMs: 500 };
-const SCENARIOS = { "single-binary": testSingleBinary, microservices: testMicroservices };
+const SCENARIOS: Readonly<Record<string, (release: Release, images: Images) => Promise<void>>> = {
+  "single-binary": testSingleBinary,
+  microservices: testMicroservices,
+  corrections: testCorrections,
+  "mode-switch": testModeSwitch,
+};
 
-const { values: options } = parseArgs({ options: { only: { type: "string" }, keep: { type: "boolean" } } });
-const chosen = Object.entries(SCENARIOS).filter(([name]) => name === (options.only ?? name));
-assert.notEqual(chosen.length, 0, `--only must be one of: ${Object.keys(SCENARIOS).join(", ")}`);
+const { values: options } = parseArgs({
+  options: { only: { type: "string", multiple: true }, keep: { type: "boolean" } },
+});
+const chosen = options.only ?? Object.keys(SCENARIOS);
+for (const name of chosen)
+  assert.ok(name in SCENARIOS, `--only must be one of: ${Object.keys(SCENARIOS).join(", ")}`);
 
-const startMs = systemClock.monotonicMs();
 const images = await step("provide the images", provideImages);
 say(`HEARTH_IMAGE=${images.current} EARLIER_IMAGE=${images.earlier} TOOLS_IMAGE=${images.tools}`);
 let failedCount = 0;
-for (const [name, scenario] of chosen) if (!(await passes(name, scenario))) failedCount++;
+for (const name of chosen) if (!(await passes(name))) failedCount++;
 say(`${chosen.length - failedCount} passed, ${failedCount} failed`);
 process.exitCode = failedCount === 0 ? 0 : 1;
 
@@ -55,7 +61,7 @@ async function testSingleBinary(release: Release): Promise<void> {
   await step("push and query with each protocol", () => checkClients(namespace, proxy.url));
   await step("reload the overrides", () => checkOverrides(release, proxy.url));
 
-  await using load = SteadyLoad.start({ ...LOAD, url: proxy.url });
+  await using load = SteadyLoad.start({ ...LIGHT_LOAD, url: proxy.url });
   await disrupt(load, "kill the process", () => killProcess(release, "all"));
   await disrupt(load, "grow to three pods", () => release.apply({ "pyroscope.replicaCount": 3 }));
   await assert.rejects(release.submit({ "pyroscope.replicaCount": 1 }), /3 metastore nodes are running/u);
@@ -78,7 +84,7 @@ async function testMicroservices(release: Release): Promise<void> {
   await step("helm test", () => release.test());
   using proxy = await startProxy(namespace, images.tools, (component) => `hearth-${component}`);
 
-  await using load = SteadyLoad.start({ ...LOAD, url: proxy.url });
+  await using load = SteadyLoad.start({ ...LIGHT_LOAD, url: proxy.url });
   await disrupt(load, "run undisturbed", () => systemClock.sleep(20_000));
   await disrupt(load, "upgrade every component", () => upgrade(release));
   await disrupt(load, "push and query with each protocol", () => checkClients(namespace, proxy.url));
@@ -114,13 +120,13 @@ async function disruptMicroservices(release: Release, load: SteadyLoad): Promise
     await disrupt(load, `evict a ${component}`, () => evictTwo(release, component));
 }
 
-async function passes(name: string, scenario: (release: Release) => Promise<void>): Promise<boolean> {
+async function passes(name: string): Promise<boolean> {
   const namespace = new Namespace();
   await step(`${name}, in the namespace ${namespace.name}`, () => namespace.create());
   let hasPassed = false;
   try {
     await startS3Server(namespace, images.tools);
-    await scenario(new Release(namespace));
+    await SCENARIOS[name]!(new Release(namespace), images);
     hasPassed = true;
   } catch (error) {
     say(await namespace.kubectl("get", "pods").catch(String));
@@ -133,13 +139,4 @@ async function passes(name: string, scenario: (release: Release) => Promise<void
 
 function disrupt(load: SteadyLoad, name: string, action: () => Promise<unknown>): Promise<void> {
   return step(name, () => load.during(name, action));
-}
-
-function step<T>(name: string, action: () => Promise<T>): Promise<T> {
-  say(`${((systemClock.monotonicMs() - startMs) / 1000).toFixed(0).padStart(4)} s  ${name}`);
-  return action();
-}
-
-function say(line: string): void {
-  process.stdout.write(`${line}\n`);
 }

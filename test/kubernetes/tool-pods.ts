@@ -8,6 +8,7 @@ import type { Namespace } from "./namespace.ts";
 /** The directory in which the S3 server stores the bucket, with one file per object. */
 export const BUCKET_DIR = "/tmp/buckets/profiles";
 export const PROXY_PORT = 8080;
+export const S3_SECRET_KEY = "only-for-this-test";
 const S3_PORT = 7070;
 
 export interface Proxy extends Disposable {
@@ -27,7 +28,7 @@ interface Tool {
  * Starts an S3 server in a pod named `s3`, and stores its credentials in a Secret of the same name.
  */
 export async function startS3Server(namespace: Namespace, image: string): Promise<void> {
-  const env = { ROOT_ACCESS_KEY: "hearth", ROOT_SECRET_KEY: "only-for-this-test" };
+  const env = { ROOT_ACCESS_KEY: "hearth", ROOT_SECRET_KEY: S3_SECRET_KEY };
   const stringData = { AWS_ACCESS_KEY_ID: env.ROOT_ACCESS_KEY, AWS_SECRET_ACCESS_KEY: env.ROOT_SECRET_KEY };
   await namespace.add({ apiVersion: "v1", kind: "Secret", metadata: { name: "s3" }, stringData });
   const script = `mkdir -p ${BUCKET_DIR} && exec versitygw --quiet --keep-alive posix /tmp/buckets`;

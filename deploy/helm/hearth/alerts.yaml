@@ -1,4 +1,5 @@
-# Alerting rules for Prometheus; docs/operate.md says what to do about each alert.
+# Alerting rules for Prometheus; each one links to its runbook in docs/alerts.md. To make the links
+# clickable, replace that path with the address at which your team reads the page.
 #
 # They cover every job with "hearth" in its name, and expect all nodes of a metastore in one job.
 # The chart narrows that selector to its release. Counters of rare events appear with the value 1,
@@ -13,6 +14,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Prometheus cannot scrape {{ $labels.instance }}."
+          runbook_url: docs/alerts.md#hearthpoddown
+      - alert: HearthPodRestarting
+        expr: |
+          changes(process_start_time_seconds{job=~".*hearth.*"}[1h]) >= 3
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has restarted {{ $value }} times within an hour."
+          runbook_url: docs/alerts.md#hearthpodrestarting
       - alert: HearthPushesFailing
         expr: |
           sum by (namespace, job) (rate(pyroscope_request_duration_seconds_count{job=~".*hearth.*", route=~".*(ingest|pusherservice_push|v1development.*)", status_code=~"5.."}[5m]))
@@ -21,6 +30,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $value | humanizePercentage }} of the pushes fail."
+          runbook_url: docs/alerts.md#hearthpushesfailing
       - alert: HearthPushesSlow
         expr: |
           histogram_quantile(0.99, sum by (namespace, job, le) (rate(pyroscope_request_duration_seconds_bucket{job=~".*hearth.*", route=~".*(ingest|pusherservice_push|v1development.*)"}[5m]))) > 2.5
@@ -28,6 +38,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "One push in a hundred takes more than {{ $value | humanizeDuration }}."
+          runbook_url: docs/alerts.md#hearthpushesslow
       - alert: HearthQueriesFailing
         expr: |
           sum by (namespace, job) (rate(pyroscope_request_duration_seconds_count{job=~".*hearth.*", route=~".*(querierservice_.*|render.*)", status_code=~"5.."}[5m]))
@@ -36,12 +47,14 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $value | humanizePercentage }} of the queries fail."
+          runbook_url: docs/alerts.md#hearthqueriesfailing
       - alert: HearthQueriesIncomplete
         expr: |
           sum by (namespace, job) (rate(pyroscope_query_frontend_incomplete_queries_total{job=~".*hearth.*"}[5m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "Queries omit data because blocks are missing or damaged."
+          runbook_url: docs/alerts.md#hearthqueriesincomplete
       - alert: HearthWritersOverloaded
         expr: |
           sum by (namespace, job) (rate(pyroscope_segment_writer_refused_pushes_total{job=~".*hearth.*"}[5m])) > 0
@@ -49,6 +62,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Segment writers refuse pushes because too much data waits for the bucket."
+          runbook_url: docs/alerts.md#hearthwritersoverloaded
       - alert: HearthBackendsOverloaded
         expr: |
           sum by (namespace, job) (rate(pyroscope_query_backend_refused_reads_total{job=~".*hearth.*"}[5m])) > 0
@@ -56,6 +70,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Query backends refuse reads because too many are running."
+          runbook_url: docs/alerts.md#hearthbackendsoverloaded
       - alert: HearthTenantThrottled
         expr: |
           sum by (namespace, job, tenant, reason) (rate(pyroscope_discarded_bytes_total{job=~".*hearth.*", reason=~"rate_limited|ingest_limit_reached"}[5m])) > 0
@@ -63,6 +78,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Profiles of the tenant {{ $labels.tenant }} are refused as {{ $labels.reason }}."
+          runbook_url: docs/alerts.md#hearthtenantthrottled
       - alert: HearthOverridesInvalid
         expr: |
           min by (namespace, job) (pyroscope_runtime_config_last_reload_successful{job=~".*hearth.*"}) == 0
@@ -70,6 +86,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The limits per tenant cannot be loaded."
+          runbook_url: docs/alerts.md#hearthoverridesinvalid
       - alert: HearthBucketFailing
         expr: |
           sum by (namespace, job, operation) (rate(objstore_bucket_operation_failures_total{job=~".*hearth.*"}[5m]))
@@ -78,6 +95,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $value | humanizePercentage }} of the {{ $labels.operation }} operations on the bucket fail."
+          runbook_url: docs/alerts.md#hearthbucketfailing
       - alert: HearthBucketNotOwned
         expr: |
           max by (namespace, job) (pyroscope_metastore_bucket_owned{job=~".*hearth.*"}) == 0
@@ -85,6 +103,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The metastore does not own its bucket, and refuses queries."
+          runbook_url: docs/alerts.md#hearthbucketnotowned
       - alert: HearthDeadLetters
         expr: |
           sum by (namespace, job) (rate(pyroscope_segment_writer_store_metadata_dlq{job=~".*hearth.*"}[5m])) > 0
@@ -92,6 +111,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Segment writers cannot register their segments with the metastore."
+          runbook_url: docs/alerts.md#hearthdeadletters
       - alert: HearthMetastoreNoLeader
         expr: |
           count by (namespace, job) (max_over_time(pyroscope_metastore_raft_state{job=~".*hearth.*"}[1h]))
@@ -100,6 +120,19 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The metastore has no leader."
+          runbook_url: docs/alerts.md#hearthmetastorenoleader
+      - alert: HearthMetastoreGroupShrunk
+        expr: |
+          max by (namespace, job) (pyroscope_metastore_raft_voters{job=~".*hearth.*"} and ignoring (state) pyroscope_metastore_raft_state{job=~".*hearth.*", state="Leader"})
+          < max by (namespace, job) (
+            max_over_time(pyroscope_metastore_raft_voters{job=~".*hearth.*"}[1d])
+            or label_replace(count by (namespace, job) (pyroscope_metastore_raft_state{job=~".*hearth.*"}), "counted", "nodes", "", "")
+          )
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The metastore has {{ $value }} voters, which is fewer than it had or than there are nodes."
+          runbook_url: docs/alerts.md#hearthmetastoregroupshrunk
       - alert: HearthMetastoreNodeBehind
         expr: |
           max by (namespace, job, peer) (pyroscope_metastore_raft_peer_match_index{job=~".*hearth.*"})
@@ -108,6 +141,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The metastore node {{ $labels.peer }} is more than five minutes behind its leader."
+          runbook_url: docs/alerts.md#hearthmetastorenodebehind
       - alert: HearthMetastoreAlarm
         expr: |
           pyroscope_metastore_raft_alarms_total{job=~".*hearth.*"} > 0
@@ -115,12 +149,14 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The metastore node {{ $labels.instance }} reports {{ $labels.kind }}."
+          runbook_url: docs/alerts.md#hearthmetastorealarm
       - alert: HearthMetastoreDiskSlow
         expr: |
           increase(pyroscope_metastore_raft_log_store_write_timeouts_total{job=~".*hearth.*"}[15m]) > 0
         labels: { severity: warning }
         annotations:
           summary: "The metastore node {{ $labels.instance }} needed over ten seconds to write its log."
+          runbook_url: docs/alerts.md#hearthmetastorediskslow
       - alert: HearthBackupFailing
         expr: |
           pyroscope_metastore_backup_snapshots_total{job=~".*hearth.*", status="error"} > 0
@@ -128,6 +164,16 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A snapshot of the index could not be copied to the bucket."
+          runbook_url: docs/alerts.md#hearthbackupfailing
+      - alert: HearthBackupOld
+        expr: |
+          time() - max by (namespace, job) (pyroscope_metastore_backup_last_success_timestamp_seconds{job=~".*hearth.*"}) > 3 * 3600
+          and max by (namespace, job) (pyroscope_metastore_backup_enabled{job=~".*hearth.*"}) == 1
+        for: 20m
+        labels: { severity: warning }
+        annotations:
+          summary: "The index has not been backed up for over three hours."
+          runbook_url: docs/alerts.md#hearthbackupold
       - alert: HearthCompactionBehind
         expr: |
           max by (namespace, job) (pyroscope_metastore_compaction_oldest_waiting_seconds{job=~".*hearth.*", level="0"}) > 300
@@ -135,6 +181,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Segments have been waiting for compaction for {{ $value | humanizeDuration }}."
+          runbook_url: docs/alerts.md#hearthcompactionbehind
       - alert: HearthBlocksQuarantined
         expr: |
           max by (namespace, job) (pyroscope_metastore_compaction_quarantined_blocks{job=~".*hearth.*"}) > 0
@@ -142,3 +189,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} blocks are missing or damaged, and cannot be compacted."
+          runbook_url: docs/alerts.md#hearthblocksquarantined

@@ -12,7 +12,7 @@ global:
 pyroscope:
   # Replaces the chart's name in labels and in the names of objects.
   nameOverride: ""
-  # Replaces the prefix of all object names. Metastore nodes store their names, so never change it later.
+  # Replaces the prefix of all object names. Metastore nodes store their names, so a later change needs a rebuild of the index.
   fullnameOverride: ""
   # DNS suffix of the cluster. It is part of the names of metastore nodes, so never change it later.
   cluster_domain: .cluster.local.
@@ -225,7 +225,7 @@ pyroscope:
 architecture:
   # One workload for each service.
   microservices:
-    # Runs microservices instead of the single binary. They need object storage.
+    # Runs microservices instead of the single binary. They need object storage. If you change this later, Helm prints the steps that move the index.
     enabled: false
     # Defaults of the components. They override `pyroscope`, and `pyroscope.components` overrides them.
     # @schema {properties: {}, additionalProperties: {$ref: "#/definitions/component"}}
@@ -376,12 +376,14 @@ serviceMonitor:
   # TLS settings of scrapes.
   tlsConfig: {}
 
-# A PrometheusRule with the alerts in alerts.yaml, which docs/operate.md explains.
+# A PrometheusRule with the alerts in alerts.yaml, which docs/alerts.md explains.
 prometheusRule:
   # Creates the PrometheusRule.
   enabled: false
   # Labels by which Prometheus selects it.
   labels: {}
+  # Where your team reads docs/alerts.md, such as its address in your copy of the repository. Each alert links to its section.
+  runbookUrl: docs/alerts.md
 
 # Further objects to install, as maps or text. They may contain Helm templates.
 extraObjects: []

@@ -159,6 +159,64 @@ spec:
     - { name: grpc, port: 9095, appProtocol: tcp }
     - { name: raft, port: 9099, appProtocol: tcp }
 ---
+# Source: hearth/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: a-name-that-is-much-too-lon-cb658e-distributor
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: all
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+    prometheus.io/service-monitor: "false"
+    team: platform
+spec:
+  type: ClusterIP
+  selector:
+    app.kubernetes.io/name: "hearth"
+    app.kubernetes.io/instance: "hearth"
+    app.kubernetes.io/component: all
+  ports:
+    - name: http2
+      port: 8080
+      targetPort: http2
+      appProtocol: kubernetes.io/h2c
+    - name: login
+      port: 443
+      targetPort: 8443
+---
+# Source: hearth/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: a-name-that-is-much-too-lon-cb658e-query-frontend
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: all
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+    prometheus.io/service-monitor: "false"
+    team: platform
+spec:
+  type: ClusterIP
+  selector:
+    app.kubernetes.io/name: "hearth"
+    app.kubernetes.io/instance: "hearth"
+    app.kubernetes.io/component: all
+  ports:
+    - name: http2
+      port: 8080
+      targetPort: http2
+      appProtocol: kubernetes.io/h2c
+    - name: login
+      port: 443
+      targetPort: 8443
+---
 # Source: hearth/templates/workloads.yaml
 apiVersion: apps/v1
 kind: StatefulSet

@@ -455,6 +455,31 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
+  name: hearth
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: distributor
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+    prometheus.io/service-monitor: "false"
+spec:
+  type: ClusterIP
+  selector:
+    app.kubernetes.io/name: "hearth"
+    app.kubernetes.io/instance: "hearth"
+    app.kubernetes.io/component: distributor
+  ports:
+    - name: http2
+      port: 4040
+      targetPort: http2
+      appProtocol: kubernetes.io/h2c
+---
+# Source: hearth/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
   name: hearth-read
   namespace: "hearth"
   labels:

@@ -170,6 +170,56 @@ spec:
     - { name: grpc, port: 9095, appProtocol: tcp }
     - { name: raft, port: 9099, appProtocol: tcp }
 ---
+# Source: hearth/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: hearth-distributor
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: all
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+    prometheus.io/service-monitor: "false"
+spec:
+  type: ClusterIP
+  selector:
+    app.kubernetes.io/name: "hearth"
+    app.kubernetes.io/instance: "hearth"
+    app.kubernetes.io/component: all
+  ports:
+    - name: http2
+      port: 4040
+      targetPort: http2
+      appProtocol: kubernetes.io/h2c
+---
+# Source: hearth/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: hearth-query-frontend
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: all
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+    prometheus.io/service-monitor: "false"
+spec:
+  type: ClusterIP
+  selector:
+    app.kubernetes.io/name: "hearth"
+    app.kubernetes.io/instance: "hearth"
+    app.kubernetes.io/component: all
+  ports:
+    - name: http2
+      port: 4040
+      targetPort: http2
+      appProtocol: kubernetes.io/h2c
+---
 # Source: hearth/templates/workloads.yaml
 apiVersion: apps/v1
 kind: StatefulSet
@@ -331,14 +381,25 @@ spec:
     rules:
     - alert: HearthPodDown
       annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthpoddown
         summary: Prometheus cannot scrape {{ $labels.instance }}.
       expr: |
         up{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"} == 0
       for: 10m
       labels:
         severity: warning
+    - alert: HearthPodRestarting
+      annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthpodrestarting
+        summary: '{{ $labels.instance }} has restarted {{ $value }} times within an
+          hour.'
+      expr: |
+        changes(process_start_time_seconds{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[1h]) >= 3
+      labels:
+        severity: warning
     - alert: HearthPushesFailing
       annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthpushesfailing
         summary: '{{ $value | humanizePercentage }} of the pushes fail.'
       expr: |
         sum by (namespace, job) (rate(pyroscope_request_duration_seconds_count{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", route=~".*(ingest|pusherservice_push|v1development.*)", status_code=~"5.."}[5m]))
@@ -348,6 +409,7 @@ spec:
         severity: critical
     - alert: HearthPushesSlow
       annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthpushesslow
         summary: One push in a hundred takes more than {{ $value | humanizeDuration
           }}.
       expr: |
@@ -357,6 +419,7 @@ spec:
         severity: warning
     - alert: HearthQueriesFailing
       annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthqueriesfailing
         summary: '{{ $value | humanizePercentage }} of the queries fail.'
       expr: |
         sum by (namespace, job) (rate(pyroscope_request_duration_seconds_count{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", route=~".*(querierservice_.*|render.*)", status_code=~"5.."}[5m]))
@@ -366,6 +429,7 @@ spec:
         severity: critical
     - alert: HearthQueriesIncomplete
       annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthqueriesincomplete
         summary: Queries omit data because blocks are missing or damaged.
       expr: |
         sum by (namespace, job) (rate(pyroscope_query_frontend_incomplete_queries_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[5m])) > 0
@@ -373,6 +437,7 @@ spec:
         severity: warning
     - alert: HearthWritersOverloaded
       annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthwritersoverloaded
         summary: Segment writers refuse pushes because too much data waits for the bucket.
       expr: |
         sum by (namespace, job) (rate(pyroscope_segment_writer_refused_pushes_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[5m])) > 0
@@ -381,6 +446,7 @@ spec:
         severity: warning
     - alert: HearthBackendsOverloaded
       annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthbackendsoverloaded
         summary: Query backends refuse reads because too many are running.
       expr: |
         sum by (namespace, job) (rate(pyroscope_query_backend_refused_reads_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[5m])) > 0
@@ -389,6 +455,7 @@ spec:
         severity: warning
     - alert: HearthTenantThrottled
       annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthtenantthrottled
         summary: Profiles of the tenant {{ $labels.tenant }} are refused as {{ $labels.reason
           }}.
       expr: |
@@ -398,6 +465,7 @@ spec:
         severity: warning
     - alert: HearthOverridesInvalid
       annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthoverridesinvalid
         summary: The limits per tenant cannot be loaded.
       expr: |
         min by (namespace, job) (pyroscope_runtime_config_last_reload_successful{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) == 0
@@ -406,6 +474,7 @@ spec:
         severity: warning
     - alert: HearthBucketFailing
       annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthbucketfailing
         summary: '{{ $value | humanizePercentage }} of the {{ $labels.operation }} operations
           on the bucket fail.'
       expr: |
@@ -416,6 +485,7 @@ spec:
         severity: critical
     - alert: HearthBucketNotOwned
       annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthbucketnotowned
         summary: The metastore does not own its bucket, and refuses queries.
       expr: |
         max by (namespace, job) (pyroscope_metastore_bucket_owned{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) == 0
@@ -424,6 +494,7 @@ spec:
         severity: critical
     - alert: HearthDeadLetters
       annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthdeadletters
         summary: Segment writers cannot register their segments with the metastore.
       expr: |
         sum by (namespace, job) (rate(pyroscope_segment_writer_store_metadata_dlq{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[5m])) > 0
@@ -432,6 +503,7 @@ spec:
         severity: warning
     - alert: HearthMetastoreNoLeader
       annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthmetastorenoleader
         summary: The metastore has no leader.
       expr: |
         count by (namespace, job) (max_over_time(pyroscope_metastore_raft_state{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[1h]))
@@ -439,8 +511,23 @@ spec:
       for: 1m
       labels:
         severity: critical
+    - alert: HearthMetastoreGroupShrunk
+      annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthmetastoregroupshrunk
+        summary: The metastore has {{ $value }} voters, which is fewer than it had or
+          than there are nodes.
+      expr: |
+        max by (namespace, job) (pyroscope_metastore_raft_voters{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"} and ignoring (state) pyroscope_metastore_raft_state{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", state="Leader"})
+        < max by (namespace, job) (
+          max_over_time(pyroscope_metastore_raft_voters{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}[1d])
+          or label_replace(count by (namespace, job) (pyroscope_metastore_raft_state{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}), "counted", "nodes", "", "")
+        )
+      for: 10m
+      labels:
+        severity: warning
     - alert: HearthMetastoreNodeBehind
       annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthmetastorenodebehind
         summary: The metastore node {{ $labels.peer }} is more than five minutes behind
           its leader.
       expr: |
@@ -451,6 +538,7 @@ spec:
         severity: warning
     - alert: HearthMetastoreAlarm
       annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthmetastorealarm
         summary: The metastore node {{ $labels.instance }} reports {{ $labels.kind }}.
       expr: |
         pyroscope_metastore_raft_alarms_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"} > 0
@@ -459,6 +547,7 @@ spec:
         severity: critical
     - alert: HearthMetastoreDiskSlow
       annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthmetastorediskslow
         summary: The metastore node {{ $labels.instance }} needed over ten seconds to
           write its log.
       expr: |
@@ -467,14 +556,26 @@ spec:
         severity: warning
     - alert: HearthBackupFailing
       annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthbackupfailing
         summary: A snapshot of the index could not be copied to the bucket.
       expr: |
         pyroscope_metastore_backup_snapshots_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status="error"} > 0
         unless pyroscope_metastore_backup_snapshots_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status="error"} == pyroscope_metastore_backup_snapshots_total{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?", status="error"} offset 3h
       labels:
         severity: warning
+    - alert: HearthBackupOld
+      annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthbackupold
+        summary: The index has not been backed up for over three hours.
+      expr: |
+        time() - max by (namespace, job) (pyroscope_metastore_backup_last_success_timestamp_seconds{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) > 3 * 3600
+        and max by (namespace, job) (pyroscope_metastore_backup_enabled{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) == 1
+      for: 20m
+      labels:
+        severity: warning
     - alert: HearthCompactionBehind
       annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthcompactionbehind
         summary: Segments have been waiting for compaction for {{ $value | humanizeDuration
           }}.
       expr: |
@@ -484,6 +585,7 @@ spec:
         severity: warning
     - alert: HearthBlocksQuarantined
       annotations:
+        runbook_url: https://git.example.com/hearth/docs/alerts.md#hearthblocksquarantined
         summary: '{{ $value }} blocks are missing or damaged, and cannot be compacted.'
       expr: |
         max by (namespace, job) (pyroscope_metastore_compaction_quarantined_blocks{namespace="hearth", job=~"hearth(-(distributor|segment-writer|metastore|compaction-worker|query-frontend|query-backend))?"}) > 0

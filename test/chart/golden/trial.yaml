@@ -105,6 +105,56 @@ spec:
     - { name: grpc, port: 9095, appProtocol: tcp }
     - { name: raft, port: 9099, appProtocol: tcp }
 ---
+# Source: hearth/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: hearth-distributor
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: all
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+    prometheus.io/service-monitor: "false"
+spec:
+  type: ClusterIP
+  selector:
+    app.kubernetes.io/name: "hearth"
+    app.kubernetes.io/instance: "hearth"
+    app.kubernetes.io/component: all
+  ports:
+    - name: http2
+      port: 4040
+      targetPort: http2
+      appProtocol: kubernetes.io/h2c
+---
+# Source: hearth/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: hearth-query-frontend
+  namespace: "hearth"
+  labels:
+    app.kubernetes.io/component: all
+    app.kubernetes.io/instance: hearth
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: hearth
+    app.kubernetes.io/version: 0.1.0
+    prometheus.io/service-monitor: "false"
+spec:
+  type: ClusterIP
+  selector:
+    app.kubernetes.io/name: "hearth"
+    app.kubernetes.io/instance: "hearth"
+    app.kubernetes.io/component: all
+  ports:
+    - name: http2
+      port: 4040
+      targetPort: http2
+      appProtocol: kubernetes.io/h2c
+---
 # Source: hearth/templates/workloads.yaml
 apiVersion: apps/v1
 kind: StatefulSet

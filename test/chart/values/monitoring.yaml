@@ -10,6 +10,7 @@ serviceMonitor:
   relabelings: [{ targetLabel: cluster, replacement: production }]
 prometheusRule:
   enabled: true
+  runbookUrl: https://git.example.com/hearth/docs/alerts.md
   labels: { release: prometheus }
 networkPolicy:
   clients: [{ namespaceSelector: { matchLabels: { profiling: allowed } } }]

@@ -3,7 +3,8 @@
 {{- $component := last . }}
 {{- $fullname := include "hearth.fullname" $root }}
 {{- /* Pods restart for a new configuration file. They reload the overrides by themselves. */}}
-{{- $checksum := dict "checksum/config" (include "hearth.config" $root | sha256sum) -}}
+{{- $checksum := dict "checksum/config" (include "hearth.config" $root | sha256sum) }}
+{{- with include "hearth.secretsChecksum" . }}{{ $_ := set $checksum "checksum/secrets" . }}{{ end -}}
 metadata:
   labels: {{- include "hearth.componentLabels" . | nindent 4 }}
   annotations: {{- merge $checksum ($component.podAnnotations | default dict) | toYaml | nindent 4 }}

@@ -77,9 +77,9 @@ tenant-settings ad-hoc-profiles admin overrides-exporter
 {{- if and $index.persistence.existingClaim (gt $count 1) }}
 - {{ $path }}.persistence.existingClaim is set, but {{ $count }} metastore nodes cannot share a volume. Remove it.
 {{- end }}
-{{- $running := lookup "apps/v1" "StatefulSet" (first .).Release.Namespace $index.name | dig "spec" "replicas" 0 | int }}
+{{- $running := include "hearth.lookup" (list (first .) "apps/v1" "StatefulSet" $index.name) | fromJson | dig "spec" "replicas" 0 | int }}
 {{- if and (gt $count 0) (lt $count $running) }}
-- {{ $path }}.replicaCount is {{ $count }}, but {{ $running }} metastore nodes are running, and stopped nodes would still count as voters. First remove the last ones on the page /metastore-nodes, then run: kubectl scale statefulset {{ $index.name }} --replicas={{ $count }}
+- {{ $path }}.replicaCount is {{ $count }}, but {{ $running }} metastore nodes are running, and stopped nodes would still count as voters. First remove the last ones on the page /metastore-nodes, which you open with kubectl port-forward. Then run: kubectl --namespace {{ (first .).Release.Namespace }} scale statefulset {{ $index.name }} --replicas={{ $count }}
 {{- end }}
 {{- end }}
 

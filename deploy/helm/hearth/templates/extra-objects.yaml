@@ -1,4 +1,1 @@
-{{- range .Values.extraObjects }}
----
-{{ tpl (kindIs "string" . | ternary . (toYaml .)) $ }}
-{{- end }}
+{{- include "hearth.extraObjects" . }}

@@ -2,27 +2,7 @@
 {{- /* Each pod is behind several Services, but must be scraped only once. */}}
 {{- $unscraped := dict "prometheus.io/service-monitor" "false" }}
 {{- range $components }}
----
-apiVersion: v1
-kind: Service
-metadata: {{- include "hearth.componentMetadata" (list $ .) | nindent 2 }}
-  {{- with .service.annotations }}
-  annotations: {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  type: {{ .hasClients | ternary .service.type "ClusterIP" }}
-  {{- if .service.publishNotReadyAddresses }}
-  publishNotReadyAddresses: true
-  {{- end }}
-  selector: {{- include "hearth.selector" (list $ .) | nindent 4 }}
-  ports:
-    - name: {{ .service.port_name }}
-      port: {{ .service.port }}
-      targetPort: {{ .service.port_name }}
-      {{- with .service.appProtocol }}
-      appProtocol: {{ . }}
-      {{- end }}
-    {{- with .service.extraPorts }}{{ toYaml . | nindent 4 }}{{ end }}
+{{ include "hearth.service" (list $ .) }}
 ---
 apiVersion: v1
 kind: Service
@@ -47,6 +27,24 @@ spec:
     - { name: {{ .metastore.port_name }}, port: {{ .metastore.port }}, appProtocol: tcp }
     {{- end }}
 {{- end }}
+{{- /* The names that clients use in one architecture also exist in the other. */}}
+{{- range $suffix, $target := dict "" "distributor" "-distributor" "distributor" "-query-frontend" "query-frontend" }}
+{{- $component := $components.all | default (get $components $target) | deepCopy }}
+{{- $name := print (include "hearth.fullname" $) $suffix }}
+{{- if ne $name $component.name }}
+{{- /* A second load balancer would cost money, but one that clients already use must stay. */}}
+{{- if include "hearth.lookup" (list $ "v1" "Service" $name) | fromJson | dig "spec" "type" "ClusterIP" | eq "ClusterIP" }}
+  {{- $_ := set $component.service "type" "ClusterIP" }}
+  {{- $_ := unset $component.service "annotations" }}
+  {{- $ports := list }}
+  {{- range $component.service.extraPorts }}{{ $ports = append $ports (omit . "nodePort") }}{{ end }}
+  {{- $_ := set $component.service "extraPorts" $ports }}
+{{- end }}
+{{- $_ := set $component "name" $name }}
+{{- $_ := set $component "extraLabels" (merge (dict) $unscraped ($component.extraLabels | default dict)) }}
+{{ include "hearth.service" (list $ $component) }}
+{{- end }}
+{{- end }}
 {{- if .Values.architecture.deployUnifiedServices }}
 {{- range $suffix, $target := dict "write" "distributor" "read" "query-frontend" }}
 {{- $component := $components.all | default (get $components $target) }}
@@ -61,5 +59,31 @@ spec:
   selector: {{- include "hearth.selector" (list $ $component) | nindent 4 }}
   ports:
     - { name: {{ $component.service.port_name }}, port: 80, targetPort: {{ $component.service.port_name }} }
+{{- end }}
+{{- end }}
+
+{{- define "hearth.service" -}}
+{{- with last . -}}
+---
+apiVersion: v1
+kind: Service
+metadata: {{- include "hearth.componentMetadata" $ | nindent 2 }}
+  {{- with .service.annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  type: {{ .hasClients | ternary .service.type "ClusterIP" }}
+  {{- if .service.publishNotReadyAddresses }}
+  publishNotReadyAddresses: true
+  {{- end }}
+  selector: {{- include "hearth.selector" $ | nindent 4 }}
+  ports:
+    - name: {{ .service.port_name }}
+      port: {{ .service.port }}
+      targetPort: {{ .service.port_name }}
+      {{- with .service.appProtocol }}
+      appProtocol: {{ . }}
+      {{- end }}
+    {{- with .service.extraPorts }}{{ toYaml . | nindent 4 }}{{ end }}
 {{- end }}
 {{- end }}

@@ -1,6 +1,8 @@
 {{- with include "hearth.problems" . }}
 {{- fail (print "\n\nHearth cannot be installed with these values:" (splitList "\n" . | uniq | join "\n")) }}
 {{- end }}
+{{- /* This comes last, so that nobody stops a metastore for values that cannot work. */}}
+{{- with include "hearth.indexMove" . }}{{ fail (print "\n\n" .) }}{{ end }}
 {{- range include "hearth.components" . | fromYaml }}
 ---
 apiVersion: apps/v1

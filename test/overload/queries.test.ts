@@ -182,7 +182,8 @@ describe("while one client sends expensive queries, others are still served", ()
     },
     {
       name: "an ad hoc file with the largest flame graph",
-      attack: () => upload(Array.from({ length: 1900 }, (_, n) => `${n}${'é"'.repeat(1300)} 1\n`).join("")),
+      attack: () =>
+        upload(Array.from({ length: 1900 }, (_, n) => `main;${n}${'é"'.repeat(1300)} 1\n`).join("")),
       want: { status: 200, text: "flamebearerProfile" },
     },
     {

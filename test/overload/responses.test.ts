@@ -126,7 +126,7 @@ describe("a response that exceeds -query-frontend.max-response-size", () => {
       message: {
         name: "file",
         profile: gzipSync(
-          Array.from({ length: 700 }, (_, n) => `f${n}${'"'.repeat(2000)} 1\n`).join(""),
+          Array.from({ length: 700 }, (_, n) => `main;f${n}${'"'.repeat(2000)} 1\n`).join(""),
         ).toString("base64"),
       },
     },

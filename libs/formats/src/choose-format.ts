@@ -17,26 +17,32 @@ export interface FormatHints {
 const SUPPORTED = "send pprof, JFR, folded stacks, speedscope, perf script, gperftools or a V8 profile";
 const SHOWN_BYTES = 8;
 
-const SHAPES: Partial<Record<TextShape, ForeignFormat>> = {
-  "two-counts": {
-    name: "differential folded stacks, with two counts on each line",
-    remedy: "send the two profiles separately, or set format=folded if the first number is part of a name",
-  },
-  fractions: {
-    name: "folded stacks whose counts are fractions",
-    remedy: "multiply them so that they are whole numbers",
-  },
-  "no-counts": {
-    name: "stacks without counts",
-    remedy: "set format=lines if each line is one sample",
-  },
-  "numbered-lines": {
-    name: "text whose lines end with numbers, but are not clearly stacks",
-    remedy: 'set format=folded only if each line is a stack and a count, as in "main;work 12"',
-  },
-  log: { name: "a log, with a date or time on each line", remedy: SUPPORTED },
-  table: { name: "a table, such as CSV", remedy: SUPPORTED },
-};
+/** Says how to choose a format. An upload can name one, but a file has only its extension. */
+type Choose = (format: RecordingFormat) => string;
+const BY_PARAMETER: Choose = (format) => `set format=${format}`;
+const BY_EXTENSION: Choose = (format) => `give the file the extension .${format}`;
+
+function describeShape(shape: TextShape, choose: Choose): ForeignFormat | undefined {
+  const orAsNames = `, or ${choose("folded")} if the first number is part of a name`;
+  const shapes: Partial<Record<TextShape, ForeignFormat>> = {
+    "two-counts": {
+      name: "differential folded stacks, with two counts on each line",
+      remedy: `send the two profiles separately${choose === BY_PARAMETER ? orAsNames : ""}`,
+    },
+    fractions: {
+      name: "folded stacks whose counts are fractions",
+      remedy: "multiply them so that they are whole numbers",
+    },
+    "no-counts": { name: "stacks without counts", remedy: `${choose("lines")} if each line is one sample` },
+    "numbered-lines": {
+      name: "text whose lines end with numbers, but are not clearly stacks",
+      remedy: `${choose("folded")} only if each line is a stack and a count, as in "main;work 12"`,
+    },
+    log: { name: "a log, with a date or time on each line", remedy: SUPPORTED },
+    table: { name: "a table, such as CSV", remedy: SUPPORTED },
+  };
+  return shapes[shape];
+}
 
 /**
  * Decides how to read an uncompressed file. Everything that reads users' files calls this, so that
@@ -46,10 +52,10 @@ const SHAPES: Partial<Record<TextShape, ForeignFormat>> = {
  *   `folded` and `lines` accept almost anything, they are also refused if the user names them for a
  *   file that is clearly something else.
  */
-export function chooseFormat(bytes: Uint8Array, { stated, fileName = "" }: FormatHints = {}): FileFormat {
-  const format = stated ?? detectFormat(bytes) ?? formatByExtension(bytes, fileName);
+export function chooseFormat(bytes: Uint8Array, { stated, fileName }: FormatHints = {}): FileFormat {
+  const format = stated ?? detectFormat(bytes) ?? formatByExtension(bytes, fileName ?? "");
   if (format === undefined) {
-    const { name, remedy } = describe(bytes);
+    const { name, remedy } = describe(bytes, fileName === undefined ? BY_PARAMETER : BY_EXTENSION);
     throw new FormatError(`unknown format: the file looks like ${name}; ${remedy}`);
   }
   if (format === "folded" || format === "lines") refuseOtherFormats(bytes, format);
@@ -80,21 +86,21 @@ function refuseOtherFormats(bytes: Uint8Array, format: "folded" | "lines"): void
 
 /** Describes JSON and binary data, which cannot be stacks whatever the user says. */
 function unreadable(text: Uint8Array, shape: TextShape): ForeignFormat | undefined {
-  const format = describe(text);
+  const format = describe(text, BY_PARAMETER);
   return shape === "binary" || format.name === "JSON" ? format : undefined;
 }
 
-function describe(bytes: Uint8Array): ForeignFormat {
+function describe(bytes: Uint8Array, choose: Choose): ForeignFormat {
   const text = toUtf8(bytes);
   const foreign = recognizeForeignFormat(text);
   const shape = shapeOf(text);
   if (foreign?.name === "JSON") return { name: "JSON", remedy: SUPPORTED };
-  const known = otherToolsFormat(text) ?? SHAPES[shape];
+  const known = otherToolsFormat(text) ?? describeShape(shape, choose);
   if (known !== undefined) return known;
   if (foreign !== undefined) return foreign.isGeneric === true ? { ...foreign, remedy: SUPPORTED } : foreign;
   const start = Array.from(bytes.subarray(0, SHOWN_BYTES), (byte) => byte.toString(16).padStart(2, "0"));
   return {
     name: `binary data that starts with 0x${start.join("")}`,
-    remedy: `check that it is complete, and ${SUPPORTED}; tree and trie need format=`,
+    remedy: `check that it is complete, and ${SUPPORTED}; for the formats tree and trie, ${choose("tree")} or ${choose("trie")}`,
   };
 }

@@ -96,6 +96,12 @@ describe("chooseFormat", () => {
     expect(chooseFormat(bytesOf(text), { fileName: `app.${format}.gz` })).toBe(format);
   });
 
+  it("advises an extension for a file, which has no format parameter", () => {
+    const choose = (fileName: string) => chooseFormat(bytesOf("do work 3\nwait more 4\n"), { fileName });
+    expect(() => choose("app.txt")).toThrow("give the file the extension .folded");
+    expect(choose("app.folded")).toBe("folded");
+  });
+
   it("reads two counts as folded stacks only on request, and with a warning", () => {
     const bytes = bytesOf(DIFFERENTIAL);
     expect(() => chooseFormat(bytes, { fileName: "diff.folded" })).toThrow("two counts");

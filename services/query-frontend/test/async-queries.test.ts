@@ -235,3 +235,12 @@ describe("an asynchronous query", () => {
     expect(await frontend.status(ids[1]!)).toBe(SUCCESS);
   });
 });
+
+it("a tenant cannot exceed its number of running queries by inventing lists of tenants", async () => {
+  const { submit, queries } = start("slow");
+  await using _ = queries;
+  await submit({}, ["a", "acme"]);
+  await submit({}, ["acme", "b"]);
+  await expect(submit({}, ["acme", "c"])).rejects.toThrow("max_async_query_concurrency");
+  await expect(submit({}, ["neighbor"])).resolves.toBeDefined();
+});

@@ -15,6 +15,7 @@ import {
   TaskGroup,
 } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
+import { shareOf } from "@hearth/tenancy";
 import { isOutdatedBy, type QuerySources, type TenantDeletions } from "@hearth/tenant-store";
 
 import { uuid } from "../merge/series-answer.ts";
@@ -123,7 +124,8 @@ export class AsyncQueries implements AsyncDisposable {
         `async query not found: request_id=${id}; profiles that it covers were deleted, so submit it again`,
       );
     }
-    if (query.isFinished) return this.#loads.run(folder.prefix, () => folder.getResult(id, signal), signal);
+    if (query.isFinished)
+      return this.#loads.run(shareOf(tenants), () => folder.getResult(id, signal), signal);
     if (this.#isRunning(query)) return undefined;
     if (query.attemptCount >= MAX_ATTEMPTS)
       return failedResult(
@@ -153,14 +155,17 @@ export class AsyncQueries implements AsyncDisposable {
 
   /**
    * Returns why no further query may start, or undefined if one may. We also count the queries in
-   * `#running`, because the listing in `stored` may lack the newest ones.
+   * `#running`, because the listing in `stored` may lack the newest ones. There, a query of several
+   * tenants counts for each of them, so that inventing lists of tenants does not raise the limit.
    */
-  #refusal({ prefix, tenants }: QueryFolder, stored: readonly StoredQuery[]): string | undefined {
+  #refusal({ tenants }: QueryFolder, stored: readonly StoredQuery[]): string | undefined {
     if (this.#running.size >= MAX_RUNNING_PER_PROCESS)
       return `too many asynchronous queries in this query frontend: limit=${MAX_RUNNING_PER_PROCESS}; retry in a moment`;
-    const ids = new Set(
-      [...this.#running].filter(({ folder }) => folder.prefix === prefix).map(({ id }) => id),
+    const own = new Set(tenants);
+    const sharing = [...this.#running].filter(({ folder }) =>
+      folder.tenants.some((tenant) => own.has(tenant)),
     );
+    const ids = new Set(sharing.map(({ id }) => id));
     for (const query of stored) {
       if (query.isFinished) ids.delete(query.id);
       else if (this.#isRunning(query)) ids.add(query.id);

@@ -22,6 +22,7 @@ import {
   type RequestDeletionResponse,
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration, tenantsKey } from "@hearth/rpc";
+import { onlyTenant } from "@hearth/tenancy";
 import { effectOfDeleting, type TenantDeletions } from "@hearth/tenant-store";
 
 import { queryError } from "../execute/query-errors.ts";
@@ -143,13 +144,8 @@ async function list(
 }
 
 function tenantOf({ values }: HandlerContext): string {
-  const [tenant, ...others] = values.get(tenantsKey);
-  if (tenant === undefined || others.length > 0) {
-    throw new InvalidArgumentError(
-      `expected 1 tenant, got ${others.length + (tenant === undefined ? 0 : 1)}`,
-    );
-  }
-  return tenant;
+  const tenants = values.get(tenantsKey);
+  return onlyTenant(tenants, `expected 1 tenant, got ${tenants.length}`);
 }
 
 function deletionOf(status: DeletionStatus): Wire<typeof DeletionSchema> {

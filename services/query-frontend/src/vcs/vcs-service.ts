@@ -8,6 +8,7 @@ import {
 import { briefQuote } from "@hearth/labels";
 import type { GetCommitsRequest, GetFileRequest, VCSService } from "@hearth/proto/vcs/v1";
 import { tenantsKey } from "@hearth/rpc";
+import { shareOf } from "@hearth/tenancy";
 import type { Random } from "@hearth/runtime";
 
 import type { VcsSettings } from "./config.ts";
@@ -67,7 +68,7 @@ export function vcsService(settings: VcsSettings, deps: VcsDeps): ServiceImpl<ty
 }
 
 function anonymousCaller({ values, signal }: HandlerContext): Caller {
-  return { tenant: values.get(tenantsKey)[0] ?? "", signal };
+  return { tenant: shareOf(values.get(tenantsKey)), signal };
 }
 
 function appOf({ clientId, clientSecret }: VcsSettings) {

@@ -40,7 +40,7 @@ browserTest("a file can be dropped on any view, and its format can be chosen", a
   });
   await settle(page);
   expect(await page.locator(".drop-zone").innerText()).toMatch(
-    /stacks.txt could not be read\s+folded: line 1/u,
+    /stacks.txt could not be read\s+unknown format: the file looks like stacks without counts/u,
   );
   expect(await accessibilityFindings(page)).toEqual([]);
   await saveScreenshot(page, "file-rejected");

@@ -14,7 +14,7 @@ export interface DeletionInForce extends CompiledDeletion {
  */
 export const EVERY_SERIES: LabelCondition = { name: "service_name", operator: "=~", value: ".*" };
 
-/** What is known about the profiles that some other data was derived from. */
+/** Describes the profiles that some other data was derived from. */
 export interface ProfileExtent {
   /** The profiles lie within `[startMs, endMs]`. */
   readonly startMs: number;

@@ -77,7 +77,7 @@ export interface MetastoreServiceDeps {
   readonly placement?: AdaptivePlacement;
 }
 
-/** What a node has opened before its components are created. */
+/** A node opens these resources before it creates its components. */
 export interface OpenNode extends MetastoreServiceDeps {
   readonly group: RaftGroup<CommandResult>;
   readonly stateMachine: MetastoreStateMachine;

@@ -9,7 +9,7 @@ export interface Span {
   readonly endMs: number;
 }
 
-/** What a deletion has to know about an arrival's profiles, but the arrival does not show. */
+/** Holds the facts that deletions need about an arrival's profiles, but that users don't see. */
 export interface Unlisted extends Span {
   /** The stored labels that the arrival lacks, such as sample labels. */
   readonly labelNames: readonly string[];

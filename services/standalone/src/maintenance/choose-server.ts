@@ -18,7 +18,7 @@ export interface Places {
   readonly raftDir: string | undefined;
 }
 
-/** What a command's flags, environment and configuration file say about the server it means. */
+/** Describes the server that a command's flags, environment and configuration file point to. */
 export interface Wish {
   readonly pid: number | undefined;
   readonly workingDirectory: string;

@@ -10,7 +10,7 @@ import type { HearthSettings } from "../settings.ts";
 import { bucketIdentity } from "./choose-server.ts";
 import { newSocketPath } from "./server-sockets.ts";
 
-/** What commands can use of a server that has started all its parts. */
+/** Gives commands access to a server that has started all its parts. */
 export interface StartedServer {
   readonly deletionUrl: string;
   readonly metastore: () => Promise<Transport>;

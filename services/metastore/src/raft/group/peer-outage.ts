@@ -11,7 +11,7 @@ import type { Clock } from "@hearth/runtime";
 
 import type { MembershipClient } from "./membership-client.ts";
 
-/** What a node found out by asking another one. */
+/** The result of asking another node for its status. */
 export type Sighting =
   /** The node knows a leader. */
   | "led"

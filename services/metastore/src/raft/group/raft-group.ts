@@ -75,7 +75,7 @@ export interface RaftGroupSettings extends RaftLogSettings {
 }
 
 /**
- * What a node without a leader has learned from its peers. It is `unreached` if the group has a
+ * A node without a leader asks its peers where it stands. It is `unreached` if the group has a
  * leader and counts this node as a member, and `unknown` if no leader was found.
  */
 export type Standing = "removed" | "unreached" | "unknown";

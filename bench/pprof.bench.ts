@@ -7,7 +7,7 @@ import {
   encodePprofJson,
   gunzipBounded,
   type EncodePprofInput,
-} from "@hearth/pprof";
+} from "@hearth/formats/pprof";
 import { buildProfileColumns, goCpuProfile } from "@hearth/testing";
 import { bench, group } from "mitata";
 
@@ -43,7 +43,7 @@ function queryResult(): EncodePprofInput {
  */
 export function register(): void {
   const small = gunzipBounded(
-    readFileSync(new URL("../libs/pprof/test/fixtures/go-sdk-heap-1.pb.gz", import.meta.url)),
+    readFileSync(new URL("../libs/formats/test/pprof/fixtures/go-sdk-heap-1.pb.gz", import.meta.url)),
     { maxSizeBytes: 1 << 22 },
   );
   const usual = goCpuProfile({ samples: 540, seed: 1 });

@@ -1,6 +1,6 @@
 import { gzipSync } from "node:zlib";
 
-import { Arena } from "@hearth/arena";
+import { Arena } from "@hearth/columns";
 import { goCpuProfile } from "@hearth/testing";
 import { bench, group } from "mitata";
 

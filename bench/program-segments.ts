@@ -1,5 +1,5 @@
 import { buildSegment } from "@hearth/block";
-import type { ExactColumn } from "@hearth/exact-integers";
+import type { ExactColumn } from "@hearth/columns";
 import { encodeProfileColumns, type ProfileColumns, ProfileMerger } from "@hearth/profile";
 import { seededRandom, type Random } from "@hearth/runtime";
 import { goCpuProfile } from "@hearth/testing";

@@ -1,5 +1,5 @@
 import { create } from "@bufbuild/protobuf";
-import { Arena } from "@hearth/arena";
+import { Arena } from "@hearth/columns";
 import { createClient, type Client } from "@connectrpc/connect";
 import { buildSegment } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";

@@ -1,4 +1,4 @@
-import { WireWriter } from "@hearth/protobuf-wire";
+import { WireWriter } from "@hearth/columns/protobuf";
 import { systemClock, type Clock } from "@hearth/runtime";
 
 import type { LabeledProfile, ScheduledProfile } from "./shop/shop.ts";

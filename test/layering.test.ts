@@ -28,7 +28,12 @@ describe("the rules", () => {
     {
       rule: "packages import only from their own layer and those below",
       packages: [lib("tree", { sources: ['import { retry } from "@hearth/rpc";'] })],
-      violation: "libs/tree/src/file.ts (layer domain) imports @hearth/rpc (layer io)",
+      violation: "libs/tree/src/file.ts (layer data) imports @hearth/rpc (layer process)",
+    },
+    {
+      rule: "packages import only from their own layer and those below",
+      packages: [lib("rpc", { sources: ['import { Tree } from "@hearth/tree";'] })],
+      violation: "libs/rpc/src/file.ts (layer process) imports @hearth/tree (layer data)",
     },
     {
       rule: "packages import only from their own layer and those below",
@@ -81,7 +86,7 @@ describe("the rules", () => {
       violation: "services/distributor/src/file.ts imports the service metastore",
     },
     {
-      rule: "the domain layer does no I/O",
+      rule: "pure libraries do no I/O",
       packages: [lib("block", { sources: ['import { open } from "node:fs/promises";'] })],
       violation: "libs/block/src/file.ts imports node:fs/promises",
     },
@@ -163,7 +168,7 @@ function service(name: string, sketch: Sketch, folder = `services/${name}`): Pac
     isTest: false,
     ...sourceFacts(source),
   }));
-  return { name, folder, kind: "service", dependencies, devDependencies: [], files };
+  return { name, folder, kind: "service", entries: ["."], dependencies, devDependencies: [], files };
 }
 
 function sorted(versions: Readonly<Record<string, string>>): [string, string][] {

@@ -2,10 +2,10 @@ import { blockMetaToWire } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
 import { invariant } from "@hearth/errors";
 import { queryFrontendSettings } from "@hearth/query-frontend";
-import { planQuery } from "@hearth/query-plan";
 
 import { encodeAddBlocks } from "../../services/metastore/src/state/command-codec.ts";
 import { queryMetadata } from "../../services/metastore/src/state/metadata-query.ts";
+import { planQuery } from "../../services/query-frontend/src/plan/plan-query.ts";
 import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
 import { plannedBlock, TREE_SECTIONS } from "../../services/query-frontend/src/execute/planned-blocks.ts";
 import { BLOCK_COST_BYTES } from "../../services/query-frontend/src/service.ts";

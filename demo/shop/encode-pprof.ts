@@ -1,4 +1,4 @@
-import { WireWriter } from "@hearth/protobuf-wire";
+import { WireWriter } from "@hearth/columns/protobuf";
 
 import type { Profiler, ValueType } from "./profilers.ts";
 import type { Sample } from "./sampler.ts";

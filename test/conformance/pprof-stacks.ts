@@ -1,4 +1,4 @@
-import { decodePprof, gunzipBounded } from "@hearth/pprof";
+import { decodePprof, gunzipBounded } from "@hearth/formats/pprof";
 
 /** Decodes a profile and sums its values by stack. Keys look like `root;caller;leaf`. */
 export function pprofStacks(file: Uint8Array): Map<string, number[]> {

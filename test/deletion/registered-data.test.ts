@@ -6,7 +6,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { TENANT_FOLDERS, TENANTS_PREFIX } from "@hearth/object-store";
-import { TENANT_DATA, type TenantData, type TenantDataKind } from "@hearth/tenant-store";
+import { TENANT_DATA, type TenantData, type TenantDataKind } from "@hearth/tenant-config/store";
 import { describe, expect, it } from "@jest/globals";
 import { PROBES } from "./tenant-data-probes.ts";
 

@@ -1,4 +1,4 @@
-import type { DeletableKind } from "@hearth/tenant-store";
+import type { DeletableKind } from "@hearth/tenant-config/store";
 import { uploadDebugInfo } from "../support/native-binaries.ts";
 import { waitUntil } from "../support/wait-until.ts";
 import { Tenant, TYPE } from "./deletion-client.ts";

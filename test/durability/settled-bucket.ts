@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, writeFileSync, type Dirent } from "node:fs";
 import { dirname, join } from "node:path";
 
-import { metastoreClients } from "@hearth/clients";
+import { metastoreClients } from "@hearth/rpc/clients";
 import { blockMetaFromWire } from "@hearth/block";
 import { blockObjectKey, parseObjectKey } from "@hearth/object-store";
 import { undiciTransport } from "@hearth/rpc";

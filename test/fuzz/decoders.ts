@@ -20,7 +20,7 @@ import {
 } from "@hearth/block";
 import { parseProfileType, parseSelector } from "@hearth/labels";
 import { decodeOtlpExport, decodeOtlpExportJson } from "@hearth/otlp";
-import { decodePprof, gunzipBounded } from "@hearth/pprof";
+import { decodePprof, gunzipBounded } from "@hearth/formats/pprof";
 import { decodeProfileColumns, encodeProfileColumns, ProfileMerger } from "@hearth/profile";
 import { buildProfileColumns } from "@hearth/testing";
 import { decodeTree, encodeTree, TreeBuilder } from "@hearth/tree";

@@ -1,7 +1,7 @@
 import { DomainError } from "@hearth/errors";
 import { seededRandom, systemClock } from "@hearth/runtime";
 
-import { mutate } from "../../libs/pprof/test/fuzz.ts";
+import { mutate } from "../../libs/formats/test/pprof/fuzz.ts";
 import type { Decoder } from "./decoders.ts";
 import { pick } from "./mutate-json.ts";
 

@@ -7,10 +7,10 @@ import {
   toPprof,
   type RecordingFormat,
 } from "@hearth/formats";
-import { decodePprof } from "@hearth/pprof";
+import { decodePprof } from "@hearth/formats/pprof";
 import { seededRandom, systemClock, type Random } from "@hearth/runtime";
 
-import { mutate } from "../../libs/pprof/test/fuzz.ts";
+import { mutate } from "../../libs/formats/test/pprof/fuzz.ts";
 import { CORPORA } from "./parser-corpus.ts";
 
 const MAX_FAILURES = 5;

@@ -2,7 +2,7 @@ import { gzipSync } from "node:zlib";
 
 import { seededRandom, type Random } from "@hearth/runtime";
 
-import { mutate as mutateBytes } from "../../libs/pprof/test/fuzz.ts";
+import { mutate as mutateBytes } from "../../libs/formats/test/pprof/fuzz.ts";
 import { mutateJson, pick } from "./mutate-json.ts";
 import type { Seed } from "./seeds.ts";
 

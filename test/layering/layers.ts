@@ -1,47 +1,53 @@
 /**
- * All libraries, grouped by layer from lowest to highest. A library may import from its own layer
- * and from lower layers. Services may import from any layer except `test`, which is reserved for
- * tests.
+ * All libraries by layer. Between the base and the libraries that join them lie two wings, which
+ * know nothing of each other: `data` computes with profiles and does no I/O, and `process` has what
+ * any server needs and knows no profiles.
  */
 export const LAYERS = {
-  base: ["arena", "errors", "proto", "runtime"],
-  domain: [
+  base: ["errors", "proto", "runtime"],
+  data: [
     "analysis",
     "block",
-    "deletions",
-    "exact-integers",
+    "columns",
     "formats",
     "labels",
     "otlp",
     "placement",
-    "pprof",
-    "raft",
     "profile",
-    "protobuf-wire",
-    "query-plan",
-    "series-index",
     "symbols",
     "tree",
-    "usage",
   ],
-  io: [
-    "clients",
+  process: [
     "config",
-    "debug-info",
     "kv-store",
     "object-store",
+    "raft",
     "rpc",
     "server",
     "telemetry",
     "tenancy",
-    "tenant-limits",
-    "tenant-store",
     "worker-pool",
   ],
+  shared: ["debug-info", "tenant-config"],
   test: ["testing"],
 } as const satisfies Record<string, readonly string[]>;
 
 export type Layer = keyof typeof LAYERS;
+
+/**
+ * The layers that each layer may import from, besides itself. Services may import from all layers
+ * except `test`.
+ */
+export const LAYERS_BELOW: Readonly<Record<Layer, readonly Layer[]>> = {
+  base: [],
+  data: ["base"],
+  process: ["base"],
+  shared: ["base", "data", "process"],
+  test: ["base", "data", "process", "shared"],
+};
+
+/** The libraries that perform no I/O. The UI may import only these and the base. */
+export const PURE_LIBRARIES: readonly string[] = [...LAYERS.data, "raft"];
 
 /** The only service that is allowed to import other services. */
 export const COMPOSITION_ROOT = "standalone";
@@ -55,8 +61,8 @@ export const SELF_CONTAINED_FOLDERS: readonly {
   readonly mayImport: readonly string[];
 }[] = [{ folder: "services/metastore/src/raft", mayImport: ["services/metastore/src/encoding"] }];
 
-/** The Node.js built-in modules that the domain layer may use, because they perform no I/O. */
-export const DOMAIN_NODE_MODULES = ["node:assert", "node:buffer", "node:crypto", "node:util", "node:zlib"];
+/** The Node.js built-in modules that pure libraries may use, because they perform no I/O. */
+export const PURE_NODE_MODULES = ["node:assert", "node:buffer", "node:crypto", "node:util", "node:zlib"];
 
 /** Packages that any test may import, because they are declared in the root package.json. */
 export const TEST_TOOLS = ["@jest/globals", "fast-check"];

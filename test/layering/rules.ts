@@ -5,7 +5,9 @@ import {
   AMBIENT_EXCEPTIONS,
   COMPOSITION_ROOT,
   LAYERS,
-  DOMAIN_NODE_MODULES,
+  LAYERS_BELOW,
+  PURE_LIBRARIES,
+  PURE_NODE_MODULES,
   SELF_CONTAINED_FOLDERS,
   TENANT_HEADER_EXCEPTIONS,
   TEST_TOOLS,
@@ -18,7 +20,7 @@ import type { Package, SourceFile } from "./workspace.ts";
 export type Rule = (packages: readonly Package[]) => string[];
 
 const SCOPE = "@hearth/";
-const LAYER_ORDER = Object.keys(LAYERS) as Layer[];
+const LAYER_NAMES = Object.keys(LAYERS) as Layer[];
 
 export const rules: Readonly<Record<string, Rule>> = {
   "every library is assigned to a layer": everyLibraryHasItsLayer,
@@ -28,7 +30,7 @@ export const rules: Readonly<Record<string, Rule>> = {
   "folders of a package never import each other in a cycle": folderCycles,
   "self-contained folders import nothing else from their service": selfContainedFolders,
   "services never import each other": servicesStayApart,
-  "the domain layer does no I/O": domainDoesNoIo,
+  "pure libraries do no I/O": pureLibrariesDoNoIo,
   "packages are imported by name, not by path": packagesAreImportedByName,
   "imported packages are declared in package.json": importsAreDeclared,
   "declared packages are imported": declarationsAreUsed,
@@ -50,18 +52,18 @@ function everyLibraryHasItsLayer(packages: readonly Package[]): string[] {
 }
 
 /**
- * Reports imports from a higher layer. Test files are exempt, so any package's tests can import the
- * `testing` library even though it sits in the top layer.
+ * Reports imports from a higher layer or the other wing. Test files are exempt, so any package's
+ * tests can import the `testing` library even though it sits in the top layer.
  */
 function importsPointDown(packages: readonly Package[]): string[] {
   return eachImport(packages, (pack, file, imported) => {
-    // The UI runs in a browser, where the I/O libraries do not work.
-    const from = pack.kind === "ui" ? "domain" : layerOf(pack.name);
+    // The UI runs in a browser, where the process wing does not work.
+    const from = pack.kind === "ui" ? "data" : layerOf(pack.name);
     const to = layerOf(packageOf(imported) ?? "");
     if (to === undefined || file.isTest) return undefined;
     if (to === "test" && from !== "test") return `${file.path} is not a test, but imports ${imported}`;
-    const isAhead = from !== undefined && LAYER_ORDER.indexOf(to) > LAYER_ORDER.indexOf(from);
-    return isAhead ? `${file.path} (layer ${from}) imports ${imported} (layer ${to})` : undefined;
+    const isAllowed = from === undefined || from === to || LAYERS_BELOW[from].includes(to);
+    return isAllowed ? undefined : `${file.path} (layer ${from}) imports ${imported} (layer ${to})`;
   });
 }
 
@@ -101,18 +103,17 @@ function selfContainedFolders(packages: readonly Package[]): string[] {
   });
 }
 
-function domainDoesNoIo(packages: readonly Package[]): string[] {
+function pureLibrariesDoNoIo(packages: readonly Package[]): string[] {
   return eachImport(packages, (pack, file, imported) => {
-    const isAllowed = !isBuiltin(imported) || DOMAIN_NODE_MODULES.includes(imported);
-    const isBound = layerOf(pack.name) === "domain" && !file.isTest;
+    const isAllowed = !isBuiltin(imported) || PURE_NODE_MODULES.includes(imported);
+    const isBound = PURE_LIBRARIES.includes(pack.name) && !file.isTest;
     return isBound && !isAllowed ? `${file.path} imports ${imported}` : undefined;
   });
 }
 
 /**
- * Reports imports that reach into another package's files instead of using its package name.
- * Subpaths of `@hearth/proto` are allowed, because that library exports each protobuf package
- * separately. So is the time parser, the only part of `@hearth/runtime` that browsers can load.
+ * Reports imports that reach into another package's files, instead of using one of the entry points
+ * that its package.json exports.
  */
 function packagesAreImportedByName(packages: readonly Package[]): string[] {
   return eachImport(packages, (pack, file, imported) => {
@@ -122,9 +123,10 @@ function packagesAreImportedByName(packages: readonly Package[]): string[] {
       return staysInside ? undefined : `${file.path} imports a file of another package: ${target}`;
     }
     const name = packageOf(imported);
-    const isExported = name === "proto" || imported === `${SCOPE}runtime/parse-time`;
-    const isByName = name === undefined || isExported || imported === SCOPE + name;
-    return isByName ? undefined : `${file.path} imports an internal file of a package: ${imported}`;
+    if (name === undefined) return undefined;
+    const entries = packages.find((other) => other.name === name)?.entries ?? ["."];
+    const isExported = entries.includes("./*") || entries.includes(imported.replace(SCOPE + name, "."));
+    return isExported ? undefined : `${file.path} imports an internal file of a package: ${imported}`;
   });
 }
 
@@ -188,7 +190,7 @@ function eachImport(
 }
 
 function layerOf(name: string): Layer | undefined {
-  return LAYER_ORDER.find((layer) => (LAYERS[layer] as readonly string[]).includes(name));
+  return LAYER_NAMES.find((layer) => (LAYERS[layer] as readonly string[]).includes(name));
 }
 
 /**

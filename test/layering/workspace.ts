@@ -9,6 +9,8 @@ export interface Package {
   /** The package's directory relative to the repository root, such as `libs/block`. */
   readonly folder: string;
   readonly kind: "lib" | "service" | "ui";
+  /** The subpaths that package.json exports, such as `.` and `./deletions`. */
+  readonly entries: readonly string[];
   readonly dependencies: readonly string[];
   readonly devDependencies: readonly string[];
   readonly files: readonly SourceFile[];
@@ -22,6 +24,7 @@ export interface SourceFile extends SourceFacts {
 
 interface Manifest {
   readonly name: string;
+  readonly exports?: Readonly<Record<string, unknown>>;
   readonly dependencies?: Readonly<Record<string, string>>;
   readonly devDependencies?: Readonly<Record<string, string>>;
 }
@@ -45,6 +48,7 @@ export function readPackages(root: string): Package[] {
       name: manifest.name.replace("@hearth/", ""),
       folder,
       kind,
+      entries: Object.keys(manifest.exports ?? {}),
       dependencies: Object.keys(manifest.dependencies ?? {}),
       devDependencies: Object.keys(manifest.devDependencies ?? {}),
       files: sourceFiles(root, folder),

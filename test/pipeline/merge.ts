@@ -1,5 +1,5 @@
 import { tierOfLevel } from "@hearth/block";
-import { coversLabels, compileDeletion, deletedSpans, type CompiledDeletion } from "@hearth/deletions";
+import { coversLabels, compileDeletion, deletedSpans, type CompiledDeletion } from "@hearth/block/deletions";
 
 import { mergedBlockId } from "../../libs/block/src/merge/merged-block-id.ts";
 import { planMerge } from "../../libs/block/src/merge/plan-merge.ts";

@@ -1,5 +1,5 @@
 import { blockMetaFromWire, type BlockMeta } from "@hearth/block";
-import type { DataDeletion } from "@hearth/deletions";
+import type { DataDeletion } from "@hearth/block/deletions";
 import { BLOCKS_PREFIX, blockObjectKey, DEAD_LETTERS_PREFIX, SEGMENTS_PREFIX } from "@hearth/object-store";
 import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
 import type { PollJobsRequest, PollJobsResponse } from "@hearth/proto/hearth/metastore/v1";

@@ -39,13 +39,13 @@ export const DELETION_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     "only the first matcher of a deletion applied",
-    "libs/deletions/src/data-deletion.ts",
+    "libs/block/src/deletions/data-deletion.ts",
     "return matchers.every((matcher) => matcher.matches(labelValue(labels, matcher.name)));",
     "return matchers.slice(0, 1).every((matcher) => matcher.matches(labelValue(labels, matcher.name)));",
   ),
   bug(
     "deletion covers data before its start",
-    "libs/deletions/src/deleted-spans.ts",
+    "libs/block/src/deletions/deleted-spans.ts",
     "return low > first && timeMs < this.#ends[low - 1]! ? low - 1 : -1;",
     "return timeMs < (this.#ends[Math.max(first, low - 1)] ?? 0) ? Math.max(first, low - 1) : -1;",
   ),

@@ -1,5 +1,5 @@
 import type { BlockMeta } from "@hearth/block";
-import type { DataDeletion } from "@hearth/deletions";
+import type { DataDeletion } from "@hearth/block/deletions";
 
 import { Violation } from "../../services/metastore/test/simulation/violation.ts";
 import { TENANTS, versionOf } from "./blocks.ts";

@@ -1,4 +1,4 @@
-import type { DataDeletion } from "@hearth/deletions";
+import type { DataDeletion } from "@hearth/block/deletions";
 import type { Labels } from "@hearth/labels";
 
 /**

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 
 import { createClient, type Client } from "@connectrpc/connect";
-import { metastoreClients, type MetastoreClients } from "@hearth/clients";
+import { metastoreClients, type MetastoreClients } from "@hearth/rpc/clients";
 import { RaftNodeService } from "@hearth/proto/raft_node";
 import { type ClosableTransport, undiciTransport } from "@hearth/rpc";
 

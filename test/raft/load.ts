@@ -5,7 +5,7 @@ import {
   parseTarget,
   ServicePool,
   type MetastoreClients,
-} from "@hearth/clients";
+} from "@hearth/rpc/clients";
 import { seededRandom, systemClock, systemRandom, UlidFactory, type Random } from "@hearth/runtime";
 import { noopLogger } from "@hearth/telemetry";
 

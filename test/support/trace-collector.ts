@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { gunzipSync } from "node:zlib";
 
-import { bytesTag, WireReader } from "@hearth/protobuf-wire";
+import { bytesTag, WireReader } from "@hearth/columns/protobuf";
 
 /** The fields of an OTLP span that the tests need. IDs are hex-encoded. */
 export interface ReceivedSpan {

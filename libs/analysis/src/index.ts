@@ -39,5 +39,5 @@ export {
   type LabelValueTotal,
   type ProfileTypeUsage,
 } from "./usage/label-totals.ts";
-export { VERSION_LABELS } from "@hearth/usage";
-export type { TimeGrid } from "@hearth/usage";
+export { VERSION_LABELS } from "./usage/version-labels.ts";
+export type { TimeGrid } from "./usage/usage.ts";

@@ -1,4 +1,4 @@
-import { measureUsage } from "@hearth/usage";
+import { measureUsage } from "../src/usage/usage.ts";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 

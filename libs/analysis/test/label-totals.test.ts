@@ -1,5 +1,5 @@
 import { expect, it } from "@jest/globals";
-import { measureUsage } from "@hearth/usage";
+import { measureUsage } from "../src/usage/usage.ts";
 
 import { reportLabelTotals } from "../src/index.ts";
 

@@ -1,4 +1,4 @@
-import { type LabeledUsage, measureUsage } from "@hearth/usage";
+import { type LabeledUsage, measureUsage } from "../src/usage/usage.ts";
 import { seededRandom } from "@hearth/runtime";
 
 import { type ChangeOptions, type ChangeReport, reportChanges } from "../src/index.ts";

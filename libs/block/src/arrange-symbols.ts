@@ -1,4 +1,4 @@
-import type { Memory } from "@hearth/arena";
+import type { Memory } from "@hearth/columns";
 import type { StringColumn, Symbols } from "@hearth/symbols";
 import { orderByAddress } from "./order-by-address.ts";
 

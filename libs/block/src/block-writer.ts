@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import { heap, type Memory } from "@hearth/arena";
+import { heap, type Memory } from "@hearth/columns";
 import type { ProfileColumns } from "@hearth/profile";
 import { arrangeSymbols } from "./arrange-symbols.ts";
 import {

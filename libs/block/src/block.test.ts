@@ -1,4 +1,4 @@
-import { Arena } from "@hearth/arena";
+import { Arena } from "@hearth/columns";
 import { describe, expect, it } from "@jest/globals";
 import { encodeProfileColumns, ProfileMerger, type ProfileColumns } from "@hearth/profile";
 import { stringAt } from "@hearth/symbols";

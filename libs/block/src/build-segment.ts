@@ -1,4 +1,4 @@
-import { Arena, type Memory } from "@hearth/arena";
+import { Arena, type Memory } from "@hearth/columns";
 import { InvalidArgumentError } from "@hearth/errors";
 import { decodeProfileColumns, ProfileMerger } from "@hearth/profile";
 import type { BlockMeta } from "./block-meta.ts";

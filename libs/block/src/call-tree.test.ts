@@ -1,4 +1,4 @@
-import { heap } from "@hearth/arena";
+import { heap } from "@hearth/columns";
 import { stringAt, type Symbols } from "@hearth/symbols";
 import { describe, expect, it } from "@jest/globals";
 

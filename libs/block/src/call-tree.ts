@@ -1,4 +1,4 @@
-import { type Memory } from "@hearth/arena";
+import { type Memory } from "@hearth/columns";
 import { PrefixTree, type StringColumn, StringInterner, type Symbols } from "@hearth/symbols";
 
 const MAX_BINARY_NAME_BYTES = 128;

@@ -1,7 +1,7 @@
-import type { Memory } from "@hearth/arena";
+import type { Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
 import type { ProfileColumns } from "@hearth/profile";
-import { labelsOf } from "@hearth/series-index";
+import { labelsOf } from "@hearth/labels";
 import type { DatasetMeta, SectionKind } from "./block-meta.ts";
 import { decodeProfiles } from "./sections/profiles-section.ts";
 import { decodeSamples } from "./sections/samples-section.ts";

@@ -1,4 +1,4 @@
-import { heap, type Memory } from "@hearth/arena";
+import { heap, type Memory } from "@hearth/columns";
 
 /**
  * The number of bits that each pass of the radix sort handles. With 11 bits, a 32-bit word takes

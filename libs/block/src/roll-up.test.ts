@@ -1,6 +1,5 @@
-import { heap } from "@hearth/arena";
+import { heap, exactColumnFromBigInts, exactToBigInt, LARGEST } from "@hearth/columns";
 import { InvariantError } from "@hearth/errors";
-import { exactColumnFromBigInts, exactToBigInt, LARGEST } from "@hearth/exact-integers";
 import { describe, expect, it } from "@jest/globals";
 import { type ProfileColumns, ProfileMerger } from "@hearth/profile";
 import { buildProfileColumns, type RowSketch, stackOf } from "@hearth/testing";

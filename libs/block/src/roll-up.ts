@@ -1,6 +1,5 @@
-import type { Memory } from "@hearth/arena";
+import { type Memory, type ExactColumn, ExactSums } from "@hearth/columns";
 import { invariant } from "@hearth/errors";
-import { type ExactColumn, ExactSums } from "@hearth/exact-integers";
 import type { ProfileColumns, RowColumns, SampleColumns } from "@hearth/profile";
 
 /**

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "@jest/globals";
-import { exactToBigInt, LARGEST } from "@hearth/exact-integers";
+import { exactToBigInt, LARGEST } from "@hearth/columns";
 import { type RowSketch, sketchRows, stackOf } from "@hearth/testing";
 import { decodeRollups, fetchSections, readBlockMeta } from "../src/index.ts";
 import {

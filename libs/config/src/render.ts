@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { stringify } from "yaml";
-import type { AllSettings, Entry, Schemas } from "./catalog.ts";
-import { buildCatalog } from "./catalog.ts";
+import { type AllSettings, type Entry, type Schemas, buildCatalog } from "./catalog.ts";
 import { withoutUrlSecrets } from "./url-secrets.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { recognizeForeignFormat, type ForeignFormat } from "@hearth/pprof";
+import { recognizeForeignFormat, type ForeignFormat } from "@hearth/formats/pprof";
 import { detectFormat, otherToolsFormat } from "./detect-format.ts";
 import { shapeOf, type TextShape } from "./folded/text-shape.ts";
 import { FormatError } from "./format-error.ts";

@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from "@hearth/errors";
-import { recognizeForeignFormat, type ForeignFormat } from "@hearth/pprof";
-import { bytesTag, numberTag, WireReader } from "@hearth/protobuf-wire";
+import { recognizeForeignFormat, type ForeignFormat } from "@hearth/formats/pprof";
+import { bytesTag, numberTag, WireReader } from "@hearth/columns/protobuf";
 import { findSeparator, isComment, readValue } from "./folded/folded-line.ts";
 import { shapeOf } from "./folded/text-shape.ts";
 import { openWords } from "./gperftools/words.ts";

@@ -1,4 +1,4 @@
-import { grown } from "@hearth/arena";
+import { grown } from "@hearth/columns";
 import { PairInterner } from "@hearth/symbols";
 import { MAX_TABLE_ENTRIES, tooMany } from "./format-error.ts";
 import type { Samples } from "./parsed-profile.ts";

@@ -1,5 +1,5 @@
-import { grown } from "@hearth/arena";
-import { WireWriter } from "@hearth/protobuf-wire";
+import { grown } from "@hearth/columns";
+import { WireWriter } from "@hearth/columns/protobuf";
 import type { StringColumn } from "@hearth/symbols";
 import { ROOT, type Mapping } from "./call-tree.ts";
 import { FormatError } from "./format-error.ts";

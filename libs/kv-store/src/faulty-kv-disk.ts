@@ -1,5 +1,12 @@
-import type { KvEntry, KvRange, KvScan, KvStore, KvWrite } from "./kv-store.ts";
-import { KvUnreadableError, KvWriteError } from "./kv-store.ts";
+import {
+  type KvEntry,
+  type KvRange,
+  type KvScan,
+  type KvStore,
+  type KvWrite,
+  KvUnreadableError,
+  KvWriteError,
+} from "./kv-store.ts";
 import { scanOf } from "./memory-kv-store.ts";
 import { SortedEntries } from "./sorted-entries.ts";
 

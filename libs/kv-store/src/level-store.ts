@@ -1,8 +1,16 @@
 import { Level } from "level";
 import { readdir } from "node:fs/promises";
 import { checkLevelTables, damagedTable } from "./check-level-tables.ts";
-import type { KvEntry, KvRange, KvScan, KvStore, KvWrite } from "./kv-store.ts";
-import { KvLockedError, KvUnreadableError, KvWriteError } from "./kv-store.ts";
+import {
+  type KvEntry,
+  type KvRange,
+  type KvScan,
+  type KvStore,
+  type KvWrite,
+  KvLockedError,
+  KvUnreadableError,
+  KvWriteError,
+} from "./kv-store.ts";
 import { levelDiskError } from "./level-failure.ts";
 
 export interface LevelStoreOptions {

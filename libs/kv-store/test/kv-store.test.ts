@@ -10,10 +10,12 @@ import {
   KvWriteError,
   MemoryKvStore,
   openLevelStore,
+  type KvEntry,
+  type KvRange,
+  type KvStore,
 } from "../src/index.ts";
 import { tableProblem } from "../src/check-level-tables.ts";
 import { crc32c } from "../src/crc32c.ts";
-import type { KvEntry, KvRange, KvStore } from "../src/index.ts";
 
 const everything: KvRange = { from: Uint8Array.of(), to: Uint8Array.of(255) };
 const bytes = (...values: number[]): Uint8Array => Uint8Array.from(values);

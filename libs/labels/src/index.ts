@@ -52,3 +52,13 @@ export {
   STORED_CPU_NAME,
   type NameMatcher,
 } from "./former-name.ts";
+export { buildSeriesIndex, type SeriesIndex, type LabelColumn } from "./series-index/series-index.ts";
+export {
+  distinctLabelSets,
+  labelNames,
+  labelValues,
+  labelsOf,
+  selectSeries,
+  type LabelMatcher,
+} from "./series-index/select-series.ts";
+export { namedAsAsked } from "./series-index/named-as-asked.ts";

@@ -14,7 +14,7 @@
  *     metastore/deletions/{number}.bin                  deletions on request that are in force
  *     metastore/retention.json                          the retention cutoff last applied to each tenant
  *     debug-info/{tenant}/{build ID}/…                  uploaded files; see @hearth/debug-info
- *     tenants/{tenant}/…                                settings and more; see @hearth/tenant-store
+ *     tenants/{tenant}/…                                settings and more; see @hearth/tenant-config/store
  *     checks/{ulid}                                     temporary objects written by access checks
  */
 import { hash } from "node:crypto";

@@ -1,4 +1,4 @@
-import { grown } from "@hearth/arena";
+import { grown } from "@hearth/columns";
 import { isUtf8 } from "node:buffer";
 import type {
   OtlpAttribute,

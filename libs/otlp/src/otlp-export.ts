@@ -1,4 +1,4 @@
-import { SATURATED } from "@hearth/protobuf-wire";
+import { SATURATED } from "@hearth/columns/protobuf";
 
 /**
  * A decoded OTLP profile export in columnar form. All encodings and OTLP versions are decoded to

@@ -1,4 +1,4 @@
-import { grown } from "@hearth/arena";
+import { grown } from "@hearth/columns";
 import type { OtlpSamples } from "./otlp-export.ts";
 import { Uint32List } from "./uint32-list.ts";
 

@@ -1,4 +1,4 @@
-import { grown } from "@hearth/arena";
+import { grown } from "@hearth/columns";
 
 /** A growable list of unsigned 32-bit integers. */
 export class Uint32List {

@@ -1,4 +1,4 @@
-import { exactToBigInt } from "@hearth/exact-integers";
+import { exactToBigInt } from "@hearth/columns";
 import type { SampleGroup } from "@hearth/profile";
 import { stringAt, type Symbols } from "@hearth/symbols";
 import type { ConvertedExport, ConvertedProfile } from "../src/index.ts";

@@ -1,5 +1,4 @@
-import { type Memory } from "@hearth/arena";
-import type { ExactColumn } from "@hearth/exact-integers";
+import type { Memory, ExactColumn } from "@hearth/columns";
 import type { KeptRows } from "./kept-rows.ts";
 import type { RowColumns, SampleColumns, SummedCounts } from "./profile-columns.ts";
 import { SampleOrder } from "./sample-order.ts";

@@ -1,5 +1,5 @@
 import { DataLossError } from "@hearth/errors";
-import { WORD, type ExactColumn } from "@hearth/exact-integers";
+import { WORD, type ExactColumn } from "@hearth/columns";
 import { checkSymbols, type Symbols } from "@hearth/symbols";
 import { decodeSeries, encodeSeries } from "./encode-series.ts";
 import type { ProfileColumns, RowColumns, SampleColumns } from "./profile-columns.ts";

@@ -1,4 +1,4 @@
-import { grown, type Memory } from "@hearth/arena";
+import { grown, type Memory } from "@hearth/columns";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 import type { RowColumns } from "./profile-columns.ts";
 

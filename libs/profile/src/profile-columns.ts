@@ -1,4 +1,4 @@
-import type { ExactColumn } from "@hearth/exact-integers";
+import type { ExactColumn } from "@hearth/columns";
 import type { Labels } from "@hearth/labels";
 import type { Symbols } from "@hearth/symbols";
 

@@ -8,7 +8,7 @@
  * but never more than the set has. This is exact for whole sets and for single rows. For anything
  * in between it is an upper bound, because sums don't record which profiles they have in common.
  */
-import { grown } from "@hearth/arena";
+import { grown } from "@hearth/columns";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 import type { RowColumns } from "./profile-columns.ts";
 

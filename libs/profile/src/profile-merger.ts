@@ -1,4 +1,4 @@
-import { heap, type Memory } from "@hearth/arena";
+import { heap, type Memory } from "@hearth/columns";
 import { isPicked, SymbolsBuilder, type Symbols } from "@hearth/symbols";
 import { copyRows, type RowSource } from "./copy-rows.ts";
 import { KeptRows } from "./kept-rows.ts";

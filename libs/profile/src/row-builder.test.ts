@@ -1,5 +1,6 @@
-import { exactColumnFromBigInts, exactToBigInt } from "@hearth/exact-integers";
-import { RowBuilder, type ProfileColumns, type ProfileHead, type SampleGroup } from "@hearth/profile";
+import { exactColumnFromBigInts, exactToBigInt } from "@hearth/columns";
+import { RowBuilder, type ProfileHead, type SampleGroup } from "./row-builder.ts";
+import type { ProfileColumns } from "./profile-columns.ts";
 import type { Symbols } from "@hearth/symbols";
 import { describe, expect, it } from "@jest/globals";
 

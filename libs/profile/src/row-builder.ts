@@ -1,6 +1,5 @@
-import { heap, type Memory } from "@hearth/arena";
+import { heap, type Memory, ExactSums, type ExactColumn } from "@hearth/columns";
 import { invariant } from "@hearth/errors";
-import { ExactSums, type ExactColumn } from "@hearth/exact-integers";
 import type { Labels } from "@hearth/labels";
 import type { Symbols } from "@hearth/symbols";
 

@@ -1,5 +1,4 @@
-import { heap, type Memory } from "@hearth/arena";
-import { ExactSums } from "@hearth/exact-integers";
+import { heap, type Memory, ExactSums } from "@hearth/columns";
 import { labelValue } from "@hearth/labels";
 import type { ProfileColumns, RowColumns } from "./profile-columns.ts";
 import { ProfileCounter, profilesInRow, SharedProfiles } from "./profile-counter.ts";

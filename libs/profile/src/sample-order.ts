@@ -1,4 +1,4 @@
-import { type Memory } from "@hearth/arena";
+import { type Memory } from "@hearth/columns";
 
 /** With fewer samples than this, we use insertion sort instead of radix sort. */
 const MIN_RADIX_SORT_COUNT = 24;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { exactToBigInt } from "@hearth/exact-integers";
+import { exactToBigInt } from "@hearth/columns";
 import { buildProfileColumns, sketchRows, type RowSketch } from "@hearth/testing";
 import fc from "fast-check";
 import { decodeProfileColumns, encodeProfileColumns } from "./encode-profile-columns.ts";

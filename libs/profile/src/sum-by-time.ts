@@ -1,5 +1,4 @@
-import { heap, type Memory } from "@hearth/arena";
-import { ExactSums } from "@hearth/exact-integers";
+import { heap, type Memory, ExactSums } from "@hearth/columns";
 import type { ProfileColumns, RowColumns, SampleColumns } from "./profile-columns.ts";
 import { sumRowColumns } from "./row-sums.ts";
 

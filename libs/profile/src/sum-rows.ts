@@ -1,4 +1,4 @@
-import { ExactSums } from "@hearth/exact-integers";
+import { ExactSums } from "@hearth/columns";
 import { fingerprint } from "@hearth/labels";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 import type { ProfileColumns, RowColumns, SampleColumns, Series } from "./profile-columns.ts";

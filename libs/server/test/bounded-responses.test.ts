@@ -7,7 +7,7 @@ import { QuerierService } from "@hearth/proto/querier/v1";
 import { answerFormKey, implement } from "@hearth/rpc";
 import { describe, expect, it } from "@jest/globals";
 
-import { countResponse, ResponseMemory } from "../src/response-memory.ts";
+import { countResponse, ResponseMemory } from "../src/limits/response-memory.ts";
 import { startServer, type StartOptions } from "./support/start-server.ts";
 
 const KIB = 1024;

@@ -3,7 +3,7 @@ import { create } from "@bufbuild/protobuf";
 import { expect, it } from "@jest/globals";
 import { type Health, HealthCheckRequestSchema } from "@hearth/proto/grpc/health/v1";
 
-import { HealthStatus, healthService } from "../src/health.ts";
+import { HealthStatus, healthService } from "../src/operations/health.ts";
 
 it("allows a thousand concurrent health watches", async () => {
   const { implementation } = healthService(new HealthStatus(), new AbortController().signal);

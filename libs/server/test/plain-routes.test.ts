@@ -6,8 +6,8 @@ import { describe, expect, it } from "@jest/globals";
 import { Code, InvalidArgumentError, UnavailableError } from "@hearth/errors";
 
 import { type Routes, sendPlainError } from "../src/index.ts";
-import { acceptsEncoding } from "../src/response-gzip.ts";
-import { routeLabel } from "../src/http-metrics.ts";
+import { acceptsEncoding } from "../src/routing/response-gzip.ts";
+import { routeLabel } from "../src/observation/http-metrics.ts";
 import { startServer } from "./support/start-server.ts";
 
 const routes: Routes = (app) => {

@@ -4,7 +4,7 @@ import { Socket } from "node:net";
 import { describe, expect, it } from "@jest/globals";
 import { CanceledError, ResourceExhaustedError } from "@hearth/errors";
 
-import { readBody } from "../src/read-body.ts";
+import { readBody } from "../src/limits/read-body.ts";
 
 function requestOf(...parts: readonly string[]): IncomingMessage {
   const request = new IncomingMessage(new Socket());

@@ -9,7 +9,7 @@ import { ResourceExhaustedError } from "@hearth/errors";
 import { PusherService } from "@hearth/proto/push/v1";
 import { implement } from "@hearth/rpc";
 
-import { countBody, RequestMemory } from "../src/request-memory.ts";
+import { countBody, RequestMemory } from "../src/limits/request-memory.ts";
 import { startServer } from "./support/start-server.ts";
 
 function requestOf(memory: RequestMemory, tenant: string): { request: IncomingMessage; end: () => void } {

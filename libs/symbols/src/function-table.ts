@@ -1,4 +1,4 @@
-import { grown, type Memory } from "@hearth/arena";
+import { grown, type Memory } from "@hearth/columns";
 import type { FunctionColumns } from "./columns.ts";
 import { finish, mix } from "./hash.ts";
 import { SlotTable } from "./slot-table.ts";

@@ -1,4 +1,4 @@
-import { heap, type Memory } from "@hearth/arena";
+import { heap, type Memory } from "@hearth/columns";
 import type { Symbols } from "./columns.ts";
 import { withAncestors } from "./symbols-builder.ts";
 

@@ -1,4 +1,4 @@
-import { grown, type Memory } from "@hearth/arena";
+import { grown, type Memory } from "@hearth/columns";
 import type { LineColumns, LocationColumns } from "./columns.ts";
 import { finish, mix } from "./hash.ts";
 import { nextPlain, plainHome, PlainLocations } from "./plain-locations.ts";

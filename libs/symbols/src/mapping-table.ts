@@ -1,4 +1,4 @@
-import type { Memory } from "@hearth/arena";
+import type { Memory } from "@hearth/columns";
 import type { MappingColumns } from "./columns.ts";
 import { finish, mix } from "./hash.ts";
 import { SlotTable } from "./slot-table.ts";

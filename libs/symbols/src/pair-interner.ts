@@ -1,4 +1,4 @@
-import { grown, heap, type Memory } from "@hearth/arena";
+import { grown, heap, type Memory } from "@hearth/columns";
 import { hashPair } from "./hash.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { heap, type Memory } from "@hearth/arena";
+import { heap, type Memory } from "@hearth/columns";
 import type { StringColumn } from "./columns.ts";
 
 /** Copies the strings at the `chosen` indexes into a new column, in the order given. */

@@ -1,4 +1,4 @@
-import { heap, type Memory } from "@hearth/arena";
+import { heap, type Memory } from "@hearth/columns";
 import type { LineColumns, LocationColumns, Symbols } from "./columns.ts";
 import { pickStrings } from "./pick-strings.ts";
 import { withAncestors } from "./symbols-builder.ts";

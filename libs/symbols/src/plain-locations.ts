@@ -1,4 +1,4 @@
-import type { Memory } from "@hearth/arena";
+import type { Memory } from "@hearth/columns";
 import { finish, mix } from "./hash.ts";
 
 /**

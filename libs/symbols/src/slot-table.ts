@@ -1,4 +1,4 @@
-import { heap, type Memory } from "@hearth/arena";
+import { heap, type Memory } from "@hearth/columns";
 
 /**
  * An open-addressing hash table on which interners are built. It only maps a hash to candidate IDs,

@@ -1,4 +1,4 @@
-import { heap } from "@hearth/arena";
+import { heap } from "@hearth/columns";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 import { StacktraceTable } from "./stacktrace-table.ts";

@@ -1,4 +1,4 @@
-import { grown, type Memory } from "@hearth/arena";
+import { grown, type Memory } from "@hearth/columns";
 import type { StacktraceColumns } from "./columns.ts";
 import { PrefixTree } from "./prefix-tree.ts";
 

@@ -1,4 +1,4 @@
-import { grown, heap, type Memory } from "@hearth/arena";
+import { grown, heap, type Memory } from "@hearth/columns";
 import type { StringColumn } from "./columns.ts";
 import { equalViews, hashView } from "./hash.ts";
 import { copyString, pickStrings, viewOf } from "./pick-strings.ts";

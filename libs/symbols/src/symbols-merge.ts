@@ -1,4 +1,4 @@
-import type { Memory } from "@hearth/arena";
+import type { Memory } from "@hearth/columns";
 import type { Symbols } from "./columns.ts";
 import type { FunctionTable } from "./function-table.ts";
 import type { ForeignLocations, LocationTable } from "./location-table.ts";

@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import { exactColumnFromBigInts, exactToBigInt } from "@hearth/exact-integers";
+import { exactColumnFromBigInts, exactToBigInt } from "@hearth/columns";
 import type { ProfileColumns } from "@hearth/profile";
 import { PairInterner, stringAt, StringInterner, type Symbols } from "@hearth/symbols";
 

@@ -1,4 +1,4 @@
-import { type ExactColumn, type ExactSums, exactToBigInt, WORD } from "@hearth/exact-integers";
+import { type ExactColumn, type ExactSums, exactToBigInt, WORD } from "@hearth/columns";
 
 /** The bars of a flame graph, stored row by row in typed arrays. */
 export interface BarRows {

@@ -1,4 +1,4 @@
-import { ExactSums, exactToBigInt, LARGEST, type ExactColumn } from "@hearth/exact-integers";
+import { ExactSums, exactToBigInt, LARGEST, type ExactColumn } from "@hearth/columns";
 
 import { addDistance, addFrom, type BarRows, type Extents, largest, placeAbove, placeAfter } from "./bars.ts";
 import { isAtLeast, kthLargest, ZERO, type ExactValue } from "./kth-largest.ts";

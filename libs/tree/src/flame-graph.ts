@@ -1,4 +1,4 @@
-import { ExactSums, exactToBigInt } from "@hearth/exact-integers";
+import { ExactSums, exactToBigInt } from "@hearth/columns";
 
 import { addDistance, addFrom, type BarRows, largest, placeAbove, placeAfter } from "./bars.ts";
 import { NameList, ROOT_NAME } from "./name-list.ts";

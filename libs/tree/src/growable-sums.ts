@@ -1,5 +1,4 @@
-import { grown } from "@hearth/arena";
-import { LARGEST_HIGH, WORD, type ExactColumn } from "@hearth/exact-integers";
+import { grown, LARGEST_HIGH, WORD, type ExactColumn } from "@hearth/columns";
 
 /** Like `ExactSums`, but the number of sums can grow. */
 export class GrowableSums {

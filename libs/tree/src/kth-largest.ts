@@ -1,4 +1,4 @@
-import { exactToBigInt, WORD, type ExactColumn } from "@hearth/exact-integers";
+import { exactToBigInt, WORD, type ExactColumn } from "@hearth/columns";
 
 /** An exact integer with the value `high · 2^52 + low`, used as a threshold. */
 export interface ExactValue {

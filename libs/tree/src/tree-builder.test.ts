@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { exactToBigInt } from "@hearth/exact-integers";
+import { exactToBigInt } from "@hearth/columns";
 import fc from "fast-check";
 
 import { anySamples, folded, selfByPath, slowSelfs, slowTotals, pathOf, treeOf } from "../test/slow-tree.ts";

@@ -1,4 +1,4 @@
-import type { ExactColumn } from "@hearth/exact-integers";
+import type { ExactColumn } from "@hearth/columns";
 import { PairInterner, StringInterner, type StringColumn } from "@hearth/symbols";
 
 import { GrowableSums } from "./growable-sums.ts";

@@ -1,5 +1,5 @@
 import { DataLossError } from "@hearth/errors";
-import { ExactSums } from "@hearth/exact-integers";
+import { ExactSums } from "@hearth/columns";
 import type { StringColumn } from "@hearth/symbols";
 
 import { emptyTree, FOLDED, nameCount, type Tree } from "./tree.ts";

@@ -1,4 +1,4 @@
-import { ExactSums, WORD, type ExactColumn } from "@hearth/exact-integers";
+import { ExactSums, WORD, type ExactColumn } from "@hearth/columns";
 import type { StringColumn } from "@hearth/symbols";
 
 /**

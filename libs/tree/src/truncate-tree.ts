@@ -1,4 +1,4 @@
-import { ExactSums, type ExactColumn } from "@hearth/exact-integers";
+import { ExactSums, type ExactColumn } from "@hearth/columns";
 
 import { isAtLeast, kthLargest, type ExactValue } from "./kth-largest.ts";
 import { FOLDED, treeTotals, type Tree } from "./tree.ts";

@@ -1,5 +1,4 @@
-import { grown } from "@hearth/arena";
-import { WORD } from "@hearth/exact-integers";
+import { grown, WORD } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
 
 const TWO_POW_28 = 2 ** 28;

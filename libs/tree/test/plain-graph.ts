@@ -1,4 +1,4 @@
-import { exactToBigInt } from "@hearth/exact-integers";
+import { exactToBigInt } from "@hearth/columns";
 
 import type { BarRows } from "../src/bars.ts";
 

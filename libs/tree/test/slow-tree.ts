@@ -1,4 +1,4 @@
-import { exactColumnFromBigInts, exactToBigInt } from "@hearth/exact-integers";
+import { exactColumnFromBigInts, exactToBigInt } from "@hearth/columns";
 import { stringAt } from "@hearth/symbols";
 import fc from "fast-check";
 

@@ -1,4 +1,4 @@
-import { isGzip } from "@hearth/pprof";
+import { isGzip } from "@hearth/formats/pprof";
 
 /** Maximum compression ratio of deflate. */
 const MAX_DEFLATE_RATIO = 1032;

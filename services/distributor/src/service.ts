@@ -5,7 +5,7 @@ import type { Clock, Random } from "@hearth/runtime";
 import { incomingRequestKey } from "@hearth/server";
 import { noopLogger, type Logger, type MetricRegistry } from "@hearth/telemetry";
 import { tenantOfPush } from "@hearth/tenancy";
-import type { LimitsSource } from "@hearth/tenant-limits";
+import type { LimitsSource } from "@hearth/tenant-config/limits";
 import { Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
 import { Aggregator } from "./aggregation/aggregator.ts";

@@ -6,7 +6,7 @@ import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 import { CanceledError, Code, UnavailableError } from "@hearth/errors";
-import { exactToBigInt } from "@hearth/exact-integers";
+import { exactToBigInt } from "@hearth/columns";
 import { PushResponseSchema } from "@hearth/proto/hearth/segmentwriter/v1";
 import type { PprofSketch } from "@hearth/testing";
 

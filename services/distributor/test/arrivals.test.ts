@@ -18,7 +18,7 @@ import { seededRandom } from "@hearth/runtime";
 import { createServer, defaultLimits, HealthStatus } from "@hearth/server";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { TENANT_HEADER } from "@hearth/tenancy";
-import type { TenantLimits } from "@hearth/tenant-limits";
+import type { TenantLimits } from "@hearth/tenant-config/limits";
 
 import { ArrivalCollector } from "../src/arrivals/arrival-collector.ts";
 import { explain } from "../src/arrivals/reasons.ts";

@@ -7,12 +7,11 @@ import { PusherService } from "@hearth/proto/push/v1";
 import { errorInterceptor, inProcessTransport, tenantsKey } from "@hearth/rpc";
 import { seededRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
-import { fixedLimits } from "@hearth/tenant-limits";
+import { fixedLimits } from "@hearth/tenant-config/limits";
 import type { FastifyInstance, LightMyRequestResponse } from "fastify";
 
 import { DistributorService, distributorSettings } from "../src/index.ts";
-import { testApp } from "./support/app.ts";
-import { appForTenant } from "./support/app.ts";
+import { testApp, appForTenant } from "./support/app.ts";
 import {
   defaultTenantLimits,
   FakeWriter,

@@ -10,7 +10,7 @@ import { requestMetrics } from "@hearth/rpc";
 import { seededRandom, systemClock } from "@hearth/runtime";
 import { createServer, defaultLimits, HealthStatus } from "@hearth/server";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
-import { fixedLimits, limitsSettings } from "@hearth/tenant-limits";
+import { fixedLimits, limitsSettings } from "@hearth/tenant-config/limits";
 import { buildElf, ManualClock } from "@hearth/testing";
 
 import { debugInfoSettings, type DebugInfoSettings } from "../src/debug-info/config.ts";

@@ -11,7 +11,7 @@ import { PusherService } from "@hearth/proto/push/v1";
 import { seededRandom } from "@hearth/runtime";
 import { errorInterceptor, inProcessTransport, tenantsKey } from "@hearth/rpc";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
-import { fixedLimits, limitsSettings } from "@hearth/tenant-limits";
+import { fixedLimits, limitsSettings } from "@hearth/tenant-config/limits";
 import { buildProfileColumns, sketchRows } from "@hearth/testing";
 import { Threads } from "@hearth/worker-pool";
 

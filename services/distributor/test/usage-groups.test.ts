@@ -5,9 +5,9 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 import { Code } from "@hearth/errors";
-import { exactToBigInt } from "@hearth/exact-integers";
+import { exactToBigInt } from "@hearth/columns";
 import { labelValue } from "@hearth/labels";
-import type { IngestionLimit, TenantLimits } from "@hearth/tenant-limits";
+import type { IngestionLimit, TenantLimits } from "@hearth/tenant-config/limits";
 import { buildPprof } from "@hearth/testing";
 
 import { requestError } from "../src/push/push-outcome.ts";

@@ -3,7 +3,7 @@ import { AdHocProfileService } from "@hearth/proto/adhocprofiles/v1";
 import { RecordingRulesService, SettingsService } from "@hearth/proto/settings/v1";
 import { VCSService } from "@hearth/proto/vcs/v1";
 import { implementOnDemand, unimplementedServices, type ServiceRegistration } from "@hearth/rpc";
-import type { TenantSettings } from "@hearth/tenant-store";
+import type { TenantSettings } from "@hearth/tenant-config/store";
 import { type Threads, WorkerPool } from "@hearth/worker-pool";
 
 import type { AdHocDeps, AdHocPool } from "./ad-hoc/ad-hoc-service.ts";

@@ -1,7 +1,7 @@
 import type { ServiceRegistration } from "@hearth/rpc";
 import { type Clock, TaskGroup } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
-import type { TenantDeletions } from "@hearth/tenant-store";
+import type { TenantDeletions } from "@hearth/tenant-config/store";
 import type { Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
 

@@ -1,4 +1,4 @@
-import { WORD } from "@hearth/exact-integers";
+import { WORD } from "@hearth/columns";
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import { TimeSeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 import { encodeProfileColumns, type ProfileColumns } from "@hearth/profile";

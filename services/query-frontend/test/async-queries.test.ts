@@ -1,10 +1,10 @@
-import { compileDeletion, type DataDeletion, type DeletionInForce } from "@hearth/deletions";
+import { compileDeletion, type DataDeletion, type DeletionInForce } from "@hearth/block/deletions";
 import { Code, UnavailableError } from "@hearth/errors";
 import { MemoryObjectStore } from "@hearth/object-store";
 import { AsyncQueryStatus, AsyncQueryType, ProfileFormat } from "@hearth/proto/querier/v1";
 import { seededRandom, untilAborted } from "@hearth/runtime";
 import { noopLogger } from "@hearth/telemetry";
-import { removeOutdatedQueries } from "@hearth/tenant-store";
+import { removeOutdatedQueries } from "@hearth/tenant-config/store";
 import { ManualClock, settled } from "@hearth/testing";
 import { beforeEach, describe, expect, it, jest } from "@jest/globals";
 

@@ -1,4 +1,4 @@
-import { parseTarget } from "@hearth/clients";
+import { parseTarget } from "@hearth/rpc/clients";
 import { defineSettings, setting } from "@hearth/config";
 import { DomainError } from "@hearth/errors";
 

@@ -30,7 +30,7 @@ import {
   type RootLogger,
   type TracingPlan,
 } from "@hearth/telemetry";
-import type { LimitsSource } from "@hearth/tenant-limits";
+import type { LimitsSource } from "@hearth/tenant-config/limits";
 import { clientFeatures } from "./client-features.ts";
 import { localUrl, startupMessage } from "./startup-message.ts";
 import { readInternalTls } from "./internal-tls.ts";

@@ -1,6 +1,6 @@
 import type { Transport } from "@connectrpc/connect";
 import { describe, expect, it } from "@jest/globals";
-import { GroupTransport } from "@hearth/clients";
+import { GroupTransport } from "@hearth/rpc/clients";
 import { NotLeaderError, UnavailableError } from "@hearth/errors";
 import { IndexService } from "@hearth/proto/hearth/metastore/v1";
 import type { ClosableTransport } from "@hearth/rpc";

@@ -1,5 +1,5 @@
 import type { Transport } from "@connectrpc/connect";
-import { Connection } from "@hearth/clients";
+import { Connection } from "@hearth/rpc/clients";
 import { UnimplementedError } from "@hearth/errors";
 import type { MetastoreService } from "@hearth/metastore";
 import type { ClosableTransport } from "@hearth/rpc";

@@ -7,7 +7,7 @@ import {
   parseTarget,
   ServicePool,
   type MetastoreClients,
-} from "@hearth/clients";
+} from "@hearth/rpc/clients";
 import { targetsOf, type Target } from "@hearth/config";
 import { DebugInfoStore } from "@hearth/debug-info";
 import { decodingThreads } from "@hearth/distributor";
@@ -31,8 +31,8 @@ import {
 import { systemClock, systemRandom, TaskGroup, type Clock, type Random } from "@hearth/runtime";
 import { buildThreads } from "@hearth/segment-writer";
 import { MetricRegistry, type RootLogger } from "@hearth/telemetry";
-import { RuntimeLimits } from "@hearth/tenant-limits";
-import { TenantDeletions, TenantSettings } from "@hearth/tenant-store";
+import { RuntimeLimits } from "@hearth/tenant-config/limits";
+import { TenantDeletions, TenantSettings } from "@hearth/tenant-config/store";
 import { Threads } from "@hearth/worker-pool";
 import { readInternalTls } from "./internal-tls.ts";
 import { MetastoreGroup } from "./metastore-group.ts";

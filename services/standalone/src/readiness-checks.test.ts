@@ -1,6 +1,6 @@
 import type { Transport } from "@connectrpc/connect";
 import { describe, expect, it } from "@jest/globals";
-import { Connection } from "@hearth/clients";
+import { Connection } from "@hearth/rpc/clients";
 import { FailedPreconditionError, UnavailableError } from "@hearth/errors";
 import { MemoryObjectStore, type ObjectStore } from "@hearth/object-store";
 import { HealthCheckResponse_ServingStatus as ServingStatus } from "@hearth/proto/grpc/health/v1";

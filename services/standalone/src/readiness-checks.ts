@@ -1,6 +1,6 @@
 import { createClient, type Transport } from "@connectrpc/connect";
 import type { DescService } from "@bufbuild/protobuf";
-import { metastoreClients, type Connection } from "@hearth/clients";
+import { metastoreClients, type Connection } from "@hearth/rpc/clients";
 import { diskErrorOf, isStorageFailure } from "@hearth/errors";
 import { Health, HealthCheckResponse_ServingStatus as ServingStatus } from "@hearth/proto/grpc/health/v1";
 import { checkReadAccess, StorageError, type ObjectStore } from "@hearth/object-store";

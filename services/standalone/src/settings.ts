@@ -5,7 +5,7 @@ import { metastoreSettings } from "@hearth/metastore";
 import { queryBackendSettings } from "@hearth/query-backend";
 import { queryFrontendSettings, vcsSettings } from "@hearth/query-frontend";
 import { segmentWriterSettings } from "@hearth/segment-writer";
-import { limitsSettings, runtimeConfigSettings } from "@hearth/tenant-limits";
+import { limitsSettings, runtimeConfigSettings } from "@hearth/tenant-config/limits";
 import { addressSettings } from "./address-settings.ts";
 import { internalTlsSettings } from "./internal-tls.ts";
 

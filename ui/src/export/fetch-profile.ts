@@ -1,4 +1,4 @@
-import { WireWriter } from "@hearth/protobuf-wire";
+import { WireWriter } from "@hearth/columns/protobuf";
 
 import { querier } from "../api/client.ts";
 import { request } from "../api/http.ts";

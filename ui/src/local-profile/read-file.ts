@@ -1,7 +1,7 @@
 import { fromBinary } from "@bufbuild/protobuf";
 import type { CallTree } from "@hearth/analysis";
 import { chooseFormat, detectFormat, parseRecording, toPprof, type FileFormat } from "@hearth/formats";
-import { decodePprof } from "@hearth/pprof";
+import { decodePprof } from "@hearth/formats/pprof";
 import { PushRequestSchema } from "@hearth/proto/push/v1";
 
 import { textAt, TreeCollector } from "./tree-collector.ts";

@@ -1,5 +1,5 @@
 import type { CallTree } from "@hearth/analysis";
-import { UNKNOWN, type PprofProfile } from "@hearth/pprof";
+import { UNKNOWN, type PprofProfile } from "@hearth/formats/pprof";
 import { PrefixTree, stableJavaName } from "@hearth/symbols";
 
 /** The pprof decoder splits a 64-bit value into two parts: `value = low + high * HIGH_WEIGHT`. */

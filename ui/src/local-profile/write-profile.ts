@@ -1,5 +1,5 @@
 import type { CallTree } from "@hearth/analysis";
-import { WireWriter } from "@hearth/protobuf-wire";
+import { WireWriter } from "@hearth/columns/protobuf";
 
 import type { LocalProfile } from "./read-file.ts";
 

@@ -1,4 +1,5 @@
-import { type LabeledUsage, mergeUsage, type TimeGrid, type Usage, VERSION_LABELS } from "@hearth/usage";
+import { type LabeledUsage, mergeUsage, type TimeGrid, type Usage } from "../usage/usage.ts";
+import { VERSION_LABELS } from "../usage/version-labels.ts";
 
 import { between, mean } from "../statistics.ts";
 import type { Release } from "./change-report.ts";

@@ -1,4 +1,4 @@
-import { type LabeledUsage, levelOf, mergeUsage, type TimeGrid, type Usage } from "@hearth/usage";
+import { type LabeledUsage, levelOf, mergeUsage, type TimeGrid, type Usage } from "../usage/usage.ts";
 
 import { compareText } from "../compare-text.ts";
 import { between, mean, median, present } from "../statistics.ts";

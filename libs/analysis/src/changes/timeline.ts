@@ -1,4 +1,4 @@
-import type { TimeGrid } from "@hearth/usage";
+import type { TimeGrid } from "../usage/usage.ts";
 
 import { mean } from "../statistics.ts";
 import type { MeasuredPeriod } from "./change-report.ts";

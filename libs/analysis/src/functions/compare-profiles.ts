@@ -1,4 +1,4 @@
-import { type Coverage, levelOf } from "@hearth/usage";
+import { type Coverage, levelOf } from "../usage/usage.ts";
 
 import type { CallNodes } from "../call-tree.ts";
 import type { Owner } from "../names/known-code.ts";

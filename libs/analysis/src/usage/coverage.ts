@@ -1,4 +1,4 @@
-import type { Coverage, TimeGrid, Usage } from "@hearth/usage";
+import type { Coverage, TimeGrid, Usage } from "./usage.ts";
 
 /**
  * A pause between profiles is a gap if it lasts at least this long, and at least

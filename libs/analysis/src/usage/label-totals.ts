@@ -8,7 +8,7 @@ import {
   type Tally,
   type TimeGrid,
   type Usage,
-} from "@hearth/usage";
+} from "./usage.ts";
 
 import { compareText } from "../compare-text.ts";
 import { coverageOf } from "./coverage.ts";

@@ -1,4 +1,4 @@
-import { grown, heap } from "@hearth/arena";
+import { grown, heap } from "@hearth/columns";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 
 type Values = Int32Array | Float64Array;

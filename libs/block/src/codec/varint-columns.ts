@@ -1,4 +1,4 @@
-import { heap, type Memory } from "@hearth/arena";
+import { heap, type Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
 
 /**

@@ -1,5 +1,5 @@
-import { Arena, heap, type Memory } from "@hearth/arena";
-import { compileDeletion, type CompiledDeletion, type DataDeletion } from "@hearth/deletions";
+import { Arena, heap, type Memory } from "@hearth/columns";
+import { compileDeletion, type CompiledDeletion, type DataDeletion } from "../deletions/data-deletion.ts";
 import { DataLossError, invariant } from "@hearth/errors";
 import { type ProfileColumns, ProfileMerger, sumRowsByTime } from "@hearth/profile";
 import { throwIfAborted } from "@hearth/runtime";

@@ -1,5 +1,5 @@
 import { InvariantError } from "@hearth/errors";
-import { exactColumnFromBigInts } from "@hearth/exact-integers";
+import { exactColumnFromBigInts } from "@hearth/columns";
 import { describe, expect, it } from "@jest/globals";
 import { type ProfileColumns, ProfileMerger, sumRowsByTime } from "@hearth/profile";
 import { buildProfileColumns, type RowSketch } from "@hearth/testing";

@@ -1,5 +1,5 @@
 import { invariant } from "@hearth/errors";
-import { type ExactColumn, ExactSums, exactToBigInt, LARGEST } from "@hearth/exact-integers";
+import { type ExactColumn, ExactSums, exactToBigInt, LARGEST } from "@hearth/columns";
 import { type ProfileColumns, seriesKey } from "@hearth/profile";
 
 /**

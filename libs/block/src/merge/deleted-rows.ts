@@ -1,4 +1,5 @@
-import { coversLabels, deletedSpans, type CompiledDeletion } from "@hearth/deletions";
+import { coversLabels, type CompiledDeletion } from "../deletions/data-deletion.ts";
+import { deletedSpans } from "../deletions/deleted-spans.ts";
 import type { ExcludedRows, ProfileColumns } from "@hearth/profile";
 import type { DatasetMeta } from "../block-meta.ts";
 

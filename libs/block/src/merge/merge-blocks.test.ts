@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { ulidTimeMs } from "@hearth/runtime";
-import { exactToBigInt } from "@hearth/exact-integers";
+import { exactToBigInt } from "@hearth/columns";
 import type { ProfileColumns } from "@hearth/profile";
 import { buildProfileColumns, type RowSketch } from "@hearth/testing";
 import fc from "fast-check";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import type { DataDeletion } from "@hearth/deletions";
+import type { DataDeletion } from "../deletions/data-deletion.ts";
 import type { RowSketch } from "@hearth/testing";
 import fc from "fast-check";
 import { merge, type PlacedRow, rowsOf, rowText, segmentOf } from "../../test/support/merge-fixture.ts";

@@ -1,5 +1,5 @@
 import { DataLossError } from "@hearth/errors";
-import { WORD } from "@hearth/exact-integers";
+import { WORD } from "@hearth/columns";
 import type { RowColumns } from "@hearth/profile";
 import { decodeParquet } from "../codec/parquet-reader.ts";
 import { encodeParquet, type ParquetColumn } from "../codec/parquet-writer.ts";

@@ -1,6 +1,5 @@
-import { heap, type Memory } from "@hearth/arena";
+import { heap, type Memory, WORD } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
-import { WORD } from "@hearth/exact-integers";
 import { VarintReader, VarintWriter } from "../codec/varint-columns.ts";
 import type { MarkedProfiles, ProfileEnds } from "../profile-ends.ts";
 import { type Rollup, sumOf } from "../roll-up.ts";

@@ -1,9 +1,8 @@
-import { heap, type Memory } from "@hearth/arena";
+import { heap, type Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
 import { StringInterner, stringAt } from "@hearth/symbols";
 import type { Series } from "@hearth/profile";
-import type { LabelColumn, SeriesIndex } from "@hearth/series-index";
-import { buildSeriesIndex } from "@hearth/series-index";
+import { type LabelColumn, type SeriesIndex, buildSeriesIndex } from "@hearth/labels";
 import { VarintReader, VarintWriter } from "../codec/varint-columns.ts";
 import { readStrings, writeStrings } from "./tree-section.ts";
 

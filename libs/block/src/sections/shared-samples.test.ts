@@ -1,5 +1,5 @@
 import { DataLossError } from "@hearth/errors";
-import { exactColumnFromBigInts, exactToBigInt } from "@hearth/exact-integers";
+import { exactColumnFromBigInts, exactToBigInt } from "@hearth/columns";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";

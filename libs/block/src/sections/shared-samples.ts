@@ -1,6 +1,5 @@
-import { heap, type Memory } from "@hearth/arena";
+import { heap, type Memory, type ExactColumn } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
-import type { ExactColumn } from "@hearth/exact-integers";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 

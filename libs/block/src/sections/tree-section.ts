@@ -1,4 +1,4 @@
-import { heap, type Memory } from "@hearth/arena";
+import { heap, type Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
 import { checkBelow, checkParents, type StringColumn } from "@hearth/symbols";
 import type { CallTree } from "../call-tree.ts";

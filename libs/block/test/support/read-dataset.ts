@@ -1,5 +1,5 @@
 import type { ProfileColumns } from "@hearth/profile";
-import { labelsOf } from "@hearth/series-index";
+import { labelsOf } from "@hearth/labels";
 import {
   type CallTree,
   type DatasetMeta,

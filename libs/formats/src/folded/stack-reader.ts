@@ -1,4 +1,4 @@
-import { grown } from "@hearth/arena";
+import { grown } from "@hearth/columns";
 import { CallTree, ROOT } from "../call-tree.ts";
 import { FrameNames } from "../reading/frame-names.ts";
 import { SEMICOLON, type Lines } from "../reading/text.ts";

@@ -6,7 +6,7 @@
  *   Context { map<int64, int64> labels = 1; }
  */
 import { InvalidArgumentError } from "@hearth/errors";
-import { bytesTag, numberTag, WireReader } from "@hearth/protobuf-wire";
+import { bytesTag, numberTag, WireReader } from "@hearth/columns/protobuf";
 import { FormatError } from "../format-error.ts";
 import { decodeModifiedUtf8 } from "./modified-utf8.ts";
 

@@ -3,7 +3,7 @@
  * only note where each constant is stored, and decode it when a sample needs it. As a result,
  * environment variables, system properties and command lines are never decoded.
  */
-import { grown } from "@hearth/arena";
+import { grown } from "@hearth/columns";
 import { PairInterner } from "@hearth/symbols";
 import { MAX_TABLE_ENTRIES, tooMany } from "../format-error.ts";
 import { ChunkReader, StringTag } from "./chunk-reader.ts";

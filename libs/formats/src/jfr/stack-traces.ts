@@ -1,4 +1,4 @@
-import { grown } from "@hearth/arena";
+import { grown } from "@hearth/columns";
 import { ROOT, type CallTree } from "../call-tree.ts";
 import { MAX_TABLE_ENTRIES, tooMany } from "../format-error.ts";
 import type { ChunkReader } from "./chunk-reader.ts";

@@ -1,4 +1,4 @@
-import { grown } from "@hearth/arena";
+import { grown } from "@hearth/columns";
 import { StringInterner } from "@hearth/symbols";
 import type { CallTree } from "../call-tree.ts";
 import { FormatError, MAX_TABLE_ENTRIES, tooMany } from "../format-error.ts";

@@ -1,4 +1,4 @@
-import { grown } from "@hearth/arena";
+import { grown } from "@hearth/columns";
 import { CallTree, ROOT } from "../call-tree.ts";
 import type { ParsedProfile } from "../parsed-profile.ts";
 import { BinaryNodeReader } from "../reading/binary-nodes.ts";

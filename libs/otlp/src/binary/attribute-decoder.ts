@@ -1,4 +1,4 @@
-import { bytesTag, numberTag, type WireReader } from "@hearth/protobuf-wire";
+import { bytesTag, numberTag, type WireReader } from "@hearth/columns/protobuf";
 import type { OtlpAttribute, OtlpAttributeValue } from "../otlp-export.ts";
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });

@@ -1,4 +1,4 @@
-import { bytesTag, fixedTag, numberTag, WireReader } from "@hearth/protobuf-wire";
+import { bytesTag, fixedTag, numberTag, WireReader } from "@hearth/columns/protobuf";
 import { DictionaryBuilder } from "../dictionary-builder.ts";
 import { requireDictionary, unsupportedLayout } from "../layout-error.ts";
 import {

@@ -1,4 +1,4 @@
-import { bytesTag, numberTag, type WireReader } from "@hearth/protobuf-wire";
+import { bytesTag, numberTag, type WireReader } from "@hearth/columns/protobuf";
 import { ZERO, type DictionaryBuilder, type Wide } from "../dictionary-builder.ts";
 import { readKeyValueAndUnit } from "./attribute-decoder.ts";
 

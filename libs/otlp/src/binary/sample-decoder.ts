@@ -1,4 +1,4 @@
-import { bytesTag, fixedTag, numberTag, type WireReader } from "@hearth/protobuf-wire";
+import { bytesTag, fixedTag, numberTag, type WireReader } from "@hearth/columns/protobuf";
 import type { SamplesBuilder } from "../samples-builder.ts";
 import type { SampleLayout } from "./sample-layout.ts";
 

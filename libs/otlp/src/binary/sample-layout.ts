@@ -1,4 +1,4 @@
-import { bytesTag, fixedTag, numberTag, type WireReader } from "@hearth/protobuf-wire";
+import { bytesTag, fixedTag, numberTag, type WireReader } from "@hearth/columns/protobuf";
 
 /**
  * The field numbers of a `Sample` message. OTLP 1.10 renumbered these fields without changing the

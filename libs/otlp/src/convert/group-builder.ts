@@ -1,4 +1,4 @@
-import { ExactSums, WORD } from "@hearth/exact-integers";
+import { ExactSums, WORD } from "@hearth/columns";
 import type { Labels } from "@hearth/labels";
 import type { SampleGroup } from "@hearth/profile";
 import { SPAN_ID_BYTES, TRACE_ID_BYTES, type LinkConverter } from "./link-converter.ts";

@@ -1,7 +1,14 @@
 import { invariant } from "@hearth/errors";
 
-import { defaultRaftSettings, membersOf, type LogEntry, type Membership } from "../../src/index.ts";
-import type { Message, NodeId, RaftSettings } from "../../src/index.ts";
+import {
+  defaultRaftSettings,
+  membersOf,
+  type LogEntry,
+  type Membership,
+  type Message,
+  type NodeId,
+  type RaftSettings,
+} from "../../src/index.ts";
 import { bootstrap } from "./chain-of.ts";
 import { ScriptedDisk, type Stored } from "./scripted-disk.ts";
 import { ScriptedNetwork } from "./scripted-network.ts";

@@ -1,7 +1,14 @@
 import { invariant } from "@hearth/errors";
 
-import { RaftCore, type LogEntry, type Message, type NodeId, type RaftSettings } from "../../src/index.ts";
-import type { RaftStatus, Ready } from "../../src/index.ts";
+import {
+  RaftCore,
+  type LogEntry,
+  type Message,
+  type NodeId,
+  type RaftSettings,
+  type RaftStatus,
+  type Ready,
+} from "../../src/index.ts";
 import { chainOf } from "./chain-of.ts";
 import type { ScriptedDisk } from "./scripted-disk.ts";
 import { entriesText, messageText, statusText, writeText } from "./words.ts";

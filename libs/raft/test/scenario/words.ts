@@ -1,5 +1,11 @@
-import { decodeMembership, type LogEntry, type Membership, type Message } from "../../src/index.ts";
-import type { RaftStatus, ReadyWrite } from "../../src/index.ts";
+import {
+  decodeMembership,
+  type LogEntry,
+  type Membership,
+  type Message,
+  type RaftStatus,
+  type ReadyWrite,
+} from "../../src/index.ts";
 
 /** Formatting helpers for scenario traces. A log position is printed as `index@term`. */
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { blockMetaToWire } from "@hearth/block";
-import { deletionToWire } from "@hearth/deletions";
+import { deletionToWire } from "@hearth/block/deletions";
 import {
   PollJobsRequestSchema,
   PollJobsResponseSchema,

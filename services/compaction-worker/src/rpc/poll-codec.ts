@@ -1,6 +1,6 @@
 import { create, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
 import { blockMetaFromWire, blockMetaToWire, type BlockMeta } from "@hearth/block";
-import { deletionFromWire } from "@hearth/deletions";
+import { deletionFromWire } from "@hearth/block/deletions";
 import { assertNever, DataLossError, DomainError } from "@hearth/errors";
 import {
   JobReportSchema,

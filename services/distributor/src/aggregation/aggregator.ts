@@ -1,7 +1,7 @@
 import { DomainError, InternalError } from "@hearth/errors";
 import { deadline, TaskGroup, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-import type { TenantLimits } from "@hearth/tenant-limits";
+import type { TenantLimits } from "@hearth/tenant-config/limits";
 import type { StoreOutcome } from "../batch.ts";
 import type { BatchSender } from "../delivery/batch-sender.ts";
 import type { DistributorMetrics } from "../metrics.ts";

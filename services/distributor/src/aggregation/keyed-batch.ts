@@ -1,6 +1,6 @@
 import { SESSION_LABEL, sortLabels, type Label } from "@hearth/labels";
 import { readColumnsHead, seriesKey } from "@hearth/profile";
-import type { TenantLimits } from "@hearth/tenant-limits";
+import type { TenantLimits } from "@hearth/tenant-config/limits";
 import type { Batch } from "../batch.ts";
 import type { EncodedProfile } from "../worker/prepare-profiles.ts";
 

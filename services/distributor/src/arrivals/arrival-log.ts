@@ -1,5 +1,5 @@
 import { create } from "@bufbuild/protobuf";
-import { deletesTenant, type DeletionInForce } from "@hearth/deletions";
+import { deletesTenant, type DeletionInForce } from "@hearth/block/deletions";
 import { ReadLogResponseSchema, type ReadLogResponse } from "@hearth/proto/hearth/distributor/v1";
 import type { Arrival } from "@hearth/proto/hearth/v1";
 import { arrivalBytes, buildArrival, clip, stringBytes, type Origin } from "./build-arrival.ts";

@@ -1,4 +1,9 @@
-import { compileDeletion, EVERY_SERIES, type DataDeletion, type LabelCondition } from "@hearth/deletions";
+import {
+  compileDeletion,
+  EVERY_SERIES,
+  type DataDeletion,
+  type LabelCondition,
+} from "@hearth/block/deletions";
 import { describe, expect, it } from "@jest/globals";
 import { ArrivalLog } from "./arrival-log.ts";
 import { groupProfiles } from "./group-profiles.ts";

@@ -1,4 +1,4 @@
-import { mayCover, type DeletionInForce } from "@hearth/deletions";
+import { mayCover, type DeletionInForce } from "@hearth/block/deletions";
 import type { Arrival } from "@hearth/proto/hearth/v1";
 import { clip, stringBytes } from "./build-arrival.ts";
 import type { ProfileGroup } from "./group-profiles.ts";

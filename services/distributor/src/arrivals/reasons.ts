@@ -7,7 +7,7 @@ import { sharedSchemas, type SettingsSchema } from "@hearth/config";
 import { Code } from "@hearth/errors";
 import { ArrivalOutcome } from "@hearth/proto/hearth/v1";
 import type { RequestFailure } from "@hearth/server";
-import { limitsSettings } from "@hearth/tenant-limits";
+import { limitsSettings } from "@hearth/tenant-config/limits";
 import { distributorSettings } from "../config.ts";
 
 export interface Explanation {

@@ -2,7 +2,7 @@ import { usePrecisionMs, type DebugInfoStore } from "@hearth/debug-info";
 import { normalizeBuildId, type BuildLocation } from "@hearth/object-store";
 import { RecentMap, TaskGroup, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-import type { LimitsSource } from "@hearth/tenant-limits";
+import type { LimitsSource } from "@hearth/tenant-config/limits";
 import type { DebugInfoMetrics } from "./metrics.ts";
 
 export interface BinariesInUseDeps {

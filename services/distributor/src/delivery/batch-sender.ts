@@ -1,7 +1,7 @@
 import { DeadlineExceededError, isStorageFailure } from "@hearth/errors";
 import { deadline, TaskGroup, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
-import type { TenantLimits } from "@hearth/tenant-limits";
+import type { TenantLimits } from "@hearth/tenant-config/limits";
 import type { Batch, StoreOutcome } from "../batch.ts";
 import type { DistributorMetrics } from "../metrics.ts";
 import { sendToShard, storeError } from "./send-to-shard.ts";

@@ -9,7 +9,7 @@ import {
   type SlotTable,
 } from "@hearth/placement";
 import { profileIdsIn } from "@hearth/profile";
-import type { LimitsSource, TenantLimits } from "@hearth/tenant-limits";
+import type { LimitsSource, TenantLimits } from "@hearth/tenant-config/limits";
 import type { Batch } from "../batch.ts";
 import type { KnownWriter, Router, ShardWriters } from "./writer-client.ts";
 

@@ -1,7 +1,7 @@
 import { parseDuration } from "@hearth/config";
 import { ResourceExhaustedError } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
-import type { IngestionLimit } from "@hearth/tenant-limits";
+import type { IngestionLimit } from "@hearth/tenant-config/limits";
 
 interface Period {
   startMs: number;

@@ -1,7 +1,7 @@
 import { ResourceExhaustedError } from "@hearth/errors";
 import { readColumnsHead } from "@hearth/profile";
 import type { Clock } from "@hearth/runtime";
-import type { TenantLimits } from "@hearth/tenant-limits";
+import type { TenantLimits } from "@hearth/tenant-config/limits";
 import type { PreparedBatch } from "../worker/prepared-batch.ts";
 import { ActiveItems, type TooMany } from "./active-items.ts";
 

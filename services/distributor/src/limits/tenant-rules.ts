@@ -1,5 +1,5 @@
 import type { RelabelRule } from "@hearth/labels";
-import type { RelabelRule as ConfiguredRule, TenantLimits } from "@hearth/tenant-limits";
+import type { RelabelRule as ConfiguredRule, TenantLimits } from "@hearth/tenant-config/limits";
 import type { PrepareLimits } from "../prepare/index.ts";
 import type { RelabelConfig } from "../worker/relabeling.ts";
 

@@ -1,5 +1,5 @@
-import type { Memory } from "@hearth/arena";
-import type { PprofProfile } from "@hearth/pprof";
+import type { Memory } from "@hearth/columns";
+import type { PprofProfile } from "@hearth/formats/pprof";
 import { finish, mix } from "@hearth/symbols";
 
 /** The flag that marks a mapping as symbolized. */

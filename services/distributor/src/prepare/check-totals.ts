@@ -1,4 +1,4 @@
-import { WORD, type ExactColumn } from "@hearth/exact-integers";
+import { WORD, type ExactColumn } from "@hearth/columns";
 import { excessiveTotal } from "@hearth/profile";
 
 import type { StoredType } from "./sample-types.ts";

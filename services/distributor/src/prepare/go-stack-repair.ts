@@ -1,4 +1,4 @@
-import type { Memory } from "@hearth/arena";
+import type { Memory } from "@hearth/columns";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 import type { WorkingProfile } from "./working-profile.ts";
 

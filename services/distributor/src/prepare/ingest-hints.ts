@@ -1,5 +1,5 @@
 import { labelValue, storedTypeName, type Label } from "@hearth/labels";
-import type { PprofProfile } from "@hearth/pprof";
+import type { PprofProfile } from "@hearth/formats/pprof";
 
 import type { IngestHints } from "./prepare-input.ts";
 import { ProfileRejectedError } from "./rejection.ts";

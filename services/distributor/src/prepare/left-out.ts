@@ -1,5 +1,5 @@
 import { labelValue, type Labels } from "@hearth/labels";
-import type { PprofProfile } from "@hearth/pprof";
+import type { PprofProfile } from "@hearth/formats/pprof";
 import type { UsageVerdict } from "../usage/judge-series.ts";
 import type { PreparedProfile } from "./prepared-profile.ts";
 

@@ -1,4 +1,4 @@
-import type { PprofFunctions, PprofLocations, PprofProfile } from "@hearth/pprof";
+import type { PprofFunctions, PprofLocations, PprofProfile } from "@hearth/formats/pprof";
 
 import type { WorkingProfile } from "./working-profile.ts";
 

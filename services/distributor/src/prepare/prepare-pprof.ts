@@ -1,4 +1,4 @@
-import { heap, type Memory } from "@hearth/arena";
+import { heap, type Memory } from "@hearth/columns";
 import { InvalidArgumentError } from "@hearth/errors";
 import { labelValue, reduceSessionId, sortLabels, withLabels, type Labels } from "@hearth/labels";
 import {
@@ -8,7 +8,7 @@ import {
   GzipError,
   isGzip,
   ProfileTooLargeError,
-} from "@hearth/pprof";
+} from "@hearth/formats/pprof";
 import { isPreciseTime, profileIdOf, type ProfileHead, type TypeAndUnit } from "@hearth/profile";
 
 import { SAMPLED_LABEL, type SeriesJudge, type UsageVerdict } from "../usage/judge-series.ts";

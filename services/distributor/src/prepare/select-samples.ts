@@ -1,4 +1,4 @@
-import type { PprofProfile } from "@hearth/pprof";
+import type { PprofProfile } from "@hearth/formats/pprof";
 
 import type { StoredType } from "./sample-types.ts";
 import type { WorkingProfile } from "./working-profile.ts";

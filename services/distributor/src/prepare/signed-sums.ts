@@ -1,5 +1,4 @@
-import type { Memory } from "@hearth/arena";
-import { ExactSums, WORD, type ExactColumn } from "@hearth/exact-integers";
+import { type Memory, ExactSums, WORD, type ExactColumn } from "@hearth/columns";
 
 /**
  * Exact sums of values that may be negative. Positive and negative values are summed separately.

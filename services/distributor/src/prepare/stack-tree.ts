@@ -1,4 +1,4 @@
-import { grown, type Memory } from "@hearth/arena";
+import { grown, type Memory } from "@hearth/columns";
 import { PrefixTree, type StacktraceColumns } from "@hearth/symbols";
 
 /**

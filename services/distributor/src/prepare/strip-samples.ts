@@ -1,4 +1,4 @@
-import { ExactSums } from "@hearth/exact-integers";
+import { ExactSums } from "@hearth/columns";
 
 import { countsSamples, sampleTypeNames } from "./sample-types.ts";
 import type { WorkingProfile } from "./working-profile.ts";

@@ -1,5 +1,4 @@
-import type { Memory } from "@hearth/arena";
-import type { ExactColumn } from "@hearth/exact-integers";
+import type { Memory, ExactColumn } from "@hearth/columns";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 
 import type { StoredType } from "./sample-types.ts";

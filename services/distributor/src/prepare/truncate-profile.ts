@@ -1,4 +1,4 @@
-import type { PprofLocations } from "@hearth/pprof";
+import type { PprofLocations } from "@hearth/formats/pprof";
 
 import { malformed } from "./validate-profile.ts";
 import type { WorkingProfile } from "./working-profile.ts";

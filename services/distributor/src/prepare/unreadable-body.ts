@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from "@hearth/errors";
-import { recognizeForeignFormat } from "@hearth/pprof";
+import { recognizeForeignFormat } from "@hearth/formats/pprof";
 
 /** The number of leading bytes of the body to include in an error message. */
 const SHOWN_BYTES = 8;

@@ -1,7 +1,7 @@
 import { formatDuration } from "@hearth/config";
 import { formatLabels, type Labels } from "@hearth/labels";
 
-import { UNKNOWN, type PprofProfile } from "@hearth/pprof";
+import { UNKNOWN, type PprofProfile } from "@hearth/formats/pprof";
 import { excessiveTypeText } from "@hearth/profile";
 
 import type { PrepareLimits } from "./prepare-input.ts";

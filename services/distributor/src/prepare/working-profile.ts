@@ -1,5 +1,5 @@
-import { heap, type Memory } from "@hearth/arena";
-import type { PprofProfile, PprofSamples } from "@hearth/pprof";
+import { heap, type Memory } from "@hearth/columns";
+import type { PprofProfile, PprofSamples } from "@hearth/formats/pprof";
 
 /**
  * A mutable wrapper around a decoded profile, which lets callers add or replace strings and

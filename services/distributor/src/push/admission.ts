@@ -1,6 +1,6 @@
 import { InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
-import type { TenantLimits } from "@hearth/tenant-limits";
+import type { TenantLimits } from "@hearth/tenant-config/limits";
 import { estimateDecompressedBytes } from "../estimate-size.ts";
 import type { IngestionQuota } from "../limits/ingestion-quota.ts";
 import { burstBytes, RateLimiter } from "../limits/rate-limiter.ts";

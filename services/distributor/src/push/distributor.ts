@@ -5,9 +5,9 @@ import {
   RETRY_AFTER_MS,
   UnavailableError,
 } from "@hearth/errors";
-import { MAX_GZIP_OVERHEAD_BYTES } from "@hearth/pprof";
+import { MAX_GZIP_OVERHEAD_BYTES } from "@hearth/formats/pprof";
 import { deadline, untilAborted, type Clock, type Random } from "@hearth/runtime";
-import type { LimitsSource } from "@hearth/tenant-limits";
+import type { LimitsSource } from "@hearth/tenant-config/limits";
 import type { Aggregator } from "../aggregation/aggregator.ts";
 import { isAggregated, keyedBatches } from "../aggregation/keyed-batch.ts";
 import type { ArrivalReport } from "../arrivals/report.ts";

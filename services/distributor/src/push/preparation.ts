@@ -1,5 +1,5 @@
 import type { Label } from "@hearth/labels";
-import { MAX_GZIP_OVERHEAD_BYTES } from "@hearth/pprof";
+import { MAX_GZIP_OVERHEAD_BYTES } from "@hearth/formats/pprof";
 import { childController, type Clock } from "@hearth/runtime";
 import { prepareLimitsOf, relabelConfigOf } from "../limits/tenant-rules.ts";
 import { ExpansionBudget } from "../prepare/expansion-budget.ts";

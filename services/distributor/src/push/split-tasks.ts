@@ -1,4 +1,4 @@
-import type { TenantLimits } from "@hearth/tenant-limits";
+import type { TenantLimits } from "@hearth/tenant-config/limits";
 import type { PushedProfile } from "../prepare/index.ts";
 import { estimateDecompressedBytes } from "../estimate-size.ts";
 

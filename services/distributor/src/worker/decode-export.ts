@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import { decodeOtlpExport, decodeOtlpExportJson, type OtlpExport } from "@hearth/otlp";
-import { isGzip, OTLP_EXPORT, recognizeForeignFormat } from "@hearth/pprof";
+import { isGzip, OTLP_EXPORT, recognizeForeignFormat } from "@hearth/formats/pprof";
 
 /** Encoding of an OTLP message. */
 export type ExportEncoding = "protobuf" | "json";

@@ -1,4 +1,4 @@
-import { ExactSums } from "@hearth/exact-integers";
+import { ExactSums } from "@hearth/columns";
 import { labelValue, withLabels } from "@hearth/labels";
 import type { ConvertedProfile } from "@hearth/otlp";
 import type { SampleGroup } from "@hearth/profile";

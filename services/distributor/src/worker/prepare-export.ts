@@ -1,4 +1,4 @@
-import { Arena } from "@hearth/arena";
+import { Arena } from "@hearth/columns";
 import {
   buildServices,
   convertOtlpExport,

@@ -1,4 +1,4 @@
-import { Arena } from "@hearth/arena";
+import { Arena } from "@hearth/columns";
 import { ExpansionBudget } from "../prepare/expansion-budget.ts";
 import {
   preparePprof,

@@ -1,8 +1,13 @@
-import { Arena } from "@hearth/arena";
+import { Arena } from "@hearth/columns";
 import { InvalidArgumentError } from "@hearth/errors";
 import { chooseFormat, detectFormat, FormatError } from "@hearth/formats";
 import type { Label } from "@hearth/labels";
-import { gunzipBounded, gunzipOnce, ProfileTooLargeError, recognizeForeignFormat } from "@hearth/pprof";
+import {
+  gunzipBounded,
+  gunzipOnce,
+  ProfileTooLargeError,
+  recognizeForeignFormat,
+} from "@hearth/formats/pprof";
 import type { PrepareInput, PushedProfile, RejectedProfile } from "../prepare/index.ts";
 import { ProfileRejectedError } from "../prepare/rejection.ts";
 import { extractProfiles } from "../recording/extract-profiles.ts";

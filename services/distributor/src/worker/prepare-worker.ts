@@ -1,5 +1,5 @@
 /** Entry point of the worker threads that prepare pushed profiles. */
-import { Arena } from "@hearth/arena";
+import { Arena } from "@hearth/columns";
 import { releaseBytes } from "@hearth/runtime";
 import { transferring, workerTask } from "@hearth/worker-pool";
 import { prepareExport, type ExportTask } from "./prepare-export.ts";

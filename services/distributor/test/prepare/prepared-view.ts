@@ -1,4 +1,4 @@
-import { exactToBigInt } from "@hearth/exact-integers";
+import { exactToBigInt } from "@hearth/columns";
 import type { Label } from "@hearth/labels";
 import type { ProfileColumns } from "@hearth/profile";
 import { checkSymbols, stringAt, type Symbols } from "@hearth/symbols";

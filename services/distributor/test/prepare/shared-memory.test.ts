@@ -1,4 +1,4 @@
-import { Arena } from "@hearth/arena";
+import { Arena } from "@hearth/columns";
 import { goCpuProfile, buildPprof } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 

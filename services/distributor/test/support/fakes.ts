@@ -8,7 +8,7 @@ import {
 import { decodeProfileColumns, type ProfileColumns } from "@hearth/profile";
 import { seededRandom, type Clock } from "@hearth/runtime";
 import { memoryLogger, MetricRegistry, type LogEvent } from "@hearth/telemetry";
-import { limitsSettings, type TenantLimits } from "@hearth/tenant-limits";
+import { limitsSettings, type TenantLimits } from "@hearth/tenant-config/limits";
 import { buildPprof, type PprofSketch } from "@hearth/testing";
 
 import { distributorSettings, type DistributorSettings } from "../../src/config.ts";

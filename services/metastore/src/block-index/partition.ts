@@ -1,4 +1,4 @@
-import { grown } from "@hearth/arena";
+import { grown } from "@hearth/columns";
 import { ByteReader, ByteWriter } from "../encoding/bytes.ts";
 import type { BlockMeta } from "@hearth/block";
 import { placeOf, type BlockPlace } from "./block-place.ts";

@@ -1,4 +1,4 @@
-import { grown } from "@hearth/arena";
+import { grown } from "@hearth/columns";
 /**
  * The minimum and maximum chunk size. Chunks start small, because a partition can hold anywhere
  * from ten blocks to a million. Each new chunk doubles the store's capacity, until chunks reach the

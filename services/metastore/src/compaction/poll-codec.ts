@@ -6,8 +6,8 @@ import {
   type JobClaim as WireClaim,
   type JobReport as WireReport,
   type PollJobsCommand,
+  SourceFaultKind,
 } from "@hearth/proto/hearth/metastore/v1";
-import { SourceFaultKind } from "@hearth/proto/hearth/metastore/v1";
 import { checkWireBlock } from "../block-index/check-wire-block.ts";
 import { MAX_LEVEL, type CompactionSettings } from "./compaction-settings.ts";
 import type { JobClaim } from "./job-table.ts";

@@ -1,4 +1,4 @@
-import { compileDeletion, type LabelCondition } from "@hearth/deletions";
+import { compileDeletion, type LabelCondition } from "@hearth/block/deletions";
 import { DataLossError, DomainError } from "@hearth/errors";
 import type { MatchOperator } from "@hearth/labels";
 import type { ByteReader, ByteWriter } from "../encoding/bytes.ts";

@@ -1,4 +1,4 @@
-import type { CompiledDeletion } from "@hearth/deletions";
+import type { CompiledDeletion } from "@hearth/block/deletions";
 import { decodeDataset } from "../block-index/block-record.ts";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { Partition } from "../block-index/partition.ts";

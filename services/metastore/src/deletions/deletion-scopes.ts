@@ -1,5 +1,5 @@
 import { INDEXED_LABELS } from "@hearth/block";
-import type { CompiledDeletion } from "@hearth/deletions";
+import type { CompiledDeletion } from "@hearth/block/deletions";
 import type { Labels } from "@hearth/labels";
 import type { Partition } from "../block-index/partition.ts";
 import type { DatasetKind, Vocabulary } from "../block-index/vocabulary.ts";

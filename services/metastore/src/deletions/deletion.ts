@@ -1,4 +1,4 @@
-import { compileDeletion, type CompiledDeletion, type DataDeletion } from "@hearth/deletions";
+import { compileDeletion, type CompiledDeletion, type DataDeletion } from "@hearth/block/deletions";
 import { DomainError } from "@hearth/errors";
 import { isTenant } from "../block-index/check-block.ts";
 import { ELEMENT, type ElementHash, type HashWords } from "../encoding/state-digest.ts";

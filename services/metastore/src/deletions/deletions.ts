@@ -1,4 +1,4 @@
-import { compileDeletion } from "@hearth/deletions";
+import { compileDeletion } from "@hearth/block/deletions";
 import type { BlockIndex } from "../block-index/block-index.ts";
 import { ELEMENT, type DigestSum, type ElementHash } from "../encoding/state-digest.ts";
 import type { Tombstones } from "../block-index/tombstones.ts";

@@ -1,4 +1,4 @@
-import { conditionFromWire, conditionToWire, type LabelCondition } from "@hearth/deletions";
+import { conditionFromWire, conditionToWire, type LabelCondition } from "@hearth/block/deletions";
 import { DomainError } from "@hearth/errors";
 import type { LabelMatcher, RequestDeletionCommand } from "@hearth/proto/hearth/metastore/v1";
 import type { DeletionRequest } from "./deletion.ts";

@@ -1,6 +1,6 @@
 import { InvalidArgumentError, invariant, UnavailableError } from "@hearth/errors";
 import type { BlockMeta } from "@hearth/block";
-import type { DataDeletion } from "@hearth/deletions";
+import type { DataDeletion } from "@hearth/block/deletions";
 import type { PollJobsRequest } from "@hearth/proto/hearth/metastore/v1";
 import type { Clock } from "@hearth/runtime";
 import type { CommandProposer } from "./proposals/command-proposer.ts";

@@ -1,6 +1,6 @@
 import { create } from "@bufbuild/protobuf";
 import { blockMetaToWire } from "@hearth/block";
-import { deletionToWire } from "@hearth/deletions";
+import { deletionToWire } from "@hearth/block/deletions";
 import {
   CompactionJobSchema,
   CompactionService,

@@ -1,5 +1,5 @@
 import { create } from "@bufbuild/protobuf";
-import { deletionToWire, tenantDeletedMs } from "@hearth/deletions";
+import { deletionToWire, tenantDeletedMs } from "@hearth/block/deletions";
 import { InvalidArgumentError } from "@hearth/errors";
 import {
   DataDeletionService,

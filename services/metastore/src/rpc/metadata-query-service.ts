@@ -1,5 +1,5 @@
 import { create } from "@bufbuild/protobuf";
-import { conditionFromWire, deletionToWire } from "@hearth/deletions";
+import { conditionFromWire, deletionToWire } from "@hearth/block/deletions";
 import { InvalidArgumentError } from "@hearth/errors";
 import { createMatchers, type Labels, MatchingLimit } from "@hearth/labels";
 import {

@@ -1,8 +1,7 @@
 import type { CallTree, Rollup } from "@hearth/block";
 import { assertNever } from "@hearth/errors";
-import { LabelSetKeys } from "@hearth/labels";
+import { LabelSetKeys, distinctLabelSets, labelNames, labelValues, type SeriesIndex } from "@hearth/labels";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
-import { distinctLabelSets, labelNames, labelValues, type SeriesIndex } from "@hearth/series-index";
 import type {
   HeatmapQuery,
   LabelSet,

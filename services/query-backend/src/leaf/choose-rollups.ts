@@ -1,7 +1,7 @@
 import { type DatasetRollups, type MarkedProfiles, profileMarks } from "@hearth/block";
 import { DataLossError, NotFoundError } from "@hearth/errors";
 import { throwIfAborted, type Turns } from "@hearth/runtime";
-import { namedAsAsked, selectSeries } from "@hearth/series-index";
+import { namedAsAsked, selectSeries } from "@hearth/labels";
 import type { DatasetSource } from "./dataset-source.ts";
 import type { LeafRequest } from "./leaf-request.ts";
 import { usableRollups } from "./usable-rollups.ts";

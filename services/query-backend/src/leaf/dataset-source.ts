@@ -17,7 +17,7 @@ import {
 } from "@hearth/block";
 import { DataLossError } from "@hearth/errors";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
-import type { SeriesIndex } from "@hearth/series-index";
+import type { SeriesIndex } from "@hearth/labels";
 import type { KnownFaults } from "./known-faults.ts";
 import type { RunReader } from "./run-reader.ts";
 import type { SectionCache } from "./section-cache.ts";

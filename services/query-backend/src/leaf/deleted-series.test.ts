@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { type BlockMeta, BlockWriter, MemoryPartSink } from "@hearth/block";
-import { compileDeletion, type CompiledDeletion, type DataDeletion } from "@hearth/deletions";
-import { exactToBigInt } from "@hearth/exact-integers";
+import { compileDeletion, type CompiledDeletion, type DataDeletion } from "@hearth/block/deletions";
+import { exactToBigInt } from "@hearth/columns";
 import { decodeProfileColumns, ProfileMerger } from "@hearth/profile";
 import { systemClock, Turns } from "@hearth/runtime";
 import { stringAt } from "@hearth/symbols";

@@ -1,7 +1,7 @@
 import type { DatasetMeta } from "@hearth/block";
-import { deletedSpans, type CompiledDeletion, type DeletedSpans } from "@hearth/deletions";
+import { deletedSpans, type CompiledDeletion, type DeletedSpans } from "@hearth/block/deletions";
 import type { RowColumns } from "@hearth/profile";
-import { selectSeries, type SeriesIndex } from "@hearth/series-index";
+import { selectSeries, type SeriesIndex } from "@hearth/labels";
 
 /**
  * Returns the deleted time spans for each series in a dataset, or undefined if no deletion affects

@@ -3,7 +3,7 @@ import { CanceledError } from "@hearth/errors";
 import { type BlockMeta, BlockWriter, MemoryPartSink } from "@hearth/block";
 import { decodeProfileColumns, ProfileMerger } from "@hearth/profile";
 import { ResponseLimit, systemClock, Turns } from "@hearth/runtime";
-import type { LabelMatcher } from "@hearth/series-index";
+import type { LabelMatcher } from "@hearth/labels";
 import { buildProfileColumns, type RowSketch, sketchRows } from "@hearth/testing";
 import fc from "fast-check";
 import { selfByPath } from "../../test/support/read-reports.ts";

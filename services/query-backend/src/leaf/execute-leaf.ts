@@ -2,7 +2,7 @@ import type { DatasetRollups, RangeReader } from "@hearth/block";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { RowColumns } from "@hearth/profile";
 import { mapAhead, throwIfAborted, type Turns } from "@hearth/runtime";
-import { namedAsAsked, selectSeries } from "@hearth/series-index";
+import { namedAsAsked, selectSeries } from "@hearth/labels";
 import { accumulatorOf, type Needs, type Selection } from "./accumulators.ts";
 import { chooseRollups } from "./choose-rollups.ts";
 import { DatasetSource, partKey } from "./dataset-source.ts";

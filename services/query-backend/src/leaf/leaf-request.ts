@@ -1,7 +1,7 @@
-import type { LabeledUsage, LabelTally, TimeGrid } from "@hearth/usage";
+import type { LabeledUsage, LabelTally, TimeGrid } from "@hearth/analysis/usage";
 import type { BlockMeta } from "@hearth/block";
-import type { CompiledDeletion } from "@hearth/deletions";
-import type { LabelMatcher } from "@hearth/series-index";
+import type { CompiledDeletion } from "@hearth/block/deletions";
+import type { LabelMatcher } from "@hearth/labels";
 
 /**
  * A request to execute one leaf of a query plan. The request may contain several queries, which all

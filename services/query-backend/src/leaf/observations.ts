@@ -4,12 +4,10 @@
  * stored as several rows, so an observation is complete only after the whole leaf has been read.
  * The planner never divides the rows of a profile among leaves.
  */
-import { grown } from "@hearth/arena";
+import { grown, WORD, type ExactColumn } from "@hearth/columns";
 import { ResourceExhaustedError } from "@hearth/errors";
-import { WORD, type ExactColumn } from "@hearth/exact-integers";
-import { LabelSetKeys } from "@hearth/labels";
+import { LabelSetKeys, labelsOf, type SeriesIndex } from "@hearth/labels";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
-import { labelsOf, type SeriesIndex } from "@hearth/series-index";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 import type { Exemplar, LabelSet, ObservationKind } from "./leaf-request.ts";
 import type { SamplePredicate } from "./select-samples.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { TIERS } from "@hearth/block";
 import type { RowSketch } from "@hearth/testing";
-import { mergeUsage } from "@hearth/usage";
+import { mergeUsage } from "@hearth/analysis/usage";
 import fc from "fast-check";
 import {
   mergedOnce,

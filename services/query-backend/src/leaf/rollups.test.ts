@@ -1,9 +1,9 @@
 import { describe, expect, it } from "@jest/globals";
 import { BlockWriter, MemoryPartSink } from "@hearth/block";
-import { compileDeletion, type DataDeletion } from "@hearth/deletions";
+import { compileDeletion, type DataDeletion } from "@hearth/block/deletions";
 import { DataLossError } from "@hearth/errors";
 import { ProfileMerger } from "@hearth/profile";
-import type { LabelMatcher } from "@hearth/series-index";
+import type { LabelMatcher } from "@hearth/labels";
 import { buildProfileColumns, type RowSketch } from "@hearth/testing";
 import fc from "fast-check";
 import {

@@ -1,4 +1,4 @@
-import { grown } from "@hearth/arena";
+import { grown } from "@hearth/columns";
 import type { CallTree, Rollup } from "@hearth/block";
 import { DataLossError } from "@hearth/errors";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
@@ -6,7 +6,7 @@ import type { SampleSelector } from "./leaf-request.ts";
 import { spanPredicate, stacktracesBelowCallSite, type SamplePredicate } from "./select-samples.ts";
 
 /**
- * A local copy of `WORD` from `@hearth/exact-integers`. Reading the imported binding for every
+ * A local copy of `WORD` from `@hearth/columns`. Reading the imported binding for every
  * sample makes summing 10% slower.
  */
 const WORD = 2 ** 52;

@@ -1,5 +1,5 @@
 import type { RowColumns } from "@hearth/profile";
-import type { SeriesIndex } from "@hearth/series-index";
+import type { SeriesIndex } from "@hearth/labels";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 
 /**

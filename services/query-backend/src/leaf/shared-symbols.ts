@@ -1,4 +1,4 @@
-import { ExactSums } from "@hearth/exact-integers";
+import { ExactSums } from "@hearth/columns";
 import { encodeProfileColumns, type ProfileColumns, type SampleColumns } from "@hearth/profile";
 import { pickSymbols, SymbolsBuilder, type Symbols } from "@hearth/symbols";
 import type { SampleSums } from "./sample-sums.ts";

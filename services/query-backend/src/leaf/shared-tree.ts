@@ -1,5 +1,5 @@
 import type { CallTree } from "@hearth/block";
-import { ExactSums } from "@hearth/exact-integers";
+import { ExactSums } from "@hearth/columns";
 import { PairInterner, StringInterner } from "@hearth/symbols";
 import { encodeTree, type Tree } from "@hearth/tree";
 import type { SampleSums } from "./sample-sums.ts";

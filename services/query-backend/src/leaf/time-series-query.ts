@@ -1,6 +1,5 @@
-import { LabelSetKeys } from "@hearth/labels";
+import { LabelSetKeys, labelsOf, type SeriesIndex } from "@hearth/labels";
 import { ProfileCounter } from "@hearth/profile";
-import { labelsOf, type SeriesIndex } from "@hearth/series-index";
 import type { LabelSet, TimeSeries, TimeSeriesQuery } from "./leaf-request.ts";
 import { Observations, rowValue, type ObservedDataset } from "./observations.ts";
 

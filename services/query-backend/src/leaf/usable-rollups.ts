@@ -1,5 +1,5 @@
 import { PROFILE_TYPE_LABEL, type DatasetMeta, type DatasetRollups } from "@hearth/block";
-import { namedAsAsked, selectSeries, type SeriesIndex } from "@hearth/series-index";
+import { namedAsAsked, selectSeries, type SeriesIndex } from "@hearth/labels";
 import type { DatasetSource } from "./dataset-source.ts";
 import { deletedSpansOf } from "./deleted-series.ts";
 import type { LeafRequest, SampleSelector } from "./leaf-request.ts";

@@ -5,13 +5,18 @@ import {
   measureUsage,
   type SeriesProfiles,
   tallyOf,
-} from "@hearth/usage";
+} from "@hearth/analysis/usage";
 import { PROFILE_TYPE_LABEL } from "@hearth/block";
 import { InvalidArgumentError } from "@hearth/errors";
-import { WORD } from "@hearth/exact-integers";
-import { checkLabelListSize, labelListEntrySize } from "@hearth/labels";
+import { WORD } from "@hearth/columns";
+import {
+  checkLabelListSize,
+  labelListEntrySize,
+  labelsOf,
+  namedAsAsked,
+  type SeriesIndex,
+} from "@hearth/labels";
 import { ProfileCounter, profilesInRow, type RowColumns, SharedProfiles } from "@hearth/profile";
-import { labelsOf, namedAsAsked, type SeriesIndex } from "@hearth/series-index";
 import { groupSeries } from "./group-series.ts";
 import type { LabelSet, UsageQuery, UsageReport } from "./leaf-request.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import type { SectionKind } from "@hearth/block";
-import type { LabelMatcher } from "@hearth/series-index";
+import type { LabelMatcher } from "@hearth/labels";
 import type { RowSketch } from "@hearth/testing";
 import { runQueries, PPROF, segment, TREE } from "../../test/support/query-blocks.ts";
 import type { LeafQuery, LeafRequest } from "./leaf-request.ts";

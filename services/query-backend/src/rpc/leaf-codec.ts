@@ -1,6 +1,11 @@
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import { blockMetaFromWire } from "@hearth/block";
-import { compileDeletion, conditionFromWire, deletionFromWire, deletionsOfBlock } from "@hearth/deletions";
+import {
+  compileDeletion,
+  conditionFromWire,
+  deletionFromWire,
+  deletionsOfBlock,
+} from "@hearth/block/deletions";
 import { assertNever, InvalidArgumentError } from "@hearth/errors";
 import { createMatchers, MatchingLimit } from "@hearth/labels";
 import {

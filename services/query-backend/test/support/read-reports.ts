@@ -1,4 +1,4 @@
-import { exactToBigInt } from "@hearth/exact-integers";
+import { exactToBigInt } from "@hearth/columns";
 import { decodeProfileColumns } from "@hearth/profile";
 import { stringAt } from "@hearth/symbols";
 import { sketchRows } from "@hearth/testing";

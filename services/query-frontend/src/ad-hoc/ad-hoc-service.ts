@@ -3,7 +3,7 @@ import type { HandlerContext, ServiceImpl } from "@connectrpc/connect";
 import { AdHocProfileService } from "@hearth/proto/adhocprofiles/v1";
 import { answerFormKey } from "@hearth/rpc";
 import { deadline, OwnerSemaphore } from "@hearth/runtime";
-import { type AdHocFile, AdHocFiles, type TenantStoreDeps } from "@hearth/tenant-store";
+import { type AdHocFile, AdHocFiles, type TenantStoreDeps } from "@hearth/tenant-config/store";
 import type { WorkerPool } from "@hearth/worker-pool";
 
 import { allowedMaxNodes } from "../request/max-nodes.ts";

@@ -1,7 +1,7 @@
 import { gzipSync } from "node:zlib";
 import { InvalidArgumentError } from "@hearth/errors";
 import { chooseFormat, detectFormat, parseRecording, toPprof, type RecordingFormat } from "@hearth/formats";
-import { decodePprof, gunzipBounded, type PprofProfile } from "@hearth/pprof";
+import { decodePprof, gunzipBounded, type PprofProfile } from "@hearth/formats/pprof";
 import { stableJavaName } from "@hearth/symbols";
 import { type Tree, TreeBuilder } from "@hearth/tree";
 

@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from "@hearth/errors";
-import { WORD } from "@hearth/exact-integers";
+import { WORD } from "@hearth/columns";
 import { type Tree, TreeBuilder } from "@hearth/tree";
 import { z } from "zod";
 

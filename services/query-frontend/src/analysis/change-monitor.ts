@@ -1,5 +1,5 @@
 import type { ChangeReport } from "@hearth/analysis";
-import { mayCover, type DeletionInForce } from "@hearth/deletions";
+import { mayCover, type DeletionInForce } from "@hearth/block/deletions";
 import { deadline, throwIfAborted } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 

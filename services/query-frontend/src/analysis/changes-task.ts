@@ -1,4 +1,4 @@
-import { type TimeGrid, VERSION_LABELS } from "@hearth/usage";
+import { type TimeGrid, VERSION_LABELS } from "@hearth/analysis/usage";
 import type { ListChangesRequest } from "@hearth/proto/hearth/v1";
 
 import type { AnalysisTask } from "../merge/analysis-task.ts";

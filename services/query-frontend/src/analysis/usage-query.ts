@@ -1,4 +1,4 @@
-import type { TimeGrid } from "@hearth/usage";
+import type { TimeGrid } from "@hearth/analysis/usage";
 
 import { TIME_SERIES_SECTIONS } from "../execute/planned-blocks.ts";
 import type { UsageParts } from "../merge/analysis-task.ts";

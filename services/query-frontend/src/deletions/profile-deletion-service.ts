@@ -6,7 +6,7 @@ import {
   deletesTenant,
   EVERY_SERIES,
   type LabelCondition,
-} from "@hearth/deletions";
+} from "@hearth/block/deletions";
 import { InvalidArgumentError, NotFoundError } from "@hearth/errors";
 import { goQuote } from "@hearth/labels";
 import {
@@ -23,7 +23,7 @@ import {
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration, tenantsKey } from "@hearth/rpc";
 import { onlyTenant } from "@hearth/tenancy";
-import { effectOfDeleting, type TenantDeletions } from "@hearth/tenant-store";
+import { effectOfDeleting, type TenantDeletions } from "@hearth/tenant-config/store";
 
 import { queryError } from "../execute/query-errors.ts";
 import { labelMatchers, type Matcher } from "../request/selectors.ts";

@@ -1,7 +1,7 @@
 import { DataLossError } from "@hearth/errors";
 import type { BlockMeta } from "@hearth/proto/hearth/block/v1";
 import type { InvokeResponse } from "@hearth/proto/hearth/query/v1";
-import type { QueryPlan } from "@hearth/query-plan";
+import type { QueryPlan } from "../plan/plan-query.ts";
 
 import { ownersOf } from "../damage/damaged-blocks.ts";
 import { type Matcher, PROFILE_TYPE_LABEL, SERVICE_NAME_LABEL } from "../request/selectors.ts";

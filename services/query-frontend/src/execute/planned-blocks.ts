@@ -1,5 +1,5 @@
 import { create } from "@bufbuild/protobuf";
-import { deletionsOfBlock } from "@hearth/deletions";
+import { deletionsOfBlock } from "@hearth/block/deletions";
 import { type BlockMeta, type Dataset, SectionKind } from "@hearth/proto/hearth/block/v1";
 import {
   BlockDeletionsSchema,
@@ -8,7 +8,7 @@ import {
   type QueryMetadataResponse,
 } from "@hearth/proto/hearth/metastore/v1";
 import type { InvokeRequest } from "@hearth/proto/hearth/query/v1";
-import type { BlockToRead } from "@hearth/query-plan";
+import type { BlockToRead } from "../plan/plan-query.ts";
 
 import { metadataSizeBytes } from "./metadata-size.ts";
 

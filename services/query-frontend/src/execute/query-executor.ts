@@ -7,7 +7,13 @@ import {
   type QuerySchema,
   type Report,
 } from "@hearth/proto/hearth/query/v1";
-import { planBlocks, planQuery, type PlanBounds, type QueryLeaf, type QueryPlan } from "@hearth/query-plan";
+import {
+  planBlocks,
+  planQuery,
+  type PlanBounds,
+  type QueryLeaf,
+  type QueryPlan,
+} from "../plan/plan-query.ts";
 import { childController, deadline, ResponseLimit, Semaphore, sizeOf, type Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { shareOf } from "@hearth/tenancy";

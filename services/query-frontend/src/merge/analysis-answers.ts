@@ -8,9 +8,9 @@ import {
   reportChanges,
   reportLabelTotals,
 } from "@hearth/analysis";
-import { type LabeledUsage, type LabelTally, mergeUsage } from "@hearth/usage";
+import { type LabeledUsage, type LabelTally, mergeUsage } from "@hearth/analysis/usage";
 import { assertNever } from "@hearth/errors";
-import { WORD } from "@hearth/exact-integers";
+import { WORD } from "@hearth/columns";
 import { UsageReportSchema } from "@hearth/proto/hearth/query/v1";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import type { ResponseLimit } from "@hearth/runtime";

@@ -1,5 +1,5 @@
 import type { AnalysisOptions, ChangeOptions } from "@hearth/analysis";
-import type { TimeGrid } from "@hearth/usage";
+import type { TimeGrid } from "@hearth/analysis/usage";
 
 import type { EncodedTrees } from "./flame-graphs.ts";
 

@@ -1,5 +1,5 @@
 import { create, toBinary, toJsonString } from "@bufbuild/protobuf";
-import { exactColumnFromBigInts } from "@hearth/exact-integers";
+import { exactColumnFromBigInts } from "@hearth/columns";
 import { FlameGraphDiffSchema, FlameGraphSchema } from "@hearth/proto/querier/v1";
 import { describe, expect, it } from "@jest/globals";
 import { ResponseLimit } from "@hearth/runtime";

@@ -1,5 +1,5 @@
-import { type ExactColumn, exactToBigInt } from "@hearth/exact-integers";
-import { JsonWriter, WireWriter } from "@hearth/protobuf-wire";
+import { type ExactColumn, exactToBigInt } from "@hearth/columns";
+import { JsonWriter, WireWriter } from "@hearth/columns/protobuf";
 import type { ResponseLimit } from "@hearth/runtime";
 import type { BarRows } from "@hearth/tree";
 

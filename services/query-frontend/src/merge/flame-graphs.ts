@@ -1,4 +1,4 @@
-import { fitTotal } from "@hearth/exact-integers";
+import { fitTotal } from "@hearth/columns";
 import type { ResponseLimit } from "@hearth/runtime";
 import {
   decodeTree,

@@ -1,4 +1,4 @@
-import { ExactSums } from "@hearth/exact-integers";
+import { ExactSums } from "@hearth/columns";
 import { PairInterner, SymbolsBuilder, type Symbols } from "@hearth/symbols";
 
 import { type ProfileSum, valuedStacktraces } from "./profile-sum.ts";

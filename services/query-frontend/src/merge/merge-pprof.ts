@@ -1,4 +1,4 @@
-import { encodePprof, encodePprofJson } from "@hearth/pprof";
+import { encodePprof, encodePprofJson } from "@hearth/formats/pprof";
 import type { ResponseLimit } from "@hearth/runtime";
 
 import { truncateStacks } from "./truncate-stacks.ts";

@@ -1,4 +1,4 @@
-import { ExactSums, fitTotal, type ExactColumn } from "@hearth/exact-integers";
+import { ExactSums, fitTotal, type ExactColumn } from "@hearth/columns";
 import { decodeProfileColumns, type ProfileColumns } from "@hearth/profile";
 import { SymbolsBuilder, type Symbols } from "@hearth/symbols";
 

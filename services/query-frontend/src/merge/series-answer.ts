@@ -1,5 +1,5 @@
 import { create, fromBinary, type MessageInitShape } from "@bufbuild/protobuf";
-import { LARGEST } from "@hearth/exact-integers";
+import { LARGEST } from "@hearth/columns";
 import { TimeSeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 import { SelectSeriesResponseSchema } from "@hearth/proto/querier/v1";
 import type { ExemplarSchema, SeriesSchema } from "@hearth/proto/types/v1";

@@ -1,4 +1,4 @@
-import { type ExactColumn, ExactSums } from "@hearth/exact-integers";
+import { type ExactColumn, ExactSums } from "@hearth/columns";
 import { PairInterner, type Symbols } from "@hearth/symbols";
 import { isAtLeast, kthLargest, treeTotals } from "@hearth/tree";
 

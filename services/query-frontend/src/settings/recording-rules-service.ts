@@ -3,7 +3,7 @@ import { NotFoundError } from "@hearth/errors";
 import { briefQuote } from "@hearth/labels";
 import type { RecordingRulesService } from "@hearth/proto/settings/v1";
 import type { Random } from "@hearth/runtime";
-import { VersionedDocument, type TenantStoreDeps } from "@hearth/tenant-store";
+import { VersionedDocument, type TenantStoreDeps } from "@hearth/tenant-config/store";
 
 import { singleTenant } from "../request/single-tenant.ts";
 import { parseRule, storedRule, withRule, type RecordingRule } from "./recording-rule.ts";

@@ -1,7 +1,7 @@
 import type { ServiceImpl } from "@connectrpc/connect";
 import { InvalidArgumentError } from "@hearth/errors";
 import type { SettingsService } from "@hearth/proto/settings/v1";
-import type { TenantSetting, TenantSettings } from "@hearth/tenant-store";
+import type { TenantSetting, TenantSettings } from "@hearth/tenant-config/store";
 
 import { singleTenant } from "../request/single-tenant.ts";
 

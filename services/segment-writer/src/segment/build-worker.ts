@@ -1,5 +1,5 @@
 /** Entry point of the worker threads that build segments. */
-import { Arena } from "@hearth/arena";
+import { Arena } from "@hearth/columns";
 import { buildSegment, type SegmentInput } from "@hearth/block";
 import { transferring, workerTask } from "@hearth/worker-pool";
 

@@ -4,8 +4,8 @@ import {
   type DescMessage,
   type MessageInitShape,
   type MessageShape,
+  create,
 } from "@bufbuild/protobuf";
-import { create } from "@bufbuild/protobuf";
 import { FailedPreconditionError, UnavailableError } from "@hearth/errors";
 import {
   DeleteProfilesRequestSchema,

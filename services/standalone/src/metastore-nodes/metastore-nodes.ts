@@ -1,5 +1,5 @@
 import { createClient } from "@connectrpc/connect";
-import { GroupTransport } from "@hearth/clients";
+import { GroupTransport } from "@hearth/rpc/clients";
 import { RaftNodeService } from "@hearth/proto/raft_node";
 import type { Routes } from "@hearth/server";
 

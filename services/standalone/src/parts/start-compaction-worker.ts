@@ -1,4 +1,4 @@
-import { metastoreClients } from "@hearth/clients";
+import { metastoreClients } from "@hearth/rpc/clients";
 import { CompactionWorkerService } from "@hearth/compaction-worker";
 import type { ProcessContext } from "../process-context.ts";
 import { internalPart, type Part } from "./part.ts";

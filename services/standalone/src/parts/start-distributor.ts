@@ -4,7 +4,7 @@ import {
   segmentWriterMembers,
   type SegmentWriterMember,
   type ServicePool,
-} from "@hearth/clients";
+} from "@hearth/rpc/clients";
 import {
   DebugInfoReceiver,
   DistributorService,
@@ -16,7 +16,7 @@ import type { PlacementRule } from "@hearth/placement";
 import { PlacementService } from "@hearth/proto/hearth/metastore/v1";
 import { SegmentWriterService } from "@hearth/proto/hearth/segmentwriter/v1";
 import { releaseBytes, TaskGroup } from "@hearth/runtime";
-import type { LimitsSource } from "@hearth/tenant-limits";
+import type { LimitsSource } from "@hearth/tenant-config/limits";
 import type { ProcessContext } from "../process-context.ts";
 import { partCheck } from "../readiness-checks.ts";
 import { internalPart, type Part } from "./part.ts";

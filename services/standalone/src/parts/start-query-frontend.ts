@@ -1,7 +1,7 @@
-import { metastoreClients, queryBackendClient } from "@hearth/clients";
+import { metastoreClients, queryBackendClient } from "@hearth/rpc/clients";
 import { QueryBackendService } from "@hearth/proto/hearth/query/v1";
 import { drilldownServices, QueryFrontendService } from "@hearth/query-frontend";
-import { combineQueryLimits, type LimitsSource } from "@hearth/tenant-limits";
+import { combineQueryLimits, type LimitsSource } from "@hearth/tenant-config/limits";
 import { registerDamagedBlocksRoute } from "../damage-page/damaged-blocks-routes.ts";
 import { metastorePages } from "./metastore-pages.ts";
 import type { ProcessContext } from "../process-context.ts";

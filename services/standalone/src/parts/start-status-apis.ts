@@ -1,7 +1,7 @@
 import { setMaxListeners } from "node:events";
 import { arrivalsService } from "@hearth/distributor";
 import type { Routes } from "@hearth/server";
-import type { LimitsSource } from "@hearth/tenant-limits";
+import type { LimitsSource } from "@hearth/tenant-config/limits";
 import type { ProcessContext } from "../process-context.ts";
 import { clusterService } from "../status/cluster-service.ts";
 import { discoverDistributors } from "../status/discover-distributors.ts";

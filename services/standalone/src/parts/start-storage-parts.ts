@@ -1,4 +1,4 @@
-import { metastoreClients } from "@hearth/clients";
+import { metastoreClients } from "@hearth/rpc/clients";
 import { withDiskErrors } from "@hearth/errors";
 import { MetastoreService, type MetastoreServiceDeps } from "@hearth/metastore";
 import { QueryBackendService } from "@hearth/query-backend";

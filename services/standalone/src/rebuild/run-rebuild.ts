@@ -1,6 +1,6 @@
 import { access } from "node:fs/promises";
 import { createClient, type Transport } from "@connectrpc/connect";
-import { GroupTransport, metastoreClients } from "@hearth/clients";
+import { GroupTransport, metastoreClients } from "@hearth/rpc/clients";
 import type { AllSettings } from "@hearth/config";
 import { DomainError, FailedPreconditionError, UnavailableError } from "@hearth/errors";
 import {

@@ -6,7 +6,7 @@ import {
   limitsSettings,
   type LimitsSource,
   type TenantLimits,
-} from "@hearth/tenant-limits";
+} from "@hearth/tenant-config/limits";
 
 type Format = (value: number) => string;
 

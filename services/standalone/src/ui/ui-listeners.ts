@@ -1,5 +1,5 @@
 import type { Routes } from "@hearth/server";
-import type { LimitsSource } from "@hearth/tenant-limits";
+import type { LimitsSource } from "@hearth/tenant-config/limits";
 import { BundleLoader } from "@hearth/ui";
 
 import type { ProcessContext } from "../process-context.ts";

@@ -2,7 +2,7 @@ import { extname } from "node:path";
 
 import { NotFoundError } from "@hearth/errors";
 import { acceptsEncoding, callerOf } from "@hearth/server";
-import { combineQueryLimits, type LimitsSource } from "@hearth/tenant-limits";
+import { combineQueryLimits, type LimitsSource } from "@hearth/tenant-config/limits";
 import {
   ASSET_PATH,
   type BundleLoader,

@@ -1,7 +1,6 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import { deadline, type Clock } from "@hearth/runtime";
-import { MAX_COMMAND_BYTES } from "../../state/command-codec.ts";
-import type { CommandEnvelope } from "../../state/command-codec.ts";
+import { MAX_COMMAND_BYTES, type CommandEnvelope } from "../../state/command-codec.ts";
 import type { CommandResult } from "../../state/command-result.ts";
 import { LeaderClock } from "./leader-clock.ts";
 import type { MetastoreStateMachine } from "../../state/metastore-state-machine.ts";

@@ -1,5 +1,5 @@
 import { sweepTenant, tenantsWithDebugInfo, usePrecisionMs } from "@hearth/debug-info";
-import { tenantDeletedMs, type DeletionInForce } from "@hearth/deletions";
+import { tenantDeletedMs, type DeletionInForce } from "@hearth/block/deletions";
 import type { ObjectStore } from "@hearth/object-store";
 import type { Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";

@@ -1,7 +1,7 @@
 import { create, fromBinary, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
 import { assertNever, InvalidArgumentError } from "@hearth/errors";
 import { AppendSchema, FrameSchema, RaftMessageSchema, type Frame } from "@hearth/proto/hearth/raft/v1";
-import { bytesTag, WireReader } from "@hearth/protobuf-wire";
+import { bytesTag, WireReader } from "@hearth/columns/protobuf";
 import { binaryOptions } from "@hearth/rpc";
 import { ByteWriter } from "../../encoding/bytes.ts";
 import { FRAME_HEAD_BYTES, MAX_FRAME_BYTES, MAX_FRAME_MESSAGES, MAX_REQUEST_BYTES } from "./frame-limits.ts";

@@ -1,5 +1,7 @@
-import type { RaftTransportServiceDeps } from "../../../../src/raft/transport/transport-service.ts";
-import { raftTransportService } from "../../../../src/raft/transport/transport-service.ts";
+import {
+  type RaftTransportServiceDeps,
+  raftTransportService,
+} from "../../../../src/raft/transport/transport-service.ts";
 import { requestMetrics, type ServiceRegistration } from "@hearth/rpc";
 import { systemClock } from "@hearth/runtime";
 import { createServer, defaultLimits, HealthStatus, type HearthServer, type ServerTls } from "@hearth/server";

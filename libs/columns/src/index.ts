@@ -1,0 +1,12 @@
+export { Arena, heap, type Memory } from "./arena.ts";
+export { grown } from "./grown.ts";
+export {
+  ExactSums,
+  exactColumnFromBigInts,
+  exactToBigInt,
+  LARGEST,
+  LARGEST_HIGH,
+  WORD,
+  type ExactColumn,
+} from "./exact/exact-column.ts";
+export { fitTotal, type Fitted } from "./exact/fit-total.ts";

@@ -1,0 +1,201 @@
+import type { Transport } from "@connectrpc/connect";
+import { Code, DomainError, NotLeaderError, UnavailableError } from "@hearth/errors";
+import { abortReason } from "../abort-reason.ts";
+import { deadline, runningMs, type Clock, type Random } from "@hearth/runtime";
+
+import type { Connection } from "./connection.ts";
+import type { ServicePool } from "./service-pool.ts";
+import { UnavailabilityTracker } from "./unavailability.ts";
+
+export interface GroupTransportSettings {
+  /** The default timeout for a call, including all retries. */
+  readonly defaultTimeoutMs: number;
+  /**
+   * The maximum time to pause after all members have been tried without success. The actual pause
+   * is random. For comparison, a leader election takes one to two seconds.
+   */
+  readonly pauseMs: number;
+  /**
+   * How long to wait for one member before trying the next. The timeout doubles after each pass
+   * through all members. We cannot rely on connection errors alone, because connections stay open
+   * when a process hangs or its machine disappears.
+   */
+  readonly attemptTimeoutMs: number;
+  /**
+   * How long to keep retrying when no member can handle the call. This should be long enough for
+   * several leader elections, but shorter than client timeouts, such as Grafana's 30 seconds.
+   */
+  readonly patienceMs: number;
+}
+
+export const defaultGroupTransportSettings: GroupTransportSettings = {
+  defaultTimeoutMs: 30_000,
+  pauseMs: 200,
+  attemptTimeoutMs: 2_000,
+  patienceMs: 10_000,
+};
+
+/**
+ * A transport that routes calls to the leader of a replicated group, such as the metastore. The
+ * transport tries the last known leader first and follows redirects to a new leader. Failing that,
+ * it cycles through all members until `patienceMs` has elapsed or the deadline expires. Retries
+ * reuse the same request ID, so a request is never applied twice.
+ */
+export class GroupTransport implements Transport {
+  readonly #pool: Pick<ServicePool, "members" | "stream">;
+  readonly #deps: { readonly clock: Clock; readonly random: Random };
+  readonly #settings: GroupTransportSettings;
+  /** The member that last answered successfully, presumably the leader. */
+  #leader: Connection | undefined;
+  /**
+   * The members that did not respond the last time we called them. We try them only after all other
+   * members.
+   */
+  readonly #unresponsive = new WeakSet<Connection>();
+
+  constructor(
+    pool: Pick<ServicePool, "members" | "stream">,
+    deps: { readonly clock: Clock; readonly random: Random },
+    settings: GroupTransportSettings = defaultGroupTransportSettings,
+  ) {
+    this.#pool = pool;
+    this.#deps = deps;
+    this.#settings = settings;
+  }
+
+  readonly unary: Transport["unary"] = async (method, signal, timeoutMs, header, input, contextValues) => {
+    const limitMs = timeoutMs ?? this.#settings.defaultTimeoutMs;
+    using limit = deadline(limitMs, this.#deps.clock, signal);
+    const startMs = runningMs(this.#deps.clock);
+    const endMs = startMs + limitMs;
+    const unavailability = new UnavailabilityTracker(this.#deps.clock);
+    const call = (member: Connection, attemptMs: number): ReturnType<Transport["unary"]> => {
+      const leftMs = Math.max(1, Math.min(attemptMs, endMs - runningMs(this.#deps.clock)));
+      return unavailability.track(() =>
+        member.unary(method, limit.signal, leftMs, header, input, contextValues),
+      );
+    };
+    try {
+      const answer = await this.#retryUntilAnswered(call, startMs + this.#settings.patienceMs, limit.signal);
+      if (answer === undefined) throw unavailability.toError();
+      return answer.value as never;
+    } catch (error) {
+      throw limit.signal.aborted ? unavailability.explain(abortReason(limit.signal)) : error;
+    }
+  };
+
+  readonly stream: Transport["stream"] = (...call) => this.#pool.stream(...call);
+
+  /**
+   * Cycles through the members until one of them handles the call, pausing briefly after each pass.
+   *
+   * @returns the response, or `undefined` if no attempt has succeeded by `giveUpMs`.
+   */
+  async #retryUntilAnswered<T>(
+    call: (member: Connection, attemptMs: number) => Promise<T>,
+    giveUpMs: number,
+    signal: AbortSignal,
+  ): Promise<{ value: T } | undefined> {
+    for (let attemptMs = this.#settings.attemptTimeoutMs; ; attemptMs *= 2) {
+      const answer = await this.#tryEach((member) => call(member, attemptMs), signal);
+      if (answer || runningMs(this.#deps.clock) >= giveUpMs) return answer;
+      await this.#deps.clock.sleep(this.#deps.random.next() * this.#settings.pauseMs, signal);
+    }
+  }
+
+  /**
+   * Tries each member at most once, stopping at the first success.
+   *
+   * @returns the response, or `undefined` if no member can handle the call right now.
+   */
+  async #tryEach<T>(
+    call: (member: Connection) => Promise<T>,
+    signal: AbortSignal,
+  ): Promise<{ value: T } | undefined> {
+    const members = this.#inOrder();
+    if (members.length === 0) throw new UnavailableError("the service has no known addresses");
+    const asked = new Set<Connection>();
+    for (let next = members[0]; next !== undefined;) {
+      const member = next;
+      asked.add(member);
+      try {
+        const value = await call(member);
+        this.#leader = member;
+        this.#unresponsive.delete(member);
+        return { value };
+      } catch (error) {
+        this.#recordFailure(member, error);
+        if (!shouldTryNextMember(error)) throw error;
+        signal.throwIfAborted();
+        const named = this.#memberOf(error);
+        next = [named, ...members].find((other) => other !== undefined && !asked.has(other));
+      }
+    }
+    return undefined;
+  }
+
+  /**
+   * Updates a member's status after a failed call. A member that did not respond at all may be
+   * down, so we stop treating it as the leader, and later calls try the other members first.
+   */
+  #recordFailure(member: Connection, error: unknown): void {
+    if (isAnswer(error)) {
+      this.#unresponsive.delete(member);
+      return;
+    }
+    this.#unresponsive.add(member);
+    if (this.#leader === member) this.#leader = undefined;
+  }
+
+  /**
+   * Returns the members in the order in which they should be tried. The last known leader comes
+   * first, and unresponsive members come last.
+   */
+  #inOrder(): readonly Connection[] {
+    const { members } = this.#pool;
+    const leader = this.#leader !== undefined && members.includes(this.#leader) ? this.#leader : undefined;
+    const rank = (member: Connection): number =>
+      member === leader ? 0 : member.isAvailable && !this.#unresponsive.has(member) ? 1 : 2;
+    return members.toSorted((a, b) => rank(a) - rank(b));
+  }
+
+  /**
+   * Returns the member that a `NotLeaderError` names as the leader, if any. We look for an exact
+   * address match first. If there is none, we match on the host alone, because the pool may be
+   * configured with different ports.
+   */
+  #memberOf(error: unknown): Connection | undefined {
+    if (!(error instanceof NotLeaderError) || error.leader === undefined) return undefined;
+    const { address: name } = error.leader;
+    const named = this.#pool.members.find(({ address }) => address.id === name);
+    if (named !== undefined) return named;
+    const host = name.slice(0, name.lastIndexOf(":"));
+    const onHost = this.#pool.members.filter(({ address }) => address.host === host);
+    return onHost.length === 1 ? onHost[0] : undefined;
+  }
+}
+
+/**
+ * Returns whether the error is a response from the member, as opposed to a timeout or a connection
+ * failure.
+ */
+function isAnswer(error: unknown): boolean {
+  return error instanceof NotLeaderError || !(error instanceof DomainError) || !isTemporary(error.code);
+}
+
+/**
+ * Returns whether the call might succeed if it is retried, either on another member or later on the
+ * same member.
+ */
+function shouldTryNextMember(error: unknown): boolean {
+  return error instanceof DomainError && isTemporary(error.code);
+}
+
+/**
+ * Returns whether an error code indicates a temporary failure. This includes `DeadlineExceeded`,
+ * which here means that a single attempt timed out. The retry loop checks the call's overall
+ * deadline separately.
+ */
+function isTemporary(code: Code): boolean {
+  return code === Code.Unavailable || code === Code.DeadlineExceeded;
+}

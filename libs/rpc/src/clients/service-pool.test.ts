@@ -1,0 +1,179 @@
+import { createClient } from "@connectrpc/connect";
+import { describe, expect, it } from "@jest/globals";
+
+import { Code, DeadlineExceededError, InvalidArgumentError, UnavailableError } from "@hearth/errors";
+import { TenantService } from "@hearth/proto/hearth/metastore/v1";
+import type { ClosableTransport } from "../undici-transport.ts";
+import { errorInterceptor } from "../error-interceptor.ts";
+import { implement } from "../service-registration.ts";
+import { inProcessTransport } from "../in-process-transport.ts";
+import { type Clock, seededRandom, systemClock } from "@hearth/runtime";
+import { noopLogger } from "@hearth/telemetry";
+import { ManualClock } from "@hearth/testing";
+
+import { defaultPoolSettings, type PoolDeps, ServicePool } from "./service-pool.ts";
+import { type Address, parseTarget } from "./target.ts";
+
+/** Fake service instances that respond with their own ID, unless the test makes them fail. */
+class FakeProcesses {
+  readonly calls: string[] = [];
+  readonly closed: string[] = [];
+  readonly failing = new Map<string, () => Error>();
+
+  readonly connect = (address: Address): ClosableTransport => {
+    const { id } = address;
+    const service = implement(TenantService, {
+      getTenants: () => {
+        this.calls.push(id);
+        const fail = this.failing.get(id);
+        if (fail) throw fail();
+        return { tenants: [id] };
+      },
+    });
+    return {
+      ...inProcessTransport([service], [errorInterceptor(noopLogger)]),
+      [Symbol.asyncDispose]: () => {
+        this.closed.push(id);
+        return Promise.resolve();
+      },
+    };
+  };
+}
+
+/**
+ * Returns a fake clock on which `sleep` advances the time and returns immediately. Sleeps that are
+ * long enough to be call deadlines use the real clock instead, so that calls do not time out at
+ * once.
+ */
+function fakeClock(): Clock {
+  let nowMs = 0;
+  return {
+    ...systemClock,
+    monotonicMs: () => nowMs,
+    sleep: (ms, signal) => {
+      if (ms >= defaultPoolSettings.defaultTimeoutMs) return systemClock.sleep(ms, signal);
+      nowMs += ms;
+      return signal?.aborted ? Promise.reject(signal.reason as Error) : Promise.resolve();
+    },
+  };
+}
+
+/** Wraps a clock so that the pool's periodic DNS refresh never fires during a test. */
+function withoutRefresh(clock: Clock): Clock {
+  return {
+    ...clock,
+    sleep: (ms, signal) => (ms < 1_000 ? clock.sleep(ms, signal) : systemClock.sleep(60_000, signal)),
+  };
+}
+
+async function startPool(processes: FakeProcesses, text: string, deps: Partial<PoolDeps> = {}) {
+  const pool = new ServicePool(parseTarget(text), defaultPoolSettings, {
+    clock: fakeClock(),
+    random: seededRandom(1),
+    logger: noopLogger,
+    connect: processes.connect,
+    ...deps,
+  });
+  await pool.start();
+  return { pool, client: createClient(TenantService, pool) };
+}
+
+const notReady = (): Error => new UnavailableError("not ready");
+
+describe("ServicePool", () => {
+  it("calls its processes round-robin", async () => {
+    const processes = new FakeProcesses();
+    const { client } = await startPool(processes, "a:1,b:1,c:1");
+    for (let call = 0; call < 6; call++) await client.getTenants({});
+    expect(processes.calls).toEqual(["a:1", "b:1", "c:1", "a:1", "b:1", "c:1"]);
+  });
+
+  it("retries unavailable calls with the next process", async () => {
+    const processes = new FakeProcesses();
+    processes.failing.set("a:1", notReady);
+    const { client } = await startPool(processes, "a:1,b:1");
+    expect((await client.getTenants({})).tenants).toEqual(["b:1"]);
+  });
+
+  it("skips a process for a second after three failures in a row", async () => {
+    const processes = new FakeProcesses();
+    processes.failing.set("a:1", notReady);
+    const clock = fakeClock();
+    const { client, pool } = await startPool(processes, "a:1,b:1", { clock });
+    for (let call = 0; call < 10; call++) await client.getTenants({});
+    expect(processes.calls.filter((id) => id === "a:1")).toHaveLength(3);
+    expect(pool.members.map((member) => member.isAvailable)).toEqual([false, true]);
+    await clock.sleep(1000);
+    expect(pool.members.map((member) => member.isAvailable)).toEqual([true, true]);
+  });
+
+  it.each([
+    {
+      name: "an invalid request",
+      error: new InvalidArgumentError("no"),
+      code: Code.InvalidArgument,
+    },
+    { name: "an exceeded deadline", error: new DeadlineExceededError("late"), code: Code.DeadlineExceeded },
+  ])("does not retry after $name", async ({ error, code }) => {
+    const processes = new FakeProcesses();
+    processes.failing.set("a:1", () => error);
+    const { client } = await startPool(processes, "a:1");
+    await expect(client.getTenants({})).rejects.toMatchObject({ code });
+    expect(processes.calls).toHaveLength(1);
+  });
+
+  it("finally fails as unavailable if nobody answers", async () => {
+    const processes = new FakeProcesses();
+    processes.failing.set("a:1", notReady);
+    const { client } = await startPool(processes, "a:1");
+    await expect(client.getTenants({})).rejects.toBeInstanceOf(UnavailableError);
+    expect(processes.calls).toHaveLength(3);
+  });
+
+  it("stops retrying when the caller gives up", async () => {
+    const processes = new FakeProcesses();
+    const controller = new AbortController();
+    processes.failing.set("a:1", () => {
+      controller.abort();
+      return notReady();
+    });
+    const { client } = await startPool(processes, "a:1");
+    const call = client.getTenants({}, { signal: controller.signal });
+    await expect(call).rejects.toMatchObject({ code: Code.Canceled });
+    expect(processes.calls).toHaveLength(1);
+  });
+
+  it("starts without known addresses, and is then unavailable", async () => {
+    const lookup = (): Promise<never> => Promise.reject(new Error("no such name"));
+    const { pool, client } = await startPool(new FakeProcesses(), "dns:///x:1", {
+      lookup,
+      clock: withoutRefresh(fakeClock()),
+    });
+    await expect(client.getTenants({})).rejects.toBeInstanceOf(UnavailableError);
+    await pool[Symbol.asyncDispose]();
+  });
+
+  it("looks for processes every second while it knows none", async () => {
+    const clock = new ManualClock();
+    const lookup = async (): Promise<string[]> => (clock.monotonicMs() === 0 ? [] : ["10.0.0.1"]);
+    const { pool } = await startPool(new FakeProcesses(), "dns:///x:1", { clock, lookup });
+    await clock.advance(1_000);
+    expect(pool.members).toHaveLength(1);
+    await pool[Symbol.asyncDispose]();
+  });
+
+  it("follows DNS changes: adds new processes, keeps existing connections, and closes others", async () => {
+    const processes = new FakeProcesses();
+    let addresses = ["10.0.0.1", "10.0.0.2"];
+    const clock = new ManualClock();
+    const lookup = (): Promise<string[]> => Promise.resolve(addresses);
+    const { pool } = await startPool(processes, "dns:///x:1", { clock, lookup });
+    const [, staying] = pool.members;
+    addresses = ["10.0.0.2", "10.0.0.3"];
+    await clock.advance(defaultPoolSettings.refreshMs);
+    expect(pool.members.map((member) => member.address.id)).toEqual(["10.0.0.2:1", "10.0.0.3:1"]);
+    expect(pool.members[0]).toBe(staying);
+    await pool[Symbol.asyncDispose]();
+    expect(processes.closed.sort()).toEqual(["10.0.0.1:1", "10.0.0.2:1", "10.0.0.3:1"]);
+  });
+});

@@ -1,0 +1,128 @@
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { isIP } from "node:net";
+
+import { Code } from "@connectrpc/connect";
+import { codeToString } from "@connectrpc/connect/protocol-connect";
+import { methodPath, type ServiceRegistration } from "@hearth/rpc";
+import { authorityOf, hostName } from "@hearth/tenancy";
+
+import { noteFailure } from "../observation/observed-requests.ts";
+import { onlyReads, READING_HTTP_METHODS } from "./operator-access.ts";
+
+/**
+ * This module protects against malicious web pages, which can make a visitor's browser send
+ * requests to servers on the visitor's network. A browser does not let a page read responses from
+ * another site, but it does let the page post forms and plain text there. An attacker can also make
+ * the page's host name resolve to this server (DNS rebinding), so that the browser treats the page
+ * and the server as the same origin. Even then, the `Host` header reveals the attacker's host name,
+ * and requests that could change data still carry an `Origin` header.
+ *
+ * We therefore let a browser change data only if both of these conditions hold:
+ *
+ * - The request addresses the server by a name that an attacker cannot control.
+ * - The page was served by this server or by a trusted host.
+ *
+ * Clients other than browsers send neither `Origin` nor `Sec-Fetch-Site`, and are never refused.
+ * (We cannot use `Sec-Fetch-Mode` to recognize browsers, because Node's `fetch` sends it too.)
+ *
+ * Grafana's data source proxy removes `Origin`, replaces `Host` and passes `Sec-Fetch-Site` on. No
+ * page can make a browser omit `Origin`, so such a request is judged by `Sec-Fetch-Site` alone.
+ */
+export interface BrowserRequest {
+  /**
+   * The `Origin` header. It holds the scheme, host and port of the requesting page, or the string
+   * `null` if the browser withholds them.
+   */
+  readonly origin: string | undefined;
+  /**
+   * The `Sec-Fetch-Site` header, in which the browser reports how the requesting page is related to
+   * this server, for example `same-origin`.
+   */
+  readonly fetchSite: string | undefined;
+  /** The `Host` header, or the `:authority` pseudo-header in HTTP/2. */
+  readonly host: string;
+}
+
+/**
+ * Checks a request that would change data. Returns the reason for refusing the request, or
+ * undefined if the request is allowed.
+ */
+export function browserProblem(
+  { origin, fetchSite, host }: BrowserRequest,
+  trustedHosts: readonly string[],
+): string | undefined {
+  const isOwnPage = fetchSite === "same-origin" || fetchSite === "none";
+  if (origin === undefined && (fetchSite === undefined || isOwnPage)) return undefined;
+  const name = hostName(host);
+  if (!isSafeName(name) && !trustedHosts.includes(name))
+    return `changes from a browser are refused under the host name ${shown(name)}: if this server is known by that name, add it to -server.trusted-hosts`;
+  if (isOwnPage) return undefined;
+  const page = URL.canParse(origin ?? "") ? new URL(origin ?? "") : undefined;
+  if (page !== undefined && (page.host === host.toLowerCase() || trustedHosts.includes(page.hostname)))
+    return undefined;
+  return `changes from a page of another site are refused: origin=${shown(origin ?? "unknown")}: if you trust that site, add its host name to -server.trusted-hosts`;
+}
+
+export interface BrowserGuardOptions {
+  readonly services: readonly ServiceRegistration[];
+  readonly pathPrefix: string;
+  /** The host names listed in `-server.trusted-hosts`, in lower case and without ports. */
+  readonly trustedHosts: readonly string[];
+}
+
+/**
+ * Returns a handler that responds with 403 when an untrusted web page tries to change data through
+ * the user's browser. The handler returns true if it has refused the request.
+ */
+export function browserGuard(
+  options: BrowserGuardOptions,
+): (request: IncomingMessage, response: ServerResponse) => boolean {
+  const readingPaths = pathsThatOnlyRead(options);
+  return (request, response) => {
+    const { headers, method = "", url = "" } = request;
+    const { origin, "sec-fetch-site": fetchSite } = headers;
+    if (origin === undefined && fetchSite === undefined) return false;
+    if (READING_HTTP_METHODS.has(method) || readingPaths.has(url.split("?", 1)[0] ?? "")) return false;
+    const problem = browserProblem(
+      { origin, fetchSite: fetchSite?.toString(), host: authorityOf(headers) },
+      options.trustedHosts,
+    );
+    if (problem === undefined) return false;
+    noteFailure(request, { code: Code.PermissionDenied, message: problem });
+    refuse(response, problem);
+    return true;
+  };
+}
+
+/**
+ * Returns the paths of the RPC methods that are declared to have no side effects. We need this list
+ * because queries also use POST, so the HTTP method alone does not tell reads from writes.
+ */
+function pathsThatOnlyRead({ services, pathPrefix }: BrowserGuardOptions): ReadonlySet<string> {
+  const methods = services.flatMap(({ service }) => service.methods);
+  return new Set(methods.filter(onlyReads).map((method) => pathPrefix + methodPath(method)));
+}
+
+/**
+ * Returns whether `name` is `localhost` or an IP address. These names are safe because an attacker
+ * cannot point them at a different machine.
+ */
+function isSafeName(name: string): boolean {
+  return name === "localhost" || isIP(name.replace(/^\[(.*)\]$/u, "$1")) !== 0;
+}
+
+/** Truncates a header value for use in a message. */
+function shown(text: string): string {
+  return text.length > 100 ? `${text.slice(0, 100)}…` : text;
+}
+
+function refuse(response: ServerResponse, message: string): void {
+  const body = JSON.stringify({ code: codeToString(Code.PermissionDenied), message });
+  response
+    .writeHead(403, {
+      "content-type": "application/json",
+      "content-length": Buffer.byteLength(body),
+      "x-content-type-options": "nosniff",
+    })
+    .end(body);
+}

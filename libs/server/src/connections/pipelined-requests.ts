@@ -1,0 +1,151 @@
+import { type IncomingMessage, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
+
+import { freePart } from "../limits/body-parts.ts";
+
+/** The byte sequence that ends the headers of a request. It also ends a chunked body. */
+const BLANK_LINE = Buffer.from("\r\n\r\n", "latin1");
+const NOTHING = Buffer.alloc(0);
+
+/**
+ * The number of bytes that we parse before yielding to other connections. Only headers and chunked
+ * bodies count toward this budget. Node reads up to 2 MiB at once, and parsing all of it would take
+ * seconds if a client sent its body in one-byte chunks.
+ */
+const TURN_BYTES = 16 * 1024;
+const LARGE_BODY_BYTES = 4 << 20;
+
+type Parse = (bytes: Buffer) => void;
+
+const pipelines = new WeakMap<Socket, Pipeline>();
+
+/**
+ * Makes an HTTP/1.1 connection process its requests one at a time. By default, Node immediately
+ * starts handling every request that it has read, and 64 KiB of input can hold thousands of
+ * requests. To prevent this, we withhold each request from Node's parser until the previous request
+ * has been answered. A client can then slow down only itself by pipelining requests or by not
+ * reading the responses.
+ *
+ * @param socket - a connection accepted by a Node HTTP server. The server must use {@link
+ *   PipelinedResponse} as its response class.
+ */
+export function answerOneByOne(socket: Socket): void {
+  const parse = socket.listeners("data").at(-1) as Parse;
+  const pipeline = new Pipeline(socket, parse.bind(socket));
+  pipelines.set(socket, pipeline);
+  socket.off("data", parse).on("data", (bytes: Buffer) => pipeline.read(bytes));
+}
+
+/**
+ * A response class whose constructor tells the connection's pipeline that a new request has
+ * started. This way, the pipeline also learns about requests that Node itself rejects.
+ */
+export class PipelinedResponse<
+  Request extends IncomingMessage = IncomingMessage,
+> extends ServerResponse<Request> {
+  constructor(...args: ConstructorParameters<typeof ServerResponse<Request>>) {
+    super(...args);
+    pipelines.get(args[0].socket)?.begin(args[0], this);
+  }
+}
+
+class Pipeline {
+  readonly #socket: Socket;
+  readonly #parse: Parse;
+  /** The request that is currently being received or answered. */
+  #current: IncomingMessage | undefined;
+  /** The number of body bytes still expected, if the current request has a `content-length`. */
+  #bodyBytesLeft = 0;
+  /**
+   * The last few bytes of the headers received so far. We keep them to detect a blank line that is
+   * split across two reads.
+   */
+  #tail: Buffer = NOTHING;
+  #hasMore = false;
+  #turnBytesLeft = TURN_BYTES;
+  #isWaitingForTurn = false;
+
+  constructor(socket: Socket, parse: Parse) {
+    this.#socket = socket;
+    this.#parse = parse;
+  }
+
+  /**
+   * Feeds `bytes` to Node's HTTP parser, stopping at the end of the current request. Any remaining
+   * bytes are pushed back onto the socket to be read later.
+   */
+  read(bytes: Buffer): void {
+    const socket = this.#socket;
+    let rest = bytes;
+    while (rest.length > 0 && this.#current?.complete !== true && !socket.isPaused() && !socket.destroyed) {
+      if (this.#turnBytesLeft <= 0) {
+        this.#waitForTurn();
+        break;
+      }
+      const part = rest.subarray(0, this.#partLength(rest));
+      rest = rest.subarray(part.length);
+      this.#parse(part);
+    }
+    this.#hasMore = rest.length > 0;
+    if (this.#hasMore) socket.pause().unshift(rest);
+    // We can free the buffer, because Node's parser copies the body bytes that it passes on.
+    else if (this.#bodyBytesLeft > LARGE_BODY_BYTES) freePart(bytes);
+  }
+
+  begin(request: IncomingMessage, response: ServerResponse): void {
+    this.#current = request;
+    this.#bodyBytesLeft = Number(request.headers["content-length"] ?? 0);
+    response.once("close", () => {
+      // If another request is waiting on this connection, let other connections run first.
+      if (this.#hasMore) setImmediate(() => this.#end());
+      else this.#end();
+    });
+  }
+
+  #waitForTurn(): void {
+    if (this.#isWaitingForTurn) return;
+    this.#isWaitingForTurn = true;
+    setImmediate(() => {
+      this.#isWaitingForTurn = false;
+      this.#turnBytesLeft = TURN_BYTES;
+      this.#socket.resume();
+    });
+  }
+
+  #end(): void {
+    this.#current = undefined;
+    if (this.#hasMore) this.#socket.resume();
+  }
+
+  /** Returns how many bytes can be parsed without reading past the end of the request. */
+  #partLength(bytes: Buffer): number {
+    if (this.#bodyBytesLeft > 0) {
+      const length = Math.min(bytes.length, this.#bodyBytesLeft);
+      this.#bodyBytesLeft -= length;
+      return length;
+    }
+    const allowed = bytes.subarray(0, this.#turnBytesLeft);
+    const end = endOfBlankLine(this.#tail, allowed);
+    this.#tail = end === undefined ? lastBytes(this.#tail, allowed) : NOTHING;
+    this.#turnBytesLeft -= end ?? allowed.length;
+    return end ?? allowed.length;
+  }
+}
+
+/**
+ * Returns the offset in `bytes` just past the first blank line, or undefined if there is no blank
+ * line.
+ *
+ * @param before - the last few bytes of the previous read. They may hold the start of a blank line,
+ *   but never a complete one.
+ */
+function endOfBlankLine(before: Buffer, bytes: Buffer): number | undefined {
+  const across = before.length === 0 ? -1 : Buffer.concat([before, bytes.subarray(0, 3)]).indexOf(BLANK_LINE);
+  if (across !== -1) return across + BLANK_LINE.length - before.length;
+  const start = bytes.indexOf(BLANK_LINE);
+  return start === -1 ? undefined : start + BLANK_LINE.length;
+}
+
+function lastBytes(before: Buffer, bytes: Buffer): Buffer {
+  return Buffer.concat([before, bytes.subarray(-3)]).subarray(-3);
+}

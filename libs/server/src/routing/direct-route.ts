@@ -1,0 +1,189 @@
+import type { IncomingMessage, ServerResponse } from "node:http";
+
+import { toBinary } from "@bufbuild/protobuf";
+import { createContextValues, createHandlerContext, type Interceptor } from "@connectrpc/connect";
+import { invokeUnaryImplementation } from "@connectrpc/connect/protocol";
+import { errorToJsonBytes } from "@connectrpc/connect/protocol-connect";
+import { CanceledError, InvalidArgumentError } from "@hearth/errors";
+import {
+  type AdmitCall,
+  CALL_IS_OVER,
+  callerKey,
+  httpStatusOf,
+  requestGate,
+  requestIdKey,
+  type ServiceRegistration,
+  toConnectError,
+  type UnaryMethod,
+  unaryMethods,
+} from "@hearth/rpc";
+import { deadline, systemClock } from "@hearth/runtime";
+
+import { incomingRequestKey } from "../limits/bounded-requests.ts";
+import { callerOf } from "../access/callers.ts";
+import { decodeMessage } from "../limits/decode-message.ts";
+import { dropOverlongTimeouts } from "../limits/overlong-timeouts.ts";
+import { countRequest, type RequestCounting, routeLabel } from "../observation/http-metrics.ts";
+import { requireQuickBinary } from "../limits/message-bounds.ts";
+import { noteFailure } from "../observation/observed-requests.ts";
+import { readBody } from "../limits/read-body.ts";
+
+const CONTENT_TYPE = "application/proto";
+
+export interface DirectRouteOptions {
+  readonly services: readonly ServiceRegistration[];
+  readonly interceptors: readonly Interceptor[];
+  readonly pathPrefix: string;
+  readonly readMaxBytes: number;
+  /**
+   * The maximum number of fields in a request message. It is enforced only on client-facing
+   * listeners.
+   */
+  readonly maxMessageFields: number;
+  /** Decides about calls from clients. It is undefined on internal listeners. */
+  readonly admit: AdmitCall | undefined;
+  /**
+   * The metrics and clock for counting calls as HTTP requests. This field is undefined on internal
+   * listeners, which count calls as RPCs instead.
+   */
+  readonly counting: RequestCounting | undefined;
+  readonly nextRequestId: () => string;
+}
+
+interface DirectMethod extends UnaryMethod {
+  /** The value of the `route` label in this method's metrics. */
+  readonly label: string;
+  /** Checks a call before its body is read, and throws to refuse it. */
+  readonly gate: ReturnType<typeof requestGate>;
+}
+
+/**
+ * Creates a fast path for the most frequent kind of call: unary, binary and uncompressed, over
+ * HTTP/1.1. The fast path speaks the Connect protocol and uses the same request gate and
+ * interceptors as the normal path. However, it bypasses Fastify and Connect's stream pipeline,
+ * whose overhead is several times the cost of the call itself.
+ *
+ * The fast path cannot compress responses. On a client-facing listener, it therefore serves only
+ * methods with an empty response, such as pushes from agents. On an internal listener, it serves
+ * every unary method.
+ *
+ * @returns a handler that returns true if it takes care of the request. If it returns false, the
+ *   caller must pass the request to Fastify.
+ */
+export function directRoute(
+  options: DirectRouteOptions,
+): (request: IncomingMessage, response: ServerResponse) => boolean {
+  const methods = directMethods(options);
+  return (request, response) => {
+    const method = isPlainCall(request) ? methods.get(request.url ?? "") : undefined;
+    if (method === undefined) return false;
+    dropOverlongTimeouts(request.headers);
+    if (options.counting) {
+      countRequest({ method: "POST", route: method.label }, request, response, options.counting);
+    }
+    void answer(method, options, request, response);
+    return true;
+  };
+}
+
+/**
+ * Returns the methods that can use the fast path, keyed by their full URL path (including the path
+ * prefix).
+ */
+function directMethods(options: DirectRouteOptions): ReadonlyMap<string, DirectMethod> {
+  const methods = new Map<string, DirectMethod>();
+  const gate = requestGate(options.admit);
+  for (const [path, method] of unaryMethods(options.services, options.readMaxBytes)) {
+    const hasEmptyAnswer = method.spec.method.output.fields.length === 0;
+    if (options.admit !== undefined && !hasEmptyAnswer) continue;
+    const url = options.pathPrefix + path;
+    methods.set(url, { ...method, label: routeLabel(url), gate });
+  }
+  return methods;
+}
+
+function isPlainCall({ method, headers, httpVersionMajor }: IncomingMessage): boolean {
+  return (
+    httpVersionMajor === 1 &&
+    method === "POST" &&
+    headers["content-type"] === CONTENT_TYPE &&
+    headers["content-encoding"] === undefined &&
+    (headers["connect-protocol-version"] ?? "1") === "1"
+  );
+}
+
+async function answer(
+  method: DirectMethod,
+  options: DirectRouteOptions,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  try {
+    const body = await call(method, options, request, response);
+    response.writeHead(200, { "content-type": CONTENT_TYPE, "content-length": body.length }).end(body);
+  } catch (error) {
+    sendError(response, error);
+  }
+}
+
+async function call(
+  { spec, readMaxBytes, gate }: DirectMethod,
+  options: DirectRouteOptions,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<Uint8Array> {
+  const timeoutMs = timeoutOf(request);
+  const gone = new AbortController();
+  response.once("close", () => {
+    if (!response.writableFinished) gone.abort(new CanceledError("the client disconnected"));
+  });
+  // Connect's own timer would also count the time in which this process could not run. A caller
+  // that is no longer waiting disconnects, which ends the call too.
+  using limit = timeoutMs === undefined ? undefined : deadline(timeoutMs, systemClock, gone.signal);
+  const context = createHandlerContext({
+    service: spec.method.parent,
+    method: spec.method,
+    protocolName: "connect",
+    requestMethod: "POST",
+    url: request.url ?? "",
+    requestSignal: limit?.signal ?? gone.signal,
+    requestHeader: request.headers as Record<string, string>,
+    contextValues: createContextValues()
+      .set(requestIdKey, options.nextRequestId())
+      .set(callerKey, callerOf(request))
+      .set(incomingRequestKey, request),
+  });
+  try {
+    gate(context);
+    const body = await readBody(request, readMaxBytes);
+    if (options.admit !== undefined) requireQuickBinary(spec.method.input, body, options.maxMessageFields);
+    const input = decodeMessage(spec.method.input, body);
+    const message = await invokeUnaryImplementation(spec, context, input, [...options.interceptors]);
+    return toBinary(spec.method.output, message);
+  } finally {
+    for (const [name, value] of context.responseHeader) response.setHeader(name, value);
+    context.abort(CALL_IS_OVER);
+  }
+}
+
+function timeoutOf(request: IncomingMessage): number | undefined {
+  const header = request.headers["connect-timeout-ms"];
+  if (header === undefined) return undefined;
+  if (typeof header === "string" && /^\d{1,10}$/.test(header)) return Number(header);
+  throw new InvalidArgumentError(`protocol error: invalid connect timeout value: ${String(header)}`);
+}
+
+function sendError(response: ServerResponse, thrown: unknown): void {
+  const error = toConnectError(thrown);
+  noteFailure(response.req, { code: error.code, message: error.rawMessage });
+  const body = errorToJsonBytes(error, undefined);
+  // If the error came from another process, its metadata holds that process's response headers,
+  // which we must not forward to our client.
+  if (!error.isWireError) error.metadata.forEach((value, name) => response.setHeader(name, value));
+  response
+    .writeHead(httpStatusOf(error.code), {
+      "content-type": "application/json",
+      "content-length": body.length,
+    })
+    .end(body);
+}

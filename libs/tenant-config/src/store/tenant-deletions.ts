@@ -1,0 +1,114 @@
+/*
+ * The metastore is the only authority on deletions. Data in the bucket is checked against it on
+ * every read, so the data disappears at once, long before its objects are removed. Data in memory
+ * is dropped instead: its owner registers here, and is told about each deletion.
+ */
+import { deletesTenant, deletionInForceFromWire, type DeletionInForce } from "@hearth/block/deletions";
+import { UnimplementedError } from "@hearth/errors";
+import type { GetDeletionsInForceResponse } from "@hearth/proto/hearth/metastore/v1";
+import { deadline, nextRound, type Clock } from "@hearth/runtime";
+
+import { TENANT_DATA, type DeletableKind } from "./tenant-data.ts";
+
+const POLL_INTERVAL_MS = 5000;
+const CATCH_UP_TIMEOUT_MS = 1500;
+/** How far the metastore's clock may be behind the clock of this process. */
+const CLOCK_MARGIN_MS = 60 * 60_000;
+
+type Response = Pick<GetDeletionsInForceResponse, "lastNumber" | "tenantDeletedMs" | "deletions">;
+
+export interface TenantDeletionsDeps {
+  /** Calls the metastore's `GetDeletionsInForce`. */
+  readonly fetch: (
+    request: { tenants: string[]; afterNumber?: bigint },
+    signal: AbortSignal,
+  ) => Promise<Response>;
+  readonly clock: Clock;
+}
+
+interface Holder {
+  readonly kind: DeletableKind;
+  readonly forget: (deletion: DeletionInForce) => void;
+}
+
+/** Tells the parts of a process which data has been deleted. */
+export class TenantDeletions {
+  readonly #deps: TenantDeletionsDeps;
+  readonly #holders: Holder[] = [];
+  /** The number of the last deletion that the holders were told about. */
+  #appliedNumber: number;
+
+  constructor(deps: TenantDeletionsDeps) {
+    this.#deps = deps;
+    // A deletion's number is never less than its time. Deletions from before the start of this
+    // process cannot affect its memory.
+    this.#appliedNumber = Math.max(0, Math.floor(deps.clock.nowMs()) - CLOCK_MARGIN_MS);
+  }
+
+  /** Returns the time before which everything of the tenant is deleted, or 0. */
+  async tenantDeletedMs(tenant: string, signal: AbortSignal): Promise<number> {
+    return Number((await this.#fetch({ tenants: [tenant] }, signal)).tenantDeletedMs);
+  }
+
+  /** Returns a number that only the numbers of future deletions exceed. */
+  async lastNumber(tenants: readonly string[], signal: AbortSignal): Promise<number> {
+    return Number((await this.#fetch({ tenants: [...tenants] }, signal)).lastNumber);
+  }
+
+  /** Yields the deletions of `tenants` whose number exceeds `number`, oldest first. */
+  async *after(
+    number: number,
+    tenants: readonly string[],
+    signal: AbortSignal,
+  ): AsyncGenerator<DeletionInForce> {
+    const { deletions } = await this.#fetch({ tenants: [...tenants], afterNumber: BigInt(number) }, signal);
+    for (const wire of deletions) {
+      // Compiling and applying a selector takes time, and there may be thousands of them.
+      await nextRound();
+      const deletion = deletionInForceFromWire(wire);
+      if (deletion) yield deletion;
+    }
+  }
+
+  /** Calls `forget` once for each deletion that applies to this kind of data. */
+  register(kind: DeletableKind, forget: Holder["forget"]): void {
+    this.#holders.push({ kind, forget });
+  }
+
+  /**
+   * Applies new deletions to the data in this process's memory. If the metastore does not answer
+   * quickly, this method returns anyway, and a later call applies them.
+   */
+  async catchUp(signal: AbortSignal): Promise<void> {
+    using limit = deadline(CATCH_UP_TIMEOUT_MS, this.#deps.clock, signal);
+    // The readiness check reports an unreachable metastore.
+    const deletions = await Array.fromAsync(this.after(this.#appliedNumber, [], limit.signal)).catch(
+      () => [],
+    );
+    for (const deletion of deletions) {
+      if (deletion.number <= this.#appliedNumber) continue;
+      this.#appliedNumber = deletion.number;
+      for (const { kind, forget } of this.#holders)
+        if (TENANT_DATA[kind].deletedWith === "profiles" || deletesTenant(deletion)) forget(deletion);
+      await nextRound();
+    }
+  }
+
+  /** Catches up every few seconds. Rejects when `stop` is aborted. */
+  async followUntil(stop: AbortSignal): Promise<void> {
+    for (;;) {
+      await this.#deps.clock.sleep(POLL_INTERVAL_MS, stop);
+      await this.catchUp(stop);
+    }
+  }
+
+  async #fetch(...call: Parameters<TenantDeletionsDeps["fetch"]>): Promise<Response> {
+    try {
+      return await this.#deps.fetch(...call);
+    } catch (error) {
+      // During an upgrade, the metastore may still run a version without this call.
+      if (error instanceof UnimplementedError) return { lastNumber: 0n, tenantDeletedMs: 0n, deletions: [] };
+      throw error;
+    }
+  }
+}

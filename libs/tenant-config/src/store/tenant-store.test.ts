@@ -1,0 +1,194 @@
+import { describe, expect, it, jest } from "@jest/globals";
+import {
+  compileDeletion,
+  deletionToWire,
+  EVERY_SERIES,
+  tenantDeletedMs,
+  type DeletionInForce,
+  type LabelCondition,
+} from "@hearth/block/deletions";
+import { Code, UnavailableError } from "@hearth/errors";
+import { documentKey, MemoryObjectStore } from "@hearth/object-store";
+import { seededRandom } from "@hearth/runtime";
+import { ManualClock, settled } from "@hearth/testing";
+import { z } from "zod";
+
+import { AdHocFiles, MAX_AD_HOC_FILES } from "./ad-hoc-files.ts";
+import { TenantDeletions } from "./tenant-deletions.ts";
+import { isDeletedObject } from "./tenant-objects.ts";
+import { TenantSettings } from "./tenant-settings.ts";
+import { KEPT_VERSIONS, VersionedDocument } from "./versioned-document.ts";
+
+const { signal } = new AbortController();
+
+function setUp() {
+  const clock = new ManualClock();
+  const bucket = new MemoryObjectStore({ clock });
+  const deletions: DeletionInForce[] = [];
+  const tenantDeletions = new TenantDeletions({
+    clock,
+    fetch: async ({ afterNumber = Infinity }) => ({
+      lastNumber: BigInt(deletions.at(-1)?.number ?? 0),
+      tenantDeletedMs: BigInt(tenantDeletedMs(deletions)),
+      deletions: deletions
+        .filter(({ number }) => number > afterNumber)
+        .map((each) => ({
+          $typeName: "hearth.metastore.v1.DeletionInForce",
+          deletion: deletionToWire(each),
+          requestedMs: BigInt(each.requestedMs),
+        })),
+    }),
+  });
+  const remove = async (matchers: LabelCondition[] = []) => {
+    const nowMs = clock.nowMs();
+    const range = { startMs: 0, endMs: nowMs + 1, requestedMs: nowMs };
+    deletions.push(compileDeletion({ number: nowMs, tenant: "a", matchers, ...range }));
+    await clock.advance(1);
+    return nowMs + 1;
+  };
+  const deps = { clock, tenantDeletions, random: seededRandom(1), openObjectStore: async () => bucket };
+  const countObjects = async () => (await Array.fromAsync(bucket.list("", {}, signal))).length;
+  const openDocument = () => new VersionedDocument("settings", z.number(), deps);
+  return { clock, bucket, deps, countObjects, openDocument, remove };
+}
+
+const append = (document: VersionedDocument<number>, entry: number) =>
+  document.update("a", (old) => [...old, entry], signal);
+
+describe("VersionedDocument", () => {
+  it("applies each update of competing processes once, and removes old versions", async () => {
+    const { clock, openDocument, countObjects } = setUp();
+    const backoff = jest.spyOn(clock, "sleep").mockResolvedValue();
+    const processes = [openDocument(), openDocument(), openDocument()];
+    const entries = Array.from({ length: 24 }, (_, index) => index);
+    await Promise.all(entries.map((entry) => append(processes[entry % 3]!, entry)));
+
+    expect(backoff).toHaveBeenCalled();
+    expect((await openDocument().read("a", signal)).toSorted((a, b) => a - b)).toEqual(entries);
+    expect(await countObjects()).toBe(KEPT_VERSIONS);
+  });
+
+  it("does not acknowledge a stalled update that recreates a removed version", async () => {
+    const { bucket, openDocument } = setUp();
+    jest.spyOn(bucket, "put").mockImplementationOnce(async (...call) => {
+      for (let entry = 0; entry <= KEPT_VERSIONS; entry++) await append(openDocument(), entry);
+      await bucket.put(...call);
+    });
+    await expect(append(openDocument(), -1)).rejects.toMatchObject({ code: Code.Unavailable });
+    expect(await openDocument().read("a", signal)).not.toContain(-1);
+  });
+
+  it("reads one document per tenant at a time, which does not hold up other tenants", async () => {
+    const { bucket, openDocument } = setUp();
+    const document = openDocument();
+    await append(document, 1);
+    const gate = Promise.withResolvers<void>();
+    const get = bucket.get.bind(bucket);
+    const loads = jest
+      .spyOn(bucket, "get")
+      .mockImplementation((...call) => gate.promise.then(() => get(...call)));
+    const reads = Promise.all(Array.from({ length: 50 }, () => document.read("a", signal)));
+    expect(await document.read("b", signal)).toEqual([]);
+    await settled();
+    expect(loads).toHaveBeenCalledTimes(1);
+    gate.resolve();
+    expect((await reads).flat()).toHaveLength(50);
+  });
+
+  it("drops an update that copied the entries just before the tenant was deleted", async () => {
+    const { bucket, openDocument, remove } = setUp();
+    await append(openDocument(), 1);
+    let deletedMs = 0;
+    jest.spyOn(bucket, "put").mockImplementationOnce(async (...call) => {
+      deletedMs = await remove();
+      await bucket.put(...call);
+    });
+    await append(openDocument(), 2);
+    expect(await append(openDocument(), 3)).toEqual([3]);
+    // The bucket's clock does not matter, because S3 rounds it to seconds.
+    const isDeleted = (version: number) => {
+      const object = {
+        key: documentKey("a", "settings", version),
+        folder: "settings",
+        modifiedUnixMs: 0,
+      } as const;
+      return isDeletedObject(bucket, object, deletedMs, signal);
+    };
+    expect(await Promise.all([1, 2, 3].map(isDeleted))).toEqual([true, true, false]);
+  });
+
+  it("reads a version in the older format until the tenant is deleted", async () => {
+    const { bucket, openDocument, remove } = setUp();
+    await bucket.put(documentKey("a", "settings", 1), Buffer.from('{"entries":[1]}'), {}, signal);
+    expect(await openDocument().read("a", signal)).toEqual([1]);
+    await remove();
+    expect(await openDocument().read("a", signal)).toEqual([]);
+  });
+
+  it("names a damaged version instead of overwriting it", async () => {
+    const { bucket, openDocument } = setUp();
+    await bucket.put(documentKey("a", "settings", 7), Buffer.from("{"), {}, signal);
+    await expect(append(openDocument(), 1)).rejects.toThrow("key=tenants/a/settings/000000000007.json");
+  });
+});
+
+describe("TenantSettings", () => {
+  const setting = (value: string, modifiedUnixMs = 0) => ({ name: "x", value, modifiedUnixMs });
+
+  it("rejects an older write, but never a write without a time", async () => {
+    const { deps, clock } = setUp();
+    const settings = new TenantSettings(deps);
+    const futureMs = clock.nowMs() + 5000;
+    await settings.set("a", setting("1", futureMs), signal);
+    await expect(settings.set("a", setting("2", futureMs - 1), signal)).rejects.toThrow("newer update");
+    expect(await settings.set("a", setting("3"), signal)).toEqual(setting("3", futureMs));
+  });
+
+  it("drops cached values with the tenant, but not with its profiles", async () => {
+    const { deps, remove } = setUp();
+    const settings = new TenantSettings(deps);
+    await settings.set("a", setting("1"), signal);
+    const valueAfter = async (matchers: LabelCondition[]) => {
+      await remove(matchers);
+      await deps.tenantDeletions.catchUp(signal);
+      return settings.cachedValue("a", "x", signal);
+    };
+    expect(await valueAfter([EVERY_SERIES])).toBe("1");
+    expect(await valueAfter([])).toBeUndefined();
+  });
+
+  it("limits the stored size", async () => {
+    const write = new TenantSettings(setUp().deps).set("a", setting("x".repeat(2 ** 20)), signal);
+    await expect(write).rejects.toMatchObject({ code: Code.ResourceExhausted });
+  });
+
+  it("caches values for ten seconds, and for as long as the bucket fails", async () => {
+    const { deps, clock, bucket } = setUp();
+    const [own, other] = [new TenantSettings(deps), new TenantSettings(deps)];
+    const read = () => own.cachedValue("a", "x", signal);
+    const list = jest.spyOn(bucket, "list");
+    expect(await Promise.all([read(), read()])).toEqual([undefined, undefined]);
+    expect(list).toHaveBeenCalledTimes(1);
+
+    await own.set("a", setting("1"), signal);
+    await other.set("a", setting("2"), signal);
+    expect(await read()).toBe("1");
+    await clock.advance(10_000);
+    expect(await read()).toBe("2");
+
+    jest.spyOn(bucket, "get").mockRejectedValue(new UnavailableError("down"));
+    await clock.advance(10_000);
+    expect(await read()).toBe("2");
+  });
+});
+
+describe("AdHocFiles", () => {
+  it("keeps each tenant's newest files under safe names", async () => {
+    const files = new AdHocFiles(setUp().deps);
+    const planned = Array.from({ length: MAX_AD_HOC_FILES + 1 }, () => files.plan("../ä.pprof"));
+    for (const file of planned) await files.put("a", file, Uint8Array.of(7), signal);
+    expect(await files.list("a", signal)).toEqual(planned.slice(1).reverse());
+    expect(await files.get("a", planned[1]!.id, signal)).toMatchObject({ name: "..__.pprof" });
+    await expect(files.get("b", planned[1]!.id, signal)).rejects.toMatchObject({ code: Code.NotFound });
+  });
+});

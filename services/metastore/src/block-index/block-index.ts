@@ -1,7 +1,7 @@
 import { isUlid, ulidTimeMs } from "@hearth/runtime";
 import type { BlockMeta } from "@hearth/block";
 import type { BlockPlace } from "./block-place.ts";
-import { Partition, type TimeRange } from "./partition.ts";
+import { Partition, type SearchRange } from "./partition.ts";
 
 /**
  * The time span of a partition. Blocks are grouped into six-hour partitions by their creation time.
@@ -23,7 +23,7 @@ export interface TenantStats {
  */
 const VACUUM_ROWS = 1_024;
 
-const ALL_TIME: TimeRange = { startMs: -Infinity, endMs: Infinity };
+const ALL_TIME: SearchRange = { startMs: -Infinity, endMs: Infinity };
 
 /**
  * The index of all registered blocks. Blocks are grouped into partitions by creation time, and
@@ -119,7 +119,7 @@ export class BlockIndex {
   }
 
   /** Returns the partitions that have data in `range`, in order of creation time. */
-  partitionsOverlapping(range: TimeRange): Partition[] {
+  partitionsOverlapping(range: SearchRange): Partition[] {
     return this.partitions().flatMap(([, partition]) => (partition.overlaps(range) ? [partition] : []));
   }
 

@@ -17,7 +17,7 @@ import { compareUlidWords, readUlidWords, ULID_WORDS, writeUlidWords } from "../
 import { Vocabulary, type DatasetKind, type VocabularyExtent } from "./vocabulary.ts";
 
 /** A half-open range of time in Unix milliseconds. */
-export interface TimeRange {
+export interface SearchRange {
   readonly startMs: number;
   readonly endMs: number;
 }
@@ -203,11 +203,11 @@ export class Partition {
     return this.#findRow(this.#soughtId);
   }
 
-  overlaps(range: TimeRange): boolean {
+  overlaps(range: SearchRange): boolean {
     return this.minTimeMs < range.endMs && this.maxTimeMs >= range.startMs;
   }
 
-  rowOverlaps(row: number, range: TimeRange): boolean {
+  rowOverlaps(row: number, range: SearchRange): boolean {
     return this.#minTimes[row]! < range.endMs && this.#maxTimes[row]! >= range.startMs;
   }
 
@@ -222,7 +222,7 @@ export class Partition {
   }
 
   /** Returns whether all of the row's data falls within `range`. */
-  rowIsInside(row: number, range: TimeRange): boolean {
+  rowIsInside(row: number, range: SearchRange): boolean {
     return this.#minTimes[row]! >= range.startMs && this.#maxTimes[row]! < range.endMs;
   }
 
@@ -246,7 +246,7 @@ export class Partition {
    * Returns whether the datasets of the given kind lie inside, outside or partly inside `range`.
    * The check uses their combined time range rather than examining each dataset.
    */
-  kindPlace(kind: number, range: TimeRange): KindPlace {
+  kindPlace(kind: number, range: SearchRange): KindPlace {
     return this.#kinds.place(kind, range);
   }
 
@@ -279,7 +279,7 @@ export class Partition {
    */
   block(
     row: number,
-    range: TimeRange,
+    range: SearchRange,
     select: (kind: number, position: number) => DatasetKind | undefined,
   ): BlockMeta {
     const { datasetCount: _, ...head } = decodeRecordHead(

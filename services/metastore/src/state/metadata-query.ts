@@ -11,14 +11,14 @@ import type { Deletion } from "../deletions/deletion.ts";
 import type { DeletionScopes } from "../deletions/deletion-scopes.ts";
 import { datasetScope } from "../deletions/visible-data.ts";
 import type { BlockIndex } from "../block-index/block-index.ts";
-import type { Partition, TimeRange } from "../block-index/partition.ts";
+import type { Partition, SearchRange } from "../block-index/partition.ts";
 import type { RowList } from "../block-index/row-list.ts";
 import type { DatasetKind } from "../block-index/vocabulary.ts";
 
 /** A condition on one label. */
 export type LabelPredicate = NameMatcher;
 
-export interface MetadataQuery extends TimeRange {
+export interface MetadataQuery extends SearchRange {
   readonly tenants: readonly string[];
   /**
    * The label conditions, all of which must match. If the index does not store a label for a
@@ -217,7 +217,7 @@ function selectDatasets(
   at: { readonly partition: Partition; readonly row: number },
   kinds: KindMatcher,
   scopes: DeletionScopes,
-  range: TimeRange,
+  range: SearchRange,
 ): DatasetSelection {
   const { partition, row } = at;
   const isInside = partition.rowIsInside(row, range);
@@ -244,7 +244,7 @@ function selectDatasets(
   return { selection, hidden, deletions: sorted };
 }
 
-function overlaps(times: { minTimeMs: number; maxTimeMs: number }, range: TimeRange): boolean {
+function overlaps(times: { minTimeMs: number; maxTimeMs: number }, range: SearchRange): boolean {
   return times.minTimeMs < range.endMs && times.maxTimeMs >= range.startMs;
 }
 
@@ -267,7 +267,7 @@ function rowsOf(partition: Partition, query: MetadataQuery): { shard: number; ro
   );
 }
 
-function overlappingRows(partition: Partition, lists: readonly RowList[], range: TimeRange): number[] {
+function overlappingRows(partition: Partition, lists: readonly RowList[], range: SearchRange): number[] {
   const rows = new Set<number>();
   for (const list of lists) {
     for (let position = 0; position < list.count; position++) {

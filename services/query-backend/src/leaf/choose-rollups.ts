@@ -7,7 +7,7 @@ import type { LeafRequest } from "./leaf-request.ts";
 import { usableRollups } from "./usable-rollups.ts";
 
 /** A time range that includes both endpoints, like the ranges in dataset metadata. */
-interface TimeRange {
+interface DatasetSpan {
   readonly minTimeMs: number;
   readonly maxTimeMs: number;
 }
@@ -100,13 +100,13 @@ async function unlessUnreadable<T>(read: Promise<T>): Promise<T | undefined> {
  * time windows, one at the start of the dataset and one at the end. If neither window contains the
  * whole range, the result is undefined.
  */
-function marksWithin(rollups: DatasetRollups | undefined, range: TimeRange): Uint32Array | undefined {
+function marksWithin(rollups: DatasetRollups | undefined, range: DatasetSpan): Uint32Array | undefined {
   if (!rollups) return undefined;
   const { head, tail } = rollups.ends;
   return [head, tail].find((end) => covers(end, range))?.marks;
 }
 
-function covers({ startMs, endMs }: MarkedProfiles, { minTimeMs, maxTimeMs }: TimeRange): boolean {
+function covers({ startMs, endMs }: MarkedProfiles, { minTimeMs, maxTimeMs }: DatasetSpan): boolean {
   return startMs <= minTimeMs && maxTimeMs < endMs;
 }
 
@@ -117,7 +117,7 @@ function covers({ startMs, endMs }: MarkedProfiles, { minTimeMs, maxTimeMs }: Ti
  */
 async function rowMarks(
   source: DatasetSource,
-  { minTimeMs, maxTimeMs }: TimeRange,
+  { minTimeMs, maxTimeMs }: DatasetSpan,
   { matchers }: LeafRequest,
   signal: AbortSignal,
 ): Promise<Uint32Array> {
@@ -136,7 +136,7 @@ function intersects(a: Uint32Array, b: Uint32Array): boolean {
   return false;
 }
 
-function overlap(a: TimeRange, b: TimeRange): TimeRange | undefined {
+function overlap(a: DatasetSpan, b: DatasetSpan): DatasetSpan | undefined {
   const minTimeMs = Math.max(a.minTimeMs, b.minTimeMs);
   const maxTimeMs = Math.min(a.maxTimeMs, b.maxTimeMs);
   return minTimeMs <= maxTimeMs ? { minTimeMs, maxTimeMs } : undefined;

@@ -21,7 +21,7 @@ import {
   PROFILE_TYPE_LABEL,
   profileSelection,
 } from "../request/selectors.ts";
-import type { RequestedTimes, TimeRange } from "../request/time-range.ts";
+import type { RequestedTimes, QueryRange } from "../request/time-range.ts";
 import type { AnalysisFrontend } from "./analysis-frontend.ts";
 import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
 import { fetchUsage, halfOpenRange } from "./usage-query.ts";
@@ -36,7 +36,7 @@ const MAX_VALUES = 10_000;
 const MAX_SEARCH_LENGTH = 1024;
 
 interface Selection {
-  readonly range: TimeRange | undefined;
+  readonly range: QueryRange | undefined;
   readonly matchers: readonly Matcher[];
 }
 

@@ -5,11 +5,11 @@ import type { UsageParts } from "../merge/analysis-task.ts";
 import type { MergeCall } from "../merge/merger.ts";
 import type { QueryFrontend } from "../query-frontend.ts";
 import { type Matcher, NOT_STRIPPED } from "../request/selectors.ts";
-import { queriedRange, type RequestedTimes, type TimeRange } from "../request/time-range.ts";
+import { queriedRange, type RequestedTimes, type QueryRange } from "../request/time-range.ts";
 
 export interface UsageQuery {
   /** Undefined if there is nothing to read. */
-  readonly range: TimeRange | undefined;
+  readonly range: QueryRange | undefined;
   readonly matchers: readonly Matcher[];
   /** The time steps. The default steps are short enough to reveal periods without profiles. */
   readonly grid?: TimeGrid;
@@ -24,7 +24,7 @@ export function halfOpenRange(
   frontend: QueryFrontend,
   times: RequestedTimes,
   call: MergeCall,
-): TimeRange | undefined {
+): QueryRange | undefined {
   const range = queriedRange(times, frontend.limitsFor(call.tenants), frontend.clock.nowMs());
   if (!range || range.startMs === range.endMs) return undefined;
   return { startMs: range.startMs, endMs: range.endMs - 1 };
@@ -51,6 +51,6 @@ export async function fetchUsage(
   return { reports: reports.flatMap(({ report }) => (report.case === "usage" ? [report.value] : [])), grid };
 }
 
-function gridOver({ startMs, endMs }: TimeRange = { startMs: 0, endMs: 0 }): TimeGrid {
+function gridOver({ startMs, endMs }: QueryRange = { startMs: 0, endMs: 0 }): TimeGrid {
   return { startMs, stepMs: (endMs + 1 - startMs) / DEFAULT_STEP_COUNT, stepCount: DEFAULT_STEP_COUNT };
 }

@@ -23,7 +23,7 @@ import type { DamagedBlocks } from "../damage/damaged-blocks.ts";
 import { type OmittedBlock, omittedBlocks, omissionWarning, omittedServices } from "./omitted-blocks.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
 import type { Matcher } from "../request/selectors.ts";
-import type { TimeRange } from "../request/time-range.ts";
+import type { QueryRange } from "../request/time-range.ts";
 import type { BackendClient, MetadataClient } from "../clients.ts";
 import { LabelCache, type LabelQuery, uncacheableLabels } from "./label-cache.ts";
 import { joinLabelLists } from "./join-label-lists.ts";
@@ -35,7 +35,7 @@ import { RunningQueries } from "./running-queries.ts";
 export interface QueryScope {
   /** The tenants to query, in sorted order. There is always at least one. */
   readonly tenants: readonly string[];
-  readonly range: TimeRange;
+  readonly range: QueryRange;
   /** The label matchers. A profile is selected only if it satisfies all of them. */
   readonly matchers: readonly Matcher[];
   /** The sections that the query reads from each dataset. */
@@ -299,13 +299,13 @@ export class QueryExecutor {
 
 /** Returns the intersection of the query's time range and the leaf's time range. */
 function leafRange(
-  { startMs, endMs }: TimeRange,
+  { startMs, endMs }: QueryRange,
   { fromMs, beforeMs }: Pick<QueryLeaf<PlannedBlock>, "fromMs" | "beforeMs">,
 ): { startTimeMs: bigint; endTimeMs: bigint; wholeEndMs: true } {
   const range = { startMs: Math.max(startMs, fromMs), endMs: Math.min(endMs, beforeMs - 1) };
   return { ...wireRange(range), wholeEndMs: true };
 }
 
-function wireRange({ startMs, endMs }: TimeRange): { startTimeMs: bigint; endTimeMs: bigint } {
+function wireRange({ startMs, endMs }: QueryRange): { startTimeMs: bigint; endTimeMs: bigint } {
   return { startTimeMs: BigInt(startMs), endTimeMs: BigInt(endMs) };
 }

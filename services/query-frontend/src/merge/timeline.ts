@@ -1,5 +1,5 @@
 import type { MergedSeries } from "./time-series.ts";
-import type { TimeRange } from "../request/time-range.ts";
+import type { QueryRange } from "../request/time-range.ts";
 
 /**
  * The maximum number of per-group timelines in a response. The largest groups are kept. A limit is
@@ -43,7 +43,7 @@ const STEPS: readonly (readonly [upTo: number, stepSeconds: number])[] = [
 /** Defines the evenly spaced timestamps at which a timeline has values. */
 export interface TimelineGrid {
   /** The requested time range, with both ends rounded down to a multiple of `stepMs`. */
-  readonly range: TimeRange;
+  readonly range: QueryRange;
   /**
    * The end time that the client requested, before rounding. It can be up to one step later than
    * the end of `range`.
@@ -56,7 +56,7 @@ export interface TimelineGrid {
  * Chooses a step that divides the time range into about 1,500 points, and rounds the start and end
  * down to multiples of that step.
  */
-export function timelineGrid({ startMs, endMs }: TimeRange): TimelineGrid {
+export function timelineGrid({ startMs, endMs }: QueryRange): TimelineGrid {
   const exactSeconds = (endMs - startMs) / 1000 / 1500;
   const stepMs = (STEPS.find(([upTo]) => exactSeconds <= upTo)?.[1] ?? 604_800) * 1000;
   const range = {

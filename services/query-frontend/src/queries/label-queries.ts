@@ -7,10 +7,10 @@ import type { EncodedLabelSets } from "../merge/label-sets-answer.ts";
 import { LABEL_SECTIONS } from "../execute/planned-blocks.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import type { Matcher } from "../request/selectors.ts";
-import type { TimeRange } from "../request/time-range.ts";
+import type { QueryRange } from "../request/time-range.ts";
 
 export interface LabelScope {
-  readonly range: TimeRange;
+  readonly range: QueryRange;
   readonly matchers: readonly Matcher[];
 }
 

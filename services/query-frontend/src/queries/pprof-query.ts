@@ -9,10 +9,10 @@ import type { PprofHeader, PprofParts } from "../merge/merge-pprof.ts";
 import type { MessageFormat } from "../merge/message-format.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { type Matcher, NOT_STRIPPED, type ProfileType } from "../request/selectors.ts";
-import type { TimeRange } from "../request/time-range.ts";
+import type { QueryRange } from "../request/time-range.ts";
 
 export interface PprofQuery {
-  readonly range: TimeRange;
+  readonly range: QueryRange;
   readonly profileType: ProfileType;
   readonly matchers: readonly Matcher[];
   readonly selector: MessageInitShape<typeof SampleSelectorSchema>;
@@ -72,7 +72,7 @@ function plainPgo({ keepLocations, aggregateCallees }: GoPGO): GoPgo {
   return { keepLocations, aggregateCallees };
 }
 
-function pprofHeader(type: ProfileType, range: TimeRange): PprofHeader {
+function pprofHeader(type: ProfileType, range: QueryRange): PprofHeader {
   return {
     sampleType: type.sampleType,
     sampleUnit: type.sampleUnit,

@@ -6,7 +6,7 @@ import type { Aggregation } from "../merge/time-series.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { checkPointCount } from "../request/query-step.ts";
 import { type Matcher, NOT_STRIPPED } from "../request/selectors.ts";
-import type { TimeRange } from "../request/time-range.ts";
+import type { QueryRange } from "../request/time-range.ts";
 
 /**
  * The maximum number of `group_by` labels. We limit them because each label has to be looked up in
@@ -15,7 +15,7 @@ import type { TimeRange } from "../request/time-range.ts";
 const MAX_GROUP_LABELS = 1000;
 
 export interface TimeSeriesQuery {
-  readonly range: TimeRange;
+  readonly range: QueryRange;
   readonly matchers: readonly Matcher[];
   readonly stepMs: number;
   readonly groupBy: readonly string[];

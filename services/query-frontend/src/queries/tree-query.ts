@@ -4,10 +4,10 @@ import type { SampleSelectorSchema } from "@hearth/proto/hearth/query/v1";
 import { TREE_SECTIONS } from "../execute/planned-blocks.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { type Matcher, NOT_STRIPPED } from "../request/selectors.ts";
-import type { TimeRange } from "../request/time-range.ts";
+import type { QueryRange } from "../request/time-range.ts";
 
 export interface TreeQuery {
-  readonly range: TimeRange;
+  readonly range: QueryRange;
   readonly matchers: readonly Matcher[];
   readonly selector: MessageInitShape<typeof SampleSelectorSchema>;
   /** The maximum number of nodes in the final result, or 0 for no limit. */

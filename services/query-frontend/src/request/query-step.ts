@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from "@hearth/errors";
 
 import { durationText } from "./duration-text.ts";
-import type { TimeRange } from "./time-range.ts";
+import type { QueryRange } from "./time-range.ts";
 
 /**
  * Converts a step in seconds, which may be fractional, to whole milliseconds.
@@ -28,7 +28,7 @@ export function queriedStepMs(stepSeconds: number): number {
  * Shortens the range to a whole number of steps. A partial final step would contain less data than
  * the others and show up as a sudden drop in the graph.
  */
-export function wholeSteps({ startMs, endMs }: TimeRange, stepMs: number): TimeRange {
+export function wholeSteps({ startMs, endMs }: QueryRange, stepMs: number): QueryRange {
   return { startMs, endMs: endMs - ((endMs - startMs) % stepMs) };
 }
 
@@ -37,7 +37,7 @@ export function wholeSteps({ startMs, endMs }: TimeRange, stepMs: number): TimeR
  *
  * @throws {InvalidArgumentError} if there would be too many points.
  */
-export function checkPointCount(range: TimeRange, stepMs: number, maxPoints: number): void {
+export function checkPointCount(range: QueryRange, stepMs: number, maxPoints: number): void {
   const points = Math.floor((range.endMs - range.startMs) / stepMs) + 1;
   if (points <= maxPoints) return;
   throw new InvalidArgumentError(

@@ -7,7 +7,7 @@ import type { QueryLimits } from "./query-limits.ts";
  * A time range in Unix milliseconds. Both ends are inclusive. A profile's time counts as its whole
  * millisecond, so that the profile is found at the time that answers show for it.
  */
-export interface TimeRange {
+export interface QueryRange {
   readonly startMs: number;
   readonly endMs: number;
 }
@@ -33,7 +33,7 @@ export function queriedRange(
   { start, end }: RequestedTimes,
   limits: Pick<QueryLimits, "maxQueryLengthMs" | "maxQueryLookbackMs">,
   nowMs: number,
-): TimeRange | undefined {
+): QueryRange | undefined {
   if (start === 0n || end === 0n) throw missingTimes({ start, end }, nowMs);
   if (start > end) {
     throw new InvalidArgumentError(

@@ -6,7 +6,7 @@ import type { MessageFormat } from "../merge/message-format.ts";
 import { fetchDatasetLabels, fetchSeries } from "../queries/label-queries.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { labelMatchers, type Matcher, PROFILE_TYPE_LABEL, SERVICE_NAME_LABEL } from "../request/selectors.ts";
-import { queriedRange, type TimeRange } from "../request/time-range.ts";
+import { queriedRange, type QueryRange } from "../request/time-range.ts";
 import { writtenAnswer } from "./written-answer.ts";
 
 /**
@@ -31,7 +31,7 @@ export async function series(
 }
 
 interface SeriesLabels {
-  readonly range: TimeRange;
+  readonly range: QueryRange;
   readonly labelNames: readonly string[];
 }
 
@@ -50,7 +50,7 @@ const SERVICE_LIST_WITH_PARTS = [
 
 async function fromMetadata(
   frontend: QueryFrontend,
-  { range, withTypeParts }: { readonly range: TimeRange; readonly withTypeParts: boolean },
+  { range, withTypeParts }: { readonly range: QueryRange; readonly withTypeParts: boolean },
   call: QueryCall,
 ): Promise<MessageInitShape<typeof SeriesResponseSchema>> {
   const labelNames = [PROFILE_TYPE_LABEL, SERVICE_NAME_LABEL];

@@ -2,7 +2,7 @@ import { ulidTimeMs } from "@hearth/runtime";
 import { unpackSources, type MergedBlock } from "./output-group.ts";
 
 /** An inclusive time range, in Unix milliseconds. */
-type TimeRange = readonly [number, number];
+type CreationSpan = readonly [number, number];
 
 /**
  * Tracks the gaps in a shard's compaction history. A gap is a block that is listed as a compaction
@@ -23,9 +23,9 @@ export class CompactionGaps {
    * The time ranges that may contain rows from the missing blocks, keyed by level and then by
    * tenant.
    */
-  readonly #ranges = new Map<number, Map<string, TimeRange[]>>();
+  readonly #ranges = new Map<number, Map<string, CreationSpan[]>>();
   /** The union of all time ranges in `#ranges`, across levels and tenants. */
-  #allRanges: TimeRange[] = [];
+  #allRanges: CreationSpan[] = [];
   /**
    * The timestamps encoded in the IDs of the missing blocks, indexed by level and then by tenant.
    */
@@ -58,7 +58,7 @@ export class CompactionGaps {
    * {@link add} and before any lookup.
    */
   seal(): void {
-    const all: TimeRange[] = [];
+    const all: CreationSpan[] = [];
     for (const byTenant of this.#ranges.values()) {
       for (const [tenant, ranges] of byTenant) {
         const few = united(ranges);
@@ -95,8 +95,8 @@ function entryOf<T>(map: Map<number, Map<string, T>>, level: number, tenant: str
 }
 
 /** Merges ranges that touch or overlap, and returns the result in sorted order. */
-function united(ranges: readonly TimeRange[]): TimeRange[] {
-  const out: TimeRange[] = [];
+function united(ranges: readonly CreationSpan[]): CreationSpan[] {
+  const out: CreationSpan[] = [];
   for (const [from, to] of ranges.toSorted((a, b) => a[0] - b[0])) {
     const last = out.at(-1);
     if (last && from <= last[1]) out[out.length - 1] = [last[0], Math.max(last[1], to)];
@@ -105,7 +105,7 @@ function united(ranges: readonly TimeRange[]): TimeRange[] {
   return out;
 }
 
-function covers(ranges: readonly TimeRange[], timeMs: number): boolean {
+function covers(ranges: readonly CreationSpan[], timeMs: number): boolean {
   let low = 0;
   let high = ranges.length;
   while (low < high) {

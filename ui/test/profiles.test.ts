@@ -2,7 +2,12 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { analyzeProfile, CallTreeBuilder, type AnalysisOptions, type CallTree } from "@hearth/analysis";
+import {
+  analyzeProfile,
+  CallTreeBuilder,
+  type AnalysisOptions,
+  type WeightedCallTree,
+} from "@hearth/analysis";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -25,7 +30,7 @@ const anyTree = fc
     return builder.build();
   });
 
-function framesOf(tree: CallTree, options: AnalysisOptions = {}): FrameTree {
+function framesOf(tree: WeightedCallTree, options: AnalysisOptions = {}): FrameTree {
   return frameTree(analyzeProfile(tree, options).graph!);
 }
 

@@ -1,4 +1,4 @@
-export { CallTreeBuilder, nodeTotals, type CallTree } from "./call-tree.ts";
+export { CallTreeBuilder, nodeTotals, type WeightedCallTree } from "./weighted-call-tree.ts";
 export {
   NO_PROFILES,
   type ChangeEvent,

@@ -2,14 +2,14 @@ import { describe, expect, it } from "@jest/globals";
 
 import {
   analyzeProfile,
-  type CallTree,
+  type WeightedCallTree,
   CallTreeBuilder,
   compareProfiles,
   parseFunctionName,
   rankCauses,
 } from "../src/index.ts";
 
-function treeOf(stacks: Readonly<Record<string, number>>): CallTree {
+function treeOf(stacks: Readonly<Record<string, number>>): WeightedCallTree {
   const builder = new CallTreeBuilder();
   for (const [stack, value] of Object.entries(stacks)) builder.addStack(stack.split(";"), value);
   return builder.build();

@@ -10,7 +10,7 @@ import {
   type Section,
   type SectionKind,
 } from "./block-meta.ts";
-import { buildCallTree, functionNames } from "./call-tree.ts";
+import { buildCallTree, functionNames } from "./dataset-call-tree.ts";
 import { encodeBlockMeta } from "./codec/block-meta-codec.ts";
 import { compressSection } from "./codec/section-codec.ts";
 import { encodeTrailer, FORMAT_VERSION, TRAILER_SIZE_BYTES } from "./codec/trailer.ts";

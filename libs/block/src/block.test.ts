@@ -9,7 +9,7 @@ import {
   type BlockMeta,
   BlockWriter,
   buildSegment,
-  type CallTree,
+  type DatasetCallTree,
   decodeBlockMeta,
   encodeBlockMeta,
   MemoryPartSink,
@@ -63,7 +63,7 @@ function blockOf(datasets: readonly ProfileColumns[]): { bytes: Uint8Array; meta
  * Returns the function names on the path from the root to `node`, joined by semicolons. Inlined
  * calls appear as separate frames.
  */
-function nodePath({ names, parent, name }: CallTree, node: number): string {
+function nodePath({ names, parent, name }: DatasetCallTree, node: number): string {
   const frames: string[] = [];
   for (let at = node; at !== 0; at = parent[at]!) frames.unshift(stringAt(names, name[at]!));
   return frames.join(";");

@@ -9,7 +9,7 @@ export type {
 export { INDEXED_LABELS } from "./block-meta.ts";
 export { BlockWriter, type BlockIdentity } from "./block-writer.ts";
 export { buildSegment, type BuiltSegment, type SegmentDataset, type SegmentInput } from "./build-segment.ts";
-export type { CallTree } from "./call-tree.ts";
+export type { DatasetCallTree } from "./dataset-call-tree.ts";
 export {
   blockMetaFromWire,
   blockMetaMemoryBytes,

@@ -1,4 +1,4 @@
-import type { CallTree } from "./call-tree.ts";
+import type { ParsedCallTree } from "./parsed-call-tree.ts";
 
 /** A profile that was read from a file. One file may contain several. */
 export interface ParsedProfile {
@@ -14,7 +14,7 @@ export interface ParsedProfile {
    */
   readonly clockReading?: string | undefined;
   /** The stacks that the samples refer to. Several profiles may share one tree. */
-  readonly tree: CallTree;
+  readonly tree: ParsedCallTree;
   /** The label sets that the samples refer to. Entry 0 is empty. Omitted if there are no others. */
   readonly labelSets?: readonly LabelSet[];
   readonly samples: Samples;

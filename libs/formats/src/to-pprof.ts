@@ -1,7 +1,7 @@
 import { grown } from "@hearth/columns";
 import { WireWriter } from "@hearth/columns/protobuf";
 import type { StringColumn } from "@hearth/symbols";
-import { ROOT, type Mapping } from "./call-tree.ts";
+import { ROOT, type Mapping } from "./parsed-call-tree.ts";
 import { FormatError } from "./format-error.ts";
 import type { LabelSet, ParsedProfile, SampleType, ValueType } from "./parsed-profile.ts";
 

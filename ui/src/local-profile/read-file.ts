@@ -1,5 +1,5 @@
 import { fromBinary } from "@bufbuild/protobuf";
-import type { CallTree } from "@hearth/analysis";
+import type { WeightedCallTree } from "@hearth/analysis";
 import { chooseFormat, detectFormat, parseRecording, toPprof, type FileFormat } from "@hearth/formats";
 import { decodePprof } from "@hearth/formats/pprof";
 import { PushRequestSchema } from "@hearth/proto/push/v1";
@@ -17,7 +17,7 @@ export interface SampleType {
 }
 
 export interface LocalProfile extends SampleType {
-  readonly tree: CallTree;
+  readonly tree: WeightedCallTree;
 }
 
 export interface FileContent {

@@ -1,4 +1,4 @@
-import type { CallTree } from "@hearth/analysis";
+import type { WeightedCallTree } from "@hearth/analysis";
 import { UNKNOWN, type PprofProfile } from "@hearth/formats/pprof";
 import { PrefixTree, stableJavaName } from "@hearth/symbols";
 
@@ -41,7 +41,7 @@ export class TreeCollector {
     }
   }
 
-  build(): CallTree {
+  build(): WeightedCallTree {
     const { count, parent, frame } = this.#nodes;
     const self = new Float64Array(count);
     for (const [node, amount] of this.#self) self[node] = amount;

@@ -1,4 +1,4 @@
-import type { CallTree } from "@hearth/analysis";
+import type { WeightedCallTree } from "@hearth/analysis";
 import { WireWriter } from "@hearth/columns/protobuf";
 
 import type { LocalProfile } from "./read-file.ts";
@@ -72,7 +72,7 @@ function writePprof({ tree, type, unit }: LocalProfile): BlobPart[] {
 }
 
 /** Lists the stacks that have a value, each as indexes of names with the root first. */
-function stacksOf({ parent, name, self }: CallTree): { stack: number[]; value: number }[] {
+function stacksOf({ parent, name, self }: WeightedCallTree): { stack: number[]; value: number }[] {
   return Array.from(self).flatMap((value, leaf) => {
     if (value === 0) return [];
     const stack: number[] = [];

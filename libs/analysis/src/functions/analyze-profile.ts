@@ -1,4 +1,4 @@
-import type { CallTree } from "../call-tree.ts";
+import type { WeightedCallTree } from "../weighted-call-tree.ts";
 import type { Owner } from "../names/known-code.ts";
 import type { OwnCode } from "../names/own-code.ts";
 import { buildGraphs } from "./build-graphs.ts";
@@ -32,7 +32,7 @@ export interface CallPairTotal extends CallPair {
 }
 
 /** Computes function totals from the whole tree. Only the graphs depend on the node limit. */
-export function analyzeProfile(tree: CallTree, options: AnalysisOptions = {}): ProfileAnalysis {
+export function analyzeProfile(tree: WeightedCallTree, options: AnalysisOptions = {}): ProfileAnalysis {
   const index = indexFunctions(tree, options);
   const sums = sumFunctions(index, tree.self);
   const functions = tree.names

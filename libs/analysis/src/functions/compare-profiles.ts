@@ -1,6 +1,6 @@
 import { type Coverage, levelOf } from "../usage/usage.ts";
 
-import type { CallNodes } from "../call-tree.ts";
+import type { CallNodes } from "../weighted-call-tree.ts";
 import type { Owner } from "../names/known-code.ts";
 import type { OwnCode } from "../names/own-code.ts";
 import { buildGraphs } from "./build-graphs.ts";

@@ -1,4 +1,10 @@
-import { type CallTree, childLinks, type ChildLinks, nodeTotals, outermostCalls } from "../call-tree.ts";
+import {
+  type WeightedCallTree,
+  childLinks,
+  type ChildLinks,
+  nodeTotals,
+  outermostCalls,
+} from "../weighted-call-tree.ts";
 import type { Owner } from "../names/known-code.ts";
 import { findOwners, type Ownership } from "../names/own-code.ts";
 import type { AnalysisOptions } from "./options.ts";
@@ -18,7 +24,7 @@ export interface CallPair {
  * index.
  */
 export interface FunctionIndex extends Ownership {
-  readonly tree: CallTree;
+  readonly tree: WeightedCallTree;
   readonly links: ChildLinks;
   readonly isOutermost: Uint8Array;
   readonly pairs: readonly CallPair[];
@@ -50,7 +56,7 @@ const NO_NAME = -1;
  */
 const MIN_OWN_SHARE = 0.05;
 
-export function indexFunctions(tree: CallTree, options: AnalysisOptions): FunctionIndex {
+export function indexFunctions(tree: WeightedCallTree, options: AnalysisOptions): FunctionIndex {
   const ownership = findOwners(tree, options.prefixes ?? []);
   const links = childLinks(tree.parent);
   const search = options.search?.toLowerCase() ?? "";
@@ -87,7 +93,10 @@ export function sumFunctions(index: FunctionIndex, selfByNode: ArrayLike<number>
   return { total: totalByNode[0]!, matched, selfByOwner, totalByNode, selfByName, totalByName, byPair };
 }
 
-function callPairs(tree: CallTree, owners: readonly Owner[]): { pairs: CallPair[]; pairOf: Uint32Array } {
+function callPairs(
+  tree: WeightedCallTree,
+  owners: readonly Owner[],
+): { pairs: CallPair[]; pairOf: Uint32Array } {
   const { names, parent, name } = tree;
   const pairs: CallPair[] = [];
   const indexes = new Map<number, number>();
@@ -114,7 +123,7 @@ function callPairs(tree: CallTree, owners: readonly Owner[]): { pairs: CallPair[
 }
 
 /** Flags the nodes whose stack contains a selected name. */
-function atOrBelow({ parent, name }: CallTree, isSelected: readonly boolean[]): Uint8Array {
+function atOrBelow({ parent, name }: WeightedCallTree, isSelected: readonly boolean[]): Uint8Array {
   const flags = new Uint8Array(parent.length);
   for (let node = 1; node < flags.length; node++)
     flags[node] = isSelected[name[node]!] ? 1 : flags[parent[node]!]!;

@@ -4,7 +4,7 @@
  * known framework is usually the application. Unknown code that only appears closer to the leaf is
  * a library.
  */
-import { type CallTree, nodeTotals } from "../call-tree.ts";
+import { type WeightedCallTree, nodeTotals } from "../weighted-call-tree.ts";
 import { type FunctionName, parseFunctionName } from "./function-name.ts";
 import { knownOwner, type Owner } from "./known-code.ts";
 
@@ -38,7 +38,7 @@ const MIN_RELATIVE_VALUE = 0.25;
  * prefixes define the own code. Otherwise, own code is inferred from the stacks. As a result, one
  * team's prefixes do not affect the services of another team.
  */
-export function findOwners(tree: CallTree, prefixes: readonly string[]): Ownership {
+export function findOwners(tree: WeightedCallTree, prefixes: readonly string[]): Ownership {
   const totals = nodeTotals(tree.parent, tree.self);
   const used = new Uint8Array(tree.names.length);
   for (let node = 1; node < totals.length; node++) if (totals[node]! > 0) used[tree.name[node]!] = 1;
@@ -59,7 +59,7 @@ export function findOwners(tree: CallTree, prefixes: readonly string[]): Ownersh
   return { owners, ownCode: { prefixes, inferredPrefixes: [...inferred].sort() } };
 }
 
-function describe(tree: CallTree, used: Uint8Array): Described[] {
+function describe(tree: WeightedCallTree, used: Uint8Array): Described[] {
   const functions = tree.names.map((text, i): Described => {
     const name = parseFunctionName(used[i] === 1 ? text : "", tree.files?.[i]);
     return { name, known: text.endsWith("_[k]") ? "runtime" : knownOwner(name) };
@@ -90,7 +90,7 @@ function revealsLanguage(name: FunctionName): boolean {
 }
 
 /** Flags the names that appear below an entry point of the Linux kernel. */
-function kernelFunctions({ names, parent, name }: CallTree): Uint8Array {
+function kernelFunctions({ names, parent, name }: WeightedCallTree): Uint8Array {
   const isEntry = names.map((text) =>
     /^(?:entry_SYSCALL|asm_(?:exc|sysvec|common)_|el0t?_|ret_from_fork)/u.test(text),
   );
@@ -141,7 +141,7 @@ function organizationOf({ syntax, package: pkg }: FunctionName): string {
 }
 
 function outermostOrganizations(
-  tree: CallTree,
+  tree: WeightedCallTree,
   totals: Float64Array,
   functions: readonly Described[],
 ): Set<string> {

@@ -1,7 +1,7 @@
 import { heap, type Memory } from "@hearth/columns";
 import { DataLossError } from "@hearth/errors";
 import { checkBelow, checkParents, type StringColumn } from "@hearth/symbols";
-import type { CallTree } from "../call-tree.ts";
+import type { DatasetCallTree } from "../dataset-call-tree.ts";
 import { VarintReader, VarintWriter } from "../codec/varint-columns.ts";
 
 /** Encodes a dataset's `names` section. */
@@ -56,7 +56,7 @@ export function readStrings(reader: VarintReader, memory: Memory = heap): String
  * each node's name, and each stack trace's node (delta-encoded).
  */
 export function encodeTree(
-  { parent, name, nodeOf }: Omit<CallTree, "names">,
+  { parent, name, nodeOf }: Omit<DatasetCallTree, "names">,
   memory: Memory = heap,
 ): Uint8Array {
   const writer = new VarintWriter(memory);
@@ -74,7 +74,7 @@ export function encodeTree(
  * @param names - the dataset's decoded `names` section.
  * @throws {DataLossError} if the section is damaged, or an index is out of range.
  */
-export function decodeTree(bytes: Uint8Array, names: StringColumn): CallTree {
+export function decodeTree(bytes: Uint8Array, names: StringColumn): DatasetCallTree {
   const reader = new VarintReader(bytes, "tree");
   const nodeCount = reader.count();
   const parent = new Uint32Array(nodeCount);

@@ -1,7 +1,7 @@
 import type { ProfileColumns } from "@hearth/profile";
 import { labelsOf } from "@hearth/labels";
 import {
-  type CallTree,
+  type DatasetCallTree,
   type DatasetMeta,
   decodeNames,
   decodeProfiles,
@@ -18,7 +18,7 @@ const never = new AbortController().signal;
 export async function readDataset(
   object: Uint8Array,
   dataset: DatasetMeta,
-): Promise<ProfileColumns & { tree: CallTree }> {
+): Promise<ProfileColumns & { tree: DatasetCallTree }> {
   const kinds = ["series", "profiles", "names", "tree", "samples", "symbols"] as const;
   const reader = {
     read: (offset: number, length: number) => Promise.resolve(object.subarray(offset, offset + length)),

@@ -1,4 +1,4 @@
-import type { CallTree } from "../call-tree.ts";
+import type { ParsedCallTree } from "../parsed-call-tree.ts";
 import type { ParsedProfile, ProfileKind } from "../parsed-profile.ts";
 import { cpuTime, memoryBytes, wallTime } from "../reading/profiles.ts";
 import { SamplesBuilder } from "../samples-builder.ts";
@@ -35,7 +35,7 @@ export class AustinProfiles {
     else this.#addTo(this.#mode === "cpu" ? CPU : WALL, stack, value);
   }
 
-  build(tree: CallTree): ParsedProfile[] {
+  build(tree: ParsedCallTree): ParsedProfile[] {
     return [...this.#samples].map(([kind, samples]) => ({
       kind,
       labels: [],

@@ -1,5 +1,5 @@
 import { grown } from "@hearth/columns";
-import { CallTree, ROOT } from "../call-tree.ts";
+import { ParsedCallTree, ROOT } from "../parsed-call-tree.ts";
 import { FrameNames } from "../reading/frame-names.ts";
 import { SEMICOLON, type Lines } from "../reading/text.ts";
 
@@ -18,7 +18,7 @@ const MAX_TRAIL_LENGTH = 1024;
  * as far as the two lines are equal.
  */
 export class StackReader {
-  readonly tree = new CallTree();
+  readonly tree = new ParsedCallTree();
   readonly #names = new FrameNames(this.tree);
   readonly #lines: Lines;
   /** For each node, the position at which its name ends in the line that created it. */

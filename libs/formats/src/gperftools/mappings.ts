@@ -1,4 +1,4 @@
-import type { Mapping } from "../call-tree.ts";
+import type { Mapping } from "../parsed-call-tree.ts";
 import { FormatError } from "../format-error.ts";
 import { Lines } from "../reading/text.ts";
 

@@ -1,5 +1,5 @@
 import { PairInterner } from "@hearth/symbols";
-import { CallTree, ROOT, type Mapping } from "../call-tree.ts";
+import { ParsedCallTree, ROOT, type Mapping } from "../parsed-call-tree.ts";
 import { FormatError, MAX_TABLE_ENTRIES, tooMany } from "../format-error.ts";
 import type { ParsedProfile, ParseOptions } from "../parsed-profile.ts";
 import { sampledCpuTime, VALUE_LIMIT, withoutEmpty } from "../reading/profiles.ts";
@@ -97,7 +97,7 @@ function findHandlerFrames(words: Words, records: readonly number[]): bigint[] {
 }
 
 class NativeStacks {
-  readonly tree = new CallTree();
+  readonly tree = new ParsedCallTree();
   readonly #words: Words;
   readonly #mappings: readonly Mapping[];
   /** The distinct addresses, as pairs of (high half, low half). `#frames` has the frame of each. */

@@ -1,4 +1,4 @@
-import { CallTree } from "../call-tree.ts";
+import { ParsedCallTree } from "../parsed-call-tree.ts";
 import { FormatError } from "../format-error.ts";
 import type { LabelSet, ParsedProfile, ProfileKind } from "../parsed-profile.ts";
 import { SamplesBuilder } from "../samples-builder.ts";
@@ -33,7 +33,7 @@ interface Entry {
 
 /** Collects the profiles from one chunk, or from several consecutive chunks. */
 export class ChunkProfiles {
-  readonly tree = new CallTree();
+  readonly tree = new ParsedCallTree();
   readonly #startUnixNanos: bigint;
   readonly #durationNanos: number;
   readonly #entries = new Map<string, Entry>();

@@ -1,5 +1,5 @@
 import { grown } from "@hearth/columns";
-import type { CallTree } from "../call-tree.ts";
+import type { ParsedCallTree } from "../parsed-call-tree.ts";
 import { FormatError } from "../format-error.ts";
 import type { ChunkReader } from "./chunk-reader.ts";
 import { isOrdinaryName, normalizeClassName } from "./class-names.ts";
@@ -29,7 +29,7 @@ const NAME_FORM: TextForm<Uint8Array> = {
 
 export interface MethodContext {
   readonly pools: ConstantPools;
-  readonly tree: CallTree;
+  readonly tree: ParsedCallTree;
 }
 
 /** Returns a function that interns the full name of the method at the reader's position. */

@@ -1,5 +1,5 @@
 import { grown } from "@hearth/columns";
-import { ROOT, type CallTree } from "../call-tree.ts";
+import { ROOT, type ParsedCallTree } from "../parsed-call-tree.ts";
 import { MAX_TABLE_ENTRIES, tooMany } from "../format-error.ts";
 import type { ChunkReader } from "./chunk-reader.ts";
 import type { JfrType } from "./metadata.ts";
@@ -44,7 +44,7 @@ export function stackDecoder(type: JfrType, context: StackContext): (reader: Chu
 
 /** Reads lists of frames, and adds them to the call tree. */
 class FrameReader {
-  readonly #tree: CallTree;
+  readonly #tree: ParsedCallTree;
   readonly #frame: Struct;
   readonly #hasOnlyIntegers: boolean;
   readonly #methodSlot: number;

@@ -1,4 +1,4 @@
-import type { CallTree } from "../call-tree.ts";
+import type { ParsedCallTree } from "../parsed-call-tree.ts";
 import { FormatError, MAX_TABLE_ENTRIES, tooMany } from "../format-error.ts";
 import type { LabelSet, ParsedProfile, ParseOptions, ProfileKind } from "../parsed-profile.ts";
 import { MAX_PROFILES, SAMPLE_COUNT, sampledCpuTime } from "../reading/profiles.ts";
@@ -62,7 +62,7 @@ export class EventProfiles {
     entry.hasPeriods ||= period !== undefined;
   }
 
-  build(tree: CallTree): ParsedProfile[] {
+  build(tree: ParsedCallTree): ParsedProfile[] {
     const { warn } = this.#options;
     if (this.#hasUnlabeledCommands) warn?.(`perf: only the first ${MAX_COMMANDS} commands got a comm label`);
     if (this.#events.has(""))

@@ -1,4 +1,4 @@
-import { CallTree, ROOT } from "../call-tree.ts";
+import { ParsedCallTree, ROOT } from "../parsed-call-tree.ts";
 import { FormatError, MAX_TABLE_ENTRIES, tooMany } from "../format-error.ts";
 import type { ParsedProfile, ParseOptions } from "../parsed-profile.ts";
 import { Defects } from "../reading/defects.ts";
@@ -46,7 +46,7 @@ export function isPerfData(bytes: Uint8Array): boolean {
 }
 
 class SampleReader {
-  readonly #tree = new CallTree();
+  readonly #tree = new ParsedCallTree();
   readonly #names = new FrameNames(this.#tree);
   readonly #profiles: EventProfiles;
   readonly #keepsRawFrames: boolean;

@@ -1,6 +1,6 @@
 import { grown } from "@hearth/columns";
 import { StringInterner } from "@hearth/symbols";
-import type { CallTree } from "../call-tree.ts";
+import type { ParsedCallTree } from "../parsed-call-tree.ts";
 import { FormatError, MAX_TABLE_ENTRIES, tooMany } from "../format-error.ts";
 import { decodeText } from "./text.ts";
 
@@ -8,12 +8,12 @@ const MAX_TOTAL_BYTES = 1 << 27;
 
 /** Turns names that may be invalid UTF-8 into frames. Each distinct name is checked only once. */
 export class FrameNames {
-  readonly #tree: CallTree;
+  readonly #tree: ParsedCallTree;
   readonly #rawNames = new StringInterner();
   /** The frame of each raw name. The empty name and its frame both have ID 0. */
   #frames = new Uint32Array(1);
 
-  constructor(tree: CallTree) {
+  constructor(tree: ParsedCallTree) {
     this.#tree = tree;
   }
 

@@ -1,4 +1,4 @@
-import { CallTree, ROOT } from "../call-tree.ts";
+import { ParsedCallTree, ROOT } from "../parsed-call-tree.ts";
 import type { ParsedProfile } from "../parsed-profile.ts";
 import { Defects } from "../reading/defects.ts";
 import { isNumber, isWeight, JsonReader, WEIGHT, type JsonObject } from "../reading/json.ts";
@@ -50,7 +50,7 @@ export function parseSpeedscope(bytes: Uint8Array, options: SpeedscopeOptions): 
 }
 
 class ProfileReader {
-  readonly tree = new CallTree();
+  readonly tree = new ParsedCallTree();
   readonly groups = new Map<string, Group>();
   readonly defects = new Defects({ format: "speedscope", positionName: "profile" });
   readonly #frames: readonly number[];

@@ -1,4 +1,4 @@
-import { CallTree, ROOT } from "../call-tree.ts";
+import { ParsedCallTree, ROOT } from "../parsed-call-tree.ts";
 import type { ParsedProfile } from "../parsed-profile.ts";
 import { BinaryNodeReader } from "../reading/binary-nodes.ts";
 import { FrameNames } from "../reading/frame-names.ts";
@@ -11,7 +11,7 @@ import { SamplesBuilder } from "../samples-builder.ts";
  * @throws {FormatError} if the data is malformed.
  */
 export function parseTree(bytes: Uint8Array, options: OptionsWithKind): ParsedProfile[] {
-  const tree = new CallTree();
+  const tree = new ParsedCallTree();
   const names = new FrameNames(tree);
   const samples = new SamplesBuilder();
   new BinaryNodeReader(bytes, "tree").walk<number>(options, ({ nameStart, nameEnd, value }, parent) => {

@@ -1,5 +1,5 @@
 import { grown } from "@hearth/columns";
-import { CallTree, ROOT } from "../call-tree.ts";
+import { ParsedCallTree, ROOT } from "../parsed-call-tree.ts";
 import type { ParsedProfile } from "../parsed-profile.ts";
 import { BinaryNodeReader } from "../reading/binary-nodes.ts";
 import { FrameNames } from "../reading/frame-names.ts";
@@ -33,7 +33,7 @@ const EXTRA_BUDGET_BYTES = 1 << 22;
  */
 export function parseTrie(bytes: Uint8Array, options: OptionsWithKind): ParsedProfile[] {
   const reader = new BinaryNodeReader(bytes, "trie");
-  const tree = new CallTree();
+  const tree = new ParsedCallTree();
   const names = new FrameNames(tree);
   const samples = new SamplesBuilder();
   let key = new Uint8Array(0);

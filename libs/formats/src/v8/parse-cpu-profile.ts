@@ -1,4 +1,4 @@
-import { CallTree, ROOT } from "../call-tree.ts";
+import { ParsedCallTree, ROOT } from "../parsed-call-tree.ts";
 import type { ParsedProfile, ParseOptions } from "../parsed-profile.ts";
 import { Defects } from "../reading/defects.ts";
 import { isNumber, isObject, JsonReader, type JsonObject } from "../reading/json.ts";
@@ -44,7 +44,7 @@ function profilesIn(document: unknown): JsonObject[] {
 }
 
 class CpuProfileReader {
-  readonly tree = new CallTree();
+  readonly tree = new ParsedCallTree();
   readonly samples = new SamplesBuilder(2);
   readonly defects = new Defects({ format: "cpuprofile", positionName: "sample" });
   readonly #nodes = new V8NodeReader(json, this.tree);

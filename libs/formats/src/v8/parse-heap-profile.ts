@@ -1,4 +1,4 @@
-import { CallTree } from "../call-tree.ts";
+import { ParsedCallTree } from "../parsed-call-tree.ts";
 import type { ParsedProfile, ParseOptions } from "../parsed-profile.ts";
 import { JsonReader } from "../reading/json.ts";
 import { memoryBytes, withoutEmpty } from "../reading/profiles.ts";
@@ -21,7 +21,7 @@ export function parseHeapProfile(bytes: Uint8Array, _options: ParseOptions): Par
   const { head } = json.object(document["profile"] ?? document, "profile");
   if (!("selfSize" in json.object(head, "head")))
     throw json.unexpected(undefined, "head.selfSize", "a number");
-  const tree = new CallTree();
+  const tree = new ParsedCallTree();
   const reader = new V8NodeReader(json, tree);
   const samples = new SamplesBuilder();
   for (const node of reader.readNested(head)) {

@@ -1,4 +1,4 @@
-import { ROOT, type CallTree } from "../call-tree.ts";
+import { ROOT, type ParsedCallTree } from "../parsed-call-tree.ts";
 import { isWeight, WEIGHT, type JsonObject, type JsonReader } from "../reading/json.ts";
 
 /** This limit is lower than `MAX_TABLE_ENTRIES` because each node needs several objects. */
@@ -14,10 +14,10 @@ export interface V8Node {
 /** Adds the nodes of V8's CPU and heap profiles to a call tree. */
 export class V8NodeReader {
   readonly #json: JsonReader;
-  readonly #tree: CallTree;
+  readonly #tree: ParsedCallTree;
   #count = 0;
 
-  constructor(json: JsonReader, tree: CallTree) {
+  constructor(json: JsonReader, tree: ParsedCallTree) {
     this.#json = json;
     this.#tree = tree;
   }

@@ -1,4 +1,4 @@
-import type { CallTree, Rollup } from "@hearth/block";
+import type { DatasetCallTree, Rollup } from "@hearth/block";
 import { assertNever } from "@hearth/errors";
 import { LabelSetKeys, distinctLabelSets, labelNames, labelValues, type SeriesIndex } from "@hearth/labels";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
@@ -74,7 +74,7 @@ export interface Selection {
    * `Needs.stacktracesIn`.
    */
   readonly stacktraces?: Uint32Array;
-  readonly tree?: CallTree;
+  readonly tree?: DatasetCallTree;
 }
 
 /** Collects the result of one query over several datasets. */

@@ -8,7 +8,7 @@ import {
   decodeTree,
   fetchSections,
   type BlockMeta,
-  type CallTree,
+  type DatasetCallTree,
   type DatasetMeta,
   type DatasetRollups,
   type RangeReader,
@@ -129,7 +129,7 @@ export class DatasetSource {
    * Returns the dataset's own call tree. The tree is needed only for queries that filter by call
    * site. Other queries should use {@link nodes}.
    */
-  async tree(signal: AbortSignal): Promise<CallTree> {
+  async tree(signal: AbortSignal): Promise<DatasetCallTree> {
     return this.#part("tree", ["names", "tree"], treeOf, signal);
   }
 
@@ -205,7 +205,7 @@ export function partKey({ id }: Pick<BlockMeta, "id">, { offset }: DatasetMeta, 
 
 type Sections = ReadonlyMap<SectionKind, Uint8Array>;
 
-function treeOf(sections: Sections): CallTree {
+function treeOf(sections: Sections): DatasetCallTree {
   return decodeTree(sections.get("tree")!, decodeNames(sections.get("names")!));
 }
 

@@ -1,5 +1,5 @@
 import { grown } from "@hearth/columns";
-import type { CallTree, Rollup } from "@hearth/block";
+import type { DatasetCallTree, Rollup } from "@hearth/block";
 import { DataLossError } from "@hearth/errors";
 import type { RowColumns, SampleColumns } from "@hearth/profile";
 import type { SampleSelector } from "./leaf-request.ts";
@@ -19,7 +19,7 @@ export interface SampledDataset {
   /** Maps each of the dataset's stack traces to its index in the shared table. */
   readonly numberOf: Uint32Array;
   /** The dataset's call tree. It is loaded only for queries that filter by call site. */
-  readonly tree: CallTree | undefined;
+  readonly tree: DatasetCallTree | undefined;
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { CallTree } from "@hearth/block";
+import type { DatasetCallTree } from "@hearth/block";
 import type { SampleColumns } from "@hearth/profile";
 import { sameBytes } from "./select-rows.ts";
 
@@ -39,7 +39,7 @@ function idPredicate(
  *
  * @returns a mask with a 1 for each such node, or undefined if `callSite` is empty.
  */
-function nodesBelowCallSite(tree: CallTree, callSite: readonly string[]): Uint8Array | undefined {
+function nodesBelowCallSite(tree: DatasetCallTree, callSite: readonly string[]): Uint8Array | undefined {
   if (callSite.length === 0) return undefined;
   const wanted = callSite.map((name) => new TextEncoder().encode(name));
   const { parent, name, names } = tree;
@@ -71,7 +71,7 @@ function nodesBelowCallSite(tree: CallTree, callSite: readonly string[]): Uint8A
  * @param tree - the dataset's call tree, or undefined if the query does not filter by call site.
  */
 export function stacktracesBelowCallSite(
-  tree: CallTree | undefined,
+  tree: DatasetCallTree | undefined,
   callSite: readonly string[],
 ): Uint8Array | undefined {
   if (!tree) return undefined;

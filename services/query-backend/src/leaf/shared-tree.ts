@@ -1,4 +1,4 @@
-import type { CallTree } from "@hearth/block";
+import type { DatasetCallTree } from "@hearth/block";
 import { ExactSums } from "@hearth/columns";
 import { PairInterner, StringInterner } from "@hearth/symbols";
 import { encodeTree, type Tree } from "@hearth/tree";
@@ -39,7 +39,7 @@ export class SharedTree {
    * Merges `tree` into the shared tree, adding any missing nodes. Returns an array that maps each
    * input node to its index in the shared tree.
    */
-  merge(tree: CallTree): Uint32Array {
+  merge(tree: DatasetCallTree): Uint32Array {
     const { names, parent, name } = tree;
     const ownNames = new Uint32Array(names.offsets.length - 1);
     for (let i = 0; i < ownNames.length; i++) {

@@ -15,7 +15,8 @@ export interface CallNodes {
   readonly name: ArrayLike<number>;
 }
 
-export interface CallTree extends CallNodes {
+/** A call tree with a value on each node. Every analysis starts from one. */
+export interface WeightedCallTree extends CallNodes {
   /** The self value of each node. Sums of whole numbers are exact up to 2^53. */
   readonly self: ArrayLike<number>;
 }
@@ -59,7 +60,7 @@ export class CallTreeBuilder {
     );
   }
 
-  build(): CallTree {
+  build(): WeightedCallTree {
     return this.#tree;
   }
 }

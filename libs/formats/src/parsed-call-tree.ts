@@ -22,7 +22,7 @@ export interface Mapping {
  * Deduplicated stacks and their symbols. Entry 0 of every table is empty. Methods that add entries
  * throw a `FormatError` if a table is full.
  */
-export class CallTree {
+export class ParsedCallTree {
   /** Function and file names, which must be valid UTF-8. */
   readonly strings = new StringInterner();
   /** Pairs of (name, file name). */

@@ -8,7 +8,7 @@ const MAX_BINARY_NAME_BYTES = 128;
  * Each inlined call is a separate frame. Stack traces that differ only in line numbers or addresses
  * share a node.
  */
-export interface CallTree {
+export interface DatasetCallTree {
   /** The string table for the node names. Entry 0 is the empty string. */
   readonly names: StringColumn;
   /**
@@ -30,7 +30,7 @@ export interface CallTree {
  * @returns the tree. It shares memory with `names`, so it is only valid until another name is
  *   added.
  */
-export function buildCallTree(symbols: Symbols, names: FunctionNames, memory: Memory): CallTree {
+export function buildCallTree(symbols: Symbols, names: FunctionNames, memory: Memory): DatasetCallTree {
   const framesOf = new FrameNames(symbols, names.interner, names.nameOf);
   const nodes = new PrefixTree(symbols.stacktraces.parent.length, memory);
   const { parent, location } = symbols.stacktraces;

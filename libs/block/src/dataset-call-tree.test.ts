@@ -2,7 +2,7 @@ import { heap } from "@hearth/columns";
 import { stringAt, type Symbols } from "@hearth/symbols";
 import { describe, expect, it } from "@jest/globals";
 
-import { buildCallTree, functionNames } from "./call-tree.ts";
+import { buildCallTree, functionNames } from "./dataset-call-tree.ts";
 
 /**
  * Builds the symbols for a single stack trace, whose only location has an address but no function.

@@ -4,7 +4,7 @@ import { Arena } from "@hearth/columns";
 import { goCpuProfile } from "@hearth/testing";
 import { bench, group } from "mitata";
 
-import { preparePprof, type PrepareInput } from "../services/distributor/src/prepare/index.ts";
+import { preparePprof, type PrepareInput } from "../services/distributor/src/prepare/pprof/index.ts";
 
 const timeNanos = 1_795_405_220_000_000_000n;
 

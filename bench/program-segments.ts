@@ -4,7 +4,7 @@ import { encodeProfileColumns, type ProfileColumns, ProfileMerger } from "@heart
 import { seededRandom, type Random } from "@hearth/runtime";
 import { goCpuProfile } from "@hearth/testing";
 
-import { preparePprof } from "../services/distributor/src/prepare/index.ts";
+import { preparePprof } from "../services/distributor/src/prepare/pprof/index.ts";
 
 export interface ProgramOptions {
   readonly service: string;

@@ -97,7 +97,7 @@ export const AMBIENT_EXCEPTIONS: readonly { readonly path: RegExp; readonly reas
 export const TENANT_HEADER_EXCEPTIONS: readonly { readonly path: RegExp; readonly reason: string }[] = [
   { path: /^libs\/tenancy\//u, reason: "reads it for all other code" },
   { path: /^ui\//u, reason: "is a client" },
-  { path: /^services\/distributor\/src\/mirror\/mirror\.ts$/u, reason: "is a client of another server" },
+  { path: /^services\/distributor\/src\/receive\/mirror\/mirror\.ts$/u, reason: "is a client of another server" },
   { path: /^services\/standalone\/src\/delete\//u, reason: "is a client" },
   {
     path: /^(?:libs\/config\/src\/schemas\/process|services\/standalone\/src\/startup-message)\.ts$/u,

@@ -11,7 +11,7 @@ import { PushResponseSchema } from "@hearth/proto/hearth/segmentwriter/v1";
 import type { PprofSketch } from "@hearth/testing";
 
 import type { PushOutcomes } from "../src/push/push-outcome.ts";
-import type { PushedProfile } from "../src/prepare/index.ts";
+import type { PushedProfile } from "../src/prepare/pprof/index.ts";
 import {
   NOW_NANOS,
   pushedCpu,

@@ -23,8 +23,8 @@ import type { TenantLimits } from "@hearth/tenant-config/limits";
 import { ArrivalCollector } from "../src/arrivals/arrival-collector.ts";
 import { explain } from "../src/arrivals/reasons.ts";
 import { DistributorService, distributorSettings } from "../src/index.ts";
-import { RateLimiter } from "../src/limits/rate-limiter.ts";
-import type { PushedProfile } from "../src/prepare/index.ts";
+import { RateLimiter } from "../src/admit/rate-limiter.ts";
+import type { PushedProfile } from "../src/prepare/pprof/index.ts";
 import {
   defaultTenantLimits,
   FakeWriter,

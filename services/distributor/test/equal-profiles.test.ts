@@ -4,7 +4,7 @@ import { describe, expect, it } from "@jest/globals";
 import { CanceledError, UnavailableError } from "@hearth/errors";
 import { PushResponseSchema, type PushResponse } from "@hearth/proto/hearth/segmentwriter/v1";
 
-import type { PushedProfile } from "../src/prepare/index.ts";
+import type { PushedProfile } from "../src/prepare/pprof/index.ts";
 import { NOW_MS, pushedCpu, testBench, type Setup, type TestBench } from "./support/fakes.ts";
 
 interface Sent {

@@ -6,8 +6,8 @@ import { memoryLogger, MetricRegistry } from "@hearth/telemetry";
 import { ManualClock } from "@hearth/testing";
 
 import { distributorMetrics } from "../src/metrics.ts";
-import { Mirror } from "../src/mirror/mirror.ts";
-import { bodyCopy } from "../src/mirror/request-copy.ts";
+import { Mirror } from "../src/receive/mirror/mirror.ts";
+import { bodyCopy } from "../src/receive/mirror/request-copy.ts";
 
 describe("Mirror", () => {
   it("uses its own credentials, and bounds memory and time if the other server hangs", async () => {

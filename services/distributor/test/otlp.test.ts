@@ -19,7 +19,7 @@ import { errorInterceptor, methodPath, mountServices, tenantsKey } from "@hearth
 import { noopLogger } from "@hearth/telemetry";
 import type { LightMyRequestResponse } from "fastify";
 
-import { exportService } from "../src/otlp/grpc-export.ts";
+import { exportService } from "../src/receive/otlp/grpc-export.ts";
 import { testApp } from "./support/app.ts";
 import { cpuProfile, exportOf, tooOld } from "./support/exports.ts";
 import { NOW_MS, NOW_NANOS, pushedCpu, testBench, type TestBench } from "./support/fakes.ts";

@@ -16,8 +16,8 @@ import { PushRequestSchema } from "@hearth/proto/push/v1";
 import { RemoteError } from "@hearth/rpc";
 import { buildPprof } from "@hearth/testing";
 
-import type { PushedProfile } from "../src/prepare/index.ts";
-import { push } from "../src/rpc/push.ts";
+import type { PushedProfile } from "../src/prepare/pprof/index.ts";
+import { push } from "../src/receive/push-rpc.ts";
 import {
   cpuSketch,
   FakeWriter,

@@ -16,7 +16,7 @@ import { buildProfileColumns, sketchRows } from "@hearth/testing";
 import { Threads } from "@hearth/worker-pool";
 
 import { DistributorService, distributorSettings } from "../src/index.ts";
-import { PoolPreparer } from "../src/worker/preparer.ts";
+import { PoolPreparer } from "../src/prepare/worker/preparer.ts";
 import { appForTenant } from "./support/app.ts";
 import { FakeWriter, fakeRouter, ManualClock, NOW_MS, pushedCpu, signal } from "./support/fakes.ts";
 

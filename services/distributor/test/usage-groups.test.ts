@@ -11,9 +11,9 @@ import type { IngestionLimit, TenantLimits } from "@hearth/tenant-config/limits"
 import { buildPprof } from "@hearth/testing";
 
 import { requestError } from "../src/push/push-outcome.ts";
-import type { PushedProfile } from "../src/prepare/index.ts";
-import { prepareProfiles } from "../src/worker/prepare-profiles.ts";
-import { prepareLimitsOf, relabelConfigOf } from "../src/limits/tenant-rules.ts";
+import type { PushedProfile } from "../src/prepare/pprof/index.ts";
+import { prepareProfiles } from "../src/prepare/prepare-profiles.ts";
+import { prepareLimitsOf, relabelConfigOf } from "../src/prepare/tenant-rules.ts";
 import {
   cpuSketch,
   defaultTenantLimits,

@@ -2,7 +2,7 @@ import { Code, DomainError } from "@hearth/errors";
 import type { Label } from "@hearth/labels";
 import { ArrivalOutcome } from "@hearth/proto/hearth/v1";
 import type { RequestFailure } from "@hearth/server";
-import type { StoreOutcome } from "../batch.ts";
+import type { StoreOutcome } from "../prepare/batch.ts";
 import { ACCEPTED, outcomeOf, reasonOf } from "./reasons.ts";
 import type { ArrivalReport, ReportedProfile } from "./report.ts";
 

@@ -1,5 +1,5 @@
 import type { Label } from "@hearth/labels";
-import type { StoreOutcome } from "../batch.ts";
+import type { StoreOutcome } from "../prepare/batch.ts";
 
 export const STRIPPED_WARNING = "sampling kept only the totals, without stacks (distributor_sampling)";
 

@@ -1,7 +1,7 @@
 import { ResourceExhaustedError, RETRY_AFTER_MS } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
 import type { LimitsSource } from "@hearth/tenant-config/limits";
-import { RateLimiter, type Rate } from "../limits/rate-limiter.ts";
+import { RateLimiter, type Rate } from "../admit/rate-limiter.ts";
 
 /**
  * Limits the rate and concurrency of uploads. Clients rarely announce a file's size, so we charge

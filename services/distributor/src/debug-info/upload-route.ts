@@ -4,7 +4,7 @@ import { CanceledError, Code, DomainError, FailedPreconditionError } from "@hear
 import { deadline, itemsUntilAborted, throwIfAborted } from "@hearth/runtime";
 import { replaceReadTimeout, sendPlainError } from "@hearth/server";
 import type { FastifyInstance, FastifyRequest } from "fastify";
-import { clientSignal, tenantOf } from "../http/write-request.ts";
+import { clientSignal, tenantOf } from "../receive/write-request.ts";
 import { buildOf, REQUEST_COST_BYTES, type Uploads } from "./uploads.ts";
 
 interface UploadRoute {

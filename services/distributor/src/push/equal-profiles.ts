@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
 import { numberProfileIds, profileIdsIn } from "@hearth/profile";
 import type { Clock } from "@hearth/runtime";
-import { ExpiringMap } from "../expiring-map.ts";
-import { uploadIdOf, type PushedProfile } from "../prepare/index.ts";
-import type { PreparedBatch } from "../worker/prepared-batch.ts";
+import { ExpiringMap } from "../admit/expiring-map.ts";
+import { uploadIdOf, type PushedProfile } from "../prepare/pprof/index.ts";
+import type { PreparedBatch } from "../prepare/prepared-batch.ts";
 import { ProfileNumbers } from "./profile-numbers.ts";
 
 /*

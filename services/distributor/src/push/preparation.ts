@@ -1,19 +1,19 @@
 import type { Label } from "@hearth/labels";
 import { MAX_GZIP_OVERHEAD_BYTES } from "@hearth/formats/pprof";
 import { childController, type Clock } from "@hearth/runtime";
-import { prepareLimitsOf, relabelConfigOf } from "../limits/tenant-rules.ts";
-import { ExpansionBudget } from "../prepare/expansion-budget.ts";
-import type { PrepareInput, PushedProfile } from "../prepare/index.ts";
-import type { PushedRecording } from "../recording/pushed-recording.ts";
-import type { EncodedExport, PushedExport } from "../worker/prepare-export.ts";
-import type { EncodedOutcome } from "../worker/prepare-profiles.ts";
-import type { Preparer } from "../worker/preparer.ts";
-import type { Push } from "./admission.ts";
+import { prepareLimitsOf, relabelConfigOf } from "../prepare/tenant-rules.ts";
+import { ExpansionBudget } from "../prepare/pprof/expansion-budget.ts";
+import type { PrepareInput, PushedProfile } from "../prepare/pprof/index.ts";
+import type { PushedRecording } from "../prepare/recording/pushed-recording.ts";
+import type { EncodedExport, PushedExport } from "../prepare/otlp/prepare-export.ts";
+import type { EncodedOutcome } from "../prepare/prepare-profiles.ts";
+import type { Preparer } from "../prepare/worker/preparer.ts";
+import type { Push } from "../admit/admission.ts";
 import { preparedOf, type Prepared, type PreparedRecording } from "./prepared.ts";
-import type { ProfileCounters } from "./profile-counters.ts";
+import type { ProfileCounters } from "../admit/profile-counters.ts";
 import { runInLanes } from "./run-in-lanes.ts";
 import { concurrencyOf, splitIntoTasks } from "./split-tasks.ts";
-import type { UsageGate } from "./usage-gate.ts";
+import type { UsageGate } from "../admit/metering-gate.ts";
 
 export interface PreparationDeps {
   readonly preparer: Preparer;

@@ -6,7 +6,7 @@ import {
   ResourceExhaustedError,
   UnavailableError,
 } from "@hearth/errors";
-import type { StoreOutcome } from "../batch.ts";
+import type { StoreOutcome } from "../prepare/batch.ts";
 
 /** The result of an OpenTelemetry export request. */
 export interface ExportOutcome {

@@ -1,7 +1,7 @@
 import { STRIPPED_WARNING, type ArrivalReport, type ReportedProfile } from "../arrivals/report.ts";
-import type { Batch, StoreOutcome } from "../batch.ts";
-import type { PrepareCounts } from "../prepare/index.ts";
-import type { EncodedProfile } from "../worker/prepare-profiles.ts";
+import type { Batch, StoreOutcome } from "../prepare/batch.ts";
+import type { PrepareCounts } from "../prepare/pprof/index.ts";
+import type { EncodedProfile } from "../prepare/prepare-profiles.ts";
 import type { Prepared, PreparedRecording } from "./prepared.ts";
 
 const DEFECT_WARNINGS = [

@@ -3,7 +3,7 @@ import { gzipSync } from "node:zlib";
 import { buildPprof, ProtoWriter, type PprofSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 
-import type { Relabel } from "../../src/prepare/index.ts";
+import type { Relabel } from "../../src/prepare/pprof/index.ts";
 import { labelsOf, nowNanos, prepared, rejection, rowsOf, type InputChanges } from "./prepared-view.ts";
 
 const SECOND = 1_000_000_000n;

@@ -1,7 +1,7 @@
 import type { Random } from "@hearth/runtime";
 import { checkSymbols } from "@hearth/symbols";
 
-import { preparePprof, type Relabeling } from "../../src/prepare/index.ts";
+import { preparePprof, type Relabeling } from "../../src/prepare/pprof/index.ts";
 import { inputOf } from "./prepared-view.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { buildPprof, type PprofSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 
-import { withoutGoShapes } from "../../src/prepare/go-shapes.ts";
+import { withoutGoShapes } from "../../src/prepare/pprof/go-shapes.ts";
 import { prepared, rowsOf } from "./prepared-view.ts";
 
 const goLabels = { __name__: "memory", service_name: "shop", pyroscope_spy: "gospy" };

@@ -9,7 +9,7 @@ import {
   type PreparedProfile,
   type PrepareLimits,
   type Relabeling,
-} from "../../src/prepare/index.ts";
+} from "../../src/prepare/pprof/index.ts";
 
 /**
  * Helpers for the tests in this folder. They build inputs with default values and convert prepared

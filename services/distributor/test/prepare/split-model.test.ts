@@ -3,7 +3,7 @@ import { buildPprof, type PprofSketch, type SampleSketch } from "@hearth/testing
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import type { Relabeling } from "../../src/prepare/index.ts";
+import type { Relabeling } from "../../src/prepare/pprof/index.ts";
 import { prepared, rowsOf, type RowView } from "./prepared-view.ts";
 
 /**

@@ -3,8 +3,8 @@ import { noopLogger } from "@hearth/telemetry";
 import { TENANT_HEADER } from "@hearth/tenancy";
 import { fastify, type FastifyInstance } from "fastify";
 
-import { registerIngestRoutes } from "../../src/ingest/ingest-route.ts";
-import { registerOtlpRoutes } from "../../src/otlp/otlp-routes.ts";
+import { registerIngestRoutes } from "../../src/receive/ingest/ingest-route.ts";
+import { registerOtlpRoutes } from "../../src/receive/otlp/otlp-routes.ts";
 import type { TestBench } from "./fakes.ts";
 
 /**

@@ -12,18 +12,18 @@ import { limitsSettings, type TenantLimits } from "@hearth/tenant-config/limits"
 import { buildPprof, type PprofSketch } from "@hearth/testing";
 
 import { distributorSettings, type DistributorSettings } from "../../src/config.ts";
-import { Aggregator } from "../../src/aggregation/aggregator.ts";
-import { BatchSender } from "../../src/delivery/batch-sender.ts";
-import type { Router, SegmentWriterClient, ShardWriters } from "../../src/delivery/writer-client.ts";
+import { Aggregator } from "../../src/deliver/aggregation/aggregator.ts";
+import { BatchSender } from "../../src/deliver/batch-sender.ts";
+import type { Router, SegmentWriterClient, ShardWriters } from "../../src/deliver/writer-client.ts";
 import { distributorMetrics } from "../../src/metrics.ts";
-import { ArtificialDelay } from "../../src/push/artificial-delay.ts";
+import { ArtificialDelay } from "../../src/receive/artificial-delay.ts";
 import { Distributor } from "../../src/push/distributor.ts";
-import type { PushedProfile } from "../../src/prepare/index.ts";
-import { prepareExport } from "../../src/worker/prepare-export.ts";
-import { prepareProfiles } from "../../src/worker/prepare-profiles.ts";
-import { prepareRecording } from "../../src/worker/prepare-recording.ts";
-import { sumProfiles } from "../../src/worker/sum-profiles.ts";
-import type { Preparer } from "../../src/worker/preparer.ts";
+import type { PushedProfile } from "../../src/prepare/pprof/index.ts";
+import { prepareExport } from "../../src/prepare/otlp/prepare-export.ts";
+import { prepareProfiles } from "../../src/prepare/prepare-profiles.ts";
+import { prepareRecording } from "../../src/prepare/recording/prepare-recording.ts";
+import { sumProfiles } from "../../src/prepare/worker/sum-profiles.ts";
+import type { Preparer } from "../../src/prepare/worker/preparer.ts";
 
 /** 2026-03-02 10:00:00 UTC. */
 export const NOW_MS = 1_772_445_600_000;

@@ -1,0 +1,73 @@
+import type { ResourceExhaustedError } from "@hearth/errors";
+import type { Clock } from "@hearth/runtime";
+import { ExpiringMap } from "./expiring-map.ts";
+
+/**
+ * How long an item stays active after it was last pushed. Expiry is approximate, so an item may
+ * stay active for up to twice this time.
+ */
+const ACTIVE_MS = 10 * 60_000;
+/** The maximum number of tenants for which we track active items. */
+const MAX_TENANTS = 100_000;
+
+/** Creates the error to return when new items would put a tenant over its limit. */
+export type TooMany = (counts: {
+  readonly tenant: string;
+  readonly limit: number;
+  readonly active: number;
+  readonly fresh: number;
+}) => ResourceExhaustedError;
+
+/**
+ * Limits how many distinct items, such as series, a tenant can have active at once. When the tenant
+ * reaches the limit, new items are rejected, but items that are already active are still accepted.
+ * Tenants without a limit are not tracked, which keeps memory usage bounded.
+ */
+export class ActiveItems {
+  readonly #clock: Clock;
+  readonly #tooMany: TooMany;
+  readonly #tenants = new ExpiringMap<string, ExpiringMap<string, true>>(MAX_TENANTS);
+
+  constructor(deps: { clock: Clock; tooMany: TooMany }) {
+    this.#clock = deps.clock;
+    this.#tooMany = deps.tooMany;
+  }
+
+  /**
+   * Admits a profile's items if they all fit within the tenant's limit. Otherwise, none are
+   * admitted.
+   *
+   * @param limit - the maximum number of active items; 0 means no limit.
+   * @param items - returns the items, and is called only if there is a limit. Items are strings
+   *   because JavaScript hashes numbers predictably, so numeric items would let a client force hash
+   *   collisions.
+   * @param admitRest - checks any remaining limits. If it returns an error, the items are not
+   *   recorded.
+   * @returns an error if the profile is refused, or undefined if it is admitted.
+   */
+  admit(
+    tenant: string,
+    limit: number,
+    items: () => Iterable<string>,
+    admitRest?: () => ResourceExhaustedError | undefined,
+  ): ResourceExhaustedError | undefined {
+    if (limit === 0) {
+      this.#tenants.delete(tenant);
+      return admitRest?.();
+    }
+    const nowMs = this.#clock.monotonicMs();
+    this.#tenants.expire(nowMs, ACTIVE_MS);
+    const active = this.#tenants.get(tenant) ?? new ExpiringMap<string, true>();
+    active.expire(nowMs, ACTIVE_MS);
+    const distinct = new Set(items());
+    let fresh = 0;
+    for (const item of distinct) if (active.get(item) === undefined) fresh++;
+    if (fresh > 0 && active.size + fresh > limit)
+      return this.#tooMany({ tenant, limit, active: active.size, fresh });
+    const refusal = admitRest?.();
+    if (refusal) return refusal;
+    for (const item of distinct) active.set(item, true);
+    this.#tenants.set(tenant, active);
+    return undefined;
+  }
+}

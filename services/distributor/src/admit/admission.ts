@@ -1,0 +1,148 @@
+import { InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
+import type { Clock } from "@hearth/runtime";
+import type { TenantLimits } from "@hearth/tenant-config/limits";
+import { estimateDecompressedBytes } from "../prepare/estimate-size.ts";
+import type { IngestionQuota } from "./ingestion-quota.ts";
+import { burstBytes, RateLimiter } from "./rate-limiter.ts";
+import type { ProfileCounters } from "./profile-counters.ts";
+
+const MIB = 2 ** 20;
+/**
+ * The factor by which a push may grow during preparation at no extra cost to the tenant. If the
+ * prepared data exceeds `FREE_GROWTH * push size + 1 MiB`, the excess counts against the tenant's
+ * rate limit.
+ */
+const FREE_GROWTH = 10;
+
+/** A request that delivers profiles, and the limits that apply to it. */
+export interface Push {
+  readonly tenant: string;
+  readonly limits: TenantLimits;
+  readonly profileCount: number;
+  /**
+   * The time at which the request was first received, used as the default timestamp for its
+   * profiles. A retry keeps the time of the original attempt.
+   */
+  readonly receivedNanos: bigint;
+}
+
+export interface PushSize {
+  /** The decompressed size of the profiles and their labels. */
+  readonly sizeBytes: number;
+  /**
+   * The size of the service and profile type names. These bytes cost more than other data, because
+   * the metastore keeps the names in memory.
+   */
+  readonly indexedBytes: number;
+  /** The size of the batches, in which labels and symbols may be repeated many times. */
+  readonly preparedBytes: number;
+}
+
+/**
+ * Estimates how many bytes a pprof profile will count against the rate limit. A profile above the
+ * size limit is rejected without being charged. Counting it here would replace that error with a
+ * rate limit error, which tells the client to retry.
+ */
+export function estimateChargedBytes(body: Uint8Array, { maxProfileSizeBytes }: TenantLimits): number {
+  const sizeBytes = estimateDecompressedBytes(body);
+  return maxProfileSizeBytes > 0 && sizeBytes > maxProfileSizeBytes ? 0 : sizeBytes;
+}
+
+/**
+ * Admits or rejects a push based on its size and on the tenant's quota and rate limit. The true
+ * size is not known until the body has been decompressed, so each push is checked twice: once with
+ * an estimated size before any work is done, and again with the actual size.
+ */
+export class Admission {
+  readonly #quota: IngestionQuota;
+  readonly #rates: RateLimiter;
+  readonly #counters: ProfileCounters;
+
+  constructor(deps: { clock: Clock; counters: ProfileCounters; quota: IngestionQuota }) {
+    this.#quota = deps.quota;
+    this.#rates = new RateLimiter(deps);
+    this.#counters = deps.counters;
+  }
+
+  /**
+   * Checks a push against the limits before any work is done on it. This check does not consume
+   * rate limit tokens.
+   *
+   * @param size.receivedBytes - the size of the push as received.
+   * @param size.estimatedBytes - the estimated size after decompression.
+   * @throws {InvalidArgumentError} if the request is too large.
+   * @throws {ResourceExhaustedError} if the tenant is over its quota or rate limit.
+   */
+  checkEstimate(push: Push, size: { receivedBytes: number; estimatedBytes: number }): void {
+    const { tenant, limits } = push;
+    const { receivedBytes, estimatedBytes } = size;
+    this.#checkSize(push, receivedBytes);
+    this.#countRefusal("ingest_limit_reached", push, estimatedBytes, () =>
+      this.#quota.check(tenant, limits.ingestionLimit),
+    );
+    this.#countRefusal("rate_limited", push, estimatedBytes, () =>
+      this.#rates.check(tenant, estimatedBytes, limits),
+    );
+  }
+
+  /**
+   * Charges a prepared push against the tenant's rate limit. Also checks the combined size of the
+   * push's profiles against the request size limit.
+   *
+   * @throws the same errors as {@link checkEstimate}.
+   */
+  charge(push: Push, size: PushSize): void {
+    const { sizeBytes, indexedBytes, preparedBytes } = size;
+    this.#checkSize(push, sizeBytes);
+    const { tenant, limits } = push;
+    this.#countRefusal("rate_limited", push, sizeBytes, () =>
+      this.#rates.take(tenant, sizeBytes, limits, indexedBytes),
+    );
+    const excessBytes = preparedBytes - FREE_GROWTH * sizeBytes - MIB;
+    if (excessBytes > 0) this.#rates.overdraw(tenant, excessBytes, limits);
+  }
+
+  /**
+   * Charges a prepared recording against the tenant's rate limit. Normally, a recording costs as
+   * much as the profiles extracted from it. A recording that exceeds the burst size could never be
+   * admitted under that rule. We admit such a recording unless the tenant's limit is already
+   * overdrawn, and then charge its full size.
+   *
+   * @param recordingBytes - the decompressed size of the recording.
+   * @throws the same errors as {@link checkEstimate}.
+   */
+  chargeRecording(push: Push, recordingBytes: number, profiles: PushSize): void {
+    const { tenant, limits } = push;
+    const sizeBytes = Math.max(recordingBytes, profiles.sizeBytes);
+    if (sizeBytes <= burstBytes(limits)) return this.charge(push, profiles);
+    this.#countRefusal("rate_limited", push, sizeBytes, () =>
+      this.#rates.take(tenant, 0, limits, profiles.indexedBytes),
+    );
+    this.#rates.overdraw(tenant, Math.max(sizeBytes, profiles.preparedBytes), limits);
+  }
+
+  #checkSize({ tenant, limits, profileCount }: Push, sizeBytes: number): void {
+    const { ingestionBodyLimitMb } = limits;
+    if (ingestionBodyLimitMb === 0 || sizeBytes <= ingestionBodyLimitMb * MIB) return;
+    this.#counters.discarded("body_size_limit_exceeded", tenant, { profileCount, sizeBytes });
+    throw new InvalidArgumentError(
+      `request exceeds the limit of its tenant: size_bytes=${sizeBytes} ingestion_body_limit_mb=${ingestionBodyLimitMb} tenant=${tenant}; ` +
+        "send smaller requests or raise the limit",
+    );
+  }
+
+  #countRefusal(
+    reason: string,
+    { tenant, profileCount }: Push,
+    sizeBytes: number,
+    attempt: () => void,
+  ): void {
+    try {
+      attempt();
+    } catch (error) {
+      if (error instanceof ResourceExhaustedError)
+        this.#counters.discarded(reason, tenant, { profileCount, sizeBytes });
+      throw error;
+    }
+  }
+}

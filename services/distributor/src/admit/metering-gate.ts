@@ -1,0 +1,82 @@
+import type { ResourceExhaustedError } from "@hearth/errors";
+import type { Random } from "@hearth/runtime";
+import type { IngestionQuota } from "./ingestion-quota.ts";
+import type { UsageVerdict } from "../prepare/metering/judge-series.ts";
+import type { JudgedProfile } from "../prepare/otlp/judge-export.ts";
+import type { UsageTask } from "../prepare/metering/metering-task.ts";
+import type { Push } from "./admission.ts";
+
+/**
+ * Enforces each usage group's quota, and supplies the usage rules that worker threads apply to a
+ * push.
+ */
+export class UsageGate {
+  readonly #quota: IngestionQuota;
+  readonly #random: Random;
+
+  constructor(deps: { quota: IngestionQuota; random: Random }) {
+    this.#quota = deps.quota;
+    this.#random = deps.random;
+  }
+
+  /**
+   * Returns the usage group rules and the random seed that a worker thread needs for this push, or
+   * undefined if the tenant has no usage groups.
+   */
+  taskOf({ tenant, limits }: Push): UsageTask | undefined {
+    const { usageGroups, samplingRules, ingestionLimit, keepStrippedProfiles } = limits;
+    if (usageGroups === null) return undefined;
+    const sampled = Object.entries(samplingRules?.usage_groups ?? {});
+    return {
+      rules: {
+        groups: usageGroups,
+        probabilities: Object.fromEntries(sampled.map(([name, { probability }]) => [name, probability])),
+        ...this.#quota.throttledGroups(tenant, ingestionLimit),
+        keepStripped: keepStrippedProfiles,
+      },
+      seed: Math.floor(this.#random.next() * 2 ** 32),
+    };
+  }
+
+  /**
+   * Creates a function that checks the profiles in a push against their usage groups' quotas. That
+   * function returns an error if a profile must be rejected. The push is counted only once per
+   * usage group, no matter how many of its profiles belong to that group.
+   */
+  quotaCheckOf({ tenant, limits }: Push): (verdict: UsageVerdict | undefined) => Error | undefined {
+    const { ingestionLimit } = limits;
+    const refusals = new Map<string, ResourceExhaustedError | undefined>();
+    const refusalOf = (group: string): ResourceExhaustedError | undefined => {
+      if (ingestionLimit && !refusals.has(group))
+        refusals.set(group, this.#quota.admitGroup(tenant, ingestionLimit, group));
+      return refusals.get(group);
+    };
+    return (verdict) => verdict?.throttledBy.map(refusalOf).find((refusal) => refusal !== undefined);
+  }
+
+  /**
+   * Counts an export against the quotas of its usage groups.
+   *
+   * @returns an error for each profile that was rejected entirely, keyed by the profile's index in
+   *   the export.
+   */
+  chargeExport(push: Push, judged: readonly JudgedProfile[]): Map<number, ResourceExhaustedError> {
+    const checkQuota = this.quotaCheckOf(push);
+    const refused = new Map<number, ResourceExhaustedError>();
+    for (const { index, verdict } of judged) {
+      if (verdict.fate !== "refuse") {
+        // Count the push against the quota, but ignore the result of the check. This profile's rows
+        // have already been built and cannot be removed, so we admit the profile even if another
+        // push has used up the quota in the meantime.
+        checkQuota(verdict);
+        continue;
+      }
+      const { ingestionLimit } = push.limits;
+      const [group] = verdict.throttledBy;
+      if (ingestionLimit && group !== undefined)
+        refused.set(index, this.#quota.groupError(ingestionLimit, group));
+    }
+    for (const { index, verdict } of judged) if (verdict.fate !== "refuse") refused.delete(index);
+    return refused;
+  }
+}

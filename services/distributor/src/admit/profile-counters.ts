@@ -1,0 +1,189 @@
+import { labelValue, type Label } from "@hearth/labels";
+import { BoundedLabel } from "@hearth/telemetry";
+import type { DistributorMetrics } from "../metrics.ts";
+import type { PrepareCounts } from "../prepare/pprof/index.ts";
+import { TenantNames } from "./tenant-names.ts";
+import type { UsageVerdict } from "../prepare/metering/judge-series.ts";
+import { UsageCounters } from "./metering-counters.ts";
+import type { JudgedProfile } from "../prepare/otlp/judge-export.ts";
+import type { EncodedExport } from "../prepare/otlp/prepare-export.ts";
+import type { EncodedProfile } from "../prepare/prepare-profiles.ts";
+import type { PreparedBatch } from "../prepare/prepared-batch.ts";
+
+/**
+ * The cardinality limit for metric labels that hold client-supplied values. Each distinct value
+ * adds about a dozen time series to a histogram.
+ */
+const MAX_VALUES = 100;
+const MAX_VALUES_PER_TENANT = 20;
+const OTHER = "other";
+
+/** Pairs each value of the `defect` metric label with the `PrepareCounts` field that it reports. */
+const DEFECTS = [
+  ["negative_value", "negativeValues"],
+  ["dangling_reference", "danglingReferences"],
+  ["invalid_utf8", "repairedStrings"],
+  ["long_string", "truncatedStrings"],
+  ["deep_stack", "truncatedStacks"],
+  ["long_label_value", "truncatedLabels"],
+  ["excess_label", "droppedLabels"],
+  ["invalid_span_id", "badSpanIds"],
+] as const satisfies readonly (readonly [string, keyof PrepareCounts])[];
+
+/** The number of defects of each kind. A missing field is treated as 0. */
+type DefectCounts = Partial<Pick<PrepareCounts, (typeof DEFECTS)[number][1]>>;
+
+/**
+ * Records metrics about received and discarded profiles. If a metric label takes its values from
+ * clients, we cap the number of distinct values.
+ */
+export class ProfileCounters {
+  readonly #metrics: DistributorMetrics;
+  readonly #usage: UsageCounters;
+  readonly #types = new ClientNames();
+  /**
+   * Limits the number of distinct OpenTelemetry scopes (name and version) used in metric labels.
+   */
+  readonly #scopes = new ClientNames();
+
+  constructor(metrics: DistributorMetrics) {
+    this.#metrics = metrics;
+    this.#usage = new UsageCounters(metrics);
+  }
+
+  request(tenant: string, profileCount: number): void {
+    this.#metrics.pushBatchSeries.observe({ tenant }, profileCount);
+  }
+
+  /**
+   * Records the number and size of discarded profiles.
+   *
+   * @param reason - the value for the `reason` metric label.
+   */
+  discarded(reason: string, tenant: string, amount: { profileCount: number; sizeBytes: number }): void {
+    this.#metrics.discardedSamples.inc({ reason, tenant }, amount.profileCount);
+    this.#metrics.discardedBytes.inc({ reason, tenant }, amount.sizeBytes);
+  }
+
+  /** Records one discarded profile, in the metrics of both its tenant and its usage groups. */
+  discardedProfile(reason: string, tenant: string, sizeBytes: number, usage: UsageVerdict | undefined): void {
+    this.discarded(reason, tenant, { profileCount: 1, sizeBytes });
+    this.#usage.discarded(usage?.groups ?? [], { reason, tenant }, sizeBytes);
+  }
+
+  /**
+   * Records the metrics for a successfully prepared profile.
+   *
+   * @param pushed.elapsedSeconds - this profile's share of the time that the task took on the
+   *   worker thread.
+   */
+  prepared(
+    tenant: string,
+    { counts, batches, usage }: EncodedProfile,
+    pushed: { labels: readonly Label[]; sizeBytes: number; elapsedSeconds: number },
+  ): void {
+    const metrics = this.#metrics;
+    const type = { type: this.#types.of(tenant, counts.profileName), tenant };
+    metrics.receivedCompressedBytes.observe(type, pushed.sizeBytes);
+    metrics.receivedDecompressedBytes.observe(type, counts.decompressedSizeBytes);
+    this.#byStage(tenant, counts.decompressedSizeBytes, batches);
+    this.#usage.received(usage?.groups ?? [], type, counts.decompressedSizeBytes);
+    if (usage === undefined || usage.fate === "keep")
+      metrics.decompressedBytesByStage.observe({ tenant, stage: "sampled" }, counts.decompressedSizeBytes);
+    if (usage?.fate === "drop" || usage?.fate === "strip")
+      this.discardedProfile("dropped_by_sampling_rules", tenant, counts.decompressedSizeBytes, usage);
+    metrics.receivedSamples.observe(type, counts.receivedSamples);
+    metrics.parseSeconds.observe(type, pushed.elapsedSeconds);
+    metrics.profilesReceived.inc({ tenant, ...this.#scopeOf(tenant, pushed.labels) });
+    if (counts.numericLabels > 0) metrics.numericLabels.inc({ tenant }, counts.numericLabels);
+    this.#defects(tenant, counts);
+    if (counts.relabelDroppedSamples > 0 && batches.length === 0) {
+      this.discardedProfile("dropped_by_relabel_rules", tenant, counts.decompressedSizeBytes, usage);
+    }
+  }
+
+  /**
+   * Records the metrics for an OpenTelemetry export. Sizes are recorded for the export as a whole,
+   * because the sizes of its individual profiles are not known.
+   */
+  exported(
+    tenant: string,
+    encoded: EncodedExport,
+    pushed: { sizeBytes: number; elapsedSeconds: number },
+  ): void {
+    const metrics = this.#metrics;
+    const type = { type: "otlp", tenant };
+    metrics.receivedCompressedBytes.observe(type, pushed.sizeBytes);
+    metrics.receivedDecompressedBytes.observe(type, encoded.decompressedSizeBytes);
+    this.#byStage(tenant, encoded.decompressedSizeBytes, encoded.batches);
+    metrics.receivedSamples.observe(type, encoded.receivedSamples);
+    metrics.parseSeconds.observe(type, pushed.elapsedSeconds);
+    const scope = { scope_name: "otlp", scope_version: "" };
+    metrics.profilesReceived.inc({ tenant, ...scope }, encoded.receivedProfiles);
+    this.#defects(tenant, encoded.defects);
+  }
+
+  /**
+   * Records an export in the metrics of the tenant's usage groups. The profiles in an export share
+   * one dictionary and have no size of their own, so we divide the export's size among them in
+   * proportion to their sample counts.
+   */
+  judged(tenant: string, judged: readonly JudgedProfile[], decompressedSizeBytes: number): void {
+    if (judged.length === 0) this.#usage.received([], { type: "otlp", tenant }, decompressedSizeBytes);
+    const samples = judged.reduce((sum, { sampleCount }) => sum + sampleCount, 0);
+    for (const { profileName, sampleCount, verdict } of judged) {
+      const sizeBytes = samples === 0 ? 0 : Math.round((decompressedSizeBytes * sampleCount) / samples);
+      this.#usage.received(verdict.groups, { type: this.#types.of(tenant, profileName), tenant }, sizeBytes);
+      if (verdict.fate === "drop" || verdict.fate === "strip")
+        this.discardedProfile("dropped_by_sampling_rules", tenant, sizeBytes, verdict);
+      if (verdict.fate === "refuse")
+        this.discardedProfile("ingest_limit_reached", tenant, sizeBytes, verdict);
+    }
+  }
+
+  /**
+   * Records the rejected batches of an export as discarded. Each row is counted as one profile,
+   * because a batch does not track which rows came from the same profile.
+   */
+  refusedBatches(reason: string, tenant: string, batches: readonly PreparedBatch[]): void {
+    for (const { rowCount, columns } of batches)
+      this.discarded(reason, tenant, { profileCount: rowCount, sizeBytes: columns.length });
+  }
+
+  #defects(tenant: string, counts: DefectCounts): void {
+    for (const [defect, name] of DEFECTS) {
+      const count = counts[name] ?? 0;
+      if (count > 0) this.#metrics.profileDefects.inc({ defect, tenant }, count);
+    }
+  }
+
+  #byStage(tenant: string, receivedBytes: number, batches: readonly PreparedBatch[]): void {
+    const { decompressedBytesByStage } = this.#metrics;
+    decompressedBytesByStage.observe({ tenant, stage: "received" }, receivedBytes);
+    if (batches.length === 0) return;
+    const sentBytes = batches.reduce((sum, { columns }) => sum + columns.length, 0);
+    decompressedBytesByStage.observe({ tenant, stage: "normalized" }, sentBytes);
+  }
+
+  #scopeOf(tenant: string, labels: readonly Label[]): { scope_name: string; scope_version: string } {
+    const name = labelValue(labels, "otel.scope.name");
+    const version = labelValue(labels, "otel.scope.version");
+    return this.#scopes.of(tenant, `${name} ${version}`) === OTHER
+      ? { scope_name: OTHER, scope_version: OTHER }
+      : { scope_name: name, scope_version: version };
+  }
+}
+
+/**
+ * Limits the number of distinct client-supplied names in a metric label, both per tenant and
+ * overall. Names beyond the limit are reported as `other`.
+ */
+class ClientNames {
+  readonly #ofTenants = new TenantNames(MAX_VALUES_PER_TENANT, OTHER);
+  readonly #all = new BoundedLabel(MAX_VALUES, OTHER);
+
+  of(tenant: string, name: string): string {
+    const passed = this.#ofTenants.of(tenant, name);
+    return passed === OTHER ? OTHER : this.#all.of(passed);
+  }
+}

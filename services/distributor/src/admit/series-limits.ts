@@ -1,0 +1,68 @@
+import { ResourceExhaustedError } from "@hearth/errors";
+import { readColumnsHead } from "@hearth/profile";
+import type { Clock } from "@hearth/runtime";
+import type { TenantLimits } from "@hearth/tenant-config/limits";
+import type { PreparedBatch } from "../prepare/prepared-batch.ts";
+import { ActiveItems, type TooMany } from "./active-items.ts";
+
+/** How long a client should wait before retrying a push that {@link SeriesLimits} rejected. */
+const RETRY_AFTER_MS = 60_000;
+
+/** Limits the active series, label names and profile types of each tenant. */
+export class SeriesLimits {
+  readonly #series: ActiveItems;
+  readonly #labelNames: ActiveItems;
+  readonly #profileTypes: ActiveItems;
+
+  constructor(deps: { clock: Clock }) {
+    this.#series = new ActiveItems({ ...deps, tooMany: tooManySeries });
+    this.#labelNames = new ActiveItems({ ...deps, tooMany: tooManyLabelNames });
+    this.#profileTypes = new ActiveItems({ ...deps, tooMany: tooManyProfileTypes });
+  }
+
+  /**
+   * Checks the batches against the tenant's limits on label names, profile types and series.
+   * Returns an error if a limit would be exceeded, or undefined if the batches are admitted.
+   */
+  admit(
+    tenant: string,
+    limits: Pick<
+      TenantLimits,
+      "maxActiveSeriesPerTenant" | "maxLabelNamesPerTenant" | "maxProfileTypesPerTenant"
+    >,
+    batches: readonly PreparedBatch[],
+  ): ResourceExhaustedError | undefined {
+    const labelNames = (): string[] => batches.flatMap((batch) => batch.labelNames);
+    const profileTypes = (): string[] => batches.flatMap((batch) => batch.profileTypes);
+    const fingerprints = (): string[] =>
+      batches.flatMap(({ columns }) =>
+        Array.from(readColumnsHead(columns).fingerprints, (fingerprint) => fingerprint.toString(36)),
+      );
+    return this.#labelNames.admit(tenant, limits.maxLabelNamesPerTenant, labelNames, () =>
+      this.#profileTypes.admit(tenant, limits.maxProfileTypesPerTenant, profileTypes, () =>
+        this.#series.admit(tenant, limits.maxActiveSeriesPerTenant, fingerprints),
+      ),
+    );
+  }
+}
+
+const tooManySeries: TooMany = ({ tenant, limit, active, fresh }) =>
+  new ResourceExhaustedError(
+    `too many active series, refusing new ones: active=${active} new=${fresh} max_active_series_per_tenant=${limit} tenant=${tenant}; ` +
+      `send labels with fewer distinct values, or raise -distributor.max-active-series-per-tenant globally or in the overrides of this tenant`,
+    { retryAfterMs: RETRY_AFTER_MS },
+  );
+
+const tooManyLabelNames: TooMany = ({ tenant, limit, active, fresh }) =>
+  new ResourceExhaustedError(
+    `too many distinct label names, refusing new ones: active=${active} new=${fresh} max_label_names_per_tenant=${limit} tenant=${tenant}; ` +
+      `move variable parts of names into label values, or raise -validation.max-label-names-per-tenant globally or in the overrides of this tenant`,
+    { retryAfterMs: RETRY_AFTER_MS },
+  );
+
+const tooManyProfileTypes: TooMany = ({ tenant, limit, active, fresh }) =>
+  new ResourceExhaustedError(
+    `too many distinct profile types, refusing new ones: active=${active} new=${fresh} max_profile_types_per_tenant=${limit} tenant=${tenant}; ` +
+      `move variable parts of names into labels, or raise -validation.max-profile-types-per-tenant globally or in the overrides of this tenant`,
+    { retryAfterMs: RETRY_AFTER_MS },
+  );

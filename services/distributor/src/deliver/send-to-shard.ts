@@ -1,0 +1,156 @@
+import {
+  Code,
+  DeadlineExceededError,
+  DomainError,
+  isStorageFailure,
+  RETRY_AFTER_MS,
+  UnavailableError,
+} from "@hearth/errors";
+import type { PushResponse } from "@hearth/proto/hearth/segmentwriter/v1";
+import { deadline, runningMs, type Clock } from "@hearth/runtime";
+import type { Batch, StoreOutcome } from "../prepare/batch.ts";
+import { attemptTimeoutMs } from "./attempt-timeout.ts";
+import { batchError } from "./batch-error.ts";
+import type { KnownWriter } from "./writer-client.ts";
+
+/** Maximum number of segment writers to try for one request. */
+const MAX_ATTEMPTS = 6;
+
+/** Batches of one tenant that belong to the same shard. */
+export interface ShardRequest {
+  readonly tenant: string;
+  readonly shard: number;
+  readonly batches: readonly Batch[];
+}
+
+export interface SendOptions {
+  readonly clock: Pick<Clock, "monotonicMs" | "sleep">;
+  /** The total time allowed for all attempts. */
+  readonly timeLimitMs: number;
+  /** Called with the writer's address before each attempt. */
+  readonly onAttempt: (address: string) => void;
+}
+
+/**
+ * Sends a request to a shard, trying its segment writers in turn until a writer accepts the
+ * request. The returned promise never rejects.
+ *
+ * @param writers - the writers to try, in order of preference.
+ * @returns the outcome of each batch, in order.
+ */
+export async function sendToShard(
+  request: ShardRequest,
+  writers: readonly KnownWriter[],
+  options: SendOptions,
+  signal: AbortSignal,
+): Promise<StoreOutcome[]> {
+  const { batches } = request;
+  try {
+    const { failures } = await pushToFirstAvailable(request, writers, options, signal);
+    return outcomesOf(batches.length, failures);
+  } catch (error) {
+    const outcome = storeError(error);
+    return batches.map(() => outcome);
+  }
+}
+
+/**
+ * Converts an error from storing profiles to the error that the client should receive. An internal
+ * timeout is reported as `unavailable`, so that the client retries.
+ */
+export function storeError(error: unknown): Error {
+  if (error instanceof DomainError && error.code === Code.DeadlineExceeded)
+    return new UnavailableError("timed out storing the profiles; retry", {
+      cause: error,
+      retryAfterMs: RETRY_AFTER_MS,
+    });
+  return error instanceof Error ? error : new Error(String(error));
+}
+
+/**
+ * Pushes the request to each writer in turn until a push succeeds. It gives up early if the request
+ * itself is at fault, because another writer would fail in the same way.
+ */
+async function pushToFirstAvailable(
+  { tenant, shard, batches }: ShardRequest,
+  writers: readonly KnownWriter[],
+  { clock, timeLimitMs, onAttempt }: SendOptions,
+  signal: AbortSignal,
+): Promise<PushResponse> {
+  const endMs = runningMs(clock) + timeLimitMs;
+  const candidates = writers.slice(0, MAX_ATTEMPTS);
+  let lastError: unknown;
+  for (const [index, { address, client }] of candidates.entries()) {
+    const remainingMs = endMs - runningMs(clock);
+    const writersLeft = candidates.length - index;
+    // The last writer gets all the remaining time. It needs no deadline of its own, because the
+    // caller's signal already enforces the overall time limit.
+    using limit =
+      writersLeft > 1 ? deadline(attemptTimeoutMs({ remainingMs, writersLeft }), clock, signal) : undefined;
+    try {
+      onAttempt(address);
+      return await client.push({ tenant, shard, batches: [...batches] }, limit?.signal ?? signal);
+    } catch (error) {
+      if (signal.aborted && isStorageFailure(lastError)) throw lastError;
+      if (signal.aborted || failsOnAnyWriter(error) || isTransferred(batches)) throw error;
+      // All writers share the bucket, so its failure explains more than a later writer's timeout.
+      if (!isStorageFailure(lastError)) lastError = error;
+    }
+  }
+  throw writerFailure(lastError);
+}
+
+/**
+ * Returns whether an in-process segment writer has taken ownership of any batch's buffer. A
+ * transferred buffer appears empty, so the batch cannot be resent to another writer.
+ */
+function isTransferred(batches: readonly Batch[]): boolean {
+  return batches.some(({ columns }) => columns.length === 0);
+}
+
+/**
+ * The error codes for which we do not fail over, because any other segment writer would return the
+ * same error.
+ */
+const FINAL_CODES: ReadonlySet<Code> = new Set([
+  Code.InvalidArgument,
+  Code.Canceled,
+  Code.PermissionDenied,
+  Code.Unauthenticated,
+]);
+
+function failsOnAnyWriter(error: unknown): boolean {
+  return error instanceof DomainError && FINAL_CODES.has(error.code);
+}
+
+/**
+ * Expands a writer's list of failed batches into one outcome per batch. Any batch that is not
+ * listed in `failures` was stored.
+ */
+function outcomesOf(count: number, failures: PushResponse["failures"]): StoreOutcome[] {
+  const outcomes: StoreOutcome[] = Array.from({ length: count });
+  for (const { batch, code, message } of failures) {
+    if (batch >= count)
+      throw writerFailure(
+        new Error(`segment writer reported an unknown batch: batch=${batch} batches=${count}`),
+      );
+    outcomes[batch] = storeError(batchError(code, message));
+  }
+  return outcomes;
+}
+
+/**
+ * Converts a segment writer failure into a retryable error, since such a failure is never the
+ * client's fault.
+ */
+function writerFailure(cause: unknown): DomainError {
+  if (cause instanceof DomainError && cause.code === Code.ResourceExhausted) return cause;
+  if (isStorageFailure(cause)) return cause;
+  // A writer logs its internal errors itself. Nobody else would learn why it was unreachable.
+  const isOutage = cause instanceof UnavailableError || cause instanceof DeadlineExceededError;
+  const reason = isOutage ? `: ${cause.message.replace(/; retry$/u, "")}` : "";
+  return new UnavailableError(`no segment writer could store the profiles${reason}; retry`, {
+    cause,
+    retryAfterMs: RETRY_AFTER_MS,
+  });
+}

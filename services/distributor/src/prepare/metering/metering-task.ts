@@ -1,0 +1,36 @@
+import { seededRandom } from "@hearth/runtime";
+import { UsageJudge, type SeriesJudge, type UsageRules } from "./judge-series.ts";
+
+/** A tenant's usage group rules, as plain data that can be sent to a worker thread. */
+export interface UsageTask {
+  readonly rules: UsageRules;
+  /**
+   * The seed for the random number generator that makes sampling decisions. We draw one number for
+   * each profile that we evaluate.
+   */
+  readonly seed: number;
+}
+
+/** A cache of compiled usage rules, keyed by the JSON of the rules. */
+const compiled = new Map<string, UsageJudge>();
+const MAX_COMPILED = 1000;
+
+/**
+ * Returns a function that applies the task's usage rules to a series. Each call to that function
+ * draws a new random number for its sampling decision.
+ */
+export function judgeOf({ rules, seed }: UsageTask): SeriesJudge {
+  const random = seededRandom(seed);
+  const judge = compiledJudge(rules);
+  return (labels) => judge.judge(labels, random.next());
+}
+
+function compiledJudge(rules: UsageRules): UsageJudge {
+  const key = JSON.stringify(rules);
+  let judge = compiled.get(key);
+  if (!judge) {
+    if (compiled.size >= MAX_COMPILED) compiled.clear();
+    compiled.set(key, (judge = new UsageJudge(rules)));
+  }
+  return judge;
+}

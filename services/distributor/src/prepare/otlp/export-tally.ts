@@ -1,0 +1,70 @@
+import { labelValue, type Labels } from "@hearth/labels";
+import type { ConvertedProfile, ProfileRejection, SkippedProfile } from "@hearth/otlp";
+import { STRIPPED_WARNING, type ReportedProfile } from "../../arrivals/report.ts";
+import { groupByService } from "../pprof/split-samples.ts";
+import type { JudgedProfile } from "./judge-export.ts";
+import type { PreparedBatch } from "../prepared-batch.ts";
+
+type Fate = Pick<ReportedProfile, "reason" | "message" | "warnings">;
+
+const USAGE_FATES: Readonly<Record<JudgedProfile["verdict"]["fate"], Fate>> = {
+  keep: {},
+  strip: { warnings: [STRIPPED_WARNING] },
+  drop: { reason: "dropped_by_sampling_rules" },
+  refuse: { reason: "ingest_limit_reached" },
+};
+
+/**
+ * Once the tally has this many entries, rejected and dropped profiles are counted only by reason,
+ * and no longer by service.
+ */
+const MAX_ENTRIES = 1000;
+
+/**
+ * Counts the profiles in an export by service and reason, for the list of arrivals. Doing this in
+ * the worker spares the main thread from receiving the labels of thousands of profiles.
+ */
+export class ExportTally {
+  readonly #entries = new Map<string, ReportedProfile & { profileCount: number }>();
+
+  addSkipped({ serviceName, ...fate }: SkippedProfile): void {
+    this.#add([{ name: "service_name", value: serviceName }], fate);
+  }
+
+  addConverted(
+    profiles: readonly ConvertedProfile[],
+    rejections: readonly ProfileRejection[],
+    judged: readonly JudgedProfile[],
+  ): void {
+    const rejectionOf = new Map(rejections.map(({ index, reason, message }) => [index, { reason, message }]));
+    const verdictsOf = Map.groupBy(judged, ({ index }) => index);
+    for (const { index, groups } of profiles) {
+      // A profile has one verdict per service, in the same order.
+      for (const [position, [first]] of [...groupByService(groups).values()].entries()) {
+        const fate = verdictsOf.get(index)?.[position]?.verdict.fate ?? "keep";
+        if (first) this.#add(first.labels, rejectionOf.get(index) ?? USAGE_FATES[fate]);
+      }
+    }
+  }
+
+  finish(batches: readonly PreparedBatch[]): ReportedProfile[] {
+    const batchOf = new Map(
+      batches.map(({ serviceName, profileTypes, labelNames, minTimeMs, maxTimeMs }) => [
+        serviceName,
+        { serviceName, profileTypes, labelNames, minTimeMs, maxTimeMs },
+      ]),
+    );
+    return Array.from(this.#entries.values(), (entry) => {
+      const batch = entry.reason === undefined && batchOf.get(labelValue(entry.labels, "service_name"));
+      return batch ? { ...entry, batches: [batch] } : entry;
+    });
+  }
+
+  #add(ownLabels: Labels, fate: Fate): void {
+    const labels = fate.reason !== undefined && this.#entries.size >= MAX_ENTRIES ? [] : ownLabels;
+    const key = `${fate.reason ?? ""} ${labelValue(labels, "service_name")}`;
+    const entry = this.#entries.get(key);
+    if (entry) entry.profileCount++;
+    else this.#entries.set(key, { ...fate, labels, profileCount: 1 });
+  }
+}

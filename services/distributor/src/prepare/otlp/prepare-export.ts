@@ -1,0 +1,234 @@
+import { Arena } from "@hearth/columns";
+import {
+  buildServices,
+  convertOtlpExport,
+  type AttributePolicy,
+  type ConvertedExport,
+  type ConvertedProfile,
+  type ConvertLimits,
+  type ProfileRejection,
+  type ServiceColumns,
+} from "@hearth/otlp";
+import { isPreciseTime } from "@hearth/profile";
+import type { Label, Labels } from "@hearth/labels";
+import type { ReportedProfile } from "../../arrivals/report.ts";
+import { ExpansionBudget } from "../pprof/expansion-budget.ts";
+import { withOwnSymbols } from "../pprof/own-symbols.ts";
+import type { PrepareCounts, PrepareLimits, Relabel } from "../pprof/index.ts";
+import { ProfileRejectedError } from "../pprof/rejection.ts";
+import { checkLabels, fitSampleLabels } from "../pprof/split-samples.ts";
+import { checkTime } from "../pprof/validate-profile.ts";
+import { decodeExport, type ExportEncoding } from "./decode-export.ts";
+import { decompressExport, type ExportCompression } from "./decompress-export.ts";
+import { exportWarnings } from "./export-warnings.ts";
+import { ExportTally } from "./export-tally.ts";
+import { judgeExport, type JudgedProfile } from "./judge-export.ts";
+import { encodeBatches, type PreparedBatch } from "../prepared-batch.ts";
+import { relabelingOf, type RelabelConfig } from "../relabeling.ts";
+import { judgeOf, type UsageTask } from "../metering/metering-task.ts";
+
+/** An export of OpenTelemetry profiles, as the client sent it. */
+export interface PushedExport {
+  readonly body: Uint8Array;
+  readonly encoding: ExportEncoding;
+  readonly compression: ExportCompression;
+  /** Attributes from the URL. Each one is added to every resource that lacks that attribute. */
+  readonly defaultAttributes?: readonly Label[];
+}
+
+/**
+ * A pushed export together with the tenant's limits and rules, as plain data that can be sent to a
+ * worker thread.
+ */
+export interface ExportTask extends PushedExport {
+  readonly tenant: string;
+  /** Maximum size of the decompressed body; 0 means no limit. */
+  readonly maxSizeBytes: number;
+  readonly nowNanos: bigint;
+  readonly limits: PrepareLimits;
+  readonly attributes: AttributePolicy;
+  readonly relabel: RelabelConfig;
+  /** The tenant's usage rules, or undefined if the tenant has no usage groups. */
+  readonly usage?: UsageTask | undefined;
+}
+
+export interface EncodedExport {
+  /** One batch per service. */
+  readonly batches: readonly PreparedBatch[];
+  readonly rejections: readonly ProfileRejection[];
+  /** The number of rejected profiles that did not fit into `rejections`. */
+  readonly unlistedRejections: number;
+  /** Advice for the sender about profiles that were accepted. */
+  readonly warnings: readonly string[];
+  readonly receivedProfiles: number;
+  readonly receivedSamples: number;
+  readonly relabelDroppedSamples: number;
+  /**
+   * The number of values, stack traces and labels that had to be repaired, truncated or removed.
+   */
+  readonly defects: Pick<
+    PrepareCounts,
+    "negativeValues" | "truncatedStacks" | "truncatedLabels" | "droppedLabels"
+  >;
+  readonly decompressedSizeBytes: number;
+  /**
+   * The verdicts from applying the tenant's usage rules. The list is empty if the tenant has no
+   * usage groups.
+   */
+  readonly judged: readonly JudgedProfile[];
+  /** Whether every profile has a `profile_id`, in which case retries are recognized by that ID. */
+  readonly hasUploadIds: boolean;
+  /** Whether an identical export must be a retry, because no replica can have the same times. */
+  readonly isUnique: boolean;
+  /** A summary of the profiles for the list of arrivals. */
+  readonly reported: readonly ReportedProfile[];
+}
+
+/**
+ * Decodes an OTLP export and encodes its profiles as one batch per service. A profile that fails
+ * validation is rejected without affecting the rest of the export.
+ *
+ * @param arena - the thread's scratch memory. The result holds no references into it.
+ * @throws {InvalidArgumentError} if the body is not an export or is too large.
+ */
+export function prepareExport(task: ExportTask, arena: Arena = new Arena()): EncodedExport {
+  const payload = decompressExport(task.body, task.compression, task.maxSizeBytes);
+  const exported = decodeExport(payload, task.encoding);
+  const labelRules = new LabelRules(task.limits, relabelingOf(task.relabel).series);
+  const tally = new ExportTally();
+  const converted = convertOtlpExport(exported, {
+    nowNanos: task.nowNanos,
+    limits: convertLimits(task.limits),
+    attributes: task.attributes,
+    defaultAttributes: task.defaultAttributes,
+    prepareLabels: (labels) => labelRules.apply(labels),
+    onSkipped: (profile) => tally.addSkipped(profile),
+  });
+  const { profiles, rejections } = withinWindow(converted, task);
+  const usage = task.usage ? judgeExport(profiles, judgeOf(task.usage)) : { profiles, judged: [] };
+  checkSeries(usage.profiles, new ExpansionBudget(payload.length));
+  const services = buildServices(
+    { profiles: usage.profiles, symbols: converted.symbols },
+    { tenant: task.tenant, rules: { renameWallCpu: task.limits.renameWallCpu } },
+  );
+  const batches = encodeEach(services, arena, new ExpansionBudget(payload.length));
+  tally.addConverted(converted.profiles, rejections, usage.judged);
+  return {
+    batches,
+    reported: tally.finish(batches),
+    rejections,
+    unlistedRejections: converted.counts.rejectedProfiles - converted.rejections.length,
+    warnings: [...converted.warnings, ...exportWarnings(services.map(({ serviceName }) => serviceName))],
+    receivedProfiles: converted.counts.receivedProfiles,
+    receivedSamples: converted.counts.receivedSamples,
+    relabelDroppedSamples: converted.counts.relabelDroppedSamples,
+    defects: {
+      negativeValues: converted.counts.negativeValues,
+      truncatedStacks: converted.counts.truncatedStacks,
+      truncatedLabels: labelRules.truncatedLabels,
+      droppedLabels: labelRules.droppedLabels + converted.counts.trimmedLabels,
+    },
+    decompressedSizeBytes: payload.length,
+    judged: usage.judged,
+    hasUploadIds: profiles.every(({ uploadId }) => uploadId !== undefined),
+    isUnique: profiles.every(({ head }) => isPreciseTime(head.timeNanos)),
+  };
+}
+
+function checkSeries(profiles: readonly ConvertedProfile[], budget: ExpansionBudget): void {
+  for (const { groups, head } of profiles)
+    for (const { labels } of groups) budget.addSeries(labels, head.sampleTypes.length);
+}
+
+/**
+ * Encodes one batch per service. The services in an export share a single symbol table, so each
+ * batch gets a copy of just the symbols that it uses.
+ */
+function encodeEach(
+  services: readonly ServiceColumns[],
+  arena: Arena,
+  budget: ExpansionBudget,
+): PreparedBatch[] {
+  return services.flatMap(({ serviceName, profile }) => {
+    arena.reset();
+    const batches = encodeBatches([{ serviceName, profile: withOwnSymbols(profile, arena) }]);
+    for (const { columns } of batches) budget.addService(columns.length);
+    return batches;
+  });
+}
+
+function convertLimits(limits: PrepareLimits): ConvertLimits {
+  return {
+    maxSamplesPerProfile: limits.maxProfileStacktraceSamples,
+    maxAttributesPerSample: limits.maxProfileStacktraceSampleLabels,
+    maxStacktraceDepth: limits.maxProfileStacktraceDepth,
+    maxSymbolValueLengthBytes: limits.maxProfileSymbolValueLengthBytes,
+    maxLabelNamesPerSeries: limits.labels.maxLabelNamesPerSeries,
+  };
+}
+
+/**
+ * The labels that we add when converting from OTLP. All other labels come from OTLP attributes, and
+ * may be truncated or removed to fit the tenant's limits.
+ */
+const OWN_LABELS: ReadonlySet<string> = new Set(["__name__", "__otel__", "service_name"]);
+
+/**
+ * Applies a tenant's relabeling rules to a label set, trims the result to fit the tenant's limits,
+ * and validates it.
+ */
+class LabelRules {
+  readonly #limits: PrepareLimits;
+  readonly #relabel: Relabel | undefined;
+  truncatedLabels = 0;
+  droppedLabels = 0;
+
+  constructor(limits: PrepareLimits, relabel: Relabel | undefined) {
+    this.#limits = limits;
+    this.#relabel = relabel;
+  }
+
+  apply(labels: Labels): Labels | undefined | { reason: string; message: string } {
+    const relabeled = this.#relabel === undefined ? labels : this.#relabel(labels);
+    if (relabeled === undefined || relabeled.length === 0) return undefined;
+    const fitted = fitSampleLabels(relabeled, OWN_LABELS, this.#limits);
+    this.truncatedLabels += fitted.truncatedCount;
+    this.droppedLabels += fitted.droppedCount;
+    return refusalOr(() => checkLabels(fitted.labels, this.#limits));
+  }
+}
+
+/** Rejects profiles whose time is outside of the tenant's ingestion window. */
+function withinWindow(
+  { profiles, rejections }: ConvertedExport,
+  { limits, nowNanos }: ExportTask,
+): { profiles: readonly ConvertedProfile[]; rejections: readonly ProfileRejection[] } {
+  const kept: ConvertedProfile[] = [];
+  const outside: ProfileRejection[] = [];
+  for (const profile of profiles) {
+    const time = refusalOr(() =>
+      checkTime(profile.head.timeNanos, profile.labels, {
+        nowNanos,
+        rejectOlderThanMs: limits.rejectOlderThanMs,
+        rejectNewerThanMs: limits.rejectNewerThanMs,
+      }),
+    );
+    if (typeof time === "bigint") kept.push(profile);
+    else outside.push({ index: profile.index, ...time });
+  }
+  const all = [...rejections, ...outside].sort((a, b) => a.index - b.index);
+  return { profiles: kept, rejections: all };
+}
+
+/**
+ * Runs `check` and returns its result. If `check` throws a `ProfileRejectedError`, returns the
+ * error's reason and message instead.
+ */
+function refusalOr<T>(check: () => T): T | { reason: string; message: string } {
+  try {
+    return check();
+  } catch (error) {
+    if (!(error instanceof ProfileRejectedError)) throw error;
+    return { reason: error.reason, message: error.message };
+  }
+}

@@ -1,0 +1,277 @@
+import { heap, type Memory } from "@hearth/columns";
+import { InvalidArgumentError } from "@hearth/errors";
+import { labelValue, reduceSessionId, sortLabels, withLabels, type Labels } from "@hearth/labels";
+import {
+  decodePprof,
+  gunzipBounded,
+  gunzipOnce,
+  GzipError,
+  isGzip,
+  ProfileTooLargeError,
+} from "@hearth/formats/pprof";
+import { isPreciseTime, profileIdOf, type ProfileHead, type TypeAndUnit } from "@hearth/profile";
+
+import { SAMPLED_LABEL, type SeriesJudge, type UsageVerdict } from "../metering/judge-series.ts";
+import { buildServices } from "./build-services.ts";
+import { checkProfileTypes } from "./check-profile-types.ts";
+import { checkTotals } from "./check-totals.ts";
+import { detectLanguage } from "./detect-language.ts";
+import { removeGoShapes } from "./go-shapes.ts";
+import { repairGoStacks } from "./go-stack-repair.ts";
+import { applyIngestHints, isDotnet, timeOrFrom, withProfileName } from "./ingest-hints.ts";
+import { stabilizeJavaNames } from "./java-names.ts";
+import { leftOut } from "./left-out.ts";
+import { mendFrames } from "./mend-frames.ts";
+import { uploadIdOf, type PrepareInput, type Relabel, type Relabeling } from "./prepare-input.ts";
+import type { PrepareCounts, PrepareOutcome, PreparedProfile } from "./prepared-profile.ts";
+import { ProfileRejectedError } from "./rejection.ts";
+import { repairStrings } from "./repair-strings.ts";
+import { readSampleLabels } from "./sample-labels.ts";
+import { renameSampleTypes, storedTypes } from "./sample-types.ts";
+import { selectSamples } from "./select-samples.ts";
+import { checkDistinctNames, checkLabels, splitSamples } from "./split-samples.ts";
+import { stripSamples } from "./strip-samples.ts";
+import { truncateStacks, truncateStrings } from "./truncate-profile.ts";
+import { explainUnreadable, refuseForeignFormat } from "./unreadable-body.ts";
+import {
+  checkForm,
+  checkLimits,
+  checkSampleTypes,
+  checkTime,
+  malformed,
+  profileTooLarge,
+} from "./validate-profile.ts";
+import { WorkingProfile } from "./working-profile.ts";
+
+/** The maximum profile size for tenants that have no size limit of their own. */
+const MAX_PROFILE_SIZE_BYTES = 256 << 20;
+
+export interface PrepareOptions {
+  /**
+   * The allocator for intermediate data and for the returned rows. It is not used for the
+   * decompressed body. Defaults to the heap.
+   */
+  readonly memory?: Memory;
+  /**
+   * A callback that is invoked once per profile to apply the tenant's usage group rules, or
+   * undefined if the tenant has no usage groups.
+   */
+  readonly judge?: SeriesJudge | undefined;
+}
+
+/**
+ * Turns a pushed profile into rows for the segment writers. It decompresses, decodes and validates
+ * the profile, repairs known agent defects, splits the samples by their labels, and applies the
+ * tenant's relabeling rules. The function is pure and runs in worker threads.
+ *
+ * @returns the rows for each service, or the reason why the profile was rejected.
+ * @remarks If a profile has several problems, the order of the checks determines which error the
+ *   client sees. We normally validate the labels first, because that check is cheap. We postpone it
+ *   if relabeling rules might still fix the labels.
+ */
+export function preparePprof(
+  input: PrepareInput,
+  relabeling: Relabeling = {},
+  { memory = heap, judge }: PrepareOptions = {},
+): PrepareOutcome {
+  let decompressedSizeBytes = 0;
+  let content = input.body;
+  let usage: UsageVerdict | undefined;
+  try {
+    const labels = initialLabels(input, relabeling.series);
+    const payload = decompress(input, labels);
+    decompressedSizeBytes = payload.length;
+    content = payload;
+    return prepare(input, relabeling, {
+      labels,
+      payload,
+      memory,
+      judge: (named) => (usage = judge?.(named)),
+    });
+  } catch (error) {
+    if (!(error instanceof InvalidArgumentError)) throw error;
+    const isUnreadable = !(error instanceof ProfileRejectedError);
+    const reason = isUnreadable ? "malformed_profile" : error.reason;
+    const isExplained = !isUnreadable || error instanceof GzipError;
+    const message = isExplained ? error.message : explainUnreadable(content, error.message);
+    return { type: "rejected", reason, message, isUnreadable, decompressedSizeBytes, usage };
+  }
+}
+
+/**
+ * Sorts and validates the client's labels, adding a default service name if there is none.
+ *
+ * The labels can still change if the tenant has relabeling rules, or if the profile name has yet to
+ * be derived. In those cases we only check for duplicate names here, and do the full validation
+ * later.
+ */
+function initialLabels({ labels, limits, ingest }: PrepareInput, relabel: Relabel | undefined): Labels {
+  const hasService = labels.some(({ name }) => name === "service_name");
+  const sorted = sortLabels(
+    hasService ? labels : [...labels, { name: "service_name", value: "unknown_service" }],
+  );
+  if (relabel === undefined && ingest === undefined) checkLabels(sorted, limits);
+  else checkDistinctNames(sorted);
+  return sorted;
+}
+
+function decompress({ body, hasGzipEncoding, limits }: PrepareInput, labels: Labels): Uint8Array {
+  const limit = { maxSizeBytes: maxSizeBytesOf(limits) };
+  if (hasGzipEncoding === true && !isGzip(body))
+    throw malformed("body is not gzip data, although its content-encoding says so");
+  try {
+    return gunzipBounded(hasGzipEncoding === true ? gunzipOnce(body, limit) : body, limit);
+  } catch (error) {
+    throw error instanceof ProfileTooLargeError ? profileTooLarge(labels, limit.maxSizeBytes) : error;
+  }
+}
+
+function maxSizeBytesOf({ maxProfileSizeBytes }: PrepareInput["limits"]): number {
+  return maxProfileSizeBytes || MAX_PROFILE_SIZE_BYTES;
+}
+
+interface Decompressed {
+  readonly labels: Labels;
+  readonly payload: Uint8Array;
+  readonly memory: Memory;
+  readonly judge: (labels: Labels) => UsageVerdict | undefined;
+}
+
+function prepare(
+  input: PrepareInput,
+  relabeling: Relabeling,
+  { labels, payload, memory, judge }: Decompressed,
+): PreparedProfile {
+  const { limits, ingest } = input;
+  const pprof = decodePprof(payload, {
+    repairFunctionIds: ingest !== undefined && isDotnet(ingest),
+    memory,
+  });
+  // Other protobuf messages can happen to decode as pprof without an error. If the result looks
+  // empty, check whether the body is actually in another format.
+  if (pprof.sampleTypes.length === 0 || pprof.strings.count === 0) refuseForeignFormat(payload);
+  const profile = new WorkingProfile(pprof, memory);
+  checkSampleTypes(profile);
+  renameSampleTypes(profile);
+  const receivedLabels = nameProfile(profile, labels, input);
+  const usage = judge(receivedLabels);
+  if (usage?.fate === "drop" || usage?.fate === "refuse") {
+    return leftOut(usage, { labels: receivedLabels, pprof, payload });
+  }
+  const isStripped = usage?.fate === "strip";
+  if (isStripped) stripSamples(profile);
+  const named = isStripped ? withLabels(receivedLabels, SAMPLED_LABEL) : receivedLabels;
+  const { timeNanos, ...mended } = checkAndMend(profile, named, input);
+  const language = detectLanguage(profile, labelValue(named, "pyroscope_spy"));
+  const repairedStacks = language === "go" ? mendGo(profile) : 0;
+  stabilizeJavaNames(profile);
+
+  const types = storedTypes(profile, named, relabeling.sampleType);
+  checkTotals(profile, types);
+  const selected = selectSamples(profile, types);
+  const seriesLabels = reduceSessionId(named, limits.maxSessionsPerSeries);
+  const sampleLabels = readSampleLabels(profile, selected.samples);
+  const split = splitSamples({ ...sampleLabels, labels: seriesLabels, relabel: relabeling.series, limits });
+  const head = headOf(profile, types, {
+    timeNanos,
+    profileId: profileIdOf({
+      tenant: input.tenant,
+      labels,
+      timeNanos,
+      payload,
+      uploadId: uploadIdOf(input),
+    }),
+  });
+  checkProfileTypes(split.groups, head);
+  const { services, negativeValues } = buildServices({
+    profile,
+    types,
+    samples: selected.samples,
+    sampleLabels,
+    groups: split.groups,
+    head,
+    rowRules: { renameWallCpu: limits.renameWallCpu },
+  });
+  return {
+    type: "prepared",
+    services,
+    isUnique: input.isUnique === true || isPreciseTime(timeNanos),
+    counts: {
+      decompressedSizeBytes: payload.length,
+      profileName: labelValue(named, "__name__"),
+      language,
+      receivedSamples: pprof.samples.count,
+      negativeValues,
+      zeroSamples: selected.zeroSamples,
+      relabelDroppedSamples: split.droppedSamples,
+      droppedSampleTypes: pprof.sampleTypes.length - types.flatMap(({ columns }) => columns).length,
+      truncatedLabels: split.truncatedLabels,
+      droppedLabels: split.droppedLabels,
+      numericLabels: sampleLabels.numericLabels,
+      badSpanIds: sampleLabels.badSpanIds,
+      ...mended,
+      repairedStacks,
+    },
+    usage,
+  };
+}
+
+function nameProfile(profile: WorkingProfile, labels: Labels, { ingest, limits }: PrepareInput): Labels {
+  if (ingest === undefined) return labels;
+  applyIngestHints(profile, ingest, maxSizeBytesOf(limits));
+  return sortLabels(withProfileName(labels, profile, ingest));
+}
+
+type Mended = Pick<
+  PrepareCounts,
+  "truncatedStacks" | "truncatedStrings" | "repairedStrings" | "danglingReferences"
+>;
+
+/**
+ * Enforces the tenant's limits, validates the profile, and repairs minor defects that do not
+ * justify rejecting it.
+ *
+ * @throws {ProfileRejectedError} if the profile violates a rule.
+ */
+function checkAndMend(
+  profile: WorkingProfile,
+  labels: Labels,
+  { ingest, limits, nowNanos }: PrepareInput,
+): Mended & { readonly timeNanos: bigint } {
+  const { sampleTypes, timeNanos: statedNanos } = profile.pprof;
+  if (sampleTypes.length === 0)
+    throw malformed(
+      "empty profile: it has no sample types; check that the profiler ran and that the body is a complete pprof profile",
+    );
+  const timeNanos = checkTime(ingest ? timeOrFrom(statedNanos, ingest) : statedNanos, labels, {
+    nowNanos,
+    ...limits,
+  });
+  checkLimits(profile, labels, limits);
+  const truncatedStacks = truncateStacks(profile, limits.maxProfileStacktraceDepth);
+  const truncatedStrings = truncateStrings(profile, limits.maxProfileSymbolValueLengthBytes);
+  checkForm(profile);
+  const repairedStrings = repairStrings(profile);
+  const danglingReferences = mendFrames(profile);
+  return { timeNanos, truncatedStacks, truncatedStrings, repairedStrings, danglingReferences };
+}
+
+function mendGo(profile: WorkingProfile): number {
+  removeGoShapes(profile);
+  return repairGoStacks(profile);
+}
+
+function headOf(
+  profile: WorkingProfile,
+  sampleTypes: readonly TypeAndUnit[],
+  identity: Pick<ProfileHead, "timeNanos" | "profileId">,
+): ProfileHead {
+  const { periodType, period, durationNanos } = profile.pprof;
+  return {
+    ...identity,
+    sampleTypes,
+    periodType: periodType && { type: profile.text(periodType.type), unit: profile.text(periodType.unit) },
+    period: Math.max(0, Number(period)),
+    durationNanos: Math.max(0, Number(durationNanos)),
+  };
+}

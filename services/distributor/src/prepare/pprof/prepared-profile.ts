@@ -1,0 +1,110 @@
+import type { LabelReason } from "@hearth/labels";
+import type { ProfileColumns } from "@hearth/profile";
+import type { UsageVerdict } from "../metering/judge-series.ts";
+
+/**
+ * The reason why a profile was discarded, as reported in the `reason` label of the discard metrics.
+ */
+export type DiscardReason =
+  | LabelReason
+  | "malformed_profile"
+  | "not_in_ingestion_window"
+  | "profile_size_limit"
+  | "samples_limit"
+  | "sample_labels_limit"
+  | "dropped_by_relabel_rules";
+
+/** Result of preparing a pushed profile. */
+export type PrepareOutcome = PreparedProfile | RejectedProfile;
+
+export interface PreparedProfile {
+  readonly type: "prepared";
+  /**
+   * The rows to store for each service. The list is empty if no samples remain, which is not an
+   * error.
+   */
+  readonly services: readonly ServiceProfile[];
+  /** Whether an identical profile in another request must be a retry, and not from a replica. */
+  readonly isUnique?: boolean;
+  readonly counts: PrepareCounts;
+  /**
+   * The result of applying the tenant's usage group rules, or undefined if the tenant has no usage
+   * groups.
+   */
+  readonly usage?: UsageVerdict | undefined;
+}
+
+export interface ServiceProfile {
+  /** The value of the `service_name` label, which is the same for all series in `profile`. */
+  readonly serviceName: string;
+  readonly profile: ProfileColumns;
+}
+
+/**
+ * A profile that was rejected and will not be stored. The client receives an `invalid_argument`
+ * error.
+ */
+export interface RejectedProfile {
+  readonly type: "rejected";
+  readonly reason: DiscardReason;
+  readonly message: string;
+  /**
+   * True if the body could not be read as a profile at all. False if the profile was rejected for
+   * violating a rule.
+   */
+  readonly isUnreadable: boolean;
+  /** The size of the body after decompression, or 0 if it was not successfully decompressed. */
+  readonly decompressedSizeBytes: number;
+  /**
+   * The result of applying the tenant's usage group rules. It is undefined if the tenant has no
+   * usage groups, or if the profile was rejected before its labels were known.
+   */
+  readonly usage?: UsageVerdict | undefined;
+}
+
+/** Statistics collected while preparing a profile, for use in metrics and logs. */
+export interface PrepareCounts {
+  readonly decompressedSizeBytes: number;
+  /** The profile's `__name__` label, before relabeling. */
+  readonly profileName: string;
+  readonly language: string;
+  readonly receivedSamples: number;
+  /** The number of values that were dropped because the sum for their stack trace was negative. */
+  readonly negativeValues: number;
+  /**
+   * The number of samples that were dropped because their value was zero for every stored sample
+   * type.
+   */
+  readonly zeroSamples: number;
+  /** The number of references to mappings, functions or locations that are missing or unnamed. */
+  readonly danglingReferences: number;
+  /** The number of samples dropped by the tenant's relabeling rules. */
+  readonly relabelDroppedSamples: number;
+  /** The number of sample types dropped by the tenant's relabeling rules. */
+  readonly droppedSampleTypes: number;
+  /** The number of sample labels that were ignored because their value is numeric. */
+  readonly numericLabels: number;
+  /**
+   * The number of sample labels whose value was truncated. A label counts once for each distinct
+   * label set that contains it.
+   */
+  readonly truncatedLabels: number;
+  /**
+   * The number of sample labels that were removed for having an invalid name or exceeding the label
+   * count limit. A label is counted once per distinct label set.
+   */
+  readonly droppedLabels: number;
+  /**
+   * The number of `span_id` and `trace_id` values that were not hexadecimal or had the wrong
+   * length. The samples themselves are still stored.
+   */
+  readonly badSpanIds: number;
+  /** The number of stacks that were truncated because they were too deep. */
+  readonly truncatedStacks: number;
+  /** The number of strings that were truncated because they were too long. */
+  readonly truncatedStrings: number;
+  /** The number of strings in which invalid UTF-8 was replaced. */
+  readonly repairedStrings: number;
+  /** The number of stacks that we restored after the Go runtime had truncated them. */
+  readonly repairedStacks: number;
+}

@@ -1,0 +1,59 @@
+import { Arena } from "@hearth/columns";
+import { ExpansionBudget } from "./pprof/expansion-budget.ts";
+import {
+  preparePprof,
+  type PreparedProfile,
+  type PrepareInput,
+  type RejectedProfile,
+} from "./pprof/index.ts";
+import { encodeBatches, type PreparedBatch } from "./prepared-batch.ts";
+import { relabelingOf, type RelabelConfig } from "./relabeling.ts";
+import { judgeOf, type UsageTask } from "./metering/metering-task.ts";
+
+/** A set of profiles from one tenant, prepared together by a worker thread. */
+export interface PrepareTask {
+  readonly inputs: readonly PrepareInput[];
+  readonly relabel: RelabelConfig;
+  /** The tenant's usage rules, or undefined if the tenant has no usage groups. */
+  readonly usage?: UsageTask | undefined;
+}
+
+/** A prepared profile with one batch per service. */
+export interface EncodedProfile extends Omit<PreparedProfile, "services"> {
+  readonly batches: readonly PreparedBatch[];
+}
+
+export type EncodedOutcome = EncodedProfile | RejectedProfile;
+
+/**
+ * Prepares profiles and encodes their batches.
+ *
+ * @param arena - the thread's scratch memory, reused for each profile. The result holds no
+ *   references into it.
+ * @returns the outcome of each profile, in order.
+ * @throws {InvalidArgumentError} if the prepared profiles exceed their shared {@link
+ *   ExpansionBudget}.
+ */
+export function prepareProfiles(task: PrepareTask, arena: Arena = new Arena()): EncodedOutcome[] {
+  return task.inputs.map(profilePreparer(task, arena));
+}
+
+/** Returns a function that prepares a task's profiles one at a time. */
+export function profilePreparer(
+  { relabel, usage }: Omit<PrepareTask, "inputs">,
+  arena: Arena,
+): (input: PrepareInput) => EncodedOutcome {
+  const relabeling = relabelingOf(relabel);
+  const judge = usage && judgeOf(usage);
+  // The distributor checks the whole push. This budget stops a single task before it fills memory.
+  const budget = new ExpansionBudget();
+  return (input) => {
+    arena.reset();
+    const outcome = preparePprof(input, relabeling, { memory: arena, judge });
+    if (outcome.type === "rejected") return outcome;
+    const { services, ...profile } = outcome;
+    const batches = encodeBatches(services);
+    budget.addProfile(profile.counts.decompressedSizeBytes, batches);
+    return { ...profile, batches };
+  };
+}

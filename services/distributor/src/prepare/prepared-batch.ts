@@ -1,0 +1,68 @@
+import { labelValue } from "@hearth/labels";
+import { encodeProfileColumns, withSourceVersion, type ProfileColumns } from "@hearth/profile";
+import { stringAt, unsymbolizedMappings, type Symbols } from "@hearth/symbols";
+import type { Batch } from "./batch.ts";
+
+/**
+ * A batch produced by a worker thread, along with the metadata needed to enforce limits and update
+ * metrics.
+ */
+export interface PreparedBatch extends Batch {
+  readonly rowCount: number;
+  /** The distinct label names across all series in the batch. */
+  readonly labelNames: readonly string[];
+  /**
+   * The distinct profile types across all series in the batch. Their combined length is limited by
+   * `MAX_PROFILE_TYPES_BYTES`.
+   */
+  readonly profileTypes: readonly string[];
+  /** The times of the first and the last row, in Unix milliseconds. */
+  readonly minTimeMs: number;
+  readonly maxTimeMs: number;
+  /** The build IDs of the binaries that have unnamed frames. */
+  readonly buildIds: readonly string[];
+  readonly columns: Uint8Array<ArrayBuffer>;
+}
+
+/** These limits keep a crafted profile from burdening the main thread with build IDs. */
+const MAX_BUILD_IDS = 256;
+const MAX_BUILD_ID_BYTES = 40;
+
+/** Encodes the columns of each service. Services without rows are left out. */
+export function encodeBatches(
+  services: readonly { readonly serviceName: string; readonly profile: ProfileColumns }[],
+): PreparedBatch[] {
+  return services
+    .filter(({ profile }) => profile.rows.count > 0)
+    .map(({ serviceName, profile }) => ({
+      serviceName,
+      fingerprint: profile.series[0]?.fingerprint ?? 0n,
+      rowCount: profile.rows.count,
+      labelNames: [...new Set(profile.series.flatMap(({ labels }) => labels.map(({ name }) => name)))],
+      profileTypes: [...new Set(profile.series.map(({ labels }) => labelValue(labels, "__profile_type__")))],
+      minTimeMs: profile.rows.timeMs.reduce((a, b) => Math.min(a, b)),
+      maxTimeMs: profile.rows.timeMs.reduce((a, b) => Math.max(a, b)),
+      buildIds: unsymbolizedBuildIds(profile.symbols),
+      columns: encodeProfileColumns(withSourceVersion(profile)),
+    }));
+}
+
+function unsymbolizedBuildIds(symbols: Symbols): string[] {
+  const { mappings, strings } = symbols;
+  const buildIds = new Set<string>();
+  for (const mapping of unsymbolizedMappings(symbols)) {
+    const index = mappings.buildId[mapping]!;
+    const sizeBytes = strings.offsets[index + 1]! - strings.offsets[index]!;
+    if (sizeBytes > 0 && sizeBytes <= MAX_BUILD_ID_BYTES) buildIds.add(stringAt(strings, index));
+    if (buildIds.size === MAX_BUILD_IDS) break;
+  }
+  return [...buildIds];
+}
+
+/**
+ * Returns the batches' underlying buffers, so that they can be transferred to the main thread
+ * rather than copied.
+ */
+export function buffersOf(batches: readonly PreparedBatch[]): ArrayBuffer[] {
+  return batches.map(({ columns }) => columns.buffer);
+}

@@ -1,0 +1,181 @@
+import { Arena } from "@hearth/columns";
+import { InvalidArgumentError } from "@hearth/errors";
+import { chooseFormat, detectFormat, FormatError } from "@hearth/formats";
+import type { Label } from "@hearth/labels";
+import {
+  gunzipBounded,
+  gunzipOnce,
+  ProfileTooLargeError,
+  recognizeForeignFormat,
+} from "@hearth/formats/pprof";
+import type { PrepareInput, PushedProfile, RejectedProfile } from "../pprof/index.ts";
+import { ProfileRejectedError } from "../pprof/rejection.ts";
+import { extractProfiles } from "./extract-profiles.ts";
+import { seriesLabels, type IngestFormat, type PushedRecording } from "./pushed-recording.ts";
+import { profilePreparer, type EncodedOutcome, type PrepareTask } from "../prepare-profiles.ts";
+
+/**
+ * The size limit that applies even if the tenant has a higher limit or none. Parsers keep offsets
+ * in signed 32-bit integers.
+ */
+const MAX_SIZE_BYTES = 2 ** 30;
+
+/** A pushed recording and its tenant's rules, as plain data that can be sent to a worker thread. */
+export interface RecordingTask
+  extends PushedRecording, Pick<PrepareInput, "tenant" | "limits" | "nowNanos">, Omit<PrepareTask, "inputs"> {
+  /** The maximum size of the decompressed recording, or 0 for no limit. */
+  readonly maxSizeBytes: number;
+  readonly maxProfiles: number;
+}
+
+export interface EncodedRecording {
+  /** The format in which the recording was read, or undefined if it is unknown. */
+  readonly format: IngestFormat | undefined;
+  /** The decompressed size, or 0 if the recording was rejected. */
+  readonly sizeBytes: number;
+  /** Either all of the recording's profiles, or a single rejection. */
+  readonly profiles: readonly ExtractedProfile[];
+  readonly warnings: readonly string[];
+}
+
+export interface ExtractedProfile {
+  readonly labels: readonly Label[];
+  readonly outcome: EncodedOutcome;
+}
+
+/**
+ * Parses a recording and prepares its profiles. If any profile is invalid, the whole recording is
+ * rejected, so that the sender can fix the request and upload it again without creating duplicates.
+ *
+ * @param arena - the thread's scratch memory. The result holds no references into it.
+ */
+export function prepareRecording(task: RecordingTask, arena: Arena = new Arena()): EncodedRecording {
+  const warnings: string[] = [];
+  let format = task.format ?? task.fallbackFormat;
+  /** The content, once it has been handed to a parser. */
+  let parsed: Uint8Array | undefined;
+  try {
+    const content = decompress(task, {
+      bytes: task.maxSizeBytes,
+      subject: "recording",
+      key: "max_recording_size_bytes",
+    });
+    const chosen = (format = formatOf(content, task));
+    parsed = content;
+    const profiles = prepareAll(
+      profilesIn(task, format, content, (message) => warnings.push(message)),
+      task,
+      arena,
+    );
+    const sizeBytes = profiles[0]?.outcome.type === "rejected" ? 0 : content.length;
+    return {
+      format,
+      sizeBytes,
+      profiles: profiles.map((each) => withTimeHint(each, task, chosen)),
+      warnings,
+    };
+  } catch (error) {
+    if (!(error instanceof InvalidArgumentError)) throw error;
+    const isUnreadable = !(error instanceof ProfileRejectedError);
+    const outcome: RejectedProfile = {
+      type: "rejected",
+      reason: isUnreadable ? "malformed_profile" : error.reason,
+      message: error instanceof FormatError && parsed ? explain(error, format, parsed) : error.message,
+      isUnreadable,
+      decompressedSizeBytes: 0,
+    };
+    return {
+      format,
+      sizeBytes: 0,
+      profiles: [{ labels: seriesLabels(task.description), outcome }],
+      warnings,
+    };
+  }
+}
+
+function formatOf(content: Uint8Array, { format, fallbackFormat }: RecordingTask): IngestFormat {
+  if (format === undefined && fallbackFormat !== undefined) return detectFormat(content) ?? fallbackFormat;
+  return chooseFormat(content, { stated: format });
+}
+
+function profilesIn(
+  task: RecordingTask,
+  format: IngestFormat,
+  content: Uint8Array,
+  warn: (message: string) => void,
+): Iterable<PushedProfile> {
+  const { description, limits, nowNanos, maxProfiles } = task;
+  if (format === "pprof") {
+    const ingest = { spyName: description.spyName, fromNanos: description.fromNanos ?? nowNanos };
+    return [{ labels: seriesLabels(description), body: content, ingest }];
+  }
+  const labelsLimit = {
+    bytes: limits.maxProfileSizeBytes,
+    subject: "labels part",
+    key: "max_profile_size_bytes",
+  };
+  const agentLabels = task.agentLabels && decompress({ body: task.agentLabels }, labelsLimit);
+  return extractProfiles(
+    { format, content, agentLabels, description },
+    { limits, nowNanos, maxProfiles, warn },
+  );
+}
+
+function prepareAll(
+  profiles: Iterable<PushedProfile>,
+  task: RecordingTask,
+  arena: Arena,
+): ExtractedProfile[] {
+  const { tenant, limits, nowNanos } = task;
+  const prepare = profilePreparer(task, arena);
+  const prepared: ExtractedProfile[] = [];
+  for (const profile of profiles) {
+    const extracted = { labels: profile.labels, outcome: prepare({ ...profile, tenant, limits, nowNanos }) };
+    if (extracted.outcome.type === "rejected") return [extracted];
+    prepared.push(extracted);
+  }
+  return prepared;
+}
+
+function decompress(
+  { body, hasGzipEncoding }: Pick<PushedRecording, "body" | "hasGzipEncoding">,
+  { bytes, subject, key }: { readonly bytes: number; readonly subject: string; readonly key: string },
+): Uint8Array {
+  const limit = { maxSizeBytes: Math.min(bytes || Infinity, MAX_SIZE_BYTES) };
+  try {
+    return gunzipBounded(hasGzipEncoding === true ? gunzipOnce(body, limit) : body, limit);
+  } catch (error) {
+    if (!(error instanceof ProfileTooLargeError)) throw error;
+    throw new ProfileRejectedError(
+      "profile_size_limit",
+      `${subject} exceeds the uncompressed size limit (${key}, limit: ${limit.maxSizeBytes}); upload shorter recordings or raise the limit`,
+    );
+  }
+}
+
+/** Adds a hint to a parser's error if the file seems to be in a different format. */
+function explain({ message }: FormatError, format: IngestFormat | undefined, content: Uint8Array): string {
+  const detected = detectFormat(content);
+  if (detected === format) return message;
+  if (detected !== undefined)
+    return `${message}; the body looks like another format, so try format=${detected}`;
+  const foreign = recognizeForeignFormat(content);
+  if (foreign === undefined || foreign.isGeneric === true || foreign.remedy.includes(`format=${format}`))
+    return message;
+  return `${message}; the body looks like ${foreign.name}; ${foreign.remedy}`;
+}
+
+function withTimeHint(
+  profile: ExtractedProfile,
+  { description }: RecordingTask,
+  format: IngestFormat,
+): ExtractedProfile {
+  const { outcome } = profile;
+  if (format === "pprof" || outcome.type !== "rejected" || outcome.reason !== "not_in_ingestion_window")
+    return profile;
+  const hint =
+    description.fromNanos === undefined
+      ? "add from=now to the URL to store the recording at the current time"
+      : "change the from= parameter";
+  return { ...profile, outcome: { ...outcome, message: `${outcome.message}, or ${hint}` } };
+}

@@ -1,0 +1,49 @@
+import type { RelabelRule } from "@hearth/labels";
+import type { RelabelRule as ConfiguredRule, TenantLimits } from "@hearth/tenant-config/limits";
+import type { PrepareLimits } from "./pprof/index.ts";
+import type { RelabelConfig } from "./relabeling.ts";
+
+/** Extracts the limits that worker threads need. */
+export function prepareLimitsOf(limits: TenantLimits): PrepareLimits {
+  return {
+    labels: {
+      maxLabelNamesPerSeries: limits.maxLabelNamesPerSeries,
+      maxLabelNameLengthBytes: limits.maxLabelNameLengthBytes,
+      maxLabelValueLengthBytes: limits.maxLabelValueLengthBytes,
+    },
+    disableLabelSanitization: limits.disableLabelSanitization,
+    maxSessionsPerSeries: limits.maxSessionsPerSeries,
+    maxProfileSizeBytes: limits.maxProfileSizeBytes,
+    maxProfileStacktraceSamples: limits.maxProfileStacktraceSamples,
+    maxProfileStacktraceSampleLabels: limits.maxProfileStacktraceSampleLabels,
+    maxProfileStacktraceDepth: limits.maxProfileStacktraceDepth,
+    maxProfileSymbolValueLengthBytes: limits.maxProfileSymbolValueLengthBytes,
+    rejectOlderThanMs: limits.rejectOlderThanMs,
+    rejectNewerThanMs: limits.rejectNewerThanMs,
+    renameWallCpu: limits.relabelDefaultRulesPosition !== "disabled",
+  };
+}
+
+/** Returns the tenant's relabeling rules as plain data, for the worker threads to compile. */
+export function relabelConfigOf(limits: TenantLimits): RelabelConfig {
+  return {
+    series: limits.relabelRules.map(toRule),
+    defaultRules: limits.relabelDefaultRulesPosition,
+    sampleTypes: limits.sampleTypeRelabelRules.map(toRule),
+  };
+}
+
+/**
+ * Converts a rule from the Prometheus YAML format, with its snake_case keys, into a `RelabelRule`.
+ */
+function toRule(rule: ConfiguredRule): RelabelRule {
+  return {
+    action: rule.action,
+    sourceLabels: rule.source_labels,
+    separator: rule.separator,
+    targetLabel: rule.target_label,
+    regex: rule.regex,
+    replacement: rule.replacement,
+    modulus: rule.modulus,
+  };
+}

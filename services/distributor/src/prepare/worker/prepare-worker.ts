@@ -1,0 +1,45 @@
+/** Entry point of the worker threads that prepare pushed profiles. */
+import { Arena } from "@hearth/columns";
+import { releaseBytes } from "@hearth/runtime";
+import { transferring, workerTask } from "@hearth/worker-pool";
+import { prepareExport, type ExportTask } from "../otlp/prepare-export.ts";
+import { prepareProfiles, type PrepareTask } from "../prepare-profiles.ts";
+import { prepareRecording, type RecordingTask } from "../recording/prepare-recording.ts";
+import { buffersOf } from "../prepared-batch.ts";
+import { pushRequestToBinary } from "./push-request.ts";
+import { sumProfiles } from "./sum-profiles.ts";
+
+const arena = new Arena();
+
+export const profiles = workerTask((task: PrepareTask) => {
+  const outcomes = prepareProfiles(task, arena);
+  const batches = outcomes.flatMap((outcome) => (outcome.type === "prepared" ? outcome.batches : []));
+  return transferring(outcomes, buffersOf(batches));
+});
+
+export const recording = workerTask((task: RecordingTask) => {
+  const encoded = prepareRecording(task, arena);
+  releaseBytes(task.body);
+  const batches = encoded.profiles.flatMap(({ outcome }) =>
+    outcome.type === "prepared" ? outcome.batches : [],
+  );
+  return transferring(encoded, buffersOf(batches));
+});
+
+export const otlpExport = workerTask((task: ExportTask) => {
+  const encoded = prepareExport(task, arena);
+  return transferring(encoded, buffersOf(encoded.batches));
+});
+
+export const pushRequest = workerTask((json: Uint8Array) => {
+  const bytes = pushRequestToBinary(json);
+  return transferring(bytes, [bytes.buffer]);
+});
+
+export const sum = workerTask((parts: readonly Uint8Array[]) => {
+  const columns = sumProfiles(parts);
+  return transferring(columns, [columns.buffer]);
+});
+
+/** Does nothing. Running this task forces a thread to start and to load this module. */
+export const load = workerTask(() => undefined);

@@ -1,0 +1,110 @@
+import { joinBytes } from "@hearth/runtime";
+import { WorkerPool, type Threads } from "@hearth/worker-pool";
+import { estimateDecompressedBytes } from "../estimate-size.ts";
+import type { EncodedExport, ExportTask } from "../otlp/prepare-export.ts";
+import type { EncodedOutcome, PrepareTask } from "../prepare-profiles.ts";
+import type { EncodedRecording, RecordingTask } from "../recording/prepare-recording.ts";
+import type * as tasks from "./prepare-worker.ts";
+
+const LARGE_RECORDING_BYTES = 8 << 20;
+
+/** Prepares pushed profiles and exports. */
+export interface Preparer {
+  /** Prepares the task's pprof profiles and returns their outcomes in input order. */
+  prepareProfiles(task: PrepareTask, signal: AbortSignal): Promise<EncodedOutcome[]>;
+  /** Parses a recording and prepares the profiles in it. */
+  prepareRecording(task: RecordingTask, signal: AbortSignal): Promise<EncodedRecording>;
+  /**
+   * Decodes an OTLP export and encodes its profiles as one batch per service.
+   *
+   * @throws {InvalidArgumentError} if the body is not an export.
+   */
+  prepareExport(task: ExportTask, signal: AbortSignal): Promise<EncodedExport>;
+  /**
+   * Sums several encoded profiles from the same service into one row per series.
+   *
+   * @throws {DataLossError} if the encoded data is corrupt.
+   */
+  sumProfiles(parts: readonly Uint8Array[], signal: AbortSignal): Promise<Uint8Array>;
+}
+
+/** Prepares profiles and exports in worker threads. */
+export class PoolPreparer implements Preparer, AsyncDisposable {
+  readonly #pool: WorkerPool<typeof tasks>;
+
+  constructor(settings: { maxQueued: number }, threads: Threads) {
+    const entry = new URL("./prepare-worker.ts", import.meta.url);
+    this.#pool = new WorkerPool({ entry, maxQueued: settings.maxQueued }, threads);
+  }
+
+  async prepareProfiles(task: PrepareTask, signal: AbortSignal): Promise<EncodedOutcome[]> {
+    const bodies = await Promise.all(task.inputs.map(({ body }) => transferableCopy(body)));
+    const inputs = task.inputs.map((input, index) => ({ ...input, body: bodies[index]! }));
+    const transfer = inputs.map(({ body }) => body.buffer);
+    return this.#pool.run("profiles", { ...task, inputs }, transfer, signal, tenantOf(task));
+  }
+
+  async prepareRecording(task: RecordingTask, signal: AbortSignal): Promise<EncodedRecording> {
+    const body =
+      task.isBodyTransferable === true && ownsLargeBuffer(task.body)
+        ? task.body
+        : await transferableCopy(task.body);
+    const agentLabels = task.agentLabels && (await transferableCopy(task.agentLabels));
+    const transfer = agentLabels ? [body.buffer, agentLabels.buffer] : [body.buffer];
+    // A large recording occupies a thread for seconds. The pool gives its spare thread only to
+    // other owners, so we run the recording under a separate owner. The tenant's regular pushes can
+    // then use the spare thread in the meantime.
+    const owner =
+      estimateDecompressedBytes(body) > LARGE_RECORDING_BYTES ? `${task.tenant}/large` : task.tenant;
+    return this.#pool.run("recording", { ...task, body, agentLabels }, transfer, signal, owner);
+  }
+
+  async prepareExport(task: ExportTask, signal: AbortSignal): Promise<EncodedExport> {
+    const body = await transferableCopy(task.body);
+    return this.#pool.run("otlpExport", { ...task, body }, [body.buffer], signal, task.tenant);
+  }
+
+  /**
+   * Converts a `PushRequest` from JSON to protobuf.
+   *
+   * @throws {InvalidArgumentError} if the request is invalid.
+   */
+  async pushRequestToBinary(json: Uint8Array, tenant: string, signal: AbortSignal): Promise<Uint8Array> {
+    const copy = await transferableCopy(json);
+    return this.#pool.run("pushRequest", copy, [copy.buffer], signal, tenant);
+  }
+
+  async sumProfiles(parts: readonly Uint8Array[], signal: AbortSignal): Promise<Uint8Array> {
+    const copies = await Promise.all(parts.map(transferableCopy));
+    const transfer = copies.map(({ buffer }) => buffer);
+    return this.#pool.run("sum", copies, transfer, signal);
+  }
+
+  async startThread(): Promise<void> {
+    await this.#pool.run("load", undefined, [], new AbortController().signal);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#pool[Symbol.asyncDispose]();
+  }
+}
+
+/**
+ * Returns whether `bytes` is large and spans its whole buffer, so that the buffer can be
+ * transferred. Small arrays are cheap to copy, and may belong to Node's buffer pool or to a socket.
+ */
+function ownsLargeBuffer(bytes: Uint8Array): bytes is Uint8Array<ArrayBuffer> {
+  return bytes.length > LARGE_RECORDING_BYTES && bytes.length === bytes.buffer.byteLength;
+}
+
+function tenantOf({ inputs }: PrepareTask): string {
+  return inputs[0]?.tenant ?? "";
+}
+
+/**
+ * Copies a body into a new buffer that can be transferred to another thread. We cannot transfer the
+ * original, because it is a view into the request's buffer, which must remain usable.
+ */
+function transferableCopy(body: Uint8Array): Promise<Uint8Array<ArrayBuffer>> {
+  return joinBytes([body], body.length);
+}

@@ -1,0 +1,157 @@
+import { Readable } from "node:stream";
+import { Busboy, type BusboyInstance } from "@fastify/busboy";
+import { DomainError, InvalidArgumentError, shorten } from "@hearth/errors";
+import { type Clock, joinBytes, Turns } from "@hearth/runtime";
+import { UnreadableProfileError } from "../../push/unreadable-profile-error.ts";
+
+/** The form parts that `/ingest` uses. */
+export interface IngestForm {
+  readonly profile: Uint8Array | undefined;
+  readonly jfr: Uint8Array | undefined;
+  readonly labels: Uint8Array | undefined;
+  readonly prevProfile: Uint8Array | undefined;
+  readonly sampleTypeConfig: Uint8Array | undefined;
+}
+
+export type SampleTypeConfig = ReadonlyMap<string, { readonly displayName?: string }>;
+
+const MAX_PARTS = 16;
+
+/**
+ * The number of bytes that we feed to the parser at a time. Parsing one slice takes at most a few
+ * milliseconds.
+ */
+const SLICE_BYTES = 16 * 1024;
+
+/**
+ * The maximum size of the `sample_type_config` part, which must stay small because it is parsed on
+ * the main thread. In practice, it is a few hundred bytes.
+ */
+const MAX_CONFIG_BYTES = 64 * 1024;
+
+/**
+ * Extracts the files from a `multipart/form-data` body. A malicious form can be slow to parse, so
+ * we periodically yield to the event loop to let other requests run.
+ *
+ * @throws {InvalidArgumentError} if the form is invalid.
+ */
+export async function parseForm(
+  body: Uint8Array,
+  contentType: string,
+  clock: Pick<Clock, "monotonicMs">,
+): Promise<IngestForm> {
+  const source = Readable.from(slicesOf(body, new Turns(clock)));
+  try {
+    const limits = { parts: MAX_PARTS, headerPairs: 64 };
+    // The body is already in memory, so we turn off backpressure, which can stall the parser.
+    const buffering = { highWaterMark: body.length + SLICE_BYTES, fileHwm: body.length + SLICE_BYTES };
+    const parser = new Busboy({ headers: { "content-type": contentType }, limits, ...buffering });
+    const files = await collectFiles(source, parser);
+    return {
+      profile: await contentOf(files.get("profile")),
+      jfr: await contentOf(files.get("jfr")),
+      labels: await contentOf(files.get("labels")),
+      prevProfile: await contentOf(files.get("prev_profile")),
+      sampleTypeConfig: await contentOf(files.get("sample_type_config")),
+    };
+  } catch (error) {
+    if (error instanceof DomainError) throw error;
+    throw new InvalidArgumentError(`invalid form: ${(error as Error).message}`, { cause: error });
+  } finally {
+    source.destroy();
+  }
+}
+
+async function* slicesOf(body: Uint8Array, turns: Turns): AsyncIterable<Uint8Array> {
+  for (let at = 0; at < body.length; at += SLICE_BYTES) {
+    await turns.pass();
+    yield body.subarray(at, at + SLICE_BYTES);
+  }
+}
+
+/**
+ * Collects the files in a multipart form. Resolves to a map from each part's name to its chunks of
+ * data.
+ */
+function collectFiles(source: Readable, parser: BusboyInstance): Promise<Map<string, Buffer[]>> {
+  return new Promise((resolve, reject) => {
+    const files = new Map<string, Buffer[]>();
+    let isFinished = false;
+    parser.on("file", (name, file) => {
+      if (files.has(name)) reject(repeatedPart(name));
+      const chunks: Buffer[] = [];
+      files.set(name, chunks);
+      file.on("data", (chunk: Buffer) => chunks.push(chunk)).on("error", reject);
+    });
+    parser.on("partsLimit", () =>
+      reject(new Error(`it has more than ${MAX_PARTS} parts; send one profile per request`)),
+    );
+    parser.on("error", reject).on("finish", () => {
+      isFinished = true;
+      resolve(files);
+    });
+    // The parser does no I/O. If it has not finished by the next turn of the event loop, it never
+    // will.
+    source.once("end", () =>
+      setImmediate(() => {
+        if (!isFinished) reject(new Error("a part is incomplete"));
+      }),
+    );
+    source.pipe(parser);
+  });
+}
+
+async function contentOf(chunks: readonly Buffer[] | undefined): Promise<Uint8Array | undefined> {
+  return (
+    chunks &&
+    joinBytes(
+      chunks,
+      chunks.reduce((sum, { length }) => sum + length, 0),
+    )
+  );
+}
+
+/**
+ * Creates the error for a form with duplicate part names. We reject such forms because we would
+ * otherwise keep only one of the duplicates and silently lose the rest.
+ */
+function repeatedPart(name: string): InvalidArgumentError {
+  return new InvalidArgumentError(`form has several parts named ${shorten(name)}; send one request for each`);
+}
+
+/**
+ * Parses the `sample_type_config` form part, a JSON object keyed by sample type. We read only each
+ * type's `display-name` option and ignore the rest.
+ *
+ * @throws {UnreadableProfileError} if the part is malformed or too large.
+ */
+export function parseSampleTypeConfig(bytes: Uint8Array): SampleTypeConfig {
+  if (bytes.length > MAX_CONFIG_BYTES) {
+    throw new UnreadableProfileError(
+      `sample_type_config: too large: size_bytes=${bytes.length} limit_bytes=${MAX_CONFIG_BYTES}`,
+    );
+  }
+  const parsed = parseJson(bytes);
+  if (typeof parsed !== "object" || parsed === null || Array.isArray(parsed)) {
+    throw new UnreadableProfileError("sample_type_config: expected a JSON object with sample types as keys");
+  }
+  return new Map(Object.entries(parsed).map(([type, config]) => [type, displayNameOf(type, config)]));
+}
+
+function parseJson(bytes: Uint8Array): unknown {
+  try {
+    return JSON.parse(new TextDecoder().decode(bytes));
+  } catch (error) {
+    throw new UnreadableProfileError(`sample_type_config: not JSON: ${(error as Error).message}`, {
+      cause: error,
+    });
+  }
+}
+
+function displayNameOf(type: string, config: unknown): { displayName?: string } {
+  if (typeof config !== "object" || config === null) {
+    throw new UnreadableProfileError(`sample_type_config: expected an object: sample_type=${type}`);
+  }
+  const name: unknown = new Map(Object.entries(config)).get("display-name");
+  return typeof name === "string" && name !== "" ? { displayName: name } : {};
+}

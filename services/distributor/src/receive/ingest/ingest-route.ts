@@ -1,0 +1,87 @@
+import { Code } from "@hearth/errors";
+import type { Clock } from "@hearth/runtime";
+import { sendPlainError } from "@hearth/server";
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { reportOf } from "../../arrivals/arrival-recorder.ts";
+import { delayResponses } from "../delay-responses.ts";
+import {
+  clientSignal,
+  mirrorFor,
+  readBodiesAsBytes,
+  refuseByHeaders,
+  tenantOf,
+  type WriteRouteDeps,
+} from "../write-request.ts";
+import { requestError } from "../../push/push-outcome.ts";
+import { UnreadableProfileError } from "../../push/unreadable-profile-error.ts";
+import { seriesLabels } from "../../prepare/recording/pushed-recording.ts";
+import { parseIngestParameters } from "./ingest-parameters.ts";
+import { readUpload } from "./read-upload.ts";
+
+export interface IngestRouteDeps extends WriteRouteDeps {
+  readonly clock: Clock;
+}
+
+/**
+ * Registers `POST /ingest` and `POST /pyroscope/ingest`, the endpoints that SDKs upload profiles
+ * to. Both take the profile's metadata as query parameters.
+ */
+export async function registerIngestRoutes(app: FastifyInstance, deps: IngestRouteDeps): Promise<void> {
+  await app.register(async (scope) => {
+    readBodiesAsBytes(scope, deps);
+    delayResponses(scope, deps);
+    refuseByHeaders(scope, deps);
+    for (const path of ["/ingest", "/pyroscope/ingest"]) {
+      scope.post(path, async (request, reply) => {
+        try {
+          const warnings = await ingest(request, reply, deps);
+          return reply.code(200).send(warnings.length > 0 ? { warnings } : undefined);
+        } catch (error) {
+          if (!(error instanceof UnreadableProfileError)) throw error;
+          return sendPlainError(reply, { status: 422, code: Code.Unknown, message: error.message });
+        }
+      });
+    }
+  });
+}
+
+/** Stores the upload, and returns warnings about its content. */
+async function ingest(
+  request: FastifyRequest,
+  reply: FastifyReply,
+  deps: IngestRouteDeps,
+): Promise<readonly string[]> {
+  const { distributor, clock } = deps;
+  const tenant = tenantOf(request);
+  const { search, searchParams } = new URL(request.url, "http://localhost");
+  const parameters = parseIngestParameters(
+    searchParams,
+    request.headers["content-type"] ?? "",
+    clock.nowNanos(),
+  );
+  const report = reportOf(request.raw);
+  report.profiles = [{ labels: seriesLabels(parameters.description) }];
+  report.warnings = parameters.warnings;
+  const signal = clientSignal(reply);
+  const limits = {
+    bodyBytes: distributor.maxBodyBytes(tenant),
+    pprofFormBytes: distributor.maxFormBytes(tenant),
+  };
+  const upload = await readUpload(request, parameters, limits, clock);
+  if (upload === undefined) return [];
+  if (upload.type === "pprof") report.format = "pprof";
+  const mirror = mirrorFor(request, deps);
+  const { outcomes, warnings } =
+    upload.type === "pprof"
+      ? { outcomes: await distributor.push(tenant, [upload.profile], signal, report), warnings: [] }
+      : await distributor.pushRecording(
+          tenant,
+          { ...upload.recording, isBodyTransferable: mirror === undefined },
+          signal,
+          report,
+        );
+  const error = requestError(outcomes, (index) => `profile ${index + 1}`);
+  if (error) throw error;
+  mirror?.send(tenant, upload.copyTo(`/ingest${search}`));
+  return warnings;
+}

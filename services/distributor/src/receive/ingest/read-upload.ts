@@ -1,0 +1,104 @@
+import { InvalidArgumentError, shorten } from "@hearth/errors";
+import type { Clock } from "@hearth/runtime";
+import type { FastifyRequest } from "fastify";
+import { bodyOf } from "../write-request.ts";
+import { bodyCopy, formCopy, type RequestCopy } from "../mirror/request-copy.ts";
+import type { PushedProfile } from "../../prepare/pprof/index.ts";
+import { UnreadableProfileError } from "../../push/unreadable-profile-error.ts";
+import { seriesLabels, type PushedRecording, type UploadDescription } from "../../prepare/recording/pushed-recording.ts";
+import { isForm } from "./formats.ts";
+import { type IngestForm, parseForm, parseSampleTypeConfig } from "./ingest-form.ts";
+import type { IngestParameters } from "./ingest-parameters.ts";
+
+/** The content of an `/ingest` request. */
+export type Upload = { readonly copyTo: (path: string) => RequestCopy } & (
+  | { readonly type: "pprof"; readonly profile: PushedProfile }
+  | { readonly type: "recording"; readonly recording: PushedRecording }
+);
+
+/**
+ * Takes the uploaded file from a request's body or form, without decompressing or parsing it.
+ *
+ * @returns the upload, or undefined if the body is empty. In every format except pprof and JFR, an
+ *   empty body is a valid profile with no stacks.
+ * @throws {InvalidArgumentError} if the file is missing, or the form or the encoding is invalid.
+ */
+export async function readUpload(
+  request: FastifyRequest,
+  parameters: IngestParameters,
+  limits: { readonly bodyBytes: number; readonly pprofFormBytes: number },
+  clock: Clock,
+): Promise<Upload | undefined> {
+  const { format, description } = parameters;
+  const contentType = request.headers["content-type"] ?? "";
+  if (isForm(contentType)) {
+    const form = bodyOf(request, format === "pprof" ? limits.pprofFormBytes : limits.bodyBytes);
+    return formUpload(await parseForm(form, contentType, clock), parameters);
+  }
+  const body = bodyOf(request, limits.bodyBytes);
+  const file = { body, hasGzipEncoding: hasGzipEncoding(request.headers["content-encoding"]) };
+  if (body.length === 0) {
+    if (format !== "pprof" && format !== "jfr") return undefined;
+    throw new InvalidArgumentError(`profile: body is empty, but format=${format} requires a profile`);
+  }
+  const copyTo = (path: string): RequestCopy => bodyCopy(path, request.headers, body);
+  return format === "pprof"
+    ? { type: "pprof", profile: { ...pprofMetadata(description), ...file }, copyTo }
+    : { type: "recording", recording: { ...file, format, description }, copyTo };
+}
+
+function formUpload(form: IngestForm, { format, description }: IngestParameters): Upload {
+  const { profile, jfr, labels, sampleTypeConfig } = form;
+  const body = fileOf(form, format === "jfr" ? "jfr" : "profile");
+  const copyTo = (path: string): RequestCopy =>
+    formCopy(path, { profile, jfr, labels, sample_type_config: sampleTypeConfig });
+  if (format === "pprof" || (format === undefined && sampleTypeConfig))
+    return { type: "pprof", profile: { ...pprofMetadata(description, sampleTypeConfig), body }, copyTo };
+  const fallbackFormat = jfr ? "jfr" : "pprof";
+  return {
+    type: "recording",
+    recording: { body, format, fallbackFormat, agentLabels: labels, description },
+    copyTo,
+  };
+}
+
+function fileOf({ profile, jfr, prevProfile }: IngestForm, expectedPart: string): Uint8Array {
+  if (prevProfile && prevProfile.length > 0) {
+    throw new UnreadableProfileError(
+      "prev_profile: cumulative profiles are not supported; update github.com/grafana/pyroscope-go",
+    );
+  }
+  if (profile && jfr)
+    throw new InvalidArgumentError("form has both a profile part and a jfr part; send one request for each");
+  const file = profile ?? jfr;
+  if (file && file.length > 0) return file;
+  throw new InvalidArgumentError(
+    `${expectedPart}: part is missing or empty; send the file in a part with name="${expectedPart}" and a filename`,
+  );
+}
+
+function pprofMetadata(
+  description: UploadDescription,
+  sampleTypeConfig?: Uint8Array,
+): Omit<PushedProfile, "body"> {
+  // A time of 0 stands for the time at which the request was received.
+  const { spyName, fromNanos = 0n } = description;
+  const config = sampleTypeConfig && { sampleTypeConfig: parseSampleTypeConfig(sampleTypeConfig) };
+  return { labels: seriesLabels(description), ingest: { spyName, fromNanos, ...config } };
+}
+
+/**
+ * Returns whether the `Content-Encoding` header specifies gzip. The body itself is decompressed
+ * later, in a worker thread.
+ *
+ * @throws {InvalidArgumentError} if the encoding is not supported.
+ */
+function hasGzipEncoding(contentEncoding: string | undefined): boolean {
+  const encoding = (contentEncoding ?? "identity").trim().toLowerCase();
+  // `x-gzip` is a synonym for `gzip` (RFC 9110 §8.4.1.3).
+  if (encoding === "gzip" || encoding === "x-gzip") return true;
+  if (encoding === "identity" || encoding === "") return false;
+  throw new InvalidArgumentError(
+    `content-encoding is not supported: ${shorten(encoding)}; use gzip or identity`,
+  );
+}

@@ -1,0 +1,120 @@
+import { unescape } from "node:querystring";
+import { shorten } from "@hearth/errors";
+import { type Clock, deadline, TaskGroup } from "@hearth/runtime";
+import type { Logger } from "@hearth/telemetry";
+import { TENANT_HEADER } from "@hearth/tenancy";
+import { Pool } from "undici";
+import type { DistributorSettings } from "../../config.ts";
+import type { DistributorMetrics } from "../../metrics.ts";
+import type { RequestCopy } from "./request-copy.ts";
+
+/**
+ * The header that marks a request as a mirrored copy. Such requests are never mirrored again, which
+ * prevents an endless loop between two servers that mirror to each other.
+ */
+export const MIRRORED_HEADER = "x-hearth-mirrored";
+
+/**
+ * Every mirrored request counts as at least this many bytes toward the in-flight limit. As a
+ * result, the limit also caps the number of open connections.
+ */
+const MIN_COPY_BYTES = 64 * 1024;
+const WARNING_INTERVAL_MS = 60_000;
+
+type MirrorSettings = Pick<DistributorSettings, "mirrorUrl" | "mirrorTimeoutMs" | "mirrorMaxInFlightBytes">;
+
+export interface MirrorDeps {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metrics: Pick<DistributorMetrics, "mirroredRequests">;
+}
+
+/**
+ * Sends copies of accepted requests to a second server. Mirroring happens in the background, so
+ * clients never wait for it or see its errors. We do not retry failed copies, because a Pyroscope
+ * server would double-count a profile that it received twice.
+ */
+export class Mirror implements AsyncDisposable {
+  readonly #settings: MirrorSettings;
+  readonly #deps: MirrorDeps;
+  readonly #url: URL;
+  readonly #pool: Pool;
+  readonly #tasks: TaskGroup;
+  #inFlightBytes = 0;
+  #warnedAtMs = -Infinity;
+
+  constructor(settings: MirrorSettings, deps: MirrorDeps) {
+    this.#settings = settings;
+    this.#deps = deps;
+    this.#url = new URL(settings.mirrorUrl);
+    this.#pool = new Pool(this.#url.origin, { connect: { timeout: settings.mirrorTimeoutMs } });
+    this.#tasks = new TaskGroup((name, error) => deps.logger.error("task failed", { name, error }));
+  }
+
+  /**
+   * Sends a copy of a request to the mirror in the background. The copy is dropped if it would
+   * exceed the limit on in-flight bytes.
+   */
+  send(tenant: string, copy: RequestCopy): void {
+    const sizeBytes = Math.max(MIN_COPY_BYTES, copy.sizeBytes);
+    const limitBytes = this.#settings.mirrorMaxInFlightBytes;
+    if (this.#inFlightBytes + sizeBytes > limitBytes) {
+      this.#noteLost(
+        "dropped",
+        `too many copies are in flight: limit_bytes=${limitBytes} (-distributor.mirror.max-in-flight-bytes)`,
+      );
+      return;
+    }
+    this.#inFlightBytes += sizeBytes;
+    this.#tasks.spawn("mirror", async () => {
+      try {
+        await this.#post(tenant, copy);
+        this.#deps.metrics.mirroredRequests.inc({ outcome: "sent" });
+      } catch (error) {
+        this.#noteLost("failed", (error as Error).message);
+      } finally {
+        this.#inFlightBytes -= sizeBytes;
+      }
+    });
+  }
+
+  /** Waits for in-flight mirror requests to finish, then closes the connection pool. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#tasks.stop();
+    await this.#pool.destroy();
+  }
+
+  async #post(tenant: string, copy: RequestCopy): Promise<void> {
+    using limit = deadline(this.#settings.mirrorTimeoutMs, this.#deps.clock);
+    const { statusCode, body } = await this.#pool.request({
+      method: "POST",
+      path: this.#url.pathname.replace(/\/$/u, "") + copy.path,
+      headers: {
+        ...copy.headers,
+        ...credentialsOf(this.#url),
+        [TENANT_HEADER]: tenant,
+        [MIRRORED_HEADER]: "1",
+      },
+      body: copy.body(),
+      signal: limit.signal,
+    });
+    if (statusCode < 300) return body.dump();
+    // Read only the first chunk of the error response. It is enough to explain the failure, and the
+    // full body could be arbitrarily large.
+    for await (const chunk of body) throw new Error(`status ${statusCode}: ${shorten(String(chunk))}`);
+    throw new Error(`status ${statusCode}`);
+  }
+
+  #noteLost(outcome: "dropped" | "failed", reason: string): void {
+    const { clock, logger, metrics } = this.#deps;
+    metrics.mirroredRequests.inc({ outcome });
+    if (clock.monotonicMs() - this.#warnedAtMs < WARNING_INTERVAL_MS) return;
+    this.#warnedAtMs = clock.monotonicMs();
+    logger.warn("requests are not reaching -distributor.mirror.url", { server: this.#url.origin, reason });
+  }
+}
+
+function credentialsOf({ username, password }: URL): { authorization?: string } {
+  if (username === "" && password === "") return {};
+  return { authorization: `Basic ${Buffer.from(unescape(`${username}:${password}`)).toString("base64")}` };
+}

@@ -1,0 +1,71 @@
+import { create, toBinary, type MessageShape } from "@bufbuild/protobuf";
+import type { HandlerContext } from "@connectrpc/connect";
+import {
+  ExportProfilesServiceResponseSchema,
+  type ExportProfilesServiceResponse,
+} from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
+import { implement, receivedMessageKey, tenantsKey, type ServiceRegistration } from "@hearth/rpc";
+import { incomingRequestKey } from "@hearth/server";
+import { tenantOfPush } from "@hearth/tenancy";
+import { reportOf } from "../../arrivals/arrival-recorder.ts";
+import { type Mirror, MIRRORED_HEADER } from "../mirror/mirror.ts";
+import { exportCopy } from "../mirror/request-copy.ts";
+import type { ArtificialDelay } from "../artificial-delay.ts";
+import type { Distributor } from "../../push/distributor.ts";
+import { partialSuccessOf } from "./partial-success.ts";
+import { rawExportSchema, rawProfilesService } from "./raw-export.ts";
+
+/** Size limit of a gRPC or Connect message. */
+const READ_MAX_BYTES = 100 * 2 ** 20;
+
+/**
+ * Creates the handler for OpenTelemetry's `ProfilesService/Export` RPC, served over gRPC and
+ * Connect.
+ */
+export function exportService(
+  distributor: Distributor,
+  delay: ArtificialDelay,
+  mirror?: Mirror,
+): ServiceRegistration {
+  const exportProfiles = async (
+    request: MessageShape<typeof rawExportSchema>,
+    context: HandlerContext,
+  ): Promise<ExportProfilesServiceResponse> => {
+    const startMs = delay.start();
+    const tenant = tenantOfPush(context.values.get(tenantsKey));
+    // Re-encoding a large request is slow, so reuse the original request bytes when they are
+    // available.
+    const received = context.values.get(receivedMessageKey);
+    const body = received?.bytes ?? toBinary(rawExportSchema, request);
+    const pushed = { body, encoding: "protobuf", compression: received?.compression ?? "identity" } as const;
+    const report = reportOf(context.values.get(incomingRequestKey));
+    const partialSuccess = partialSuccessOf(
+      await distributor.pushExport(tenant, pushed, context.signal, report),
+    );
+    if (!context.requestHeader.has(MIRRORED_HEADER))
+      mirror?.send(
+        tenant,
+        exportCopy(
+          { "content-type": "application/x-protobuf", "content-encoding": received?.compression },
+          body,
+        ),
+      );
+    await delay.wait({
+      tenant,
+      startMs,
+      signal: context.signal,
+      setHeader: (name, value) => context.responseHeader.set(name, value),
+    });
+    if (!partialSuccess) return create(ExportProfilesServiceResponseSchema);
+    const { rejectedProfiles, errorMessage } = partialSuccess;
+    return create(ExportProfilesServiceResponseSchema, {
+      partialSuccess: { rejectedProfiles: BigInt(rejectedProfiles), errorMessage },
+    });
+  };
+  // The service descriptor is built at run time, so the compiler does not know its types.
+  const implementation = { export: exportProfiles } as unknown as Parameters<typeof implement>[1];
+  return implement(rawProfilesService, implementation, {
+    readMaxBytes: READ_MAX_BYTES,
+    decompressesZstd: true,
+  });
+}

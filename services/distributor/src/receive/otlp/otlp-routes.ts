@@ -1,0 +1,133 @@
+import type { IncomingMessage } from "node:http";
+import { shorten, DomainError } from "@hearth/errors";
+import { ProfilesService } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
+import { httpStatusOf, methodPath, retryAfterSeconds } from "@hearth/rpc";
+import { noteFailure } from "@hearth/server";
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { reportOf } from "../../arrivals/arrival-recorder.ts";
+import { delayResponses } from "../delay-responses.ts";
+import {
+  bodyOf,
+  clientSignal,
+  mirrorFor,
+  readBodiesAsBytes,
+  refuseByHeaders,
+  tenantOf,
+  type WriteRouteDeps,
+} from "../write-request.ts";
+import { exportCopy } from "../mirror/request-copy.ts";
+import { defaultAttributesOf } from "./default-attributes.ts";
+import { partialSuccessOf, type PartialSuccess } from "./partial-success.ts";
+import {
+  compressionOf,
+  encodeResponse,
+  encodeStatus,
+  encodingOf,
+  mediaTypeOf,
+  type ExportEncoding,
+} from "./export-encoding.ts";
+
+/**
+ * The URL path of the Export RPC. Clients may also send OTLP/HTTP requests to this path, and we
+ * tell the two protocols apart by content type.
+ */
+const RPC_PATH = methodPath(ProfilesService.method.export);
+const ENCODING = "otlpEncoding";
+
+/**
+ * Registers the OTLP/HTTP handler for `POST /v1development/profiles` and for the Export RPC's path.
+ */
+export async function registerOtlpRoutes(app: FastifyInstance, deps: WriteRouteDeps): Promise<void> {
+  addEncodingConstraint(app);
+  await app.register(async (scope) => {
+    readBodiesAsBytes(scope, deps);
+    delayResponses(scope, deps);
+    refuseByHeaders(scope, deps);
+    const handler = (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> =>
+      exportProfiles(request, reply, deps);
+    scope.post("/v1development/profiles", handler);
+    for (const encoding of ["protobuf", "json"] satisfies ExportEncoding[]) {
+      scope.post(RPC_PATH, { constraints: { [ENCODING]: encoding } }, handler);
+    }
+  });
+}
+
+/**
+ * Adds a Fastify constraint for routing requests by their encoding, as detected by {@link
+ * encodingOf}. Routes without the constraint match any encoding.
+ */
+function addEncodingConstraint(app: FastifyInstance): void {
+  if (app.hasConstraintStrategy(ENCODING)) return;
+  app.addConstraintStrategy({
+    name: ENCODING,
+    storage: () => {
+      const handlers = new Map<unknown, unknown>();
+      return {
+        get: (encoding: unknown) => handlers.get(encoding) ?? null,
+        set: (encoding: unknown, handler: unknown) => void handlers.set(encoding, handler),
+      };
+    },
+    deriveConstraint: (request: IncomingMessage) => encodingOf(request.headers["content-type"]),
+  } as Parameters<FastifyInstance["addConstraintStrategy"]>[0]);
+}
+
+async function exportProfiles(
+  request: FastifyRequest,
+  reply: FastifyReply,
+  deps: WriteRouteDeps,
+): Promise<FastifyReply> {
+  const encoding = encodingOf(request.headers["content-type"]);
+  if (!encoding) throw new UnsupportedTypeError(request.headers["content-type"]);
+  try {
+    const partialSuccess = await store(request, reply, encoding, deps);
+    return await reply.type(mediaTypeOf(encoding)).send(encodeResponse(encoding, partialSuccess));
+  } catch (error) {
+    // Rethrow unexpected errors to the server's error handler, which logs them and hides the
+    // details from the client.
+    if (!(error instanceof DomainError)) throw error;
+    return sendStatus(reply, encoding, error);
+  }
+}
+
+async function store(
+  request: FastifyRequest,
+  reply: FastifyReply,
+  encoding: ExportEncoding,
+  deps: WriteRouteDeps,
+): Promise<PartialSuccess | undefined> {
+  const { distributor } = deps;
+  const tenant = tenantOf(request);
+  const body = bodyOf(request, distributor.maxBodyBytes(tenant));
+  const compression = compressionOf(request.headers["content-encoding"]);
+  const [name] = [(request.query as { name?: string | string[] }).name].flat();
+  const pushed = { body, encoding, compression, defaultAttributes: defaultAttributesOf(name) };
+  const partialSuccess = partialSuccessOf(
+    await distributor.pushExport(tenant, pushed, clientSignal(reply), reportOf(request.raw)),
+  );
+  mirrorFor(request, deps)?.send(tenant, exportCopy(request.headers, body, name));
+  return partialSuccess;
+}
+
+/**
+ * Sends an error response in the form that OTLP requires: a `google.rpc.Status` in the same
+ * encoding as the request.
+ */
+function sendStatus(reply: FastifyReply, encoding: ExportEncoding, error: DomainError): FastifyReply {
+  noteFailure(reply.request.raw, error);
+  if (error.retryAfterMs !== undefined) reply.header("Retry-After", retryAfterSeconds(error.retryAfterMs));
+  return reply
+    .code(httpStatusOf(error.code))
+    .type(mediaTypeOf(encoding))
+    .send(encodeStatus(encoding, { code: error.code, message: error.message }));
+}
+
+class UnsupportedTypeError extends Error {
+  override readonly name = "UnsupportedTypeError";
+  readonly statusCode = 415;
+
+  constructor(contentType: string | undefined) {
+    super(
+      `content-type is not supported: ${shorten(contentType ?? "none")}; use application/x-protobuf or application/json`,
+    );
+  }
+}

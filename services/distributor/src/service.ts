@@ -8,21 +8,21 @@ import { tenantOfPush } from "@hearth/tenancy";
 import type { LimitsSource } from "@hearth/tenant-config/limits";
 import { Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
-import { Aggregator } from "./deliver/aggregation/aggregator.ts";
 import { ArrivalRecorder, reportOf } from "./arrivals/arrival-recorder.ts";
 import { decodingThreads, type DistributorSettings } from "./config.ts";
+import { Aggregator } from "./deliver/aggregation/aggregator.ts";
 import { BatchSender } from "./deliver/batch-sender.ts";
 import type { Router } from "./deliver/writer-client.ts";
-import { registerIngestRoutes } from "./receive/ingest/ingest-route.ts";
 import { distributorMetrics } from "./metrics.ts";
+import { PoolPreparer } from "./prepare/worker/preparer.ts";
+import { Distributor } from "./push/distributor.ts";
+import { ArtificialDelay } from "./receive/artificial-delay.ts";
+import { registerIngestRoutes } from "./receive/ingest/ingest-route.ts";
 import { Mirror, MIRRORED_HEADER } from "./receive/mirror/mirror.ts";
 import { pushCopy } from "./receive/mirror/request-copy.ts";
 import { exportService } from "./receive/otlp/grpc-export.ts";
 import { registerOtlpRoutes } from "./receive/otlp/otlp-routes.ts";
-import { ArtificialDelay } from "./receive/artificial-delay.ts";
-import { Distributor } from "./push/distributor.ts";
 import { push } from "./receive/push-rpc.ts";
-import { PoolPreparer } from "./prepare/worker/preparer.ts";
 
 export interface DistributorServiceDeps {
   readonly router: Router;

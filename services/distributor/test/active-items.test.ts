@@ -1,8 +1,8 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 import { ResourceExhaustedError } from "@hearth/errors";
-import { ManualClock } from "./support/fakes.ts";
 import { ActiveItems } from "../src/admit/active-items.ts";
+import { ManualClock } from "./support/fakes.ts";
 
 const MINUTE_MS = 60_000;
 

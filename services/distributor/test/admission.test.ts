@@ -8,8 +8,8 @@ import { Code } from "@hearth/errors";
 import { MAX_PROFILE_TYPES_BYTES } from "@hearth/profile";
 import { buildPprof } from "@hearth/testing";
 
-import { estimateDecompressedBytes } from "../src/prepare/estimate-size.ts";
 import { RateLimiter } from "../src/admit/rate-limiter.ts";
+import { estimateDecompressedBytes } from "../src/prepare/estimate-size.ts";
 import { cpuSketch, ManualClock, NOW_MS, pushedCpu, signal, testBench } from "./support/fakes.ts";
 
 const MIB = 2 ** 20;

@@ -10,8 +10,8 @@ import { exactToBigInt } from "@hearth/columns";
 import { PushResponseSchema } from "@hearth/proto/hearth/segmentwriter/v1";
 import type { PprofSketch } from "@hearth/testing";
 
-import type { PushOutcomes } from "../src/push/push-outcome.ts";
 import type { PushedProfile } from "../src/prepare/pprof/index.ts";
+import type { PushOutcomes } from "../src/push/push-outcome.ts";
 import {
   NOW_NANOS,
   pushedCpu,

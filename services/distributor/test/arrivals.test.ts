@@ -20,10 +20,10 @@ import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { TENANT_HEADER } from "@hearth/tenancy";
 import type { TenantLimits } from "@hearth/tenant-config/limits";
 
+import { RateLimiter } from "../src/admit/rate-limiter.ts";
 import { ArrivalCollector } from "../src/arrivals/arrival-collector.ts";
 import { explain } from "../src/arrivals/reasons.ts";
 import { DistributorService, distributorSettings } from "../src/index.ts";
-import { RateLimiter } from "../src/admit/rate-limiter.ts";
 import type { PushedProfile } from "../src/prepare/pprof/index.ts";
 import {
   defaultTenantLimits,

@@ -10,10 +10,10 @@ import { labelValue } from "@hearth/labels";
 import type { IngestionLimit, TenantLimits } from "@hearth/tenant-config/limits";
 import { buildPprof } from "@hearth/testing";
 
-import { requestError } from "../src/push/push-outcome.ts";
 import type { PushedProfile } from "../src/prepare/pprof/index.ts";
 import { prepareProfiles } from "../src/prepare/prepare-profiles.ts";
 import { prepareLimitsOf, relabelConfigOf } from "../src/prepare/tenant-rules.ts";
+import { requestError } from "../src/push/push-outcome.ts";
 import {
   cpuSketch,
   defaultTenantLimits,
@@ -124,7 +124,7 @@ describe("sampling", () => {
         keepStripped: false,
       };
       const inputs = Array.from({ length: 400 }, () => input);
-      return prepareProfiles({ inputs, relabel: relabelConfigOf(limits), usage: { rules, seed } }).map(
+      return prepareProfiles({ inputs, relabel: relabelConfigOf(limits), metering: { rules, seed } }).map(
         (outcome) => outcome.type === "prepared" && outcome.batches.length > 0,
       );
     };

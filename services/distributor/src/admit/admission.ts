@@ -3,8 +3,8 @@ import type { Clock } from "@hearth/runtime";
 import type { TenantLimits } from "@hearth/tenant-config/limits";
 import { estimateDecompressedBytes } from "../prepare/estimate-size.ts";
 import type { IngestionQuota } from "./ingestion-quota.ts";
-import { burstBytes, RateLimiter } from "./rate-limiter.ts";
 import type { ProfileCounters } from "./profile-counters.ts";
+import { burstBytes, RateLimiter } from "./rate-limiter.ts";
 
 const MIB = 2 ** 20;
 /**

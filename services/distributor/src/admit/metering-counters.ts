@@ -14,7 +14,7 @@ const MAX_GROUPS = 100;
 const NO_GROUP = "other";
 
 /** Maintains the byte counters for each usage group. */
-export class UsageCounters {
+export class MeteringCounters {
   readonly #metrics: DistributorMetrics;
   readonly #names = new TenantNames(MAX_GROUPS, NO_GROUP);
 

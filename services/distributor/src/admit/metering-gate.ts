@@ -1,16 +1,16 @@
 import type { ResourceExhaustedError } from "@hearth/errors";
 import type { Random } from "@hearth/runtime";
-import type { IngestionQuota } from "./ingestion-quota.ts";
-import type { UsageVerdict } from "../prepare/metering/judge-series.ts";
+import type { MeteringVerdict } from "../prepare/metering/judge-series.ts";
+import type { MeteringTask } from "../prepare/metering/metering-task.ts";
 import type { JudgedProfile } from "../prepare/otlp/judge-export.ts";
-import type { UsageTask } from "../prepare/metering/metering-task.ts";
 import type { Push } from "./admission.ts";
+import type { IngestionQuota } from "./ingestion-quota.ts";
 
 /**
- * Enforces each usage group's quota, and supplies the usage rules that worker threads apply to a
+ * Enforces each usage group's quota, and supplies the metering rules that worker threads apply to a
  * push.
  */
-export class UsageGate {
+export class MeteringGate {
   readonly #quota: IngestionQuota;
   readonly #random: Random;
 
@@ -23,7 +23,7 @@ export class UsageGate {
    * Returns the usage group rules and the random seed that a worker thread needs for this push, or
    * undefined if the tenant has no usage groups.
    */
-  taskOf({ tenant, limits }: Push): UsageTask | undefined {
+  taskOf({ tenant, limits }: Push): MeteringTask | undefined {
     const { usageGroups, samplingRules, ingestionLimit, keepStrippedProfiles } = limits;
     if (usageGroups === null) return undefined;
     const sampled = Object.entries(samplingRules?.usage_groups ?? {});
@@ -43,7 +43,7 @@ export class UsageGate {
    * function returns an error if a profile must be rejected. The push is counted only once per
    * usage group, no matter how many of its profiles belong to that group.
    */
-  quotaCheckOf({ tenant, limits }: Push): (verdict: UsageVerdict | undefined) => Error | undefined {
+  quotaCheckOf({ tenant, limits }: Push): (verdict: MeteringVerdict | undefined) => Error | undefined {
     const { ingestionLimit } = limits;
     const refusals = new Map<string, ResourceExhaustedError | undefined>();
     const refusalOf = (group: string): ResourceExhaustedError | undefined => {

@@ -1,14 +1,14 @@
 import { labelValue, type Label } from "@hearth/labels";
 import { BoundedLabel } from "@hearth/telemetry";
 import type { DistributorMetrics } from "../metrics.ts";
-import type { PrepareCounts } from "../prepare/pprof/index.ts";
-import { TenantNames } from "./tenant-names.ts";
-import type { UsageVerdict } from "../prepare/metering/judge-series.ts";
-import { UsageCounters } from "./metering-counters.ts";
+import type { MeteringVerdict } from "../prepare/metering/judge-series.ts";
 import type { JudgedProfile } from "../prepare/otlp/judge-export.ts";
 import type { EncodedExport } from "../prepare/otlp/prepare-export.ts";
+import type { PrepareCounts } from "../prepare/pprof/index.ts";
 import type { EncodedProfile } from "../prepare/prepare-profiles.ts";
 import type { PreparedBatch } from "../prepare/prepared-batch.ts";
+import { MeteringCounters } from "./metering-counters.ts";
+import { TenantNames } from "./tenant-names.ts";
 
 /**
  * The cardinality limit for metric labels that hold client-supplied values. Each distinct value
@@ -39,7 +39,7 @@ type DefectCounts = Partial<Pick<PrepareCounts, (typeof DEFECTS)[number][1]>>;
  */
 export class ProfileCounters {
   readonly #metrics: DistributorMetrics;
-  readonly #usage: UsageCounters;
+  readonly #metering: MeteringCounters;
   readonly #types = new ClientNames();
   /**
    * Limits the number of distinct OpenTelemetry scopes (name and version) used in metric labels.
@@ -48,7 +48,7 @@ export class ProfileCounters {
 
   constructor(metrics: DistributorMetrics) {
     this.#metrics = metrics;
-    this.#usage = new UsageCounters(metrics);
+    this.#metering = new MeteringCounters(metrics);
   }
 
   request(tenant: string, profileCount: number): void {
@@ -66,9 +66,14 @@ export class ProfileCounters {
   }
 
   /** Records one discarded profile, in the metrics of both its tenant and its usage groups. */
-  discardedProfile(reason: string, tenant: string, sizeBytes: number, usage: UsageVerdict | undefined): void {
+  discardedProfile(
+    reason: string,
+    tenant: string,
+    sizeBytes: number,
+    metering: MeteringVerdict | undefined,
+  ): void {
     this.discarded(reason, tenant, { profileCount: 1, sizeBytes });
-    this.#usage.discarded(usage?.groups ?? [], { reason, tenant }, sizeBytes);
+    this.#metering.discarded(metering?.groups ?? [], { reason, tenant }, sizeBytes);
   }
 
   /**
@@ -79,7 +84,7 @@ export class ProfileCounters {
    */
   prepared(
     tenant: string,
-    { counts, batches, usage }: EncodedProfile,
+    { counts, batches, metering }: EncodedProfile,
     pushed: { labels: readonly Label[]; sizeBytes: number; elapsedSeconds: number },
   ): void {
     const metrics = this.#metrics;
@@ -87,18 +92,18 @@ export class ProfileCounters {
     metrics.receivedCompressedBytes.observe(type, pushed.sizeBytes);
     metrics.receivedDecompressedBytes.observe(type, counts.decompressedSizeBytes);
     this.#byStage(tenant, counts.decompressedSizeBytes, batches);
-    this.#usage.received(usage?.groups ?? [], type, counts.decompressedSizeBytes);
-    if (usage === undefined || usage.fate === "keep")
+    this.#metering.received(metering?.groups ?? [], type, counts.decompressedSizeBytes);
+    if (metering === undefined || metering.fate === "keep")
       metrics.decompressedBytesByStage.observe({ tenant, stage: "sampled" }, counts.decompressedSizeBytes);
-    if (usage?.fate === "drop" || usage?.fate === "strip")
-      this.discardedProfile("dropped_by_sampling_rules", tenant, counts.decompressedSizeBytes, usage);
+    if (metering?.fate === "drop" || metering?.fate === "strip")
+      this.discardedProfile("dropped_by_sampling_rules", tenant, counts.decompressedSizeBytes, metering);
     metrics.receivedSamples.observe(type, counts.receivedSamples);
     metrics.parseSeconds.observe(type, pushed.elapsedSeconds);
     metrics.profilesReceived.inc({ tenant, ...this.#scopeOf(tenant, pushed.labels) });
     if (counts.numericLabels > 0) metrics.numericLabels.inc({ tenant }, counts.numericLabels);
     this.#defects(tenant, counts);
     if (counts.relabelDroppedSamples > 0 && batches.length === 0) {
-      this.discardedProfile("dropped_by_relabel_rules", tenant, counts.decompressedSizeBytes, usage);
+      this.discardedProfile("dropped_by_relabel_rules", tenant, counts.decompressedSizeBytes, metering);
     }
   }
 
@@ -129,11 +134,15 @@ export class ProfileCounters {
    * proportion to their sample counts.
    */
   judged(tenant: string, judged: readonly JudgedProfile[], decompressedSizeBytes: number): void {
-    if (judged.length === 0) this.#usage.received([], { type: "otlp", tenant }, decompressedSizeBytes);
+    if (judged.length === 0) this.#metering.received([], { type: "otlp", tenant }, decompressedSizeBytes);
     const samples = judged.reduce((sum, { sampleCount }) => sum + sampleCount, 0);
     for (const { profileName, sampleCount, verdict } of judged) {
       const sizeBytes = samples === 0 ? 0 : Math.round((decompressedSizeBytes * sampleCount) / samples);
-      this.#usage.received(verdict.groups, { type: this.#types.of(tenant, profileName), tenant }, sizeBytes);
+      this.#metering.received(
+        verdict.groups,
+        { type: this.#types.of(tenant, profileName), tenant },
+        sizeBytes,
+      );
       if (verdict.fate === "drop" || verdict.fate === "strip")
         this.discardedProfile("dropped_by_sampling_rules", tenant, sizeBytes, verdict);
       if (verdict.fate === "refuse")

@@ -2,7 +2,6 @@ import { Code, DomainError } from "@hearth/errors";
 import type { Label } from "@hearth/labels";
 import { ArrivalOutcome } from "@hearth/proto/hearth/v1";
 import type { RequestFailure } from "@hearth/server";
-import type { StoreOutcome } from "../prepare/batch.ts";
 import { ACCEPTED, outcomeOf, reasonOf } from "./reasons.ts";
 import type { ArrivalReport, ReportedProfile } from "./report.ts";
 
@@ -81,7 +80,7 @@ function verdictOf(
 }
 
 /** Converts an outcome to a failure. Like the response, it hides the text of unexpected errors. */
-function failureOf(error: StoreOutcome): RequestFailure | undefined {
+function failureOf(error: Error | undefined): RequestFailure | undefined {
   if (error === undefined || error instanceof DomainError) return error;
   return { code: Code.Internal, message: "internal error" };
 }

@@ -1,5 +1,4 @@
 import type { Label } from "@hearth/labels";
-import type { StoreOutcome } from "../prepare/batch.ts";
 
 export const STRIPPED_WARNING = "sampling kept only the totals, without stacks (distributor_sampling)";
 
@@ -41,7 +40,7 @@ export interface ArrivalReport {
   format?: string;
   profiles?: readonly ReportedProfile[];
   /** The outcome of each entry in `profiles`. If unset, every profile has the request's outcome. */
-  outcomes?: readonly StoreOutcome[];
+  outcomes?: readonly (Error | undefined)[];
   /** Warnings that apply to all profiles. */
   warnings?: readonly string[];
 }

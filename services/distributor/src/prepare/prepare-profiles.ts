@@ -1,4 +1,5 @@
 import { Arena } from "@hearth/columns";
+import { judgeOf, type MeteringTask } from "./metering/metering-task.ts";
 import { ExpansionBudget } from "./pprof/expansion-budget.ts";
 import {
   preparePprof,
@@ -8,14 +9,13 @@ import {
 } from "./pprof/index.ts";
 import { encodeBatches, type PreparedBatch } from "./prepared-batch.ts";
 import { relabelingOf, type RelabelConfig } from "./relabeling.ts";
-import { judgeOf, type UsageTask } from "./metering/metering-task.ts";
 
 /** A set of profiles from one tenant, prepared together by a worker thread. */
 export interface PrepareTask {
   readonly inputs: readonly PrepareInput[];
   readonly relabel: RelabelConfig;
-  /** The tenant's usage rules, or undefined if the tenant has no usage groups. */
-  readonly usage?: UsageTask | undefined;
+  /** The tenant's metering rules, or undefined if the tenant has no usage groups. */
+  readonly metering?: MeteringTask | undefined;
 }
 
 /** A prepared profile with one batch per service. */
@@ -40,11 +40,11 @@ export function prepareProfiles(task: PrepareTask, arena: Arena = new Arena()): 
 
 /** Returns a function that prepares a task's profiles one at a time. */
 export function profilePreparer(
-  { relabel, usage }: Omit<PrepareTask, "inputs">,
+  { relabel, metering }: Omit<PrepareTask, "inputs">,
   arena: Arena,
 ): (input: PrepareInput) => EncodedOutcome {
   const relabeling = relabelingOf(relabel);
-  const judge = usage && judgeOf(usage);
+  const judge = metering && judgeOf(metering);
   // The distributor checks the whole push. This budget stops a single task before it fills memory.
   const budget = new ExpansionBudget();
   return (input) => {

@@ -8,30 +8,30 @@ import {
 import { MAX_GZIP_OVERHEAD_BYTES } from "@hearth/formats/pprof";
 import { deadline, untilAborted, type Clock, type Random } from "@hearth/runtime";
 import type { LimitsSource } from "@hearth/tenant-config/limits";
+import { Admission, estimateChargedBytes, type Push } from "../admit/admission.ts";
+import { IngestionQuota } from "../admit/ingestion-quota.ts";
+import { MeteringGate } from "../admit/metering-gate.ts";
+import { ProfileCounters } from "../admit/profile-counters.ts";
+import { SeriesLimits } from "../admit/series-limits.ts";
+import type { ArrivalReport } from "../arrivals/report.ts";
+import type { DistributorSettings } from "../config.ts";
 import type { Aggregator } from "../deliver/aggregation/aggregator.ts";
 import { isAggregated, keyedBatches } from "../deliver/aggregation/keyed-batch.ts";
-import type { ArrivalReport } from "../arrivals/report.ts";
-import type { StoreOutcome } from "../prepare/batch.ts";
-import type { DistributorSettings } from "../config.ts";
 import type { BatchSender } from "../deliver/batch-sender.ts";
-import { estimateDecompressedBytes } from "../prepare/estimate-size.ts";
-import { IngestionQuota } from "../admit/ingestion-quota.ts";
-import { SeriesLimits } from "../admit/series-limits.ts";
 import type { DistributorMetrics } from "../metrics.ts";
-import { uploadIdOf, type PushedProfile } from "../prepare/pprof/index.ts";
-import { seriesLabels, type PushedRecording } from "../prepare/recording/pushed-recording.ts";
+import type { StoreOutcome } from "../prepare/batch.ts";
+import { estimateDecompressedBytes } from "../prepare/estimate-size.ts";
 import type { EncodedExport, PushedExport } from "../prepare/otlp/prepare-export.ts";
+import { uploadIdOf, type PushedProfile } from "../prepare/pprof/index.ts";
 import type { EncodedProfile } from "../prepare/prepare-profiles.ts";
 import type { PreparedBatch } from "../prepare/prepared-batch.ts";
+import { seriesLabels, type PushedRecording } from "../prepare/recording/pushed-recording.ts";
 import type { Preparer } from "../prepare/worker/preparer.ts";
-import { Admission, estimateChargedBytes, type Push } from "../admit/admission.ts";
 import { copyEnds, EqualProfiles, type NumberProfiles, type TrackedPush } from "./equal-profiles.ts";
 import { Preparation } from "./preparation.ts";
 import { pushSizeOf, sizesOf, splitIntoRounds, sum, type Prepared } from "./prepared.ts";
-import { ProfileCounters } from "../admit/profile-counters.ts";
 import type { ExportOutcome, PushOutcomes, RecordingOutcome } from "./push-outcome.ts";
 import { defectWarnings, reportBatches, reportedProfile, reportRecording } from "./reported-profile.ts";
-import { UsageGate } from "../admit/metering-gate.ts";
 
 export interface DistributorDeps {
   readonly preparer: Preparer;
@@ -73,7 +73,7 @@ export class Distributor {
   readonly #maxProfiles: number;
   readonly #counters: ProfileCounters;
   readonly #admission: Admission;
-  readonly #usage: UsageGate;
+  readonly #metering: MeteringGate;
   readonly #preparation: Preparation;
   readonly #seriesLimits: SeriesLimits;
   readonly #equalProfiles: EqualProfiles;
@@ -90,11 +90,11 @@ export class Distributor {
     this.#admission = new Admission({ clock: deps.clock, counters: this.#counters, quota });
     this.#seriesLimits = new SeriesLimits(deps);
     this.#equalProfiles = new EqualProfiles(deps);
-    this.#usage = new UsageGate({ quota, random: deps.random });
+    this.#metering = new MeteringGate({ quota, random: deps.random });
     this.#preparation = new Preparation({
       ...deps,
       counters: this.#counters,
-      usage: this.#usage,
+      metering: this.#metering,
       maxProfiles: this.#maxProfiles,
     });
   }
@@ -253,7 +253,7 @@ export class Distributor {
       const prepared = await this.#preparation.otlpExport(push, pushed, limited);
       report.profiles = prepared.reported;
       report.warnings = [...prepared.warnings, ...defectWarnings(prepared.defects)];
-      const refused = this.#usage.chargeExport(push, prepared.judged);
+      const refused = this.#metering.chargeExport(push, prepared.judged);
       this.#admission.charge(push, {
         sizeBytes: prepared.decompressedSizeBytes,
         ...sizesOf(prepared.batches),
@@ -311,18 +311,18 @@ export class Distributor {
    * entry per profile: an error if the profile is rejected, or undefined if it may be stored.
    */
   #applyLimits(push: Push, prepared: readonly Prepared[]): StoreOutcome[] {
-    const checkQuota = this.#usage.quotaCheckOf(push);
+    const checkQuota = this.#metering.quotaCheckOf(push);
     return prepared.map(({ outcome, error }) => {
       if (outcome.type === "rejected") return error;
-      const quotaError = checkQuota(outcome.usage);
+      const quotaError = checkQuota(outcome.metering);
       if (quotaError) return this.#refuse("ingest_limit_reached", quotaError, push, outcome);
       const limitError = this.#seriesLimits.admit(push.tenant, push.limits, outcome.batches);
       return limitError && this.#refuse("series_limit", limitError, push, outcome);
     });
   }
 
-  #refuse(reason: string, error: Error, { tenant }: Push, { counts, usage }: EncodedProfile): Error {
-    this.#counters.discardedProfile(reason, tenant, counts.decompressedSizeBytes, usage);
+  #refuse(reason: string, error: Error, { tenant }: Push, { counts, metering }: EncodedProfile): Error {
+    this.#counters.discardedProfile(reason, tenant, counts.decompressedSizeBytes, metering);
     return error;
   }
 

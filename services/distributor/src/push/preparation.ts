@@ -1,25 +1,25 @@
 import type { Label } from "@hearth/labels";
 import { MAX_GZIP_OVERHEAD_BYTES } from "@hearth/formats/pprof";
 import { childController, type Clock } from "@hearth/runtime";
-import { prepareLimitsOf, relabelConfigOf } from "../prepare/tenant-rules.ts";
+import type { Push } from "../admit/admission.ts";
+import type { MeteringGate } from "../admit/metering-gate.ts";
+import type { ProfileCounters } from "../admit/profile-counters.ts";
+import type { EncodedExport, PushedExport } from "../prepare/otlp/prepare-export.ts";
 import { ExpansionBudget } from "../prepare/pprof/expansion-budget.ts";
 import type { PrepareInput, PushedProfile } from "../prepare/pprof/index.ts";
-import type { PushedRecording } from "../prepare/recording/pushed-recording.ts";
-import type { EncodedExport, PushedExport } from "../prepare/otlp/prepare-export.ts";
 import type { EncodedOutcome } from "../prepare/prepare-profiles.ts";
+import type { PushedRecording } from "../prepare/recording/pushed-recording.ts";
+import { prepareLimitsOf, relabelConfigOf } from "../prepare/tenant-rules.ts";
 import type { Preparer } from "../prepare/worker/preparer.ts";
-import type { Push } from "../admit/admission.ts";
 import { preparedOf, type Prepared, type PreparedRecording } from "./prepared.ts";
-import type { ProfileCounters } from "../admit/profile-counters.ts";
 import { runInLanes } from "./run-in-lanes.ts";
 import { concurrencyOf, splitIntoTasks } from "./split-tasks.ts";
-import type { UsageGate } from "../admit/metering-gate.ts";
 
 export interface PreparationDeps {
   readonly preparer: Preparer;
   readonly clock: Clock;
   readonly counters: ProfileCounters;
-  readonly usage: UsageGate;
+  readonly metering: MeteringGate;
   /** The maximum number of profiles that a recording may be split into. */
   readonly maxProfiles: number;
 }
@@ -41,7 +41,7 @@ export class Preparation {
     const { clock, preparer } = this.#deps;
     const relabel = relabelConfigOf(push.limits);
     const rules = this.#prepareRulesOf(push);
-    const usage = this.#deps.usage.taskOf(push);
+    const metering = this.#deps.metering.taskOf(push);
     const budget = new ExpansionBudget();
     using stop = childController(signal);
     const prepareTask = async (task: readonly PushedProfile[]): Promise<Prepared[]> => {
@@ -51,7 +51,7 @@ export class Preparation {
         body: truncateOversized(profile.body, rules.limits),
       }));
       const startMs = clock.monotonicMs();
-      const outcomes = await preparer.prepareProfiles({ inputs, relabel, usage }, stop.signal);
+      const outcomes = await preparer.prepareProfiles({ inputs, relabel, metering }, stop.signal);
       const elapsedSeconds = (clock.monotonicMs() - startMs) / 1000 / task.length;
       return outcomes.map((outcome, index) => {
         const { labels, body } = task[index]!;
@@ -78,7 +78,7 @@ export class Preparation {
         ...pushed,
         ...this.#prepareRulesOf(push),
         relabel: relabelConfigOf(push.limits),
-        usage: this.#deps.usage.taskOf(push),
+        metering: this.#deps.metering.taskOf(push),
         maxSizeBytes: push.limits.maxRecordingSizeBytes,
         maxProfiles: this.#deps.maxProfiles,
       },
@@ -103,7 +103,7 @@ export class Preparation {
         ...this.#prepareRulesOf(push),
         attributes: { allowed: limits.otlpAllowedAttributes, denied: limits.otlpDeniedAttributes },
         relabel: relabelConfigOf(limits),
-        usage: this.#deps.usage.taskOf(push),
+        metering: this.#deps.metering.taskOf(push),
         maxSizeBytes: limits.ingestionBodyLimitMb * 2 ** 20,
       },
       signal,
@@ -135,7 +135,7 @@ export class Preparation {
       return;
     }
     const sizeBytes = outcome.decompressedSizeBytes || pushed.sizeBytes;
-    this.#deps.counters.discardedProfile(outcome.reason, tenant, sizeBytes, outcome.usage);
+    this.#deps.counters.discardedProfile(outcome.reason, tenant, sizeBytes, outcome.metering);
   }
 }
 

@@ -1,9 +1,9 @@
 import { InvalidArgumentError } from "@hearth/errors";
+import type { PushSize } from "../admit/admission.ts";
 import type { PushedProfile, RejectedProfile } from "../prepare/pprof/index.ts";
 import type { EncodedOutcome } from "../prepare/prepare-profiles.ts";
-import type { EncodedRecording } from "../prepare/recording/prepare-recording.ts";
 import type { PreparedBatch } from "../prepare/prepared-batch.ts";
-import type { PushSize } from "../admit/admission.ts";
+import type { EncodedRecording } from "../prepare/recording/prepare-recording.ts";
 import { UnreadableProfileError } from "./unreadable-profile-error.ts";
 
 /**

@@ -16,7 +16,7 @@ const DEFECT_WARNINGS = [
 export function reportedProfile({ profile: { labels }, outcome }: Prepared): ReportedProfile {
   if (outcome.type === "rejected") return { labels, reason: outcome.reason, message: outcome.message };
   const warnings = defectWarnings(outcome.counts);
-  if (outcome.usage?.fate === "strip") warnings.push(STRIPPED_WARNING);
+  if (outcome.metering?.fate === "strip") warnings.push(STRIPPED_WARNING);
   return { labels, batches: outcome.batches, reason: dropReason(outcome), warnings };
 }
 
@@ -52,9 +52,9 @@ export function defectWarnings(counts: Partial<PrepareCounts>): string[] {
   return DEFECT_WARNINGS.filter(([defect]) => (counts[defect] ?? 0) > 0).map(([, warning]) => warning);
 }
 
-function dropReason({ batches, counts, usage }: EncodedProfile): string | undefined {
+function dropReason({ batches, counts, metering }: EncodedProfile): string | undefined {
   if (batches.length > 0) return undefined;
-  if (usage?.fate === "drop") return "dropped_by_sampling_rules";
+  if (metering?.fate === "drop") return "dropped_by_sampling_rules";
   if (counts.relabelDroppedSamples > 0) return "dropped_by_relabel_rules";
   return counts.droppedSampleTypes > 0 ? "dropped_by_sample_type_rules" : undefined;
 }

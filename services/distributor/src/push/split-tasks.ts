@@ -1,6 +1,6 @@
 import type { TenantLimits } from "@hearth/tenant-config/limits";
-import type { PushedProfile } from "../prepare/pprof/index.ts";
 import { estimateDecompressedBytes } from "../prepare/estimate-size.ts";
+import type { PushedProfile } from "../prepare/pprof/index.ts";
 
 /**
  * The target size of a task, chosen to be large enough to justify the round trip to a worker

@@ -2,9 +2,9 @@ import { CanceledError } from "@hearth/errors";
 import { callerOf, readBody } from "@hearth/server";
 import { tenantOfPush } from "@hearth/tenancy";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { type Mirror, MIRRORED_HEADER } from "./mirror/mirror.ts";
-import type { ArtificialDelay } from "./artificial-delay.ts";
 import type { Distributor } from "../push/distributor.ts";
+import type { ArtificialDelay } from "./artificial-delay.ts";
+import { type Mirror, MIRRORED_HEADER } from "./mirror/mirror.ts";
 
 /** Dependencies of the HTTP routes that receive profiles. */
 export interface WriteRouteDeps {

@@ -1,8 +1,8 @@
 import { buildPprof, ProtoWriter, type PprofSketch } from "@hearth/testing";
 import { describe, expect, it } from "@jest/globals";
 
-import { profileName } from "../../src/prepare/pprof/ingest-hints.ts";
 import type { IngestHints } from "../../src/prepare/pprof/index.ts";
+import { profileName } from "../../src/prepare/pprof/ingest-hints.ts";
 import { nowNanos, prepared, rejection, rowsOf } from "./prepared-view.ts";
 
 const fromNanos = nowNanos - 60_000_000_000n;

@@ -16,14 +16,14 @@ import { Aggregator } from "../../src/deliver/aggregation/aggregator.ts";
 import { BatchSender } from "../../src/deliver/batch-sender.ts";
 import type { Router, SegmentWriterClient, ShardWriters } from "../../src/deliver/writer-client.ts";
 import { distributorMetrics } from "../../src/metrics.ts";
-import { ArtificialDelay } from "../../src/receive/artificial-delay.ts";
-import { Distributor } from "../../src/push/distributor.ts";
-import type { PushedProfile } from "../../src/prepare/pprof/index.ts";
 import { prepareExport } from "../../src/prepare/otlp/prepare-export.ts";
+import type { PushedProfile } from "../../src/prepare/pprof/index.ts";
 import { prepareProfiles } from "../../src/prepare/prepare-profiles.ts";
 import { prepareRecording } from "../../src/prepare/recording/prepare-recording.ts";
-import { sumProfiles } from "../../src/prepare/worker/sum-profiles.ts";
 import type { Preparer } from "../../src/prepare/worker/preparer.ts";
+import { sumProfiles } from "../../src/prepare/worker/sum-profiles.ts";
+import { Distributor } from "../../src/push/distributor.ts";
+import { ArtificialDelay } from "../../src/receive/artificial-delay.ts";
 
 /** 2026-03-02 10:00:00 UTC. */
 export const NOW_MS = 1_772_445_600_000;

@@ -1,5 +1,5 @@
-import type { StoreOutcome } from "../../prepare/batch.ts";
 import { ExpiringMap } from "../../admit/expiring-map.ts";
+import type { StoreOutcome } from "../../prepare/batch.ts";
 
 /**
  * Each profile is remembered for at least this long, unless it is evicted early to stay within

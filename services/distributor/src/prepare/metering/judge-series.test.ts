@@ -1,8 +1,8 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
-import { probabilityOf, UsageJudge, type UsageRules } from "./judge-series.ts";
+import { probabilityOf, MeteringJudge, type MeteringRules } from "./judge-series.ts";
 
-const none: UsageRules = {
+const none: MeteringRules = {
   groups: {},
   probabilities: {},
   throttled: [],
@@ -12,10 +12,10 @@ const none: UsageRules = {
 const groups = { web: '{namespace="shop"}', "n/${labels.namespace}": "{}" };
 const labels = [{ name: "namespace", value: "shop" }];
 
-const judge = (rules: Partial<UsageRules>, draw = 0.5) =>
-  new UsageJudge({ ...none, ...rules }).judge(labels, draw);
+const judge = (rules: Partial<MeteringRules>, draw = 0.5) =>
+  new MeteringJudge({ ...none, ...rules }).judge(labels, draw);
 
-describe("UsageJudge", () => {
+describe("MeteringJudge", () => {
   it("keeps all profiles if there are no groups", () => {
     expect(judge({})).toEqual({ fate: "keep", groups: [], throttledBy: [] });
   });

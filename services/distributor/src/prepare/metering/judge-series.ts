@@ -9,7 +9,7 @@ import { UsageGroups, type UsageGroup } from "./usage-groups.ts";
  * A group's name may contain label placeholders. Rules can refer to such a group by either its
  * expanded name or its configured name; see {@link UsageGroup}.
  */
-export interface UsageRules {
+export interface MeteringRules {
   /** The label selector of each group, keyed by the group's configured name. */
   readonly groups: Readonly<Record<string, string>>;
   /**
@@ -37,7 +37,7 @@ export interface UsageRules {
  */
 export const SAMPLED_LABEL: Readonly<Record<string, string>> = { __sampled__: "true" };
 
-export interface UsageVerdict {
+export interface MeteringVerdict {
   /**
    * Determines what happens to the profile: `strip` keeps only its totals, `drop` discards it
    * silently, `refuse` returns an error to the client.
@@ -47,20 +47,20 @@ export interface UsageVerdict {
   readonly groups: readonly string[];
   /**
    * The usage groups of this series that have reached their quota. The names match those in {@link
-   * UsageRules.throttled}.
+   * MeteringRules.throttled}.
    */
   readonly throttledBy: readonly string[];
 }
 
 /** Decides what happens to a profile with these labels. */
-export type SeriesJudge = (labels: readonly Label[]) => UsageVerdict;
+export type SeriesJudge = (labels: readonly Label[]) => MeteringVerdict;
 
-/** The compiled {@link UsageRules} of a tenant. */
-export class UsageJudge {
-  readonly #rules: UsageRules;
+/** The compiled {@link MeteringRules} of a tenant. */
+export class MeteringJudge {
+  readonly #rules: MeteringRules;
   readonly #groups: UsageGroups;
 
-  constructor(rules: UsageRules) {
+  constructor(rules: MeteringRules) {
     this.#rules = rules;
     this.#groups = new UsageGroups(rules.groups);
   }
@@ -70,7 +70,7 @@ export class UsageJudge {
    *
    * @param randomUnit - a uniform random number in `[0, 1)`, used for the sampling decision.
    */
-  judge(labels: readonly Label[], randomUnit: number): UsageVerdict {
+  judge(labels: readonly Label[], randomUnit: number): MeteringVerdict {
     const { throttled, exhausted, keepStripped } = this.#rules;
     const groups = this.#groups.of(labels);
     const throttledBy = groups.flatMap(({ name, configuredName }) => {

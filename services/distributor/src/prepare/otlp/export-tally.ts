@@ -2,12 +2,12 @@ import { labelValue, type Labels } from "@hearth/labels";
 import type { ConvertedProfile, ProfileRejection, SkippedProfile } from "@hearth/otlp";
 import { STRIPPED_WARNING, type ReportedProfile } from "../../arrivals/report.ts";
 import { groupByService } from "../pprof/split-samples.ts";
-import type { JudgedProfile } from "./judge-export.ts";
 import type { PreparedBatch } from "../prepared-batch.ts";
+import type { JudgedProfile } from "./judge-export.ts";
 
 type Fate = Pick<ReportedProfile, "reason" | "message" | "warnings">;
 
-const USAGE_FATES: Readonly<Record<JudgedProfile["verdict"]["fate"], Fate>> = {
+const METERING_FATES: Readonly<Record<JudgedProfile["verdict"]["fate"], Fate>> = {
   keep: {},
   strip: { warnings: [STRIPPED_WARNING] },
   drop: { reason: "dropped_by_sampling_rules" },
@@ -42,7 +42,7 @@ export class ExportTally {
       // A profile has one verdict per service, in the same order.
       for (const [position, [first]] of [...groupByService(groups).values()].entries()) {
         const fate = verdictsOf.get(index)?.[position]?.verdict.fate ?? "keep";
-        if (first) this.#add(first.labels, rejectionOf.get(index) ?? USAGE_FATES[fate]);
+        if (first) this.#add(first.labels, rejectionOf.get(index) ?? METERING_FATES[fate]);
       }
     }
   }

@@ -2,11 +2,11 @@ import { ExactSums } from "@hearth/columns";
 import { labelValue, withLabels } from "@hearth/labels";
 import type { ConvertedProfile } from "@hearth/otlp";
 import type { SampleGroup } from "@hearth/profile";
+import { SAMPLED_LABEL, type SeriesJudge, type MeteringVerdict } from "../metering/judge-series.ts";
 import { groupByService } from "../pprof/split-samples.ts";
-import { SAMPLED_LABEL, type SeriesJudge, type UsageVerdict } from "../metering/judge-series.ts";
 
 /**
- * The usage verdict for a profile in an OTLP export. A profile that covers several services gets a
+ * The verdict for a profile in an OTLP export. A profile that covers several services gets a
  * separate verdict for each service.
  */
 export interface JudgedProfile {
@@ -15,7 +15,7 @@ export interface JudgedProfile {
   /** Value of the label `__name__`. */
   readonly profileName: string;
   readonly sampleCount: number;
-  readonly verdict: UsageVerdict;
+  readonly verdict: MeteringVerdict;
 }
 
 export interface JudgedExport {
@@ -25,7 +25,7 @@ export interface JudgedExport {
 }
 
 /**
- * Applies the tenant's usage rules to the profiles in an OTLP export. The rules are evaluated
+ * Applies the tenant's metering rules to the profiles in an OTLP export. The rules are evaluated
  * separately for each service in a profile, using the labels of that service's first series.
  *
  * Note that the rules run after relabeling here, whereas for pprof profiles they run before it.

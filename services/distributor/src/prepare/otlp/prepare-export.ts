@@ -12,20 +12,20 @@ import {
 import { isPreciseTime } from "@hearth/profile";
 import type { Label, Labels } from "@hearth/labels";
 import type { ReportedProfile } from "../../arrivals/report.ts";
+import { judgeOf, type MeteringTask } from "../metering/metering-task.ts";
 import { ExpansionBudget } from "../pprof/expansion-budget.ts";
-import { withOwnSymbols } from "../pprof/own-symbols.ts";
 import type { PrepareCounts, PrepareLimits, Relabel } from "../pprof/index.ts";
+import { withOwnSymbols } from "../pprof/own-symbols.ts";
 import { ProfileRejectedError } from "../pprof/rejection.ts";
 import { checkLabels, fitSampleLabels } from "../pprof/split-samples.ts";
 import { checkTime } from "../pprof/validate-profile.ts";
-import { decodeExport, type ExportEncoding } from "./decode-export.ts";
-import { decompressExport, type ExportCompression } from "./decompress-export.ts";
-import { exportWarnings } from "./export-warnings.ts";
-import { ExportTally } from "./export-tally.ts";
-import { judgeExport, type JudgedProfile } from "./judge-export.ts";
 import { encodeBatches, type PreparedBatch } from "../prepared-batch.ts";
 import { relabelingOf, type RelabelConfig } from "../relabeling.ts";
-import { judgeOf, type UsageTask } from "../metering/metering-task.ts";
+import { decodeExport, type ExportEncoding } from "./decode-export.ts";
+import { decompressExport, type ExportCompression } from "./decompress-export.ts";
+import { ExportTally } from "./export-tally.ts";
+import { exportWarnings } from "./export-warnings.ts";
+import { judgeExport, type JudgedProfile } from "./judge-export.ts";
 
 /** An export of OpenTelemetry profiles, as the client sent it. */
 export interface PushedExport {
@@ -48,8 +48,8 @@ export interface ExportTask extends PushedExport {
   readonly limits: PrepareLimits;
   readonly attributes: AttributePolicy;
   readonly relabel: RelabelConfig;
-  /** The tenant's usage rules, or undefined if the tenant has no usage groups. */
-  readonly usage?: UsageTask | undefined;
+  /** The tenant's metering rules, or undefined if the tenant has no usage groups. */
+  readonly metering?: MeteringTask | undefined;
 }
 
 export interface EncodedExport {
@@ -72,7 +72,7 @@ export interface EncodedExport {
   >;
   readonly decompressedSizeBytes: number;
   /**
-   * The verdicts from applying the tenant's usage rules. The list is empty if the tenant has no
+   * The verdicts from applying the tenant's metering rules. The list is empty if the tenant has no
    * usage groups.
    */
   readonly judged: readonly JudgedProfile[];
@@ -105,14 +105,14 @@ export function prepareExport(task: ExportTask, arena: Arena = new Arena()): Enc
     onSkipped: (profile) => tally.addSkipped(profile),
   });
   const { profiles, rejections } = withinWindow(converted, task);
-  const usage = task.usage ? judgeExport(profiles, judgeOf(task.usage)) : { profiles, judged: [] };
-  checkSeries(usage.profiles, new ExpansionBudget(payload.length));
+  const metering = task.metering ? judgeExport(profiles, judgeOf(task.metering)) : { profiles, judged: [] };
+  checkSeries(metering.profiles, new ExpansionBudget(payload.length));
   const services = buildServices(
-    { profiles: usage.profiles, symbols: converted.symbols },
+    { profiles: metering.profiles, symbols: converted.symbols },
     { tenant: task.tenant, rules: { renameWallCpu: task.limits.renameWallCpu } },
   );
   const batches = encodeEach(services, arena, new ExpansionBudget(payload.length));
-  tally.addConverted(converted.profiles, rejections, usage.judged);
+  tally.addConverted(converted.profiles, rejections, metering.judged);
   return {
     batches,
     reported: tally.finish(batches),
@@ -129,7 +129,7 @@ export function prepareExport(task: ExportTask, arena: Arena = new Arena()): Enc
       droppedLabels: labelRules.droppedLabels + converted.counts.trimmedLabels,
     },
     decompressedSizeBytes: payload.length,
-    judged: usage.judged,
+    judged: metering.judged,
     hasUploadIds: profiles.every(({ uploadId }) => uploadId !== undefined),
     isUnique: profiles.every(({ head }) => isPreciseTime(head.timeNanos)),
   };

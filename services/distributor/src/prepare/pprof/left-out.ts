@@ -1,11 +1,11 @@
 import { labelValue, type Labels } from "@hearth/labels";
 import type { PprofProfile } from "@hearth/formats/pprof";
-import type { UsageVerdict } from "../metering/judge-series.ts";
+import type { MeteringVerdict } from "../metering/judge-series.ts";
 import type { PreparedProfile } from "./prepared-profile.ts";
 
 /** Creates an empty result for a profile that the usage group rules have dropped or refused. */
 export function leftOut(
-  usage: UsageVerdict,
+  metering: MeteringVerdict,
   profile: { readonly labels: Labels; readonly pprof: PprofProfile; readonly payload: Uint8Array },
 ): PreparedProfile {
   const counts = {
@@ -27,5 +27,5 @@ export function leftOut(
     repairedStrings: 0,
     repairedStacks: 0,
   };
-  return { type: "prepared", services: [], counts, usage };
+  return { type: "prepared", services: [], counts, metering };
 }

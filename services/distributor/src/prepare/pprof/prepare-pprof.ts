@@ -11,7 +11,7 @@ import {
 } from "@hearth/formats/pprof";
 import { isPreciseTime, profileIdOf, type ProfileHead, type TypeAndUnit } from "@hearth/profile";
 
-import { SAMPLED_LABEL, type SeriesJudge, type UsageVerdict } from "../metering/judge-series.ts";
+import { SAMPLED_LABEL, type SeriesJudge, type MeteringVerdict } from "../metering/judge-series.ts";
 import { buildServices } from "./build-services.ts";
 import { checkProfileTypes } from "./check-profile-types.ts";
 import { checkTotals } from "./check-totals.ts";
@@ -76,7 +76,7 @@ export function preparePprof(
 ): PrepareOutcome {
   let decompressedSizeBytes = 0;
   let content = input.body;
-  let usage: UsageVerdict | undefined;
+  let metering: MeteringVerdict | undefined;
   try {
     const labels = initialLabels(input, relabeling.series);
     const payload = decompress(input, labels);
@@ -86,7 +86,7 @@ export function preparePprof(
       labels,
       payload,
       memory,
-      judge: (named) => (usage = judge?.(named)),
+      judge: (named) => (metering = judge?.(named)),
     });
   } catch (error) {
     if (!(error instanceof InvalidArgumentError)) throw error;
@@ -94,7 +94,7 @@ export function preparePprof(
     const reason = isUnreadable ? "malformed_profile" : error.reason;
     const isExplained = !isUnreadable || error instanceof GzipError;
     const message = isExplained ? error.message : explainUnreadable(content, error.message);
-    return { type: "rejected", reason, message, isUnreadable, decompressedSizeBytes, usage };
+    return { type: "rejected", reason, message, isUnreadable, decompressedSizeBytes, metering };
   }
 }
 
@@ -134,7 +134,7 @@ interface Decompressed {
   readonly labels: Labels;
   readonly payload: Uint8Array;
   readonly memory: Memory;
-  readonly judge: (labels: Labels) => UsageVerdict | undefined;
+  readonly judge: (labels: Labels) => MeteringVerdict | undefined;
 }
 
 function prepare(
@@ -154,11 +154,11 @@ function prepare(
   checkSampleTypes(profile);
   renameSampleTypes(profile);
   const receivedLabels = nameProfile(profile, labels, input);
-  const usage = judge(receivedLabels);
-  if (usage?.fate === "drop" || usage?.fate === "refuse") {
-    return leftOut(usage, { labels: receivedLabels, pprof, payload });
+  const metering = judge(receivedLabels);
+  if (metering?.fate === "drop" || metering?.fate === "refuse") {
+    return leftOut(metering, { labels: receivedLabels, pprof, payload });
   }
-  const isStripped = usage?.fate === "strip";
+  const isStripped = metering?.fate === "strip";
   if (isStripped) stripSamples(profile);
   const named = isStripped ? withLabels(receivedLabels, SAMPLED_LABEL) : receivedLabels;
   const { timeNanos, ...mended } = checkAndMend(profile, named, input);
@@ -212,7 +212,7 @@ function prepare(
       ...mended,
       repairedStacks,
     },
-    usage,
+    metering,
   };
 }
 

@@ -1,6 +1,6 @@
 import type { LabelReason } from "@hearth/labels";
 import type { ProfileColumns } from "@hearth/profile";
-import type { UsageVerdict } from "../metering/judge-series.ts";
+import type { MeteringVerdict } from "../metering/judge-series.ts";
 
 /**
  * The reason why a profile was discarded, as reported in the `reason` label of the discard metrics.
@@ -31,7 +31,7 @@ export interface PreparedProfile {
    * The result of applying the tenant's usage group rules, or undefined if the tenant has no usage
    * groups.
    */
-  readonly usage?: UsageVerdict | undefined;
+  readonly metering?: MeteringVerdict | undefined;
 }
 
 export interface ServiceProfile {
@@ -59,7 +59,7 @@ export interface RejectedProfile {
    * The result of applying the tenant's usage group rules. It is undefined if the tenant has no
    * usage groups, or if the profile was rejected before its labels were known.
    */
-  readonly usage?: UsageVerdict | undefined;
+  readonly metering?: MeteringVerdict | undefined;
 }
 
 /** Statistics collected while preparing a profile, for use in metrics and logs. */

@@ -10,9 +10,9 @@ import {
 } from "@hearth/formats/pprof";
 import type { PrepareInput, PushedProfile, RejectedProfile } from "../pprof/index.ts";
 import { ProfileRejectedError } from "../pprof/rejection.ts";
+import { profilePreparer, type EncodedOutcome, type PrepareTask } from "../prepare-profiles.ts";
 import { extractProfiles } from "./extract-profiles.ts";
 import { seriesLabels, type IngestFormat, type PushedRecording } from "./pushed-recording.ts";
-import { profilePreparer, type EncodedOutcome, type PrepareTask } from "../prepare-profiles.ts";
 
 /**
  * The size limit that applies even if the tenant has a higher limit or none. Parsers keep offsets

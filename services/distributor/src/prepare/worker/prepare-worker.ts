@@ -4,8 +4,8 @@ import { releaseBytes } from "@hearth/runtime";
 import { transferring, workerTask } from "@hearth/worker-pool";
 import { prepareExport, type ExportTask } from "../otlp/prepare-export.ts";
 import { prepareProfiles, type PrepareTask } from "../prepare-profiles.ts";
-import { prepareRecording, type RecordingTask } from "../recording/prepare-recording.ts";
 import { buffersOf } from "../prepared-batch.ts";
+import { prepareRecording, type RecordingTask } from "../recording/prepare-recording.ts";
 import { pushRequestToBinary } from "./push-request.ts";
 import { sumProfiles } from "./sum-profiles.ts";
 

@@ -1,8 +1,8 @@
 import { expect, it } from "@jest/globals";
 import { Threads } from "@hearth/worker-pool";
 
-import { PoolPreparer } from "./preparer.ts";
 import type { ExportTask } from "../otlp/prepare-export.ts";
+import { PoolPreparer } from "./preparer.ts";
 
 it("does not change the body of an export, however large it is", async () => {
   const threads = new Threads({ maxThreads: 1, idleTimeoutMs: 1000 });

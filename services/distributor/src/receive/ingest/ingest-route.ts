@@ -3,6 +3,9 @@ import type { Clock } from "@hearth/runtime";
 import { sendPlainError } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { reportOf } from "../../arrivals/arrival-recorder.ts";
+import { seriesLabels } from "../../prepare/recording/pushed-recording.ts";
+import { requestError } from "../../push/push-outcome.ts";
+import { UnreadableProfileError } from "../../push/unreadable-profile-error.ts";
 import { delayResponses } from "../delay-responses.ts";
 import {
   clientSignal,
@@ -12,9 +15,6 @@ import {
   tenantOf,
   type WriteRouteDeps,
 } from "../write-request.ts";
-import { requestError } from "../../push/push-outcome.ts";
-import { UnreadableProfileError } from "../../push/unreadable-profile-error.ts";
-import { seriesLabels } from "../../prepare/recording/pushed-recording.ts";
 import { parseIngestParameters } from "./ingest-parameters.ts";
 import { readUpload } from "./read-upload.ts";
 

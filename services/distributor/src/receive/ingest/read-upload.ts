@@ -1,11 +1,15 @@
 import { InvalidArgumentError, shorten } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
 import type { FastifyRequest } from "fastify";
-import { bodyOf } from "../write-request.ts";
-import { bodyCopy, formCopy, type RequestCopy } from "../mirror/request-copy.ts";
 import type { PushedProfile } from "../../prepare/pprof/index.ts";
+import {
+  seriesLabels,
+  type PushedRecording,
+  type UploadDescription,
+} from "../../prepare/recording/pushed-recording.ts";
 import { UnreadableProfileError } from "../../push/unreadable-profile-error.ts";
-import { seriesLabels, type PushedRecording, type UploadDescription } from "../../prepare/recording/pushed-recording.ts";
+import { bodyCopy, formCopy, type RequestCopy } from "../mirror/request-copy.ts";
+import { bodyOf } from "../write-request.ts";
 import { isForm } from "./formats.ts";
 import { type IngestForm, parseForm, parseSampleTypeConfig } from "./ingest-form.ts";
 import type { IngestParameters } from "./ingest-parameters.ts";

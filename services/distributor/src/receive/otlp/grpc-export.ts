@@ -8,10 +8,10 @@ import { implement, receivedMessageKey, tenantsKey, type ServiceRegistration } f
 import { incomingRequestKey } from "@hearth/server";
 import { tenantOfPush } from "@hearth/tenancy";
 import { reportOf } from "../../arrivals/arrival-recorder.ts";
+import type { Distributor } from "../../push/distributor.ts";
+import type { ArtificialDelay } from "../artificial-delay.ts";
 import { type Mirror, MIRRORED_HEADER } from "../mirror/mirror.ts";
 import { exportCopy } from "../mirror/request-copy.ts";
-import type { ArtificialDelay } from "../artificial-delay.ts";
-import type { Distributor } from "../../push/distributor.ts";
 import { partialSuccessOf } from "./partial-success.ts";
 import { rawExportSchema, rawProfilesService } from "./raw-export.ts";
 

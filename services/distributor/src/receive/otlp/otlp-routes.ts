@@ -6,6 +6,7 @@ import { noteFailure } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { reportOf } from "../../arrivals/arrival-recorder.ts";
 import { delayResponses } from "../delay-responses.ts";
+import { exportCopy } from "../mirror/request-copy.ts";
 import {
   bodyOf,
   clientSignal,
@@ -15,9 +16,7 @@ import {
   tenantOf,
   type WriteRouteDeps,
 } from "../write-request.ts";
-import { exportCopy } from "../mirror/request-copy.ts";
 import { defaultAttributesOf } from "./default-attributes.ts";
-import { partialSuccessOf, type PartialSuccess } from "./partial-success.ts";
 import {
   compressionOf,
   encodeResponse,
@@ -26,6 +25,7 @@ import {
   mediaTypeOf,
   type ExportEncoding,
 } from "./export-encoding.ts";
+import { partialSuccessOf, type PartialSuccess } from "./partial-success.ts";
 
 /**
  * The URL path of the Export RPC. Clients may also send OTLP/HTTP requests to this path, and we

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { createClient, type Client } from "@connectrpc/connect";
 import { blockMetaToWire, type BlockMeta, type DatasetMeta, type SectionKind } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
-import { openLevelStore } from "@hearth/kv-store";
+import { openLevelStore } from "@hearth/raft-node";
 import type { Labels } from "@hearth/labels";
 import { MetastoreService, metastoreSettings } from "@hearth/metastore";
 import { MemoryObjectStore } from "@hearth/object-store";
@@ -16,11 +16,11 @@ import { seededRandom, systemClock, systemRandom, UlidFactory, type Clock } from
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { bench, group } from "mitata";
 
-import { openDirectory } from "../services/metastore/src/raft/disk/directory.ts";
+import { openDirectory } from "../libs/raft-node/src/disk/directory.ts";
 import { encodeAddBlocks, REQUEST_ID_BYTES } from "../services/metastore/src/state/command-codec.ts";
 import { MetastoreState } from "../services/metastore/src/state/metastore-state.ts";
-import { noNetwork, RaftReplicatedLog } from "../services/metastore/src/raft/node/raft-replicated-log.ts";
-import { SnapshotStore } from "../services/metastore/src/raft/replicated-log/snapshot-store.ts";
+import { noNetwork, RaftReplicatedLog } from "../libs/raft-node/src/node/raft-replicated-log.ts";
+import { SnapshotStore } from "../libs/raft-node/src/replicated-log/snapshot-store.ts";
 
 const { signal } = new AbortController();
 const BLOCKS = 100_000;

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
 
-import { freePorts } from "../test/support/free-ports.ts";
+import { freePorts } from "@hearth/testing";
 import { ServerProcess } from "../test/support/server-process.ts";
 import { DEFAULT_PORT, type Options } from "./options.ts";
 import { BACKFILL_FLAGS } from "./push.ts";

@@ -73,9 +73,9 @@ describe("the rules", () => {
         "(services/metastore/src/a/one.ts imports services/metastore/src/b/two.ts; ",
     },
     {
-      rule: "self-contained folders import nothing else from their service",
-      packages: [files("metastore", { "raft/node.ts": "../state/state.ts" })],
-      violation: "services/metastore/src/raft/node.ts imports services/metastore/src/state/state.ts",
+      rule: "only tests import test doubles",
+      packages: [service("metastore", { sources: ['import { x } from "@hearth/raft-node/testing";'] })],
+      violation: "services/metastore/src/file.ts is not a test, but imports @hearth/raft-node/testing",
     },
     {
       rule: "services never import each other",

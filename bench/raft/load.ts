@@ -1,4 +1,4 @@
-import type { ReplicatedLog } from "../../services/metastore/src/raft/replicated-log/replicated-log.ts";
+import type { ReplicatedLog } from "../../libs/raft-node/src/replicated-log/replicated-log.ts";
 
 /**
  * Describes a benchmark workload: which operation to run, with how many concurrent clients, and for

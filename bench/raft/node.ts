@@ -6,14 +6,14 @@
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { join } from "node:path";
 
-import { openLevelStore } from "@hearth/kv-store";
+import { openLevelStore } from "@hearth/raft-node";
 import { requestMetrics } from "@hearth/rpc";
 import { systemClock, systemRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 
-import { openDirectory } from "../../services/metastore/src/raft/disk/directory.ts";
-import { RaftGroup } from "../../services/metastore/src/raft/group/raft-group.ts";
-import { SnapshotStore } from "../../services/metastore/src/raft/replicated-log/snapshot-store.ts";
+import { openDirectory } from "../../libs/raft-node/src/disk/directory.ts";
+import { RaftGroup } from "../../libs/raft-node/src/group/raft-group.ts";
+import { SnapshotStore } from "../../libs/raft-node/src/replicated-log/snapshot-store.ts";
 import { runLoad, type Load, type LoadResult } from "./load.ts";
 
 export interface NodeSettings {

@@ -13,7 +13,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 
-import { freePorts } from "../../test/support/free-ports.ts";
+import { freePorts } from "@hearth/testing";
 import type { Load, LoadResult } from "./load.ts";
 import type { NodeSettings, Command, Report } from "./node.ts";
 

@@ -2,7 +2,7 @@ import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { effectOfDeleting, TENANT_DATA, type DeletableKind } from "@hearth/tenant-config/store";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
-import { freePorts } from "../support/free-ports.ts";
+import { freePorts } from "@hearth/testing";
 import { goldenFlags, longPushTimeouts, ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { waitUntil } from "../support/wait-until.ts";

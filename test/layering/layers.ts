@@ -17,18 +17,8 @@ export const LAYERS = {
     "symbols",
     "tree",
   ],
-  process: [
-    "config",
-    "kv-store",
-    "object-store",
-    "raft",
-    "rpc",
-    "server",
-    "telemetry",
-    "tenancy",
-    "worker-pool",
-  ],
-  shared: ["debug-info", "tenant-config"],
+  process: ["config", "object-store", "raft", "rpc", "server", "telemetry", "tenancy", "worker-pool"],
+  shared: ["debug-info", "raft-node", "tenant-config"],
   test: ["testing"],
 } as const satisfies Record<string, readonly string[]>;
 
@@ -51,15 +41,6 @@ export const PURE_LIBRARIES: readonly string[] = [...LAYERS.data, "raft"];
 
 /** The only service that is allowed to import other services. */
 export const COMPOSITION_ROOT = "standalone";
-
-/**
- * Folders that must stay as independent as a separate package. They may not import anything from
- * the rest of their service, except for the folders listed in `mayImport`.
- */
-export const SELF_CONTAINED_FOLDERS: readonly {
-  readonly folder: string;
-  readonly mayImport: readonly string[];
-}[] = [{ folder: "services/metastore/src/raft", mayImport: ["services/metastore/src/encoding"] }];
 
 /** The Node.js built-in modules that pure libraries may use, because they perform no I/O. */
 export const PURE_NODE_MODULES = ["node:assert", "node:buffer", "node:crypto", "node:util", "node:zlib"];
@@ -97,7 +78,10 @@ export const AMBIENT_EXCEPTIONS: readonly { readonly path: RegExp; readonly reas
 export const TENANT_HEADER_EXCEPTIONS: readonly { readonly path: RegExp; readonly reason: string }[] = [
   { path: /^libs\/tenancy\//u, reason: "reads it for all other code" },
   { path: /^ui\//u, reason: "is a client" },
-  { path: /^services\/distributor\/src\/receive\/mirror\/mirror\.ts$/u, reason: "is a client of another server" },
+  {
+    path: /^services\/distributor\/src\/receive\/mirror\/mirror\.ts$/u,
+    reason: "is a client of another server",
+  },
   { path: /^services\/standalone\/src\/delete\//u, reason: "is a client" },
   {
     path: /^(?:libs\/config\/src\/schemas\/process|services\/standalone\/src\/startup-message)\.ts$/u,

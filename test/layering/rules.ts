@@ -8,7 +8,6 @@ import {
   LAYERS_BELOW,
   PURE_LIBRARIES,
   PURE_NODE_MODULES,
-  SELF_CONTAINED_FOLDERS,
   TENANT_HEADER_EXCEPTIONS,
   TEST_TOOLS,
   type Layer,
@@ -28,7 +27,7 @@ export const rules: Readonly<Record<string, Rule>> = {
   "packages never import each other in a cycle": noPackageCycles,
   "files of a package never import each other in a cycle": fileCycles,
   "folders of a package never import each other in a cycle": folderCycles,
-  "self-contained folders import nothing else from their service": selfContainedFolders,
+  "only tests import test doubles": doublesStayInTests,
   "services never import each other": servicesStayApart,
   "pure libraries do no I/O": pureLibrariesDoNoIo,
   "packages are imported by name, not by path": packagesAreImportedByName,
@@ -91,15 +90,12 @@ function servicesStayApart(packages: readonly Package[]): string[] {
   });
 }
 
-function selfContainedFolders(packages: readonly Package[]): string[] {
-  return eachImport(packages, (_pack, file, imported) => {
-    const rule = SELF_CONTAINED_FOLDERS.find(({ folder }) => file.path.startsWith(`${folder}/`));
-    if (!rule || file.isTest || !isRelative(imported)) return undefined;
-    const target = posix.join(posix.dirname(file.path), imported);
-    const isAllowed = [rule.folder, ...rule.mayImport].some((folder) => target.startsWith(`${folder}/`));
-    return isAllowed
-      ? undefined
-      : `${file.path} imports ${target}; pass in what ${rule.folder} needs from outside`;
+/** A package offers its test doubles through the subpath `./testing`. */
+function doublesStayInTests(packages: readonly Package[]): string[] {
+  return eachImport(packages, (pack, file, imported) => {
+    const isDouble = /^@hearth\/[\w-]+\/testing$|^(?:\.\.\/)+test\//u.test(imported);
+    const isAllowed = file.isTest || layerOf(pack.name) === "test";
+    return isDouble && !isAllowed ? `${file.path} is not a test, but imports ${imported}` : undefined;
   });
 }
 

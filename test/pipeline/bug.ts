@@ -1,4 +1,4 @@
-import type { SourceEdit } from "../../services/metastore/test/simulation/source-edit.ts";
+import type { SourceEdit } from "../../libs/raft-node/test/simulation/source-edit.ts";
 
 /**
  * A bug that is deliberately introduced to prove that the simulation detects it. Each bug consists

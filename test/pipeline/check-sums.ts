@@ -1,6 +1,6 @@
 import { tierOfLevel } from "@hearth/block";
 
-import { Violation } from "../../services/metastore/test/simulation/violation.ts";
+import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import type { BlockObject } from "./blocks.ts";
 import type { DeletionBook } from "./deletion-book.ts";
 import { timeOfRow } from "./rows.ts";

@@ -1,4 +1,4 @@
-import type { Dice } from "../../services/metastore/test/simulation/dice.ts";
+import type { Dice } from "../../libs/raft-node/test/simulation/dice.ts";
 import type { DeletionRequest } from "../../services/metastore/src/deletions/deletion.ts";
 import { TENANTS } from "./blocks.ts";
 import type { DeletionBook } from "./deletion-book.ts";

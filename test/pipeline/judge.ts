@@ -7,7 +7,7 @@ import type { PollResult } from "../../services/metastore/src/compaction/poll.ts
 import type { Deletion } from "../../services/metastore/src/deletions/deletion.ts";
 import type { CommandResult } from "../../services/metastore/src/state/command-result.ts";
 import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
-import { Violation } from "../../services/metastore/test/simulation/violation.ts";
+import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import { versionOf, type BlockObject, type StoredObject } from "./blocks.ts";
 import type { Bucket, BucketObserver } from "./bucket.ts";
 import type { Ledger } from "./ledger.ts";

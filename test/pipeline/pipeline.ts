@@ -3,7 +3,7 @@ import { DEAD_LETTERS_PREFIX } from "@hearth/object-store";
 import { ulidTimeMs } from "@hearth/runtime";
 
 import { judgeOutput } from "../../services/metastore/src/leader/orphans/judge-sweep.ts";
-import { Violation } from "../../services/metastore/test/simulation/violation.ts";
+import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import type { BlockObject } from "./blocks.ts";
 import { Bucket } from "./bucket.ts";
 import { Deleter } from "./deleter.ts";

@@ -1,4 +1,4 @@
-import type { SourceEdit } from "../../services/metastore/test/simulation/source-edit.ts";
+import type { SourceEdit } from "../../libs/raft-node/test/simulation/source-edit.ts";
 import { BLOCK_INDEX, bug, COMPACTION, ORPHANS, type PlantedBug } from "./bug.ts";
 import { DELETION_BUGS } from "./planted-deletion-bugs.ts";
 

@@ -1,7 +1,7 @@
 import type { BlockMeta } from "@hearth/block";
 import type { DataDeletion } from "@hearth/block/deletions";
 
-import { Violation } from "../../services/metastore/test/simulation/violation.ts";
+import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import { TENANTS, versionOf } from "./blocks.ts";
 import { IN_DOUBT, type Bucket } from "./bucket.ts";
 import type { Ledger } from "./ledger.ts";

@@ -3,7 +3,7 @@ import type { PollJobsRequest } from "@hearth/proto/hearth/metastore/v1";
 import type { CommandResult } from "../../services/metastore/src/state/command-result.ts";
 import { STATE_VERSION, type CommandEnvelope } from "../../services/metastore/src/state/command-codec.ts";
 import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
-import { Violation } from "../../services/metastore/test/simulation/violation.ts";
+import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import type { MetaNode } from "./node.ts";
 import { wait, type Steps } from "./steps.ts";
 import type { World } from "./world.ts";

@@ -7,7 +7,7 @@ import { PLANTED_BUGS } from "./planted-bugs.ts";
 const run = promisify(execFile);
 
 /** The preload script that plants a bug. The metastore's own simulator uses the same script. */
-const PLANT = join(import.meta.dirname, "../../services/metastore/test/simulation/plant.ts");
+const PLANT = join(import.meta.dirname, "../../libs/raft-node/test/simulation/plant.ts");
 
 export interface Hunted {
   readonly bug: string;

@@ -1,4 +1,4 @@
-import { Violation } from "../../services/metastore/test/simulation/violation.ts";
+import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import { Pipeline } from "./pipeline.ts";
 import type { Seen } from "./seen.ts";
 import { drawSwarm, type Swarm } from "./swarm.ts";

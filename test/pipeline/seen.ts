@@ -1,4 +1,4 @@
-import { Sightings } from "../../services/metastore/test/simulation/sightings.ts";
+import { Sightings } from "../../libs/raft-node/test/simulation/sightings.ts";
 
 /**
  * The scenarios that the simulation must cover. Each value is the minimum number of times that the

@@ -1,5 +1,5 @@
-import type { EventQueue } from "../../services/metastore/test/simulation/event-queue.ts";
-import type { Dice } from "../../services/metastore/test/simulation/dice.ts";
+import type { EventQueue } from "../../libs/raft-node/test/simulation/event-queue.ts";
+import type { Dice } from "../../libs/raft-node/test/simulation/dice.ts";
 
 /**
  * A simulated process, written as a generator. At every `yield`, the process may be killed, or it

@@ -6,7 +6,7 @@ import { MAX_LEVEL } from "../../services/metastore/src/compaction/compaction-se
 import type { CompactionJob, Job } from "../../services/metastore/src/compaction/job-table.ts";
 import type { PollResult } from "../../services/metastore/src/compaction/poll.ts";
 import type { MetastoreState } from "../../services/metastore/src/state/metastore-state.ts";
-import { Violation } from "../../services/metastore/test/simulation/violation.ts";
+import { Violation } from "../../libs/raft-node/test/simulation/violation.ts";
 import type { Ledger } from "./ledger.ts";
 import { timeOfRow } from "./rows.ts";
 import type { Sight } from "./seen.ts";

@@ -1,5 +1,5 @@
-import { Dice } from "../../services/metastore/test/simulation/dice.ts";
-import { EventQueue } from "../../services/metastore/test/simulation/event-queue.ts";
+import { Dice } from "../../libs/raft-node/test/simulation/dice.ts";
+import { EventQueue } from "../../libs/raft-node/test/simulation/event-queue.ts";
 import { Seen } from "./seen.ts";
 import { SummedRows } from "./summed-rows.ts";
 import type { Swarm } from "./swarm.ts";

@@ -2,7 +2,7 @@ import { blockMetaToWire } from "@hearth/block";
 import { deadLetterKey } from "@hearth/object-store";
 import { UlidFactory } from "@hearth/runtime";
 
-import type { Dice } from "../../services/metastore/test/simulation/dice.ts";
+import type { Dice } from "../../libs/raft-node/test/simulation/dice.ts";
 import { datasetOf, metaOf, TENANTS, type BlockObject } from "./blocks.ts";
 import { IN_DOUBT, type Bucket } from "./bucket.ts";
 import { keyOf, type Metastore } from "./metastore.ts";

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { cleanEnvironment } from "./clean-environment.ts";
-import { freePorts } from "./free-ports.ts";
+import { freePorts } from "@hearth/testing";
 import { waitUntil } from "./wait-until.ts";
 
 /**

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { expect } from "@jest/globals";
 
 import { cleanEnvironment } from "../support/clean-environment.ts";
-import { freePorts } from "../support/free-ports.ts";
+import { freePorts } from "@hearth/testing";
 import { browserTest, eventually } from "./harness/index.ts";
 
 const DEMO = join(import.meta.dirname, "..", "..", "demo", "run.ts");

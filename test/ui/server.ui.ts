@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect } from "@jest/globals";
 import type { Page } from "playwright-core";
 
-import { freePorts } from "../support/free-ports.ts";
+import { freePorts } from "@hearth/testing";
 import {
   accessibilityFindings,
   browserTest,

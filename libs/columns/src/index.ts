@@ -10,3 +10,4 @@ export {
   type ExactColumn,
 } from "./exact/exact-column.ts";
 export { fitTotal, type Fitted } from "./exact/fit-total.ts";
+export { ByteReader, ByteWriter } from "./bytes.ts";

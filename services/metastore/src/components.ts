@@ -24,12 +24,14 @@ import { BlockRegistry } from "./leader/proposals/block-registry.ts";
 import { CommandProposer } from "./leader/proposals/command-proposer.ts";
 import { DeletionRegistry } from "./leader/proposals/deletion-registry.ts";
 import type { MetastoreMetrics } from "./metrics/metrics.ts";
-import type { Build } from "./raft/admin/node-info.ts";
-import { raftNodeService } from "./raft/admin/raft-node-service.ts";
-import type { Directory } from "./raft/disk/directory.ts";
-import { hasPeers } from "./raft/group/group-settings.ts";
-import type { RaftGroup } from "./raft/group/raft-group.ts";
-import { notLeader } from "./raft/node/not-leader.ts";
+import {
+  type Build,
+  raftNodeService,
+  type Directory,
+  hasPeers,
+  type RaftGroup,
+  notLeader,
+} from "@hearth/raft-node";
 import { CatchUp, type CatchUpProgress } from "./recovery/catch-up/catch-up.ts";
 import { completeMark } from "./recovery/catch-up/complete-mark.ts";
 import { restoreBlocks } from "./recovery/catch-up/restore-blocks.ts";

@@ -2,8 +2,7 @@ import type { DiskError } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { RaftMetrics } from "./metrics/raft-metrics.ts";
-import { StuckWrites } from "./raft/disk/disk-watch.ts";
-import type { RaftReplicatedLog } from "./raft/node/raft-replicated-log.ts";
+import { StuckWrites, type RaftReplicatedLog } from "@hearth/raft-node";
 import type { SnapshotTaker } from "./snapshot-taker.ts";
 
 export interface DiskMonitorDeps {

@@ -1,7 +1,7 @@
 export { metastoreSettings, type MetastoreSettings } from "./config.ts";
 export type { MetastoreServiceDeps } from "./components.ts";
 export { MetastoreService } from "./service.ts";
-export type { LogRole, LogStatus } from "./raft/replicated-log/replicated-log.ts";
+export type { LogRole, LogStatus } from "@hearth/raft-node";
 export {
   defaultRebuildSettings,
   rebuildClients,
@@ -19,7 +19,7 @@ export {
 } from "./recovery/rebuild/progress.ts";
 export { OUTAGE_RETRIES } from "./bucket/retry-policy.ts";
 export type { Refusal, RefusalKind } from "./bucket/judge-object.ts";
-export { hasPeers } from "./raft/group/group-settings.ts";
+export { hasPeers } from "@hearth/raft-node";
 export { recoverMetastore, type RecoverMetastoreDeps } from "./recovery/lost-majority/recover-metastore.ts";
 export type { RecoveryOutcome, RecoveryStep } from "./recovery/lost-majority/recover-node.ts";
 export { outcomeText, recoveryExitCode, stepText } from "./recovery/lost-majority/recovery-text.ts";

@@ -1,10 +1,16 @@
 import { join } from "node:path";
-import { KvLockedError, openLevelStore, type KvStore } from "@hearth/kv-store";
+import {
+  KvLockedError,
+  openLevelStore,
+  type KvStore,
+  openDirectory,
+  type Directory,
+  type ClusterSettings,
+  type StorageDeps,
+  SnapshotStore,
+} from "@hearth/raft-node";
 import type { Clock } from "@hearth/runtime";
 import type { MetastoreSettings } from "./config.ts";
-import { openDirectory, type Directory } from "./raft/disk/directory.ts";
-import type { ClusterSettings, StorageDeps } from "./raft/replicated-log/open-storage.ts";
-import { SnapshotStore } from "./raft/replicated-log/snapshot-store.ts";
 
 /** This module derives a node's folders and name from its settings. */
 

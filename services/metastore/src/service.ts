@@ -19,13 +19,17 @@ import { metastoreMetrics, type MetastoreMetrics } from "./metrics/metrics.ts";
 import { RaftMetrics } from "./metrics/raft-metrics.ts";
 import { publishStateMetrics } from "./metrics/state-metrics.ts";
 import { clusterOf, openNodeFiles, type NodeFiles } from "./node-files.ts";
-import type { Directory } from "./raft/disk/directory.ts";
-import { diskProblem } from "./raft/disk/disk-watch.ts";
-import { hasPeers, parseBindAddress } from "./raft/group/group-settings.ts";
-import { RaftGroup, type Standing } from "./raft/group/raft-group.ts";
-import { HARD_STATE_FILE } from "./raft/replicated-log/hard-state.ts";
-import type { LogStatus } from "./raft/replicated-log/replicated-log.ts";
-import { readPeerTls } from "./raft/transport/index.ts";
+import {
+  type Directory,
+  diskProblem,
+  hasPeers,
+  parseBindAddress,
+  RaftGroup,
+  type Standing,
+  HARD_STATE_FILE,
+  type LogStatus,
+  readPeerTls,
+} from "@hearth/raft-node";
 import { backupObserver } from "./recovery/backup/backup-observer.ts";
 import { BackupSchedule } from "./recovery/backup/backup-schedule.ts";
 import { importAtStart } from "./recovery/backup/import-at-start.ts";

@@ -1,7 +1,7 @@
 import type { Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import type { MetastoreMetrics } from "./metrics/metrics.ts";
-import type { RaftReplicatedLog } from "./raft/node/raft-replicated-log.ts";
+import type { RaftReplicatedLog } from "@hearth/raft-node";
 
 export interface SnapshotTakerDeps {
   readonly log: Pick<RaftReplicatedLog<unknown>, "sinceSnapshot" | "takeSnapshot">;

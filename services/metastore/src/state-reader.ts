@@ -3,7 +3,7 @@ import type { CommandResult } from "./state/command-result.ts";
 import type { MetastoreState } from "./state/metastore-state.ts";
 import type { MetastoreStateMachine } from "./state/metastore-state-machine.ts";
 import type { MetastoreMetrics } from "./metrics/metrics.ts";
-import type { ReplicatedLog } from "./raft/replicated-log/replicated-log.ts";
+import type { ReplicatedLog } from "@hearth/raft-node";
 
 export interface StateReaderDeps {
   readonly log: ReplicatedLog<CommandResult>;

@@ -1,6 +1,6 @@
 import type { BlockMeta, DatasetMeta, Section, SectionCodec, SectionKind } from "@hearth/block";
 import { DataLossError } from "@hearth/errors";
-import type { ByteReader, ByteWriter } from "../encoding/bytes.ts";
+import type { ByteReader, ByteWriter } from "@hearth/columns";
 import type { DatasetKind, Vocabulary } from "./vocabulary.ts";
 
 /**

@@ -1,5 +1,4 @@
-import { grown } from "@hearth/columns";
-import { ByteReader, ByteWriter } from "../encoding/bytes.ts";
+import { grown, ByteReader, ByteWriter } from "@hearth/columns";
 import type { BlockMeta } from "@hearth/block";
 import { placeOf, type BlockPlace } from "./block-place.ts";
 import {

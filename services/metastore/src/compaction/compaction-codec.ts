@@ -1,5 +1,5 @@
 import { DataLossError } from "@hearth/errors";
-import type { ByteReader, ByteWriter } from "../encoding/bytes.ts";
+import type { ByteReader, ByteWriter } from "@hearth/columns";
 import type { BlockNote } from "./block-notes.ts";
 import type { Job } from "./job-table.ts";
 import type { Tombstone } from "../block-index/tombstones.ts";

@@ -1,7 +1,7 @@
 import { compileDeletion, type LabelCondition } from "@hearth/block/deletions";
 import { DataLossError, DomainError } from "@hearth/errors";
 import type { MatchOperator } from "@hearth/labels";
-import type { ByteReader, ByteWriter } from "../encoding/bytes.ts";
+import type { ByteReader, ByteWriter } from "@hearth/columns";
 import type { Deletion } from "./deletion.ts";
 
 /**

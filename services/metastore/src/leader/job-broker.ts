@@ -15,7 +15,7 @@ import type { MetastoreState } from "../state/metastore-state.ts";
 import type { MetastoreStateMachine } from "../state/metastore-state-machine.ts";
 import type { MetastoreMetrics } from "../metrics/metrics.ts";
 import type { BucketOwnership } from "./ownership/bucket-ownership.ts";
-import type { ReplicatedLog } from "../raft/replicated-log/replicated-log.ts";
+import type { ReplicatedLog } from "@hearth/raft-node";
 
 export interface JobBrokerDeps {
   readonly log: Pick<ReplicatedLog<CommandResult>, "status">;

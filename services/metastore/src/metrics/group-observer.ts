@@ -1,6 +1,5 @@
 import type { Logger } from "@hearth/telemetry";
-import type { VerdictReport } from "../raft/check/member-check.ts";
-import type { LogObserver } from "../raft/node/raft-replicated-log.ts";
+import type { VerdictReport, LogObserver } from "@hearth/raft-node";
 import type { MetastoreMetrics } from "./metrics.ts";
 import type { RaftMetrics } from "./raft-metrics.ts";
 

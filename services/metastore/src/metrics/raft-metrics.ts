@@ -2,8 +2,7 @@ import { nameOf, type PeerStatus, type RaftStatus } from "@hearth/raft";
 import { BoundedLabel, type MetricRegistry } from "@hearth/telemetry";
 
 import type { MetastoreMetrics } from "./metrics.ts";
-import type { StateVerdict } from "../raft/check/judge-states.ts";
-import type { TransportObserver } from "../raft/transport/index.ts";
+import type { StateVerdict, TransportObserver } from "@hearth/raft-node";
 
 /**
  * The maximum number of peers that get their own metric series. Any further peers share a single

@@ -1,7 +1,6 @@
 import type { BlockIndex } from "../block-index/block-index.ts";
 import type { Deletions } from "../deletions/deletions.ts";
-import { STATE_NAMES } from "../raft/admin/state-name.ts";
-import type { LogStatus } from "../raft/replicated-log/replicated-log.ts";
+import { STATE_NAMES, type LogStatus } from "@hearth/raft-node";
 import type { MetastoreMetrics } from "./metrics.ts";
 
 /**

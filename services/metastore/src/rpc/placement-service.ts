@@ -3,7 +3,7 @@ import { type BlockMeta, SectionKind } from "@hearth/proto/hearth/block/v1";
 import { PlacementService } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
-import { notLeader } from "../raft/node/not-leader.ts";
+import { notLeader } from "@hearth/raft-node";
 
 /**
  * Implements `PlacementService`. Distributors call it to learn which datasets need to be spread

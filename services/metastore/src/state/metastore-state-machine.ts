@@ -2,7 +2,7 @@ import { STATE_VERSION } from "./command-codec.ts";
 import type { CommandResult } from "./command-result.ts";
 import { MetastoreState } from "./metastore-state.ts";
 import { encodeState, StateDecoder } from "./snapshot-codec.ts";
-import type { Outcome, StateMachine, StateRestore } from "../raft/replicated-log/replicated-log.ts";
+import type { Outcome, StateMachine, StateRestore } from "@hearth/raft-node";
 
 const COMMAND_NAMES = {
   "blocks-added": "add_blocks",

@@ -16,7 +16,7 @@ import { Deletions, type DeletionsCapture } from "../deletions/deletions.ts";
 import { decodeClaim, encodeClaim, isClaim, type OwnerClaim } from "./owner-claim.ts";
 import { AppliedResults, type AppliedResult, type RememberedResult } from "./applied-results.ts";
 import { BlockIndex } from "../block-index/block-index.ts";
-import { ByteReader, ByteWriter } from "../encoding/bytes.ts";
+import { ByteReader, ByteWriter } from "@hearth/columns";
 import { MetastoreState, type StateCapture } from "./metastore-state.ts";
 import { Partition, type PartitionCapture } from "../block-index/partition.ts";
 

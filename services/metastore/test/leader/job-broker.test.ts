@@ -10,7 +10,7 @@ import { encodeAddBlocks, STATE_VERSION, TIERS_VERSION } from "../../src/state/c
 import { JobBroker } from "../../src/leader/job-broker.ts";
 import { MetastoreStateMachine } from "../../src/state/metastore-state-machine.ts";
 import { metastoreMetrics } from "../../src/metrics/metrics.ts";
-import type { LogRole } from "../../src/raft/replicated-log/replicated-log.ts";
+import type { LogRole } from "@hearth/raft-node";
 import { block, clockOfBlocks, START_MS, ulidAt } from "../support/blocks.ts";
 
 const { signal } = new AbortController();

@@ -4,7 +4,7 @@ import { MetricRegistry } from "@hearth/telemetry";
 
 import { metastoreMetrics } from "../../src/metrics/metrics.ts";
 import { LATE_WRITE_MS, RaftMetrics } from "../../src/metrics/raft-metrics.ts";
-import { leaderFacts } from "../raft/admin/support/leader-facts.ts";
+import { leaderFacts } from "@hearth/raft-node/testing";
 
 function start() {
   const registry = new MetricRegistry();

@@ -1,4 +1,4 @@
-import type { Directory, DirectoryFile } from "../../src/raft/disk/directory.ts";
+import type { Directory, DirectoryFile } from "@hearth/raft-node";
 
 /** Simulates a process that is killed after making a given number of changes on disk. */
 export class Kill {

@@ -1,7 +1,6 @@
 import { clockOfBlocks } from "./blocks.ts";
-import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
-import { createServer, type AddressInfo } from "node:net";
+import { freePorts } from "@hearth/testing";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -155,21 +154,6 @@ export async function startMember(
   await metastore.start();
   const transport = inProcessTransport(metastore.services, []);
   return { name, metastore, registry, admin: createClient(RaftNodeService, transport) };
-}
-
-/**
- * Finds `count` distinct free ports. The ports are not reserved, so another process could still
- * take them.
- */
-export async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
-  const ports = servers.map(async (server) => {
-    await once(server, "listening");
-    return (server.address() as AddressInfo).port;
-  });
-  const found = await Promise.all(ports);
-  await Promise.all(servers.map((server) => once(server.close(), "close")));
-  return found;
 }
 
 export async function until(condition: () => Promise<boolean>): Promise<void> {

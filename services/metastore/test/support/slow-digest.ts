@@ -1,4 +1,4 @@
-import { ByteReader, ByteWriter } from "../../src/encoding/bytes.ts";
+import { ByteReader, ByteWriter } from "@hearth/columns";
 import { hashNote } from "../../src/compaction/block-notes.ts";
 import { hashJob } from "../../src/compaction/job-table.ts";
 import { hashTombstone } from "../../src/block-index/tombstones.ts";

@@ -2,24 +2,26 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { openLevelStore } from "@hearth/kv-store";
-import { encodeMembership, type EntryType, type LogEntry, type LogPosition } from "@hearth/raft";
-import { systemClock } from "@hearth/runtime";
-
-import { openDirectory } from "../../src/raft/disk/directory.ts";
-import { recoverNode, type RecoverNodeDeps } from "../../src/recovery/lost-majority/recover-node.ts";
-import { openNodeFiles, type NodeFolders } from "../../src/node-files.ts";
-import { HardStateFile, type HardState } from "../../src/raft/replicated-log/hard-state.ts";
 import {
+  openLevelStore,
+  openDirectory,
+  HardStateFile,
+  type HardState,
   bootstrapMembership,
   bootstrapPosition,
   firstIdentity,
-} from "../../src/raft/replicated-log/identity.ts";
-import { entryAfter } from "../../src/raft/replicated-log/log-entry.ts";
-import { LogStore } from "../../src/raft/replicated-log/log-store.ts";
-import { openStorage, type ClusterSettings } from "../../src/raft/replicated-log/open-storage.ts";
-import type { SnapshotStore } from "../../src/raft/replicated-log/snapshot-store.ts";
-import { ListMachine } from "./list-machine.ts";
+  entryAfter,
+  LogStore,
+  openStorage,
+  type ClusterSettings,
+  type SnapshotStore,
+} from "@hearth/raft-node";
+import { encodeMembership, type EntryType, type LogEntry, type LogPosition } from "@hearth/raft";
+import { systemClock } from "@hearth/runtime";
+
+import { recoverNode, type RecoverNodeDeps } from "../../src/recovery/lost-majority/recover-node.ts";
+import { openNodeFiles, type NodeFolders } from "../../src/node-files.ts";
+import { ListMachine } from "@hearth/raft-node/testing";
 
 const { signal } = new AbortController();
 const PEERS = ["a:1", "b:1", "c:1"];

@@ -1,4 +1,4 @@
-import type { ByteReader, ByteWriter } from "../../encoding/bytes.ts";
+import type { ByteReader, ByteWriter } from "@hearth/columns";
 import type { Candidate } from "./orphan-watch.ts";
 
 /**

@@ -5,7 +5,7 @@ import type { CommandResult } from "../../state/command-result.ts";
 import { LeaderClock } from "./leader-clock.ts";
 import type { MetastoreStateMachine } from "../../state/metastore-state-machine.ts";
 import type { MetastoreMetrics } from "../../metrics/metrics.ts";
-import type { ReplicatedLog } from "../../raft/replicated-log/replicated-log.ts";
+import type { ReplicatedLog } from "@hearth/raft-node";
 
 export interface CommandProposerDeps {
   readonly log: ReplicatedLog<CommandResult>;

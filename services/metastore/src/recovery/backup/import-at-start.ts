@@ -1,6 +1,6 @@
 import type { ObjectStore } from "@hearth/object-store";
 import type { Logger } from "@hearth/telemetry";
-import type { ClusterSettings } from "../../raft/replicated-log/open-storage.ts";
+import type { ClusterSettings } from "@hearth/raft-node";
 import { importSnapshot, type ImportDeps } from "./import-snapshot.ts";
 import { bucketSource, folderSource, type ImportSource } from "./import-source.ts";
 

@@ -1,11 +1,17 @@
 import { assertNever, DataLossError, FailedPreconditionError } from "@hearth/errors";
 import type { LogPosition } from "@hearth/raft";
-import type { DirectoryFile } from "../../raft/disk/directory.ts";
-import { HardStateFile, type HardState } from "../../raft/replicated-log/hard-state.ts";
-import { LogStore, type Stored } from "../../raft/replicated-log/log-store.ts";
-import type { ClusterSettings, StorageDeps } from "../../raft/replicated-log/open-storage.ts";
-import type { StateMachine } from "../../raft/replicated-log/replicated-log.ts";
-import { readSnapshot, type SnapshotHeader } from "../../raft/replicated-log/snapshot-file.ts";
+import {
+  type DirectoryFile,
+  HardStateFile,
+  type HardState,
+  LogStore,
+  type Stored,
+  type ClusterSettings,
+  type StorageDeps,
+  type StateMachine,
+  readSnapshot,
+  type SnapshotHeader,
+} from "@hearth/raft-node";
 import type { ImportSource } from "./import-source.ts";
 import { planImport, type ImportPlan } from "./plan-import.ts";
 

@@ -3,7 +3,7 @@ import { open, readdir, type FileHandle } from "node:fs/promises";
 import { join } from "node:path";
 import { FailedPreconditionError } from "@hearth/errors";
 import { parseMetastoreSnapshotKey, type ObjectStore } from "@hearth/object-store";
-import type { DirectoryFile } from "../../raft/disk/directory.ts";
+import type { DirectoryFile } from "@hearth/raft-node";
 import { chooseSnapshotFile } from "./choose-snapshot-file.ts";
 import { fileOfBytes, readOnlyFile } from "./read-only-file.ts";
 

@@ -1,9 +1,13 @@
 import { createHash } from "node:crypto";
 import type { LogPosition, Membership } from "@hearth/raft";
-import type { HardState } from "../../raft/replicated-log/hard-state.ts";
-import { bootstrapMembership, firstIdentity, type Identity } from "../../raft/replicated-log/identity.ts";
-import type { Stored } from "../../raft/replicated-log/log-store.ts";
-import type { ClusterSettings } from "../../raft/replicated-log/open-storage.ts";
+import {
+  type HardState,
+  bootstrapMembership,
+  firstIdentity,
+  type Identity,
+  type Stored,
+  type ClusterSettings,
+} from "@hearth/raft-node";
 
 /**
  * Decides whether a snapshot from another metastore may become the initial state of this metastore.

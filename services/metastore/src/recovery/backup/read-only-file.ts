@@ -1,4 +1,4 @@
-import type { DirectoryFile } from "../../raft/disk/directory.ts";
+import type { DirectoryFile } from "@hearth/raft-node";
 
 /** The read-only subset of the file interface. */
 export interface ReadableFile extends AsyncDisposable {

@@ -7,8 +7,7 @@ import {
   type ObjectStore,
 } from "@hearth/object-store";
 import { deadline, type Clock } from "@hearth/runtime";
-import { readSnapshot } from "../../raft/replicated-log/snapshot-file.ts";
-import type { SnapshotSource, SnapshotStore } from "../../raft/replicated-log/snapshot-store.ts";
+import { readSnapshot, type SnapshotSource, type SnapshotStore } from "@hearth/raft-node";
 import { copiesToRemove, type StoredCopy } from "./plan-removal.ts";
 import { fileOfBytes } from "./read-only-file.ts";
 

@@ -1,4 +1,4 @@
-import type { Directory } from "../../raft/disk/directory.ts";
+import type { Directory } from "@hearth/raft-node";
 
 const FILE = "complete-until";
 const MAX_BYTES = 32;

@@ -1,17 +1,19 @@
 import { createHash } from "node:crypto";
-import { MemoryKvStore, type KvStore } from "@hearth/kv-store";
-import { DataLossError } from "@hearth/errors";
-import type { Clock } from "@hearth/runtime";
-import type { Directory } from "../../raft/disk/directory.ts";
-import { HARD_STATE_FILE, HardStateFile } from "../../raft/replicated-log/hard-state.ts";
 import {
+  MemoryKvStore,
+  type KvStore,
+  type Directory,
+  HARD_STATE_FILE,
+  HardStateFile,
   closeExamined,
   examineStorage,
   type ClusterSettings,
-} from "../../raft/replicated-log/open-storage.ts";
-import type { StateMachine } from "../../raft/replicated-log/replicated-log.ts";
-import type { SnapshotCompression } from "../../raft/replicated-log/snapshot-file.ts";
-import { SnapshotStore } from "../../raft/replicated-log/snapshot-store.ts";
+  type StateMachine,
+  type SnapshotCompression,
+  SnapshotStore,
+} from "@hearth/raft-node";
+import { DataLossError } from "@hearth/errors";
+import type { Clock } from "@hearth/runtime";
 import type { Recovery } from "./plan-survivor.ts";
 import { asideName, BUILT_HARD_STATE_FILE, BUILT_SNAPSHOTS_FOLDER, type Folders } from "./swap.ts";
 

@@ -1,9 +1,7 @@
 import { assertNever, DataLossError, FailedPreconditionError } from "@hearth/errors";
 import { decodeMembership, type LogEntry, type LogPosition, type Membership } from "@hearth/raft";
 import type { Clock } from "@hearth/runtime";
-import { follows } from "../../raft/replicated-log/log-entry.ts";
-import type { LogStore } from "../../raft/replicated-log/log-store.ts";
-import type { StateMachine } from "../../raft/replicated-log/replicated-log.ts";
+import { follows, type LogStore, type StateMachine } from "@hearth/raft-node";
 
 const REPORT_INTERVAL_MS = 1_000;
 

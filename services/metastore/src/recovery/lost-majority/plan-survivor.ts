@@ -1,8 +1,11 @@
 import { isMember, membersOf, nameOf, type LogPosition, type Membership } from "@hearth/raft";
-import type { HardState } from "../../raft/replicated-log/hard-state.ts";
-import { firstIdentity, type Identity } from "../../raft/replicated-log/identity.ts";
-import type { ClusterSettings } from "../../raft/replicated-log/open-storage.ts";
-import type { RecoveryPlan } from "../../raft/replicated-log/recovery.ts";
+import {
+  type HardState,
+  firstIdentity,
+  type Identity,
+  type ClusterSettings,
+  type RecoveryPlan,
+} from "@hearth/raft-node";
 
 /**
  * Plans how a Raft group that has permanently lost its majority can continue from one surviving

@@ -3,10 +3,9 @@ import { join } from "node:path";
 import { FailedPreconditionError } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
 import type { MetastoreSettings } from "../../config.ts";
-import { openDirectory } from "../../raft/disk/directory.ts";
+import { openDirectory, HARD_STATE_FILE, RECOVERING_HARD_STATE_FILE } from "@hearth/raft-node";
 import { SuccessorStateMachine } from "../../state/metastore-state-machine.ts";
 import { clusterOf, LOG_FOLDER, openLog, SNAPSHOTS_FOLDER, snapshotsDirOf } from "../../node-files.ts";
-import { HARD_STATE_FILE, RECOVERING_HARD_STATE_FILE } from "../../raft/replicated-log/hard-state.ts";
 import { BUILT_SNAPSHOTS_FOLDER } from "./swap.ts";
 import { recoverNode, type RecoveryOutcome, type RecoveryStep } from "./recover-node.ts";
 

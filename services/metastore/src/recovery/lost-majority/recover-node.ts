@@ -1,20 +1,18 @@
-import type { KvStore } from "@hearth/kv-store";
-import { assertNever, FailedPreconditionError, invariant } from "@hearth/errors";
-import type { Directory } from "../../raft/disk/directory.ts";
-import { SNAPSHOTS_FOLDER } from "../../node-files.ts";
 import {
+  type KvStore,
+  type Directory,
   HardStateFile,
   RECOVERING_HARD_STATE_FILE,
   type HardState,
-} from "../../raft/replicated-log/hard-state.ts";
-import {
   closeExamined,
   examineStorage,
   type ExaminedStorage,
-} from "../../raft/replicated-log/open-storage.ts";
-import { isSameIdentity } from "../../raft/replicated-log/identity.ts";
-import type { StateMachine } from "../../raft/replicated-log/replicated-log.ts";
-import { SnapshotStore } from "../../raft/replicated-log/snapshot-store.ts";
+  isSameIdentity,
+  type StateMachine,
+  SnapshotStore,
+} from "@hearth/raft-node";
+import { assertNever, FailedPreconditionError, invariant } from "@hearth/errors";
+import { SNAPSHOTS_FOLDER } from "../../node-files.ts";
 import { buildState, type BuildDeps, type BuildSettings } from "./build-state.ts";
 import { followLog } from "./follow-log.ts";
 import { planSurvivor, refusedText, type Recovery, type Survivor } from "./plan-survivor.ts";

@@ -1,8 +1,7 @@
 import { commandLine } from "@hearth/config";
 import { assertNever } from "@hearth/errors";
 import { membersOf, type Membership } from "@hearth/raft";
-import type { HardState } from "../../raft/replicated-log/hard-state.ts";
-import { nodeName } from "../../raft/replicated-log/identity.ts";
+import { type HardState, nodeName } from "@hearth/raft-node";
 import type { Survivor } from "./plan-survivor.ts";
 import type { RecoveryOutcome, RecoveryStep } from "./recover-node.ts";
 import { asideName } from "./swap.ts";

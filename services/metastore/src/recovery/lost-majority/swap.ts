@@ -1,6 +1,5 @@
-import type { Directory } from "../../raft/disk/directory.ts";
+import { type Directory, HARD_STATE_FILE, RECOVERING_HARD_STATE_FILE } from "@hearth/raft-node";
 import { LOG_FOLDER, SNAPSHOTS_FOLDER } from "../../node-files.ts";
-import { HARD_STATE_FILE, RECOVERING_HARD_STATE_FILE } from "../../raft/replicated-log/hard-state.ts";
 
 /**
  * Replaces a node's old state with its recovered state. This takes several renames, because the

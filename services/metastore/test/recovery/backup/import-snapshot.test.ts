@@ -2,18 +2,21 @@ import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
-import { FaultyKvDisk } from "@hearth/kv-store";
+import {
+  FaultyKvDisk,
+  FaultyDirectory,
+  ListMachine,
+  snapshotHeader,
+  storeIn,
+  writeSnapshotTo,
+} from "@hearth/raft-node/testing";
 import { MemoryObjectStore, metastoreSnapshotKey } from "@hearth/object-store";
 import { seededRandom, systemClock } from "@hearth/runtime";
 import { importSnapshot, type ImportDeps } from "../../../src/recovery/backup/import-snapshot.ts";
 import { bucketSource, folderSource, type ImportSource } from "../../../src/recovery/backup/import-source.ts";
 import { importedIdentity } from "../../../src/recovery/backup/plan-import.ts";
 import { fileOfBytes } from "../../../src/recovery/backup/read-only-file.ts";
-import { noNetwork, RaftReplicatedLog } from "../../../src/raft/node/raft-replicated-log.ts";
-import { openStorage } from "../../../src/raft/replicated-log/open-storage.ts";
-import { FaultyDirectory } from "../../support/faulty-directory.ts";
-import { ListMachine } from "../../support/list-machine.ts";
-import { snapshotHeader, storeIn, writeSnapshotTo } from "../../support/snapshots.ts";
+import { noNetwork, RaftReplicatedLog, openStorage } from "@hearth/raft-node";
 
 const { signal } = new AbortController();
 const cluster = { clusterName: "metastore", nodeName: "solo", initialPeers: ["solo"] };

@@ -4,8 +4,7 @@ import {
   planImport,
   type ImportFindings,
 } from "../../../src/recovery/backup/plan-import.ts";
-import type { HardState } from "../../../src/raft/replicated-log/hard-state.ts";
-import { firstIdentity } from "../../../src/raft/replicated-log/identity.ts";
+import { type HardState, firstIdentity } from "@hearth/raft-node";
 
 const cluster = { clusterName: "metastore", nodeName: "b", initialPeers: ["b", "a"] };
 const digest = "ab".repeat(32);

@@ -9,11 +9,15 @@ import {
 } from "@hearth/object-store";
 import { seededRandom } from "@hearth/runtime";
 import { SnapshotBackup, type BackupObserver } from "../../../src/recovery/backup/snapshot-backup.ts";
-import type { SnapshotStore } from "../../../src/raft/replicated-log/snapshot-store.ts";
-import { ManualClock } from "../../raft/transport/support/manual-clock.ts";
-import { FaultyDirectory } from "../../support/faulty-directory.ts";
-import { ListMachine } from "../../support/list-machine.ts";
-import { snapshotHeader, storeIn, writeSnapshotTo } from "../../support/snapshots.ts";
+import type { SnapshotStore } from "@hearth/raft-node";
+import {
+  ManualClock,
+  FaultyDirectory,
+  ListMachine,
+  snapshotHeader,
+  storeIn,
+  writeSnapshotTo,
+} from "@hearth/raft-node/testing";
 
 const { signal } = new AbortController();
 const { clusterId } = snapshotHeader({ index: 9 }).identity;

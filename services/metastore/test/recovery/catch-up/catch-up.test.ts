@@ -27,7 +27,8 @@ import type { MetastoreSettings } from "../../../src/index.ts";
 import { blockObject, putObjects, type BlockObject } from "../../support/block-objects.ts";
 import { clockOfBlocks, dataset, START_MS, ulidAt } from "../../support/blocks.ts";
 import { mergedBlocks } from "../../support/merged-blocks.ts";
-import { freePorts, startMember, until, type GroupMember } from "../../support/metastore-group.ts";
+import { freePorts } from "@hearth/testing";
+import { startMember, until, type GroupMember } from "../../support/metastore-group.ts";
 
 const { signal } = new AbortController();
 const random = seededRandom(1);

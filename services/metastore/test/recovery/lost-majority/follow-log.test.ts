@@ -2,8 +2,8 @@ import { describe, expect, it } from "@jest/globals";
 import type { LogEntry } from "@hearth/raft";
 
 import { followLog } from "../../../src/recovery/lost-majority/follow-log.ts";
-import { bootstrapPosition } from "../../../src/raft/replicated-log/identity.ts";
-import { ListMachine } from "../../support/list-machine.ts";
+import { bootstrapPosition } from "@hearth/raft-node";
+import { ListMachine } from "@hearth/raft-node/testing";
 import {
   allCommands,
   LAST_INDEX,

@@ -5,8 +5,7 @@ import {
   refusedText,
   type SurvivorFindings,
 } from "../../../src/recovery/lost-majority/plan-survivor.ts";
-import type { HardState } from "../../../src/raft/replicated-log/hard-state.ts";
-import { bootstrapMembership, firstIdentity } from "../../../src/raft/replicated-log/identity.ts";
+import { type HardState, bootstrapMembership, firstIdentity } from "@hearth/raft-node";
 
 const peers = ["a:1", "b:1", "c:1"];
 const cluster = { clusterName: "metastore", nodeName: "a:1", initialPeers: peers };

@@ -2,19 +2,23 @@ import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
-import { KvLockedError, openLevelStore } from "@hearth/kv-store";
+import {
+  KvLockedError,
+  openLevelStore,
+  openDirectory,
+  noNetwork,
+  RaftReplicatedLog,
+  entryAfter,
+  LogStore,
+} from "@hearth/raft-node";
 import { seededRandom, systemClock } from "@hearth/runtime";
 
 import { importSnapshot } from "../../../src/recovery/backup/import-snapshot.ts";
 import { folderSource } from "../../../src/recovery/backup/import-source.ts";
-import { openDirectory } from "../../../src/raft/disk/directory.ts";
 import type { RecoverNodeDeps } from "../../../src/recovery/lost-majority/recover-node.ts";
 import { openNodeFiles } from "../../../src/node-files.ts";
-import { noNetwork, RaftReplicatedLog } from "../../../src/raft/node/raft-replicated-log.ts";
-import { entryAfter } from "../../../src/raft/replicated-log/log-entry.ts";
-import { LogStore } from "../../../src/raft/replicated-log/log-store.ts";
 import { Kill, KilledError } from "../../support/killed-directory.ts";
-import { FUTURE_COMMAND, ListMachine } from "../../support/list-machine.ts";
+import { FUTURE_COMMAND, ListMachine } from "@hearth/raft-node/testing";
 import {
   allCommands,
   LAST_INDEX,

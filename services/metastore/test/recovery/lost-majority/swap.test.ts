@@ -7,8 +7,7 @@ import {
   planSwap,
   type FolderNames,
 } from "../../../src/recovery/lost-majority/swap.ts";
-import { FaultyDirectory } from "../../support/faulty-directory.ts";
-import { turns } from "../../support/simulated-node.ts";
+import { FaultyDirectory, turns } from "@hearth/raft-node/testing";
 
 const moveLog = { folder: "raft", from: "log", to: "log.before-recovery-1" };
 const moveOld = { folder: "snapshots", from: "snapshots", to: "snapshots.before-recovery-1" };

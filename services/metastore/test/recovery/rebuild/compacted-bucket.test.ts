@@ -14,7 +14,7 @@ import {
   rebuildIndex,
   type RebuildDeps,
 } from "../../../src/recovery/rebuild/rebuild-index.ts";
-import { HastyClock } from "../../raft/transport/support/manual-clock.ts";
+import { HastyClock } from "@hearth/raft-node/testing";
 import { blockObject, putObjects, type BlockObject } from "../../support/block-objects.ts";
 import { dataset, START_MS, ulidAt } from "../../support/blocks.ts";
 import { dumpIndex } from "../../support/dump-index.ts";

@@ -12,7 +12,7 @@ import {
   rebuildIndex,
   type RebuildDeps,
 } from "../../../src/recovery/rebuild/rebuild-index.ts";
-import { HastyClock } from "../../raft/transport/support/manual-clock.ts";
+import { HastyClock } from "@hearth/raft-node/testing";
 import { blockObject, objectBytes, putObjects, type BlockObject } from "../../support/block-objects.ts";
 import { block, dataset, START_MS, ulidAt } from "../../support/blocks.ts";
 import { population, RegisteringState, registeredByWriters } from "../../support/registering-state.ts";

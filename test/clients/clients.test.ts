@@ -12,7 +12,7 @@ describe("judge", () => {
     path: /;main;burn[^;]*$/u,
     amount: 3e9,
   };
-  const output = "burn took 6000 ms\n";
+  const run = { output: "burn took 6000 ms\n", elapsedMs: 20_000 };
 
   it.each([
     {
@@ -26,21 +26,37 @@ describe("judge", () => {
     { name: "rejects an inverted stack", rows: [";burn 3e9 0", ";burn;main 3e9 3e9"], isMet: false },
     { name: "rejects an empty answer", rows: ["total 0 0"], isMet: false },
   ])("$name", ({ rows, isMet }) => {
-    expect(judge(expectation, rows, output).isMet).toBe(isMet);
+    expect(judge(expectation, rows, run).isMet).toBe(isMet);
   });
 
   it("allows up to the elapsed time if the profiler counts waiting", () => {
     const waiting = { ...expectation, countsWaiting: true };
-    expect(judge(waiting, [";main;burn 6e9 0"], output)).toEqual({ isMet: true, message: "cpu 6.00 s" });
-    expect(judge(waiting, [";main;burn 12e9 0"], output).message).toContain("expected 1.95 s to 8.10 s");
+    expect(judge(waiting, [";main;burn 6e9 0"], run)).toEqual({ isMet: true, message: "cpu 6.00 s" });
+    expect(judge(waiting, [";main;burn 12e9 0"], run).message).toContain("expected 1.95 s to 8.10 s");
+  });
+
+  it("takes the amount from the CPU time that an example prints", () => {
+    const half = { ...expectation, amount: { shareOfPrintedCpuTime: 0.5 } };
+    const printed = { output: "100 orders used 4000 ms of CPU time\n", elapsedMs: 9000 };
+    expect(judge(half, [";main;burn 2e9 0"], printed).isMet).toBe(true);
+    expect(judge(half, [";main;burn 4e9 0"], printed).isMet).toBe(false);
+    expect(() => judge(half, [";main;burn 2e9 0"], run)).toThrow("did not print its CPU time");
   });
 });
 
 describe("senders", () => {
   it("are selected once each, by whole words", () => {
     const names = selectSenders(["otlp", "go", "otlp-http"]).map(({ name }) => name);
-    expect(names).toEqual(["otlp-grpc", "otlp-http", "go"]);
+    expect(names).toEqual(["otlp-grpc", "otlp-http", "go-example"]);
     expect(() => selectSenders(["go", "ru"])).toThrow('unknown sender "ru"');
+  });
+
+  it.each(["go", "java", "node", "python"])("include the %s example, selected by its version", (name) => {
+    const [sender] = selectSenders([`${name}-example`]);
+    expect(sender).toMatchObject({
+      installation: { sourceDir: expect.stringMatching(`/examples/${name}$`) },
+      expectations: expect.arrayContaining([expect.objectContaining({ labels: { version: "1.1.0" } })]),
+    });
   });
 
   it("include the README's Java snippet, redirected to the test's server", () => {

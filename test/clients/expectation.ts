@@ -10,12 +10,18 @@ export interface Expectation {
   /** Matches the path to the hot function: the names from the root on, separated by `;`. */
   readonly path: RegExp;
   /** How much the function really used, in the unit of the profile type. */
-  readonly amount: number;
+  readonly amount: number | { readonly shareOfPrintedCpuTime: number };
   /**
    * Whether the profiler also counts the time in which a thread waits for a core. If so, the amount
-   * may be as high as the elapsed time that the program prints.
+   * may be as high as the elapsed time.
    */
   readonly countsWaiting?: boolean;
+}
+
+/** Describes a finished run of a sender. */
+export interface Run {
+  readonly output: string;
+  readonly elapsedMs: number;
 }
 
 export interface Verdict {
@@ -28,9 +34,8 @@ export interface Verdict {
  * Checks a flame graph against an expectation.
  *
  * @param rows - one `path total self` row per node, as returned by `flameRows`.
- * @param output - what the profiled program printed.
  */
-export function judge(expectation: Expectation, rows: readonly string[], output: string): Verdict {
+export function judge(expectation: Expectation, rows: readonly string[], run: Run): Verdict {
   const [, type, unit] = expectation.profileType.split(":");
   const format = (value: number): string =>
     unit === "bytes" ? `${(value / 2 ** 20).toFixed(0)} MiB` : `${(value / 1e9).toFixed(2)} s`;
@@ -44,9 +49,9 @@ export function judge(expectation: Expectation, rows: readonly string[], output:
   const found = nodes
     .filter(({ path }) => expectation.path.test(path))
     .reduce((sum, { total }) => sum + total, 0);
-  const min = expectation.amount * (1 - TOLERANCE);
-  const max =
-    Math.max(expectation.amount, expectation.countsWaiting ? elapsedNanos(output) : 0) * (1 + TOLERANCE);
+  const amount = amountOf(expectation, run);
+  const min = amount * (1 - TOLERANCE);
+  const max = Math.max(amount, expectation.countsWaiting ? elapsedNanos(run) : 0) * (1 + TOLERANCE);
   if (found >= min && found <= max) return { isMet: true, message: `${type} ${format(found)}` };
 
   const largest = nodes.sort((a, b) => b.self - a.self).slice(0, SHOWN_NODES);
@@ -62,6 +67,14 @@ function parseRow(row: string): { path: string; total: number; self: number } {
   return { path: words.slice(0, -2).join(" "), total: Number(words.at(-2)), self: Number(words.at(-1)) };
 }
 
-function elapsedNanos(output: string): number {
-  return Number(/burn took (\d+) ms/u.exec(output)?.[1] ?? 0) * 1e6;
+function amountOf({ amount }: Expectation, { output }: Run): number {
+  if (typeof amount === "number") return amount;
+  const printedMs = /used (\d+) ms of CPU time/u.exec(output)?.[1];
+  if (printedMs === undefined) throw new Error("the program did not print its CPU time");
+  return Number(printedMs) * 1e6 * amount.shareOfPrintedCpuTime;
+}
+
+/** Returns the time that the hot function took, or else that of the whole run. */
+function elapsedNanos({ output, elapsedMs }: Run): number {
+  return Number(/burn took (\d+) ms/u.exec(output)?.[1] ?? elapsedMs) * 1e6;
 }

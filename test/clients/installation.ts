@@ -11,8 +11,8 @@ const TIMEOUT_MS = 30 * 60_000;
 export interface Installation {
   /** The name of the folder in the cache. */
   readonly name: string;
-  /** The name of the folder in `programs/` that is copied into the cache folder. */
-  readonly program: string;
+  /** The folder with the program, which is copied into the cache folder. */
+  readonly sourceDir: string;
   /** The commands that must be on the PATH. */
   readonly tools: readonly string[];
   readonly download?: readonly string[];
@@ -38,13 +38,12 @@ export async function install(
   const missing = installation.tools.filter((tool) => findProgram(tool) === undefined);
   if (missing.length > 0) throw new NotInstallableError(`not on the PATH: ${missing.join(", ")}`);
 
-  const sourceDir = join(import.meta.dirname, "programs", installation.program);
   const dir = join(cacheDir, installation.name);
   const stamp = join(dir, "installed.sha256");
-  const hash = hashOf(installation, sourceDir);
+  const hash = hashOf(installation);
   if (existsSync(stamp) && readFileSync(stamp, "utf8") === hash) return dir;
 
-  cpSync(sourceDir, dir, { recursive: true });
+  cpSync(installation.sourceDir, dir, { recursive: true });
   // Clear the stamp first, so that an interrupted update is not mistaken for a valid installation.
   writeFileSync(stamp, "");
   const options = { dir, timeoutMs: TIMEOUT_MS };
@@ -58,9 +57,9 @@ export async function install(
   return dir;
 }
 
-function hashOf(installation: Installation, sourceDir: string): string {
+function hashOf(installation: Installation): string {
   const hash = createHash("sha256").update(JSON.stringify(installation));
-  for (const entry of readdirSync(sourceDir, { recursive: true, withFileTypes: true }))
+  for (const entry of readdirSync(installation.sourceDir, { recursive: true, withFileTypes: true }))
     if (entry.isFile()) hash.update(readFileSync(join(entry.parentPath, entry.name)));
   return hash.digest("hex");
 }

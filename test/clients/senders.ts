@@ -1,13 +1,15 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
+import { exampleCommands } from "./example-commands.ts";
 import type { Expectation } from "./expectation.ts";
 import type { Installation } from "./installation.ts";
 import { javaSnippet } from "./readme-snippet.ts";
 
 export interface RunnableSender {
-  /** The name for `--only`, which is also the name of the profiled service. */
+  /** The name for `--only`, which by default is also the name of the profiled service. */
   readonly name: string;
+  readonly service?: string;
   readonly installation: Installation;
   /** Shell commands that send profiles of `$SERVICE` to `$SERVER_URL`. */
   readonly commands: readonly string[];
@@ -25,18 +27,23 @@ const CONTENDED_NANOS = 1e9;
 const STATIC_LABELS = { region: "eu" };
 const ALL_LABELS = { ...STATIC_LABELS, task: "checkout" };
 
-const README = javaSnippet(readFileSync(join(import.meta.dirname, "..", "..", "README.md"), "utf8"));
+// The examples run as their slow version. Half of their orders have the label `channel="web"`.
+const EXAMPLE_LABELS = { version: "1.1.0" };
+const EXAMPLE_ORDERS = 100;
+
+const ROOT = join(import.meta.dirname, "..", "..");
+const README = javaSnippet(readFileSync(join(ROOT, "README.md"), "utf8"));
 
 const JAVA_AGENT: Installation = {
   name: "java-agent",
-  program: "java",
+  sourceDir: programDir("java"),
   tools: ["java", "javac", "jar", "mvn"],
   download: ["rm -f agent.jar", README.download],
-  build: ["javac -cp agent.jar *.java", "jar cfe app.jar Main *.class"],
+  build: ["javac Main.java", "jar cfe app.jar Main Main.class"],
 };
 const ASYNC_PROFILER: Installation = {
   name: "async-profiler",
-  program: "java",
+  sourceDir: programDir("java"),
   tools: ["java", "javac", "jar", "mvn", "curl"],
   download: [
     "mvn -q dependency:copy -Dartifact=tools.profiler:async-profiler:4.6 -DoutputDirectory=.",
@@ -46,51 +53,38 @@ const ASYNC_PROFILER: Installation = {
 };
 const JDK: Installation = {
   name: "jdk",
-  program: "java",
+  sourceDir: programDir("java"),
   tools: ["java", "javac", "curl"],
   build: ["javac Main.java"],
 };
-const GO: Installation = {
-  name: "go",
-  program: "go",
+const OTLP: Installation = {
+  name: "otlp",
+  sourceDir: programDir("otlp"),
   tools: ["go"],
   download: ["go mod download"],
   build: ["go build -buildvcs=false"],
 };
-const OTLP: Installation = { ...GO, name: "otlp", program: "otlp" };
 const COLLECTOR: Installation = {
   ...OTLP,
   name: "collector",
   download: ["go mod download", "go -C collector mod download"],
   build: ["go build -buildvcs=false", "go -C collector build -buildvcs=false"],
 };
-const NODE: Installation = {
-  name: "node",
-  program: "node",
-  tools: ["node", "npm"],
-  download: ["npm install --prefix . --no-audit --save-exact @pyroscope/nodejs@0.6.4"],
-};
-const PYTHON: Installation = {
-  name: "python",
-  program: "python",
-  tools: ["python3"],
-  download: ["python3 -m venv venv", "venv/bin/pip install pyroscope-io==1.4.0"],
-};
 const PY_SPY: Installation = {
   name: "py-spy",
-  program: "python",
+  sourceDir: programDir("python"),
   tools: ["python3", "curl"],
   download: ["python3 -m venv venv", "venv/bin/pip install py-spy==0.4.3"],
 };
 const RUBY: Installation = {
   name: "ruby",
-  program: "ruby",
+  sourceDir: programDir("ruby"),
   tools: ["ruby", "gem"],
   download: ['GEM_HOME="$PWD/gems" gem install --conservative --no-document pyroscope:1.1.1'],
 };
 const RUST: Installation = {
   name: "rust",
-  program: "rust",
+  sourceDir: programDir("rust"),
   tools: ["cargo"],
   download: ["cargo fetch"],
   build: ["cargo build --target-dir target"],
@@ -111,10 +105,33 @@ const JAVA_CONTENTION: Expectation = {
   amount: CONTENDED_NANOS,
 };
 const GO_CPU = cpu(/;main\.main;.*main\.burn$/u, { labels: ALL_LABELS });
-const NODE_PATH = /:main:\d+;[^;]*:burn:\d+$/u;
+const NODE_ORDER = /:handleOrder:\d+$/u;
 const PY_SPY_CPU = cpu(/;main\b[^;]*;burn\b[^;]*$/u, { countsWaiting: true });
 
 export const SENDERS: readonly Sender[] = [
+  example(
+    "go",
+    ["go"],
+    [
+      ...orderCpu(/;main\.main;.*\.handleOrder$/u),
+      {
+        profileType: "memory:alloc_space:bytes:space:bytes",
+        labels: EXAMPLE_LABELS,
+        path: /\.handleOrder;main\.renderReceipt$/u,
+        amount: EXAMPLE_ORDERS * 2 ** 20,
+      },
+    ],
+  ),
+  example(
+    "node",
+    ["node", "npm"],
+    [
+      ...orderCpu(NODE_ORDER, { profileType: "process_cpu:cpu:nanoseconds:wall:nanoseconds" }),
+      ...orderCpu(NODE_ORDER, { profileType: "wall:wall:nanoseconds:wall:nanoseconds", countsWaiting: true }),
+    ],
+  ),
+  example("python", ["python3"], orderCpu(/;main;handle_order$/u, { countsWaiting: true })),
+  example("java", ["java", "javac", "mvn"], orderCpu(/;Shop\.main;.*;Shop\.handleOrder$/u)),
   {
     name: "java-readme",
     installation: JAVA_AGENT,
@@ -125,9 +142,9 @@ export const SENDERS: readonly Sender[] = [
   {
     name: "java-jfr",
     installation: JAVA_AGENT,
-    commands: [README.run.replace("-jar app.jar", "Labeled")],
+    commands: [README.run],
     env: { ...FREQUENT_UPLOADS, PYROSCOPE_PROFILER_ALLOC: "512k", PYROSCOPE_PROFILER_LOCK: "10ms" },
-    expectations: [{ ...JAVA_CPU, labels: ALL_LABELS }, JAVA_ALLOCATION, JAVA_CONTENTION],
+    expectations: [JAVA_CPU, JAVA_ALLOCATION, JAVA_CONTENTION],
   },
   {
     name: "java-otlp",
@@ -155,35 +172,6 @@ export const SENDERS: readonly Sender[] = [
     installation: JDK,
     commands: uploaded("jfr", "java -XX:StartFlightRecording=filename=recording Main"),
     expectations: [{ ...JAVA_CPU, countsWaiting: true }, JAVA_CONTENTION],
-  },
-  {
-    name: "go",
-    installation: GO,
-    commands: ["./program"],
-    expectations: [
-      GO_CPU,
-      {
-        profileType: "memory:alloc_space:bytes:space:bytes",
-        labels: STATIC_LABELS,
-        path: /;main\.main;main\.allocate$/u,
-        amount: ALLOCATED_BYTES,
-      },
-    ],
-  },
-  {
-    name: "node",
-    installation: NODE,
-    commands: ["node main.cjs"],
-    expectations: [
-      cpu(NODE_PATH, { profileType: "process_cpu:cpu:nanoseconds:wall:nanoseconds", labels: ALL_LABELS }),
-      cpu(NODE_PATH, { profileType: "wall:wall:nanoseconds:wall:nanoseconds", countsWaiting: true }),
-    ],
-  },
-  {
-    name: "python",
-    installation: PYTHON,
-    commands: ["venv/bin/python with_sdk.py"],
-    expectations: [cpu(/;main;burn$/u, { labels: ALL_LABELS, countsWaiting: true })],
   },
   {
     name: "ruby",
@@ -235,6 +223,33 @@ export function selectSenders(names: readonly string[]): Sender[] {
     return matches;
   });
   return [...new Set(selected)];
+}
+
+function programDir(name: string): string {
+  return join(import.meta.dirname, "programs", name);
+}
+
+/** Runs a program in `examples/` with the commands of its README. */
+function example(language: string, tools: string[], expectations: Expectation[]): RunnableSender {
+  const name = `${language}-example`;
+  const sourceDir = join(ROOT, "examples", language);
+  const { download, run } = exampleCommands(readFileSync(join(sourceDir, "README.md"), "utf8"));
+  return {
+    name,
+    service: `shop-${language}`,
+    installation: { name, sourceDir, tools, download: [download] },
+    commands: [`export PYROSCOPE_SERVER_ADDRESS="$SERVER_URL"; ${run}`],
+    env: { APP_VERSION: EXAMPLE_LABELS.version, ORDERS: String(EXAMPLE_ORDERS) },
+    expectations,
+  };
+}
+
+/** Expects the CPU time that an example has printed under its version, and half of it per channel. */
+function orderCpu(path: RegExp, overrides: Partial<Expectation> = {}): Expectation[] {
+  return [
+    { labels: EXAMPLE_LABELS, amount: { shareOfPrintedCpuTime: 1 } },
+    { labels: { ...EXAMPLE_LABELS, channel: "web" }, amount: { shareOfPrintedCpuTime: 0.5 } },
+  ].map((selection) => cpu(path, { ...selection, ...overrides }));
 }
 
 function cpu(path: RegExp, overrides: Partial<Expectation> = {}): Expectation {

@@ -45,16 +45,23 @@ async function runAndQuery(
   server: ServerProcess,
   signal: AbortSignal,
 ): Promise<Outcome> {
-  const { name } = sender;
-  const startUnixMs = systemClock.nowMs() - MARGIN_MS;
-  const env = { ...sender.env, SERVER_URL: server.url, SERVICE: name };
+  const { name, service = name } = sender;
+  const startUnixMs = systemClock.nowMs();
+  const env = { ...sender.env, SERVER_URL: server.url, SERVICE: service };
   const output = await runCommands(sender.commands, { dir, env, timeoutMs: RUN_TIMEOUT_MS }, signal);
+  const endUnixMs = systemClock.nowMs();
+  const run = { output, elapsedMs: endUnixMs - startUnixMs };
 
   // There is no need to poll: a profile can be queried as soon as it is acknowledged.
-  const scope = { url: server.url, service: name, startUnixMs, endUnixMs: systemClock.nowMs() + MARGIN_MS };
+  const scope = {
+    url: server.url,
+    service,
+    startUnixMs: startUnixMs - MARGIN_MS,
+    endUnixMs: endUnixMs + MARGIN_MS,
+  };
   const verdicts = await Promise.all(
     sender.expectations.map(async (expected) =>
-      judge(expected, await fetchFlameRows(scope, expected, signal), output),
+      judge(expected, await fetchFlameRows(scope, expected, signal), run),
     ),
   );
   const problems = verdicts.filter(({ isMet }) => !isMet).map(({ message }) => message);

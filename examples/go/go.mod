@@ -1,4 +1,4 @@
-module program
+module shop
 
 go 1.25.0
 

@@ -4,6 +4,7 @@
 FROM node:24-bookworm-slim AS manifests
 WORKDIR /manifests
 COPY package.json package-lock.json ./
+COPY cli/package.json cli/
 COPY ui/package.json ui/
 COPY libs libs
 COPY services services

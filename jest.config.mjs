@@ -4,6 +4,7 @@
  */
 export default {
   testMatch: [
+    "<rootDir>/cli/src/**/*.test.ts",
     "<rootDir>/libs/*/{src,test}/**/*.test.ts",
     "<rootDir>/services/*/{src,test}/**/*.test.ts",
     "<rootDir>/ui/{src,test}/**/*.test.ts",

@@ -39,21 +39,6 @@ enableCompileCache(cache);
 // is not enough for a process that writes to both the metastore's log and the bucket.
 process.env["UV_THREADPOOL_SIZE"] ??= "8";
 
-const commands = {
-  "storage check": () => import("../services/standalone/src/storage-check.ts"),
-  "delete-profiles": () => import("../services/standalone/src/delete-profiles.ts"),
-  "rebuild-index": () => import("../services/standalone/src/rebuild-index.ts"),
-  "recover-metastore": () => import("../services/standalone/src/recover-metastore.ts"),
-};
-const given = process.argv.slice(2);
-const words = Object.keys(commands)
-  .map((name) => name.split(" "))
-  .find((name) => name.every((word, index) => given[index] === word));
-if (words === undefined && given.length > 0 && !given[0].startsWith("-")) {
-  process.stderr.write(
-    `hearth: unknown command "${given[0]}"; the commands are: ${Object.keys(commands).join(", ")}\n`,
-  );
-  process.exit(2);
-}
-process.argv.splice(2, words?.length ?? 0);
-await (words ? commands[words.join(" ")]() : import("../services/standalone/src/main.ts"));
+// A static import would run before the checks above, and without the compile cache.
+const { dispatch } = await import("@hearth/cli");
+process.exitCode = await dispatch(process.argv.slice(2), process);

@@ -3,12 +3,13 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { describe, expect, it } from "@jest/globals";
-import { buildCatalog, COMMANDS, sourceSettings } from "@hearth/config";
+import { buildCatalog, sourceSettings } from "@hearth/config";
 
-import { DELETE_HELP } from "../services/standalone/src/delete/delete-arguments.ts";
-import { commandSchemas } from "../services/standalone/src/maintenance/command-settings.ts";
-import { rebuildSchemas } from "../services/standalone/src/rebuild/rebuild-settings.ts";
-import { recoverSchemas } from "../services/standalone/src/recover/recover-settings.ts";
+import { COMMANDS } from "../cli/src/command-table.ts";
+import { DELETE_HELP } from "../cli/src/commands/delete-profiles/delete-arguments.ts";
+import { commandSchemas } from "../cli/src/settings/command-settings.ts";
+import { rebuildSchemas } from "../cli/src/commands/rebuild-index.ts";
+import { recoverSchemas } from "../cli/src/commands/recover-metastore.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 const NAMES = Object.keys(COMMANDS).join("|");
@@ -24,7 +25,7 @@ function matchesIn(files: readonly { path: string; text: string }[], pattern: Re
 
 describe("the program's messages", () => {
   it("leave the wording of commands to commandLine, which knows where the program runs", () => {
-    const sources = filesOf("{libs,services}/*/src/**/*.ts", "ui/src/**/*.{ts,tsx}")
+    const sources = filesOf("{libs,services}/*/src/**/*.ts", "cli/src/**/*.ts", "ui/src/**/*.{ts,tsx}")
       .filter(({ path }) => path !== "libs/config/src/command-line.ts")
       .map(({ path, text }) => ({ path, text: text.replaceAll(/^\s*(?:\/\/|\/?\*).*$/gmu, "") }));
     const spelledOut = new RegExp(
@@ -43,11 +44,12 @@ describe("the manuals", () => {
     "deploy/**/*.{md,txt,tpl}",
     "deploy/helm/hearth/*.yaml",
     "services/*/README.md",
+    "cli/README.md",
   );
   const flagsOf = (schemas: Parameters<typeof buildCatalog>[0]) => [
     ...buildCatalog({ source: sourceSettings, ...schemas }).byFlag.keys(),
   ];
-  const known: Record<keyof typeof COMMANDS, readonly string[]> = {
+  const known: Record<string, readonly string[]> = {
     "storage check": flagsOf(commandSchemas),
     "delete-profiles": [...DELETE_HELP.matchAll(/^ {2}--([\w-]+)/gmu)].map(([, flag]) => flag!),
     "rebuild-index": flagsOf(rebuildSchemas),
@@ -58,16 +60,13 @@ describe("the manuals", () => {
     expect(matchesIn(manuals, /(?:kubectl|docker|compose) (?:exec|run) [^\n`]*\bnpm\b/gu)).toEqual([]);
   });
 
-  it("never let npm swallow the flags of a command", () => {
-    const swallowed = new RegExp(
-      String.raw`npm (?:run (?:${NAMES}) --?\w|start (?:${NAMES})|run storage)`,
-      "gu",
-    );
+  it("pass a command through `npm start --`, so that npm does not swallow its flags", () => {
+    const swallowed = new RegExp(String.raw`npm (?:run|start) (?:${NAMES})`, "gu");
     expect(matchesIn(manuals, swallowed)).toEqual([]);
   });
 
   it.each(Object.entries(known))("give %s only flags that it has", (name, flags) => {
-    const call = new RegExp(String.raw`(?:hearth|npm start --|npm run) ${name}(?:\\\n|[^\n\x60])*`, "gu");
+    const call = new RegExp(String.raw`(?:hearth|npm start --) ${name}(?:\\\n|[^\n\x60])*`, "gu");
     const calls = matchesIn(manuals, call);
     const isWrong = (line: string): boolean =>
       [...line.matchAll(/ --?([a-z][\w.-]*)/gu)].some(

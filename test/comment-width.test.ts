@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, it } from "@jest/globals";
 
 const ROOT = join(import.meta.dirname, "..");
-const FOLDERS = ["bench", "demo", "libs", "proto", "scripts", "services", "test", "ui"];
+const FOLDERS = ["bench", "cli", "demo", "libs", "proto", "scripts", "services", "test", "ui"];
 const SOURCE = /\.(?:tsx?|css|mjs|proto)$/u;
 const EXCLUDED = /node_modules|^libs\/proto\/src\/gen|^ui\/dist/u;
 const MAX_COLUMNS = 100;

@@ -86,6 +86,16 @@ describe("the rules", () => {
       violation: "services/distributor/src/file.ts imports the service metastore",
     },
     {
+      rule: "services never import each other",
+      packages: [service("metastore", {}), cli({ sources: ['import "@hearth/metastore";'] })],
+      violation: "cli/src/file.ts imports the service metastore",
+    },
+    {
+      rule: "services never import each other",
+      packages: [cli({}), service("standalone", { sources: ['import "@hearth/cli";'] })],
+      violation: "services/standalone/src/file.ts imports the command",
+    },
+    {
       rule: "pure libraries do no I/O",
       packages: [lib("block", { sources: ['import { open } from "node:fs/promises";'] })],
       violation: "libs/block/src/file.ts imports node:fs/promises",
@@ -142,6 +152,10 @@ describe("sourceFacts", () => {
 interface Sketch {
   readonly dependencies?: readonly string[];
   readonly sources?: readonly string[];
+}
+
+function cli(sketch: Sketch): Package {
+  return { ...service("cli", sketch, "cli"), kind: "cli" };
 }
 
 function lib(name: string, sketch: Sketch): Package {

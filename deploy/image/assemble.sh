@@ -60,4 +60,4 @@ install_commands
 prune_packages
 install_system
 check_imports
-rm -rf deploy scripts package-lock.json libs/*/src services/*/src ui/src node_modules/.cache
+rm -rf deploy scripts package-lock.json cli/src libs/*/src services/*/src ui/src node_modules/.cache

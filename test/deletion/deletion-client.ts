@@ -1,10 +1,6 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { join } from "node:path";
 import { buildPprof } from "@hearth/testing";
-import { cleanEnvironment } from "../support/clean-environment.ts";
+import { runHearth, type CommandResult } from "../rebuild/rebuild-command.ts";
 
-const COMMAND = join(import.meta.dirname, "..", "..", "services", "standalone", "src", "delete-profiles.ts");
 export const TYPE = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
 const DELETION = "hearth.deletion.v1.ProfileDeletionService";
 
@@ -96,22 +92,9 @@ export class Tenant {
     return JSON.parse(text);
   }
 
-  /**
-   * Runs the `delete-profiles` command for this tenant, invoking the script directly rather than
-   * through npm.
-   */
-  async runCommand(...flags: string[]): Promise<{ exitCode: number | null; stdout: string; stderr: string }> {
-    const argv = [COMMAND, "--url", this.#url, "--tenant", this.name, ...flags];
-    const stdio = ["ignore", "pipe", "pipe"] as const;
-    const child = spawn(process.execPath, argv, { env: cleanEnvironment(), stdio: [...stdio] });
-    const printed = { stdout: "", stderr: "" };
-    for (const name of ["stdout", "stderr"] as const) {
-      child[name].setEncoding("utf8").on("data", (text: string) => {
-        printed[name] += text;
-      });
-    }
-    await once(child, "close");
-    return { exitCode: child.exitCode, ...printed };
+  /** Runs the `delete-profiles` command for this tenant. */
+  runCommand(...flags: string[]): Promise<CommandResult> {
+    return runHearth(["delete-profiles", "--url", this.#url, "--tenant", this.name, ...flags]);
   }
 }
 

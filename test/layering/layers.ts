@@ -39,7 +39,7 @@ export const LAYERS_BELOW: Readonly<Record<Layer, readonly Layer[]>> = {
 /** The libraries that perform no I/O. The UI may import only these and the base. */
 export const PURE_LIBRARIES: readonly string[] = [...LAYERS.data, "raft"];
 
-/** The only service that is allowed to import other services. */
+/** The only service that may import other services, and the only one that `cli/` may import. */
 export const COMPOSITION_ROOT = "standalone";
 
 /** The Node.js built-in modules that pure libraries may use, because they perform no I/O. */
@@ -69,8 +69,8 @@ export const AMBIENT_EXCEPTIONS: readonly { readonly path: RegExp; readonly reas
   { path: /^ui\/src\/browser\/clock\.ts$/u, reason: "provides them to the rest of the UI" },
   { path: /^libs\/testing\/src\//u, reason: "runs only in tests" },
   {
-    path: /^services\/[\w-]+\/src\/(?:main|delete-profiles)\.ts$/u,
-    reason: "entry points of processes, which read the environment",
+    path: /^cli\/src\/commands\/serve\.ts$/u,
+    reason: "ends a shutdown that hangs, with a timer that does not keep the process alive",
   },
 ];
 
@@ -82,7 +82,7 @@ export const TENANT_HEADER_EXCEPTIONS: readonly { readonly path: RegExp; readonl
     path: /^services\/distributor\/src\/receive\/mirror\/mirror\.ts$/u,
     reason: "is a client of another server",
   },
-  { path: /^services\/standalone\/src\/delete\//u, reason: "is a client" },
+  { path: /^cli\//u, reason: "is a client" },
   {
     path: /^(?:libs\/config\/src\/schemas\/process|services\/standalone\/src\/startup-message)\.ts$/u,
     reason: "tells users what their clients must send",

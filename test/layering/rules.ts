@@ -81,12 +81,14 @@ function neededBy({ name, files }: Package): string[] {
   return [...new Set(needed)].filter((other) => other !== undefined && other !== name) as string[];
 }
 
+/** Only the composition root imports services, and only the command imports that root. */
 function servicesStayApart(packages: readonly Package[]): string[] {
-  const services = new Set(packages.filter(({ kind }) => kind !== "lib").map(({ name }) => name));
   return eachImport(packages, (pack, file, imported) => {
-    const other = packageOf(imported) ?? pack.name;
-    const isAllowed = pack.name === COMPOSITION_ROOT || other === pack.name || !services.has(other);
-    return isAllowed ? undefined : `${file.path} imports the service ${other}`;
+    const other = packages.find(({ name }) => name === packageOf(imported));
+    if (other === undefined || other === pack || other.kind === "lib") return undefined;
+    if (other.kind === "cli") return `${file.path} imports the command`;
+    const isAllowed = pack.kind === "cli" ? other.name === COMPOSITION_ROOT : pack.name === COMPOSITION_ROOT;
+    return isAllowed ? undefined : `${file.path} imports the service ${other.name}`;
   });
 }
 

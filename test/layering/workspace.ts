@@ -8,7 +8,7 @@ export interface Package {
   readonly name: string;
   /** The package's directory relative to the repository root, such as `libs/block`. */
   readonly folder: string;
-  readonly kind: "lib" | "service" | "ui";
+  readonly kind: "lib" | "service" | "ui" | "cli";
   /** The subpaths that package.json exports, such as `.` and `./deletions`. */
   readonly entries: readonly string[];
   readonly dependencies: readonly string[];
@@ -70,7 +70,12 @@ function packageFolders(root: string): { folder: string; kind: Package["kind"] }
     readdirSync(join(root, parent), { withFileTypes: true })
       .filter((entry) => entry.isDirectory())
       .map((entry) => ({ folder: `${parent}/${entry.name}`, kind }));
-  return [...under("libs", "lib"), ...under("services", "service"), { folder: "ui", kind: "ui" }];
+  return [
+    ...under("libs", "lib"),
+    ...under("services", "service"),
+    { folder: "ui", kind: "ui" },
+    { folder: "cli", kind: "cli" },
+  ];
 }
 
 /** Reads all of a package's source and test files, skipping generated code. */

@@ -56,7 +56,7 @@ const START_ARGUMENTS = [
  * The server's entry point. `npm test` builds a fresh bundle and sets `SERVER_BUNDLE`. Other
  * commands run the sources, because an existing bundle might be stale.
  */
-const MAIN = process.env["SERVER_BUNDLE"] ?? join(ROOT, "services", "standalone", "src", "main.ts");
+const MAIN = process.env["SERVER_BUNDLE"] ?? join(ROOT, "scripts", "start.mjs");
 const START_TIMEOUT_MS = 180_000;
 const STOP_TIMEOUT_MS = 30_000;
 const KEPT_LOG_CHARACTERS = 200_000;

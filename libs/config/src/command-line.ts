@@ -1,37 +1,70 @@
-import { existsSync } from "node:fs";
-import { delimiter, join } from "node:path";
+import { existsSync, realpathSync } from "node:fs";
+import { delimiter, dirname, join, sep } from "node:path";
+import { fileURLToPath } from "node:url";
 
-/** The maintenance commands, with a description of each for `-help`. */
-export const COMMANDS = {
-  "storage check": "check access to the bucket",
-  "delete-profiles": "delete profiles on request",
-  "rebuild-index": "restore the metastore's index from the bucket",
-  "recover-metastore": "continue after most metastore nodes were lost",
-} as const;
+/** The commands that messages may recommend. The compiler checks that `cli/` has them all. */
+export type RecommendedCommand = "storage check" | "delete-profiles" | "rebuild-index" | "recover-metastore";
 
-export type CommandName = keyof typeof COMMANDS;
+/** Describes how this process was started. */
+export interface Launch {
+  /** The directory that holds Hearth's package.json. */
+  readonly root: string;
+  /** The path by which the program was called, which may be a link. */
+  readonly program: string;
+  /** The value of `PATH`. */
+  readonly searchPath: string;
+}
+
+const THIS_LAUNCH: Launch = {
+  root: dirname(fileURLToPath(new URL("../../../package.json", import.meta.url))),
+  program: process.argv[1] ?? "",
+  searchPath: process.env["PATH"] ?? "",
+};
 
 /**
- * Returns what to type to run Hearth in the place where this process runs. The image has `hearth`
- * but no npm, and a clone has npm but no `hearth`.
+ * Returns what to type to run this copy of Hearth. A clone has npm but no `hearth`. The image and a
+ * global installation have `hearth` on the search path. A local installation needs its full path,
+ * since `npx hearth` would download an unrelated package if it were typed in another directory.
  */
-export function programName(path = process.env["PATH"] ?? ""): "hearth" | "npm start --" {
-  const isInstalled = path.split(delimiter).some((dir) => dir !== "" && existsSync(join(dir, "hearth")));
-  return isInstalled ? "hearth" : "npm start --";
+export function programName(launch = THIS_LAUNCH): string {
+  const installation = installationOf(launch);
+  if (installation === "clone") return "npm start --";
+  return installation === "image" || isOnSearchPath(launch) ? "hearth" : shellWord(launch.program);
 }
 
 /**
  * Returns a command as the reader must type it. Every message that recommends a command has to use
  * this function or {@link commandForThisServer}; `test/commands.test.ts` checks that.
  */
-export function commandLine(name: CommandName, ...flags: readonly string[]): string {
+export function commandLine(name: RecommendedCommand, ...flags: readonly string[]): string {
   return [programName(), name, ...flags].join(" ");
 }
 
 /**
  * Like {@link commandLine}, for a command that must act on this running server. A container holds
- * only one server, but several can run from one clone, so there the command names the process.
+ * only one server, but elsewhere several can run, so there the command names the process.
  */
-export function commandForThisServer(name: CommandName, ...flags: readonly string[]): string {
-  return commandLine(name, ...flags, ...(programName() === "hearth" ? [] : [`-server-pid=${process.pid}`]));
+export function commandForThisServer(name: RecommendedCommand, ...flags: readonly string[]): string {
+  const isAlone = installationOf(THIS_LAUNCH) === "image";
+  return commandLine(name, ...flags, ...(isAlone ? [] : [`-server-pid=${process.pid}`]));
+}
+
+/** Quotes a word for a POSIX shell, unless it is safe as it is. */
+export function shellWord(word: string): string {
+  return /^[\w=/.,:-]+$/u.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
+}
+
+function installationOf({ root }: Launch): "clone" | "image" | "package" {
+  if (existsSync(join(root, "scripts", "start.mjs"))) return "clone";
+  return root.split(sep).includes("node_modules") ? "package" : "image";
+}
+
+function isOnSearchPath({ root, searchPath }: Launch): boolean {
+  const found = searchPath
+    .split(delimiter)
+    // npx and npm scripts add these directories, so the reader's shell does not search them.
+    .filter((dir) => dir !== "" && !dir.endsWith(join("node_modules", ".bin")))
+    .map((dir) => join(dir, "hearth"))
+    .find((path) => existsSync(path));
+  return found !== undefined && realpathSync(found).startsWith(root + sep);
 }

@@ -1,16 +1,7 @@
 import type { Catalog } from "./catalog.ts";
-import { COMMANDS, programName } from "./command-line.ts";
-
-function usageText(): string {
-  const lines = Object.entries({ "[flags]": "run the server", ...COMMANDS }).map(
-    ([name, purpose]) => `  ${programName()} ${name.padEnd(21)}${purpose}\n`,
-  );
-  return `Usage of hearth:\n${lines.join("")}\nEach command has its own -help.\n\nFlags of the server:\n`;
-}
 
 /**
- * Returns the output of `-help` (common flags only) or `-help-all` (all flags). Flags are sorted by
- * name.
+ * Describes the flags for `-help` (common ones only) or `-help-all` (all of them), sorted by name.
  */
 export function helpText(catalog: Catalog, which: "common" | "all"): string {
   const flags = catalog.entries
@@ -36,5 +27,5 @@ export function helpText(catalog: Catalog, which: "common" | "all"): string {
     which === "common"
       ? "\n\nUse -help-all to see all flags. Each can also be set as an environment variable (HEARTH_…) or in -config.file."
       : "";
-  return `${usageText()}${sorted.map(({ text }) => text).join("\n")}${more}\n`;
+  return `Flags of the server:\n${sorted.map(({ text }) => text).join("\n")}${more}\n`;
 }

@@ -1,11 +1,5 @@
 export { buildCatalog, type AllSettings, type Catalog, type Entry, type Schemas } from "./catalog.ts";
-export {
-  commandForThisServer,
-  commandLine,
-  COMMANDS,
-  programName,
-  type CommandName,
-} from "./command-line.ts";
+export { commandForThisServer, commandLine, programName, shellWord } from "./command-line.ts";
 export { judgeYamlPath, type CompatVerdict } from "./compat-flags.ts";
 export { referenceInFile, referenceInValue } from "./expand-variables.ts";
 export { fileProblem } from "./file-problem.ts";
@@ -32,4 +26,5 @@ export { type StorageSettings } from "./schemas/storage.ts";
 export { type AzureSettings } from "./schemas/storage-azure.ts";
 export { type GcsSettings } from "./schemas/storage-gcs.ts";
 export { type S3Settings } from "./schemas/storage-s3.ts";
+export { thisBuild } from "./this-build.ts";
 export { YamlFile, type Assignment, type UnknownKey } from "./yaml-settings.ts";

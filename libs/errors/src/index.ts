@@ -18,6 +18,7 @@ export {
   UnimplementedError,
 } from "./domain-error.ts";
 export { DiskError, diskErrorOf, withDiskErrors } from "./disk-error.ts";
+export { failureText } from "./failure-text.ts";
 export { assertNever, invariant, InvariantError } from "./invariant.ts";
 export { isRetryable, RETRY_AFTER_MS } from "./retryable.ts";
 export { shorten } from "./shorten.ts";

@@ -1,5 +1,5 @@
 import type { Transport } from "@connectrpc/connect";
-import { renderSettings } from "@hearth/config";
+import { renderSettings, thisBuild } from "@hearth/config";
 import { adaptationLimitsOf } from "@hearth/distributor";
 import { diskErrorOf, type DiskError } from "@hearth/errors";
 import { AdaptivePlacement } from "@hearth/placement";
@@ -23,6 +23,7 @@ import {
   type Routes,
   type ServerDeps,
 } from "@hearth/server";
+import type { MaintenanceSocket } from "@hearth/server/maintenance";
 import {
   createLogger,
   registerBuildInfo,
@@ -34,7 +35,6 @@ import type { LimitsSource } from "@hearth/tenant-config/limits";
 import { clientFeatures } from "./client-features.ts";
 import { localUrl, startupMessage } from "./startup-message.ts";
 import { readInternalTls } from "./internal-tls.ts";
-import type { MaintenanceSocket } from "./maintenance/maintenance-socket.ts";
 import { movedServices } from "./moved-services.ts";
 import { accessOnAdminPort, accessOnClientPort } from "./operator-access.ts";
 import type { Part } from "./parts/part.ts";
@@ -49,9 +49,6 @@ import { HEALTH_ANSWER_MS } from "./readiness-checks.ts";
 import { schemas, type HearthSettings } from "./settings.ts";
 import { ProcessStatus } from "./status/process-status.ts";
 import { uiRoutes } from "./ui/ui-listeners.ts";
-import { version } from "./version.ts";
-
-const BUILD = { version, revision: "", branch: "", buildUser: "", buildDate: "" };
 
 /** The services and routes that one listener serves, and how it identifies tenants. */
 type ListenerContent = Pick<ServerDeps, "services" | "routes" | "callers" | "operator" | "observer"> & {
@@ -121,7 +118,7 @@ export class HearthProcess implements AsyncDisposable {
     this.#options = options;
     this.#logger = createLogger(settings.logging, { clock: systemClock, sink: process.stderr });
     this.#context = new ProcessContext(settings, this.#logger, this.#fail);
-    registerBuildInfo(this.#context.registry, BUILD);
+    registerBuildInfo(this.#context.registry, thisBuild);
     this.#context.registry.collectProcessMetrics();
   }
 
@@ -174,7 +171,11 @@ export class HearthProcess implements AsyncDisposable {
     });
     this.#logger.flush();
     process.stdout.write(
-      startupMessage(this.#settings, { version, port: publicServer.port, adminPort: adminServer?.port }),
+      startupMessage(this.#settings, {
+        version: thisBuild.version,
+        port: publicServer.port,
+        adminPort: adminServer?.port,
+      }),
     );
   }
 
@@ -288,7 +289,7 @@ export class HearthProcess implements AsyncDisposable {
       await startTracing(tracing, {
         logger: this.#logger.child("tracing"),
         serviceName: `pyroscope-${this.#settings.process.target.join(",")}`,
-        serviceVersion: version,
+        serviceVersion: thisBuild.version,
       }),
     );
   }
@@ -375,7 +376,7 @@ export class HearthProcess implements AsyncDisposable {
     return operationsRoutes({
       readiness: { evaluate: (scope) => this.#readiness.evaluate(scope) },
       registry: this.#context.registry,
-      buildInfo: BUILD,
+      buildInfo: thisBuild,
       probesOnly,
       config: {
         current: () => renderSettings(schemas, settings, "current"),

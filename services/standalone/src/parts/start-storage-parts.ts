@@ -1,3 +1,4 @@
+import { thisBuild } from "@hearth/config";
 import { metastoreClients } from "@hearth/rpc/clients";
 import { withDiskErrors } from "@hearth/errors";
 import { MetastoreService, type MetastoreServiceDeps } from "@hearth/metastore";
@@ -6,7 +7,6 @@ import { SegmentWriterService } from "@hearth/segment-writer";
 import type { ReadinessCheck } from "@hearth/server";
 import { metastorePages } from "./metastore-pages.ts";
 import type { ProcessContext } from "../process-context.ts";
-import { version } from "../version.ts";
 import { internalPart, type Part } from "./part.ts";
 
 /**
@@ -29,7 +29,7 @@ export async function startMetastore(
     requestMetrics: context.requestMetrics,
     ...deps,
     objectStore: await context.openObjectStore(),
-    build: { version, revision: "" },
+    build: thisBuild,
     logger: context.logger.child("metastore"),
     onFatal,
   });

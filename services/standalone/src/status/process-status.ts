@@ -1,12 +1,12 @@
 import { hostname } from "node:os";
 import { create } from "@bufbuild/protobuf";
+import { thisBuild } from "@hearth/config";
 import { ProcessService } from "@hearth/proto/hearth/process/v1";
 import { ProcessSchema, ProcessState, type Process } from "@hearth/proto/hearth/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
 import { TaskGroup } from "@hearth/runtime";
 import type { Readiness, ReadinessScope } from "@hearth/server";
 import type { ProcessContext } from "../process-context.ts";
-import { version } from "../version.ts";
 import { HeartbeatTable, sendHeartbeatsUntil } from "./heartbeats.ts";
 import { MetricHistory, type Reading } from "./metric-history.ts";
 import { PARTS, type PartName } from "./process-list.ts";
@@ -72,7 +72,7 @@ export class ProcessStatus {
       parts: this.#parts,
       state: failed ? ProcessState.NOT_READY : ProcessState.READY,
       problem: failed ? `${failed.name}: ${failed.reason}`.slice(0, MAX_PROBLEM_LENGTH) : "",
-      version,
+      version: thisBuild.version,
       uptimeMs: BigInt(Math.round(process.uptime() * 1000)),
       memoryBytes: BigInt(process.memoryUsage.rss()),
       isMetastoreLeader: reading.leader > 0,

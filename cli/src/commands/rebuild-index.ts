@@ -6,10 +6,14 @@ import {
   sourceSettings,
   type Setting,
 } from "@hearth/config";
-import { metastoreSettings } from "@hearth/metastore";
-import { addressSettings } from "../address-settings.ts";
-import { helpOf } from "../command.ts";
-import { commandSchemas } from "../maintenance/command-settings.ts";
+import { FailedPreconditionError } from "@hearth/errors";
+import type { RunningServer } from "@hearth/server/maintenance";
+import { runRebuild } from "@hearth/standalone/commands/rebuild-index";
+import type { HearthSettings } from "@hearth/standalone/settings";
+import type { Command } from "../command.ts";
+import { bucketIdentity } from "../settings/choose-server.ts";
+import { commandSchemas } from "../settings/command-settings.ts";
+import { helpOf, settingsCommand } from "../settings/settings-command.ts";
 
 /**
  * The settings of `rebuild-index`. The command accepts every server setting, so it can be run with
@@ -26,7 +30,7 @@ export const rebuildSchemas = {
     }),
   }),
   addresses: defineSettings("Addresses", {
-    ...addressSettings.fields,
+    ...commandSchemas.addresses.fields,
     metastore: setting.string({
       flag: "metastore.address",
       default: "",
@@ -62,18 +66,48 @@ Exit codes: 0 all blocks registered, 1 some not registered (each one is named), 
 The command accepts all flags of the server. The relevant ones are:
 `;
 
+/** Registers every block in the bucket with the metastore. */
+export const run: Command = settingsCommand({
+  schemas: rebuildSchemas,
+  helpText: rebuildHelpText,
+  stopMessage: "stopped; run the command again to continue",
+  async run(settings, { server, given, host, stop }) {
+    if (server) expectFitting({ settings, given }, server);
+    // The server's own -metastore.address may be unused, so only an address given to us counts.
+    const address = (server ? given : settings).addresses.metastore;
+    const removesMissing = settings.rebuild.afterRestore;
+    return await runRebuild({ settings, address, server, removesMissing }, host, stop);
+  },
+});
+
 export function rebuildHelpText(): string {
-  const { storage, addresses, logging } = rebuildSchemas;
+  const { storage, addresses, metastore, logging } = rebuildSchemas;
   const shown: readonly Setting<unknown>[] = [
     commandSchemas.maintenance.fields.serverPid,
     sourceSettings.fields.configFile,
     ...Object.values(storage.fields).filter(({ isCommon }) => isCommon),
     addresses.fields.metastore,
-    metastoreSettings.fields.raftDir,
-    metastoreSettings.fields.snapshotsDir,
-    metastoreSettings.fields.serverId,
+    metastore.fields.raftDir,
+    metastore.fields.snapshotsDir,
+    metastore.fields.serverId,
     rebuildSchemas.rebuild.fields.afterRestore,
     logging.fields.level,
   ];
   return `${INTRODUCTION}${shown.map(helpOf).join("")}`;
+}
+
+/** Refuses flags that a running server cannot honor. */
+function expectFitting(
+  { settings, given }: { readonly settings: HearthSettings; readonly given: HearthSettings },
+  { bucket, environment, pid, workingDirectory }: RunningServer,
+): void {
+  if (bucketIdentity(settings.storage, workingDirectory) !== bucket)
+    throw new FailedPreconditionError(`the flags name another bucket than the server uses: pid=${pid}`);
+  // In a container, we inherit the variables with which the server has imported its backup.
+  const backup = given.metastore.snapshotsImportKey || given.metastore.snapshotsImportDir;
+  if (backup !== "" && !Object.values(environment).includes(backup)) {
+    throw new FailedPreconditionError(
+      `a backup cannot be imported into a running server; stop it and empty its metastore's directories first: pid=${pid}`,
+    );
+  }
 }

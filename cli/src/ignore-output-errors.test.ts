@@ -3,16 +3,17 @@ import { closeSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "@jest/globals";
 
-const entries = ["main", "rebuild-index", "recover-metastore", "delete-profiles"];
+const HEARTH = join(import.meta.dirname, "..", "..", "scripts", "start.mjs");
+const commands = [[], ["rebuild-index"], ["recover-metastore"], ["delete-profiles"]];
 
 /** A special device on which every write fails as if the disk were full. */
 const FULL = "/dev/full";
 
 describe("a command whose output cannot be written", () => {
-  it.each(entries)("exits with its usual code: %s", (entry) => {
+  it.each(commands.map((words) => ({ words })))("exits with its usual code: $words", ({ words }) => {
     const full = openSync(FULL, "w");
     try {
-      const command = [join(import.meta.dirname, `${entry}.ts`), "--no-such-setting=1"];
+      const command = [HEARTH, ...words, "--no-such-setting=1"];
       const { status } = spawnSync(process.execPath, command, { stdio: ["ignore", full, full] });
       expect(status).toBe(2);
     } finally {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { loadSettings } from "@hearth/config";
-import { asksForHelp } from "../command.ts";
-import { rebuildHelpText, rebuildSchemas } from "./rebuild-settings.ts";
+import { asksForHelp } from "../settings/settings-command.ts";
+import { rebuildHelpText, rebuildSchemas } from "./rebuild-index.ts";
 
 function load(argv: readonly string[], yaml = "") {
   const outcome = loadSettings(rebuildSchemas, {

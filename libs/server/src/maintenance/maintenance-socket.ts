@@ -1,13 +1,14 @@
-import { resolve } from "node:path";
 import { create, type DescMethodUnary, type DescService } from "@bufbuild/protobuf";
 import type { HandlerContext, Transport } from "@connectrpc/connect";
 import { UnavailableError } from "@hearth/errors";
-import { DescribeServerResponseSchema, MaintenanceService } from "@hearth/proto/hearth/maintenance/v1";
+import {
+  DescribeServerResponseSchema,
+  MaintenanceService,
+  type DescribeServerResponse,
+} from "@hearth/proto/hearth/maintenance/v1";
 import { CompactionAdminService, IndexService } from "@hearth/proto/hearth/metastore/v1";
 import { errorInterceptor, implement, serveOnSocket, type ServiceRegistration } from "@hearth/rpc";
 import { noopLogger } from "@hearth/telemetry";
-import type { HearthSettings } from "../settings.ts";
-import { bucketIdentity } from "./choose-server.ts";
 import { newSocketPath } from "./server-sockets.ts";
 
 /** Gives commands access to a server that has started all its parts. */
@@ -15,6 +16,9 @@ export interface StartedServer {
   readonly deletionUrl: string;
   readonly metastore: () => Promise<Transport>;
 }
+
+/** Tells commands how a server was started. */
+export type ServerDescription = Omit<DescribeServerResponse, "$typeName" | "$unknown" | "deletionUrl">;
 
 const READ_MAX_BYTES = 16 * 2 ** 20;
 
@@ -29,22 +33,7 @@ export class MaintenanceSocket implements AsyncDisposable {
   #listener: AsyncDisposable | undefined;
 
   /** Opens the socket. A server works without it, so a failure is returned as a warning. */
-  async open(
-    settings: HearthSettings,
-    config: { readonly path: string; readonly text: string } | undefined,
-    host: NodeJS.Process,
-  ): Promise<string[]> {
-    const cwd = host.cwd();
-    const description = {
-      pid: host.pid,
-      workingDirectory: cwd,
-      flags: host.argv.slice(2),
-      environment: { ...host.env } as Record<string, string>,
-      configFile: config ? resolve(cwd, config.path) : "",
-      configText: config?.text ?? "",
-      bucket: bucketIdentity(settings.storage, cwd),
-      raftDir: resolve(cwd, settings.metastore.raftDir),
-    };
+  async open(description: ServerDescription, uid: number | undefined): Promise<string[]> {
     const describeServer = () =>
       create(DescribeServerResponseSchema, { ...description, deletionUrl: this.started?.deletionUrl ?? "" });
     const services = [
@@ -54,7 +43,7 @@ export class MaintenanceSocket implements AsyncDisposable {
     ];
     const warning = "maintenance commands will not find this server, so give them its flags";
     try {
-      const path = await newSocketPath(description, host.getuid?.());
+      const path = await newSocketPath(description, uid);
       if (path === undefined) return [`${warning}: no private directory can be created in /tmp`];
       const interceptors = [errorInterceptor(noopLogger)];
       this.#listener = await serveOnSocket(path, { services, interceptors, readMaxBytes: READ_MAX_BYTES });

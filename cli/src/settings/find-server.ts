@@ -1,35 +1,17 @@
 import { existsSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { createClient } from "@connectrpc/connect";
 import { defaultsOf, SettingsError, type AllSettings } from "@hearth/config";
 import { FailedPreconditionError, invariant } from "@hearth/errors";
-import { MaintenanceService, type DescribeServerResponse } from "@hearth/proto/hearth/maintenance/v1";
-import { undiciTransport, type ClosableTransport } from "@hearth/rpc";
-import { readSettings } from "../read-settings.ts";
-import { commandSchemas, type CommandSchemas } from "./command-settings.ts";
+import { isSocketOf, liveSockets, serverBehind, type RunningServer } from "@hearth/server/maintenance";
 import { bucketIdentity, chooseServer, type Places, type Wish } from "./choose-server.ts";
-import { isSocketOf, liveSockets } from "./server-sockets.ts";
-
-/** A server that runs on this machine, as the same user. */
-export interface RunningServer extends DescribeServerResponse {
-  /** Connects to the server, which passes calls on to its metastore. */
-  readonly connect: () => ClosableTransport;
-}
+import { commandSchemas, type CommandSchemas } from "./command-settings.ts";
+import { readSettings } from "./read-settings.ts";
 
 export interface Search<S extends CommandSchemas> {
   /** The command's own settings, from its flags and environment but without a file. */
   readonly given: AllSettings<S>;
   readonly server: RunningServer | undefined;
 }
-
-const DESCRIBE_TIMEOUT_MS = 5_000;
-const CONNECTION = {
-  origin: "http://localhost",
-  maxConnections: 4,
-  connectTimeoutMs: DESCRIBE_TIMEOUT_MS,
-  defaultTimeoutMs: 60_000,
-  readMaxBytes: 100 * 2 ** 20,
-};
 
 /**
  * Finds the running server that a maintenance command is meant for, if there is one. Under `kubectl
@@ -46,8 +28,8 @@ export async function findServer<S extends CommandSchemas>(
 ): Promise<Search<S>> {
   const { given, wish } = readWish(schemas, argv, host);
   const sockets = await liveSockets(host.getuid?.());
-  const answers = await Promise.all(sockets.map(describe));
-  const servers = answers.flat();
+  const answers = await Promise.all(sockets.map(serverBehind));
+  const servers = answers.filter((server) => server !== undefined);
   const choice = chooseServer(servers, wish);
   if (choice.type === "several") {
     const lines = choice.servers.map(({ pid, bucket }) => `\n  -server-pid=${pid}  for the bucket ${bucket}`);
@@ -58,7 +40,7 @@ export async function findServer<S extends CommandSchemas>(
   if (choice.type === "none") {
     // A server that hangs would miss the roll call too, and lose its bucket.
     const bucket = wish.withFile?.bucket ?? "";
-    const hanging = sockets.find((path, at) => answers[at]?.length === 0 && isSocketOf(bucket, path));
+    const hanging = sockets.find((path, at) => answers[at] === undefined && isSocketOf(bucket, path));
     if (hanging !== undefined) {
       throw new FailedPreconditionError(
         `a server of this bucket is running but does not answer; try again, or stop it: socket=${hanging}`,
@@ -144,15 +126,4 @@ function settingsOf<S extends CommandSchemas>(
   const outcome = readSettings(schemas, from);
   invariant(outcome.type === "run", "the flags ask for a text");
   return outcome.settings;
-}
-
-/** Returns the server behind a socket, or nothing if it hangs or is just stopping. */
-async function describe(socketPath: string): Promise<RunningServer[]> {
-  const connect = (): ClosableTransport => undiciTransport({ ...CONNECTION, socketPath });
-  await using transport = connect();
-  const client = createClient(MaintenanceService, transport);
-  return await client.describeServer({}, { timeoutMs: DESCRIBE_TIMEOUT_MS }).then(
-    (description) => [{ ...description, connect }],
-    () => [],
-  );
 }

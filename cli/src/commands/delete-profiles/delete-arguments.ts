@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { commandLine } from "@hearth/config";
+import { commandLine } from "@hearth/config/command-line";
 
 export type DeleteTask =
   | {

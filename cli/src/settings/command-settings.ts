@@ -1,5 +1,5 @@
 import { defineSettings, setting } from "@hearth/config";
-import { schemas } from "../settings.ts";
+import { schemas } from "@hearth/standalone/settings";
 
 /** The settings that every maintenance command accepts: all those of the server, and one more. */
 export const commandSchemas = {

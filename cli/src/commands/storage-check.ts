@@ -5,12 +5,13 @@ import {
   type Setting,
   type StorageSettings,
 } from "@hearth/config";
+import { failureText } from "@hearth/errors";
 import { accessSteps, bucketLocation, openObjectStore } from "@hearth/object-store";
 import { systemClock, systemRandom, throwIfAborted, UlidFactory } from "@hearth/runtime";
 import type { LogSink } from "@hearth/telemetry";
-import { helpOf } from "../command.ts";
-import { failureText } from "../failure-text.ts";
-import { commandSchemas } from "../maintenance/command-settings.ts";
+import type { Command } from "../command.ts";
+import { commandSchemas } from "../settings/command-settings.ts";
+import { helpOf, settingsCommand } from "../settings/settings-command.ts";
 
 const INTRODUCTION = `Usage of storage check:
 Writes, reads, lists and deletes one small object, and explains every step that fails. It is safe to run while
@@ -25,7 +26,15 @@ Exit codes: 0 all steps passed, 1 some failed, 2 invalid settings.
 The command accepts all flags of the server. The relevant ones are:
 `;
 
-export function storageCheckHelpText(): string {
+/** Verifies that objects in the bucket can be written, read, listed and deleted. */
+export const run: Command = settingsCommand({
+  schemas: commandSchemas,
+  helpText,
+  stopMessage: "stopped",
+  run: ({ storage }, { host, stop }) => checkStorage(storage, host.stdout, stop),
+});
+
+function helpText(): string {
   const shown: readonly Setting<unknown>[] = [
     commandSchemas.maintenance.fields.serverPid,
     sourceSettings.fields.configFile,
@@ -34,12 +43,8 @@ export function storageCheckHelpText(): string {
   return `${INTRODUCTION}${shown.map(helpOf).join("")}`;
 }
 
-/** Runs the `storage check` command, printing the result of each step. Returns the exit code. */
-export async function runStorageCheck(
-  settings: StorageSettings,
-  out: LogSink,
-  signal: AbortSignal,
-): Promise<0 | 1> {
+/** Prints the result of each step, and returns the exit code. */
+async function checkStorage(settings: StorageSettings, out: LogSink, signal: AbortSignal): Promise<0 | 1> {
   const deps = { clock: systemClock, random: systemRandom };
   out.write(`Checking ${bucketLocation(settings)}\n`);
   await using store = await openObjectStore(settings, deps, signal);

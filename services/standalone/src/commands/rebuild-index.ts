@@ -1,7 +1,5 @@
 import { access } from "node:fs/promises";
 import { createClient, type Transport } from "@connectrpc/connect";
-import { GroupTransport, metastoreClients } from "@hearth/rpc/clients";
-import type { AllSettings } from "@hearth/config";
 import { DomainError, FailedPreconditionError, UnavailableError } from "@hearth/errors";
 import {
   defaultRebuildSettings,
@@ -15,16 +13,24 @@ import {
   type RebuildObserver,
 } from "@hearth/metastore";
 import { bucketLocation } from "@hearth/object-store";
+import { GroupTransport, metastoreClients } from "@hearth/rpc/clients";
 import { retry, systemClock, TaskGroup } from "@hearth/runtime";
 import { CompactionAdminService } from "@hearth/proto/hearth/metastore/v1";
 import type { ReadinessCheck } from "@hearth/server";
+import type { RunningServer } from "@hearth/server/maintenance";
 import { createLogger, type LogSink } from "@hearth/telemetry";
-import { bucketIdentity } from "../maintenance/choose-server.ts";
-import type { RunningServer, Search } from "../maintenance/find-server.ts";
 import { startMetastore } from "../parts/start-storage-parts.ts";
 import { ProcessContext } from "../process-context.ts";
 import type { HearthSettings } from "../settings.ts";
-import type { rebuildSchemas } from "./rebuild-settings.ts";
+
+export interface RebuildRequest {
+  readonly settings: HearthSettings;
+  /** The address of the metastore. If it is empty, we use `server`, or else start a metastore. */
+  readonly address: string;
+  readonly server: RunningServer | undefined;
+  /** Whether to remove blocks from the index whose objects are missing. */
+  readonly removesMissing: boolean;
+}
 
 export interface Terminal {
   readonly stdout: LogSink;
@@ -39,12 +45,10 @@ export interface Terminal {
  * @throws {FailedPreconditionError} if the bucket does not exist or the metastore cannot be used.
  */
 export async function runRebuild(
-  settings: AllSettings<typeof rebuildSchemas>,
-  search: Search<typeof rebuildSchemas>,
+  { settings, address, server, removesMissing }: RebuildRequest,
   terminal: Terminal,
   signal: AbortSignal,
 ): Promise<0 | 1> {
-  if (search.server) expectFitting(settings, search, search.server);
   const logger = createLogger(settings.logging, { clock: systemClock, sink: terminal.stderr });
   const failed = new AbortController();
   const fail = (problem: string): void => failed.abort(new UnavailableError(problem));
@@ -53,9 +57,6 @@ export async function runRebuild(
   if (settings.storage.backend === "filesystem") await expectBucket(bucketLocation(settings.storage));
   const objectStore = await context.openObjectStore();
   const stop = AbortSignal.any([signal, failed.signal]);
-  // The server's own -metastore.address may be unused, so only an address given to us counts.
-  const { server, given } = search;
-  const address = (server ? given : settings).addresses.metastore;
   const transport = await connectToOwner(context, { server, address, terminal, onFatal: fail }, stop);
   await using _pause = await pauseCompaction(context, transport, stop);
   const summary = await rebuildIndex(
@@ -66,29 +67,12 @@ export async function runRebuild(
       random: context.random,
       observer: observerOn(terminal),
     },
-    { ...defaultRebuildSettings, removesMissing: settings.rebuild.afterRestore },
+    { ...defaultRebuildSettings, removesMissing },
     stop,
   );
   failed.signal.throwIfAborted();
   terminal.stdout.write(summaryText(summary));
   return exitCodeOf(summary);
-}
-
-/** Refuses flags that a running server cannot honor. */
-function expectFitting(
-  { storage }: HearthSettings,
-  { given }: Search<typeof rebuildSchemas>,
-  { bucket, environment, pid, workingDirectory }: RunningServer,
-): void {
-  if (bucketIdentity(storage, workingDirectory) !== bucket)
-    throw new FailedPreconditionError(`the flags name another bucket than the server uses: pid=${pid}`);
-  // In a container, we inherit the variables with which the server has imported its backup.
-  const backup = given.metastore.snapshotsImportKey || given.metastore.snapshotsImportDir;
-  if (backup !== "" && !Object.values(environment).includes(backup)) {
-    throw new FailedPreconditionError(
-      `a backup cannot be imported into a running server; stop it and empty its metastore's directories first: pid=${pid}`,
-    );
-  }
 }
 
 /** How long one request pauses compaction. We repeat the request long before the pause ends. */

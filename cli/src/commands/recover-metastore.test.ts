@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { loadSettings, SettingsError } from "@hearth/config";
-import { recoverHelpText, recoverSchemas } from "./recover-settings.ts";
+import { recoverHelpText, recoverSchemas } from "./recover-metastore.ts";
 
 function load(argv: readonly string[], yaml = "") {
   const outcome = loadSettings(recoverSchemas, {

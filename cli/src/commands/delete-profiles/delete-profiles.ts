@@ -1,0 +1,36 @@
+import { userInfo } from "node:os";
+import { FailedPreconditionError } from "@hearth/errors";
+import { systemClock, systemRandom } from "@hearth/runtime";
+import { stopSignal, UsageError, type Invocation } from "../../command.ts";
+import { DEFAULT_URL, DELETE_HELP, readDeleteArguments } from "./delete-arguments.ts";
+import { DeletionApi } from "./deletion-api.ts";
+import { runDelete } from "./run-delete.ts";
+
+/** Requests a deletion, or lists earlier ones. */
+export async function run({ argv, host }: Invocation): Promise<number> {
+  const parsed = readDeleteArguments(argv, userInfo().username);
+  if (parsed.type === "help") {
+    host.stdout.write(DELETE_HELP);
+    return 0;
+  }
+  if (parsed.type === "wrong") throw new UsageError(parsed.problem);
+  const stop = stopSignal(host);
+  const { url, pid, tenant } = parsed.server;
+  const api = new DeletionApi({ url: url ?? (await findUrl(pid, host)), tenant }, fetch);
+  const deps = { api, clock: systemClock, random: systemRandom, out: host.stdout };
+  return await runDelete(parsed.task, deps, stop);
+}
+
+async function findUrl(pid: string | undefined, host: NodeJS.Process): Promise<string> {
+  // These modules load the settings of every service, which a command with --url does not need.
+  const { commandSchemas: schemas } = await import("../../settings/command-settings.ts");
+  const { findServer } = await import("../../settings/find-server.ts");
+  const argv = pid === undefined ? [] : [`-server-pid=${pid}`];
+  const { server } = await findServer({ schemas, argv }, host, ({ deletionUrl }) => deletionUrl !== "");
+  if (server?.deletionUrl === "") {
+    throw new FailedPreconditionError(
+      `this server has not started yet or runs no query frontend; run the command beside a query frontend: pid=${server.pid}`,
+    );
+  }
+  return server?.deletionUrl ?? DEFAULT_URL;
+}

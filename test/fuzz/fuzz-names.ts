@@ -6,8 +6,8 @@ import { seededRandom, systemClock, type Random } from "@hearth/runtime";
 
 import { findOwners } from "../../libs/analysis/src/names/own-code.ts";
 import { normalizeClassName } from "../../libs/formats/src/jfr/class-names.ts";
-import { profileToDot } from "../../services/query-frontend/src/dot/dot-text.ts";
-import { shortFunctionName } from "../../services/query-frontend/src/dot/short-name.ts";
+import { profileToDot } from "../../libs/render/src/dot/dot-text.ts";
+import { shortFunctionName } from "../../libs/render/src/dot/short-name.ts";
 import { candidateLocations } from "../../services/query-frontend/src/vcs/source-location.ts";
 
 /** The pieces of syntax that the parsers look for. */

@@ -14,6 +14,7 @@ export const LAYERS = {
     "otlp",
     "placement",
     "profile",
+    "render",
     "symbols",
     "tree",
   ],
@@ -43,7 +44,14 @@ export const PURE_LIBRARIES: readonly string[] = [...LAYERS.data, "raft"];
 export const COMPOSITION_ROOT = "standalone";
 
 /** The Node.js built-in modules that pure libraries may use, because they perform no I/O. */
-export const PURE_NODE_MODULES = ["node:assert", "node:buffer", "node:crypto", "node:util", "node:zlib"];
+export const PURE_NODE_MODULES = [
+  "node:assert",
+  "node:buffer",
+  "node:crypto",
+  "node:path",
+  "node:util",
+  "node:zlib",
+];
 
 /** Packages that any test may import, because they are declared in the root package.json. */
 export const TEST_TOOLS = ["@jest/globals", "fast-check"];

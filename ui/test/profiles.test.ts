@@ -8,6 +8,7 @@ import {
   type AnalysisOptions,
   type WeightedCallTree,
 } from "@hearth/analysis";
+import { writeStacks } from "@hearth/render/stacks";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -18,7 +19,6 @@ import { findFocus, focusId } from "../src/flame/focus-id.ts";
 import { frameTree, pathOf, ROOT, truncatedWeight, type FrameTree } from "../src/flame/frame-tree.ts";
 import { barAt, layOut } from "../src/flame/layout.ts";
 import { readFile } from "../src/local-profile/read-file.ts";
-import { writeProfile } from "../src/local-profile/write-profile.ts";
 import { loadFocus } from "../src/profile/load-focus.ts";
 
 const anyStack = fc.array(fc.constantFrom("a", "b", "other", "ü x"), { minLength: 1, maxLength: 6 });
@@ -87,7 +87,7 @@ describe("exports", () => {
     async (format) => {
       await fc.assert(
         fc.asyncProperty(anyTree, async (tree) => {
-          const written = writeProfile({ group: "", type: "space", unit: "bytes", tree }, format);
+          const written = writeStacks({ type: "space", unit: "bytes", tree }, format);
           // Without its extension, a collapsed file with a single frame could be any text.
           const { profiles } = await readFile(new File([written], `export.${format}`));
           expect(framesOf(profiles[0]!.tree)).toEqual(framesOf(tree));

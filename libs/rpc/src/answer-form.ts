@@ -1,6 +1,8 @@
-import { create, type DescMessage, type MessageShape } from "@bufbuild/protobuf";
+import { create, type DescMessage, fromBinary, type MessageShape } from "@bufbuild/protobuf";
 import { BinaryReader } from "@bufbuild/protobuf/wire";
 import { type ContextKey, createContextKey } from "@connectrpc/connect";
+import { assertNever } from "@hearth/errors";
+import type { Encoding } from "@hearth/runtime";
 
 /**
  * Tells an RPC handler whether it may return its response already encoded. Encoding a large
@@ -45,4 +47,36 @@ export function encodedMessage<D extends DescMessage>(schema: D, bytes: Uint8Arr
   // after the first tag as one unknown field, the encoder reproduces the original bytes.
   message.$unknown = [{ no, wireType, data: bytes.subarray(reader.pos) }];
   return message;
+}
+
+/**
+ * Produces a response in the encoding that the client expects. `fetch` encodes the message,
+ * possibly on a worker thread. If the transport allows it, the encoded bytes are sent straight to
+ * the client without being decoded.
+ *
+ * @param wrapper - the JSON text to put before and after the message when the message is nested
+ *   inside a larger response.
+ * @returns the response message, which may be just a placeholder for the encoded bytes. See
+ *   `AnswerForm`.
+ */
+export async function writtenAnswer<Desc extends DescMessage>(
+  schema: Desc,
+  { answerForm }: { readonly answerForm: AnswerForm },
+  fetch: (format: Encoding) => Promise<Uint8Array>,
+  wrapper: readonly [before: string, after: string] = ["", ""],
+): Promise<MessageShape<Desc>> {
+  switch (answerForm.type) {
+    case "message":
+      return fromBinary(schema, await fetch("binary"));
+    case "binary":
+      return encodedMessage(schema, await fetch("binary"));
+    case "json": {
+      const [before, after] = wrapper;
+      const json = await fetch("json");
+      answerForm.write(before === "" ? json : Buffer.concat([Buffer.from(before), json, Buffer.from(after)]));
+      return create(schema);
+    }
+    default:
+      return assertNever(answerForm);
+  }
 }

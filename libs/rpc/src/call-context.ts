@@ -1,5 +1,5 @@
 import { type ContextKey, createContextKey, type HandlerContext } from "@connectrpc/connect";
-import type { Caller } from "@hearth/tenancy";
+import { type Caller, onlyTenant } from "@hearth/tenancy";
 
 /**
  * The IDs of the tenants that a call is made for, sorted and without duplicates. A write has
@@ -12,6 +12,11 @@ export type Tenants = readonly string[];
  * The list is empty for services that do not require a tenant.
  */
 export const tenantsKey: ContextKey<Tenants> = createContextKey<Tenants>([], { description: "tenants" });
+
+/** Returns the tenant of a call that cannot span several tenants. */
+export function singleTenant({ values }: HandlerContext): string {
+  return onlyTenant(values.get(tenantsKey));
+}
 
 /** The context key for the sender of a call from a client. The server sets it. */
 export const callerKey: ContextKey<Caller | undefined> = createContextKey<Caller | undefined>(undefined, {

@@ -1,5 +1,12 @@
 export { abortReason, CALL_IS_OVER, isAbort } from "./abort-reason.ts";
-export { callerKey, requestIdKey, tenantsKey, timeLimitMs, type Tenants } from "./call-context.ts";
+export {
+  callerKey,
+  requestIdKey,
+  singleTenant,
+  tenantsKey,
+  timeLimitMs,
+  type Tenants,
+} from "./call-context.ts";
 export {
   callMetricsInterceptor,
   outcomeOf,
@@ -43,5 +50,5 @@ export {
   type UndiciTransportSettings,
 } from "./undici-transport.ts";
 export { allowUtf8LabelNames } from "./utf8-label-names.ts";
-export { type AnswerForm, answerFormKey, encodedMessage } from "./answer-form.ts";
+export { type AnswerForm, answerFormKey, encodedMessage, writtenAnswer } from "./answer-form.ts";
 export { sentMessageKey, unknownFieldsOf } from "./unknown-fields.ts";

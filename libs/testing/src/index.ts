@@ -1,5 +1,6 @@
 export { buildElf, type ElfSketch } from "./elf-builder.ts";
 export { freePorts } from "./free-ports.ts";
+export { encodedTree } from "./encoded-tree.ts";
 export { goCpuProfile, type GoCpuProfileOptions } from "./go-cpu-profile.ts";
 export { ManualClock, settled } from "./manual-clock.ts";
 export { buildPprof, type FrameSketch, type PprofSketch, type SampleSketch } from "./pprof-builder.ts";

@@ -10,6 +10,7 @@ import {
   type ServiceRegistration,
   tenantsKey,
   unknownFieldsOf,
+  writtenAnswer,
 } from "@hearth/rpc";
 
 import type { AnalysisFrontend } from "./analysis/analysis-frontend.ts";
@@ -33,7 +34,6 @@ import { selectMergeProfile } from "./rpc/select-merge-profile.ts";
 import { selectMergeSpanProfile } from "./rpc/select-merge-span-profile.ts";
 import { selectSeries } from "./rpc/select-series.ts";
 import { series } from "./rpc/series.ts";
-import { writtenAnswer } from "./rpc/written-answer.ts";
 
 /**
  * The maximum request size. It is kept small because requests are parsed on the main thread, but it

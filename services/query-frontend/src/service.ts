@@ -17,7 +17,7 @@ import { QueryExecutor } from "./execute/query-executor.ts";
 import { Merger } from "./merge/merger.ts";
 import { queryFrontendMetrics } from "./metrics.ts";
 import { analysisService, binariesService, querierService } from "./querier-service.ts";
-import { registerRenderRoutes } from "./render/routes.ts";
+import { registerRenderRoutes } from "./http/routes.ts";
 import type { QueryLimits } from "./request/query-limits.ts";
 import type { BinariesFrontend } from "./rpc/list-unsymbolized-binaries.ts";
 

@@ -14,9 +14,9 @@ import { fetchOwnCodePrefixes } from "../src/analysis/own-code-prefixes.ts";
 import { queryFrontendSettings } from "../src/config.ts";
 import { encodeAnalysis } from "../src/merge/analysis-answers.ts";
 import { queryFrontendMetrics } from "../src/metrics.ts";
-import { QueryParameters } from "../src/render/query-parameters.ts";
+import { QueryParameters } from "../src/http/query-parameters.ts";
 import { analysisService } from "../src/querier-service.ts";
-import { changes } from "../src/render/changes.ts";
+import { changes } from "../src/http/changes.ts";
 import type { QueryLimits } from "../src/request/query-limits.ts";
 import { callOf, NOW_MS, type Report, testFrontend } from "./fakes.ts";
 

@@ -1,24 +1,9 @@
-import { WORD } from "@hearth/columns";
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import { TimeSeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 import { encodeProfileColumns, type ProfileColumns } from "@hearth/profile";
-import { buildProfileColumns } from "@hearth/testing";
-import { encodeTree, TreeBuilder } from "@hearth/tree";
+import { buildProfileColumns, encodedTree } from "@hearth/testing";
 
 import type { Report } from "./fakes.ts";
-
-/**
- * Builds and encodes a tree. Each line gives a stack trace and its value, such as `main;handle 5`.
- */
-export function encodedTree(...lines: readonly string[]): Uint8Array {
-  const builder = new TreeBuilder();
-  for (const line of lines) {
-    const [stack = "", value = "0"] = line.split(" ");
-    const node = stack.split(";").reduce((parent, name) => builder.child(parent, builder.name(name)), 0);
-    builder.addSelf(node, Number(BigInt(value) % BigInt(WORD)), Number(BigInt(value) / BigInt(WORD)));
-  }
-  return encodeTree(builder.build());
-}
 
 /** Builds a backend's report for a tree query. */
 export function treeReport(...lines: readonly string[]): Report {

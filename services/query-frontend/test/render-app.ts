@@ -3,7 +3,7 @@ import { noopLogger } from "@hearth/telemetry";
 import { fastify, type FastifyInstance } from "fastify";
 
 import type { QueryFrontend } from "../src/query-frontend.ts";
-import { registerRenderRoutes } from "../src/render/routes.ts";
+import { registerRenderRoutes } from "../src/http/routes.ts";
 
 /** Creates a multi-tenant app with the plain query routes, to be called through `inject`. */
 export function renderApp(frontend: QueryFrontend): FastifyInstance {

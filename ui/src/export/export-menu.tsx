@@ -1,3 +1,4 @@
+import type { StackFormat } from "@hearth/render/stacks";
 import type { ComponentChildren, VNode } from "preact";
 
 import { chosenTenant, serverUrl } from "../api/http.ts";
@@ -6,7 +7,6 @@ import { MenuButton, MenuItem } from "../controls/menu.tsx";
 import { copyText } from "../controls/toast.tsx";
 import { flameGraphImage } from "../flame/image.ts";
 import { CPU_TYPE_ID } from "../format/profile-types.ts";
-import type { OutputFormat } from "../local-profile/write-profile.ts";
 import type { Selection } from "../selection/selection.ts";
 import { curlCommand, profilecliCommand } from "./commands.ts";
 import { toCsv, type Table } from "./csv.ts";
@@ -54,7 +54,7 @@ export function ExportMenu({ name, loadTable, graphTitle, children }: ExportMenu
 export function StackExports({
   name,
   write,
-}: Named & { readonly write: (format: OutputFormat) => Promise<Blob> }): VNode {
+}: Named & { readonly write: (format: StackFormat) => Promise<Blob> }): VNode {
   return (
     <>
       {download("pprof", `${name}.pb.gz`, () => write("pprof"))}

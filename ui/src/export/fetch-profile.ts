@@ -1,12 +1,12 @@
 import { WireWriter } from "@hearth/columns/protobuf";
+import type { StackFormat } from "@hearth/render/stacks";
 
 import { querier } from "../api/client.ts";
 import { request } from "../api/http.ts";
 import { ProfileWorker } from "../local-profile/profile-worker.ts";
-import type { OutputFormat } from "../local-profile/write-profile.ts";
 import { selectionFields, type Selection } from "../selection/selection.ts";
 
-export type SelectionFormat = OutputFormat | "dot" | "pgo";
+export type SelectionFormat = StackFormat | "dot" | "pgo";
 
 /** The number of frames per stack that `profilecli query go-pgo` keeps by default. */
 const PGO_FRAMES = 5;

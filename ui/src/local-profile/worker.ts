@@ -1,8 +1,8 @@
 // Holds one file in a Web Worker, so that parsing and analyzing it never freezes the page.
 import { analyzeProfile, type AnalysisOptions } from "@hearth/analysis";
+import { writeStacks, type StackFormat } from "@hearth/render/stacks";
 
 import { readFile, type FileFormat, type LocalProfile } from "./read-file.ts";
-import { writeProfile, type OutputFormat } from "./write-profile.ts";
 
 let opened: readonly LocalProfile[] = [];
 
@@ -13,7 +13,7 @@ const TASKS = {
     return { ...rest, sampleTypes: profiles.map(({ group, type, unit }) => ({ group, type, unit })) };
   },
   analyze: (index: number, options: AnalysisOptions) => analyzeProfile(opened[index]!.tree, options),
-  write: (index: number, format: OutputFormat) => writeProfile(opened[index]!, format),
+  write: (index: number, format: StackFormat) => writeStacks(opened[index]!, format),
 };
 
 export type Tasks = typeof TASKS;

@@ -1,15 +1,13 @@
 import type { MessageShape } from "@bufbuild/protobuf";
 import type { HandlerContext, ServiceImpl } from "@connectrpc/connect";
 import { AdHocProfileService } from "@hearth/proto/adhocprofiles/v1";
-import { answerFormKey } from "@hearth/rpc";
+import { answerFormKey, singleTenant, writtenAnswer } from "@hearth/rpc";
 import { deadline, OwnerSemaphore } from "@hearth/runtime";
+import { allowedMaxNodes } from "@hearth/tenant-config/limits";
 import { type AdHocFile, AdHocFiles, type TenantStoreDeps } from "@hearth/tenant-config/store";
 import type { WorkerPool } from "@hearth/worker-pool";
 
-import { allowedMaxNodes } from "../request/max-nodes.ts";
 import type { QueryLimits } from "../request/query-limits.ts";
-import { singleTenant } from "../request/single-tenant.ts";
-import { writtenAnswer } from "../rpc/written-answer.ts";
 import type * as tasks from "./ad-hoc-worker.ts";
 import { UploadRate, type UploadRateDeps } from "./upload-rate.ts";
 

@@ -1,10 +1,10 @@
 import { create, type DescMessage, fromJsonString, toBinary } from "@bufbuild/protobuf";
 import { InvalidArgumentError } from "@hearth/errors";
 import { AdHocProfileService, AdHocProfilesUploadRequestSchema } from "@hearth/proto/adhocprofiles/v1";
-import { ResponseLimit } from "@hearth/runtime";
+import { encodeMessage } from "@hearth/render/message";
+import { ResponseLimit, type Encoding } from "@hearth/runtime";
 import { transferring, workerTask } from "@hearth/worker-pool";
 
-import { encodeMessage, type MessageFormat } from "../merge/message-format.ts";
 import { drawFiles, type DrawTask } from "./draw-files.ts";
 import { storableBytes } from "./read-file.ts";
 
@@ -13,7 +13,7 @@ export interface AnswerTask extends DrawTask {
   readonly method: "get" | "diff";
   /** The fields of the response that describe the file. */
   readonly file?: { readonly id: string; readonly name: string; readonly uploadedAt: bigint };
-  readonly format: MessageFormat;
+  readonly format: Encoding;
   readonly maxResponseBytes: number;
 }
 

@@ -2,11 +2,10 @@ import { fromBinary } from "@bufbuild/protobuf";
 import { InvalidArgumentError } from "@hearth/errors";
 import { briefQuote } from "@hearth/labels";
 import { FlameGraphDiffSchema, FlameGraphSchema } from "@hearth/proto/querier/v1";
+import { drawDiff, drawFlameGraph, doubleFlamebearer, singleFlamebearer } from "@hearth/render/flame-graph";
 import type { ResponseLimit } from "@hearth/runtime";
 import { encodeTree } from "@hearth/tree";
 
-import { drawDiff, drawFlameGraph } from "../merge/flame-graphs.ts";
-import { doubleFlamebearer, singleFlamebearer } from "../merge/flamebearer.ts";
 import { type FileProfile, type NamedFile, readFile, treeOf } from "./read-file.ts";
 
 export interface DrawTask {

@@ -8,11 +8,11 @@ import {
   type CompareProfilesRequest,
   type GetLabelTotalsRequest,
 } from "@hearth/proto/hearth/v1";
+import { allowedMaxNodes } from "@hearth/tenant-config/limits";
 
 import type { AnalysisTask, ComparedParts } from "../merge/analysis-task.ts";
 import { fetchTrees } from "../queries/tree-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
-import { allowedMaxNodes } from "../request/max-nodes.ts";
 import {
   labelMatchers,
   type Matcher,

@@ -7,10 +7,10 @@ import {
   type SelectMergeStacktracesRequest,
   SelectMergeStacktracesResponseSchema as ResponseSchema,
 } from "@hearth/proto/querier/v1";
+import { writtenAnswer } from "@hearth/rpc";
 
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { selectMergeStacktraces, treeQuery } from "../rpc/select-merge-stacktraces.ts";
-import { writtenAnswer } from "../rpc/written-answer.ts";
 import type { AsyncQueries } from "./async-queries.ts";
 import { encodeStoredRequest } from "./stored-request.ts";
 

@@ -9,17 +9,17 @@ import {
   reportLabelTotals,
 } from "@hearth/analysis";
 import { type LabeledUsage, type LabelTally, mergeUsage } from "@hearth/analysis/usage";
-import { assertNever } from "@hearth/errors";
 import { WORD } from "@hearth/columns";
+import { assertNever } from "@hearth/errors";
 import { UsageReportSchema } from "@hearth/proto/hearth/query/v1";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
-import type { ResponseLimit } from "@hearth/runtime";
+import { sumTrees } from "@hearth/render/flame-graph";
+import { encodeJson } from "@hearth/render/message";
+import type { ResponseLimit, Encoding } from "@hearth/runtime";
 import { stringAt, type StringColumn } from "@hearth/symbols";
 import { type Tree, TreeBuilder } from "@hearth/tree";
 
 import type { AnalysisTask, ComparedParts, UsageParts } from "./analysis-task.ts";
-import { sumTrees } from "./flame-graphs.ts";
-import { encodeJson, type MessageFormat } from "./message-format.ts";
 
 /**
  * Runs a task and encodes its response. The analysis library returns objects that already follow
@@ -27,7 +27,7 @@ import { encodeJson, type MessageFormat } from "./message-format.ts";
  */
 export function encodeAnalysis(
   task: AnalysisTask,
-  format: MessageFormat,
+  format: Encoding,
   limit: ResponseLimit,
 ): Uint8Array<ArrayBuffer> {
   const [schema, result] = analyze(task);

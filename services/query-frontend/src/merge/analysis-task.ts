@@ -1,7 +1,6 @@
 import type { AnalysisOptions, ChangeOptions } from "@hearth/analysis";
 import type { TimeGrid } from "@hearth/analysis/usage";
-
-import type { EncodedTrees } from "./flame-graphs.ts";
+import type { EncodedTrees } from "@hearth/render/flame-graph";
 
 /** Encoded `UsageReport` messages from the backends, and the grid that they share. */
 export interface UsageParts {

@@ -1,13 +1,12 @@
-import { ResponseLimit } from "@hearth/runtime";
+import { ResponseLimit, type Encoding } from "@hearth/runtime";
 import { transferring, workerTask } from "@hearth/worker-pool";
 
 import { encodeAnalysis } from "./analysis-answers.ts";
 import type { AnalysisTask } from "./analysis-task.ts";
-import type { MessageFormat } from "./message-format.ts";
 
 interface AnalysisCall {
   readonly task: AnalysisTask;
-  readonly format: MessageFormat;
+  readonly format: Encoding;
   readonly maxBytes: number;
 }
 

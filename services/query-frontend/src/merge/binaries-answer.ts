@@ -2,9 +2,8 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { compareBytes } from "@hearth/labels";
 import { decodeProfileColumns, plainBuildId } from "@hearth/profile";
 import { ListUnsymbolizedBinariesResponseSchema } from "@hearth/proto/hearth/v1";
+import type { EncodedAnswer } from "@hearth/render/message";
 import { stringAt, unsymbolizedMappings } from "@hearth/symbols";
-
-import type { EncodedAnswer } from "./encoded-answer.ts";
 
 const MAX_BINARIES = 1_000;
 const MAX_TEXT_LENGTH = 1_024;

@@ -1,10 +1,9 @@
 import { create } from "@bufbuild/protobuf";
 import { ResourceExhaustedError } from "@hearth/errors";
 import { SelectHeatmapResponseSchema } from "@hearth/proto/querier/v1";
-import type { ResponseLimit } from "@hearth/runtime";
+import { type EncodedAnswer, encodeMessage } from "@hearth/render/message";
+import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
-import type { EncodedAnswer } from "./encoded-answer.ts";
-import { encodeMessage, type MessageFormat } from "./message-format.ts";
 import { type EncodedTimeSeries, mergeReports, wireExemplar } from "./series-answer.ts";
 import type { MergedPoint, TimeSeriesOptions } from "./time-series.ts";
 
@@ -29,7 +28,7 @@ export function rowBounds({ min, max }: { min: number; max: number }): number[] 
 export function encodeHeatmapAnswer(
   reports: EncodedTimeSeries,
   options: HeatmapOptions,
-  format: MessageFormat,
+  format: Encoding,
   limit: ResponseLimit,
 ): EncodedAnswer {
   // The backends report cells as time series points, so we can merge them the same way. With an

@@ -2,12 +2,11 @@ import { create, fromBinary } from "@bufbuild/protobuf";
 import { isClassicLabelName, type Label } from "@hearth/labels";
 import { SeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 import { SeriesResponseSchema } from "@hearth/proto/querier/v1";
-import type { ResponseLimit } from "@hearth/runtime";
+import { type EncodedAnswer, encodeMessage } from "@hearth/render/message";
+import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
 import { PROFILE_TYPE_LABEL, profileTypeOrNone } from "../request/selectors.ts";
 import { labelsOf, distinctLabelSets } from "./label-sets.ts";
-import type { EncodedAnswer } from "./encoded-answer.ts";
-import { encodeMessage, type MessageFormat } from "./message-format.ts";
 
 /** The label sets reported by the query backends. Each element is an encoded `SeriesReport`. */
 export type EncodedLabelSets = readonly Uint8Array[];
@@ -33,7 +32,7 @@ export interface LabelSetOptions {
 export function encodeLabelSetsAnswer(
   reports: EncodedLabelSets,
   options: LabelSetOptions,
-  format: MessageFormat,
+  format: Encoding,
   limit: ResponseLimit,
 ): EncodedAnswer {
   const labelsSet = mergeLabelSets(reports, options, limit).map((labels) => ({ labels }));

@@ -1,10 +1,9 @@
 import { encodePprof, encodePprofJson } from "@hearth/formats/pprof";
-import type { ResponseLimit } from "@hearth/runtime";
+import type { EncodedAnswer } from "@hearth/render/message";
+import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
 import { truncateStacks } from "./truncate-stacks.ts";
 import { type GoPgo, prepareForPgo } from "./go-pgo.ts";
-import type { EncodedAnswer } from "./encoded-answer.ts";
-import type { MessageFormat } from "./message-format.ts";
 import { sumProfiles } from "./profile-sum.ts";
 
 /** Fields that describe the whole profile. */
@@ -25,7 +24,7 @@ export interface PprofOptions {
    */
   readonly maxNodes: number;
   readonly goPgo: GoPgo | undefined;
-  readonly format: MessageFormat;
+  readonly format: Encoding;
 }
 
 /** The profile columns that the backends reported, together with the merge options. */
@@ -34,7 +33,7 @@ export interface PprofParts {
   readonly options: Omit<PprofOptions, "format">;
 }
 
-const EMPTY: Readonly<Record<MessageFormat, string>> = { binary: "", json: "{}" };
+const EMPTY: Readonly<Record<Encoding, string>> = { binary: "", json: "{}" };
 
 /**
  * Merges the profile columns reported by the backends into one encoded `google.v1.Profile`. Returns

@@ -2,15 +2,14 @@ import { fromBinary } from "@bufbuild/protobuf";
 import { assertNever } from "@hearth/errors";
 import { ProfileSchema } from "@hearth/proto/google/v1";
 import { SelectMergeStacktracesResponseSchema } from "@hearth/proto/querier/v1";
-import type { ResponseLimit } from "@hearth/runtime";
+import { profileToDot } from "@hearth/render/dot";
+import { drawDiff, drawFlameGraph, encodeMergedTree, type EncodedTrees } from "@hearth/render/flame-graph";
+import { type EncodedAnswer, encodeMessage } from "@hearth/render/message";
+import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
-import { profileToDot } from "../dot/dot-text.ts";
 import { encodeBinariesAnswer } from "./binaries-answer.ts";
-import { drawDiff, drawFlameGraph, encodeMergedTree, type EncodedTrees } from "./flame-graphs.ts";
-import type { EncodedAnswer } from "./encoded-answer.ts";
 import { encodeLabelSetsAnswer, type EncodedLabelSets, type LabelSetOptions } from "./label-sets-answer.ts";
 import { encodeHeatmapAnswer, type HeatmapOptions } from "./heatmap-answer.ts";
-import { encodeMessage, type MessageFormat } from "./message-format.ts";
 import { mergePprof, type PprofOptions } from "./merge-pprof.ts";
 import { encodeRender, encodeRenderDiff, type RenderDiffParts, type RenderParts } from "./render-answers.ts";
 import { encodeSeriesAnswer, type EncodedTimeSeries } from "./series-answer.ts";
@@ -26,7 +25,7 @@ export type MergeTask =
       readonly type: "flame-graph";
       readonly trees: EncodedTrees;
       readonly maxNodes: number;
-      readonly format: MessageFormat;
+      readonly format: Encoding;
     }
   | { readonly type: "stacktraces-json"; readonly response: Uint8Array }
   | { readonly type: "tree"; readonly trees: EncodedTrees; readonly maxNodes: number }
@@ -35,7 +34,7 @@ export type MergeTask =
       readonly left: EncodedTrees;
       readonly right: EncodedTrees;
       readonly maxNodes: number;
-      readonly format: MessageFormat;
+      readonly format: Encoding;
     }
   | {
       readonly type: "pprof";
@@ -52,25 +51,25 @@ export type MergeTask =
       readonly type: "time-series";
       readonly reports: EncodedTimeSeries;
       readonly options: TimeSeriesOptions;
-      readonly format: MessageFormat;
+      readonly format: Encoding;
     }
   | {
       readonly type: "heatmap";
       readonly reports: EncodedTimeSeries;
       readonly options: HeatmapOptions;
-      readonly format: MessageFormat;
+      readonly format: Encoding;
     }
   | {
       readonly type: "label-sets";
       readonly reports: EncodedLabelSets;
       readonly options: LabelSetOptions;
-      readonly format: MessageFormat;
+      readonly format: Encoding;
     }
   | {
       readonly type: "strings";
       readonly strings: readonly string[];
       readonly options: StringsOptions;
-      readonly format: MessageFormat;
+      readonly format: Encoding;
     }
   | { readonly type: "binaries"; readonly columns: readonly Uint8Array[] }
   | { readonly type: "render"; readonly parts: RenderParts }

@@ -1,9 +1,10 @@
-import { describe, expect, it } from "@jest/globals";
 import { DataLossError } from "@hearth/errors";
 import { systemClock } from "@hearth/runtime";
 import { MetricRegistry } from "@hearth/telemetry";
+import { encodedTree } from "@hearth/testing";
+import { describe, expect, it } from "@jest/globals";
 
-import { encodedColumns, encodedTree } from "../../test/answers.ts";
+import { encodedColumns } from "../../test/answers.ts";
 import { AnswerWarnings } from "../answer-warnings.ts";
 import { queryFrontendMetrics } from "../metrics.ts";
 import { type MergeCall, Merger } from "./merger.ts";

@@ -1,4 +1,6 @@
-import { type Clock, deadline, ResponseLimit } from "@hearth/runtime";
+import type { EncodedTrees } from "@hearth/render/flame-graph";
+import type { EncodedAnswer } from "@hearth/render/message";
+import { type Clock, deadline, ResponseLimit, type Encoding } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
 import { Threads, WorkerPool } from "@hearth/worker-pool";
 
@@ -8,14 +10,11 @@ import { queryError } from "../execute/query-errors.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
 import { analysisParts, type AnalysisTask } from "./analysis-task.ts";
 import type * as analysisTasks from "./analysis-worker.ts";
-import type { EncodedTrees } from "./flame-graphs.ts";
 import type { HeatmapOptions } from "./heatmap-answer.ts";
 import type { EncodedLabelSets, LabelSetOptions } from "./label-sets-answer.ts";
 import { type MergeTask, runMergeTask, taskCost, taskParts } from "./merge-task.ts";
 import type * as tasks from "./merge-worker.ts";
 import type { PprofOptions, PprofParts } from "./merge-pprof.ts";
-import type { EncodedAnswer } from "./encoded-answer.ts";
-import type { MessageFormat } from "./message-format.ts";
 import type { RenderDiffParts, RenderParts } from "./render-answers.ts";
 import type { TimeSeriesParts } from "./series-answer.ts";
 import type { StringsOptions } from "./strings-answer.ts";
@@ -46,7 +45,7 @@ export interface MergeCall extends QueryContext {
 export interface GraphOptions {
   /** The maximum number of nodes to keep, or 0 for no limit. */
   readonly maxNodes: number;
-  readonly format: MessageFormat;
+  readonly format: Encoding;
 }
 
 /**
@@ -150,7 +149,7 @@ export class Merger implements AsyncDisposable {
   /** Merges the time series into an encoded `querier.v1.SelectSeriesResponse`. */
   async timeSeries(
     { reports, options }: TimeSeriesParts,
-    format: MessageFormat,
+    format: Encoding,
     call: MergeCall,
   ): Promise<Uint8Array<ArrayBuffer>> {
     return this.#run({ type: "time-series", reports, options, format }, call);
@@ -159,7 +158,7 @@ export class Merger implements AsyncDisposable {
   /** Merges the cells into an encoded `querier.v1.SelectHeatmapResponse`. */
   async heatmap(
     reports: readonly Uint8Array[],
-    { format, ...options }: HeatmapOptions & { readonly format: MessageFormat },
+    { format, ...options }: HeatmapOptions & { readonly format: Encoding },
     call: MergeCall,
   ): Promise<Uint8Array<ArrayBuffer>> {
     return this.#run({ type: "heatmap", reports, options, format }, call);
@@ -168,7 +167,7 @@ export class Merger implements AsyncDisposable {
   /** Merges the label sets into an encoded `querier.v1.SeriesResponse`. */
   async labelSets(
     reports: EncodedLabelSets,
-    { format, ...options }: LabelSetOptions & { readonly format: MessageFormat },
+    { format, ...options }: LabelSetOptions & { readonly format: Encoding },
     call: MergeCall,
   ): Promise<Uint8Array<ArrayBuffer>> {
     return this.#run({ type: "label-sets", reports, options, format }, call);
@@ -180,7 +179,7 @@ export class Merger implements AsyncDisposable {
    */
   async strings(
     strings: readonly string[],
-    { format, ...options }: StringsOptions & { readonly format: MessageFormat },
+    { format, ...options }: StringsOptions & { readonly format: Encoding },
     call: MergeCall,
   ): Promise<Uint8Array<ArrayBuffer>> {
     return this.#run({ type: "strings", strings, options, format }, call);
@@ -207,11 +206,7 @@ export class Merger implements AsyncDisposable {
   }
 
   /** Builds a response of `hearth.v1.AnalysisService`, always on a worker thread. */
-  async analysis(
-    task: AnalysisTask,
-    format: MessageFormat,
-    call: MergeCall,
-  ): Promise<Uint8Array<ArrayBuffer>> {
+  async analysis(task: AnalysisTask, format: Encoding, call: MergeCall): Promise<Uint8Array<ArrayBuffer>> {
     const { clock, metrics } = this.#deps;
     const parts = analysisParts(task);
     // The UI cancels calls while the user types. Stopping a task means replacing its thread, so it

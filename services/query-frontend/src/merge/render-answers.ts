@@ -1,13 +1,18 @@
 import { fromBinary } from "@bufbuild/protobuf";
 import type { ProfileType } from "@hearth/labels";
 import { FlameGraphDiffSchema, FlameGraphSchema } from "@hearth/proto/querier/v1";
+import {
+  doubleFlamebearer,
+  singleFlamebearer,
+  type Timelines,
+  drawDiff,
+  drawFlameGraph,
+  type EncodedTrees,
+} from "@hearth/render/flame-graph";
+import { type EncodedAnswer, encodeJson } from "@hearth/render/message";
 import type { ResponseLimit } from "@hearth/runtime";
 
-import { doubleFlamebearer, singleFlamebearer, type Timelines } from "./flamebearer.ts";
 import { MAX_GROUPS, timeline, type TimelineGrid } from "./timeline.ts";
-import { drawDiff, drawFlameGraph, type EncodedTrees } from "./flame-graphs.ts";
-import type { EncodedAnswer } from "./encoded-answer.ts";
-import { encodeJson } from "./message-format.ts";
 import { type EncodedTimeSeries, mergeReports } from "./series-answer.ts";
 import type { MergedSeries, TimeSeriesOptions } from "./time-series.ts";
 

@@ -3,10 +3,9 @@ import { LARGEST } from "@hearth/columns";
 import { TimeSeriesReportSchema } from "@hearth/proto/hearth/query/v1";
 import { SelectSeriesResponseSchema } from "@hearth/proto/querier/v1";
 import type { ExemplarSchema, SeriesSchema } from "@hearth/proto/types/v1";
-import type { ResponseLimit } from "@hearth/runtime";
+import { type EncodedAnswer, encodeMessage } from "@hearth/render/message";
+import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
-import type { EncodedAnswer } from "./encoded-answer.ts";
-import { encodeMessage, type MessageFormat } from "./message-format.ts";
 import {
   type MergedExemplar,
   type MergedSeries,
@@ -45,7 +44,7 @@ export function mergeReports(
 export function encodeSeriesAnswer(
   reports: EncodedTimeSeries,
   options: TimeSeriesOptions,
-  format: MessageFormat,
+  format: Encoding,
   limit: ResponseLimit,
 ): EncodedAnswer {
   const { series, isCut } = mergeReports(reports, options, limit);

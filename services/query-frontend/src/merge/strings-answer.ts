@@ -1,10 +1,8 @@
 import { create } from "@bufbuild/protobuf";
 import { isClassicLabelName, sortByBytes } from "@hearth/labels";
 import { LabelValuesResponseSchema } from "@hearth/proto/types/v1";
-import type { ResponseLimit } from "@hearth/runtime";
-
-import type { EncodedAnswer } from "./encoded-answer.ts";
-import { encodeMessage, type MessageFormat } from "./message-format.ts";
+import { type EncodedAnswer, encodeMessage } from "@hearth/render/message";
+import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
 export interface StringsOptions {
   /**
@@ -21,7 +19,7 @@ export interface StringsOptions {
 export function encodeStringsAnswer(
   strings: readonly string[],
   { onlyClassicNames }: StringsOptions,
-  format: MessageFormat,
+  format: Encoding,
   limit: ResponseLimit,
 ): EncodedAnswer {
   const shown = onlyClassicNames ? strings.filter(isClassicLabelName) : strings;

@@ -1,3 +1,5 @@
+import type { Timeline } from "@hearth/render/flame-graph";
+
 import type { MergedSeries } from "./time-series.ts";
 import type { QueryRange } from "../request/time-range.ts";
 
@@ -6,16 +8,6 @@ import type { QueryRange } from "../request/time-range.ts";
  * needed because each timeline can have around 1,500 values.
  */
 export const MAX_GROUPS = 1000;
-
-/** A series of evenly spaced values, in the format that `/pyroscope/render` returns. */
-export interface Timeline {
-  /** The time of the first value, in Unix seconds. */
-  readonly startTime: number;
-  readonly samples: readonly number[];
-  /** The interval between consecutive values, in seconds. */
-  readonly durationDelta: number;
-  readonly watermarks: null;
-}
 
 /**
  * A table for rounding a computed step to a convenient size. Each row means "for computed steps up

@@ -2,7 +2,7 @@ import { type ExactColumn, ExactSums } from "@hearth/columns";
 import { PairInterner, type Symbols } from "@hearth/symbols";
 import { isAtLeast, kthLargest, treeTotals } from "@hearth/tree";
 
-import { withFoldedStacks } from "./folded-stacks.ts";
+import { withOtherFrames } from "./other-frames.ts";
 import { type ProfileSum, valuedStacktraces } from "./profile-sum.ts";
 
 // How much of a stack trace lies within the nodes that the call tree keeps.
@@ -56,7 +56,7 @@ function foldedStacks(symbols: Symbols, pairs: PairInterner): Omit<ProfileSample
     stacktraces[i] = symbols.stacktraces.parent.length + cut.length;
     cut.push(pairs.first[i]!);
   }
-  return { symbols: cut.length === 0 ? symbols : withFoldedStacks(symbols, cut), stacktraces };
+  return { symbols: cut.length === 0 ? symbols : withOtherFrames(symbols, cut), stacktraces };
 }
 
 function valuesAt({ values }: ProfileSum, stacktraces: Uint32Array): ExactColumn {

@@ -1,12 +1,11 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
-
 import type { Report, SampleSelectorSchema } from "@hearth/proto/hearth/query/v1";
 import type { GoPGO } from "@hearth/proto/types/v1";
+import type { Encoding } from "@hearth/runtime";
 
 import { PPROF_SECTIONS } from "../execute/planned-blocks.ts";
 import type { GoPgo } from "../merge/go-pgo.ts";
 import type { PprofHeader, PprofParts } from "../merge/merge-pprof.ts";
-import type { MessageFormat } from "../merge/message-format.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { type Matcher, NOT_STRIPPED, type ProfileType } from "../request/selectors.ts";
 import type { QueryRange } from "../request/time-range.ts";
@@ -32,7 +31,7 @@ export interface PprofQuery {
 export async function fetchPprof(
   frontend: QueryFrontend,
   query: PprofQuery,
-  format: MessageFormat,
+  format: Encoding,
   call: QueryCall,
 ): Promise<Uint8Array> {
   const { columns, options } = await fetchColumns(frontend, query, call);

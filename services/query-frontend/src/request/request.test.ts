@@ -6,7 +6,6 @@ import { StackTraceSelectorSchema } from "@hearth/proto/types/v1";
 
 import { END_MS, noLimits, NOW_MS, START_MS } from "../../test/fakes.ts";
 import { durationText } from "./duration-text.ts";
-import { allowedMaxNodes, allowedProfileMaxNodes } from "./max-nodes.ts";
 import { checkPointCount, queriedStepMs } from "./query-step.ts";
 import { sampleSelector } from "./sample-selector.ts";
 import { labelMatchers, profileSelection, profileSelectionOfQuery } from "./selectors.ts";
@@ -87,47 +86,6 @@ describe("durationText", () => {
     { ms: 24 * 7 * HOUR_MS, want: "7d" },
   ])("$want", ({ ms, want }) => {
     expect(durationText(ms)).toBe(want);
-  });
-});
-
-describe("allowedMaxNodes", () => {
-  it.each([
-    { name: "a missing value means the default", requested: undefined, limits: {}, want: 8192 },
-    { name: "0 means the default", requested: 0n, limits: {}, want: 8192 },
-    { name: "the maximum is allowed", requested: 1_048_576n, limits: {}, want: 1_048_576 },
-    {
-      name: "without a limit, any number is allowed",
-      requested: 9_000_000n,
-      limits: { maxFlamegraphNodesMax: 0 },
-      want: 9_000_000,
-    },
-    {
-      name: "without a limit, a negative number means all nodes",
-      requested: -1n,
-      limits: { maxFlamegraphNodesMax: 0 },
-      want: 0,
-    },
-  ])("$name", ({ requested, limits, want }) => {
-    expect(allowedMaxNodes(requested, { ...noLimits, ...limits })).toBe(want);
-  });
-
-  it.each([
-    { requested: 1_048_577n, want: "max flamegraph nodes limit 1048577 is greater than allowed 1048576" },
-    {
-      requested: 2n ** 63n - 1n,
-      want: "max flamegraph nodes limit 9223372036854775807 is greater than allowed 1048576",
-    },
-    { requested: -1n, want: "max flamegraph nodes limit must be set (max allowed 1048576)" },
-  ])("refuses $requested", ({ requested, want }) => {
-    expect(() => allowedMaxNodes(requested, noLimits)).toThrow(want);
-  });
-
-  it("does not limit pprof profiles, unless configured for the tenant", () => {
-    expect(allowedProfileMaxNodes(undefined, noLimits)).toBe(0);
-    expect(allowedProfileMaxNodes(5_000_000n, noLimits)).toBe(5_000_000);
-    const limited = { ...noLimits, maxFlamegraphNodesOnSelectMergeProfile: true };
-    expect(allowedProfileMaxNodes(undefined, limited)).toBe(8192);
-    expect(() => allowedProfileMaxNodes(5_000_000n, limited)).toThrow(InvalidArgumentError);
   });
 });
 

@@ -5,14 +5,15 @@ import {
   FlameGraphDiffSchema,
   SelectMergeStacktracesRequestSchema,
 } from "@hearth/proto/querier/v1";
+import { writtenAnswer } from "@hearth/rpc";
+import type { Encoding } from "@hearth/runtime";
+import { allowedMaxNodes } from "@hearth/tenant-config/limits";
 
-import type { MessageFormat } from "../merge/message-format.ts";
 import { fetchTrees, type TreeQuery } from "../queries/tree-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
-import { allowedMaxNodes } from "../request/max-nodes.ts";
 import { parseProfileType } from "../request/selectors.ts";
 import { treeQuery } from "./select-merge-stacktraces.ts";
-import { FLAME_GRAPH_WRAPPER, writtenAnswer } from "./written-answer.ts";
+import { FLAME_GRAPH_WRAPPER } from "./written-answer.ts";
 
 /**
  * Runs two tree queries and returns a flame graph that compares them. The node limit applies to the
@@ -32,7 +33,7 @@ export async function diff(
   const queries = [treeQuery(frontend, left, call), treeQuery(frontend, right, call)] as const;
   const [leftTrees, rightTrees] = await Promise.all(queries.map((query) => fetchSide(frontend, query, call)));
   const trees = { left: leftTrees ?? [], right: rightTrees ?? [] };
-  const draw = (format: MessageFormat): Promise<Uint8Array> =>
+  const draw = (format: Encoding): Promise<Uint8Array> =>
     frontend.merger.diff(trees, { maxNodes, format }, call);
   return { flamegraph: await writtenAnswer(FlameGraphDiffSchema, call, draw, FLAME_GRAPH_WRAPPER) };
 }

@@ -1,12 +1,12 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { InvalidArgumentError } from "@hearth/errors";
 import { type LabelValuesRequest, LabelValuesResponseSchema } from "@hearth/proto/types/v1";
+import { writtenAnswer } from "@hearth/rpc";
 
 import { fetchLabelValues } from "../queries/label-queries.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { labelMatchers } from "../request/selectors.ts";
 import { queriedRange } from "../request/time-range.ts";
-import { writtenAnswer } from "./written-answer.ts";
 
 /**
  * Returns the values that a label has in the matching series. The result is empty if the query's

@@ -7,6 +7,7 @@ import {
   SelectHeatmapResponseSchema,
 } from "@hearth/proto/querier/v1";
 import { ExemplarType } from "@hearth/proto/types/v1";
+import { writtenAnswer } from "@hearth/rpc";
 
 import { TIME_SERIES_SECTIONS, TREE_SECTIONS } from "../execute/planned-blocks.ts";
 import { rowBounds } from "../merge/heatmap-answer.ts";
@@ -15,7 +16,6 @@ import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { checkPointCount, queriedStepMs } from "../request/query-step.ts";
 import { NOT_STRIPPED, profileSelection } from "../request/selectors.ts";
 import { queriedRange } from "../request/time-range.ts";
-import { writtenAnswer } from "./written-answer.ts";
 
 /**
  * Counts profiles or spans by time and value. The backends first report the range of the values,

@@ -1,14 +1,14 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { ProfileSchema } from "@hearth/proto/google/v1";
 import type { SelectMergeProfileRequest } from "@hearth/proto/querier/v1";
+import { writtenAnswer } from "@hearth/rpc";
+import { allowedProfileMaxNodes } from "@hearth/tenant-config/limits";
 
 import { fetchPprof } from "../queries/pprof-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
-import { allowedProfileMaxNodes } from "../request/max-nodes.ts";
 import { sampleSelector } from "../request/sample-selector.ts";
 import { profileSelection } from "../request/selectors.ts";
 import { queriedRange } from "../request/time-range.ts";
-import { writtenAnswer } from "./written-answer.ts";
 
 /**
  * Merges all matching profiles into one pprof profile. The response has no wrapper message, so

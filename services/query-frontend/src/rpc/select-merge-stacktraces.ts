@@ -8,17 +8,18 @@ import {
   type SelectMergeStacktracesRequest,
   type SelectMergeStacktracesResponseSchema,
 } from "@hearth/proto/querier/v1";
+import { writtenAnswer } from "@hearth/rpc";
+import type { Encoding } from "@hearth/runtime";
+import { allowedMaxNodes, allowedProfileMaxNodes } from "@hearth/tenant-config/limits";
 
-import type { MessageFormat } from "../merge/message-format.ts";
 import { fetchDot } from "../queries/dot-query.ts";
 import { fetchPprof } from "../queries/pprof-query.ts";
 import { fetchTrees, type TreeQuery } from "../queries/tree-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
-import { allowedMaxNodes, allowedProfileMaxNodes } from "../request/max-nodes.ts";
 import { sampleSelector } from "../request/sample-selector.ts";
 import { profileSelection } from "../request/selectors.ts";
 import { queriedRange } from "../request/time-range.ts";
-import { FLAME_GRAPH_WRAPPER, treeAnswer, writtenAnswer } from "./written-answer.ts";
+import { FLAME_GRAPH_WRAPPER, treeAnswer } from "./written-answer.ts";
 
 type Response = MessageInitShape<typeof SelectMergeStacktracesResponseSchema>;
 
@@ -73,7 +74,7 @@ export async function flameGraphAnswer(
   maxNodes: number,
   call: QueryCall,
 ): Promise<{ flamegraph: FlameGraph }> {
-  const draw = (format: MessageFormat): Promise<Uint8Array> =>
+  const draw = (format: Encoding): Promise<Uint8Array> =>
     merger.flameGraph(trees, { maxNodes, format }, call);
   return { flamegraph: await writtenAnswer(FlameGraphSchema, call, draw, FLAME_GRAPH_WRAPPER) };
 }

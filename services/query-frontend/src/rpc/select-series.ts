@@ -1,15 +1,15 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { type SelectSeriesRequest, SelectSeriesResponseSchema } from "@hearth/proto/querier/v1";
 import { ExemplarType, TimeSeriesAggregationType } from "@hearth/proto/types/v1";
+import { writtenAnswer } from "@hearth/rpc";
+import type { Encoding } from "@hearth/runtime";
 
-import type { MessageFormat } from "../merge/message-format.ts";
 import { fetchTimeSeries, type TimeSeriesQuery } from "../queries/time-series-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { queriedStepMs, wholeSteps } from "../request/query-step.ts";
 import { callSite } from "../request/sample-selector.ts";
 import { profileSelection } from "../request/selectors.ts";
 import { queriedRange } from "../request/time-range.ts";
-import { writtenAnswer } from "./written-answer.ts";
 
 /**
  * Returns time series in which each point is the sum or the average of the profiles in one step.
@@ -39,8 +39,7 @@ export async function selectSeries(
     },
     call,
   );
-  const merge = (format: MessageFormat): Promise<Uint8Array> =>
-    frontend.merger.timeSeries(series, format, call);
+  const merge = (format: Encoding): Promise<Uint8Array> => frontend.merger.timeSeries(series, format, call);
   return writtenAnswer(SelectSeriesResponseSchema, call, merge);
 }
 

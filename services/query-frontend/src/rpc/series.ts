@@ -1,13 +1,13 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { compareBytes, isClassicLabelName } from "@hearth/labels";
 import { type SeriesRequest, SeriesResponseSchema } from "@hearth/proto/querier/v1";
+import { writtenAnswer } from "@hearth/rpc";
+import type { Encoding } from "@hearth/runtime";
 
-import type { MessageFormat } from "../merge/message-format.ts";
 import { fetchDatasetLabels, fetchSeries } from "../queries/label-queries.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { labelMatchers, type Matcher, PROFILE_TYPE_LABEL, SERVICE_NAME_LABEL } from "../request/selectors.ts";
 import { queriedRange, type QueryRange } from "../request/time-range.ts";
-import { writtenAnswer } from "./written-answer.ts";
 
 /**
  * Returns the distinct label sets of the matching series. Every client starts by listing the
@@ -78,7 +78,7 @@ async function fromSeries(
     onlyLabelled: shown.length < labelNames.length,
     withTypeParts: false,
   };
-  const merge = (format: MessageFormat): Promise<Uint8Array> =>
+  const merge = (format: Encoding): Promise<Uint8Array> =>
     frontend.merger.labelSets(reports, { ...options, format }, call);
   return writtenAnswer(SeriesResponseSchema, call, merge);
 }

@@ -2,10 +2,10 @@ import type { ServiceImpl } from "@connectrpc/connect";
 import { NotFoundError } from "@hearth/errors";
 import { briefQuote } from "@hearth/labels";
 import type { RecordingRulesService } from "@hearth/proto/settings/v1";
+import { singleTenant } from "@hearth/rpc";
 import type { Random } from "@hearth/runtime";
 import { VersionedDocument, type TenantStoreDeps } from "@hearth/tenant-config/store";
 
-import { singleTenant } from "../request/single-tenant.ts";
 import { parseRule, storedRule, withRule, type RecordingRule } from "./recording-rule.ts";
 
 const ID_LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";

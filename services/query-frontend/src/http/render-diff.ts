@@ -1,9 +1,9 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import { briefQuote, formatProfileType } from "@hearth/labels";
+import { allowedMaxNodes } from "@hearth/tenant-config/limits";
 
 import { fetchTrees } from "../queries/tree-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
-import { allowedMaxNodes } from "../request/max-nodes.ts";
 import { profileSelectionOfQuery } from "../request/selectors.ts";
 import { queriedRange, type RequestedTimes } from "../request/time-range.ts";
 import { requestedMaxNodes } from "./render.ts";

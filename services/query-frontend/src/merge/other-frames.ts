@@ -9,7 +9,7 @@ import { FOLDED_TEXT } from "@hearth/tree";
  * @param cut - the stack traces to extend. The stack trace created from `cut[i]` gets the index
  *   `symbols.stacktraces.parent.length + i`.
  */
-export function withFoldedStacks(symbols: Symbols, cut: readonly number[]): Symbols {
+export function withOtherFrames(symbols: Symbols, cut: readonly number[]): Symbols {
   const { strings, mappings, functions, locations, lines, stacktraces } = symbols;
   const text = strings.offsets.length - 1;
   // Every location needs a mapping, and any mapping will do for the placeholder location.

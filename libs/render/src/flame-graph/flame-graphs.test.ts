@@ -1,12 +1,12 @@
 import { fromBinary } from "@bufbuild/protobuf";
-import { describe, expect, it } from "@jest/globals";
 import { FlameGraphDiffSchema, FlameGraphSchema } from "@hearth/proto/querier/v1";
 import { ResponseLimit } from "@hearth/runtime";
+import { encodedTree } from "@hearth/testing";
+import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import { encodedTree } from "../../test/answers.ts";
 import { drawDiff, drawFlameGraph, encodeMergedTree } from "./flame-graphs.ts";
-import type { EncodedAnswer } from "./encoded-answer.ts";
+import type { EncodedAnswer } from "../message/encoded-answer.ts";
 
 /**
  * Generates stacks and assigns each to one of four backends. Only a few function names are used, so

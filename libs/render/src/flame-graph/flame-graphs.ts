@@ -1,5 +1,5 @@
 import { fitTotal } from "@hearth/columns";
-import type { ResponseLimit } from "@hearth/runtime";
+import type { ResponseLimit, Encoding } from "@hearth/runtime";
 import {
   decodeTree,
   diffFlameGraph,
@@ -12,8 +12,7 @@ import {
 } from "@hearth/tree";
 
 import { encodeBars } from "./encode-bars.ts";
-import type { MessageFormat } from "./message-format.ts";
-import type { EncodedAnswer } from "./encoded-answer.ts";
+import type { EncodedAnswer } from "../message/encoded-answer.ts";
 
 /** Encoded trees as reported by backends. */
 export type EncodedTrees = readonly Uint8Array[];
@@ -26,7 +25,7 @@ export type EncodedTrees = readonly Uint8Array[];
 export function drawFlameGraph(
   trees: EncodedTrees,
   maxNodes: number,
-  format: MessageFormat,
+  format: Encoding,
   limit: ResponseLimit,
 ): EncodedAnswer {
   const { tree, isCut } = mergeTrees(trees);
@@ -59,7 +58,7 @@ export function drawDiff(
   left: EncodedTrees,
   right: EncodedTrees,
   maxNodes: number,
-  format: MessageFormat,
+  format: Encoding,
   limit: ResponseLimit,
 ): EncodedAnswer {
   const sums = [mergeTrees(left), mergeTrees(right)] as const;

@@ -1,6 +1,11 @@
 import { InvalidArgumentError } from "@hearth/errors";
 
-import type { QueryLimits } from "./query-limits.ts";
+import type { QueryLimits } from "./combine-limits.ts";
+
+type NodeLimits = Pick<
+  QueryLimits,
+  "maxFlamegraphNodesDefault" | "maxFlamegraphNodesMax" | "maxFlamegraphNodesOnSelectMergeProfile"
+>;
 
 const MAX_SETTING = "max_flamegraph_nodes_max (-querier.max-flamegraph-nodes-max)";
 
@@ -14,7 +19,7 @@ const MAX_SETTING = "max_flamegraph_nodes_max (-querier.max-flamegraph-nodes-max
  */
 export function allowedMaxNodes(
   requested: bigint | undefined,
-  limits: Pick<QueryLimits, "maxFlamegraphNodesDefault" | "maxFlamegraphNodesMax">,
+  limits: Pick<NodeLimits, "maxFlamegraphNodesDefault" | "maxFlamegraphNodesMax">,
 ): number {
   if (requested === undefined || requested === 0n) return limits.maxFlamegraphNodesDefault;
   const most = limits.maxFlamegraphNodesMax;
@@ -35,7 +40,7 @@ export function allowedMaxNodes(
  * Like {@link allowedMaxNodes}, but for pprof output. The tenant's default and maximum apply only
  * if `maxFlamegraphNodesOnSelectMergeProfile` is enabled.
  */
-export function allowedProfileMaxNodes(requested: bigint | undefined, limits: QueryLimits): number {
+export function allowedProfileMaxNodes(requested: bigint | undefined, limits: NodeLimits): number {
   if (limits.maxFlamegraphNodesOnSelectMergeProfile) return allowedMaxNodes(requested, limits);
   return requested === undefined || requested < 0n ? 0 : Number(requested);
 }

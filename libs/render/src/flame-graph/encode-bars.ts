@@ -1,9 +1,7 @@
 import { type ExactColumn, exactToBigInt } from "@hearth/columns";
 import { JsonWriter, WireWriter } from "@hearth/columns/protobuf";
-import type { ResponseLimit } from "@hearth/runtime";
+import type { ResponseLimit, Encoding } from "@hearth/runtime";
 import type { BarRows } from "@hearth/tree";
-
-import type { MessageFormat } from "./message-format.ts";
 
 /*
  * Encodes the messages FlameGraph and FlameGraphDiff of querier.v1 directly from columns. Generated
@@ -34,7 +32,7 @@ export type Sums = readonly (readonly [name: string, value: bigint])[];
 export function encodeBars(
   bars: BarRows,
   sums: Sums,
-  format: MessageFormat,
+  format: Encoding,
   limit: ResponseLimit,
 ): Uint8Array<ArrayBuffer> {
   return format === "json" ? toJson(bars, sums, limit) : toBinary(bars, sums, limit);

@@ -1,7 +1,5 @@
+import type { ProfileType } from "@hearth/labels";
 import type { FlameGraph, FlameGraphDiff } from "@hearth/proto/querier/v1";
-
-import type { ProfileType } from "../request/selectors.ts";
-import type { Timeline } from "./timeline.ts";
 
 /**
  * The response body of `/pyroscope/render` and `/pyroscope/render-diff`. Unlike in protobuf JSON,
@@ -28,6 +26,16 @@ export interface Flamebearer {
   readonly heatmap: null;
   readonly leftTicks?: number;
   readonly rightTicks?: number;
+}
+
+/** A series of evenly spaced values, in the format that `/pyroscope/render` returns. */
+export interface Timeline {
+  /** The time of the first value, in Unix seconds. */
+  readonly startTime: number;
+  readonly samples: readonly number[];
+  /** The interval between consecutive values, in seconds. */
+  readonly durationDelta: number;
+  readonly watermarks: null;
 }
 
 export interface Timelines {

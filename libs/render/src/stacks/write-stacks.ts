@@ -1,26 +1,34 @@
 import type { WeightedCallTree } from "@hearth/analysis";
 import { WireWriter } from "@hearth/columns/protobuf";
 
-import type { LocalProfile } from "./read-file.ts";
+/** A call tree together with what its values measure. */
+export interface StackProfile {
+  readonly tree: WeightedCallTree;
+  /** The sample type, such as `cpu`. */
+  readonly type: string;
+  readonly unit: string;
+}
+
+type FilePart = string | Uint8Array<ArrayBuffer>;
 
 const WRITERS = { pprof: writePprof, collapsed: writeCollapsed, speedscope: writeSpeedscope };
 const SPEEDSCOPE_UNITS = new Set(["nanoseconds", "microseconds", "milliseconds", "seconds", "bytes"]);
 const TWO_32 = 2 ** 32;
 
-export type OutputFormat = keyof typeof WRITERS;
+export type StackFormat = keyof typeof WRITERS;
 
 /** Encodes all stacks of a profile. The output has no line numbers or labels. */
-export function writeProfile(profile: LocalProfile, format: OutputFormat): Blob {
+export function writeStacks(profile: StackProfile, format: StackFormat): Blob {
   return new Blob(WRITERS[format](profile));
 }
 
-function writeCollapsed({ tree }: LocalProfile): BlobPart[] {
+function writeCollapsed({ tree }: StackProfile): FilePart[] {
   // The format has no escaping, so replace its separators (semicolons and line breaks) in names.
   const names = tree.names.map((name) => name.replaceAll(";", ":").replaceAll(/[\r\n]/gu, " "));
   return stacksOf(tree).map(({ stack, value }) => `${stack.map((name) => names[name]).join(";")} ${value}\n`);
 }
 
-function writeSpeedscope({ tree, type, unit }: LocalProfile): BlobPart[] {
+function writeSpeedscope({ tree, type, unit }: StackProfile): FilePart[] {
   const stacks = stacksOf(tree);
   const profile = {
     type: "sampled",
@@ -37,7 +45,7 @@ function writeSpeedscope({ tree, type, unit }: LocalProfile): BlobPart[] {
 }
 
 /** A name's index also serves as its string index, function ID and location ID. */
-function writePprof({ tree, type, unit }: LocalProfile): BlobPart[] {
+function writePprof({ tree, type, unit }: StackProfile): FilePart[] {
   const { names, files = names.map(() => "") } = tree;
   const out = new WireWriter();
   const nested = (field: number, write: () => void): void => {

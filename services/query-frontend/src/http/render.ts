@@ -1,11 +1,11 @@
 import { InvalidArgumentError } from "@hearth/errors";
 import { briefQuote, goQuote } from "@hearth/labels";
+import { allowedMaxNodes } from "@hearth/tenant-config/limits";
 
 import { fetchDot } from "../queries/dot-query.ts";
 import { fetchTimeSeries } from "../queries/time-series-query.ts";
 import { fetchTrees } from "../queries/tree-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
-import { allowedMaxNodes } from "../request/max-nodes.ts";
 import { checkPointCount } from "../request/query-step.ts";
 import { profileSelectionOfQuery } from "../request/selectors.ts";
 import { queriedRange } from "../request/time-range.ts";

@@ -1,8 +1,5 @@
 import { type DescMessage, type MessageShape, toBinary, toJsonString } from "@bufbuild/protobuf";
-import { type Encoding, type ResponseLimit } from "@hearth/runtime";
-
-/** How a protobuf message is encoded: in the binary wire format or as UTF-8 JSON. */
-export type MessageFormat = Encoding;
+import type { Encoding, ResponseLimit } from "@hearth/runtime";
 
 const encoder = new TextEncoder();
 
@@ -10,7 +7,7 @@ const encoder = new TextEncoder();
 export function encodeMessage<Desc extends DescMessage>(
   schema: Desc,
   message: MessageShape<Desc>,
-  format: MessageFormat,
+  format: Encoding,
   limit: ResponseLimit,
 ): Uint8Array<ArrayBuffer> {
   limit.checkValue(message, format);

@@ -1,0 +1,1 @@
+export { profileToDot } from "./dot-text.ts";

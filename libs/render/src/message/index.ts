@@ -1,0 +1,2 @@
+export { encodeJson, encodeMessage } from "./encode-message.ts";
+export type { EncodedAnswer } from "./encoded-answer.ts";

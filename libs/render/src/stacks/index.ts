@@ -1,0 +1,1 @@
+export { type StackFormat, type StackProfile, writeStacks } from "./write-stacks.ts";

@@ -1,11 +1,4 @@
-/**
- * Runs the benchmarks of performance-critical code.
- *
- *    npm run bench              all files `bench/*.bench.ts`
- *    npm run bench -- tree      only files with "tree" in their name
- */
-import { readdirSync } from "node:fs";
-
+// Runs the micro-benchmarks that the arguments name. `npm run bench` has checked the names.
 import { run } from "mitata";
 
 interface BenchModule {
@@ -13,21 +6,8 @@ interface BenchModule {
   readonly register: () => void | Promise<void>;
 }
 
-const SUFFIX = ".bench.ts";
-const names = readdirSync(import.meta.dirname)
-  .filter((file) => file.endsWith(SUFFIX))
-  .map((file) => file.slice(0, -SUFFIX.length))
-  .sort();
-const wanted = process.argv.slice(2);
-const chosen = names.filter((name) => wanted.length === 0 || wanted.some((part) => name.includes(part)));
-
-if (chosen.length === 0) {
-  console.error(`no benchmark matches ${wanted.join(" or ")}; available: ${names.join(", ")}`);
-  process.exitCode = 2;
-} else {
-  for (const name of chosen) {
-    const module = (await import(`./${name}${SUFFIX}`)) as BenchModule;
-    await module.register();
-  }
-  await run();
+for (const name of process.argv.slice(2)) {
+  const module = (await import(`./${name}.bench.ts`)) as BenchModule;
+  await module.register();
 }
+await run();

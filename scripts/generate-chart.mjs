@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { isMap, isSeq, parse, parseDocument } from "yaml";
 
 const CHART = join(import.meta.dirname, "..", "deploy", "helm", "hearth");
-const TABLE_MARK = "<!-- The rest is generated from values.yaml by `npm run chart`. -->";
+const TABLE_MARK = "<!-- The rest is generated from values.yaml by `npm run generate -- chart`. -->";
 const ANNOTATION = "@schema ";
 /**
  * The first of the `pyroscope` keys in values.yaml that individual components can override. All
@@ -29,7 +29,7 @@ for (const [name, wanted] of Object.entries(files)) {
   if (!process.argv.includes("--check")) {
     writeFileSync(join(CHART, name), wanted);
   } else if (read(name) !== wanted) {
-    process.stderr.write(`the chart's ${name} is stale: run npm run chart\n`);
+    process.stderr.write(`the chart's ${name} is stale: run npm run generate -- chart\n`);
     process.exitCode = 1;
   }
 }

@@ -3,10 +3,7 @@
  * also gets an `index.ts` that re-exports all of its files. Imports of `@hearth/proto/<package
  * path>` resolve to that index.
  *
- *   node scripts/generate-proto.mjs           writes the files and removes stale files
- *   node scripts/generate-proto.mjs --check   only lists stale files, and exits with 1 if any exist
- *
- * This script is plain JavaScript with no dependencies, and runs on Node 20 or later.
+ * With `--check`, the script only lists stale files, and exits with 1 if there are any.
  */
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
@@ -75,7 +72,9 @@ function check(fresh) {
     return 0;
   }
   const lines = stale.map(({ path, what }) => `  ${relative(ROOT, join(COMMITTED, path))}: ${what}`);
-  console.error(`generated protobuf code is stale; run "npm run proto" and commit:\n${lines.join("\n")}`);
+  console.error(
+    `generated protobuf code is stale; run "npm run generate -- proto" and commit:\n${lines.join("\n")}`,
+  );
   return 1;
 }
 

@@ -11,6 +11,6 @@ const wanted = settingsReference(schemas);
 if (!process.argv.includes("--check")) {
   writeFileSync(path, wanted);
 } else if (readFileSync(path, "utf8") !== wanted) {
-  process.stderr.write("deploy/settings.md is stale: run node scripts/generate-settings.mjs\n");
+  process.stderr.write("deploy/settings.md is stale: run npm run generate -- settings\n");
   process.exitCode = 1;
 }

@@ -1,7 +1,7 @@
 /**
  * Measures how fast a backlog of segments is compacted, and how this affects pushes:
  *
- *   npm run bench:backlog -- [--segments 10000] [--rate 20] [--seconds 60]
+ *   npm run bench -- backlog [--segments 10000] [--rate 20] [--seconds 60]
  *     [--flag=-compaction-worker.niceness=0]...
  *
  * The benchmark first builds up a backlog with compaction disabled. It then measures push latency

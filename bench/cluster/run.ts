@@ -3,7 +3,7 @@
  * profile and PUT requests per hour, and both figures include compaction. The two systems take
  * turns, so that changes in the speed of the machine affect both alike.
  *
- * npm run bench:cluster -- [--rounds 4] [--seconds 20]
+ *   npm run bench -- cluster [--rounds 4] [--seconds 20]
  */
 import { parseArgs } from "node:util";
 

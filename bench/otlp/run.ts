@@ -2,6 +2,8 @@
  * Measures the time and CPU that running servers need for an OTLP export of 1,000 small profiles
  * from 60 processes. The benchmark works with any compatible server on this machine (Linux only).
  * Given two servers, it also prints the first server's results divided by the second server's.
+ *
+ *   npm run bench -- otlp --url URL --pid PID [--url URL --pid PID] [--exports 10] [--pause-ms 0]
  */
 import { parseArgs } from "node:util";
 
@@ -10,8 +12,6 @@ import { systemClock } from "@hearth/runtime";
 import { cpuSecondsOf } from "../process-cpu.ts";
 import { nodeWideExport } from "./node-wide-export.ts";
 
-const USAGE =
-  "usage: npm run bench:otlp -- --url URL --pid PID [--url URL --pid PID] [--exports 10] [--pause-ms 0]";
 /** The number of exports that are sent before the measurement starts. */
 const WARM_UP_COUNT = 9;
 
@@ -26,7 +26,7 @@ const { values } = parseArgs({
 const count = Number(values.exports);
 const pauseMs = Number(values["pause-ms"]);
 if (values.url.length === 0 || values.url.length !== values.pid.length || !(count >= 1 && pauseMs >= 0)) {
-  console.error(USAGE);
+  console.error("missing or invalid options; run: npm run bench -- otlp --help");
   process.exit(2);
 }
 

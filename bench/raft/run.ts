@@ -1,7 +1,7 @@
 /**
  * Measures the metastore's log on a single node and on a group of three processes on this machine:
  *
- *    npm run bench:raft -- [--seconds 20] [--failovers 10]
+ *    npm run bench -- raft [--seconds 20] [--failovers 10]
  *
  * Log entries are 512 bytes each. The output is a table with one row per workload. Every
  * measurement is preceded by a warm-up run that lasts a fifth as long.

@@ -2,7 +2,7 @@
  * Runs a simulated load through the production code for placement, flushing, compaction planning,
  * indexing and query planning. docs/scale.md explains the model.
  *
- *   npm run bench:scale -- [--writers 1000] [--segment-mib 64]
+ *   npm run bench -- scale [--writers 1000] [--segment-mib 64]
  */
 import { parseArgs } from "node:util";
 

@@ -1,7 +1,7 @@
 /**
  * Measures the CPU time and memory that a server needs to ingest one large file (Linux only):
  *
- *   npm run bench:upload -- [FILE...]
+ *   npm run bench -- upload [FILE...]
  *
  * Without arguments, it builds files of 100 MB from the real profiles in test/profiles.
  */

@@ -1,4 +1,4 @@
-# Generated from the chart and values-microservices.yaml by `npm run chart`. Do not edit.
+# Generated from the chart and values-microservices.yaml by `npm run generate -- chart`. Do not edit.
 ---
 # Source: hearth/templates/network-policies.yaml
 apiVersion: networking.k8s.io/v1

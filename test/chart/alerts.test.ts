@@ -1,20 +1,14 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { afterAll, describe, expect, it } from "@jest/globals";
-import { parse } from "yaml";
+import { afterAll, expect, it } from "@jest/globals";
 
-import { findProgram, runProgram } from "../support/commands.ts";
 import { ServerProcess } from "../support/server-process.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
-import { CHART, DEPLOY } from "./render.ts";
+import { rules } from "./alert-rules.ts";
+import { DEPLOY } from "./render.ts";
 
-const RULES_PATH = join(CHART, "alerts.yaml");
 const START_TIMEOUT_MS = 180_000;
-const { groups } = parse(readFileSync(RULES_PATH, "utf8")) as {
-  groups: { rules: { alert: string; expr: string; annotations: { runbook_url?: string } }[] }[];
-};
-const rules = groups.flatMap((group) => group.rules);
 const folder = temporaryFolder("alerts");
 afterAll(() => folder.remove());
 
@@ -56,42 +50,6 @@ it(
   },
   START_TIMEOUT_MS,
 );
-
-(findProgram("promtool") === undefined ? describe.skip : describe)("promtool", () => {
-  it("fires each alert for its symptom, and none for a healthy cluster", async () => {
-    const symptoms = parse(readFileSync(join(import.meta.dirname, "symptoms.yaml"), "utf8")) as Record<
-      string,
-      Record<string, string>
-    >;
-    expect([...new Set(Object.keys(symptoms).map(outcomeOf))]).toEqual([
-      "healthy",
-      ...rules.map(({ alert }) => alert),
-    ]);
-    const tests = Object.entries(symptoms).map(([name, changes]) => ({
-      name,
-      interval: "1m",
-      input_series: Object.entries({ ...symptoms["healthy"], ...changes }).map(([series, values]) => ({
-        series: series.replace("{", '{job="hearth",'),
-        values,
-      })),
-      promql_expr_test: [
-        {
-          expr: 'group by (alertname) (ALERTS{alertstate="firing"})',
-          eval_time: "30m",
-          exp_samples:
-            outcomeOf(name) === "healthy" ? [] : [{ labels: `{alertname="${outcomeOf(name)}"}`, value: 1 }],
-        },
-      ],
-    }));
-    const path = join(folder.path, "tests.json");
-    writeFileSync(path, JSON.stringify({ rule_files: [RULES_PATH], tests }));
-    await runProgram("promtool", ["test", "rules", path]);
-  });
-});
-
-function outcomeOf(symptom: string): string {
-  return symptom.split(",")[0]!;
-}
 
 function readPage(path: string): string {
   return readFileSync(join(DEPLOY, "..", path), "utf8");

@@ -40,5 +40,5 @@ export async function renderGolden({ valuesPath }: ValueSet): Promise<string> {
   const manifests = await render("--values", valuesPath, "--skip-tests");
   // Remove blank lines, because they vary between Helm versions.
   const compact = manifests.replaceAll(/\n+/gu, "\n");
-  return `# Generated from the chart and ${basename(valuesPath)} by \`npm run chart\`. Do not edit.\n${compact}`;
+  return `# Generated from the chart and ${basename(valuesPath)} by \`npm run generate -- chart\`. Do not edit.\n${compact}`;
 }

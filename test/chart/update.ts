@@ -1,5 +1,5 @@
-// `npm run chart` runs this script to regenerate the golden files and the plain Kubernetes
-// manifests.
+// `npm run generate -- chart` runs this script to regenerate the golden files and the plain
+// Kubernetes manifests.
 import { writeFileSync } from "node:fs";
 
 import { renderGolden, valueSets } from "./render.ts";

@@ -16,7 +16,7 @@ const DEFAULT_CACHE_DIR = join(
   "clients",
 );
 
-const HELP = `Usage: npm run test:clients -- [--only NAME,...] [--cache DIR]
+const HELP = `Usage: npm run suite -- clients [--only NAME,...] [--cache DIR]
 
 Installs real profilers and SDKs, runs a small program with each of them against
 a new server, and checks that a query finds the program's hot function.

@@ -18,7 +18,7 @@ const TIMEOUT_MS = 300_000;
 const routes = loadRoutes();
 
 /**
- * A shorter version of `npm run test:cluster` that runs without a proxy and makes no assertions
+ * A shorter version of `npm run suite -- cluster` that runs without a proxy and makes no assertions
  * about timing.
  */
 describe("separate processes with mutual TLS", () => {

@@ -2,7 +2,7 @@
  * Tests a cluster of 14 processes. The cluster runs behind haproxy and stores its data on the S3
  * test server.
  *
- *   npm run test:cluster -- [--only PATTERN] [--tls] [--logs]
+ *   npm run suite -- cluster [--only PATTERN] [--tls] [--logs]
  *
  * The test replays the `core-*` golden cases, and then restarts, kills, freezes and scales the
  * processes under steady load. `--only` selects steps by name, `--tls` encrypts internal calls, and

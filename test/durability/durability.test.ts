@@ -14,8 +14,8 @@ import { durabilityFlags } from "./quick-flags.ts";
 import { checkSettled } from "./settled-bucket.ts";
 
 /**
- * The fixed seed for this short version of the durability tests. Use `npm run test:durability` for
- * the long version.
+ * The fixed seed for this short version of the durability tests. Use
+ * `npm run suite -- durability` for the long version.
  */
 const SEED = 20_261_123;
 /**

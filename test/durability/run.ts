@@ -1,7 +1,7 @@
 /**
  * Runs the long version of the durability tests:
  *
- *   npm run test:durability -- [--rounds 50] [--damages 60] [--kind one|parts|both] [--seed N]
+ *   npm run suite -- durability [--rounds 50] [--damages 60] [--kind one|parts|both] [--seed N]
  *
  * With `--kind one`, the test crashes a single server repeatedly. It then starts the server on
  * several copies of its data directory, each with one damaged file.

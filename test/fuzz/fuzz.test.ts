@@ -12,7 +12,7 @@ import { judgeAnswer, type Caller } from "./judge-answer.ts";
 import { mutant } from "./mutate-request.ts";
 import { INTERNAL_TARGETS, loadInternalSeeds, loadSeeds } from "./seeds.ts";
 
-/** The fixed seed for this short fuzz run. Use `npm run fuzz` for a long run. */
+/** The fixed seed for this short fuzz run. Use `npm run suite -- fuzz` for a long run. */
 const SEED = 20_261_123;
 const INPUTS_PER_DECODER = 150;
 const REQUESTS = 1_000;

@@ -1,8 +1,9 @@
 /**
  * Runs the long version of the fuzz tests:
  *
- *   npm run fuzz -- [--count 100000] [--seed N] [--part decoders|parsers|names|endpoints|internal]
- *                   [--format jfr] [--from INDEX] [--to INDEX] [--only INDEX]
+ *   npm run suite -- fuzz [--count 100000] [--seed N]
+ *     [--part decoders|parsers|names|endpoints|internal]
+ *     [--format jfr] [--from INDEX] [--to INDEX] [--only INDEX]
  *
  * Each decoder receives `count` mutated inputs, and each public or internal endpoint receives
  * `count` requests on average. Requests are sent in rounds, and every round starts a fresh server

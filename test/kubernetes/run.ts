@@ -2,7 +2,7 @@
  * Installs the Helm chart in the cluster that `KUBECONFIG` points to, and disrupts the installation
  * under load. See test/README.md for the required tools and environment variables.
  *
- *   npm run test:kubernetes -- [--only SCENARIO]... [--keep]
+ *   npm run suite -- kubernetes [--only SCENARIO]... [--keep]
  *
  * The scenarios are single-binary, microservices, corrections and mode-switch. With `--keep`, a
  * failed run leaves its namespace in place for inspection.

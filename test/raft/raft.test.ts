@@ -7,7 +7,7 @@ import { pushWhileLeaderIsKilled } from "./pushes.ts";
 import { RaftCluster } from "./raft-cluster.ts";
 import { faultRound } from "./round.ts";
 
-/** The fixed seed for this short run. Use `npm run test:raft` for longer runs. */
+/** The fixed seed for this short run. Use `npm run suite -- raft` for longer runs. */
 const SEED = 20_261_127;
 const START_TIMEOUT_MS = 120_000;
 const ROUND_TIMEOUT_MS = 150_000;

@@ -1,8 +1,8 @@
 /**
  * Runs the long version of the tests for a replicated metastore:
  *
- *   npm run test:raft -- [--kills 500] [--partitions 50] [--wipes 20] [--restarts 20] [--freezes 20] [--replacements 10]
- *                        [--hangs 5] [--slow-disks 10] [--pushes 5] [--seed N]
+ *   npm run suite -- raft [--kills 500] [--partitions 50] [--wipes 20] [--restarts 20]
+ *     [--freezes 20] [--replacements 10] [--hangs 5] [--slow-disks 10] [--pushes 5] [--seed N]
  *
  * The script injects one fault after another into a three-process group under load, and prints a
  * summary at the end. The exit code is 1 if the responses were not linearizable or if any other

@@ -21,7 +21,8 @@ export function findProgram(name: string): string | undefined {
  */
 export function runProgram(name: string, args: readonly string[], input = ""): Promise<string> {
   const path = findProgram(name);
-  if (path === undefined) return Promise.reject(new Error(`${name} is not installed; see test/README.md`));
+  if (path === undefined)
+    return Promise.reject(new Error(`${name} is not installed; see what npm run tools can install`));
   return new Promise((resolve, reject) => {
     const child = execFile(path, args, { maxBuffer: MAX_OUTPUT_BYTES }, (error, stdout) => {
       if (error) reject(new Error(`${error.message}${stdout}`));

@@ -1,4 +1,4 @@
-// The entry point of `npm run screenshots`, which regenerates the screenshots in docs/images.
+// `npm run generate -- screenshots` runs this script to take the screenshots in docs/images.
 import { join } from "node:path";
 
 import { launchChromium } from "./harness/chromium.ts";

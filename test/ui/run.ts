@@ -1,11 +1,11 @@
-// The entry point of `npm run test:ui`. Starts the shop's server once, and runs Jest against it.
+// `npm run suite -- ui` runs this script. It starts the shop's server, and runs Jest against it.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 
 import { CHROMIUM_MISSING, findChromium } from "./harness/chromium.ts";
 import { startShopServer } from "./harness/servers.ts";
 
-const USAGE = `Usage: npm run test:ui -- [part of a file name] [-t "part of a test name"] [options]
+const USAGE = `Usage: npm run suite -- ui [part of a file name] [-t "part of a test name"] [options]
 
 Runs the browser tests, and saves their screenshots in test/ui/screenshots.
 
@@ -28,7 +28,7 @@ async function serve(): Promise<number> {
 
 async function runTests(args: readonly string[]): Promise<number> {
   if (findChromium() === undefined) {
-    process.stderr.write(`Skipped all browser tests: ${CHROMIUM_MISSING}\n`);
+    process.stderr.write(`Cannot run the browser tests: ${CHROMIUM_MISSING}\n`);
     return 1;
   }
   await using server = process.env["SHOP_URL"] === undefined ? await startShopServer() : undefined;

@@ -1,5 +1,5 @@
 # The names of these values are those of Grafana Pyroscope's chart, so its values files carry over.
-# values.schema.json and README.md are generated from this file: run `npm run chart` after a change.
+# values.schema.json and README.md are generated from this file: run `npm run generate -- chart` after a change.
 
 # Values that are shared with a parent chart.
 # @schema {additionalProperties: true}

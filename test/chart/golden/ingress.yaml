@@ -1,4 +1,4 @@
-# Generated from the chart and ingress.yaml by `npm run chart`. Do not edit.
+# Generated from the chart and ingress.yaml by `npm run generate -- chart`. Do not edit.
 ---
 # Source: hearth/templates/disruption-budgets.yaml
 apiVersion: policy/v1

@@ -1,4 +1,4 @@
-# Generated from the chart and trial.yaml by `npm run chart`. Do not edit.
+# Generated from the chart and trial.yaml by `npm run generate -- chart`. Do not edit.
 ---
 # Source: hearth/templates/serviceaccount.yaml
 apiVersion: v1

@@ -1,4 +1,8 @@
-// The entry point of `npm run bench:ui`, which measures the UI against its budgets.
+/**
+ * Measures the UI against its budgets, in Chromium and with the demo's data:
+ *
+ *   npm run bench -- ui
+ */
 import { join } from "node:path";
 
 import { buildSync } from "esbuild";

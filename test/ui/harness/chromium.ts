@@ -5,7 +5,7 @@ import type { Browser } from "playwright-core";
 import { findProgram } from "../../support/commands.ts";
 
 export const CHROMIUM_MISSING =
-  "Chromium was not found on the PATH. Install it (Debian: apt-get install chromium), or set CHROMIUM_PATH.";
+  "Chromium was not found on the PATH. Install it (on Debian: npm run tools -- ui), or set CHROMIUM_PATH.";
 
 const DISABLED_FEATURES = [
   // Even headless Chromium renders parts of its toolbar as web pages, which slows down every test.

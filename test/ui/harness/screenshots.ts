@@ -14,7 +14,7 @@ const BLOCK_PIXELS = 8;
 const CHANNEL_TOLERANCE = 20;
 const MAX_DIFFERING_SHARE = 0.005;
 const CHANNELS = 4;
-const UPDATE_HINT = "if the screenshot looks right, run npm run test:ui -- --update";
+const UPDATE_HINT = "if the screenshot looks right, run npm run suite -- ui --update";
 
 export function screenshotPath(name: string): string {
   return join(import.meta.dirname, "..", "screenshots", `${name}.png`);

@@ -36,7 +36,8 @@ export class UiDriver implements AsyncDisposable {
 
   get shopUrl(): string {
     const url = process.env["SHOP_URL"];
-    if (url === undefined) throw new Error("this test needs the shop's server; run it with npm run test:ui");
+    if (url === undefined)
+      throw new Error("this test needs the shop's server; run it with npm run suite -- ui");
     return url;
   }
 

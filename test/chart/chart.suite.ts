@@ -2,44 +2,22 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
-import { parse } from "yaml";
 
 import { loadRoutes } from "../cluster/routes.ts";
 import { runProgram } from "../support/commands.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { writeSchemas } from "./kubernetes-schemas.ts";
-import { CHART, DEPLOY, render, renderGolden, valueSets } from "./render.ts";
-import { parseManifests, settingsOf, settingsOfWorkloads } from "./settings-of.ts";
-import { withTools } from "./with-tools.ts";
+import { CHART, render, renderGolden, valueSets } from "./render.ts";
+import { parseManifests, settingsOfWorkloads } from "./settings-of.ts";
 
 const MICROSERVICES = `--values=${join(CHART, "values-microservices.yaml")}`;
 const DOWNLOAD_TIMEOUT_MS = 300_000;
 const EXCLUSIVE = "pyroscope.structuredConfig.admin_server.mode=exclusive";
 const GATEWAY = "--set=httpRoute.enabled=true,httpRoute.gateway.name=public";
 
-it("the schema and the README of the chart match its values", async () => {
-  await runProgram("node", [join(DEPLOY, "..", "scripts", "generate-chart.mjs"), "--check"]);
-});
-
-it.each([...valueSets])("the server accepts the settings of $name", ({ goldenPath }) => {
-  const workloads = settingsOfWorkloads(parseManifests(readFileSync(goldenPath, "utf8")));
-  const founders = workloads.filter(({ metastore }) => metastore.bootstrapPeers.includes(metastore.serverId));
-  expect(founders).toHaveLength(1);
-});
-
-it("the server accepts the settings of the compose file, which runs every service", () => {
-  const { services } = parse(readFileSync(join(DEPLOY, "docker-compose.yaml"), "utf8"), { merge: true }) as {
-    services: Record<string, { build?: string; command: string[]; environment: Record<string, string> }>;
-  };
-  const targets = Object.values(services)
-    .filter(({ build }) => build !== undefined)
-    .flatMap(({ command, environment }) => settingsOf(command, environment).process.target);
-  expect(new Set(targets).size).toBe(6);
-});
-
-withTools("helm")("the chart", () => {
+describe("the chart", () => {
   it.each([...valueSets])(
-    "passes lint, and matches the golden file (npm run chart) of $name",
+    "passes lint, and matches the golden file (npm run generate -- chart) of $name",
     async (set) => {
       await runProgram("helm", ["lint", "--strict", CHART, "--values", set.valuesPath]);
       expect(await renderGolden(set)).toBe(readFileSync(set.goldenPath, "utf8"));
@@ -183,11 +161,7 @@ if (pyroscopeChart !== undefined) {
   );
 }
 
-withTools(
-  "helm",
-  "kubeconform",
-  "go",
-)("kubeconform", () => {
+describe("kubeconform", () => {
   const folder = temporaryFolder("schemas");
   let location: string;
   beforeAll(async () => {

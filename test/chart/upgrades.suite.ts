@@ -7,7 +7,6 @@ import { runProgram } from "../support/commands.ts";
 import { temporaryFolder } from "../support/temporary-folder.ts";
 import { CHART } from "./render.ts";
 import { parseManifests, type Manifest } from "./settings-of.ts";
-import { withTools } from "./with-tools.ts";
 
 const MICROSERVICES = `--values=${join(CHART, "values-microservices.yaml")}`;
 const ON_S3 = [MICROSERVICES, "--set=architecture.microservices.enabled=false"];
@@ -20,7 +19,7 @@ const FAKE_LOOKUP = `{{- define "hearth.lookup" -}}
 {{- empty (last .) | ternary (dict "items" $found) (first $found | default dict) | toJson }}
 {{- end }}`;
 
-withTools("helm")("an upgrade", () => {
+describe("an upgrade", () => {
   const folder = temporaryFolder("chart");
   let onVolume: Manifest[], onBucket: Manifest[], microservices: Manifest[];
 

@@ -1,0 +1,58 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  suite:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: [cluster, clients, stores, durability, raft, fuzz]
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+      - run: npm run tools -- ${{ matrix.suite }}
+      - run: npm run suite -- ${{ matrix.suite }}
+
+  kubernetes:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The suite builds an earlier commit to upgrade from.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+      - run: npm run tools -- kubernetes
+      # The runner comes with Docker, kind and kubectl.
+      - run: kind create cluster --wait 5m
+      - run: npm run suite -- kubernetes
+        env:
+          IMAGE_BUILD: test/kubernetes/build-for-kind.sh
+
+  simulation:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    strategy:
+      fail-fast: false
+      matrix:
+        script: [simulate, "simulate:pipeline"]
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+      # Every night tries seeds that no earlier night has tried.
+      - run: npm run ${{ matrix.script }} -- --seeds 5000 --first $((GITHUB_RUN_NUMBER * 5000))
+      - run: npm run ${{ matrix.script }} -- --planted

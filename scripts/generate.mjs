@@ -1,0 +1,60 @@
+// The entry point of `npm run generate`.
+import { listOf, refuseName, runNode, wantsHelp } from "./entry-points.mjs";
+
+/**
+ * The generators, in the order in which they run. The routine ones need no tools and accept
+ * `--check`, so they run by default, and `npm test` checks their output.
+ */
+const GENERATORS = {
+  proto: {
+    about: "Generates TypeScript from proto/.",
+    files: ["scripts/generate-proto.mjs"],
+    isRoutine: true,
+  },
+  settings: {
+    about: "Generates deploy/settings.md from the schemas of the settings.",
+    files: ["scripts/generate-settings.mjs"],
+    isRoutine: true,
+  },
+  chart: {
+    about: "Generates the chart's schema and README, the plain manifests and the golden files.",
+    needs: "helm",
+    files: ["scripts/generate-chart.mjs", "test/chart/update.ts"],
+  },
+  font: { about: "Generates the UI's font.", files: ["scripts/generate-font.mjs"] },
+  screenshots: {
+    about: "Takes the screenshots in docs/images.",
+    needs: "Chromium",
+    files: ["test/ui/doc-images.ts"],
+  },
+};
+const ROUTINE = Object.keys(GENERATORS).filter((name) => GENERATORS[name].isRoutine);
+
+const USAGE = `Usage: npm run generate -- [NAME...] [--check]
+
+Updates generated files. The default names are: ${ROUTINE.join(", ")}.
+For these, --check writes nothing, and fails if a file is out of date.
+
+${listOf(GENERATORS)}`;
+
+process.exitCode = main(process.argv.slice(2));
+
+function main(args) {
+  if (wantsHelp(args)) {
+    console.log(USAGE);
+    return 0;
+  }
+  const flags = args.filter((arg) => arg === "--check");
+  const given = args.filter((arg) => arg !== "--check");
+  const unknown = given.find((name) => !Object.hasOwn(GENERATORS, name));
+  if (unknown !== undefined) return refuseName("generator", unknown, GENERATORS);
+  if (flags.length > 0 && !given.every((name) => ROUTINE.includes(name))) {
+    console.error(`--check works only with: ${ROUTINE.join(", ")}`);
+    return 2;
+  }
+  for (const file of (given.length > 0 ? given : ROUTINE).flatMap((name) => GENERATORS[name].files)) {
+    const status = runNode([file, ...flags]);
+    if (status !== 0) return status;
+  }
+  return 0;
+}

@@ -1,0 +1,62 @@
+/**
+ * The suites that `npm test` leaves out, or runs only in a short version.
+ *
+ * A suite is either a program (`file`), or the Jest tests that match a pattern (`tests`). `tools`
+ * names the programs that `npm run tools -- SUITE` installs for it.
+ */
+export const SUITES = {
+  ui: {
+    about: "Drives the UI in a browser, and compares screenshots.",
+    needs: "Chromium",
+    tools: ["chromium"],
+    file: "test/ui/run.ts",
+  },
+  chart: {
+    about: "Renders and validates the Helm chart, and evaluates the alerts.",
+    needs: "helm, kubeconform, promtool and go",
+    tools: ["helm", "kubeconform", "promtool"],
+    tests: "test/chart/*.{test,suite}.ts",
+  },
+  workflows: {
+    about: "Checks the GitHub workflows.",
+    needs: "actionlint",
+    tools: ["actionlint"],
+    tests: "test/workflows.suite.ts",
+  },
+  cluster: {
+    about: "Restarts, kills, freezes and scales 14 processes under load.",
+    needs: "haproxy",
+    tools: ["haproxy"],
+    file: "test/cluster/run.ts",
+  },
+  kubernetes: {
+    about: "Installs, upgrades and disrupts the chart in a real cluster.",
+    needs: "a cluster, kubectl, helm, versitygw and Docker or another image builder",
+    tools: ["helm", "versitygw"],
+    file: "test/kubernetes/run.ts",
+  },
+  clients: {
+    about: "Sends profiles from real agents and SDKs.",
+    needs: "the toolchains of their languages",
+    file: "test/clients/run.ts",
+  },
+  stores: {
+    about: "Tests the object stores against real servers, and lasting faults of S3.",
+    needs: "versitygw, radosgw, azurite and fake-gcs-server",
+    tools: ["versitygw", "radosgw", "azurite-blob", "fake-gcs-server"],
+    tests: "{real-servers,storage}/*.long.ts",
+    jestFlags: ["--runInBand", "--maxConcurrency=3", "--testTimeout=120000"],
+  },
+  durability: {
+    about: "Kills servers under load and damages their files.",
+    file: "test/durability/run.ts",
+  },
+  raft: {
+    about: "Injects faults into a group of three metastore processes.",
+    file: "test/raft/run.ts",
+  },
+  fuzz: {
+    about: "Sends mutated input to the decoders, parsers and endpoints.",
+    file: "test/fuzz/run.ts",
+  },
+};

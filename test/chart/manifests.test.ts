@@ -1,0 +1,30 @@
+// The checks of the chart and the manifests that need no tools.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { expect, it } from "@jest/globals";
+import { parse } from "yaml";
+
+import { runProgram } from "../support/commands.ts";
+import { DEPLOY, valueSets } from "./render.ts";
+import { parseManifests, settingsOf, settingsOfWorkloads } from "./settings-of.ts";
+
+it("the schema and the README of the chart match its values", async () => {
+  await runProgram("node", [join(DEPLOY, "..", "scripts", "generate-chart.mjs"), "--check"]);
+});
+
+it.each([...valueSets])("the server accepts the settings of $name", ({ goldenPath }) => {
+  const workloads = settingsOfWorkloads(parseManifests(readFileSync(goldenPath, "utf8")));
+  const founders = workloads.filter(({ metastore }) => metastore.bootstrapPeers.includes(metastore.serverId));
+  expect(founders).toHaveLength(1);
+});
+
+it("the server accepts the settings of the compose file, which runs every service", () => {
+  const { services } = parse(readFileSync(join(DEPLOY, "docker-compose.yaml"), "utf8"), { merge: true }) as {
+    services: Record<string, { build?: string; command: string[]; environment: Record<string, string> }>;
+  };
+  const targets = Object.values(services)
+    .filter(({ build }) => build !== undefined)
+    .flatMap(({ command, environment }) => settingsOf(command, environment).process.target);
+  expect(new Set(targets).size).toBe(6);
+});

@@ -1,7 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { bucketAddress, regionOfEndpoint } from "../src/s3/address.ts";
-import { signedHeaders } from "../src/s3/signature.ts";
 import { settingsOf } from "./open-store.ts";
 
 /** Parses space-separated storage flags, which are written without their `-storage.` prefix. */
@@ -56,33 +55,5 @@ describe("storage settings", () => {
     "azure.max-retries=3",
   ])("the original's %s is accepted", (flag) => {
     expect(parse(flag)).toEqual(parse("prefix="));
-  });
-});
-
-describe("signatures", () => {
-  it("match the example for listing a bucket in the S3 API Reference", () => {
-    const request = {
-      method: "GET",
-      path: "/?max-keys=2&prefix=J",
-      resource: "/examplebucket/",
-      headers: { host: "examplebucket.s3.amazonaws.com" },
-      bodyHash: "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855",
-    };
-    const credentials = {
-      accessKeyId: "example",
-      secretAccessKey: "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY",
-      sessionToken: undefined,
-      expiresUnixMs: Infinity,
-      identity: "",
-    };
-    const headers = signedHeaders(request, {
-      version: "v4",
-      credentials,
-      region: "us-east-1",
-      date: new Date("2013-05-24"),
-    });
-    expect(headers["authorization"]).toContain(
-      "34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7",
-    );
   });
 });

@@ -1,13 +1,12 @@
 import { DataLossError } from "@hearth/errors";
 import { parquetMetadata, type FileMetaData } from "hyparquet";
-import { parquetHeader } from "hyparquet/src/column.js";
+import { type PageHeader, readPageHeader } from "./parquet-page-header.ts";
 import { type ColumnValues, decodePage } from "./parquet-page.ts";
 import { decompressZstd } from "./zstd.ts";
 
 export type ParquetColumns = ReadonlyMap<string, ColumnValues>;
 
 type ColumnChunk = NonNullable<FileMetaData["row_groups"][number]["columns"][number]["meta_data"]>;
-type PageHeader = ReturnType<typeof parquetHeader>;
 
 /**
  * Reads the columns of a Parquet file written by `encodeParquet`.
@@ -71,7 +70,7 @@ function readChunk(file: Uint8Array, chunk: ColumnChunk, column: ColumnValues): 
   const reader = { view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length), offset: 0 };
   let dictionary: ColumnValues | undefined;
   for (let filled = 0; filled < column.length;) {
-    const header = parquetHeader(reader);
+    const header = readPageHeader(reader);
     const end = reader.offset + header.compressed_page_size;
     if (!(end >= reader.offset && end <= bytes.length))
       throw new DataLossError(`page is truncated: column=${name}`);

@@ -1,4 +1,6 @@
 import { createHmac } from "node:crypto";
+// minio's public API signs only the requests of its own client, so this path is private. No other
+// file may import it, and signature.test.ts fails if an upgrade moves or changes the function.
 import { signV4 } from "minio/dist/esm/signing.mjs";
 
 import type { HeaderMap } from "../remote/http-client.ts";

@@ -108,6 +108,6 @@ describe("deletion knows", () => {
 });
 
 function keepsData(source: string): boolean {
-  if (/new (?:RecentMap|ExpiringMap|LRUCache)\b/u.test(source)) return true;
+  if (/new (?:RecentMap|LRUCache)\b/u.test(source)) return true;
   return /#\w+ = new Map<string,/u.test(source) && /\btenant/iu.test(source);
 }

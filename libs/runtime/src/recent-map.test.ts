@@ -95,3 +95,43 @@ describe("RecentMap", () => {
     expect(map.get("unused")).toBeUndefined();
   });
 });
+
+const SPAN_MS = 10;
+
+describe("RecentMap.expire", () => {
+  it("keeps entries for one time span, drops them before two, and knows its size", () => {
+    const anyStep = fc.record({ key: fc.nat(5).map(String), waitMs: fc.integer({ min: 0, max: 15 }) });
+    fc.assert(
+      fc.property(fc.array(anyStep), (steps) => {
+        const map = new RecentMap<string, number>(Infinity);
+        const setMs = new Map<string, number>();
+        let nowMs = 0;
+        for (const { key, waitMs } of steps) {
+          nowMs += waitMs;
+          map.expire(nowMs, SPAN_MS);
+          const agesMs = Array.from(setMs, ([each, atMs]) => ({ each, ageMs: nowMs - atMs }));
+          const [young, old] = [
+            agesMs.filter(({ ageMs }) => ageMs <= SPAN_MS),
+            agesMs.filter(({ ageMs }) => ageMs >= 2 * SPAN_MS),
+          ];
+          expect(young.map(({ each }) => map.peek(each))).toEqual(young.map(({ each }) => setMs.get(each)));
+          expect(old.map(({ each }) => map.peek(each))).toEqual(old.map(() => undefined));
+          expect(map.size).toBe([...setMs.keys()].filter((each) => map.peek(each) !== undefined).length);
+          map.set(key, nowMs, 0);
+          setMs.set(key, nowMs);
+        }
+      }),
+    );
+  });
+
+  it("deletes entries of both generations", () => {
+    const map = new RecentMap<string, number>(Infinity);
+    map.expire(0, SPAN_MS);
+    map.set("old", 1, 0);
+    map.expire(SPAN_MS, SPAN_MS);
+    map.set("young", 2, 0);
+    map.delete("old");
+    map.delete("young");
+    expect(map.size).toBe(0);
+  });
+});

@@ -21,6 +21,17 @@ describe("TokenBucket", () => {
     expect(takeAll()).toBe(3);
   });
 
+  it("allows nothing until an overdraft is paid back, at the latest rate", async () => {
+    const clock = new ManualClock();
+    const bucket = new TokenBucket({ ratePerSecond: 1, burst: 3 }, clock);
+    bucket.take(7);
+    await clock.advance(1000);
+    expect([bucket.balance(), bucket.tryTake()]).toEqual([-3, false]);
+    bucket.rate = { ratePerSecond: 4, burst: 3 };
+    await clock.advance(1000);
+    expect([bucket.balance(), bucket.tryTake()]).toEqual([1, true]);
+  });
+
   it("allows nothing if the burst is 0", async () => {
     const clock = new ManualClock();
     const bucket = new TokenBucket({ ratePerSecond: 2, burst: 0 }, clock);

@@ -1,34 +1,48 @@
 import type { Clock } from "./clock.ts";
 
+export interface TokenRate {
+  readonly ratePerSecond: number;
+  /** The capacity of the bucket. */
+  readonly burst: number;
+}
+
 /**
- * A rate limiter that allows `ratePerSecond` operations per second on average, in bursts of up to
- * `burst` operations.
+ * A rate limiter that earns `ratePerSecond` tokens per second, and saves up to `burst` of them. A
+ * token can stand for anything, such as an operation or a byte. A new bucket is full.
  */
 export class TokenBucket {
-  readonly #settings: { readonly ratePerSecond: number; readonly burst: number };
-  readonly #clock: Clock;
-  /**
-   * The number of tokens available as of `#filledAtMs`. It is always between 0 and `burst`,
-   * inclusive.
-   */
+  /** A changed rate also applies to the time since the bucket was last used. */
+  rate: TokenRate;
+  readonly #clock: Pick<Clock, "monotonicMs">;
+  /** The balance as of `#filledAtMs`. */
   #tokens: number;
   #filledAtMs: number;
 
-  constructor(settings: { readonly ratePerSecond: number; readonly burst: number }, clock: Clock) {
-    this.#settings = settings;
+  constructor(rate: TokenRate, clock: Pick<Clock, "monotonicMs">) {
+    this.rate = rate;
     this.#clock = clock;
-    this.#tokens = settings.burst;
+    this.#tokens = rate.burst;
     this.#filledAtMs = clock.monotonicMs();
+  }
+
+  /** Returns the current number of tokens, which is negative if the bucket is overdrawn. */
+  balance(): number {
+    const nowMs = this.#clock.monotonicMs();
+    const earned = ((nowMs - this.#filledAtMs) / 1000) * this.rate.ratePerSecond;
+    this.#tokens = Math.min(this.rate.burst, this.#tokens + earned);
+    this.#filledAtMs = nowMs;
+    return this.#tokens;
   }
 
   /** Takes one token and returns true, or returns false if no token is available. */
   tryTake(): boolean {
-    const nowMs = this.#clock.monotonicMs();
-    const earned = ((nowMs - this.#filledAtMs) / 1000) * this.#settings.ratePerSecond;
-    this.#tokens = Math.min(this.#settings.burst, this.#tokens + earned);
-    this.#filledAtMs = nowMs;
-    if (this.#tokens < 1) return false;
+    if (this.balance() < 1) return false;
     this.#tokens--;
     return true;
+  }
+
+  /** Takes `count` tokens, even if that overdraws the bucket. */
+  take(count: number): void {
+    this.#tokens = this.balance() - count;
   }
 }

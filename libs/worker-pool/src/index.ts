@@ -1,6 +1,5 @@
 export { decodeFailure, encodeFailure, type Failure } from "./failure.ts";
 export { OwnerRoom } from "./owner-room.ts";
-export { OwnerTurns } from "./owner-turns.ts";
 export { serveCalls } from "./serve-calls.ts";
 export { StatefulThreads, type StatefulThreadsOptions, type ThreadSetup } from "./stateful-threads.ts";
 export { Threads, type ThreadsSettings } from "./threads.ts";

@@ -1,4 +1,4 @@
-import { OwnerTurns } from "./owner-turns.ts";
+import { FairQueue } from "@hearth/runtime";
 
 /** A task that is running or waiting for a thread. */
 export interface ScheduledTask {
@@ -27,8 +27,8 @@ export const PATIENCE_MS = 250;
  */
 export class ThreadSchedule<T extends ScheduledTask> {
   readonly #maxThreads: number;
-  readonly #urgent = new OwnerTurns<T>();
-  readonly #ordinary = new OwnerTurns<T>();
+  readonly #urgent = new FairQueue<T>();
+  readonly #ordinary = new FairQueue<T>();
   /** Start time of each running task. */
   readonly #running = new Map<T, number>();
 

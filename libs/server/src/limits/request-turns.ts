@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { FairQueue } from "@hearth/runtime";
 
 /**
  * The maximum number of requests to start in one turn of the event loop. Starting a request takes
@@ -7,6 +8,8 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 export const STARTS_PER_TURN = 20;
 
 interface WaitingRequest {
+  /** The client address, tenant and path. */
+  readonly owner: string;
   readonly response: ServerResponse;
   readonly begin: () => void;
 }
@@ -18,11 +21,7 @@ interface WaitingRequest {
  * other tenants. A queued request is dropped if its client disconnects.
  */
 export class RequestTurns {
-  /**
-   * The waiting requests, keyed by client address, tenant and path. The first queue in the map is
-   * served next.
-   */
-  readonly #queues = new Map<string, WaitingRequest[]>();
+  readonly #waiting = new FairQueue<WaitingRequest>();
   /**
    * The number of requests started in the current turn of the event loop. Whenever this count is
    * above 0, a call to `#nextTurn` is already scheduled.
@@ -36,14 +35,8 @@ export class RequestTurns {
    * @param share - the result of `shareOf` for the caller's tenants.
    */
   add(request: IncomingMessage, response: ServerResponse, share: string, begin: () => void): void {
-    if (this.#startedCount < STARTS_PER_TURN) {
-      this.#begin(begin);
-      return;
-    }
-    const name = queueOf(request, share);
-    const queue = this.#queues.get(name);
-    if (queue === undefined) this.#queues.set(name, [{ response, begin }]);
-    else queue.push({ response, begin });
+    if (this.#startedCount < STARTS_PER_TURN) this.#begin(begin);
+    else this.#waiting.add({ owner: queueOf(request, share), response, begin });
   }
 
   #begin(begin: () => void): void {
@@ -54,13 +47,10 @@ export class RequestTurns {
 
   #nextTurn(): void {
     this.#startedCount = 0;
-    for (const [name, queue] of this.#queues) {
-      const next = queue.shift()!;
-      // Move this queue to the end of the map, so that the other queues are served first.
-      this.#queues.delete(name);
-      if (queue.length > 0) this.#queues.set(name, queue);
+    while (this.#startedCount < STARTS_PER_TURN) {
+      const next = this.#waiting.take();
+      if (next === undefined) return;
       if (!next.response.destroyed) this.#begin(next.begin);
-      if (this.#startedCount === STARTS_PER_TURN) return;
     }
   }
 }

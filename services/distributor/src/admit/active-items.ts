@@ -1,14 +1,14 @@
 import type { ResourceExhaustedError } from "@hearth/errors";
-import type { Clock } from "@hearth/runtime";
-import { ExpiringMap } from "./expiring-map.ts";
+import { RecentMap, type Clock } from "@hearth/runtime";
 
 /**
  * How long an item stays active after it was last pushed. Expiry is approximate, so an item may
  * stay active for up to twice this time.
  */
 const ACTIVE_MS = 10 * 60_000;
-/** The maximum number of tenants for which we track active items. */
-const MAX_TENANTS = 100_000;
+/** The memory for tracking about 100,000 tenants. Their items are bounded by their limits. */
+const TENANTS_BYTES = 64 * 2 ** 20;
+const TENANT_BYTES = 500;
 
 /** Creates the error to return when new items would put a tenant over its limit. */
 export type TooMany = (counts: {
@@ -26,7 +26,7 @@ export type TooMany = (counts: {
 export class ActiveItems {
   readonly #clock: Clock;
   readonly #tooMany: TooMany;
-  readonly #tenants = new ExpiringMap<string, ExpiringMap<string, true>>(MAX_TENANTS);
+  readonly #tenants = new RecentMap<string, RecentMap<string, true>>(TENANTS_BYTES);
 
   constructor(deps: { clock: Clock; tooMany: TooMany }) {
     this.#clock = deps.clock;
@@ -57,17 +57,17 @@ export class ActiveItems {
     }
     const nowMs = this.#clock.monotonicMs();
     this.#tenants.expire(nowMs, ACTIVE_MS);
-    const active = this.#tenants.get(tenant) ?? new ExpiringMap<string, true>();
+    const active = this.#tenants.peek(tenant) ?? new RecentMap<string, true>(Infinity);
     active.expire(nowMs, ACTIVE_MS);
     const distinct = new Set(items());
     let fresh = 0;
-    for (const item of distinct) if (active.get(item) === undefined) fresh++;
+    for (const item of distinct) if (active.peek(item) === undefined) fresh++;
     if (fresh > 0 && active.size + fresh > limit)
       return this.#tooMany({ tenant, limit, active: active.size, fresh });
     const refusal = admitRest?.();
     if (refusal) return refusal;
-    for (const item of distinct) active.set(item, true);
-    this.#tenants.set(tenant, active);
+    for (const item of distinct) active.set(item, true, 0);
+    this.#tenants.set(tenant, active, TENANT_BYTES);
     return undefined;
   }
 }

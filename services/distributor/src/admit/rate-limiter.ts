@@ -1,6 +1,6 @@
 import { ResourceExhaustedError } from "@hearth/errors";
 import { MAX_PROFILE_TYPES_BYTES } from "@hearth/profile";
-import type { Clock } from "@hearth/runtime";
+import { TokenBucket, type Clock } from "@hearth/runtime";
 
 const MIB = 2 ** 20;
 /**
@@ -33,17 +33,10 @@ export interface Rate {
   readonly maxProfileSizeBytes: number;
 }
 
-interface Bucket {
-  tokens: number;
-  refilledMs: number;
-  /** The tenant's rate limit at the time this token bucket was last used. */
-  rate: Rate;
-}
-
 /** Limits each tenant's ingestion rate with a token bucket, where one token represents one byte. */
 export class RateLimiter {
   readonly #clock: Clock;
-  readonly #buckets = new Map<string, Bucket>();
+  readonly #buckets = new Map<string, TokenBucket>();
 
   constructor(deps: { clock: Clock }) {
     this.#clock = deps.clock;
@@ -57,9 +50,9 @@ export class RateLimiter {
    */
   check(tenant: string, sizeBytes: number, rate: Rate): void {
     if (rate.ingestionRateMb === 0) return;
-    const bucket = this.#refilled(tenant, rate);
-    if (bucket.tokens < Math.min(sizeBytes, burstBytes(rate)))
-      throw rateError(tenant, rate, { sizeBytes, indexBytes: 0, tokens: bucket.tokens });
+    const tokens = this.#bucketOf(tenant, rate).balance();
+    if (tokens < Math.min(sizeBytes, burstBytes(rate)))
+      throw rateError(tenant, rate, { sizeBytes, indexBytes: 0, tokens });
   }
 
   /**
@@ -71,13 +64,14 @@ export class RateLimiter {
    */
   take(tenant: string, sizeBytes: number, rate: Rate, indexedBytes = 0): void {
     if (rate.ingestionRateMb === 0) return;
-    const bucket = this.#refilled(tenant, rate);
+    const bucket = this.#bucketOf(tenant, rate);
+    const tokens = bucket.balance();
     const indexCost = INDEX_COST * indexedBytes;
     const indexBytes = Math.max(0, indexCost - MAX_DEBT_BYTES);
     const requiredBytes = sizeBytes + indexBytes;
-    if (bucket.tokens < requiredBytes)
-      throw rateError(tenant, rate, { sizeBytes: requiredBytes, indexBytes, tokens: bucket.tokens });
-    bucket.tokens -= sizeBytes + indexCost;
+    if (tokens < requiredBytes)
+      throw rateError(tenant, rate, { sizeBytes: requiredBytes, indexBytes, tokens });
+    bucket.take(sizeBytes + indexCost);
   }
 
   /**
@@ -85,26 +79,24 @@ export class RateLimiter {
    * wait for the bucket to refill before it can push again.
    */
   overdraw(tenant: string, sizeBytes: number, rate: Rate): void {
-    if (rate.ingestionRateMb > 0) this.#refilled(tenant, rate).tokens -= sizeBytes;
+    if (rate.ingestionRateMb > 0) this.#bucketOf(tenant, rate).take(sizeBytes);
   }
 
   /** Returns how long it takes until the tenant's bucket is no longer overdrawn. */
   debtMs(tenant: string, rate: Rate): number {
     if (rate.ingestionRateMb === 0) return 0;
-    const debtBytes = Math.max(0, -this.#refilled(tenant, rate).tokens);
+    const debtBytes = Math.max(0, -this.#bucketOf(tenant, rate).balance());
     return Math.ceil((debtBytes / (rate.ingestionRateMb * MIB)) * 1000);
   }
 
-  #refilled(tenant: string, rate: Rate): Bucket {
-    const nowMs = this.#clock.monotonicMs();
+  #bucketOf(tenant: string, rate: Rate): TokenBucket {
+    const tokenRate = { ratePerSecond: rate.ingestionRateMb * MIB, burst: burstBytes(rate) };
     let bucket = this.#buckets.get(tenant);
     if (!bucket) {
-      if (this.#buckets.size >= MAX_IDLE_BUCKETS) this.#removeFull(nowMs);
-      this.#buckets.set(tenant, (bucket = { tokens: burstBytes(rate), refilledMs: nowMs, rate }));
+      if (this.#buckets.size >= MAX_IDLE_BUCKETS) this.#removeFull();
+      this.#buckets.set(tenant, (bucket = new TokenBucket(tokenRate, this.#clock)));
     }
-    bucket.tokens = tokensAt(nowMs, { ...bucket, rate });
-    bucket.refilledMs = nowMs;
-    bucket.rate = rate;
+    bucket.rate = tokenRate;
     return bucket;
   }
 
@@ -112,15 +104,10 @@ export class RateLimiter {
    * Evicts all token buckets that are full. This loses no information, because a new bucket also
    * starts out full.
    */
-  #removeFull(nowMs: number): void {
+  #removeFull(): void {
     for (const [tenant, bucket] of this.#buckets)
-      if (tokensAt(nowMs, bucket) >= burstBytes(bucket.rate)) this.#buckets.delete(tenant);
+      if (bucket.balance() >= bucket.rate.burst) this.#buckets.delete(tenant);
   }
-}
-
-function tokensAt(nowMs: number, { tokens, refilledMs, rate }: Bucket): number {
-  const refill = ((nowMs - refilledMs) / 1000) * rate.ingestionRateMb * MIB;
-  return Math.min(burstBytes(rate), tokens + refill);
 }
 
 /** Returns the capacity of a tenant's token bucket. */

@@ -1,7 +1,6 @@
 import { createHash } from "node:crypto";
 import { numberProfileIds, profileIdsIn } from "@hearth/profile";
-import type { Clock } from "@hearth/runtime";
-import { ExpiringMap } from "../admit/expiring-map.ts";
+import { RecentMap, type Clock } from "@hearth/runtime";
 import { uploadIdOf, type PushedProfile } from "../prepare/pprof/index.ts";
 import type { PreparedBatch } from "../prepare/prepared-batch.ts";
 import { ProfileNumbers } from "./profile-numbers.ts";
@@ -35,9 +34,13 @@ import { ProfileNumbers } from "./profile-numbers.ts";
  * this window.
  */
 const REMEMBERED_MS = 5 * 60_000;
-const MAX_CONTENTS = 50_000;
-const MAX_FAILED_REQUESTS = 10_000;
-const MAX_UPLOADS = 50_000;
+/** Each of these holds about 50,000 entries, unless service names are long. */
+const NUMBERS_BYTES = 24 * 2 ** 20;
+const UPLOADS_BYTES = 12 * 2 ** 20;
+/** This holds about 10,000 failed requests. */
+const FAILED_BYTES = 3 * 2 ** 20;
+/** The approximate memory of a `ProfileNumbers`, a time and a `Start`. */
+const VALUE_BYTES = { numbers: 250, nanos: 24, start: 80 };
 
 /**
  * The number of bytes that we hash at each end of a body in order to recognize retries. The rest of
@@ -100,14 +103,14 @@ type Release = (answeredStep: number | undefined) => void;
  */
 export class EqualProfiles {
   readonly #clock: Pick<Clock, "monotonicMs" | "nowNanos">;
-  readonly #numbers = new ExpiringMap<string, ProfileNumbers>(MAX_CONTENTS);
+  readonly #numbers = new RecentMap<string, ProfileNumbers>(NUMBERS_BYTES);
   /** The start times of failed requests that have not been retried yet, keyed by content hash. */
-  readonly #failed = new ExpiringMap<string, Start[]>(MAX_FAILED_REQUESTS);
+  readonly #failed = new RecentMap<string, Start[]>(FAILED_BYTES);
   /**
    * The time at which each request was first received, keyed by the request's content hash. A
    * request is recorded only if all of its profiles have client-assigned IDs.
    */
-  readonly #uploads = new ExpiringMap<string, bigint>(MAX_UPLOADS);
+  readonly #uploads = new RecentMap<string, bigint>(UPLOADS_BYTES);
   /** The time at which each recording in flight was received, keyed by content hash. */
   readonly #recordings = new Map<string, bigint>();
   /** A logical clock that advances whenever a request starts or succeeds. */
@@ -125,7 +128,7 @@ export class EqualProfiles {
    */
   async track<T>(content: PushContent, client: AbortSignal, work: PushWork<T>): Promise<T> {
     using start = this.#shareTime(content, this.#start(content));
-    const ownNumbers = new Map<string, ProfileNumbers>();
+    const ownNumbers = new RecentMap<string, ProfileNumbers>(Infinity);
     const releases: Release[] = [];
     let isOver = false;
     const end = (answeredStep: number | undefined): void => {
@@ -182,35 +185,36 @@ export class EqualProfiles {
   #firstUploadNanos(content: PushContent, nanos: bigint): bigint {
     if (content.profiles.some((profile) => uploadIdOf(profile) === undefined)) return nanos;
     const hash = hashOf(content);
-    const firstNanos = this.#uploads.get(hash);
-    if (firstNanos === undefined) this.#uploads.set(hash, nanos);
+    const firstNanos = this.#uploads.peek(hash);
+    if (firstNanos === undefined) this.#uploads.set(hash, nanos, VALUE_BYTES.nanos);
     return firstNanos ?? nanos;
   }
 
   #takeFailed(content: PushContent): Start | undefined {
     if (this.#failed.size === 0) return undefined;
     const hash = hashOf(content);
-    const [first, ...others] = this.#failed.get(hash) ?? [];
-    if (others.length > 0) this.#failed.set(hash, others);
+    const [first, ...others] = this.#failed.peek(hash) ?? [];
+    if (others.length > 0) this.#failed.set(hash, others, others.length * VALUE_BYTES.start);
     else this.#failed.delete(hash);
     return first;
   }
 
   #rememberFailed(content: PushContent, start: Start): void {
     const hash = hashOf(content);
-    this.#failed.set(hash, [...(this.#failed.get(hash) ?? []), start]);
+    const starts = [...(this.#failed.peek(hash) ?? []), start];
+    this.#failed.set(hash, starts, starts.length * VALUE_BYTES.start);
   }
 }
 
 function numberBatch(
   { serviceName, columns }: PreparedBatch,
-  numbersByContent: Pick<ExpiringMap<string, ProfileNumbers>, "get" | "set">,
+  numbersByContent: RecentMap<string, ProfileNumbers>,
   startStep: number,
 ): Release {
   const ids = profileIdsIn(columns);
   const content = `${Buffer.from(ids.buffer, ids.byteOffset, 16).toString("latin1")}${serviceName}`;
-  const numbers = numbersByContent.get(content) ?? new ProfileNumbers();
-  numbersByContent.set(content, numbers);
+  const numbers = numbersByContent.peek(content) ?? new ProfileNumbers();
+  numbersByContent.set(content, numbers, VALUE_BYTES.numbers);
   const number = numbers.take(startStep);
   numberProfileIds(ids, number);
   return (answeredStep) => numbers.release(number, answeredStep);

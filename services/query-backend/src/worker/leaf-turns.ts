@@ -1,5 +1,4 @@
-import { type Clock, Turns } from "@hearth/runtime";
-import { OwnerTurns } from "@hearth/worker-pool";
+import { type Clock, FairQueue, Turns } from "@hearth/runtime";
 
 /** How long a leaf may run before it yields the thread to a waiting tenant. */
 const TURN_MS = 100;
@@ -20,7 +19,7 @@ interface WaitingLeaf {
  */
 export class LeafTurns {
   readonly #clock: Pick<Clock, "monotonicMs">;
-  readonly #waiting = new OwnerTurns<WaitingLeaf>();
+  readonly #waiting = new FairQueue<WaitingLeaf>();
   /** The tenant whose query leaves are currently running. */
   #owner = "";
   /** The number of running leaves. Whenever this is 0, the wait queue is empty too. */

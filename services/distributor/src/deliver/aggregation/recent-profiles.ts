@@ -1,12 +1,14 @@
-import { ExpiringMap } from "../../admit/expiring-map.ts";
+import { RecentMap } from "@hearth/runtime";
 import type { StoreOutcome } from "../../prepare/batch.ts";
 
 /**
  * Each profile is remembered for at least this long, unless it is evicted early to stay within
- * `MAX_PROFILES`. Client retries are expected to arrive within this window.
+ * `MEMORY_BYTES`. Client retries are expected to arrive within this window.
  */
 const REMEMBERED_MS = 5 * 60_000;
-const MAX_PROFILES = 50_000;
+/** This holds about 70,000 profiles. */
+const MEMORY_BYTES = 32 * 2 ** 20;
+const ENTRY_BYTES = 200;
 
 /** An attempt to store a profile. */
 export interface Attempt {
@@ -33,7 +35,7 @@ interface Entry extends Attempt {
  * failed, we forget the attempt and treat the retry as a new profile.
  */
 export class RecentProfiles {
-  readonly #entries = new ExpiringMap<string, Entry>(MAX_PROFILES);
+  readonly #entries = new RecentMap<string, Entry>(MEMORY_BYTES);
 
   /**
    * Looks up the previous attempt to store a profile, and returns one of the following:
@@ -44,17 +46,17 @@ export class RecentProfiles {
    */
   find(id: string, nowMs: number): Promise<StoreOutcome> | "retry" | undefined {
     this.#entries.expire(nowMs, REMEMBERED_MS);
-    const entry = this.#entries.get(id);
+    const entry = this.#entries.peek(id);
     return entry?.hasFailed ? "retry" : entry?.outcome;
   }
 
   add(id: string, attempt: Attempt): void {
     const entry = { ...attempt, hasFailed: false };
-    this.#entries.set(id, entry);
+    this.#entries.set(id, entry, ENTRY_BYTES);
     void attempt.outcome.then((error) => {
       if (error === undefined) return;
       entry.hasFailed = true;
-      if (attempt.type === "aggregated" && this.#entries.get(id) === entry) this.#entries.delete(id);
+      if (attempt.type === "aggregated" && this.#entries.peek(id) === entry) this.#entries.delete(id);
     });
   }
 }

@@ -1,17 +1,17 @@
-import { ExpiringMap } from "../../admit/expiring-map.ts";
+import { RecentMap } from "@hearth/runtime";
 
 /**
- * The maximum number of series keys to remember. Evicting a key is harmless: the next profile of
- * that series is simply sent without aggregation.
+ * The memory for series keys. Evicting a key is harmless: the next profile of that series is simply
+ * sent without aggregation.
  */
-const MAX_KEYS = 100_000;
+const MEMORY_BYTES = 64 * 2 ** 20;
 
 /**
  * Tracks how often each series is pushed. Only frequent series are aggregated, so that infrequent
  * series are not needlessly delayed by the aggregation period.
  */
 export class SeriesFrequency {
-  readonly #lastArrivalMs = new ExpiringMap<string, number>(MAX_KEYS);
+  readonly #lastArrivalMs = new RecentMap<string, number>(MEMORY_BYTES);
   #longestPeriodMs = 0;
 
   /**
@@ -21,8 +21,8 @@ export class SeriesFrequency {
   isFrequent(key: string, nowMs: number, periodMs: number): boolean {
     this.#longestPeriodMs = Math.max(this.#longestPeriodMs, periodMs);
     this.#lastArrivalMs.expire(nowMs, this.#longestPeriodMs);
-    const previousMs = this.#lastArrivalMs.get(key);
-    this.#lastArrivalMs.set(key, nowMs);
+    const previousMs = this.#lastArrivalMs.peek(key);
+    this.#lastArrivalMs.set(key, nowMs, 8);
     return previousMs !== undefined && nowMs - previousMs <= periodMs;
   }
 }

@@ -1,8 +1,8 @@
 /**
- * A fair queue of waiting tasks. Owners are served round-robin, and each owner's tasks are served
- * in FIFO order.
+ * A queue of waiting tasks that is fair to their owners, such as tenants. Owners are served
+ * round-robin, and each owner's tasks are served in FIFO order.
  */
-export class OwnerTurns<T extends { readonly owner: string }> {
+export class FairQueue<T extends { readonly owner: string }> {
   /** The waiting tasks of each owner. The first owner in the map is served next. */
   readonly #waiting = new Map<string, T[]>();
 

@@ -1,0 +1,44 @@
+import { describe, expect, it } from "@jest/globals";
+import fc from "fast-check";
+
+import { FairQueue } from "./fair-queue.ts";
+
+interface Task {
+  readonly owner: string;
+  readonly number: number;
+}
+
+function queueOf(owners: readonly string[]): { queue: FairQueue<Task>; tasks: Task[] } {
+  const queue = new FairQueue<Task>();
+  const tasks = owners.map((owner, number) => ({ owner, number }));
+  for (const task of tasks) queue.add(task);
+  return { queue, tasks };
+}
+
+describe("FairQueue", () => {
+  it("serves the first task of every owner before the second task of any, and so on", () => {
+    fc.assert(
+      fc.property(fc.array(fc.constantFrom("a", "b", "c")), (owners) => {
+        const { queue, tasks } = queueOf(owners);
+        const byOwner = [...Map.groupBy(tasks, ({ owner }) => owner).values()];
+        const rounds = tasks.flatMap((_, round) => byOwner.flatMap((own) => own[round] ?? []));
+        expect(tasks.map(() => queue.take())).toEqual(rounds);
+        expect(queue.isEmpty).toBe(true);
+      }),
+    );
+  });
+
+  it("keeps the place of an owner that was skipped", () => {
+    const { queue, tasks } = queueOf(["a", "b", "c"]);
+    expect([queue.take(new Set(["a"])), queue.take(), queue.take(new Set(["c"]))]).toEqual([
+      tasks[1],
+      tasks[0],
+      undefined,
+    ]);
+  });
+
+  it("drops a task only while it waits", () => {
+    const { queue, tasks } = queueOf(["a"]);
+    expect([queue.drop(tasks[0]!), queue.drop(tasks[0]!), queue.isEmpty]).toEqual([true, false, true]);
+  });
+});

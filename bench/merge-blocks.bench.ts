@@ -1,4 +1,5 @@
-import { MemoryPartSink, mergeBlocks, type MergeSource, readBlockMeta } from "@hearth/block";
+import { MemoryPartSink, mergeBlocks, type MergeSource } from "@hearth/block";
+import { readBlockMeta } from "@hearth/block/testing";
 import { bench, group } from "mitata";
 
 import { Program, segmentsOf } from "./program-segments.ts";

@@ -8,7 +8,7 @@ import { defaultsOf } from "@hearth/config";
 import { openLevelStore } from "@hearth/raft-node";
 import type { Labels } from "@hearth/labels";
 import { MetastoreService, metastoreSettings } from "@hearth/metastore";
-import { MemoryObjectStore } from "@hearth/object-store";
+import { MemoryObjectStore } from "@hearth/object-store/testing";
 import type { BlockMeta as WireBlockMeta } from "@hearth/proto/hearth/block/v1";
 import { IndexService, MatchType, MetadataQueryService } from "@hearth/proto/hearth/metastore/v1";
 import { inProcessTransport, requestMetrics } from "@hearth/rpc";

@@ -3,7 +3,7 @@ import { Arena } from "@hearth/columns";
 import { createClient, type Client } from "@connectrpc/connect";
 import { buildSegment } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
-import { MemoryObjectStore } from "@hearth/object-store";
+import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { encodeProfileColumns } from "@hearth/profile";
 import { AddBlocksResponseSchema } from "@hearth/proto/hearth/metastore/v1";
 import {

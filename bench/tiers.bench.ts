@@ -1,4 +1,5 @@
-import { BlockWriter, MemoryPartSink, mergeBlocks, readBlockMeta, type Tier, TIERS } from "@hearth/block";
+import { BlockWriter, MemoryPartSink, mergeBlocks, type Tier, TIERS } from "@hearth/block";
+import { readBlockMeta } from "@hearth/block/testing";
 import { decodeProfileColumns, ProfileMerger } from "@hearth/profile";
 import { bench, group } from "mitata";
 

@@ -2,7 +2,8 @@ import { blockMetaToWire } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
 import { adaptationLimitsOf, PlacementRouter } from "@hearth/distributor";
 import { AdaptivePlacement, hashKey, type PlacementRule } from "@hearth/placement";
-import { fixedLimits, limitsSettings } from "@hearth/tenant-config/limits";
+import { limitsSettings } from "@hearth/tenant-config/limits";
+import { fixedLimits } from "@hearth/tenant-config/testing";
 
 import { observeSegments } from "../../services/metastore/src/rpc/placement-service.ts";
 import {

@@ -1,6 +1,6 @@
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { readBlockMeta } from "@hearth/block";
+import { readBlockMeta } from "@hearth/block/testing";
 import { labelValue } from "@hearth/labels";
 import { stringAt } from "@hearth/symbols";
 import { readDataset } from "../../libs/block/test/support/read-dataset.ts";

@@ -14,10 +14,10 @@ import {
   decodeTree as decodeCallTree,
   fetchSections,
   MemoryPartSink,
-  readBlockMeta,
   type SectionKind,
   type StoredRows,
 } from "@hearth/block";
+import { readBlockMeta } from "@hearth/block/testing";
 import { parseProfileType, parseSelector } from "@hearth/labels";
 import { decodeOtlpExport, decodeOtlpExportJson } from "@hearth/otlp";
 import { decodePprof, gunzipBounded } from "@hearth/formats/pprof";

@@ -1,7 +1,7 @@
 import type { JobClaim as WireClaim, JobReport, PollJobsRequest } from "@hearth/proto/hearth/metastore/v1";
 
 import type { Compaction } from "../../services/metastore/src/compaction/compaction.ts";
-import { checkCompaction } from "../../services/metastore/src/compaction/invariants.ts";
+import { checkCompaction } from "../../services/metastore/test/support/compaction-invariants.ts";
 import type { Job, JobClaim } from "../../services/metastore/src/compaction/job-table.ts";
 import type { PollResult } from "../../services/metastore/src/compaction/poll.ts";
 import type { Deletion } from "../../services/metastore/src/deletions/deletion.ts";

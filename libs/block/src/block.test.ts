@@ -13,8 +13,8 @@ import {
   decodeBlockMeta,
   encodeBlockMeta,
   MemoryPartSink,
-  readBlockMeta,
 } from "./index.ts";
+import { readBlockMeta } from "../test/support/read-block-meta.ts";
 
 const ID = "01J2VJQPYDC160REPAD2VN88XN";
 const IDENTITY = { tenant: "", shard: 7, level: 0, createdBy: "writer-0" };

@@ -30,7 +30,6 @@ export type {
 export { FaultySourcesError, type SourceFault } from "./merge/faulty-sources-error.ts";
 export { mergeBlocks } from "./merge/merge-blocks.ts";
 export { MemoryPartSink, type PartSink } from "./part-sink.ts";
-export { readBlockMeta } from "./read-block-meta.ts";
 export { type MarkedProfiles, type ProfileEnds, profileMarks } from "./profile-ends.ts";
 export { PROFILE_TYPE_LABEL, type Rollup } from "./roll-up.ts";
 export { decodeProfiles, type StoredRows } from "./sections/profiles-section.ts";

@@ -3,7 +3,8 @@ import { join } from "node:path";
 import { describe, expect, it } from "@jest/globals";
 import { exactToBigInt, LARGEST } from "@hearth/columns";
 import { type RowSketch, sketchRows, stackOf } from "@hearth/testing";
-import { decodeRollups, fetchSections, readBlockMeta } from "../src/index.ts";
+import { decodeRollups, fetchSections } from "../src/index.ts";
+import { readBlockMeta } from "./support/read-block-meta.ts";
 import {
   fiveMinuteRows,
   gatheredRows,

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import { Code, InvalidArgumentError, UnavailableError } from "@hearth/errors";
-import { FaultyObjectStore, MemoryObjectStore, type ObjectStore } from "@hearth/object-store";
+import { type ObjectStore } from "@hearth/object-store";
+import { FaultyObjectStore, MemoryObjectStore } from "@hearth/object-store/testing";
 import { seededRandom } from "@hearth/runtime";
 import { buildElf, ManualClock } from "@hearth/testing";
 

@@ -1,5 +1,4 @@
 export { accessSteps, checkReadAccess } from "./access-check.ts";
-export { FaultyObjectStore, type Fault, type ObjectOperation } from "./faulty-object-store.ts";
 export {
   FilesystemObjectStore,
   type FilesystemObjectStoreDeps,
@@ -10,7 +9,6 @@ export {
   type ObjectStoreMetrics,
 } from "./instrumented-object-store.ts";
 export { compareKeys } from "./key.ts";
-export { MemoryObjectStore } from "./memory-object-store.ts";
 export {
   ASYNC_QUERIES_PREFIX,
   asyncQueriesFolder,

@@ -3,9 +3,9 @@ import { DeadlineExceededError, UnavailableError } from "@hearth/errors";
 import { systemClock, type Clock } from "@hearth/runtime";
 import { MetricRegistry } from "@hearth/telemetry";
 
-import { FaultyObjectStore, type Fault } from "./faulty-object-store.ts";
+import { FaultyObjectStore, type Fault } from "../test/support/faulty-object-store.ts";
 import { InstrumentedObjectStore, objectStoreMetrics } from "./instrumented-object-store.ts";
-import { MemoryObjectStore } from "./memory-object-store.ts";
+import { MemoryObjectStore } from "../test/support/memory-object-store.ts";
 import { ObjectNotFoundError } from "./object-store.ts";
 
 const { signal } = new AbortController();

@@ -3,7 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 import { DataLossError, NotFoundError } from "@hearth/errors";
 import { systemClock } from "@hearth/runtime";
 
-import { MemoryObjectStore } from "./memory-object-store.ts";
+import { MemoryObjectStore } from "../test/support/memory-object-store.ts";
 import { openBucketHandle, shareBucket } from "./thread-reader.ts";
 
 const { signal } = new AbortController();

@@ -5,13 +5,9 @@ import { join } from "node:path";
 import { systemClock, systemRandom } from "@hearth/runtime";
 import { MetricRegistry } from "@hearth/telemetry";
 
-import {
-  FaultyObjectStore,
-  FilesystemObjectStore,
-  InstrumentedObjectStore,
-  MemoryObjectStore,
-  objectStoreMetrics,
-} from "../src/index.ts";
+import { FilesystemObjectStore, InstrumentedObjectStore, objectStoreMetrics } from "../src/index.ts";
+import { FaultyObjectStore } from "./support/faulty-object-store.ts";
+import { MemoryObjectStore } from "./support/memory-object-store.ts";
 import { describeObjectStore } from "./object-store-contract.ts";
 
 const clock = systemClock;

@@ -7,7 +7,8 @@ import { PushRequestSchema, SegmentWriterService } from "@hearth/proto/hearth/se
 import { QueryBackendService } from "@hearth/proto/hearth/query/v1";
 import { Health } from "@hearth/proto/grpc/health/v1";
 import { systemClock, throwIfAborted } from "@hearth/runtime";
-import { memoryLogger, MetricRegistry } from "@hearth/telemetry";
+import { MetricRegistry } from "@hearth/telemetry";
+import { memoryLogger } from "@hearth/telemetry/testing";
 
 import { implement, inProcessTransport, requestMetrics, serverInterceptors } from "../src/index.ts";
 

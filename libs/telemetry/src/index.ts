@@ -2,14 +2,7 @@ export { BoundedLabel } from "./bounded-label.ts";
 export { buckets, linearBuckets } from "./buckets.ts";
 export { buildInfoAnswer, registerBuildInfo, type BuildInfo } from "./build-info.ts";
 export { type LogContext, type LogFormat } from "./log-line.ts";
-export {
-  memoryLogger,
-  noopLogger,
-  type LogEvent,
-  type LogFields,
-  type Logger,
-  type LogLevel,
-} from "./logger.ts";
+export { noopLogger, type LogEvent, type LogFields, type Logger, type LogLevel } from "./logger.ts";
 export {
   counter,
   gauge,

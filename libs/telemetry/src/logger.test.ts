@@ -1,6 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import type { Clock } from "@hearth/runtime";
-import { LOG_LEVELS, memoryLogger, type LogLevel } from "./logger.ts";
+import { LOG_LEVELS, type LogLevel } from "./logger.ts";
+import { memoryLogger } from "../test/support/memory-logger.ts";
 import { createLogger, type RootLogger } from "./winston-logger.ts";
 
 const stoppedClock: Clock = {

@@ -71,9 +71,3 @@ export const noopLogger: Logger = {
   error: () => undefined,
   child: () => noopLogger,
 };
-
-/** Creates a logger for tests that records its events in the returned array. */
-export function memoryLogger(level: LogLevel = "debug"): { logger: Logger; events: LogEvent[] } {
-  const events: LogEvent[] = [];
-  return { logger: levelledLogger(level, (event) => events.push(event)), events };
-}

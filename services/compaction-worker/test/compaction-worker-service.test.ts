@@ -4,12 +4,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
-import { buildSegment, decodeBlockMeta, readBlockMeta, type BlockMeta } from "@hearth/block";
+import { buildSegment, decodeBlockMeta, type BlockMeta } from "@hearth/block";
+import { readBlockMeta } from "@hearth/block/testing";
 import { defaultsOf } from "@hearth/config";
 import { blockObjectKey, FilesystemObjectStore } from "@hearth/object-store";
 import { encodeProfileColumns } from "@hearth/profile";
 import { systemClock, systemRandom, UlidFactory } from "@hearth/runtime";
-import { memoryLogger, MetricRegistry } from "@hearth/telemetry";
+import { MetricRegistry } from "@hearth/telemetry";
+import { memoryLogger } from "@hearth/telemetry/testing";
 import { buildProfileColumns } from "@hearth/testing";
 
 import { CompactionWorkerService, compactionWorkerSettings } from "../src/index.ts";

@@ -3,7 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
-import { buildSegment, decodeBlockMeta, readBlockMeta, TIERS, type BlockMeta } from "@hearth/block";
+import { buildSegment, decodeBlockMeta, TIERS, type BlockMeta } from "@hearth/block";
+import { readBlockMeta } from "@hearth/block/testing";
 import { blockObjectKey, FilesystemObjectStore } from "@hearth/object-store";
 import { encodeProfileColumns } from "@hearth/profile";
 import { seededRandom, systemClock, UlidFactory } from "@hearth/runtime";

@@ -7,7 +7,7 @@ import { PusherService } from "@hearth/proto/push/v1";
 import { errorInterceptor, inProcessTransport, tenantsKey } from "@hearth/rpc";
 import { seededRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
-import { fixedLimits } from "@hearth/tenant-config/limits";
+import { fixedLimits } from "@hearth/tenant-config/testing";
 import type { FastifyInstance, LightMyRequestResponse } from "fastify";
 
 import { DistributorService, distributorSettings } from "../src/index.ts";

@@ -4,13 +4,14 @@ import { fromBinary } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 import { defaultsOf } from "@hearth/config";
 import { DebugInfoStore } from "@hearth/debug-info";
-import { MemoryObjectStore } from "@hearth/object-store";
+import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { ListDebuginfoResponseSchema } from "@hearth/proto/debuginfo/v1alpha1";
 import { requestMetrics } from "@hearth/rpc";
 import { seededRandom, systemClock } from "@hearth/runtime";
 import { createServer, defaultLimits, HealthStatus } from "@hearth/server";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
-import { fixedLimits, limitsSettings } from "@hearth/tenant-config/limits";
+import { limitsSettings } from "@hearth/tenant-config/limits";
+import { fixedLimits } from "@hearth/tenant-config/testing";
 import { buildElf, ManualClock } from "@hearth/testing";
 
 import { debugInfoSettings, type DebugInfoSettings } from "../src/debug-info/config.ts";

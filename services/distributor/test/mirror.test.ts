@@ -2,7 +2,8 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import { describe, expect, it } from "@jest/globals";
-import { memoryLogger, MetricRegistry } from "@hearth/telemetry";
+import { MetricRegistry } from "@hearth/telemetry";
+import { memoryLogger } from "@hearth/telemetry/testing";
 import { ManualClock } from "@hearth/testing";
 
 import { distributorMetrics } from "../src/metrics.ts";

@@ -11,7 +11,8 @@ import { PusherService } from "@hearth/proto/push/v1";
 import { seededRandom } from "@hearth/runtime";
 import { errorInterceptor, inProcessTransport, tenantsKey } from "@hearth/rpc";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
-import { fixedLimits, limitsSettings } from "@hearth/tenant-config/limits";
+import { limitsSettings } from "@hearth/tenant-config/limits";
+import { fixedLimits } from "@hearth/tenant-config/testing";
 import { buildProfileColumns, sketchRows } from "@hearth/testing";
 import { Threads } from "@hearth/worker-pool";
 

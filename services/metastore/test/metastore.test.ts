@@ -5,7 +5,8 @@ import { createClient, type Transport } from "@connectrpc/connect";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { blockMetaFromWire, encodeBlockMeta } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
-import { deadLetterKey, MemoryObjectStore } from "@hearth/object-store";
+import { deadLetterKey } from "@hearth/object-store";
+import { MemoryObjectStore } from "@hearth/object-store/testing";
 import {
   CompactionAdminService,
   CompactionService,

@@ -1,6 +1,6 @@
 import { compileDeletion, type DataDeletion, type DeletionInForce } from "@hearth/block/deletions";
 import { Code, UnavailableError } from "@hearth/errors";
-import { MemoryObjectStore } from "@hearth/object-store";
+import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { AsyncQueryStatus, AsyncQueryType, ProfileFormat } from "@hearth/proto/querier/v1";
 import { seededRandom, untilAborted } from "@hearth/runtime";
 import { noopLogger } from "@hearth/telemetry";

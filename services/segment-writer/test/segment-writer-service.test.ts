@@ -3,15 +3,17 @@
  */
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { createClient, type Client } from "@connectrpc/connect";
-import { readBlockMeta } from "@hearth/block";
+import { readBlockMeta } from "@hearth/block/testing";
 import { defaultsOf } from "@hearth/config";
 import { Code, InvalidArgumentError, UnavailableError } from "@hearth/errors";
-import { MemoryObjectStore, SEGMENTS_PREFIX } from "@hearth/object-store";
+import { SEGMENTS_PREFIX } from "@hearth/object-store";
+import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { encodeProfileColumns } from "@hearth/profile";
 import { SegmentWriterService as SegmentWriterRpc } from "@hearth/proto/hearth/segmentwriter/v1";
 import { inProcessTransport } from "@hearth/rpc";
 import { systemClock, systemRandom } from "@hearth/runtime";
-import { memoryLogger, MetricRegistry } from "@hearth/telemetry";
+import { MetricRegistry } from "@hearth/telemetry";
+import { memoryLogger } from "@hearth/telemetry/testing";
 import { buildProfileColumns } from "@hearth/testing";
 
 import { SegmentWriterService, segmentWriterSettings } from "../src/index.ts";

@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from "@jest/globals";
 import { Code, DomainError, UnavailableError } from "@hearth/errors";
-import type { Fault } from "@hearth/object-store";
+import type { Fault } from "@hearth/object-store/testing";
 import { seededRandom, type Random } from "@hearth/runtime";
 import fc from "fast-check";
 

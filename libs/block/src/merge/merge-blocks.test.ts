@@ -17,7 +17,8 @@ import {
   type StoredBlock,
 } from "../../test/support/merge-fixture.ts";
 import { readDataset } from "../../test/support/read-dataset.ts";
-import { MemoryPartSink, mergeBlocks, readBlockMeta } from "../index.ts";
+import { MemoryPartSink, mergeBlocks } from "../index.ts";
+import { readBlockMeta } from "../../test/support/read-block-meta.ts";
 
 const anyRow: fc.Arbitrary<RowSketch> = fc.record({
   labels: fc

@@ -4,7 +4,7 @@ import type { RowSketch } from "@hearth/testing";
 import fc from "fast-check";
 import { merge, type PlacedRow, rowsOf, rowText, segmentOf } from "../../test/support/merge-fixture.ts";
 import { readDataset } from "../../test/support/read-dataset.ts";
-import { readBlockMeta } from "../index.ts";
+import { readBlockMeta } from "../../test/support/read-block-meta.ts";
 
 const START_MS = 1_700_000_000_000;
 

@@ -12,7 +12,8 @@ import {
   type StoredBlock,
 } from "../../test/support/merge-fixture.ts";
 import { readDataset } from "../../test/support/read-dataset.ts";
-import { blockMetaFromWire, decodeBlockMeta, encodeBlockMeta, readBlockMeta } from "../index.ts";
+import { blockMetaFromWire, decodeBlockMeta, encodeBlockMeta } from "../index.ts";
+import { readBlockMeta } from "../../test/support/read-block-meta.ts";
 
 const row = (id: number, samples: RowSketch["samples"] = [["main;work", 1n]]): PlacedRow => ({
   tenant: "acme",

@@ -11,7 +11,8 @@ import {
   type StoredBlock,
 } from "../../test/support/merge-fixture.ts";
 import { readDataset } from "../../test/support/read-dataset.ts";
-import { readBlockMeta, tierOfLevel, TIERS } from "../index.ts";
+import { tierOfLevel, TIERS } from "../index.ts";
+import { readBlockMeta } from "../../test/support/read-block-meta.ts";
 
 const HOUR = 3_600_000;
 /** A timestamp that falls exactly on the hour. */

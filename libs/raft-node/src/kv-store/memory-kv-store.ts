@@ -2,8 +2,8 @@ import type { KvEntry, KvRange, KvScan, KvStore, KvWrite } from "./kv-store.ts";
 import { SortedEntries } from "./sorted-entries.ts";
 
 /**
- * An in-memory key-value store for tests. It also serves as the reference implementation that other
- * stores are compared against.
+ * An in-memory key-value store, for logs that need not survive the process. It is also the model
+ * that tests compare other stores against.
  */
 export class MemoryKvStore implements KvStore {
   readonly #entries = new SortedEntries();

@@ -1,6 +1,7 @@
 import { requestMetrics, type ServiceRegistration } from "@hearth/rpc";
 import { systemClock } from "@hearth/runtime";
-import { type LogEvent, memoryLogger, MetricRegistry } from "@hearth/telemetry";
+import { type LogEvent, MetricRegistry } from "@hearth/telemetry";
+import { memoryLogger } from "@hearth/telemetry/testing";
 
 import {
   createServer,

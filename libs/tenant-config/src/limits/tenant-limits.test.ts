@@ -1,9 +1,9 @@
 import { describe, expect, it } from "@jest/globals";
 import { defaultsOf, loadSettings } from "@hearth/config";
 import type { Clock } from "@hearth/runtime";
-import { memoryLogger, MetricRegistry, type LogEvent } from "@hearth/telemetry";
+import { MetricRegistry, type LogEvent } from "@hearth/telemetry";
+import { memoryLogger } from "@hearth/telemetry/testing";
 import { limitsSettings } from "./limits-schema.ts";
-import { renderOverrides } from "./render-overrides.ts";
 import { runtimeConfigSettings } from "./runtime-config-settings.ts";
 import { RuntimeLimits } from "./tenant-limits.ts";
 
@@ -166,15 +166,6 @@ describe("RuntimeLimits", () => {
     await fixture.limits.start();
     await fixture.limits.reloadUntil(new AbortController().signal);
     expect(fixture.sleptMs).toEqual([]);
-  });
-
-  it("formats the overrides as YAML", async () => {
-    const fixture = new Fixture({ a: "overrides: { acme: { max_query_length: 2h } }" });
-    await fixture.limits.start();
-    expect(renderOverrides(fixture.limits.overridden, "diff")).toBe(
-      "overrides:\n  acme:\n    ingestion_rate_mb: 10\n    max_query_length: 2h\n",
-    );
-    expect(renderOverrides(fixture.limits.overridden, "current")).toContain("    retention_period: 0s\n");
   });
 });
 

@@ -14,11 +14,6 @@ export interface LimitsSource {
   limitsFor(tenant: string): TenantLimits;
 }
 
-/** Returns a {@link LimitsSource} that gives every tenant the same limits. */
-export function fixedLimits(limits: TenantLimits): LimitsSource {
-  return { limitsFor: () => limits };
-}
-
 const MAX_LOGGED_TENANTS = 20;
 
 interface ReadFiles {
@@ -66,11 +61,6 @@ export class RuntimeLimits implements LimitsSource {
 
   limitsFor(tenant: string): TenantLimits {
     return this.#byTenant.get(tenant) ?? this.#defaults;
-  }
-
-  /** The effective limits of each tenant that has overrides. */
-  get overridden(): ReadonlyMap<string, TenantLimits> {
-    return this.#byTenant;
   }
 
   /**

@@ -8,7 +8,8 @@ import {
   type LabelCondition,
 } from "@hearth/block/deletions";
 import { Code, UnavailableError } from "@hearth/errors";
-import { documentKey, MemoryObjectStore } from "@hearth/object-store";
+import { documentKey } from "@hearth/object-store";
+import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { seededRandom } from "@hearth/runtime";
 import { ManualClock, settled } from "@hearth/testing";
 import { z } from "zod";

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "@jest/globals";
 import { UnavailableError } from "@hearth/errors";
+import { blockObjectKey } from "@hearth/object-store";
 import {
-  blockObjectKey,
   FaultyObjectStore,
   MemoryObjectStore,
   type Fault,
   type ObjectOperation,
-} from "@hearth/object-store";
+} from "@hearth/object-store/testing";
 import { RateLimit, seededRandom } from "@hearth/runtime";
 import { ManualClock } from "@hearth/testing";
 

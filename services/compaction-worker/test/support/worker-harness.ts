@@ -1,7 +1,13 @@
-import { FaultyObjectStore, MemoryObjectStore, type Fault, type ObjectOperation } from "@hearth/object-store";
+import {
+  FaultyObjectStore,
+  MemoryObjectStore,
+  type Fault,
+  type ObjectOperation,
+} from "@hearth/object-store/testing";
 import type { PollJobsRequest } from "@hearth/proto/hearth/metastore/v1";
 import { RateLimit, seededRandom } from "@hearth/runtime";
-import { memoryLogger, MetricRegistry } from "@hearth/telemetry";
+import { MetricRegistry } from "@hearth/telemetry";
+import { memoryLogger } from "@hearth/telemetry/testing";
 import { ManualClock } from "@hearth/testing";
 
 import { CompactionWorker, type CompactionWorkerOptions } from "../../src/compaction-worker.ts";

@@ -2,7 +2,8 @@ import { describe, expect, it } from "@jest/globals";
 import { defaultsOf } from "@hearth/config";
 import { encodeProfileColumns } from "@hearth/profile";
 import { buildProfileColumns } from "@hearth/testing";
-import { fixedLimits, limitsSettings, type TenantLimits } from "@hearth/tenant-config/limits";
+import { limitsSettings, type TenantLimits } from "@hearth/tenant-config/limits";
+import { fixedLimits } from "@hearth/tenant-config/testing";
 
 import { PlacementRouter } from "./placement-router.ts";
 import type { KnownWriter, SegmentWriterClient } from "./writer-client.ts";

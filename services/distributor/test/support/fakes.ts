@@ -7,7 +7,8 @@ import {
 } from "@hearth/proto/hearth/segmentwriter/v1";
 import { decodeProfileColumns, type ProfileColumns } from "@hearth/profile";
 import { seededRandom, type Clock } from "@hearth/runtime";
-import { memoryLogger, MetricRegistry, type LogEvent } from "@hearth/telemetry";
+import { MetricRegistry, type LogEvent } from "@hearth/telemetry";
+import { memoryLogger } from "@hearth/telemetry/testing";
 import { limitsSettings, type TenantLimits } from "@hearth/tenant-config/limits";
 import { buildPprof, type PprofSketch } from "@hearth/testing";
 

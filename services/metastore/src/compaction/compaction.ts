@@ -62,7 +62,7 @@ export const GIVEN_UP =
  *
  * Every registered block below {@link MAX_LEVEL} is in exactly one of three states: queued, in a
  * job, or quarantined. Blocks at or above that level are never queued. They join a job only to be
- * rewritten after a deletion, or to be merged into a tier. `checkCompaction` in `invariants.ts`
+ * rewritten after a deletion, or to be merged into a tier. The tests' `checkCompaction`
  * verifies these rules.
  */
 export class Compaction {

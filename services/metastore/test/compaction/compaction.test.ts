@@ -11,7 +11,7 @@ import {
   defaultCompactionSettings,
   type CompactionSettings,
 } from "../../src/compaction/compaction-settings.ts";
-import { checkCompaction } from "../../src/compaction/invariants.ts";
+import { checkCompaction } from "../support/compaction-invariants.ts";
 import type { PollResult } from "../../src/compaction/poll.ts";
 import {
   encodeAddBlocks,

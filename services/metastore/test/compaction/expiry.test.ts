@@ -3,7 +3,7 @@ import { seededRandom } from "@hearth/runtime";
 import { Compaction } from "../../src/compaction/compaction.ts";
 import { defaultCompactionSettings } from "../../src/compaction/compaction-settings.ts";
 import { expiredBlocks } from "../../src/compaction/expiry.ts";
-import { checkCompaction } from "../../src/compaction/invariants.ts";
+import { checkCompaction } from "../support/compaction-invariants.ts";
 import { wantedCutoffs } from "../../src/leader/retention/retention.ts";
 import { Deletions } from "../../src/deletions/deletions.ts";
 import { BlockIndex } from "../../src/block-index/block-index.ts";

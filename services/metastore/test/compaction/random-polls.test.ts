@@ -9,7 +9,7 @@ import {
 } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom, type Random } from "@hearth/runtime";
 import { defaultCompactionSettings } from "../../src/compaction/compaction-settings.ts";
-import { checkCompaction } from "../../src/compaction/invariants.ts";
+import { checkCompaction } from "../support/compaction-invariants.ts";
 import type { JobClaim } from "../../src/compaction/job-table.ts";
 import {
   encodeAddBlocks,

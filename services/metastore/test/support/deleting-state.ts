@@ -9,7 +9,7 @@ import {
   defaultCompactionSettings,
   type CompactionSettings,
 } from "../../src/compaction/compaction-settings.ts";
-import { checkCompaction } from "../../src/compaction/invariants.ts";
+import { checkCompaction } from "./compaction-invariants.ts";
 import type { PollResult } from "../../src/compaction/poll.ts";
 import type { DeletionRequest } from "../../src/deletions/deletion.ts";
 import {

@@ -6,7 +6,8 @@ import { join } from "node:path";
 
 import { createClient, type Client } from "@connectrpc/connect";
 import { defaultsOf } from "@hearth/config";
-import { MemoryObjectStore, METASTORE_OWNER_KEY, type ObjectStore } from "@hearth/object-store";
+import { METASTORE_OWNER_KEY, type ObjectStore } from "@hearth/object-store";
+import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { IndexService } from "@hearth/proto/hearth/metastore/v1";
 import { RaftNodeService, type NodeInfo } from "@hearth/proto/raft_node";
 import { inProcessTransport, requestMetrics } from "@hearth/rpc";

@@ -3,7 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 import { UnavailableError } from "@hearth/errors";
 import { type BlockMeta, BlockMetaSchema } from "@hearth/proto/hearth/block/v1";
 import { GetBlocksResponseSchema } from "@hearth/proto/hearth/metastore/v1";
-import { memoryLogger } from "@hearth/telemetry";
+import { memoryLogger } from "@hearth/telemetry/testing";
 import { ManualClock } from "@hearth/testing";
 
 import { DamagedBlocks } from "./damaged-blocks.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import { InvalidArgumentError, UnavailableError } from "@hearth/errors";
-import type { Fault } from "@hearth/object-store";
+import type { Fault } from "@hearth/object-store/testing";
 
 import { makeHarness } from "../../test/support/writer-harness.ts";
 

@@ -1,13 +1,14 @@
 import { defaultsOf } from "@hearth/config";
+import { parseObjectKey } from "@hearth/object-store";
 import {
   FaultyObjectStore,
   MemoryObjectStore,
-  parseObjectKey,
   type Fault,
   type ObjectOperation,
-} from "@hearth/object-store";
+} from "@hearth/object-store/testing";
 import { seededRandom, UlidFactory } from "@hearth/runtime";
-import { memoryLogger, MetricRegistry } from "@hearth/telemetry";
+import { MetricRegistry } from "@hearth/telemetry";
+import { memoryLogger } from "@hearth/telemetry/testing";
 
 import { segmentWriterSettings, type SegmentWriterSettings } from "../../src/config.ts";
 import { segmentWriterMetrics } from "../../src/metrics.ts";

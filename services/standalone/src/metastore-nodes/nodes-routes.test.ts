@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { defaultsOf } from "@hearth/config";
 import { UnavailableError } from "@hearth/errors";
 import { MetastoreService, metastoreSettings } from "@hearth/metastore";
-import { MemoryObjectStore } from "@hearth/object-store";
+import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { RaftNodeService } from "@hearth/proto/raft_node";
 import { inProcessTransport, requestMetrics } from "@hearth/rpc";
 import { systemClock, systemRandom } from "@hearth/runtime";

@@ -5,7 +5,8 @@ import {
 import { requestMetrics, type ServiceRegistration } from "@hearth/rpc";
 import { systemClock } from "@hearth/runtime";
 import { createServer, defaultLimits, HealthStatus, type HearthServer, type ServerTls } from "@hearth/server";
-import { memoryLogger, MetricRegistry } from "@hearth/telemetry";
+import { MetricRegistry } from "@hearth/telemetry";
+import { memoryLogger } from "@hearth/telemetry/testing";
 import type { FrameMessage } from "../../../src/transport/frame-message.ts";
 import { Recorded, RecordingObserver } from "./recorded.ts";
 import { chainOf, identityOf } from "./samples.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { FaultyObjectStore, MemoryObjectStore } from "@hearth/object-store";
+import { FaultyObjectStore, MemoryObjectStore } from "@hearth/object-store/testing";
 import { noopLogger } from "@hearth/telemetry";
 import { ManualClock } from "@hearth/testing";
 import { writeCutoffs } from "./cutoff-record.ts";

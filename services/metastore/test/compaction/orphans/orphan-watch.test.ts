@@ -5,7 +5,7 @@ import { PollJobsRequestSchema } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom } from "@hearth/runtime";
 import { GIVEN_UP } from "../../../src/compaction/compaction.ts";
 import { defaultCompactionSettings } from "../../../src/compaction/compaction-settings.ts";
-import { checkCompaction } from "../../../src/compaction/invariants.ts";
+import { checkCompaction } from "../../support/compaction-invariants.ts";
 import type { PollResult } from "../../../src/compaction/poll.ts";
 import {
   encodeAddBlocks,

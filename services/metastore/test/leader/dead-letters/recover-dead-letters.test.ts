@@ -1,16 +1,15 @@
 import { beforeEach, describe, expect, it } from "@jest/globals";
 import { encodeBlockMeta } from "@hearth/block";
+import { deadLetterKey, parseObjectKey, type ObjectStore } from "@hearth/object-store";
 import {
-  deadLetterKey,
   FaultyObjectStore,
   MemoryObjectStore,
-  parseObjectKey,
   type Fault,
   type ObjectOperation,
-  type ObjectStore,
-} from "@hearth/object-store";
+} from "@hearth/object-store/testing";
 import { seededRandom, systemClock } from "@hearth/runtime";
-import { memoryLogger, MetricRegistry } from "@hearth/telemetry";
+import { MetricRegistry } from "@hearth/telemetry";
+import { memoryLogger } from "@hearth/telemetry/testing";
 import { OBJECT_GONE } from "../../../src/leader/proposals/block-registry.ts";
 import { GIVEN_UP } from "../../../src/compaction/compaction.ts";
 import { recoverDeadLetters } from "../../../src/leader/dead-letters/recover-dead-letters.ts";

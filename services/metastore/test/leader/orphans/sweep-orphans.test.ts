@@ -4,12 +4,13 @@ import { UnavailableError } from "@hearth/errors";
 import {
   blockObjectKey,
   deadLetterKey,
-  MemoryObjectStore,
   REFUSED_LETTERS_PREFIX,
   type ObjectStore,
 } from "@hearth/object-store";
+import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { seededRandom, systemRandom } from "@hearth/runtime";
-import { memoryLogger, MetricRegistry } from "@hearth/telemetry";
+import { MetricRegistry } from "@hearth/telemetry";
+import { memoryLogger } from "@hearth/telemetry/testing";
 import { CommandProposer } from "../../../src/leader/proposals/command-proposer.ts";
 import { encodeAddBlocks, encodeExpireBlocks, STATE_VERSION } from "../../../src/state/command-codec.ts";
 import { MetastoreStateMachine } from "../../../src/state/metastore-state-machine.ts";

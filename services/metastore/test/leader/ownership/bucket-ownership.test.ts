@@ -8,12 +8,11 @@ import { defaultsOf } from "@hearth/config";
 import { UnavailableError } from "@hearth/errors";
 import {
   deadLetterKey,
-  FaultyObjectStore,
-  MemoryObjectStore,
   METASTORE_OWNER_KEY,
   METASTORE_ROLL_CALL_KEY,
   type ObjectStore,
 } from "@hearth/object-store";
+import { FaultyObjectStore, MemoryObjectStore } from "@hearth/object-store/testing";
 import {
   CompactionService,
   DataDeletionService,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { MemoryObjectStore } from "@hearth/object-store";
+import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { systemClock, systemRandom } from "@hearth/runtime";
 import { answerRollCall, RollCall } from "../../../src/leader/ownership/roll-call.ts";
 

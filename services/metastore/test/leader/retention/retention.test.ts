@@ -1,6 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
-import { MemoryObjectStore, METASTORE_RETENTION_KEY } from "@hearth/object-store";
-import { memoryLogger } from "@hearth/telemetry";
+import { METASTORE_RETENTION_KEY } from "@hearth/object-store";
+import { MemoryObjectStore } from "@hearth/object-store/testing";
+import { memoryLogger } from "@hearth/telemetry/testing";
 
 import { Retention, type RetentionDeps } from "../../../src/leader/retention/retention.ts";
 import { STATE_VERSION } from "../../../src/state/command-codec.ts";

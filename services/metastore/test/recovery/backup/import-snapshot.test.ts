@@ -10,7 +10,8 @@ import {
   storeIn,
   writeSnapshotTo,
 } from "@hearth/raft-node/testing";
-import { MemoryObjectStore, metastoreSnapshotKey } from "@hearth/object-store";
+import { metastoreSnapshotKey } from "@hearth/object-store";
+import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { seededRandom, systemClock } from "@hearth/runtime";
 import { importSnapshot, type ImportDeps } from "../../../src/recovery/backup/import-snapshot.ts";
 import { bucketSource, folderSource, type ImportSource } from "../../../src/recovery/backup/import-source.ts";

@@ -1,12 +1,12 @@
 import { beforeEach, describe, expect, it } from "@jest/globals";
 import { UnavailableError } from "@hearth/errors";
+import { metastoreSnapshotKey } from "@hearth/object-store";
 import {
   FaultyObjectStore,
   MemoryObjectStore,
-  metastoreSnapshotKey,
   type Fault,
   type ObjectOperation,
-} from "@hearth/object-store";
+} from "@hearth/object-store/testing";
 import { seededRandom } from "@hearth/runtime";
 import { SnapshotBackup, type BackupObserver } from "../../../src/recovery/backup/snapshot-backup.ts";
 import type { SnapshotStore } from "@hearth/raft-node";

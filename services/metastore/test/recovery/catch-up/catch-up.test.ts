@@ -8,12 +8,11 @@ import { UnavailableError } from "@hearth/errors";
 import {
   deadLetterKey,
   deletionRecordKey,
-  FaultyObjectStore,
-  MemoryObjectStore,
   METASTORE_DELETIONS_PREFIX,
   METASTORE_SNAPSHOTS_PREFIX,
   type ObjectStore,
 } from "@hearth/object-store";
+import { FaultyObjectStore, MemoryObjectStore } from "@hearth/object-store/testing";
 import {
   CompactionService,
   DataDeletionService,

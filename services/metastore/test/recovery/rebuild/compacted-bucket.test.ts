@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from "@jest/globals";
 import { create } from "@bufbuild/protobuf";
 import { blockMetaToWire, type BlockMeta } from "@hearth/block";
 import { UnavailableError } from "@hearth/errors";
-import { FaultyObjectStore, MemoryObjectStore } from "@hearth/object-store";
+import { FaultyObjectStore, MemoryObjectStore } from "@hearth/object-store/testing";
 import { PollJobsRequestSchema, type JobReport } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom } from "@hearth/runtime";
 import { defaultCompactionSettings } from "../../../src/compaction/compaction-settings.ts";

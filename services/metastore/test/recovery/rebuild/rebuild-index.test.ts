@@ -2,7 +2,12 @@ import { beforeEach, describe, expect, it } from "@jest/globals";
 import { create } from "@bufbuild/protobuf";
 import { blockMetaToWire, type BlockMeta } from "@hearth/block";
 import { InvalidArgumentError, UnavailableError } from "@hearth/errors";
-import { FaultyObjectStore, MemoryObjectStore, type Fault, type ObjectOperation } from "@hearth/object-store";
+import {
+  FaultyObjectStore,
+  MemoryObjectStore,
+  type Fault,
+  type ObjectOperation,
+} from "@hearth/object-store/testing";
 import { AddBlocksResponseSchema } from "@hearth/proto/hearth/metastore/v1";
 import { seededRandom } from "@hearth/runtime";
 import type { Refusal } from "../../../src/bucket/judge-object.ts";

@@ -5,7 +5,7 @@ import { createClient, type Transport } from "@connectrpc/connect";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { blockMetaFromWire, blockMetaToWire } from "@hearth/block";
 import { defaultsOf } from "@hearth/config";
-import { MemoryObjectStore } from "@hearth/object-store";
+import { MemoryObjectStore } from "@hearth/object-store/testing";
 import {
   CompactionAdminService,
   IndexService,

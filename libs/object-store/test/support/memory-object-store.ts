@@ -1,6 +1,6 @@
 import { throwIfAborted, type Clock } from "@hearth/runtime";
 
-import { checkKey, checkPrefix, compareKeys } from "./key.ts";
+import { checkKey, checkPrefix, compareKeys } from "../../src/key.ts";
 import {
   ObjectExistsError,
   ObjectNotFoundError,
@@ -10,8 +10,8 @@ import {
   type ObjectInfo,
   type ObjectStore,
   type PutOptions,
-} from "./object-store.ts";
-import { checkRange, sliceRange } from "./range.ts";
+} from "../../src/object-store.ts";
+import { checkRange, sliceRange } from "../../src/range.ts";
 
 interface StoredObject {
   readonly bytes: Uint8Array<ArrayBuffer>;

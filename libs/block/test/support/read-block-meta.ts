@@ -1,8 +1,8 @@
 import { crc32 } from "node:zlib";
 import { DataLossError } from "@hearth/errors";
-import type { BlockMeta } from "./block-meta.ts";
-import { decodeBlockMeta } from "./codec/block-meta-codec.ts";
-import { decodeTrailer, TRAILER_SIZE_BYTES } from "./codec/trailer.ts";
+import type { BlockMeta } from "../../src/block-meta.ts";
+import { decodeBlockMeta } from "../../src/codec/block-meta-codec.ts";
+import { decodeTrailer, TRAILER_SIZE_BYTES } from "../../src/codec/trailer.ts";
 
 /**
  * Reads the metadata from a block that is held entirely in memory.

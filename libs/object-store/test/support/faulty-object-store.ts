@@ -8,7 +8,7 @@ import type {
   ObjectInfo,
   ObjectStore,
   PutOptions,
-} from "./object-store.ts";
+} from "../../src/object-store.ts";
 
 export interface ObjectOperation {
   readonly name: "put" | "get" | "getRange" | "head" | "delete" | "list" | "checkAccess";

@@ -1,13 +1,12 @@
 import { tierOfLevel } from "@hearth/block";
-import type { BlockIndex } from "../block-index/block-index.ts";
-import type { Deletions } from "../deletions/deletions.ts";
-import type { Compaction } from "./compaction.ts";
-import { MAX_LEVEL } from "./compaction-settings.ts";
-import type { CompactionJob } from "./job-table.ts";
+import type { BlockIndex } from "../../src/block-index/block-index.ts";
+import type { Deletions } from "../../src/deletions/deletions.ts";
+import type { Compaction } from "../../src/compaction/compaction.ts";
+import { MAX_LEVEL } from "../../src/compaction/compaction-settings.ts";
+import type { CompactionJob } from "../../src/compaction/job-table.ts";
 
 /**
- * Checks the compaction invariants, which must hold after every command. This scans every block, so
- * it is intended for tests and debugging.
+ * Checks the compaction invariants, which must hold after every command. This scans every block.
  *
  * @returns a description of each violation.
  */

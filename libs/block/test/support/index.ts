@@ -1,0 +1,1 @@
+export { readBlockMeta } from "./read-block-meta.ts";

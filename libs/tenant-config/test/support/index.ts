@@ -1,0 +1,1 @@
+export { fixedLimits } from "./fixed-limits.ts";

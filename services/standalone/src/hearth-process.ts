@@ -34,9 +34,10 @@ import {
 import type { LimitsSource } from "@hearth/tenant-config/limits";
 import { clientFeatures } from "./client-features.ts";
 import { localUrl, startupMessage } from "./startup-message.ts";
-import { readInternalTls } from "./internal-tls.ts";
-import { movedServices } from "./moved-services.ts";
-import { accessOnAdminPort, accessOnClientPort } from "./operator-access.ts";
+import { readInternalTls } from "../../../libs/server/src/connections/internal-tls.ts";
+import type { MaintenanceSocket } from "./maintenance/maintenance-socket.ts";
+import { movedServices } from "../../../libs/server/src/access/moved-services.ts";
+import { accessOnAdminPort, accessOnClientPort } from "../../../libs/server/src/access/admin-server.ts";
 import type { Part } from "./parts/part.ts";
 import { startCompactionWorker } from "./parts/start-compaction-worker.ts";
 import { startDistributor } from "./parts/start-distributor.ts";
@@ -45,10 +46,13 @@ import { startStatusApis } from "./parts/start-status-apis.ts";
 import { startMetastore, startQueryBackend, startSegmentWriter } from "./parts/start-storage-parts.ts";
 import { ProcessContext } from "./process-context.ts";
 import { withDependencyChecks } from "./parts/dependency-checks.ts";
-import { HEALTH_ANSWER_MS } from "./readiness-checks.ts";
+import { HEALTH_ANSWER_MS } from "../../../libs/server/src/operations/dependency-checks.ts";
 import { schemas, type HearthSettings } from "./settings.ts";
-import { ProcessStatus } from "./status/process-status.ts";
-import { uiRoutes } from "./ui/ui-listeners.ts";
+import { ProcessStatus } from "../../console/src/status/process-status.ts";
+import { uiRoutes } from "../../console/src/ui/port-routes.ts";
+import { version } from "./version.ts";
+
+const BUILD = { version, revision: "", branch: "", buildUser: "", buildDate: "" };
 
 /** The services and routes that one listener serves, and how it identifies tenants. */
 type ListenerContent = Pick<ServerDeps, "services" | "routes" | "callers" | "operator" | "observer"> & {

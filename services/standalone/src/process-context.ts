@@ -34,8 +34,8 @@ import { MetricRegistry, type RootLogger } from "@hearth/telemetry";
 import { RuntimeLimits } from "@hearth/tenant-config/limits";
 import { TenantDeletions, TenantSettings } from "@hearth/tenant-config/store";
 import { Threads } from "@hearth/worker-pool";
-import { readInternalTls } from "./internal-tls.ts";
-import { MetastoreGroup } from "./metastore-group.ts";
+import { readInternalTls } from "../../../libs/server/src/connections/internal-tls.ts";
+import { MetastoreGroup } from "../../../libs/rpc/src/clients/metastore-group.ts";
 import type { HearthSettings } from "./settings.ts";
 import { checkAtStartup } from "./storage/startup-check.ts";
 

@@ -7,7 +7,7 @@ import { queryFrontendSettings, vcsSettings } from "@hearth/query-frontend";
 import { segmentWriterSettings } from "@hearth/segment-writer";
 import { limitsSettings, runtimeConfigSettings } from "@hearth/tenant-config/limits";
 import { addressSettings } from "./address-settings.ts";
-import { internalTlsSettings } from "./internal-tls.ts";
+import { internalTlsSettings } from "../../../libs/server/src/connections/internal-tls.ts";
 
 /**
  * The schemas of all server settings. A process accepts every setting, regardless of which parts it

@@ -1,7 +1,7 @@
 import type { Routes } from "@hearth/server";
 
-import { compactionRoutes } from "../compaction-page/compaction-routes.ts";
-import { metastoreNodesRoutes } from "../metastore-nodes/metastore-nodes.ts";
+import { compactionRoutes } from "../../../console/src/compaction-page/compaction-routes.ts";
+import { metastoreNodesRoutes } from "../../../console/src/metastore-pages.ts";
 import type { ProcessContext } from "../process-context.ts";
 
 /**

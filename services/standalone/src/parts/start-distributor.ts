@@ -18,7 +18,7 @@ import { SegmentWriterService } from "@hearth/proto/hearth/segmentwriter/v1";
 import { releaseBytes, TaskGroup } from "@hearth/runtime";
 import type { LimitsSource } from "@hearth/tenant-config/limits";
 import type { ProcessContext } from "../process-context.ts";
-import { partCheck } from "../readiness-checks.ts";
+import { partCheck } from "../../../../libs/server/src/operations/dependency-checks.ts";
 import { internalPart, type Part } from "./part.ts";
 
 const SEGMENT_WRITER = {

@@ -2,11 +2,11 @@ import { metastoreClients, queryBackendClient } from "@hearth/rpc/clients";
 import { QueryBackendService } from "@hearth/proto/hearth/query/v1";
 import { drilldownServices, QueryFrontendService } from "@hearth/query-frontend";
 import { combineQueryLimits, type LimitsSource } from "@hearth/tenant-config/limits";
-import { registerDamagedBlocksRoute } from "../damage-page/damaged-blocks-routes.ts";
+import { registerDamagedBlocksRoute } from "../../../console/src/damage-page/damaged-blocks-routes.ts";
 import { metastorePages } from "./metastore-pages.ts";
 import type { ProcessContext } from "../process-context.ts";
-import { partCheck } from "../readiness-checks.ts";
-import { registerDeletionsPage } from "../ui/operator-routes.ts";
+import { partCheck } from "../../../../libs/server/src/operations/dependency-checks.ts";
+import { registerDeletionsPage } from "../../../console/src/ui/operator-routes.ts";
 import type { Part } from "./part.ts";
 
 const QUERY_BACKEND = {

@@ -3,9 +3,9 @@ import { arrivalsService } from "@hearth/distributor";
 import type { Routes } from "@hearth/server";
 import type { LimitsSource } from "@hearth/tenant-config/limits";
 import type { ProcessContext } from "../process-context.ts";
-import { clusterService } from "../status/cluster-service.ts";
-import { discoverDistributors } from "../status/discover-distributors.ts";
-import { limitsService } from "../status/limits-service.ts";
+import { clusterService } from "../../../console/src/status/cluster-service.ts";
+import { discoverDistributors } from "./discover-distributors.ts";
+import { limitsService } from "../../../console/src/status/limits-service.ts";
 import { internalPart, type Part } from "./part.ts";
 
 /** Starts the APIs behind the Server view. They run next to the query frontend. */

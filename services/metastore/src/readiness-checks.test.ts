@@ -2,7 +2,7 @@ import { expect, it } from "@jest/globals";
 import { systemClock } from "@hearth/runtime";
 import { Readiness, type ReadinessScope } from "@hearth/server";
 
-import { metastoreChecks } from "./start-storage-parts.ts";
+import { metastoreChecks } from "../../standalone/src/parts/start-storage-parts.ts";
 
 it.each([
   { waitsForPeers: false, forProcess: ["no leader"] },

@@ -6,7 +6,8 @@ import { ProcessSchema, ProcessState, type Process } from "@hearth/proto/hearth/
 import { implement, type ServiceRegistration } from "@hearth/rpc";
 import { TaskGroup } from "@hearth/runtime";
 import type { Readiness, ReadinessScope } from "@hearth/server";
-import type { ProcessContext } from "../process-context.ts";
+import type { ProcessContext } from "../../../standalone/src/process-context.ts";
+import { version } from "../../../standalone/src/version.ts";
 import { HeartbeatTable, sendHeartbeatsUntil } from "./heartbeats.ts";
 import { MetricHistory, type Reading } from "./metric-history.ts";
 import { PARTS, type PartName } from "./process-list.ts";

@@ -11,7 +11,7 @@ import { RaftNodeService } from "@hearth/proto/raft_node";
 import { implement, inProcessTransport } from "@hearth/rpc";
 import { systemClock } from "@hearth/runtime";
 
-import { metastoreCheck, partCheck, storageCheck } from "./readiness-checks.ts";
+import { metastoreCheck, partCheck, storageCheck } from "./dependency-checks.ts";
 
 const { signal } = new AbortController();
 const answering = (answer: () => unknown): Transport =>

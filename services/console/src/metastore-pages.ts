@@ -3,9 +3,9 @@ import { GroupTransport } from "@hearth/rpc/clients";
 import { RaftNodeService } from "@hearth/proto/raft_node";
 import type { Routes } from "@hearth/server";
 
-import type { ProcessContext } from "../process-context.ts";
-import type { MetastoreNodes, MetastoreTarget } from "./fetch-nodes.ts";
-import { registerNodesRoutes } from "./nodes-routes.ts";
+import type { ProcessContext } from "../../standalone/src/process-context.ts";
+import type { MetastoreNodes, MetastoreTarget } from "./metastore-nodes/fetch-nodes.ts";
+import { registerNodesRoutes } from "./metastore-nodes/nodes-routes.ts";
 
 /**
  * Returns the routes for the metastore node pages. If this process runs a metastore, the metastore

@@ -16,9 +16,9 @@ import { systemClock, systemRandom } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { fastify, type FastifyInstance } from "fastify";
 
-import type { MetastoreTarget } from "./fetch-nodes.ts";
-import type { GroupView } from "./group-view.ts";
-import { registerNodesRoutes } from "./nodes-routes.ts";
+import type { MetastoreTarget } from "../services/console/src/metastore-nodes/fetch-nodes.ts";
+import type { GroupView } from "../services/console/src/metastore-nodes/group-view.ts";
+import { registerNodesRoutes } from "../services/console/src/metastore-nodes/nodes-routes.ts";
 
 const POLL_MS = 10;
 const START_TIMEOUT_MS = 60_000;

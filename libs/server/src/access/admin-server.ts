@@ -1,7 +1,7 @@
 import type { OperatorAccess } from "@hearth/server";
 import { isLoopback } from "@hearth/tenancy";
 
-import type { HearthSettings } from "./settings.ts";
+import type { HearthSettings } from "../../../../services/standalone/src/settings.ts";
 
 type AdminServer = HearthSettings["adminServer"];
 

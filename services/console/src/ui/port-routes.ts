@@ -2,7 +2,7 @@ import type { Routes } from "@hearth/server";
 import type { LimitsSource } from "@hearth/tenant-config/limits";
 import { BundleLoader } from "@hearth/ui";
 
-import type { ProcessContext } from "../process-context.ts";
+import type { ProcessContext } from "../../../standalone/src/process-context.ts";
 import { registerAdminHome } from "./operator-routes.ts";
 import { registerUiRoutes, registerUiSupport } from "./ui-routes.ts";
 

@@ -4,9 +4,9 @@ import { ProcessService, type DescribeResponse } from "@hearth/proto/hearth/proc
 import { ClusterService } from "@hearth/proto/hearth/v1";
 import { implement, toConnectError, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
-import { addressSettings } from "../address-settings.ts";
-import type { ProcessContext } from "../process-context.ts";
-import { schemas } from "../settings.ts";
+import { addressSettings } from "../../../standalone/src/address-settings.ts";
+import type { ProcessContext } from "../../../standalone/src/process-context.ts";
+import { schemas } from "../../../standalone/src/settings.ts";
 import { mergeHistories } from "./metric-history.ts";
 import { listProcesses, type FailedCall, type PartName, type Survey } from "./process-list.ts";
 

@@ -1,6 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import { accessOnAdminPort, accessOnClientPort } from "./operator-access.ts";
+import { accessOnAdminPort, accessOnClientPort } from "./admin-server.ts";
 
 const ADMIN = { mode: "additional", httpListenPort: 4042, allowRemoteChanges: false } as const;
 

@@ -8,6 +8,8 @@ import {
   LAYERS_BELOW,
   PURE_LIBRARIES,
   PURE_NODE_MODULES,
+  SELF_CONTAINED_FOLDERS,
+  SERVER_OF_THE_UI,
   TENANT_HEADER_EXCEPTIONS,
   TEST_TOOLS,
   type Layer,
@@ -84,11 +86,10 @@ function neededBy({ name, files }: Package): string[] {
 /** Only the composition root imports services, and only the command imports that root. */
 function servicesStayApart(packages: readonly Package[]): string[] {
   return eachImport(packages, (pack, file, imported) => {
-    const other = packages.find(({ name }) => name === packageOf(imported));
-    if (other === undefined || other === pack || other.kind === "lib") return undefined;
-    if (other.kind === "cli") return `${file.path} imports the command`;
-    const isAllowed = pack.kind === "cli" ? other.name === COMPOSITION_ROOT : pack.name === COMPOSITION_ROOT;
-    return isAllowed ? undefined : `${file.path} imports the service ${other.name}`;
+    const other = packageOf(imported) ?? pack.name;
+    const mayImport = other === "ui" ? SERVER_OF_THE_UI : COMPOSITION_ROOT;
+    const isAllowed = pack.name === mayImport || other === pack.name || !services.has(other);
+    return isAllowed ? undefined : `${file.path} imports the service ${other}`;
   });
 }
 

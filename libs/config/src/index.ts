@@ -19,6 +19,7 @@ export {
   type SettingsSchema,
   type Values,
 } from "./setting.ts";
+export { type AdminServerSettings } from "./schemas/admin-server.ts";
 export { loggingSettings } from "./schemas/logging.ts";
 export { targetsOf, targetWarnings, type Target } from "./schemas/process.ts";
 export { sharedSchemas } from "./schemas/shared-schemas.ts";

@@ -10,7 +10,7 @@ export {
   type ServerDeps,
 } from "./create-server.ts";
 export { DualProtocolServer, type ConnectionLimits } from "./connections/dual-protocol-server.ts";
-export { HealthStatus, NOT_SERVING_HEADER, PROCESS_ONLY } from "./operations/health.ts";
+export { HealthStatus } from "./operations/health.ts";
 export { listenProblem, type ListenPlace } from "./connections/listen-problem.ts";
 export { readTlsFiles, serverTls, type ServerTls, type TlsPaths } from "./connections/mutual-tls.ts";
 export { noteFailure, type RequestFailure, type RequestObserver } from "./observation/observed-requests.ts";
@@ -27,3 +27,8 @@ export {
 } from "./operations/readiness.ts";
 export { acceptsEncoding } from "./routing/response-gzip.ts";
 export { loggingOutages } from "./observation/outage-log.ts";
+export { accessOnAdminPort, accessOnClientPort, movedServices } from "./access/admin-server.ts";
+export { internalTlsSettings, readInternalTls } from "./connections/internal-tls.ts";
+export { metastoreCheck, partCheck, storageCheck } from "./operations/dependency-checks.ts";
+export { registerOutageRoutes, type Outage } from "./operations/outage-routes.ts";
+export { ProcessHealth } from "./operations/process-health.ts";

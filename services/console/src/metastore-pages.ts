@@ -1,36 +1,25 @@
-import { createClient } from "@connectrpc/connect";
-import { GroupTransport } from "@hearth/rpc/clients";
+import { createClient, type Transport } from "@connectrpc/connect";
 import { RaftNodeService } from "@hearth/proto/raft_node";
+import type { Clock } from "@hearth/runtime";
 import type { Routes } from "@hearth/server";
 
-import type { ProcessContext } from "../../standalone/src/process-context.ts";
-import type { MetastoreNodes, MetastoreTarget } from "./metastore-nodes/fetch-nodes.ts";
+import { compactionRoutes } from "./compaction-page/compaction-routes.ts";
 import { registerNodesRoutes } from "./metastore-nodes/nodes-routes.ts";
 
-/**
- * Returns the routes for the metastore node pages. If this process runs a metastore, the metastore
- * must be started before this function is called.
- */
-export async function metastoreNodesRoutes(context: ProcessContext): Promise<Routes> {
-  const deps = { nodes: await findNodes(context), clock: context.clock };
-  return (app) => registerNodesRoutes(app, deps);
+export interface MetastorePagesDeps {
+  /** Returns the metastore nodes that are currently known. */
+  readonly nodes: () => readonly { readonly address: string; readonly transport: Transport }[];
+  /** A transport that sends calls to the current leader. */
+  readonly leader: Transport;
+  readonly clock: Clock;
 }
 
-/**
- * Determines which nodes to show. If this process runs a metastore, we use the local node and its
- * peers. Otherwise we use the nodes that `-metastore.address` resolves to.
- */
-async function findNodes(context: ProcessContext): Promise<MetastoreNodes> {
-  if (context.runs("metastore") && !context.metastoreGroup) {
-    const group = context.inProcess();
-    const own = { address: "in this process", client: createClient(RaftNodeService, group) };
-    return { targets: () => [own], group };
-  }
-  const nodes = context.metastoreGroup ?? (await context.openPool(context.settings.addresses.metastore));
-  const targets = (): MetastoreTarget[] =>
-    nodes.members.map((member) => ({
-      address: member.address.id,
-      client: createClient(RaftNodeService, member),
-    }));
-  return { targets, group: new GroupTransport(nodes, context) };
+/** Returns the routes of the operator pages for metastore nodes, compaction and retention. */
+export function metastorePages({ nodes, leader, clock }: MetastorePagesDeps): readonly Routes[] {
+  const targets = () =>
+    nodes().map(({ address, transport }) => ({ address, client: createClient(RaftNodeService, transport) }));
+  return [
+    (app) => registerNodesRoutes(app, { nodes: { targets, group: leader }, clock }),
+    compactionRoutes(leader),
+  ];
 }

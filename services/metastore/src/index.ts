@@ -1,5 +1,6 @@
 export { metastoreSettings, type MetastoreSettings } from "./config.ts";
 export type { MetastoreServiceDeps } from "./components.ts";
+export { metastoreReadinessChecks } from "./readiness-checks.ts";
 export { MetastoreService } from "./service.ts";
 export type { LogRole, LogStatus } from "@hearth/raft-node";
 export {

@@ -2,7 +2,7 @@ import { expect, it } from "@jest/globals";
 import { systemClock } from "@hearth/runtime";
 import { Readiness, type ReadinessScope } from "@hearth/server";
 
-import { metastoreChecks } from "../../standalone/src/parts/start-storage-parts.ts";
+import { metastoreReadinessChecks } from "./readiness-checks.ts";
 
 it.each([
   { waitsForPeers: false, forProcess: ["no leader"] },
@@ -10,7 +10,7 @@ it.each([
 ])(
   "a missing leader stops a rollout unless other nodes are down: %j",
   async ({ waitsForPeers, forProcess }) => {
-    const checks = metastoreChecks({
+    const checks = metastoreReadinessChecks({
       waitsForPeers,
       isCutOffFromDisk: false,
       readinessProblem: () => "no leader",

@@ -5,18 +5,16 @@ import { diskErrorOf, type DiskError } from "@hearth/errors";
 import { AdaptivePlacement } from "@hearth/placement";
 import { systemClock } from "@hearth/runtime";
 import {
+  accessOnAdminPort,
+  accessOnClientPort,
   createServer,
-  defaultLimits,
-  HealthStatus,
   listenProblem,
   loggingOutages,
+  movedServices,
   operationsRoutes,
-  PROCESS_ONLY,
+  ProcessHealth,
   Readiness,
-  serverTls,
   type HearthServer,
-  type ListenerSettings,
-  type ListenPlace,
   type OperatorAccess,
   type OperatorFunctions,
   type ReadinessScope,
@@ -33,41 +31,20 @@ import {
 } from "@hearth/telemetry";
 import type { LimitsSource } from "@hearth/tenant-config/limits";
 import { clientFeatures } from "./client-features.ts";
+import { adminListener, internalListener, publicListener, type Listener } from "./listeners.ts";
 import { localUrl, startupMessage } from "./startup-message.ts";
-import { readInternalTls } from "../../../libs/server/src/connections/internal-tls.ts";
-import type { MaintenanceSocket } from "./maintenance/maintenance-socket.ts";
-import { movedServices } from "../../../libs/server/src/access/moved-services.ts";
-import { accessOnAdminPort, accessOnClientPort } from "../../../libs/server/src/access/admin-server.ts";
 import type { Part } from "./parts/part.ts";
 import { startCompactionWorker } from "./parts/start-compaction-worker.ts";
+import { processStatus, processUi } from "./parts/start-console.ts";
 import { startDistributor } from "./parts/start-distributor.ts";
 import { startQueryFrontend } from "./parts/start-query-frontend.ts";
-import { startStatusApis } from "./parts/start-status-apis.ts";
 import { startMetastore, startQueryBackend, startSegmentWriter } from "./parts/start-storage-parts.ts";
 import { ProcessContext } from "./process-context.ts";
 import { withDependencyChecks } from "./parts/dependency-checks.ts";
-import { HEALTH_ANSWER_MS } from "../../../libs/server/src/operations/dependency-checks.ts";
 import { schemas, type HearthSettings } from "./settings.ts";
-import { ProcessStatus } from "../../console/src/status/process-status.ts";
-import { uiRoutes } from "../../console/src/ui/port-routes.ts";
-import { version } from "./version.ts";
-
-const BUILD = { version, revision: "", branch: "", buildUser: "", buildDate: "" };
 
 /** The services and routes that one listener serves, and how it identifies tenants. */
-type ListenerContent = Pick<ServerDeps, "services" | "routes" | "callers" | "operator" | "observer"> & {
-  readonly health?: HealthStatus;
-};
-
-const PUBLIC_FLAGS = {
-  addressFlag: "-server.http-listen-address",
-  portFlag: "-server.http-listen-port",
-} as const;
-const INTERNAL_FLAGS = { ...PUBLIC_FLAGS, portFlag: "-server.grpc-listen-port" } as const;
-const ADMIN_FLAGS = {
-  addressFlag: "-admin-server.http-listen-address",
-  portFlag: "-admin-server.http-listen-port",
-} as const;
+type ListenerContent = Pick<ServerDeps, "services" | "routes" | "callers" | "operator" | "observer">;
 
 export interface StartOptions {
   /**
@@ -106,12 +83,11 @@ export class HearthProcess implements AsyncDisposable {
   readonly #options: StartOptions;
   readonly #logger: RootLogger;
   readonly #context: ProcessContext;
-  readonly #health = new HealthStatus((service) => this.#refreshHealth(service));
-  /**
-   * The health status served on the internal port. The other ports do not report internal services
-   * as healthy, so a caller that is configured with the wrong port sees its health checks fail.
-   */
-  readonly #internalHealth = new HealthStatus((service) => this.#refreshHealth(service));
+  /** Follows `#readiness`, which is replaced once the parts have started. */
+  readonly #currentReadiness: Pick<Readiness, "evaluate"> = {
+    evaluate: (...options) => this.#readiness.evaluate(...options),
+  };
+  readonly #health = new ProcessHealth(this.#currentReadiness);
   readonly #failed = Promise.withResolvers<PartFailure>();
   readonly #fail = (problem: string, cause?: unknown): void => this.#failed.resolve({ problem, cause });
   #readiness = new Readiness([], systemClock);
@@ -135,38 +111,29 @@ export class HearthProcess implements AsyncDisposable {
   async start(): Promise<void> {
     for (const warning of this.#options.warnings) this.#logger.warn(warning);
     await this.#startTracing();
-    const status = new ProcessStatus(this.#context, () => this.#readiness);
+    const status = processStatus(this.#context, this.#currentReadiness);
     this.#context.services.push(status.service);
     const limits = await this.#context.openLimits();
     const parts = await this.#startParts(limits);
-    const ui = uiRoutes(this.#context, limits);
+    const ui = processUi(this.#context, limits);
     const checks = await withDependencyChecks(
       this.#context,
       parts.flatMap((part) => part.checks),
     );
     this.#readiness = new Readiness(checks, this.#context.clock);
     await this.#options.beforeListening?.();
-    const publicServer = await this.#listen(
-      PUBLIC_FLAGS,
-      this.#publicListener(),
-      this.#publicContent(parts, ui.public),
-    );
+    const publicServer = await this.#listen(publicListener(this.#settings), this.#publicContent(parts, ui.public));
     this.#publicServer = publicServer;
-    await status.start(publicServer.port);
+    await this.#context.resources.use(status).start(publicServer.port);
     const adminServer =
       this.#settings.adminServer.mode === "disabled"
         ? undefined
-        : await this.#listen(ADMIN_FLAGS, this.#adminListener(), this.#adminContent(parts, ui.admin));
+        : await this.#listen(adminListener(this.#settings), this.#adminContent(parts, ui.admin));
     const internalServer = this.#hasInternalListener
-      ? await this.#listen(INTERNAL_FLAGS, await this.#internalListener(), {
-          services: this.#context.services,
-          health: this.#internalHealth,
-          routes: [],
-        })
+      ? await this.#listen(await internalListener(this.#context), { services: this.#context.services, routes: [] })
       : undefined;
     this.#serveCommands({ port: publicServer.port, adminPort: adminServer?.port });
-    const services = this.#context.services.map(({ service }) => service.typeName);
-    for (const service of ["", PROCESS_ONLY, ...services]) this.#setHealth(true, service);
+    this.#health.start(this.#context.services.map(({ service }) => service.typeName));
     this.#logger.info("listening", {
       port: publicServer.port,
       ...(internalServer ? { internalPort: internalServer.port } : {}),
@@ -188,7 +155,7 @@ export class HearthProcess implements AsyncDisposable {
    * server is unable to start.
    */
   async listenOnly(routes: Routes): Promise<void> {
-    await this.#listen(PUBLIC_FLAGS, this.#publicListener(), { services: [], routes: [routes] });
+    await this.#listen(publicListener(this.#settings), { services: [], routes: [routes] });
   }
 
   /**
@@ -203,7 +170,7 @@ export class HearthProcess implements AsyncDisposable {
     const outage = failure && diskErrorOf(failure.cause, this.#settings.metastore.raftDir);
     if (outage) await this.#waitForDisk(outage, stop);
     this.#readiness.beginShutdown();
-    for (const service of ["", PROCESS_ONLY]) this.#setHealth(false, service);
+    this.#health.beginShutdown();
     if (outage && !stop.aborted) return "restart";
     if (failure && !outage) {
       this.#logger.error("stopping because a part failed", { problem: failure.problem });
@@ -258,23 +225,6 @@ export class HearthProcess implements AsyncDisposable {
   }
 
   /**
-   * Recomputes the health status of `service`. For an individual service, we ignore dependencies on
-   * other processes. Callers check a process's health before using it, so two processes that depend
-   * on each other would otherwise risk waiting for each other forever.
-   */
-  async #refreshHealth(service: string): Promise<void> {
-    const scope = service === "" ? "all" : service === PROCESS_ONLY ? "process" : "own";
-    const failed = (await this.#readiness.evaluate(scope, HEALTH_ANSWER_MS)).find(({ ready }) => !ready);
-    this.#internalHealth.reasons.set(service, failed ? `${failed.name} not ready: ${failed.reason}` : "");
-    this.#setHealth(failed === undefined, service);
-  }
-
-  #setHealth(isServing: boolean, service: string): void {
-    this.#internalHealth.set(isServing, service);
-    if (service === "" || service === PROCESS_ONLY) this.#health.set(isServing, service);
-  }
-
-  /**
    * Whether this process needs an internal port for calls from other processes. The port is needed
    * unless the process runs every service and its metastore has no peers.
    */
@@ -317,9 +267,7 @@ export class HearthProcess implements AsyncDisposable {
     if (context.runs("compaction-worker")) parts.push(await startCompactionWorker(context, this.#fail));
     if (context.runs("distributor") || context.runs("query-frontend")) await context.followDeletions();
     if (context.runs("distributor")) parts.push(await startDistributor(context, limits));
-    if (context.runs("query-frontend")) {
-      parts.push(await startQueryFrontend(context, limits), await startStatusApis(context, limits));
-    }
+    if (context.runs("query-frontend")) parts.push(...(await startQueryFrontend(context, limits)));
     return parts;
   }
 
@@ -353,24 +301,21 @@ export class HearthProcess implements AsyncDisposable {
     };
   }
 
-  async #listen(
-    flags: Pick<ListenPlace, "addressFlag" | "portFlag">,
-    listener: ListenerSettings,
-    content: ListenerContent,
-  ): Promise<HearthServer> {
+  async #listen(listener: Listener, content: ListenerContent): Promise<HearthServer> {
+    const { isInternal } = listener;
     const server = createServer(listener, {
       clock: this.#context.clock,
       logger: this.#logger.child("server"),
       metrics: this.#context.requestMetrics,
-      health: this.#health,
+      health: isInternal ? this.#health.internal : this.#health.external,
       ...content,
-      observer: flags === INTERNAL_FLAGS ? undefined : loggingOutages(content.observer, this.#context),
+      observer: isInternal ? undefined : loggingOutages(content.observer, this.#context),
     });
     this.#context.resources.use(server);
     try {
       await server.listen();
     } catch (error) {
-      throw listenProblem(error, { ...listener, ...flags });
+      throw listenProblem(error, listener);
     }
     return server;
   }
@@ -378,7 +323,7 @@ export class HearthProcess implements AsyncDisposable {
   #operations({ probesOnly }: { readonly probesOnly: boolean }): Routes {
     const settings = this.#settings;
     return operationsRoutes({
-      readiness: { evaluate: (scope) => this.#readiness.evaluate(scope) },
+      readiness: this.#currentReadiness,
       registry: this.#context.registry,
       buildInfo: thisBuild,
       probesOnly,
@@ -388,52 +333,6 @@ export class HearthProcess implements AsyncDisposable {
         defaults: () => renderSettings(schemas, settings, "default"),
       },
     });
-  }
-
-  #publicListener(): ListenerSettings {
-    const { server, distributor, queryFrontend } = this.#settings;
-    return {
-      host: server.httpListenAddress,
-      port: server.httpListenPort,
-      pathPrefix: server.pathPrefix,
-      trustedHosts: server.trustedHosts,
-      limits: {
-        ...defaultLimits,
-        requestTimeoutMs: server.httpReadTimeoutMs || defaultLimits.requestTimeoutMs,
-        idleTimeoutMs: server.httpIdleTimeoutMs,
-        maxConcurrentStreams: server.maxConcurrentStreams,
-      },
-      readMaxBytes: this.#settings.limits.ingestionBodyLimitMb * 2 ** 20 || server.maxReceivedMessageBytes,
-      maxRequestMemoryBytes: server.maxRequestMemoryBytes,
-      maxResponseMemoryBytes: server.maxResponseMemoryBytes,
-      maxResponseBytes: queryFrontend.maxResponseBytes,
-      maxMessageFields: server.maxMessageFields,
-      maxCallMs:
-        Math.max(server.httpWriteTimeoutMs, distributor.pushTimeoutMs, queryFrontend.queryTimeoutMs) * 2,
-      gracefulShutdownTimeoutMs: server.gracefulShutdownTimeoutMs,
-    };
-  }
-
-  #adminListener(): ListenerSettings {
-    const { httpListenAddress: host, httpListenPort: port } = this.#settings.adminServer;
-    return { ...this.#publicListener(), host, port, pathPrefix: "" };
-  }
-
-  async #internalListener(): Promise<ListenerSettings> {
-    const { server, internalTls, metastore } = this.#settings;
-    const tls = await readInternalTls(internalTls);
-    if (tls && this.#context.metastoreHasPeers && metastore.tlsCaPath === "") {
-      this.#logger.warn(
-        "the metastore's Raft port accepts all calls without a certificate; set -metastore.raft.tls-ca-path, -tls-cert-path and -tls-key-path too",
-      );
-    }
-    return {
-      ...this.#publicListener(),
-      ...(tls && { tls: serverTls(tls) }),
-      port: server.grpcListenPort,
-      pathPrefix: "",
-      readMaxBytes: server.maxReceivedMessageBytes,
-    };
   }
 }
 

@@ -4,6 +4,7 @@ import {
   defaultPoolSettings,
   GroupTransport,
   metastoreClients,
+  MetastoreGroup,
   parseTarget,
   ServicePool,
   type MetastoreClients,
@@ -30,12 +31,11 @@ import {
 } from "@hearth/rpc";
 import { systemClock, systemRandom, TaskGroup, type Clock, type Random } from "@hearth/runtime";
 import { buildThreads } from "@hearth/segment-writer";
+import { readInternalTls } from "@hearth/server";
 import { MetricRegistry, type RootLogger } from "@hearth/telemetry";
 import { RuntimeLimits } from "@hearth/tenant-config/limits";
 import { TenantDeletions, TenantSettings } from "@hearth/tenant-config/store";
 import { Threads } from "@hearth/worker-pool";
-import { readInternalTls } from "../../../libs/server/src/connections/internal-tls.ts";
-import { MetastoreGroup } from "../../../libs/rpc/src/clients/metastore-group.ts";
 import type { HearthSettings } from "./settings.ts";
 import { checkAtStartup } from "./storage/startup-check.ts";
 

@@ -1,16 +1,13 @@
-import { Code, DiskError } from "@hearth/errors";
+import { DiskError } from "@hearth/errors";
 import { StorageError } from "@hearth/object-store";
 import { systemClock } from "@hearth/runtime";
-import { sendPlainError, type Routes } from "@hearth/server";
-import type { FastifyReply, FastifyRequest } from "fastify";
+import { registerOutageRoutes, type Outage } from "@hearth/server";
 
 import { HearthProcess, type StartOptions } from "./hearth-process.ts";
 import type { HearthSettings } from "./settings.ts";
 
 /** How long to wait between startup attempts while a data directory or the bucket is unusable. */
 const RETRY_MS = 2_000;
-
-type Outage = DiskError | StorageError;
 
 /**
  * Runs the server until it is asked to stop.
@@ -79,7 +76,8 @@ class OutageListener implements AsyncDisposable {
     this.#failure = failure;
     if (this.#listener) return;
     this.#listener = new HearthProcess(this.#settings, this.#options);
-    await this.#listener.listenOnly(this.#routes);
+    const deps = { outage: () => this.#failure ?? failure, retryAfterMs: RETRY_MS };
+    await this.#listener.listenOnly((app) => registerOutageRoutes(app, deps));
   }
 
   async close(): Promise<void> {
@@ -89,28 +87,5 @@ class OutageListener implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
-  }
-
-  readonly #routes: Routes = (app) => {
-    app.get("/live", (_, reply) => reply.type("text/plain; charset=utf-8").send("alive\n"));
-    app.get("/ready", (_, reply) =>
-      reply.code(503).type("text/plain; charset=utf-8").send(`not started: ${this.#failure?.report}\n`),
-    );
-    // Reject requests before parsing the body, because a parse error would produce a 4xx response.
-    // Agents retry after a 503, but drop their profiles after a 4xx.
-    app.all("/*", { onRequest: async (request, reply) => this.#refuse(request, reply) }, () => undefined);
-  };
-
-  #refuse(request: FastifyRequest, reply: FastifyReply): FastifyReply {
-    // We send `failure.message` rather than `failure.report`, because the report contains a path
-    // that clients do not need to see.
-    const awaited = this.#failure instanceof StorageError ? "bucket" : "disk";
-    const message = `the server is waiting for its ${awaited}: ${this.#failure?.message}`;
-    void reply.header("Retry-After", String(RETRY_MS / 1000));
-    const type = request.headers["content-type"] ?? "";
-    if (!type.startsWith("application/grpc"))
-      return sendPlainError(reply, { status: 503, code: Code.Unavailable, message });
-    const status = { "grpc-status": String(Code.Unavailable), "grpc-message": encodeURIComponent(message) };
-    return reply.type(type).headers(status).send();
   }
 }

@@ -5,9 +5,9 @@ import { metastoreSettings } from "@hearth/metastore";
 import { queryBackendSettings } from "@hearth/query-backend";
 import { queryFrontendSettings, vcsSettings } from "@hearth/query-frontend";
 import { segmentWriterSettings } from "@hearth/segment-writer";
+import { internalTlsSettings } from "@hearth/server";
 import { limitsSettings, runtimeConfigSettings } from "@hearth/tenant-config/limits";
 import { addressSettings } from "./address-settings.ts";
-import { internalTlsSettings } from "../../../libs/server/src/connections/internal-tls.ts";
 
 /**
  * The schemas of all server settings. A process accepts every setting, regardless of which parts it

@@ -1,4 +1,6 @@
-import { defineSettings, setting } from "../setting.ts";
+import { defineSettings, setting, type SettingsOf } from "../setting.ts";
+
+export type AdminServerSettings = SettingsOf<typeof adminServerSettings>;
 
 export const adminServerSettings = defineSettings("Admin server", {
   mode: setting.choice({

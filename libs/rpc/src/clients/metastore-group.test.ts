@@ -1,11 +1,11 @@
 import type { Transport } from "@connectrpc/connect";
 import { describe, expect, it } from "@jest/globals";
-import { GroupTransport } from "@hearth/rpc/clients";
 import { NotLeaderError, UnavailableError } from "@hearth/errors";
 import { IndexService } from "@hearth/proto/hearth/metastore/v1";
-import type { ClosableTransport } from "@hearth/rpc";
 import { seededRandom, systemClock } from "@hearth/runtime";
 
+import type { ClosableTransport } from "../undici-transport.ts";
+import { GroupTransport } from "./group-transport.ts";
 import { MetastoreGroup } from "./metastore-group.ts";
 
 const OWN = "own:1";

@@ -1,9 +1,15 @@
 import type { Transport } from "@connectrpc/connect";
-import { Connection } from "@hearth/rpc/clients";
 import { UnimplementedError } from "@hearth/errors";
-import type { MetastoreService } from "@hearth/metastore";
-import type { ClosableTransport } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
+
+import type { ClosableTransport } from "../undici-transport.ts";
+import { Connection } from "./connection.ts";
+
+/** What the local metastore node knows about the other nodes of its group. */
+export interface MetastorePeers {
+  readonly peerNames: readonly string[];
+  connectPeer(name: string): ClosableTransport;
+}
 
 /**
  * Maintains connections to the nodes of the metastore group that this process belongs to. The local
@@ -13,7 +19,7 @@ import type { Clock } from "@hearth/runtime";
  */
 export class MetastoreGroup implements AsyncDisposable {
   readonly #own: Connection;
-  readonly #metastore: Pick<MetastoreService, "peerNames" | "connectPeer">;
+  readonly #metastore: MetastorePeers;
   readonly #clock: Clock;
   readonly #peers = new Map<string, Connection>();
   /**
@@ -24,7 +30,7 @@ export class MetastoreGroup implements AsyncDisposable {
 
   constructor(
     own: { readonly name: string; readonly transport: Transport },
-    metastore: Pick<MetastoreService, "peerNames" | "connectPeer">,
+    metastore: MetastorePeers,
     clock: Clock,
   ) {
     this.#own = new Connection(addressOf(own.name), { ...own.transport, ...nothingToClose }, clock);

@@ -1,14 +1,14 @@
-import type { OperatorAccess } from "@hearth/server";
+import type { AdminServerSettings } from "@hearth/config";
+import { UnimplementedError } from "@hearth/errors";
+import type { ServiceRegistration } from "@hearth/rpc";
 import { isLoopback } from "@hearth/tenancy";
 
-import type { HearthSettings } from "../../../../services/standalone/src/settings.ts";
-
-type AdminServer = HearthSettings["adminServer"];
+import type { OperatorAccess } from "./operator-access.ts";
 
 const FROM_INSIDE = "send the request through kubectl exec, kubectl port-forward or docker exec";
 
 /** Decides who may change the cluster or delete data through the port for clients. */
-export function accessOnClientPort({ mode, httpListenPort }: AdminServer): OperatorAccess {
+export function accessOnClientPort({ mode, httpListenPort }: AdminServerSettings): OperatorAccess {
   const adminListener = mode === "disabled" ? "(-admin-server.mode=additional)" : `on port ${httpListenPort}`;
   return { type: "local", advice: `${FROM_INSIDE}, or use the admin listener ${adminListener}` };
 }
@@ -17,10 +17,29 @@ export function accessOnClientPort({ mode, httpListenPort }: AdminServer): Opera
  * Decides the same for the admin port. If that port is bound to a loopback address, a proxy in
  * front of it is the operator's own, so forwarded requests are accepted too.
  */
-export function accessOnAdminPort({ httpListenAddress, allowRemoteChanges }: AdminServer): OperatorAccess {
+export function accessOnAdminPort({ httpListenAddress, allowRemoteChanges }: AdminServerSettings): OperatorAccess {
   if (allowRemoteChanges || isLoopback(httpListenAddress)) return { type: "anybody" };
   return {
     type: "local",
     advice: `${FROM_INSIDE}, or set -admin-server.allow-remote-changes if only operators can reach this port`,
   };
+}
+
+/**
+ * Returns stubs for the services that are only available on the admin server. Every stub method
+ * fails with an error that points the caller to the admin port.
+ */
+export function movedServices(
+  registrations: readonly ServiceRegistration[],
+  adminPort: number,
+): readonly ServiceRegistration[] {
+  return registrations.map(({ service }) => {
+    const refuse = (): never => {
+      throw new UnimplementedError(
+        `${service.typeName} is served by the admin server on port ${adminPort}, since -admin-server.mode is exclusive`,
+      );
+    };
+    const methods = service.methods.map(({ localName }) => [localName, refuse]);
+    return { service, implementation: Object.fromEntries(methods), readMaxBytes: undefined };
+  });
 }

@@ -1,6 +1,7 @@
 import { defineSettings, setting, type SettingsOf } from "@hearth/config";
 import type { ClientTls } from "@hearth/rpc";
-import { readTlsFiles } from "@hearth/server";
+
+import { readTlsFiles } from "./mutual-tls.ts";
 
 /**
  * The settings for mutual TLS between Hearth processes. Each process uses a single certificate,

@@ -4,7 +4,9 @@ import { metastoreClients, type Connection } from "@hearth/rpc/clients";
 import { diskErrorOf, isStorageFailure } from "@hearth/errors";
 import { Health, HealthCheckResponse_ServingStatus as ServingStatus } from "@hearth/proto/grpc/health/v1";
 import { checkReadAccess, StorageError, type ObjectStore } from "@hearth/object-store";
-import { NOT_SERVING_HEADER, type ReadinessCheck } from "@hearth/server";
+
+import { NOT_SERVING_HEADER } from "./health.ts";
+import type { ReadinessCheck } from "./readiness.ts";
 
 /**
  * Readiness checks for a process's dependencies, namely object storage and other processes. Each
@@ -14,11 +16,7 @@ import { NOT_SERVING_HEADER, type ReadinessCheck } from "@hearth/server";
 const STORAGE = "object storage";
 const STORAGE_NOT_READY = `${STORAGE} not ready: `;
 const TIMEOUT_MS = 2_000;
-/**
- * How long a process waits for its own checks when another process asks. The asking process waits
- * longer, so that it learns which check hangs, but not as long as `/ready` waits for it.
- */
-export const HEALTH_ANSWER_MS = 2_000;
+/** This is longer than the other process waits for its own checks (see `ProcessHealth`). */
 const PART_TIMEOUT_MS = 2_700;
 
 /**

@@ -1,3 +1,4 @@
+import { ownersOf } from "@hearth/block/owners";
 import { formatDuration } from "@hearth/config";
 import type { BlockMeta } from "@hearth/proto/hearth/block/v1";
 import type {
@@ -8,7 +9,6 @@ import type {
   TenantReport,
   TenantTier,
 } from "@hearth/proto/hearth/metastore/v1";
-import { ownersOf } from "@hearth/query-frontend";
 
 import { ownersText } from "../damage-page/damaged-blocks-page.ts";
 import { giveUpForm } from "../damage-page/give-up-form.ts";

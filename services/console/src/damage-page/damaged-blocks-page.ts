@@ -1,10 +1,22 @@
+import { ownersOf } from "@hearth/block/owners";
 import { blockObjectKey } from "@hearth/object-store";
-import { type DamagedBlock, ownersOf } from "@hearth/query-frontend";
+import type { BlockMeta } from "@hearth/proto/hearth/block/v1";
 
 import { giveUpForm } from "./give-up-form.ts";
 import { escapeHtml } from "../html/escape-html.ts";
 import { bytesText, timeText } from "../html/fact-text.ts";
 import { renderPage } from "../html/page-frame.ts";
+
+/** A block that a query could not read completely. */
+export interface DamagedBlock {
+  readonly meta: BlockMeta;
+  /** True if the object does not exist, false if its content is damaged. */
+  readonly isMissing: boolean;
+  readonly reason: string;
+  /** The times of the first and the most recent failure to read the block, in Unix milliseconds. */
+  readonly firstMetMs: number;
+  readonly lastMetMs: number;
+}
 
 /** The details of a damaged block, as shown on the page and in the JSON response. */
 export interface DamageReport {

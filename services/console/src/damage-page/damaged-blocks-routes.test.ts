@@ -1,9 +1,9 @@
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 import { BlockMetaSchema } from "@hearth/proto/hearth/block/v1";
-import type { DamagedBlock } from "@hearth/query-frontend";
 import { fastify } from "fastify";
 
+import type { DamagedBlock } from "./damaged-blocks-page.ts";
 import { registerDamagedBlocksRoute } from "./damaged-blocks-routes.ts";
 
 const id = "01J2VJQPYDC160REPAD2VN88XN";

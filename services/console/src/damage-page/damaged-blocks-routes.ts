@@ -1,8 +1,7 @@
-import type { DamagedBlock } from "@hearth/query-frontend";
 import type { FastifyInstance } from "fastify";
 
 import { sendJson, sendPage, wantsJson } from "../html/page-responses.ts";
-import { damageReport, renderDamagedBlocks } from "./damaged-blocks-page.ts";
+import { type DamagedBlock, damageReport, renderDamagedBlocks } from "./damaged-blocks-page.ts";
 
 /**
  * Registers the route for the page that lists damaged blocks.

@@ -1,24 +1,30 @@
 import { createClient, type Transport } from "@connectrpc/connect";
-import { changedSettings } from "@hearth/config";
 import { ProcessService, type DescribeResponse } from "@hearth/proto/hearth/process/v1";
 import { ClusterService } from "@hearth/proto/hearth/v1";
 import { implement, toConnectError, type ServiceRegistration } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
-import { addressSettings } from "../../../standalone/src/address-settings.ts";
-import type { ProcessContext } from "../../../standalone/src/process-context.ts";
-import { schemas } from "../../../standalone/src/settings.ts";
 import { mergeHistories } from "./metric-history.ts";
 import { listProcesses, type FailedCall, type PartName, type Survey } from "./process-list.ts";
 
-interface Target {
+/** A process that can be asked to describe itself. */
+export interface KnownProcess {
+  /** The part at whose address the process was found. */
   readonly part: PartName;
   readonly address: string;
   readonly transport: Transport;
 }
 
-interface Discovery {
-  readonly targets: () => readonly Target[];
+export interface Discovery {
+  readonly processes: () => readonly KnownProcess[];
+  /** The parts that run in other processes, but whose address is not configured. */
   readonly unaddressed: readonly PartName[];
+}
+
+export interface ClusterDeps {
+  readonly discovery: Discovery;
+  /** Lists the settings of this process that differ from their defaults, without secrets. */
+  readonly changedSettings: () => { name: string; value: string }[];
+  readonly clock: Clock;
 }
 
 /** A process may need three seconds for its readiness checks. */
@@ -30,11 +36,8 @@ const TIMEOUT_MS = 4000;
 const SHARING_MS = 2000;
 
 /** Implements `hearth.v1.ClusterService`. Calls to other processes end when `closing` aborts. */
-export async function clusterService(
-  context: ProcessContext,
-  closing: AbortSignal,
-): Promise<ServiceRegistration> {
-  const surveyor = new Surveyor(await discover(context), context.clock, closing);
+export function clusterService(deps: ClusterDeps, closing: AbortSignal): ServiceRegistration {
+  const surveyor = new Surveyor(deps.discovery, deps.clock, closing);
   return implement(ClusterService, {
     listProcesses: async () => listProcesses(await surveyor.survey()),
     async getMetricHistory() {
@@ -44,44 +47,8 @@ export async function clusterService(
         startMs,
       );
     },
-    listChangedSettings: () => ({ settings: changedSettings(schemas, context.settings) }),
+    listChangedSettings: () => ({ settings: deps.changedSettings() }),
   });
-}
-
-async function discover(context: ProcessContext): Promise<Discovery> {
-  const own: Target = { part: "query-frontend", address: "in process", transport: context.inProcess() };
-  const sources = [() => [own]];
-  const unaddressed: PartName[] = [];
-  for (const [part, address] of remoteAddresses(context)) {
-    if (address === "") {
-      unaddressed.push(part);
-      continue;
-    }
-    const pool = await context.openPool(address);
-    sources.push(() =>
-      pool.members.map((member) => ({ part, address: member.address.id, transport: member })),
-    );
-  }
-  return { targets: () => sources.flatMap((source) => source()), unaddressed };
-}
-
-/**
- * Returns the address of each part that runs in other processes. The address is "" if it has not
- * been configured.
- */
-function remoteAddresses(context: ProcessContext): Map<PartName, string> {
-  const { distributor, segmentWriter, metastore, queryBackend } = context.settings.addresses;
-  const addresses = new Map<PartName, string>();
-  if (distributor !== "" || !context.runs("distributor") || context.metastoreHasPeers)
-    addresses.set("distributor", distributor);
-  // A query frontend works without the segment writers' address, so the operator may never have set
-  // it. We therefore trust the default address only if this process also runs a distributor.
-  const isGuess =
-    segmentWriter === addressSettings.fields.segmentWriter.default && !context.runs("distributor");
-  if (!context.runs("segment-writer")) addresses.set("segment-writer", isGuess ? "" : segmentWriter);
-  if (!context.runs("metastore")) addresses.set("metastore", metastore);
-  if (!context.runs("query-backend")) addresses.set("query-backend", queryBackend);
-  return addresses;
 }
 
 type TimedSurvey = Survey & { readonly startMs: number };
@@ -112,9 +79,9 @@ class Surveyor {
   }
 
   async #askAll(): Promise<TimedSurvey> {
-    const { targets, unaddressed } = this.#discovery;
+    const { processes, unaddressed } = this.#discovery;
     const startMs = this.#clock.nowMs();
-    const results = await Promise.all(targets().map((target) => this.#ask(target)));
+    const results = await Promise.all(processes().map((known) => this.#ask(known)));
     const byId = new Map(
       results.filter((result) => "id" in result).map((response) => [response.id, response]),
     );
@@ -126,7 +93,7 @@ class Surveyor {
     };
   }
 
-  async #ask({ part, address, transport }: Target): Promise<DescribeResponse | FailedCall> {
+  async #ask({ part, address, transport }: KnownProcess): Promise<DescribeResponse | FailedCall> {
     try {
       const options = { timeoutMs: TIMEOUT_MS, signal: this.#closing };
       const response = await createClient(ProcessService, transport).describe({}, options);

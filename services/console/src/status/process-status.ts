@@ -4,34 +4,47 @@ import { thisBuild } from "@hearth/config";
 import { ProcessService } from "@hearth/proto/hearth/process/v1";
 import { ProcessSchema, ProcessState, type Process } from "@hearth/proto/hearth/v1";
 import { implement, type ServiceRegistration } from "@hearth/rpc";
-import { TaskGroup } from "@hearth/runtime";
+import { type Clock, type Random, TaskGroup } from "@hearth/runtime";
 import type { Readiness, ReadinessScope } from "@hearth/server";
-import type { ProcessContext } from "../../../standalone/src/process-context.ts";
-import { version } from "../../../standalone/src/version.ts";
-import { HeartbeatTable, sendHeartbeatsUntil } from "./heartbeats.ts";
+import type { Logger, MetricRegistry } from "@hearth/telemetry";
+import { type HeartbeatDeps, HeartbeatTable, sendHeartbeatsUntil } from "./heartbeats.ts";
 import { MetricHistory, type Reading } from "./metric-history.ts";
 import { PARTS, type PartName } from "./process-list.ts";
 
 const MAX_HEARTBEAT_BYTES = 8192;
 const MAX_PROBLEM_LENGTH = 1000;
 
-/** Describes this process to query frontends, and receives the heartbeats of other processes. */
-export class ProcessStatus {
-  readonly #context: ProcessContext;
-  readonly #readiness: () => Readiness;
+export interface ProcessStatusDeps {
+  readonly runs: (part: PartName) => boolean;
+  readonly readiness: Pick<Readiness, "evaluate">;
+  /** Connects to all metastore nodes. It is called only if this process sends heartbeats. */
+  readonly openMetastores: () => Promise<HeartbeatDeps["metastore"]>;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly registry: MetricRegistry;
+  readonly logger: Logger;
+}
+
+/**
+ * Describes this process to query frontends, and receives the heartbeats of other processes. Every
+ * process has one. Dispose of it before the connections to the metastore close.
+ */
+export class ProcessStatus implements AsyncDisposable {
+  readonly #deps: ProcessStatusDeps;
   readonly #history: MetricHistory;
   readonly #heartbeats: HeartbeatTable;
+  readonly #tasks: TaskGroup;
   readonly #parts: PartName[];
   readonly #id: string;
   #name = hostname();
 
-  constructor(context: ProcessContext, readiness: () => Readiness) {
-    this.#context = context;
-    this.#readiness = readiness;
-    this.#history = new MetricHistory(context.registry, context.clock);
-    this.#heartbeats = new HeartbeatTable(context.clock);
-    this.#parts = PARTS.filter((part) => context.runs(part));
-    this.#id = context.random.next().toString(36).slice(2);
+  constructor(deps: ProcessStatusDeps) {
+    this.#deps = deps;
+    this.#history = new MetricHistory(deps.registry, deps.clock);
+    this.#heartbeats = new HeartbeatTable(deps.clock);
+    this.#tasks = new TaskGroup((name, error) => deps.logger.error("task failed", { name, error }));
+    this.#parts = PARTS.filter((part) => deps.runs(part));
+    this.#id = deps.random.next().toString(36).slice(2);
   }
 
   get service(): ServiceRegistration {
@@ -52,22 +65,22 @@ export class ProcessStatus {
    * starts sending heartbeats, because no address setting lets other processes discover it.
    */
   async start(httpPort: number): Promise<void> {
-    const { clock, logger, resources, settings } = this.#context;
+    const { clock, openMetastores } = this.#deps;
     this.#name = `${hostname()}:${httpPort}`;
-    // These tasks must stop before the parts and their connections close. `context.tasks` would
-    // stop them too late, so they get their own group.
-    const tasks = new TaskGroup((name, error) => logger.error("task failed", { name, error }));
-    resources.defer(() => tasks.stop());
-    tasks.spawn("metric history", (stop) => this.#history.recordUntil(stop));
+    this.#tasks.spawn("metric history", (stop) => this.#history.recordUntil(stop));
     const hasAddress = this.#parts.some((part) => part !== "compaction-worker" && part !== "query-frontend");
     if (hasAddress || this.#parts.length === 0) return;
-    const metastore = await this.#context.openPool(settings.addresses.metastore);
+    const metastore = await openMetastores();
     const describe = async (scope: ReadinessScope) => this.#describe(scope, await this.#history.measure());
-    tasks.spawn("heartbeats", (stop) => sendHeartbeatsUntil({ metastore, describe, clock }, stop));
+    this.#tasks.spawn("heartbeats", (stop) => sendHeartbeatsUntil({ metastore, describe, clock }, stop));
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#tasks.stop();
   }
 
   async #describe(scope: ReadinessScope, reading: Reading): Promise<Process> {
-    const failed = (await this.#readiness().evaluate(scope)).find(({ ready }) => !ready);
+    const failed = (await this.#deps.readiness.evaluate(scope)).find(({ ready }) => !ready);
     return create(ProcessSchema, {
       name: this.#name,
       parts: this.#parts,

@@ -1,31 +1,28 @@
 import type { Routes } from "@hearth/server";
-import type { LimitsSource } from "@hearth/tenant-config/limits";
 import { BundleLoader } from "@hearth/ui";
 
-import type { ProcessContext } from "../../../standalone/src/process-context.ts";
 import { registerAdminHome } from "./operator-routes.ts";
-import { registerUiRoutes, registerUiSupport } from "./ui-routes.ts";
+import { registerUiRoutes, registerUiSupport, type UiOptions } from "./ui-routes.ts";
 
-/** Returns the UI's routes for the public port and for the admin port. */
-export function uiRoutes(context: ProcessContext, limits: LimitsSource): Record<"public" | "admin", Routes> {
-  const { adminServer, process, server } = context.settings;
-  const hasFrontend = context.runs("query-frontend");
-  const options = {
-    loader: new BundleLoader(),
-    limits,
-    multitenancyEnabled: process.multitenancyEnabled,
-    baseUrl: server.baseUrl,
-  };
+export interface UiDeps extends Omit<UiOptions, "loader"> {
+  /** Whether this process serves the APIs that the views need, which a query frontend does. */
+  readonly hasViews: boolean;
+  /** Whether operator pages are served only on the admin port. */
+  readonly isAdminExclusive: boolean;
+}
+
+/** Returns the UI's routes for the public port and for the admin port of any process. */
+export function uiRoutes({ hasViews, isAdminExclusive, ...deps }: UiDeps): Record<"public" | "admin", Routes> {
+  const options = { ...deps, loader: new BundleLoader() };
   return {
     public(app) {
       registerUiSupport(app, options);
-      if (hasFrontend) registerUiRoutes(app, options);
-      if (adminServer.mode !== "exclusive")
-        registerAdminHome(app, { paths: ["/admin"], hasCluster: hasFrontend });
+      if (hasViews) registerUiRoutes(app, options);
+      if (!isAdminExclusive) registerAdminHome(app, { paths: ["/admin"], hasCluster: hasViews });
     },
     admin(app) {
       registerUiSupport(app, options);
-      registerAdminHome(app, { paths: ["/", "/admin"], hasCluster: hasFrontend });
+      registerAdminHome(app, { paths: ["/", "/admin"], hasCluster: hasViews });
     },
   };
 }

@@ -1,3 +1,4 @@
+import { ownersOf } from "@hearth/block/owners";
 import type { BlockMeta } from "@hearth/proto/hearth/block/v1";
 import type { Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
@@ -120,16 +121,4 @@ export class DamagedBlocks {
     const beforeMs = this.#deps.clock.nowMs() - FORGOTTEN_AFTER_MS;
     for (const [id, { lastMetMs }] of this.#blocks) if (lastMetMs < beforeMs) this.#blocks.delete(id);
   }
-}
-
-/**
- * Returns the tenants that have data in a block, along with each tenant's services in that block.
- */
-export function ownersOf({ datasets, stringTable }: BlockMeta): { tenant: string; services: string[] }[] {
-  const text = (index: number): string => stringTable[index] ?? "";
-  const byTenant = Map.groupBy(datasets, ({ tenant }) => text(tenant));
-  return Array.from(byTenant, ([tenant, own]) => ({
-    tenant,
-    services: [...new Set(own.map(({ name }) => text(name)))].sort(),
-  }));
 }

@@ -1,9 +1,9 @@
+import { ownersOf } from "@hearth/block/owners";
 import { DataLossError } from "@hearth/errors";
 import type { BlockMeta } from "@hearth/proto/hearth/block/v1";
 import type { InvokeResponse } from "@hearth/proto/hearth/query/v1";
 import type { QueryPlan } from "../plan/plan-query.ts";
 
-import { ownersOf } from "../damage/damaged-blocks.ts";
 import { type Matcher, PROFILE_TYPE_LABEL, SERVICE_NAME_LABEL } from "../request/selectors.ts";
 import type { LabelQuery } from "./label-cache.ts";
 import type { PlannedBlock } from "./planned-blocks.ts";

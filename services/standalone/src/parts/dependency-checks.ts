@@ -1,8 +1,7 @@
 import { bucketLocation } from "@hearth/object-store";
-import type { ReadinessCheck } from "@hearth/server";
+import { metastoreCheck, storageCheck, type ReadinessCheck } from "@hearth/server";
 
 import type { ProcessContext } from "../process-context.ts";
-import { metastoreCheck, storageCheck } from "../../../../libs/server/src/operations/dependency-checks.ts";
 
 /**
  * Adds the checks for the bucket and the metastore, which several parts depend on. The bucket comes

@@ -16,9 +16,9 @@ import type { PlacementRule } from "@hearth/placement";
 import { PlacementService } from "@hearth/proto/hearth/metastore/v1";
 import { SegmentWriterService } from "@hearth/proto/hearth/segmentwriter/v1";
 import { releaseBytes, TaskGroup } from "@hearth/runtime";
+import { partCheck } from "@hearth/server";
 import type { LimitsSource } from "@hearth/tenant-config/limits";
 import type { ProcessContext } from "../process-context.ts";
-import { partCheck } from "../../../../libs/server/src/operations/dependency-checks.ts";
 import { internalPart, type Part } from "./part.ts";
 
 const SEGMENT_WRITER = {

@@ -1,13 +1,11 @@
 import { metastoreClients, queryBackendClient } from "@hearth/rpc/clients";
 import { QueryBackendService } from "@hearth/proto/hearth/query/v1";
 import { drilldownServices, QueryFrontendService } from "@hearth/query-frontend";
+import { partCheck } from "@hearth/server";
 import { combineQueryLimits, type LimitsSource } from "@hearth/tenant-config/limits";
-import { registerDamagedBlocksRoute } from "../../../console/src/damage-page/damaged-blocks-routes.ts";
-import { metastorePages } from "./metastore-pages.ts";
 import type { ProcessContext } from "../process-context.ts";
-import { partCheck } from "../../../../libs/server/src/operations/dependency-checks.ts";
-import { registerDeletionsPage } from "../../../console/src/ui/operator-routes.ts";
 import type { Part } from "./part.ts";
+import { startConsole } from "./start-console.ts";
 
 const QUERY_BACKEND = {
   name: "query backend",
@@ -15,8 +13,8 @@ const QUERY_BACKEND = {
   flag: "-query-backend.address",
 };
 
-/** Starts the query frontend, and adds its operator pages. */
-export async function startQueryFrontend(context: ProcessContext, limits: LimitsSource): Promise<Part> {
+/** Starts the query frontend and the services that run with it. */
+export async function startQueryFrontend(context: ProcessContext, limits: LimitsSource): Promise<Part[]> {
   const { addresses, queryFrontend } = context.settings;
   const metastore = metastoreClients(await context.transportTo("metastore", addresses.metastore));
   const pool = context.runs("query-backend") ? undefined : await context.openPool(addresses.queryBackend);
@@ -45,18 +43,14 @@ export async function startQueryFrontend(context: ProcessContext, limits: Limits
   });
   context.resources.use(frontend);
   frontend.start();
-  return {
+  const part: Part = {
     publicServices: [...frontend.services, ...openDrilldownServices(context, limits, frontend)],
     routes: [(app) => frontend.registerRoutes(app)],
     operatorServices: frontend.operatorServices,
-    operatorRoutes: [
-      registerDeletionsPage,
-      (app) => registerDamagedBlocksRoute(app, () => frontend.damagedBlocks()),
-      // If this process runs a metastore, `startMetastore` has already added these pages.
-      ...(context.runs("metastore") ? [] : await metastorePages(context)),
-    ],
+    operatorRoutes: [],
     checks: pool ? [partCheck(pool, { ...QUERY_BACKEND, address: addresses.queryBackend })] : [],
   };
+  return [part, await startConsole(context, { limits, damagedBlocks: () => frontend.damagedBlocks() })];
 }
 
 function openDrilldownServices(

@@ -1,11 +1,10 @@
 import { thisBuild } from "@hearth/config";
 import { metastoreClients } from "@hearth/rpc/clients";
 import { withDiskErrors } from "@hearth/errors";
-import { MetastoreService, type MetastoreServiceDeps } from "@hearth/metastore";
+import { metastoreReadinessChecks, MetastoreService, type MetastoreServiceDeps } from "@hearth/metastore";
 import { QueryBackendService } from "@hearth/query-backend";
 import { SegmentWriterService } from "@hearth/segment-writer";
-import type { ReadinessCheck } from "@hearth/server";
-import { metastorePages } from "./metastore-pages.ts";
+import { openMetastorePages } from "./start-console.ts";
 import type { ProcessContext } from "../process-context.ts";
 import { internalPart, type Part } from "./part.ts";
 
@@ -37,38 +36,9 @@ export async function startMetastore(
   await withDiskErrors(context.settings.metastore.raftDir, () => metastore.start());
   context.addMetastore(metastore);
   return {
-    ...internalPart(metastoreChecks(metastore)),
-    operatorRoutes: await metastorePages(context),
+    ...internalPart(metastoreReadinessChecks(metastore)),
+    operatorRoutes: await openMetastorePages(context),
   };
-}
-
-export function metastoreChecks(
-  metastore: Pick<
-    MetastoreService,
-    "diskProblem" | "isCutOffFromDisk" | "readinessProblem" | "waitsForPeers"
-  >,
-): ReadinessCheck[] {
-  return [
-    // If other nodes are to blame, the process counts as ready, so that a rollout reaches them.
-    {
-      name: "metastore",
-      covers: "process",
-      check: () => (metastore.waitsForPeers ? undefined : metastore.readinessProblem()),
-    },
-    {
-      name: "metastore's disk",
-      covers: "storage",
-      check: async () => (await metastore.diskProblem({ tries: true }))?.report,
-    },
-    {
-      name: "metastore",
-      covers: "others",
-      check() {
-        if (metastore.isCutOffFromDisk) return "its disk failed; it restarts once the disk works again";
-        return metastore.waitsForPeers ? metastore.readinessProblem() : undefined;
-      },
-    },
-  ];
 }
 
 export async function startSegmentWriter(context: ProcessContext): Promise<Part> {

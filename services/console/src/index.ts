@@ -1,0 +1,6 @@
+export { metastorePages } from "./metastore-pages.ts";
+export { ConsoleService, type ConsoleDeps } from "./service.ts";
+export type { Discovery, KnownProcess } from "./status/cluster-service.ts";
+export type { PartName } from "./status/process-list.ts";
+export { ProcessStatus } from "./status/process-status.ts";
+export { uiRoutes } from "./ui/port-routes.ts";

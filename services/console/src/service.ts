@@ -1,0 +1,48 @@
+import { setMaxListeners } from "node:events";
+import type { ServiceRegistration } from "@hearth/rpc";
+import type { LimitsSource } from "@hearth/tenant-config/limits";
+import type { FastifyInstance } from "fastify";
+
+import type { DamagedBlock } from "./damage-page/damaged-blocks-page.ts";
+import { registerDamagedBlocksRoute } from "./damage-page/damaged-blocks-routes.ts";
+import { type ClusterDeps, clusterService } from "./status/cluster-service.ts";
+import { limitsService } from "./status/limits-service.ts";
+import { registerDeletionsPage } from "./ui/operator-routes.ts";
+
+export interface ConsoleDeps extends ClusterDeps {
+  readonly limits: LimitsSource;
+  /** Returns the damaged blocks that the queries of this process have found. */
+  readonly damagedBlocks: () => readonly DamagedBlock[];
+}
+
+/** The part of the console that runs next to a query frontend: status APIs and operator pages. */
+export class ConsoleService {
+  readonly services: readonly ServiceRegistration[];
+  readonly operatorServices: readonly ServiceRegistration[];
+  readonly #deps: ConsoleDeps;
+  readonly #closing = new AbortController();
+
+  constructor(deps: ConsoleDeps) {
+    this.#deps = deps;
+    // Every call to another process listens to this signal, so lift Node's limit on listeners.
+    setMaxListeners(0, this.closing);
+    this.services = [limitsService(deps.limits)];
+    this.operatorServices = [clusterService(deps, this.closing)];
+  }
+
+  /** Aborts when the public port begins to close. Streams for the Server view must end then. */
+  get closing(): AbortSignal {
+    return this.#closing.signal;
+  }
+
+  registerRoutes(app: FastifyInstance): void {
+    app.get("/arrivals", (_, reply) => reply.redirect("status"));
+    // The server waits for open requests when it closes, so the streams have to end first.
+    app.addHook("preClose", async () => this.#closing.abort());
+  }
+
+  registerOperatorRoutes(app: FastifyInstance): void {
+    registerDeletionsPage(app);
+    registerDamagedBlocksRoute(app, this.#deps.damagedBlocks);
+  }
+}

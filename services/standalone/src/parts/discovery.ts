@@ -1,0 +1,84 @@
+/** Tells the console which processes exist, going by `-target` and the address settings. */
+import type { Transport } from "@connectrpc/connect";
+import type { Discovery, KnownProcess, PartName } from "@hearth/console";
+import type { KnownDistributors } from "@hearth/distributor";
+import type { ServicePool } from "@hearth/rpc/clients";
+import { addressSettings } from "../address-settings.ts";
+import type { ProcessContext } from "../process-context.ts";
+
+interface Member {
+  readonly address: string;
+  readonly transport: Transport;
+}
+
+const NO_ADDRESS = "distributors in other processes were not asked; set -distributor.address";
+
+/** Finds this process, which runs a query frontend, and all those that have an address. */
+export async function discoverProcesses(context: ProcessContext): Promise<Discovery> {
+  const own: KnownProcess = { part: "query-frontend", address: "in process", transport: context.inProcess() };
+  const sources = [() => [own]];
+  const unaddressed: PartName[] = [];
+  for (const [part, address] of remoteAddresses(context)) {
+    if (address === "") {
+      unaddressed.push(part);
+      continue;
+    }
+    const pool = await context.openPool(address);
+    sources.push(() => membersOf(pool).map((member) => ({ part, ...member })));
+  }
+  return { processes: () => sources.flatMap((source) => source()), unaddressed };
+}
+
+/** Finds this process's distributor and those at `-distributor.address`. */
+export async function discoverDistributors(context: ProcessContext): Promise<() => KnownDistributors> {
+  const address = context.settings.addresses.distributor;
+  const own = context.runs("distributor") ? [{ address: "in process", transport: context.inProcess() }] : [];
+  if (address === "") {
+    const isAlone = context.runs("distributor") && context.runs("metastore") && !context.metastoreHasPeers;
+    return () => ({ members: own, problem: isAlone ? undefined : NO_ADDRESS });
+  }
+  const pool = await context.openPool(address);
+  return () => ({
+    members: [...own, ...membersOf(pool)],
+    problem:
+      pool.members.length > 0
+        ? undefined
+        : `no distributor was found at ${address}; check -distributor.address`,
+  });
+}
+
+/**
+ * Finds this process's metastore node and its peers. If the process runs no metastore, it finds the
+ * nodes at `-metastore.address`.
+ */
+export async function discoverMetastores(context: ProcessContext): Promise<() => readonly Member[]> {
+  if (context.runs("metastore") && !context.metastoreGroup) {
+    const own = { address: "in this process", transport: context.inProcess() };
+    return () => [own];
+  }
+  const nodes = context.metastoreGroup ?? (await context.openPool(context.settings.addresses.metastore));
+  return () => membersOf(nodes);
+}
+
+function membersOf({ members }: Pick<ServicePool, "members">): Member[] {
+  return members.map((member) => ({ address: member.address.id, transport: member }));
+}
+
+/**
+ * Returns the address of each part that runs in other processes. The address is "" if it has not
+ * been configured.
+ */
+function remoteAddresses(context: ProcessContext): Map<PartName, string> {
+  const { distributor, segmentWriter, metastore, queryBackend } = context.settings.addresses;
+  const addresses = new Map<PartName, string>();
+  if (distributor !== "" || !context.runs("distributor") || context.metastoreHasPeers)
+    addresses.set("distributor", distributor);
+  // A query frontend works without the segment writers' address, so the operator may never have set
+  // it. We therefore trust the default address only if this process also runs a distributor.
+  const isGuess =
+    segmentWriter === addressSettings.fields.segmentWriter.default && !context.runs("distributor");
+  if (!context.runs("segment-writer")) addresses.set("segment-writer", isGuess ? "" : segmentWriter);
+  if (!context.runs("metastore")) addresses.set("metastore", metastore);
+  if (!context.runs("query-backend")) addresses.set("query-backend", queryBackend);
+  return addresses;
+}

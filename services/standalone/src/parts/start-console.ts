@@ -1,0 +1,65 @@
+import { changedSettings } from "@hearth/config";
+import { ConsoleService, metastorePages, ProcessStatus, uiRoutes, type ConsoleDeps } from "@hearth/console";
+import { arrivalsService } from "@hearth/distributor";
+import type { Readiness, Routes } from "@hearth/server";
+import type { LimitsSource } from "@hearth/tenant-config/limits";
+import type { ProcessContext } from "../process-context.ts";
+import { schemas } from "../settings.ts";
+import { discoverDistributors, discoverMetastores, discoverProcesses } from "./discovery.ts";
+import type { Part } from "./part.ts";
+
+/** Starts the status APIs and operator pages that run next to the query frontend. */
+export async function startConsole(
+  context: ProcessContext,
+  deps: Pick<ConsoleDeps, "limits" | "damagedBlocks">,
+): Promise<Part> {
+  const { clock, settings, tenantDeletions } = context;
+  const distributors = await discoverDistributors(context);
+  const service = new ConsoleService({
+    ...deps,
+    clock,
+    discovery: await discoverProcesses(context),
+    changedSettings: () => changedSettings(schemas, settings),
+  });
+  const arrivals = arrivalsService({ clock, distributors, closing: service.closing }, tenantDeletions);
+  return {
+    publicServices: [arrivals, ...service.services],
+    routes: [(app) => service.registerRoutes(app)],
+    operatorServices: service.operatorServices,
+    operatorRoutes: [
+      (app) => service.registerOperatorRoutes(app),
+      // If this process runs a metastore, `startMetastore` has already added these pages.
+      ...(context.runs("metastore") ? [] : await openMetastorePages(context)),
+    ],
+    checks: [],
+  };
+}
+
+/** Returns the pages about the metastore. If this process runs a metastore, start that first. */
+export async function openMetastorePages(context: ProcessContext): Promise<readonly Routes[]> {
+  const leader = await context.transportTo("metastore", context.settings.addresses.metastore);
+  return metastorePages({ nodes: await discoverMetastores(context), leader, clock: context.clock });
+}
+
+/** Creates what every process needs in order to appear in the Server view. */
+export function processStatus(context: ProcessContext, readiness: Pick<Readiness, "evaluate">): ProcessStatus {
+  return new ProcessStatus({
+    ...context.shared,
+    readiness,
+    runs: (part) => context.runs(part),
+    openMetastores: () => context.openPool(context.settings.addresses.metastore),
+    logger: context.logger,
+  });
+}
+
+/** Returns the UI's routes. Every process has some, because operator pages need its assets. */
+export function processUi(context: ProcessContext, limits: LimitsSource): Record<"public" | "admin", Routes> {
+  const { adminServer, process, server } = context.settings;
+  return uiRoutes({
+    limits,
+    multitenancyEnabled: process.multitenancyEnabled,
+    baseUrl: server.baseUrl,
+    hasViews: context.runs("query-frontend"),
+    isAdminExclusive: adminServer.mode === "exclusive",
+  });
+}

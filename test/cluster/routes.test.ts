@@ -7,7 +7,7 @@ import { systemClock } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { fastify } from "fastify";
 
-import { clientFeatures } from "../../services/standalone/src/client-features.ts";
+import { clientFeatures } from "../../services/tenant-api/src/client-features.ts";
 import { loadRoutes, routeOf } from "./routes.ts";
 
 const routes = loadRoutes();

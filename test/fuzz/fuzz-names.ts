@@ -8,7 +8,7 @@ import { findOwners } from "../../libs/analysis/src/names/own-code.ts";
 import { normalizeClassName } from "../../libs/formats/src/jfr/class-names.ts";
 import { profileToDot } from "../../libs/render/src/dot/dot-text.ts";
 import { shortFunctionName } from "../../libs/render/src/dot/short-name.ts";
-import { candidateLocations } from "../../services/query-frontend/src/vcs/source-location.ts";
+import { candidateLocations } from "../../services/tenant-api/src/vcs/source-location.ts";
 
 /** The pieces of syntax that the parsers look for. */
 const TOKENS = [

@@ -10,8 +10,8 @@ import { ChangeMonitor, type ChangeMonitorDeps } from "./analysis/change-monitor
 import { AsyncQueries, type AsyncQueriesDeps } from "./async/async-queries.ts";
 import type { QueryFrontendSettings } from "./config.ts";
 import { type DamagedBlock, DamagedBlocks } from "./damage/damaged-blocks.ts";
-import type { DeletionClient } from "./deletions/deletion-client.ts";
-import { profileDeletionService } from "./deletions/profile-deletion-service.ts";
+import type { DeletionClient } from "../../tenant-api/src/deletions/deletion-client.ts";
+import { profileDeletionService } from "../../tenant-api/src/deletions/profile-deletion-service.ts";
 import type { BackendClient, MetadataClient } from "./clients.ts";
 import { QueryExecutor } from "./execute/query-executor.ts";
 import { Merger } from "./merge/merger.ts";

@@ -30,7 +30,7 @@ import {
   type TracingPlan,
 } from "@hearth/telemetry";
 import type { LimitsSource } from "@hearth/tenant-config/limits";
-import { clientFeatures } from "./client-features.ts";
+import { clientFeatures } from "../../tenant-api/src/client-features.ts";
 import { adminListener, internalListener, publicListener, type Listener } from "./listeners.ts";
 import { localUrl, startupMessage } from "./startup-message.ts";
 import type { Part } from "./parts/part.ts";

@@ -37,7 +37,7 @@ import { RuntimeLimits } from "@hearth/tenant-config/limits";
 import { TenantDeletions, TenantSettings } from "@hearth/tenant-config/store";
 import { Threads } from "@hearth/worker-pool";
 import type { HearthSettings } from "./settings.ts";
-import { checkAtStartup } from "./storage/startup-check.ts";
+import { checkAtStartup } from "../../../libs/object-store/src/startup-check.ts";
 
 /** The timeout for a call from one part of this process to another. */
 const MAX_INTERNAL_CALL_MS = 60_000;

@@ -8,7 +8,7 @@ import { type Threads, WorkerPool } from "@hearth/worker-pool";
 
 import type { AdHocDeps, AdHocPool } from "./ad-hoc/ad-hoc-service.ts";
 import type { RecordingRulesDeps } from "./settings/recording-rules-service.ts";
-import type { VcsSettings } from "./vcs/config.ts";
+import type { VcsSettings } from "./config.ts";
 
 /**
  * The limit is low, because the main thread decodes upload requests. After base64 encoding, a file

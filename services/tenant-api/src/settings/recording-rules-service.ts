@@ -6,7 +6,7 @@ import { singleTenant } from "@hearth/rpc";
 import type { Random } from "@hearth/runtime";
 import { VersionedDocument, type TenantStoreDeps } from "@hearth/tenant-config/store";
 
-import { parseRule, storedRule, withRule, type RecordingRule } from "./recording-rule.ts";
+import { parseRule, storedRule, withRule, type RecordingRule } from "../../../../libs/tenant-config/src/rules/recording-rule.ts";
 
 const ID_LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 const ID_LENGTH = 10;

@@ -11,7 +11,7 @@ import { tenantsKey } from "@hearth/rpc";
 import { shareOf } from "@hearth/tenancy";
 import type { Random } from "@hearth/runtime";
 
-import type { VcsSettings } from "./config.ts";
+import type { VcsSettings } from "../config.ts";
 import { GitHubClient, type Caller, type GitHubDeps } from "./github-client.ts";
 import {
   ANONYMOUS_SESSION,

@@ -6,7 +6,7 @@ import { implement, inProcessTransport } from "@hearth/rpc";
 import { seededRandom } from "@hearth/runtime";
 import { ManualClock } from "@hearth/testing";
 
-import { vcsSettings } from "./config.ts";
+import { vcsSettings } from "../config.ts";
 import { GitHubClient } from "./github-client.ts";
 import { decodeSession, sessionKey } from "./session-cookie.ts";
 import { vcsService } from "./vcs-service.ts";

@@ -7,7 +7,7 @@ import { allowedMaxNodes } from "@hearth/tenant-config/limits";
 import { type AdHocFile, AdHocFiles, type TenantStoreDeps } from "@hearth/tenant-config/store";
 import type { WorkerPool } from "@hearth/worker-pool";
 
-import type { QueryLimits } from "../request/query-limits.ts";
+import type { QueryLimits } from "../../../query-frontend/src/request/query-limits.ts";
 import type * as tasks from "./ad-hoc-worker.ts";
 import { UploadRate, type UploadRateDeps } from "./upload-rate.ts";
 

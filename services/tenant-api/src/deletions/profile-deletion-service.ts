@@ -25,8 +25,8 @@ import { implement, type ServiceRegistration, tenantsKey } from "@hearth/rpc";
 import { onlyTenant } from "@hearth/tenancy";
 import { effectOfDeleting, type TenantDeletions } from "@hearth/tenant-config/store";
 
-import { queryError } from "../execute/query-errors.ts";
-import { labelMatchers, type Matcher } from "../request/selectors.ts";
+import { queryError } from "../../../query-frontend/src/execute/query-errors.ts";
+import { labelMatchers, type Matcher } from "../../../query-frontend/src/request/selectors.ts";
 import type { DeletionClient } from "./deletion-client.ts";
 
 type Wire<T extends typeof DeletionSchema | typeof DeleteProfilesResponseSchema> = MessageInitShape<T>;

@@ -5,9 +5,10 @@ import { QueryFrontendService, queryFrontendSettings } from "@hearth/query-front
 import { methodPath, type ServiceRegistration } from "@hearth/rpc";
 import { systemClock } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
+import { clientFeatures, TenantApiService, vcsSettings } from "@hearth/tenant-api";
+import { Threads } from "@hearth/worker-pool";
 import { fastify } from "fastify";
 
-import { clientFeatures } from "../../services/tenant-api/src/client-features.ts";
 import { loadRoutes, routeOf } from "./routes.ts";
 
 const routes = loadRoutes();
@@ -31,12 +32,24 @@ describe("the chart's route table", () => {
     app.addHook("onRoute", ({ url }) => void paths.push(url));
     await service.registerRoutes(app);
     await app.ready();
-    const more = "operatorServices" in service ? [...service.operatorServices, ...clientFeatures()] : [];
-    const rpcs = rpcPaths([...service.services, ...more]);
+    const rpcs = rpcPaths(service.services);
 
     expect(paths.length).toBeGreaterThan(2);
     expect([...paths, ...rpcs].filter((path) => routeOf(routes, path).service !== name)).toEqual([]);
     expect(rpcs.filter((path) => !routeOf(routes, path).grpc)).toEqual([]);
+  });
+
+  it("leads to the query frontend for every RPC of the tenant API", async () => {
+    await using threads = new Threads({ maxThreads: 1, idleTimeoutMs: 1 });
+    const api = new TenantApiService({ vcs: defaultsOf(vcsSettings), threads } as never);
+    const rpcs = rpcPaths([...api.services, ...api.operatorServices, ...clientFeatures()]);
+    const misrouted = rpcs.filter((path) => {
+      const { service, grpc } = routeOf(routes, path);
+      return service !== "query-frontend" || !grpc;
+    });
+
+    expect(rpcs.length).toBeGreaterThan(10);
+    expect(misrouted).toEqual([]);
   });
 });
 

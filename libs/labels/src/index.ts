@@ -33,6 +33,7 @@ export {
   type RelabelRule,
 } from "./relabel.ts";
 export { parseSelector } from "./selector.ts";
+export { asProfileType, parseUserSelector, profileTypeOrNone } from "./user-selector.ts";
 export { reduceSessionId, SESSION_LABEL } from "./session-id.ts";
 export {
   isLabelViolation,

@@ -65,3 +65,4 @@ export {
 export { bucketLocation, openObjectStore } from "./open-object-store.ts";
 export { StorageError } from "./remote/storage-error.ts";
 export { openBucketHandle, shareBucket, type BucketHandle, type BucketSource } from "./thread-reader.ts";
+export { checkAtStartup } from "./startup-check.ts";

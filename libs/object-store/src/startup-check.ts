@@ -1,7 +1,9 @@
 import { failureText } from "@hearth/errors";
-import { accessSteps, checkReadAccess, type ObjectStore } from "@hearth/object-store";
 import { UlidFactory, type Clock, type Random } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
+
+import { accessSteps, checkReadAccess } from "./access-check.ts";
+import type { ObjectStore } from "./object-store.ts";
 
 /**
  * Verifies access to the bucket before the process becomes ready, so that a rollout with wrong

@@ -3,5 +3,3 @@ export type { BackendClient, MetadataClient } from "./clients.ts";
 export type { QueryLimits } from "./request/query-limits.ts";
 export { QueryFrontendService, type QueryFrontendServiceDeps } from "./service.ts";
 export type { DamagedBlock } from "./damage/damaged-blocks.ts";
-export { drilldownServices } from "../../tenant-api/src/service.ts";
-export { vcsSettings } from "../../tenant-api/src/config.ts";

@@ -10,8 +10,6 @@ import { ChangeMonitor, type ChangeMonitorDeps } from "./analysis/change-monitor
 import { AsyncQueries, type AsyncQueriesDeps } from "./async/async-queries.ts";
 import type { QueryFrontendSettings } from "./config.ts";
 import { type DamagedBlock, DamagedBlocks } from "./damage/damaged-blocks.ts";
-import type { DeletionClient } from "../../tenant-api/src/deletions/deletion-client.ts";
-import { profileDeletionService } from "../../tenant-api/src/deletions/profile-deletion-service.ts";
 import type { BackendClient, MetadataClient } from "./clients.ts";
 import { QueryExecutor } from "./execute/query-executor.ts";
 import { Merger } from "./merge/merger.ts";
@@ -23,7 +21,6 @@ import type { BinariesFrontend } from "./rpc/list-unsymbolized-binaries.ts";
 
 export interface QueryFrontendServiceDeps extends AsyncQueriesDeps {
   readonly metadata: MetadataClient;
-  readonly deletions: DeletionClient;
   readonly tenantDeletions: TenantDeletions;
   readonly listTenants: ChangeMonitorDeps["listTenants"];
   readonly backend: BackendClient;
@@ -52,12 +49,10 @@ export class QueryFrontendService implements AsyncDisposable {
   readonly #changeMonitor: ChangeMonitor | undefined;
   readonly #tasks: TaskGroup;
   readonly #asyncQueries: AsyncQueries | undefined;
-  readonly #deletions: DeletionClient;
   readonly #tenantDeletions: TenantDeletions;
   readonly #damagedBlocks: DamagedBlocks;
 
   constructor(settings: QueryFrontendSettings, deps: QueryFrontendServiceDeps) {
-    this.#deletions = deps.deletions;
     this.#tenantDeletions = deps.tenantDeletions;
     this.#damagedBlocks = new DamagedBlocks(deps);
     const metrics = queryFrontendMetrics(deps.registry);
@@ -105,11 +100,6 @@ export class QueryFrontendService implements AsyncDisposable {
       binariesService(this.#frontend),
       analysisService(this.#frontend),
     ];
-  }
-
-  /** The RPC services for operators. They provide the profile deletion API. */
-  get operatorServices(): readonly ServiceRegistration[] {
-    return [profileDeletionService(this.#deletions, this.#tenantDeletions)];
   }
 
   /** Returns the blocks that queries have recently failed to read, for display to operators. */

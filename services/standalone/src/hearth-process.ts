@@ -29,8 +29,8 @@ import {
   type RootLogger,
   type TracingPlan,
 } from "@hearth/telemetry";
+import { clientFeatures } from "@hearth/tenant-api";
 import type { LimitsSource } from "@hearth/tenant-config/limits";
-import { clientFeatures } from "../../tenant-api/src/client-features.ts";
 import { adminListener, internalListener, publicListener, type Listener } from "./listeners.ts";
 import { localUrl, startupMessage } from "./startup-message.ts";
 import type { Part } from "./parts/part.ts";

@@ -16,6 +16,7 @@ import { invariant } from "@hearth/errors";
 import { hasPeers, type MetastoreService } from "@hearth/metastore";
 import {
   bucketLocation,
+  checkAtStartup,
   InstrumentedObjectStore,
   objectStoreMetrics,
   openObjectStore,
@@ -37,7 +38,6 @@ import { RuntimeLimits } from "@hearth/tenant-config/limits";
 import { TenantDeletions, TenantSettings } from "@hearth/tenant-config/store";
 import { Threads } from "@hearth/worker-pool";
 import type { HearthSettings } from "./settings.ts";
-import { checkAtStartup } from "../../../libs/object-store/src/startup-check.ts";
 
 /** The timeout for a call from one part of this process to another. */
 const MAX_INTERNAL_CALL_MS = 60_000;

@@ -3,9 +3,10 @@ import { compactionWorkerSettings } from "@hearth/compaction-worker";
 import { debugInfoSettings, distributorSettings } from "@hearth/distributor";
 import { metastoreSettings } from "@hearth/metastore";
 import { queryBackendSettings } from "@hearth/query-backend";
-import { queryFrontendSettings, vcsSettings } from "@hearth/query-frontend";
+import { queryFrontendSettings } from "@hearth/query-frontend";
 import { segmentWriterSettings } from "@hearth/segment-writer";
 import { internalTlsSettings } from "@hearth/server";
+import { vcsSettings } from "@hearth/tenant-api";
 import { limitsSettings, runtimeConfigSettings } from "@hearth/tenant-config/limits";
 import { addressSettings } from "./address-settings.ts";
 

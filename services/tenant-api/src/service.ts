@@ -3,12 +3,14 @@ import { AdHocProfileService } from "@hearth/proto/adhocprofiles/v1";
 import { RecordingRulesService, SettingsService } from "@hearth/proto/settings/v1";
 import { VCSService } from "@hearth/proto/vcs/v1";
 import { implementOnDemand, unimplementedServices, type ServiceRegistration } from "@hearth/rpc";
-import type { TenantSettings } from "@hearth/tenant-config/store";
+import type { TenantDeletions, TenantSettings } from "@hearth/tenant-config/store";
 import { type Threads, WorkerPool } from "@hearth/worker-pool";
 
 import type { AdHocDeps, AdHocPool } from "./ad-hoc/ad-hoc-service.ts";
-import type { RecordingRulesDeps } from "./settings/recording-rules-service.ts";
 import type { VcsSettings } from "./config.ts";
+import type { DeletionClient } from "./deletions/deletion-client.ts";
+import { profileDeletionService } from "./deletions/profile-deletion-service.ts";
+import type { RecordingRulesDeps } from "./settings/recording-rules-service.ts";
 
 /**
  * The limit is low, because the main thread decodes upload requests. After base64 encoding, a file
@@ -18,17 +20,31 @@ const MAX_UPLOAD_BYTES = 8 * 2 ** 20;
 const MAX_SETTING_BYTES = 2 ** 20;
 const MAX_SMALL_REQUEST_BYTES = 32 * 2 ** 10;
 
-export interface DrilldownDeps extends RecordingRulesDeps, AdHocDeps {
+export interface TenantApiDeps extends RecordingRulesDeps, AdHocDeps {
+  /** The threads that read ad hoc files. They belong to the caller, who stops them. */
   readonly threads: Threads;
   readonly tenantSettings: TenantSettings;
+  readonly deletions: DeletionClient;
+  readonly tenantDeletions: TenantDeletions;
   readonly vcs: VcsSettings;
+}
+
+/** Serves what tenants keep besides their profiles, and lets operators delete a tenant's data. */
+export class TenantApiService {
+  readonly services: readonly ServiceRegistration[];
+  readonly operatorServices: readonly ServiceRegistration[];
+
+  constructor(deps: TenantApiDeps) {
+    this.services = drilldownServices(deps);
+    this.operatorServices = [profileDeletionService(deps.deletions, deps.tenantDeletions)];
+  }
 }
 
 /**
  * Returns the services that Grafana's Profiles Drilldown needs besides queries. Many installations
  * never call them, so each service loads its code on first use.
  */
-export function drilldownServices(deps: DrilldownDeps): ServiceRegistration[] {
+function drilldownServices(deps: TenantApiDeps): ServiceRegistration[] {
   const vcs = implementOnDemand(
     VCSService,
     async () => (await import("./vcs/vcs-service.ts")).vcsService(deps.vcs, { ...deps, fetch }),

@@ -3,7 +3,9 @@ import { briefQuote, isClassicLabelName, MatcherBudget, parseSelector } from "@h
 import type { UpsertRecordingRuleRequest } from "@hearth/proto/settings/v1";
 import { z } from "zod";
 
-export const storedRule = z.object({
+import { type TenantStoreDeps, VersionedDocument } from "../store/versioned-document.ts";
+
+const storedRule = z.object({
   id: z.string(),
   generation: z.int(),
   metricName: z.string(),
@@ -18,6 +20,11 @@ export type RecordingRule = z.infer<typeof storedRule>;
 
 /** Labels are limited, because listing the rules encodes all their labels on the main thread. */
 const MAX_LABELS = 100;
+
+/** Returns the document in the bucket that holds the rules of each tenant. */
+export function storedRules(deps: TenantStoreDeps): VersionedDocument<RecordingRule> {
+  return new VersionedDocument("recording-rules", storedRule, deps);
+}
 
 /**
  * Validates a request and converts it to a rule. The rule's `generation` is that of the stored rule

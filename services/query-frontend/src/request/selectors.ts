@@ -1,13 +1,15 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { InvalidArgumentError } from "@hearth/errors";
 import {
+  asProfileType,
   briefQuote,
   formatProfileType,
   type Matcher as LabelMatcher,
   MatcherBudget,
+  type MatcherCondition,
   type MatchOperator,
   parseProfileType,
-  parseSelector,
+  parseUserSelector,
   type ProfileType,
 } from "@hearth/labels";
 import { type LabelMatcherSchema, MatchType } from "@hearth/proto/hearth/metastore/v1";
@@ -46,7 +48,7 @@ export interface ProfileSelection {
  */
 export function profileSelection(profileTypeId: string, selector: string): ProfileSelection {
   const profileType = parseProfileType(profileTypeId);
-  return selectionOf(profileType, parsed(selector, `parsing label selector ${briefQuote(selector)}`));
+  return selectionOf(profileType, parseUserSelector(selector, `parsing label selector ${briefQuote(selector)}`));
 }
 
 /**
@@ -59,7 +61,7 @@ export function profileSelection(profileTypeId: string, selector: string): Profi
 export function profileSelectionOfQuery(query: string, parameter = "query"): ProfileSelection {
   if (query === "")
     throw new InvalidArgumentError(`"${parameter}" is required, for example ${EXAMPLE_QUERY}`);
-  const matchers = parsed(query, `failed to parse "${parameter}"`);
+  const matchers = parseUserSelector(query, `failed to parse "${parameter}"`);
   const typeMatcher = matchers.find(({ name, operator }) => name === METRIC_NAME_LABEL && operator === "=");
   if (!typeMatcher) {
     throw new InvalidArgumentError(
@@ -88,18 +90,8 @@ export function labelMatchers(selectors: readonly string[], failure: string): Ma
   }
   const budget = MatcherBudget.ofUser();
   return selectors
-    .flatMap((selector) => parsed(selector, `${failure} ${briefQuote(selector)}`, budget))
+    .flatMap((selector) => parseUserSelector(selector, `${failure} ${briefQuote(selector)}`, budget))
     .map((matcher) => wireMatcher(asProfileType(matcher)));
-}
-
-/** Parses a profile type ID, or returns undefined if the ID is malformed. */
-export function profileTypeOrNone(id: string): ProfileType | undefined {
-  try {
-    return parseProfileType(id);
-  } catch (error) {
-    if (error instanceof InvalidArgumentError) return undefined;
-    throw error;
-  }
 }
 
 function selectionOf(profileType: ProfileType, matchers: readonly LabelMatcher[]): ProfileSelection {
@@ -112,23 +104,6 @@ function selectionOf(profileType: ProfileType, matchers: readonly LabelMatcher[]
   return { profileType, matchers: [...others, typeMatcher] };
 }
 
-function parsed(selector: string, failure: string, budget = MatcherBudget.ofUser()): readonly LabelMatcher[] {
-  try {
-    return parseSelector(selector, budget);
-  } catch (error) {
-    if (!(error instanceof InvalidArgumentError)) throw error;
-    throw new InvalidArgumentError(`${failure}: ${error.message}`, { cause: error });
-  }
-}
-
-type Condition = Pick<LabelMatcher, "name" | "operator" | "value">;
-
-function asProfileType(matcher: LabelMatcher): Condition {
-  if (matcher.name !== METRIC_NAME_LABEL || matcher.operator !== "=") return matcher;
-  const type = profileTypeOrNone(matcher.value);
-  return type ? { name: PROFILE_TYPE_LABEL, operator: "=", value: formatProfileType(type) } : matcher;
-}
-
 const MATCH_TYPES: Readonly<Record<MatchOperator, MatchType>> = {
   "=": MatchType.EQUAL,
   "!=": MatchType.NOT_EQUAL,
@@ -136,6 +111,6 @@ const MATCH_TYPES: Readonly<Record<MatchOperator, MatchType>> = {
   "!~": MatchType.NOT_REGEX,
 };
 
-function wireMatcher({ name, operator, value }: Condition): Matcher {
+function wireMatcher({ name, operator, value }: MatcherCondition): Matcher {
   return { name, value, type: MATCH_TYPES[operator] };
 }

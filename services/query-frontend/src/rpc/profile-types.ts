@@ -5,10 +5,10 @@ import {
   SeriesResponseSchema,
 } from "@hearth/proto/querier/v1";
 
-import { compareBytes } from "@hearth/labels";
+import { compareBytes, profileTypeOrNone } from "@hearth/labels";
 import { fetchDatasetLabels } from "../queries/label-queries.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
-import { PROFILE_TYPE_LABEL, profileTypeOrNone } from "../request/selectors.ts";
+import { PROFILE_TYPE_LABEL } from "../request/selectors.ts";
 import { lastHour, queriedRange } from "../request/time-range.ts";
 
 /**

@@ -1,11 +1,12 @@
 import { metastoreClients, queryBackendClient } from "@hearth/rpc/clients";
 import { QueryBackendService } from "@hearth/proto/hearth/query/v1";
-import { drilldownServices, QueryFrontendService } from "@hearth/query-frontend";
+import { QueryFrontendService } from "@hearth/query-frontend";
 import { partCheck } from "@hearth/server";
 import { combineQueryLimits, type LimitsSource } from "@hearth/tenant-config/limits";
 import type { ProcessContext } from "../process-context.ts";
-import type { Part } from "./part.ts";
+import { internalPart, type Part } from "./part.ts";
 import { startConsole } from "./start-console.ts";
+import { startTenantApi } from "./start-tenant-api.ts";
 
 const QUERY_BACKEND = {
   name: "query backend",
@@ -29,10 +30,6 @@ export async function startQueryFrontend(context: ProcessContext, limits: Limits
       getTenant: (request, signal) => metastore.tenants.getTenant(request, { signal }),
     },
     listTenants: async (signal) => (await metastore.tenants.getTenants({}, { signal })).tenants,
-    deletions: {
-      requestDeletion: (request, signal) => metastore.deletions.requestDeletion(request, { signal }),
-      listDeletions: (request, signal) => metastore.deletions.listDeletions(request, { signal }),
-    },
     tenantDeletions: context.tenantDeletions,
     backend: { invoke: (request, signal) => backend.invoke(request, { signal }) },
     openBucket: () => context.openObjectStore(),
@@ -44,30 +41,10 @@ export async function startQueryFrontend(context: ProcessContext, limits: Limits
   context.resources.use(frontend);
   frontend.start();
   const part: Part = {
-    publicServices: [...frontend.services, ...openDrilldownServices(context, limits, frontend)],
+    ...internalPart(),
+    publicServices: frontend.services,
     routes: [(app) => frontend.registerRoutes(app)],
-    operatorServices: frontend.operatorServices,
-    operatorRoutes: [],
     checks: pool ? [partCheck(pool, { ...QUERY_BACKEND, address: addresses.queryBackend })] : [],
   };
-  return [part, await startConsole(context, { limits, damagedBlocks: () => frontend.damagedBlocks() })];
-}
-
-function openDrilldownServices(
-  context: ProcessContext,
-  limits: LimitsSource,
-  { threads }: QueryFrontendService,
-): Part["publicServices"] {
-  return drilldownServices({
-    ...context.shared,
-    vcs: context.settings.vcs,
-    tenantSettings: context.tenantSettings,
-    tenantDeletions: context.tenantDeletions,
-    openObjectStore: () => context.openObjectStore(),
-    threads,
-    maxResponseBytes: context.settings.queryFrontend.maxResponseBytes,
-    queryLimitsOf: (tenant) => combineQueryLimits([limits.limitsFor(tenant)]),
-    maxRulesOf: (tenant) => limits.limitsFor(tenant).maxRecordingRules,
-    adHocUploadsPerMinuteOf: (tenant) => limits.limitsFor(tenant).adHocUploadsPerMinute,
-  });
+  return [part, await startTenantApi(context, limits, frontend.threads), await startConsole(context, { limits, damagedBlocks: () => frontend.damagedBlocks() })];
 }

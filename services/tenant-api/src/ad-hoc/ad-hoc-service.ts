@@ -3,11 +3,10 @@ import type { HandlerContext, ServiceImpl } from "@connectrpc/connect";
 import { AdHocProfileService } from "@hearth/proto/adhocprofiles/v1";
 import { answerFormKey, singleTenant, writtenAnswer } from "@hearth/rpc";
 import { deadline, OwnerSemaphore } from "@hearth/runtime";
-import { allowedMaxNodes } from "@hearth/tenant-config/limits";
+import { allowedMaxNodes, type QueryLimits } from "@hearth/tenant-config/limits";
 import { type AdHocFile, AdHocFiles, type TenantStoreDeps } from "@hearth/tenant-config/store";
 import type { WorkerPool } from "@hearth/worker-pool";
 
-import type { QueryLimits } from "../../../query-frontend/src/request/query-limits.ts";
 import type * as tasks from "./ad-hoc-worker.ts";
 import { UploadRate, type UploadRateDeps } from "./upload-rate.ts";
 

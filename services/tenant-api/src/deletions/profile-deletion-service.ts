@@ -8,7 +8,7 @@ import {
   type LabelCondition,
 } from "@hearth/block/deletions";
 import { InvalidArgumentError, NotFoundError } from "@hearth/errors";
-import { goQuote } from "@hearth/labels";
+import { asProfileType, briefQuote, goQuote, parseUserSelector } from "@hearth/labels";
 import {
   type DeleteProfilesRequest,
   type DeleteProfilesResponseSchema,
@@ -19,17 +19,16 @@ import {
   type DeletionStatus,
   DeletionState,
   type LabelMatcher,
-  type RequestDeletionResponse,
 } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration, tenantsKey } from "@hearth/rpc";
 import { onlyTenant } from "@hearth/tenancy";
 import { effectOfDeleting, type TenantDeletions } from "@hearth/tenant-config/store";
 
-import { queryError } from "../../../query-frontend/src/execute/query-errors.ts";
-import { labelMatchers, type Matcher } from "../../../query-frontend/src/request/selectors.ts";
 import type { DeletionClient } from "./deletion-client.ts";
 
 type Wire<T extends typeof DeletionSchema | typeof DeleteProfilesResponseSchema> = MessageInitShape<T>;
+
+type Matcher = ReturnType<typeof conditionToWire>;
 
 interface Request extends Omit<DeleteProfilesRequest, "$typeName" | "$unknown" | "selector"> {
   readonly matchers: Matcher[];
@@ -81,8 +80,8 @@ export function profileDeletionService(
 /** Parses a selector into at least one matcher, because no matchers would delete the tenant. */
 function matchersOf(selector: string): Matcher[] {
   if (selector === "") throw new InvalidArgumentError("selector is required; use {} to select all profiles");
-  const matchers = labelMatchers([selector], "failed to parse selector");
-  return matchers.length > 0 ? matchers : [conditionToWire(EVERY_SERIES)];
+  const conditions = parseUserSelector(selector, `failed to parse selector ${briefQuote(selector)}`);
+  return (conditions.length > 0 ? conditions.map(asProfileType) : [EVERY_SERIES]).map(conditionToWire);
 }
 
 async function requestDeletion(
@@ -97,16 +96,7 @@ async function requestDeletion(
   const tenant = tenantOf(context);
   const times = { startTimeMs: start, endTimeMs: end };
   const audit = { reason, requestedBy, requestId };
-  let answer: RequestDeletionResponse;
-  try {
-    answer = await metastore.requestDeletion(
-      { tenant, matchers, ...times, ...audit, dryRun },
-      context.signal,
-    );
-  } catch (error) {
-    throw queryError(error, context.signal);
-  }
-  const { reach, deletion } = answer;
+  const { reach, deletion } = await metastore.requestDeletion({ tenant, matchers, ...times, ...audit, dryRun }, context.signal);
   return {
     ...(deletion && { deletion: deletionOf(deletion) }),
     ...(reach && {
@@ -136,11 +126,7 @@ async function list(
   context: HandlerContext,
 ): Promise<DeletionStatus[]> {
   const tenant = tenantOf(context);
-  try {
-    return (await metastore.listDeletions({ tenant, number }, context.signal)).deletions;
-  } catch (error) {
-    throw queryError(error, context.signal);
-  }
+  return (await metastore.listDeletions({ tenant, number }, context.signal)).deletions;
 }
 
 function tenantOf({ values }: HandlerContext): string {

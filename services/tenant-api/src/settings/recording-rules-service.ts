@@ -4,9 +4,9 @@ import { briefQuote } from "@hearth/labels";
 import type { RecordingRulesService } from "@hearth/proto/settings/v1";
 import { singleTenant } from "@hearth/rpc";
 import type { Random } from "@hearth/runtime";
-import { VersionedDocument, type TenantStoreDeps } from "@hearth/tenant-config/store";
+import { parseRule, storedRules, withRule, type RecordingRule } from "@hearth/tenant-config/rules";
+import type { TenantStoreDeps } from "@hearth/tenant-config/store";
 
-import { parseRule, storedRule, withRule, type RecordingRule } from "../../../../libs/tenant-config/src/rules/recording-rule.ts";
 
 const ID_LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 const ID_LENGTH = 10;
@@ -16,7 +16,7 @@ export interface RecordingRulesDeps extends TenantStoreDeps {
 }
 
 export function recordingRulesService(deps: RecordingRulesDeps): ServiceImpl<typeof RecordingRulesService> {
-  const document = new VersionedDocument("recording-rules", storedRule, deps);
+  const document = storedRules(deps);
   return {
     async listRecordingRules(_, context) {
       return { rules: (await document.read(singleTenant(context), context.signal)).map(toMessage) };

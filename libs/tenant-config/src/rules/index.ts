@@ -1,0 +1,1 @@
+export { parseRule, storedRules, withRule, type RecordingRule } from "./recording-rule.ts";

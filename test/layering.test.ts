@@ -96,6 +96,24 @@ describe("the rules", () => {
       violation: "services/standalone/src/file.ts imports the command",
     },
     {
+      rule: "services never import each other",
+      packages: [
+        { ...service("ui", {}, "ui"), kind: "ui" as const },
+        service("standalone", { sources: ['import { renderUiPage } from "@hearth/ui";'] }),
+      ],
+      violation: "services/standalone/src/file.ts imports the service ui",
+    },
+    {
+      rule: "the composition root has no features of its own",
+      packages: [service("standalone", { sources: ["const service = implement(Version, {});"] })],
+      violation: "services/standalone/src/file.ts implements an RPC or a route",
+    },
+    {
+      rule: "the composition root has no features of its own",
+      packages: [service("standalone", { sources: ['import { Tree } from "@hearth/tree";'] })],
+      violation: "services/standalone/src/file.ts imports @hearth/tree",
+    },
+    {
       rule: "pure libraries do no I/O",
       packages: [lib("block", { sources: ['import { open } from "node:fs/promises";'] })],
       violation: "libs/block/src/file.ts imports node:fs/promises",

@@ -43,17 +43,17 @@ export const PURE_LIBRARIES: readonly string[] = [...LAYERS.data, "raft"];
 /** The only service that may import other services, and the only one that `cli/` may import. */
 export const COMPOSITION_ROOT = "standalone";
 
-/** The only service that is allowed to import the UI. */
+/** The only service that may import the UI. */
 export const SERVER_OF_THE_UI = "console";
 
 /**
- * Folders that must stay as independent as a separate package. They may not import anything from
- * the rest of their service, except for the folders listed in `mayImport`.
+ * What a feature would need, and the composition root therefore may not import: a web framework, or
+ * a library that computes with profiles. The root only hands `placement` to the services.
  */
-export const SELF_CONTAINED_FOLDERS: readonly {
-  readonly folder: string;
-  readonly mayImport: readonly string[];
-}[] = [{ folder: "services/metastore/src/raft", mayImport: ["services/metastore/src/encoding"] }];
+export const FEATURE_IMPORTS: readonly string[] = [
+  "fastify",
+  ...LAYERS.data.filter((name) => name !== "placement").map((name) => `@hearth/${name}`),
+];
 
 /** The Node.js built-in modules that pure libraries may use, because they perform no I/O. */
 export const PURE_NODE_MODULES = [

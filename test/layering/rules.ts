@@ -4,11 +4,11 @@ import { posix } from "node:path";
 import {
   AMBIENT_EXCEPTIONS,
   COMPOSITION_ROOT,
+  FEATURE_IMPORTS,
   LAYERS,
   LAYERS_BELOW,
   PURE_LIBRARIES,
   PURE_NODE_MODULES,
-  SELF_CONTAINED_FOLDERS,
   SERVER_OF_THE_UI,
   TENANT_HEADER_EXCEPTIONS,
   TEST_TOOLS,
@@ -31,6 +31,7 @@ export const rules: Readonly<Record<string, Rule>> = {
   "folders of a package never import each other in a cycle": folderCycles,
   "only tests import test doubles": doublesStayInTests,
   "services never import each other": servicesStayApart,
+  "the composition root has no features of its own": rootOnlyComposes,
   "pure libraries do no I/O": pureLibrariesDoNoIo,
   "packages are imported by name, not by path": packagesAreImportedByName,
   "imported packages are declared in package.json": importsAreDeclared,
@@ -86,11 +87,26 @@ function neededBy({ name, files }: Package): string[] {
 /** Only the composition root imports services, and only the command imports that root. */
 function servicesStayApart(packages: readonly Package[]): string[] {
   return eachImport(packages, (pack, file, imported) => {
-    const other = packageOf(imported) ?? pack.name;
-    const mayImport = other === "ui" ? SERVER_OF_THE_UI : COMPOSITION_ROOT;
-    const isAllowed = pack.name === mayImport || other === pack.name || !services.has(other);
-    return isAllowed ? undefined : `${file.path} imports the service ${other}`;
+    const other = packages.find(({ name }) => name === packageOf(imported));
+    if (other === undefined || other === pack || other.kind === "lib") return undefined;
+    if (other.kind === "cli") return `${file.path} imports the command`;
+    const importer = other.kind === "ui" ? SERVER_OF_THE_UI : COMPOSITION_ROOT;
+    const isAllowed = pack.kind === "cli" ? other.name === COMPOSITION_ROOT : pack.name === importer;
+    return isAllowed ? undefined : `${file.path} imports the service ${other.name}`;
   });
+}
+
+function rootOnlyComposes(packages: readonly Package[]): string[] {
+  const files = packages.find(({ name }) => name === COMPOSITION_ROOT)?.files ?? [];
+  return files
+    .filter(({ isTest }) => !isTest)
+    .flatMap(({ path, imports, servesRequests }) => [
+      ...(servesRequests ? [`${path} implements an RPC or a route`] : []),
+      ...imports
+        .filter((name) => FEATURE_IMPORTS.includes(nameOf(name)))
+        .map((name) => `${path} imports ${name}`),
+    ])
+    .map((violation) => `${violation}; move this feature to a service or library`);
 }
 
 /** A package offers its test doubles through the subpath `./testing`. */

@@ -14,6 +14,8 @@ export interface SourceFacts {
   readonly ambientUses: readonly string[];
   /** Whether the file mentions the tenant header, by its name or by its constant. */
   readonly namesTenantHeader: boolean;
+  /** Whether the file implements an RPC service or registers an HTTP route. */
+  readonly servesRequests: boolean;
 }
 
 const AMBIENT_MEMBERS: Readonly<Record<string, readonly string[] | "any">> = {
@@ -50,6 +52,7 @@ export function sourceFacts(source: string, { tsx = false } = {}): SourceFacts {
     imports,
     ambientUses: [...new Set(ambientUses)],
     namesTenantHeader: /scope-orgid|TENANT_HEADER/iu.test(source),
+    servesRequests: /\b(?:implement(?:OnDemand)?|app\.(?:get|post|put|delete|all|route))\(/u.test(source),
   };
 }
 

@@ -4,7 +4,8 @@ import { describe, expect, it } from "@jest/globals";
 import { systemClock } from "@hearth/runtime";
 import { Health, HealthCheckResponse_ServingStatus as ServingStatus } from "@hearth/proto/grpc/health/v1";
 
-import { HealthStatus, PROCESS_ONLY, Readiness, type ReadinessCheck } from "../src/index.ts";
+import { HealthStatus, Readiness, type ReadinessCheck } from "../src/index.ts";
+import { PROCESS_ONLY } from "../src/operations/health.ts";
 import { startServer } from "./support/start-server.ts";
 
 class Clock {

@@ -122,7 +122,10 @@ export class HearthProcess implements AsyncDisposable {
     );
     this.#readiness = new Readiness(checks, this.#context.clock);
     await this.#options.beforeListening?.();
-    const publicServer = await this.#listen(publicListener(this.#settings), this.#publicContent(parts, ui.public));
+    const publicServer = await this.#listen(
+      publicListener(this.#settings),
+      this.#publicContent(parts, ui.public),
+    );
     this.#publicServer = publicServer;
     await this.#context.resources.use(status).start(publicServer.port);
     const adminServer =
@@ -130,7 +133,10 @@ export class HearthProcess implements AsyncDisposable {
         ? undefined
         : await this.#listen(adminListener(this.#settings), this.#adminContent(parts, ui.admin));
     const internalServer = this.#hasInternalListener
-      ? await this.#listen(await internalListener(this.#context), { services: this.#context.services, routes: [] })
+      ? await this.#listen(await internalListener(this.#context), {
+          services: this.#context.services,
+          routes: [],
+        })
       : undefined;
     this.#serveCommands({ port: publicServer.port, adminPort: adminServer?.port });
     this.#health.start(this.#context.services.map(({ service }) => service.typeName));

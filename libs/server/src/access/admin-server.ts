@@ -17,7 +17,10 @@ export function accessOnClientPort({ mode, httpListenPort }: AdminServerSettings
  * Decides the same for the admin port. If that port is bound to a loopback address, a proxy in
  * front of it is the operator's own, so forwarded requests are accepted too.
  */
-export function accessOnAdminPort({ httpListenAddress, allowRemoteChanges }: AdminServerSettings): OperatorAccess {
+export function accessOnAdminPort({
+  httpListenAddress,
+  allowRemoteChanges,
+}: AdminServerSettings): OperatorAccess {
   if (allowRemoteChanges || isLoopback(httpListenAddress)) return { type: "anybody" };
   return {
     type: "local",

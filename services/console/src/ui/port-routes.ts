@@ -12,7 +12,11 @@ export interface UiDeps extends Omit<UiOptions, "loader"> {
 }
 
 /** Returns the UI's routes for the public port and for the admin port of any process. */
-export function uiRoutes({ hasViews, isAdminExclusive, ...deps }: UiDeps): Record<"public" | "admin", Routes> {
+export function uiRoutes({
+  hasViews,
+  isAdminExclusive,
+  ...deps
+}: UiDeps): Record<"public" | "admin", Routes> {
   const options = { ...deps, loader: new BundleLoader() };
   return {
     public(app) {

@@ -48,7 +48,10 @@ export interface ProfileSelection {
  */
 export function profileSelection(profileTypeId: string, selector: string): ProfileSelection {
   const profileType = parseProfileType(profileTypeId);
-  return selectionOf(profileType, parseUserSelector(selector, `parsing label selector ${briefQuote(selector)}`));
+  return selectionOf(
+    profileType,
+    parseUserSelector(selector, `parsing label selector ${briefQuote(selector)}`),
+  );
 }
 
 /**

@@ -42,7 +42,10 @@ export async function openMetastorePages(context: ProcessContext): Promise<reado
 }
 
 /** Creates what every process needs in order to appear in the Server view. */
-export function processStatus(context: ProcessContext, readiness: Pick<Readiness, "evaluate">): ProcessStatus {
+export function processStatus(
+  context: ProcessContext,
+  readiness: Pick<Readiness, "evaluate">,
+): ProcessStatus {
   return new ProcessStatus({
     ...context.shared,
     readiness,

@@ -46,5 +46,9 @@ export async function startQueryFrontend(context: ProcessContext, limits: Limits
     routes: [(app) => frontend.registerRoutes(app)],
     checks: pool ? [partCheck(pool, { ...QUERY_BACKEND, address: addresses.queryBackend })] : [],
   };
-  return [part, await startTenantApi(context, limits, frontend.threads), await startConsole(context, { limits, damagedBlocks: () => frontend.damagedBlocks() })];
+  return [
+    part,
+    await startTenantApi(context, limits, frontend.threads),
+    await startConsole(context, { limits, damagedBlocks: () => frontend.damagedBlocks() }),
+  ];
 }

@@ -6,7 +6,11 @@ import type { ProcessContext } from "../process-context.ts";
 import { internalPart, type Part } from "./part.ts";
 
 /** Starts the tenant API, which shares the query frontend's `threads`. */
-export async function startTenantApi(context: ProcessContext, limits: LimitsSource, threads: Threads): Promise<Part> {
+export async function startTenantApi(
+  context: ProcessContext,
+  limits: LimitsSource,
+  threads: Threads,
+): Promise<Part> {
   const { addresses, queryFrontend, vcs } = context.settings;
   const { deletions } = metastoreClients(await context.transportTo("metastore", addresses.metastore));
   const { services, operatorServices } = new TenantApiService({

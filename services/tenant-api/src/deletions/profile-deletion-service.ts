@@ -15,11 +15,7 @@ import {
   type DeletionSchema,
   ProfileDeletionService,
 } from "@hearth/proto/hearth/deletion/v1";
-import {
-  type DeletionStatus,
-  DeletionState,
-  type LabelMatcher,
-} from "@hearth/proto/hearth/metastore/v1";
+import { type DeletionStatus, DeletionState, type LabelMatcher } from "@hearth/proto/hearth/metastore/v1";
 import { implement, type ServiceRegistration, tenantsKey } from "@hearth/rpc";
 import { onlyTenant } from "@hearth/tenancy";
 import { effectOfDeleting, type TenantDeletions } from "@hearth/tenant-config/store";
@@ -96,7 +92,10 @@ async function requestDeletion(
   const tenant = tenantOf(context);
   const times = { startTimeMs: start, endTimeMs: end };
   const audit = { reason, requestedBy, requestId };
-  const { reach, deletion } = await metastore.requestDeletion({ tenant, matchers, ...times, ...audit, dryRun }, context.signal);
+  const { reach, deletion } = await metastore.requestDeletion(
+    { tenant, matchers, ...times, ...audit, dryRun },
+    context.signal,
+  );
   return {
     ...(deletion && { deletion: deletionOf(deletion) }),
     ...(reach && {

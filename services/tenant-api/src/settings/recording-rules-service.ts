@@ -7,7 +7,6 @@ import type { Random } from "@hearth/runtime";
 import { parseRule, storedRules, withRule, type RecordingRule } from "@hearth/tenant-config/rules";
 import type { TenantStoreDeps } from "@hearth/tenant-config/store";
 
-
 const ID_LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 const ID_LENGTH = 10;
 

@@ -53,7 +53,7 @@ export function selectWithAsync(queries: AsyncQueries | undefined): typeof selec
     if (!result) return inProgress(id);
     if (result.warning !== "") call.warnings.add(result.warning);
     return writtenAnswer(ResponseSchema, call, async (format) =>
-      format === "binary" ? result.response : frontend.merger.stacktracesJson(result.response, call),
+      format === "binary" ? result.response : frontend.merger.run("stacktracesJson", result.response, call),
     );
   };
 }

@@ -41,5 +41,5 @@ export async function renderDiff(
     fetchSide(right.matchers, parameters.times(nowMs, { from: "rightFrom", until: "rightUntil" })),
   ]);
   const parts = { profileType: left.profileType, left: leftTrees, right: rightTrees, maxNodes };
-  return frontend.merger.renderDiff(parts, call);
+  return frontend.merger.run("renderDiff", parts, call);
 }

@@ -59,7 +59,7 @@ export async function render(
       ])
     : [[], { reports: [], options: { ...seriesQuery, originMs: drawn.startMs } }];
   const parts = { profileType: selection.profileType, trees, maxNodes, ...series, grid };
-  return frontend.merger.render(parts, call);
+  return frontend.merger.run("render", parts, call);
 }
 
 /** Handles `GET /pyroscope/render?format=dot`, which returns a call graph in Graphviz format. */

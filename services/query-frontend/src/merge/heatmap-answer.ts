@@ -18,6 +18,12 @@ export interface HeatmapOptions extends Omit<TimeSeriesOptions, "aggregation"> {
   readonly lowerBounds: number[];
 }
 
+interface HeatmapInput {
+  readonly reports: EncodedTimeSeries;
+  readonly options: HeatmapOptions;
+  readonly format: Encoding;
+}
+
 /** Divides a range of values into rows of equal height, and returns their lower bounds. */
 export function rowBounds({ min, max }: { min: number; max: number }): number[] {
   const height = (max - min) / ROW_COUNT;
@@ -26,9 +32,7 @@ export function rowBounds({ min, max }: { min: number; max: number }): number[] 
 
 /** Merges the backends' cells into an encoded `querier.v1.SelectHeatmapResponse`. */
 export function encodeHeatmapAnswer(
-  reports: EncodedTimeSeries,
-  options: HeatmapOptions,
-  format: Encoding,
+  { reports, options, format }: HeatmapInput,
   limit: ResponseLimit,
 ): EncodedAnswer {
   // The backends report cells as time series points, so we can merge them the same way. With an

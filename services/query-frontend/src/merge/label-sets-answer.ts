@@ -25,14 +25,18 @@ export interface LabelSetOptions {
   readonly withTypeParts: boolean;
 }
 
+interface LabelSetsInput {
+  readonly reports: EncodedLabelSets;
+  readonly options: LabelSetOptions;
+  readonly format: Encoding;
+}
+
 /**
  * Merges, deduplicates and sorts the reported label sets, and encodes them as a
  * `querier.v1.SeriesResponse`.
  */
 export function encodeLabelSetsAnswer(
-  reports: EncodedLabelSets,
-  options: LabelSetOptions,
-  format: Encoding,
+  { reports, options, format }: LabelSetsInput,
   limit: ResponseLimit,
 ): EncodedAnswer {
   const labelsSet = mergeLabelSets(reports, options, limit).map((labels) => ({ labels }));

@@ -29,10 +29,10 @@ function mergedColumns(columns: readonly Uint8Array[], options: Partial<PprofOpt
   const all = { header, maxNodes: 0, goPgo: undefined, ...options };
   const binary = fromBinary(
     ProfileSchema,
-    mergePprof(columns, { ...all, format: "binary" }, ResponseLimit.NONE).bytes,
+    mergePprof({ columns, options: all, format: "binary" }, ResponseLimit.NONE).bytes,
   );
   const json = Buffer.from(
-    mergePprof(columns, { ...all, format: "json" }, ResponseLimit.NONE).bytes,
+    mergePprof({ columns, options: all, format: "json" }, ResponseLimit.NONE).bytes,
   ).toString();
   expect(fromJsonString(ProfileSchema, json)).toEqual(binary);
   return binary;

@@ -24,13 +24,12 @@ export interface PprofOptions {
    */
   readonly maxNodes: number;
   readonly goPgo: GoPgo | undefined;
-  readonly format: Encoding;
 }
 
 /** The profile columns that the backends reported, together with the merge options. */
 export interface PprofParts {
   readonly columns: readonly Uint8Array[];
-  readonly options: Omit<PprofOptions, "format">;
+  readonly options: PprofOptions;
 }
 
 const EMPTY: Readonly<Record<Encoding, string>> = { binary: "", json: "{}" };
@@ -40,10 +39,10 @@ const EMPTY: Readonly<Record<Encoding, string>> = { binary: "", json: "{}" };
  * an empty profile if `columns` is empty.
  */
 export function mergePprof(
-  columns: readonly Uint8Array[],
-  { header, maxNodes, goPgo, format }: PprofOptions,
+  { columns, options, format }: PprofParts & { readonly format: Encoding },
   limit: ResponseLimit,
 ): EncodedAnswer {
+  const { header, maxNodes, goPgo } = options;
   if (columns.length === 0) return { bytes: new TextEncoder().encode(EMPTY[format]), isCut: false };
   const whole = sumProfiles(columns);
   const sum = goPgo ? prepareForPgo(whole, goPgo) : whole;

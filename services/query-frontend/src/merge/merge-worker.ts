@@ -1,10 +1,16 @@
 import { ResponseLimit } from "@hearth/runtime";
 import { transferring, workerTask } from "@hearth/worker-pool";
 
-import { type MergeTask, runMergeTask } from "./merge-task.ts";
+import { type MergeInput, type MergeTaskName, runMergeTask } from "./merge-tasks.ts";
+
+interface MergeRequest {
+  readonly name: MergeTaskName;
+  readonly input: MergeInput<MergeTaskName>;
+  readonly maxBytes: number;
+}
 
 /** Runs a merge task on a worker thread and transfers the result back without copying it. */
-export const merge = workerTask(({ task, maxBytes }: { task: MergeTask; maxBytes: number }) => {
-  const merged = runMergeTask(task, new ResponseLimit(maxBytes));
+export const merge = workerTask(({ name, input, maxBytes }: MergeRequest) => {
+  const merged = runMergeTask(name, input, new ResponseLimit(maxBytes));
   return transferring(merged, [merged.bytes.buffer]);
 });

@@ -31,7 +31,6 @@ const options = {
   },
   maxNodes: 0,
   goPgo: undefined,
-  format: "binary",
 } as const;
 
 function newMerger(workerMergeBytes: number): Merger {
@@ -47,18 +46,14 @@ describe("Merger", () => {
     await using here = newMerger(1e9);
     await using away = newMerger(0);
     const graph = { maxNodes: 2, format: "json" } as const;
-    expect(Buffer.from(await away.flameGraph(trees(), graph, call))).toEqual(
-      Buffer.from(await here.flameGraph(trees(), graph, call)),
-    );
-    expect(Buffer.from(await away.diff({ left: trees(), right: [] }, graph, call))).toEqual(
-      Buffer.from(await here.diff({ left: trees(), right: [] }, graph, call)),
-    );
-    expect(Buffer.from(await away.tree(trees(), 2, call))).toEqual(
-      Buffer.from(await here.tree(trees(), 2, call)),
-    );
-    expect(Buffer.from(await away.pprof(columns(), options, call))).toEqual(
-      Buffer.from(await here.pprof(columns(), options, call)),
-    );
+    const merges = [
+      (merger: Merger) => merger.run("flameGraph", { trees: trees(), ...graph }, call),
+      (merger: Merger) => merger.run("diff", { left: trees(), right: [], ...graph }, call),
+      (merger: Merger) => merger.run("tree", { trees: trees(), maxNodes: 2 }, call),
+      (merger: Merger) => merger.run("pprof", { columns: columns(), options, format: "binary" }, call),
+    ];
+    for (const merge of merges)
+      expect(Buffer.from(await merge(away))).toEqual(Buffer.from(await merge(here)));
   });
 
   it.each([
@@ -66,12 +61,15 @@ describe("Merger", () => {
     { place: "in a worker thread", workerMergeBytes: 0 },
   ])("reports damaged bytes $place", async ({ workerMergeBytes }) => {
     await using merger = newMerger(workerMergeBytes);
-    await expect(merger.flameGraph([Uint8Array.of(9)], whole, call)).rejects.toThrow(DataLossError);
+    await expect(merger.run("flameGraph", { trees: [Uint8Array.of(9)], ...whole }, call)).rejects.toThrow(
+      DataLossError,
+    );
   });
 
   it("accepts tasks of one tenant when another has filled the queue", async () => {
     await using merger = newMerger(0);
-    const merge = (tenant: string): Promise<Uint8Array> => merger.flameGraph(trees(), whole, callOf(tenant));
+    const merge = (tenant: string): Promise<Uint8Array> =>
+      merger.run("flameGraph", { trees: trees(), ...whole }, callOf(tenant));
     const greedy = Array.from({ length: 17 }, () => merge("greedy"));
     await expect(merge("greedy")).rejects.toThrow("worker queue is full");
     expect(await merge("modest")).toEqual(await greedy[0]);
@@ -80,7 +78,7 @@ describe("Merger", () => {
 
   it("can be closed twice", async () => {
     const merger = newMerger(0);
-    await merger.flameGraph(trees(), whole, call);
+    await merger.run("flameGraph", { trees: trees(), ...whole }, call);
     await merger[Symbol.asyncDispose]();
     await merger[Symbol.asyncDispose]();
     expect(merger).toBeInstanceOf(Merger);

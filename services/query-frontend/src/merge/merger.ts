@@ -1,4 +1,3 @@
-import type { EncodedTrees } from "@hearth/render/flame-graph";
 import type { EncodedAnswer } from "@hearth/render/message";
 import { type Clock, deadline, ResponseLimit, type Encoding } from "@hearth/runtime";
 import { shareOf } from "@hearth/tenancy";
@@ -10,20 +9,11 @@ import { queryError } from "../execute/query-errors.ts";
 import type { QueryFrontendMetrics } from "../metrics.ts";
 import { analysisParts, type AnalysisTask } from "./analysis-task.ts";
 import type * as analysisTasks from "./analysis-worker.ts";
-import type { HeatmapOptions } from "./heatmap-answer.ts";
-import type { EncodedLabelSets, LabelSetOptions } from "./label-sets-answer.ts";
-import { type MergeTask, runMergeTask, taskCost, taskParts } from "./merge-task.ts";
+import { measureMergeTask, type MergeInput, type MergeTaskName, runMergeTask } from "./merge-tasks.ts";
 import type * as tasks from "./merge-worker.ts";
-import type { PprofOptions, PprofParts } from "./merge-pprof.ts";
-import type { RenderDiffParts, RenderParts } from "./render-answers.ts";
-import type { TimeSeriesParts } from "./series-answer.ts";
-import type { StringsOptions } from "./strings-answer.ts";
 
 export interface MergerSettings {
-  /**
-   * A task runs on a worker thread if its estimated cost exceeds this threshold. See {@link
-   * taskCost}.
-   */
+  /** A task runs on a worker thread if its estimated cost exceeds this threshold. */
   readonly workerMergeBytes: number;
   readonly mergeWorkers: number;
   /** How long a merge on a worker thread may take before it is canceled. */
@@ -40,12 +30,6 @@ export interface MergerDeps {
 export interface MergeCall extends QueryContext {
   /** The tenants being queried. There is always at least one. */
   readonly tenants: readonly string[];
-}
-
-export interface GraphOptions {
-  /** The maximum number of nodes to keep, or 0 for no limit. */
-  readonly maxNodes: number;
-  readonly format: Encoding;
 }
 
 /**
@@ -94,105 +78,22 @@ export class Merger implements AsyncDisposable {
     return this.#threads;
   }
 
-  /** Merges the trees into an encoded `querier.v1.FlameGraph`. */
-  async flameGraph(
-    trees: EncodedTrees,
-    { maxNodes, format }: GraphOptions,
+  /** Runs one of the tasks in `merge-tasks.ts`, and returns the encoded response. */
+  async run<Name extends MergeTaskName>(
+    name: Name,
+    input: MergeInput<Name>,
     call: MergeCall,
   ): Promise<Uint8Array<ArrayBuffer>> {
-    return this.#run({ type: "flame-graph", trees, maxNodes, format }, call);
-  }
-
-  async tree(trees: EncodedTrees, maxNodes: number, call: MergeCall): Promise<Uint8Array<ArrayBuffer>> {
-    return this.#run({ type: "tree", trees, maxNodes }, call);
-  }
-
-  /** Converts an encoded `querier.v1.SelectMergeStacktracesResponse` to JSON. */
-  async stacktracesJson(response: Uint8Array, call: MergeCall): Promise<Uint8Array<ArrayBuffer>> {
-    return this.#run({ type: "stacktraces-json", response }, call);
-  }
-
-  /** Compares the left and right trees and returns an encoded `querier.v1.FlameGraphDiff`. */
-  async diff(
-    { left, right }: { left: EncodedTrees; right: EncodedTrees },
-    { maxNodes, format }: GraphOptions,
-    call: MergeCall,
-  ): Promise<Uint8Array<ArrayBuffer>> {
-    return this.#run({ type: "diff", left, right, maxNodes, format }, call);
-  }
-
-  async pprof(
-    columns: readonly Uint8Array[],
-    options: PprofOptions,
-    call: MergeCall,
-  ): Promise<Uint8Array<ArrayBuffer>> {
-    return this.#run({ type: "pprof", columns, options }, call);
-  }
-
-  /**
-   * Merges the profiles and renders them as a Graphviz graph. The output is empty if there are no
-   * samples.
-   */
-  async dot(
-    { columns, options }: PprofParts,
-    maxNodes: number,
-    call: MergeCall,
-  ): Promise<Uint8Array<ArrayBuffer>> {
-    return this.#run({ type: "dot", columns, options, maxNodes }, call);
-  }
-
-  /** Lists the binaries with unnamed frames as an encoded `ListUnsymbolizedBinariesResponse`. */
-  async binaries(columns: readonly Uint8Array[], call: MergeCall): Promise<Uint8Array<ArrayBuffer>> {
-    return this.#run({ type: "binaries", columns }, call);
-  }
-
-  /** Merges the time series into an encoded `querier.v1.SelectSeriesResponse`. */
-  async timeSeries(
-    { reports, options }: TimeSeriesParts,
-    format: Encoding,
-    call: MergeCall,
-  ): Promise<Uint8Array<ArrayBuffer>> {
-    return this.#run({ type: "time-series", reports, options, format }, call);
-  }
-
-  /** Merges the cells into an encoded `querier.v1.SelectHeatmapResponse`. */
-  async heatmap(
-    reports: readonly Uint8Array[],
-    { format, ...options }: HeatmapOptions & { readonly format: Encoding },
-    call: MergeCall,
-  ): Promise<Uint8Array<ArrayBuffer>> {
-    return this.#run({ type: "heatmap", reports, options, format }, call);
-  }
-
-  /** Merges the label sets into an encoded `querier.v1.SeriesResponse`. */
-  async labelSets(
-    reports: EncodedLabelSets,
-    { format, ...options }: LabelSetOptions & { readonly format: Encoding },
-    call: MergeCall,
-  ): Promise<Uint8Array<ArrayBuffer>> {
-    return this.#run({ type: "label-sets", reports, options, format }, call);
-  }
-
-  /**
-   * Deduplicates and sorts `strings`, and returns them as an encoded
-   * `types.v1.LabelValuesResponse`.
-   */
-  async strings(
-    strings: readonly string[],
-    { format, ...options }: StringsOptions & { readonly format: Encoding },
-    call: MergeCall,
-  ): Promise<Uint8Array<ArrayBuffer>> {
-    return this.#run({ type: "strings", strings, options, format }, call);
-  }
-
-  /** Builds the JSON response body for `/pyroscope/render`. */
-  async render(parts: RenderParts, call: MergeCall): Promise<Uint8Array<ArrayBuffer>> {
-    return this.#run({ type: "render", parts }, call);
-  }
-
-  /** Builds the JSON response body for `/pyroscope/render-diff`. */
-  async renderDiff(parts: RenderDiffParts, call: MergeCall): Promise<Uint8Array<ArrayBuffer>> {
-    return this.#run({ type: "render-diff", parts }, call);
+    const { parts, cost } = measureMergeTask(name, input);
+    const isLarge = cost > this.#settings.workerMergeBytes;
+    const startMs = this.#deps.clock.monotonicMs();
+    const { bytes, isCut } = isLarge
+      ? await this.#runInThread({ name, input }, parts, call)
+      : runMergeTask(name, input, new ResponseLimit(this.#settings.maxResponseBytes));
+    const seconds = (this.#deps.clock.monotonicMs() - startMs) / 1000;
+    this.#deps.metrics.mergeSeconds.observe({ place: isLarge ? "worker" : "main" }, seconds);
+    if (isCut) call.warnings.add(OVERFLOW_WARNING);
+    return bytes;
   }
 
   /**
@@ -235,30 +136,18 @@ export class Merger implements AsyncDisposable {
     await this.#threads[Symbol.asyncDispose]();
   }
 
-  async #run(task: MergeTask, call: MergeCall): Promise<Uint8Array<ArrayBuffer>> {
-    const isLarge = taskCost(task) > this.#settings.workerMergeBytes;
-    const startMs = this.#deps.clock.monotonicMs();
-    const { bytes, isCut } = isLarge
-      ? await this.#runInThread(task, taskParts(task), call)
-      : runMergeTask(task, new ResponseLimit(this.#settings.maxResponseBytes));
-    const seconds = (this.#deps.clock.monotonicMs() - startMs) / 1000;
-    this.#deps.metrics.mergeSeconds.observe({ place: isLarge ? "worker" : "main" }, seconds);
-    if (isCut) call.warnings.add(OVERFLOW_WARNING);
-    return bytes;
-  }
-
   /**
    * Runs a task on a worker thread. If the task times out, the thread is terminated so that the
    * task cannot hold up other queries.
    */
   async #runInThread(
-    task: MergeTask,
+    task: { readonly name: MergeTaskName; readonly input: MergeInput<MergeTaskName> },
     parts: readonly Uint8Array[],
     { signal, tenants }: MergeCall,
   ): Promise<EncodedAnswer> {
     using limit = deadline(this.#settings.queryTimeoutMs, this.#deps.clock, signal);
     try {
-      const input = { task, maxBytes: this.#settings.maxResponseBytes };
+      const input = { ...task, maxBytes: this.#settings.maxResponseBytes };
       return await this.#pool.run("merge", input, ownBuffers(parts), limit.signal, shareOf(tenants));
     } catch (error) {
       throw queryError(error, limit.signal);

@@ -42,9 +42,7 @@ export function mergeReports(
 
 /** Merges time series into an encoded `querier.v1.SelectSeriesResponse`. */
 export function encodeSeriesAnswer(
-  reports: EncodedTimeSeries,
-  options: TimeSeriesOptions,
-  format: Encoding,
+  { reports, options, format }: TimeSeriesParts & { readonly format: Encoding },
   limit: ResponseLimit,
 ): EncodedAnswer {
   const { series, isCut } = mergeReports(reports, options, limit);

@@ -4,7 +4,9 @@ import { LabelValuesResponseSchema } from "@hearth/proto/types/v1";
 import { type EncodedAnswer, encodeMessage } from "@hearth/render/message";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
-export interface StringsOptions {
+interface StringsInput {
+  readonly strings: readonly string[];
+  readonly format: Encoding;
   /**
    * Whether to drop strings that are not classic Prometheus label names. This option exists for
    * clients that do not accept UTF-8 names, and must be set only when the strings are label names.
@@ -17,9 +19,7 @@ export interface StringsOptions {
  * result is also a valid `LabelNamesResponse`, because the two messages have the same fields.
  */
 export function encodeStringsAnswer(
-  strings: readonly string[],
-  { onlyClassicNames }: StringsOptions,
-  format: Encoding,
+  { strings, onlyClassicNames, format }: StringsInput,
   limit: ResponseLimit,
 ): EncodedAnswer {
   const shown = onlyClassicNames ? strings.filter(isClassicLabelName) : strings;

@@ -38,6 +38,7 @@ export async function fetchDot(
     );
   }
   const source = { ...query, goPgo: undefined, maxNodes: Math.max(MIN_SOURCE_NODES, query.maxNodes) };
-  const graph = await frontend.merger.dot(await fetchColumns(frontend, source, call), maxNodes, call);
+  const parts = await fetchColumns(frontend, source, call);
+  const graph = await frontend.merger.run("dot", { ...parts, maxGraphNodes: maxNodes }, call);
   return Buffer.from(graph).toString();
 }

@@ -35,7 +35,7 @@ export async function fetchPprof(
   call: QueryCall,
 ): Promise<Uint8Array> {
   const { columns, options } = await fetchColumns(frontend, query, call);
-  return frontend.merger.pprof(columns, { ...options, format }, call);
+  return frontend.merger.run("pprof", { columns, options, format }, call);
 }
 
 export async function fetchColumns(

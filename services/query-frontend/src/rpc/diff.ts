@@ -34,7 +34,7 @@ export async function diff(
   const [leftTrees, rightTrees] = await Promise.all(queries.map((query) => fetchSide(frontend, query, call)));
   const trees = { left: leftTrees ?? [], right: rightTrees ?? [] };
   const draw = (format: Encoding): Promise<Uint8Array> =>
-    frontend.merger.diff(trees, { maxNodes, format }, call);
+    frontend.merger.run("diff", { ...trees, maxNodes, format }, call);
   return { flamegraph: await writtenAnswer(FlameGraphDiffSchema, call, draw, FLAME_GRAPH_WRAPPER) };
 }
 

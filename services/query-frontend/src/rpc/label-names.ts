@@ -22,6 +22,6 @@ export async function labelNames(
   const names = await fetchLabelNames(frontend, { range, matchers }, call);
   const onlyClassicNames = !call.acceptsUtf8LabelNames;
   return writtenAnswer(LabelNamesResponseSchema, call, (format) =>
-    frontend.merger.strings(names, { onlyClassicNames, format }, call),
+    frontend.merger.run("strings", { strings: names, onlyClassicNames, format }, call),
   );
 }

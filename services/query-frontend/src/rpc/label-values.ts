@@ -24,6 +24,6 @@ export async function labelValues(
   const matchers = labelMatchers(request.matchers, "parsing label selector: failed to parse label selector");
   const values = await fetchLabelValues(frontend, { range, matchers, name: request.name }, call);
   return writtenAnswer(LabelValuesResponseSchema, call, (format) =>
-    frontend.merger.strings(values, { onlyClassicNames: false, format }, call),
+    frontend.merger.run("strings", { strings: values, onlyClassicNames: false, format }, call),
   );
 }

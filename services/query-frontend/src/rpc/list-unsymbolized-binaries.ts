@@ -50,7 +50,7 @@ export async function listUnsymbolizedBinaries(
   ];
   const scope = { tenants, range, matchers, sections: PPROF_SECTIONS };
   const reports = await frontend.executor.run(scope, { case: "pprof", value: { selector: {} } }, call);
-  const encoded = await frontend.merger.binaries(columnsOf(reports), call);
+  const encoded = await frontend.merger.run("binaries", columnsOf(reports), call);
   const response = fromBinary(ListUnsymbolizedBinariesResponseSchema, encoded);
   return { ...response, binaries: await withStates(frontend, response.binaries, call) };
 }

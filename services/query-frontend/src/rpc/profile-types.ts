@@ -28,7 +28,7 @@ export async function profileTypes(
   const labelNames = [PROFILE_TYPE_LABEL];
   const reports = await fetchDatasetLabels(frontend, { range, matchers: [], labelNames }, call);
   const options = { onlyClassicNames: false, onlyLabelled: false, withTypeParts: false };
-  const answer = await frontend.merger.labelSets(reports, { ...options, format: "binary" }, call);
+  const answer = await frontend.merger.run("labelSets", { reports, options, format: "binary" }, call);
   const { labelsSet } = fromBinary(SeriesResponseSchema, answer);
   const ids = new Set(labelsSet.flatMap(({ labels }) => labels.map(({ value }) => value)));
   return {

@@ -59,7 +59,7 @@ export async function selectHeatmap(
     limit: Number(request.limit ?? 0n),
   };
   return writtenAnswer(SelectHeatmapResponseSchema, call, (format) =>
-    frontend.merger.heatmap(cells, { ...options, format }, call),
+    frontend.merger.run("heatmap", { reports: cells, options, format }, call),
   );
 }
 

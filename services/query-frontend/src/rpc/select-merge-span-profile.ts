@@ -23,6 +23,10 @@ export async function selectMergeSpanProfile(
   if (!query) return {};
   const trees = await fetchTrees(frontend, query, call);
   return request.format === ProfileFormat.TREE
-    ? treeAnswer(await frontend.merger.tree(trees, query.maxNodes, call), call, frontend.clock)
+    ? treeAnswer(
+        await frontend.merger.run("tree", { trees, maxNodes: query.maxNodes }, call),
+        call,
+        frontend.clock,
+      )
     : flameGraphAnswer(frontend, trees, query.maxNodes, call);
 }

@@ -63,7 +63,11 @@ async function stacksAnswer(
   if (!query) return {};
   const trees = await fetchTrees(frontend, query, call);
   return request.format === ProfileFormat.TREE
-    ? treeAnswer(await frontend.merger.tree(trees, query.maxNodes, call), call, frontend.clock)
+    ? treeAnswer(
+        await frontend.merger.run("tree", { trees, maxNodes: query.maxNodes }, call),
+        call,
+        frontend.clock,
+      )
     : flameGraphAnswer(frontend, trees, query.maxNodes, call);
 }
 
@@ -75,7 +79,7 @@ export async function flameGraphAnswer(
   call: QueryCall,
 ): Promise<{ flamegraph: FlameGraph }> {
   const draw = (format: Encoding): Promise<Uint8Array> =>
-    merger.flameGraph(trees, { maxNodes, format }, call);
+    merger.run("flameGraph", { trees, maxNodes, format }, call);
   return { flamegraph: await writtenAnswer(FlameGraphSchema, call, draw, FLAME_GRAPH_WRAPPER) };
 }
 

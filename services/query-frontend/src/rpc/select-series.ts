@@ -39,7 +39,8 @@ export async function selectSeries(
     },
     call,
   );
-  const merge = (format: Encoding): Promise<Uint8Array> => frontend.merger.timeSeries(series, format, call);
+  const merge = (format: Encoding): Promise<Uint8Array> =>
+    frontend.merger.run("timeSeries", { ...series, format }, call);
   return writtenAnswer(SelectSeriesResponseSchema, call, merge);
 }
 

@@ -57,7 +57,7 @@ async function fromMetadata(
   const reports = await fetchDatasetLabels(frontend, { range, matchers: [], labelNames }, call);
   const options = { onlyClassicNames: false, onlyLabelled: false, withTypeParts };
   return writtenAnswer(SeriesResponseSchema, call, (format) =>
-    frontend.merger.labelSets(reports, { ...options, format }, call),
+    frontend.merger.run("labelSets", { reports, options, format }, call),
   );
 }
 
@@ -79,6 +79,6 @@ async function fromSeries(
     withTypeParts: false,
   };
   const merge = (format: Encoding): Promise<Uint8Array> =>
-    frontend.merger.labelSets(reports, { ...options, format }, call);
+    frontend.merger.run("labelSets", { reports, options, format }, call);
   return writtenAnswer(SeriesResponseSchema, call, merge);
 }

@@ -1,0 +1,152 @@
+import { fromBinary } from "@bufbuild/protobuf";
+import { ProfileSchema } from "@hearth/proto/google/v1";
+import { SelectMergeStacktracesResponseSchema } from "@hearth/proto/querier/v1";
+import { profileToDot } from "@hearth/render/dot";
+import { drawDiff, drawFlameGraph, encodeMergedTree, type EncodedTrees } from "@hearth/render/flame-graph";
+import { type EncodedAnswer, encodeMessage } from "@hearth/render/message";
+import type { Encoding, ResponseLimit } from "@hearth/runtime";
+
+import { encodeBinariesAnswer } from "./binaries-answer.ts";
+import { encodeHeatmapAnswer } from "./heatmap-answer.ts";
+import { encodeLabelSetsAnswer } from "./label-sets-answer.ts";
+import { mergePprof, type PprofParts } from "./merge-pprof.ts";
+import { encodeRender, encodeRenderDiff } from "./render-answers.ts";
+import { encodeSeriesAnswer } from "./series-answer.ts";
+import { encodeStringsAnswer } from "./strings-answer.ts";
+
+/**
+ * The final step of a query: it merges the backends' partial results, truncates and encodes. Input
+ * and output are plain data and bytes, so that the task can run on a worker thread.
+ */
+interface MergeTask<Input> {
+  readonly encode: (input: Input, limit: ResponseLimit) => EncodedAnswer;
+  /** Returns the encoded parts of the input, which are moved to the thread instead of copied. */
+  readonly parts: (input: Input) => readonly Uint8Array[];
+  /**
+   * Estimates the work, so that expensive tasks stay off the main thread. The unit is the cost of
+   * merging one byte of a flame graph. The default is `sizeBytes`, the total size of the parts.
+   */
+  readonly cost?: (sizeBytes: number, input: Input) => number;
+}
+
+interface TreesInput {
+  readonly trees: EncodedTrees;
+  /** The maximum number of nodes to keep, or 0 for no limit. */
+  readonly maxNodes: number;
+}
+
+interface DiffInput {
+  readonly left: EncodedTrees;
+  readonly right: EncodedTrees;
+  readonly maxNodes: number;
+  readonly format: Encoding;
+}
+
+/** The cost of sorting one string, in the unit of {@link MergeTask.cost}. */
+const STRING_COST = 32;
+
+/** Every task that `Merger.run` accepts. A task's input is the first parameter of its `encode`. */
+const TASKS = {
+  flameGraph: task({
+    encode: ({ trees, maxNodes, format }: TreesInput & { readonly format: Encoding }, limit) =>
+      drawFlameGraph(trees, maxNodes, format, limit),
+    parts: ({ trees }) => trees,
+  }),
+  tree: task({
+    encode: ({ trees, maxNodes }: TreesInput) => encodeMergedTree(trees, maxNodes),
+    parts: ({ trees }) => trees,
+  }),
+  diff: task({
+    encode: ({ left, right, maxNodes, format }: DiffInput, limit) =>
+      drawDiff(left, right, maxNodes, format, limit),
+    parts: ({ left, right }) => [...left, ...right],
+  }),
+  stacktracesJson: task({
+    encode: stacktracesJson,
+    parts: (response) => [response],
+    cost: (sizeBytes) => 16 * sizeBytes,
+  }),
+  pprof: task({ encode: mergePprof, parts: ({ columns }) => columns }),
+  // Drawing a graph is quadratic in its nodes, so even a small profile may take long.
+  dot: task({ encode: drawDot, parts: ({ columns }) => columns, cost: () => Infinity }),
+  binaries: task({ encode: encodeBinariesAnswer, parts: (columns) => columns }),
+  timeSeries: task({
+    encode: encodeSeriesAnswer,
+    parts: ({ reports }) => reports,
+    cost: (sizeBytes) => 8 * sizeBytes,
+  }),
+  heatmap: task({
+    encode: encodeHeatmapAnswer,
+    parts: ({ reports }) => reports,
+    cost: (sizeBytes) => 100 * sizeBytes,
+  }),
+  labelSets: task({
+    encode: encodeLabelSetsAnswer,
+    parts: ({ reports }) => reports,
+    cost: (sizeBytes) => 8 * sizeBytes,
+  }),
+  strings: task({
+    encode: encodeStringsAnswer,
+    parts: () => [],
+    cost: (_, { strings }) => strings.reduce((sum, text) => sum + STRING_COST + text.length / 4, 0),
+  }),
+  render: task({
+    encode: encodeRender,
+    parts: ({ trees, reports }) => [...trees, ...reports],
+    cost: (sizeBytes, { options }) => (options.groupBy.length > 0 ? 100 : 1) * sizeBytes,
+  }),
+  renderDiff: task({ encode: encodeRenderDiff, parts: ({ left, right }) => [...left, ...right] }),
+};
+
+export type MergeTaskName = keyof typeof TASKS;
+export type MergeInput<Name extends MergeTaskName> = Parameters<(typeof TASKS)[Name]["encode"]>[0];
+
+/** With this type, the compiler knows that a task and an input of the same name fit together. */
+const TASKS_BY_NAME: { readonly [Name in MergeTaskName]: MergeTask<MergeInput<Name>> } = TASKS;
+
+/**
+ * Runs a merge task on the current thread.
+ *
+ * @throws {InvalidArgumentError} if the response would exceed `limit`.
+ */
+export function runMergeTask<Name extends MergeTaskName>(
+  name: Name,
+  input: MergeInput<Name>,
+  limit: ResponseLimit,
+): EncodedAnswer {
+  const answer = TASKS_BY_NAME[name].encode(input, limit);
+  limit.check(answer.bytes.length);
+  return answer;
+}
+
+/** Returns the encoded parts of a task's input, and the task's estimated cost. */
+export function measureMergeTask<Name extends MergeTaskName>(
+  name: Name,
+  input: MergeInput<Name>,
+): { readonly parts: readonly Uint8Array[]; readonly cost: number } {
+  const { parts: partsOf, cost } = TASKS_BY_NAME[name];
+  const parts = partsOf(input);
+  const sizeBytes = parts.reduce((sum, part) => sum + part.length, 0);
+  return { parts, cost: cost?.(sizeBytes, input) ?? sizeBytes };
+}
+
+/** Lets the compiler infer the input of `parts` and `cost` from `encode`. */
+function task<Input>(definition: MergeTask<Input>): MergeTask<Input> {
+  return definition;
+}
+
+/** Converts an encoded `querier.v1.SelectMergeStacktracesResponse` to JSON. */
+function stacktracesJson(response: Uint8Array, limit: ResponseLimit): EncodedAnswer {
+  const schema = SelectMergeStacktracesResponseSchema;
+  return { bytes: encodeMessage(schema, fromBinary(schema, response), "json", limit), isCut: false };
+}
+
+/** Draws the merged profiles as a Graphviz graph, which is empty if there are no samples. */
+function drawDot(
+  { maxGraphNodes, ...parts }: PprofParts & { readonly maxGraphNodes: number },
+  limit: ResponseLimit,
+): EncodedAnswer {
+  const { bytes, isCut } = mergePprof({ ...parts, format: "binary" }, limit);
+  const graph = profileToDot(fromBinary(ProfileSchema, bytes), maxGraphNodes, limit.check);
+  return { bytes: new TextEncoder().encode(graph), isCut };
+}

@@ -12,20 +12,16 @@ import { QuerierService } from "@hearth/proto/querier/v1";
 import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
 
 import { type RunningServer, startServer } from "../libs/server/test/support/start-server.ts";
-import {
-  analysisService,
-  binariesService,
-  querierService,
-} from "../services/query-frontend/src/querier-service.ts";
+import { queryServices } from "../services/query-frontend/src/query-services.ts";
 import { END_MS, START_MS, testFrontend } from "../services/query-frontend/test/fakes.ts";
 
 const test = testFrontend();
 test.metastore.blocks = [[]];
-const frontend = { ...test.frontend, hasDebugInfo: async () => false, tenantSetting: async () => undefined };
+const { frontend } = test;
 // Analyses run in worker threads, which take seconds to start on a busy machine.
 jest.spyOn(frontend.merger, "warmUpAnalysis").mockReturnValue();
 jest.spyOn(frontend.merger, "analysis").mockResolvedValue(new Uint8Array());
-const services = [querierService(frontend), analysisService(frontend), binariesService(frontend)];
+const services = queryServices(frontend);
 const { queryAnomalies } = QuerierService.method;
 const methods = services
   .flatMap(({ service }) => service.methods)

@@ -1,12 +1,13 @@
+import type { BuildLocation } from "@hearth/object-store";
 import type { AnswerForm } from "@hearth/rpc";
 import type { Clock } from "@hearth/runtime";
+import type { QueryLimits } from "@hearth/tenant-config/limits";
 
 import type { QueryContext } from "./answer-warnings.ts";
 import type { QueryFrontendSettings } from "./config.ts";
 import type { QueryExecutor } from "./execute/query-executor.ts";
 import type { MetadataClient } from "./clients.ts";
 import type { Merger } from "./merge/merger.ts";
-import type { QueryLimits } from "./request/query-limits.ts";
 
 /** The dependencies shared by all query handlers. */
 export interface QueryFrontend {
@@ -18,8 +19,12 @@ export interface QueryFrontend {
    * because limits can change at run time.
    */
   readonly limitsFor: (tenants: readonly string[]) => QueryLimits;
+  /** Returns whether a debug file has been uploaded for a build. */
+  readonly hasDebugInfo: (build: BuildLocation, signal: AbortSignal) => Promise<boolean>;
+  /** Returns the value of a tenant's stored setting, or undefined if it has none. */
+  readonly tenantSetting: (tenant: string, name: string, signal: AbortSignal) => Promise<string | undefined>;
   readonly clock: Clock;
-  readonly settings: Pick<QueryFrontendSettings, "maxPointsPerSeries">;
+  readonly settings: QueryFrontendSettings;
 }
 
 /** The context of a single query API request. */

@@ -1,11 +1,11 @@
 import type { ServiceRegistration } from "@hearth/rpc";
 import { type Clock, TaskGroup } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
+import type { QueryLimits } from "@hearth/tenant-config/limits";
 import type { TenantDeletions } from "@hearth/tenant-config/store";
 import type { Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
 
-import type { AnalysisFrontend } from "./analysis/analysis-frontend.ts";
 import { ChangeMonitor, type ChangeMonitorDeps } from "./analysis/change-monitor.ts";
 import { AsyncQueries, type AsyncQueriesDeps } from "./async/async-queries.ts";
 import type { QueryFrontendSettings } from "./config.ts";
@@ -14,18 +14,17 @@ import type { BackendClient, MetadataClient } from "./clients.ts";
 import { QueryExecutor } from "./execute/query-executor.ts";
 import { Merger } from "./merge/merger.ts";
 import { queryFrontendMetrics } from "./metrics.ts";
-import { analysisService, binariesService, querierService } from "./querier-service.ts";
+import type { QueryFrontend } from "./query-frontend.ts";
+import { queryServices } from "./query-services.ts";
 import { registerRenderRoutes } from "./http/routes.ts";
-import type { QueryLimits } from "./request/query-limits.ts";
-import type { BinariesFrontend } from "./rpc/list-unsymbolized-binaries.ts";
 
 export interface QueryFrontendServiceDeps extends AsyncQueriesDeps {
   readonly metadata: MetadataClient;
   readonly tenantDeletions: TenantDeletions;
   readonly listTenants: ChangeMonitorDeps["listTenants"];
   readonly backend: BackendClient;
-  readonly hasDebugInfo: BinariesFrontend["hasDebugInfo"];
-  readonly tenantSetting: AnalysisFrontend["tenantSetting"];
+  readonly hasDebugInfo: QueryFrontend["hasDebugInfo"];
+  readonly tenantSetting: QueryFrontend["tenantSetting"];
   /** Returns the limits for a query that spans the given tenants. */
   readonly limitsFor: (tenants: readonly string[]) => QueryLimits;
   readonly clock: Clock;
@@ -44,7 +43,7 @@ export const BLOCK_COST_BYTES = 2 ** 20;
  * its merge threads.
  */
 export class QueryFrontendService implements AsyncDisposable {
-  readonly #frontend: BinariesFrontend & AnalysisFrontend;
+  readonly #frontend: QueryFrontend;
   readonly #merger: Merger;
   readonly #changeMonitor: ChangeMonitor | undefined;
   readonly #tasks: TaskGroup;
@@ -95,11 +94,7 @@ export class QueryFrontendService implements AsyncDisposable {
 
   /** The RPC services that provide the query API over Connect and gRPC. */
   get services(): readonly ServiceRegistration[] {
-    return [
-      querierService(this.#frontend, this.#asyncQueries),
-      binariesService(this.#frontend),
-      analysisService(this.#frontend),
-    ];
+    return queryServices(this.#frontend, this.#asyncQueries);
   }
 
   /** Returns the blocks that queries have recently failed to read, for display to operators. */

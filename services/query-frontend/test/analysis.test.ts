@@ -4,10 +4,11 @@ import { defaultsOf } from "@hearth/config";
 import { type UsageQuery, UsageReportSchema } from "@hearth/proto/hearth/query/v1";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import { errorInterceptor, inProcessTransport, tenantsKey } from "@hearth/rpc";
+import { ResponseLimit } from "@hearth/runtime";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
+import type { QueryLimits } from "@hearth/tenant-config/limits";
 import { encodeTree, TreeBuilder } from "@hearth/tree";
 import { describe, expect, it } from "@jest/globals";
-import { ResponseLimit } from "@hearth/runtime";
 
 import { ChangeMonitor } from "../src/analysis/change-monitor.ts";
 import { fetchOwnCodePrefixes } from "../src/analysis/own-code-prefixes.ts";
@@ -15,9 +16,8 @@ import { queryFrontendSettings } from "../src/config.ts";
 import { encodeAnalysis } from "../src/merge/analysis-answers.ts";
 import { queryFrontendMetrics } from "../src/metrics.ts";
 import { QueryParameters } from "../src/http/query-parameters.ts";
-import { analysisService } from "../src/querier-service.ts";
+import { queryServices } from "../src/query-services.ts";
 import { changes } from "../src/http/changes.ts";
-import type { QueryLimits } from "../src/request/query-limits.ts";
 import { callOf, NOW_MS, type Report, testFrontend } from "./fakes.ts";
 
 const HOUR_MS = 3_600_000;
@@ -58,8 +58,8 @@ function setUp(limits: Partial<QueryLimits> = {}, tenantSetting = async () => "[
     request.contextValues.set(tenantsKey, ["acme"]);
     return next(request);
   };
-  const service = analysisService({ ...test.frontend, tenantSetting });
-  const transport = inProcessTransport([service], [errorInterceptor(noopLogger), asTenant]);
+  const services = queryServices({ ...test.frontend, tenantSetting });
+  const transport = inProcessTransport(services, [errorInterceptor(noopLogger), asTenant]);
   return { ...test, client: createClient(AnalysisService, transport) };
 }
 

@@ -1,4 +1,6 @@
 import { create, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
+import { type Client, createClient, type Interceptor } from "@connectrpc/connect";
+import { defaultsOf } from "@hearth/config";
 import { type BlockMeta, BlockMetaSchema, SectionKind } from "@hearth/proto/hearth/block/v1";
 import {
   GetBlocksResponseSchema,
@@ -7,11 +9,10 @@ import {
   QueryMetadataResponseSchema,
 } from "@hearth/proto/hearth/metastore/v1";
 import { InvokeResponseSchema, type OmissionSchema, type ReportSchema } from "@hearth/proto/hearth/query/v1";
-import { type Client, createClient, type Interceptor } from "@connectrpc/connect";
-import { defaultsOf } from "@hearth/config";
 import { QuerierService } from "@hearth/proto/querier/v1";
 import { errorInterceptor, inProcessTransport, tenantsKey } from "@hearth/rpc";
 import { MetricRegistry, noopLogger } from "@hearth/telemetry";
+import { limitsSettings, type QueryLimits } from "@hearth/tenant-config/limits";
 import { ManualClock } from "@hearth/testing";
 import { afterAll } from "@jest/globals";
 
@@ -24,8 +25,7 @@ import { QueryExecutor } from "../src/execute/query-executor.ts";
 import { Merger } from "../src/merge/merger.ts";
 import { queryFrontendMetrics } from "../src/metrics.ts";
 import type { QueryCall, QueryFrontend } from "../src/query-frontend.ts";
-import { querierService } from "../src/querier-service.ts";
-import type { QueryLimits } from "../src/request/query-limits.ts";
+import { queryServices } from "../src/query-services.ts";
 
 /**
  * The start of the time range used in tests, 2026-03-02 10:00:00 UTC. The test clock starts one
@@ -36,6 +36,7 @@ export const END_MS = START_MS + 600_000;
 export const NOW_MS = START_MS + 3_600_000;
 
 export const noLimits: QueryLimits = {
+  ...defaultsOf(limitsSettings),
   maxQueryLengthMs: 0,
   maxQueryLookbackMs: 0,
   maxFlamegraphNodesDefault: 8192,
@@ -161,6 +162,8 @@ export function testFrontend(
     merger,
     metadata: metastore,
     limitsFor: () => ({ ...noLimits, ...limits }),
+    hasDebugInfo: async () => false,
+    tenantSetting: async () => undefined,
     clock,
     settings,
   };
@@ -222,7 +225,7 @@ export function querierClient(
   const interceptors = [errorInterceptor(noopLogger), asTenants];
   return createClient(
     QuerierService,
-    inProcessTransport([querierService(frontend, asyncQueries)], interceptors),
+    inProcessTransport(queryServices(frontend, asyncQueries), interceptors),
   );
 }
 

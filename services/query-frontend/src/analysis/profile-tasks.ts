@@ -22,7 +22,6 @@ import {
   profileSelection,
 } from "../request/selectors.ts";
 import type { RequestedTimes, QueryRange } from "../request/time-range.ts";
-import type { AnalysisFrontend } from "./analysis-frontend.ts";
 import { fetchOwnCodePrefixes } from "./own-code-prefixes.ts";
 import { fetchUsage, halfOpenRange } from "./usage-query.ts";
 
@@ -42,7 +41,7 @@ interface Selection {
 
 /** Fetches the inputs of `AnalyzeProfile`. */
 export async function fetchProfileTask(
-  frontend: AnalysisFrontend,
+  frontend: QueryFrontend,
   request: AnalyzeProfileRequest,
   call: QueryCall,
 ): Promise<AnalysisTask> {
@@ -56,7 +55,7 @@ export async function fetchProfileTask(
 
 /** Fetches the inputs of `CompareProfiles`. The query limits apply to each side separately. */
 export async function fetchComparisonTask(
-  frontend: AnalysisFrontend,
+  frontend: QueryFrontend,
   request: CompareProfilesRequest,
   call: QueryCall,
 ): Promise<AnalysisTask> {

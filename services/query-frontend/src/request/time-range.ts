@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from "@hearth/errors";
+import type { QueryLimits } from "@hearth/tenant-config/limits";
 
 import { durationText } from "./duration-text.ts";
-import type { QueryLimits } from "./query-limits.ts";
 
 /**
  * A time range in Unix milliseconds. Both ends are inclusive. A profile's time counts as its whole

@@ -1,5 +1,5 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import type { GetProfileStatsResponseSchema } from "@hearth/proto/types/v1";
+import type { GetProfileStatsRequest, GetProfileStatsResponseSchema } from "@hearth/proto/types/v1";
 import { onlyTenant } from "@hearth/tenancy";
 
 import { queryError } from "../execute/query-errors.ts";
@@ -11,6 +11,7 @@ import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
  */
 export async function getProfileStats(
   frontend: QueryFrontend,
+  _request: GetProfileStatsRequest,
   call: QueryCall,
 ): Promise<MessageInitShape<typeof GetProfileStatsResponseSchema>> {
   const tenant = onlyTenant(call.tenants, `expected 1 tenant, got ${call.tenants.length}`);

@@ -1,6 +1,6 @@
 import { create, fromBinary } from "@bufbuild/protobuf";
 import { InvalidArgumentError } from "@hearth/errors";
-import { normalizeBuildId, type BuildLocation } from "@hearth/object-store";
+import { normalizeBuildId } from "@hearth/object-store";
 import { MatchType } from "@hearth/proto/hearth/metastore/v1";
 import {
   DebugInfoState,
@@ -17,10 +17,6 @@ import type { QueryFrontend } from "../query-frontend.ts";
 import { NOT_STRIPPED, SERVICE_NAME_LABEL } from "../request/selectors.ts";
 import { lastHour, queriedRange, type RequestedTimes } from "../request/time-range.ts";
 
-export interface BinariesFrontend extends QueryFrontend {
-  readonly hasDebugInfo: (build: BuildLocation, signal: AbortSignal) => Promise<boolean>;
-}
-
 export interface BinariesRequest extends RequestedTimes {
   readonly serviceName: string;
 }
@@ -33,7 +29,7 @@ const CONCURRENT_LOOKUPS = 16;
  * profiles outside the time range.
  */
 export async function listUnsymbolizedBinaries(
-  frontend: BinariesFrontend,
+  frontend: QueryFrontend,
   request: BinariesRequest,
   call: MergeCall,
 ): Promise<ListUnsymbolizedBinariesResponse> {
@@ -60,7 +56,7 @@ export async function listUnsymbolizedBinaries(
  * access to the bucket. In that case, we return the list without these states and add a warning.
  */
 async function withStates(
-  { hasDebugInfo }: BinariesFrontend,
+  { hasDebugInfo }: QueryFrontend,
   binaries: UnsymbolizedBinary[],
   { tenants: [tenant = ""], signal, warnings }: MergeCall,
 ): Promise<UnsymbolizedBinary[]> {

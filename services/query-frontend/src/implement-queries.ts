@@ -1,0 +1,87 @@
+import type { DescMethod, DescService, Message, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
+import type { HandlerContext, ServiceImpl } from "@connectrpc/connect";
+import {
+  allowUtf8LabelNames,
+  answerFormKey,
+  implement,
+  type ServiceRegistration,
+  tenantsKey,
+  unknownFieldsOf,
+} from "@hearth/rpc";
+
+import { AnswerWarnings, WARNING_HEADER } from "./answer-warnings.ts";
+import type { QueryCall, QueryFrontend } from "./query-frontend.ts";
+import { unusedFields } from "./request/unused-fields.ts";
+
+/** The function that answers a method. */
+export type Query<Method extends Pick<DescMethod, "input" | "output">> = (
+  frontend: QueryFrontend,
+  request: MessageShape<Method["input"]>,
+  call: QueryCall,
+) => Promise<MessageInitShape<Method["output"]>>;
+
+/**
+ * The maximum request size. It is kept small because requests are parsed on the main thread, but it
+ * still leaves plenty of room for a selector that lists many services.
+ */
+const READ_MAX_BYTES = 2 * 2 ** 20;
+
+/**
+ * Pairs a service with a query for each of its methods, which must all be unary. The server must
+ * add the caller's tenant IDs to the context of every call.
+ */
+export function implementQueries<Service extends DescService>(
+  service: Service,
+  frontend: QueryFrontend,
+  queries: { readonly [Name in keyof Service["method"]]: Query<Service["method"][Name]> },
+): ServiceRegistration {
+  const handlers = Object.entries<Query<DescMethod>>(queries).map(([name, query]) => [
+    name,
+    queryHandler(frontend, query),
+  ]);
+  return implement(service, Object.fromEntries(handlers) as ServiceImpl<Service>, {
+    readMaxBytes: READ_MAX_BYTES,
+  });
+}
+
+/**
+ * Turns a query function into an RPC handler. Every query method goes through here, so that its
+ * response has the call's warnings and names the fields of the request that were ignored. Errors
+ * have them too, because a misspelled field is often their cause.
+ */
+function queryHandler(frontend: QueryFrontend, query: Query<DescMethod>) {
+  return async (request: Message, context: HandlerContext) => {
+    const call = callOf(context);
+    call.warnings.addIgnored("unknown fields", await unknownFieldsOf(context));
+    call.warnings.addIgnored("fields", unusedFields(request));
+    try {
+      return await query(frontend, request, call);
+    } finally {
+      warn(context, call.warnings);
+    }
+  };
+}
+
+function callOf({ values, requestHeader, signal }: HandlerContext): QueryCall {
+  return {
+    tenants: values.get(tenantsKey),
+    acceptsUtf8LabelNames: allowUtf8LabelNames(requestHeader),
+    answerForm: values.get(answerFormKey),
+    signal,
+    warnings: new AnswerWarnings(),
+  };
+}
+
+/**
+ * Adds any warnings to the response headers, and also to the trailers, where gRPC clients expect
+ * them. For the Connect protocol we set only the header, because Connect would send the trailer as
+ * a second, redundant header.
+ */
+function warn(
+  { protocolName, responseHeader, responseTrailer }: HandlerContext,
+  { header }: AnswerWarnings,
+): void {
+  if (header === undefined) return;
+  responseHeader.set(WARNING_HEADER, header);
+  if (protocolName !== "connect") responseTrailer.set(WARNING_HEADER, header);
+}

@@ -1,0 +1,53 @@
+import { AnalysisService, BinariesService } from "@hearth/proto/hearth/v1";
+import { QuerierService } from "@hearth/proto/querier/v1";
+import type { ServiceRegistration } from "@hearth/rpc";
+
+import { analysisQuery } from "./analysis/analysis-query.ts";
+import { fetchChangesTask } from "./analysis/changes-task.ts";
+import { fetchComparisonTask, fetchLabelTotalsTask, fetchProfileTask } from "./analysis/profile-tasks.ts";
+import type { AsyncQueries } from "./async/async-queries.ts";
+import { selectWithAsync } from "./async/select-async.ts";
+import { implementQueries } from "./implement-queries.ts";
+import type { QueryFrontend } from "./query-frontend.ts";
+import { analyzeQuery } from "./rpc/analyze-query.ts";
+import { diff } from "./rpc/diff.ts";
+import { getProfileStats } from "./rpc/get-profile-stats.ts";
+import { labelNames } from "./rpc/label-names.ts";
+import { labelValues } from "./rpc/label-values.ts";
+import { listUnsymbolizedBinaries } from "./rpc/list-unsymbolized-binaries.ts";
+import { profileTypes } from "./rpc/profile-types.ts";
+import { queryAnomalies } from "./rpc/query-anomalies.ts";
+import { selectHeatmap } from "./rpc/select-heatmap.ts";
+import { selectMergeProfile } from "./rpc/select-merge-profile.ts";
+import { selectMergeSpanProfile } from "./rpc/select-merge-span-profile.ts";
+import { selectSeries } from "./rpc/select-series.ts";
+import { series } from "./rpc/series.ts";
+
+/** Lists every method of the query APIs. The compiler reports a method that is missing here. */
+export function queryServices(frontend: QueryFrontend, asyncQueries?: AsyncQueries): ServiceRegistration[] {
+  const analyses = AnalysisService.method;
+  return [
+    implementQueries(QuerierService, frontend, {
+      analyzeQuery,
+      diff,
+      getProfileStats,
+      labelNames,
+      labelValues,
+      profileTypes,
+      queryAnomalies,
+      selectHeatmap,
+      selectMergeProfile,
+      selectMergeSpanProfile,
+      selectMergeStacktraces: selectWithAsync(asyncQueries),
+      selectSeries,
+      series,
+    }),
+    implementQueries(BinariesService, frontend, { listUnsymbolizedBinaries }),
+    implementQueries(AnalysisService, frontend, {
+      analyzeProfile: analysisQuery(analyses.analyzeProfile, fetchProfileTask),
+      compareProfiles: analysisQuery(analyses.compareProfiles, fetchComparisonTask),
+      getLabelTotals: analysisQuery(analyses.getLabelTotals, fetchLabelTotalsTask),
+      listChanges: analysisQuery(analyses.listChanges, fetchChangesTask),
+    }),
+  ];
+}

@@ -11,7 +11,7 @@ import {
 import { allowedMaxNodes } from "@hearth/tenant-config/limits";
 
 import type { AnalysisTask, ComparedParts } from "../merge/analysis-task.ts";
-import { fetchTrees } from "../queries/tree-query.ts";
+import { fetchTrees } from "../fetch/tree-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import {
   labelMatchers,

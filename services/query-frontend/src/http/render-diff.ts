@@ -2,7 +2,7 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { briefQuote, formatProfileType } from "@hearth/labels";
 import { allowedMaxNodes } from "@hearth/tenant-config/limits";
 
-import { fetchTrees } from "../queries/tree-query.ts";
+import { fetchTrees } from "../fetch/tree-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { profileSelectionOfQuery } from "../request/selectors.ts";
 import { queriedRange, type RequestedTimes } from "../request/time-range.ts";

@@ -2,14 +2,14 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { briefQuote, goQuote } from "@hearth/labels";
 import { allowedMaxNodes } from "@hearth/tenant-config/limits";
 
-import { fetchDot } from "../queries/dot-query.ts";
-import { fetchTimeSeries } from "../queries/time-series-query.ts";
-import { fetchTrees } from "../queries/tree-query.ts";
+import { fetchDot } from "../fetch/dot-query.ts";
+import { fetchTimeSeries } from "../fetch/time-series-query.ts";
+import { fetchTrees } from "../fetch/tree-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { checkPointCount } from "../request/query-step.ts";
 import { profileSelectionOfQuery } from "../request/selectors.ts";
 import { queriedRange } from "../request/time-range.ts";
-import { MAX_GROUPS, timelineGrid } from "../merge/timeline.ts";
+import { MAX_GROUPS, timelineGrid } from "../merge/time-series/timeline.ts";
 import type { QueryParameters } from "./query-parameters.ts";
 
 /**

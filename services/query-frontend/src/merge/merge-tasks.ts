@@ -6,13 +6,13 @@ import { drawDiff, drawFlameGraph, encodeMergedTree, type EncodedTrees } from "@
 import { type EncodedAnswer, encodeMessage } from "@hearth/render/message";
 import type { Encoding, ResponseLimit } from "@hearth/runtime";
 
-import { encodeBinariesAnswer } from "./binaries-answer.ts";
-import { encodeHeatmapAnswer } from "./heatmap-answer.ts";
-import { encodeLabelSetsAnswer } from "./label-sets-answer.ts";
-import { mergePprof, type PprofParts } from "./merge-pprof.ts";
+import { encodeBinariesAnswer } from "./pprof/binaries-answer.ts";
+import { encodeHeatmapAnswer } from "./time-series/heatmap-answer.ts";
+import { encodeLabelSetsAnswer } from "./labels/label-sets-answer.ts";
+import { mergePprof, type PprofParts } from "./pprof/merge-pprof.ts";
 import { encodeRender, encodeRenderDiff } from "./render-answers.ts";
-import { encodeSeriesAnswer } from "./series-answer.ts";
-import { encodeStringsAnswer } from "./strings-answer.ts";
+import { encodeSeriesAnswer } from "./time-series/series-answer.ts";
+import { encodeStringsAnswer } from "./labels/strings-answer.ts";
 
 /**
  * The final step of a query: it merges the backends' partial results, truncates and encodes. Input

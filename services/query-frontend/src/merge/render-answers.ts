@@ -12,9 +12,9 @@ import {
 import { type EncodedAnswer, encodeJson } from "@hearth/render/message";
 import type { ResponseLimit } from "@hearth/runtime";
 
-import { MAX_GROUPS, timeline, type TimelineGrid } from "./timeline.ts";
-import { type EncodedTimeSeries, mergeReports } from "./series-answer.ts";
-import type { MergedSeries, TimeSeriesOptions } from "./time-series.ts";
+import { MAX_GROUPS, timeline, type TimelineGrid } from "./time-series/timeline.ts";
+import { type EncodedTimeSeries, mergeReports } from "./time-series/series-answer.ts";
+import type { MergedSeries, TimeSeriesOptions } from "./time-series/time-series.ts";
 
 /** The backends' partial results and the options needed to build a `/pyroscope/render` response. */
 export interface RenderParts {

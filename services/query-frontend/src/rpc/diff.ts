@@ -9,11 +9,11 @@ import { writtenAnswer } from "@hearth/rpc";
 import type { Encoding } from "@hearth/runtime";
 import { allowedMaxNodes } from "@hearth/tenant-config/limits";
 
-import { fetchTrees, type TreeQuery } from "../queries/tree-query.ts";
+import { fetchTrees, type TreeQuery } from "../fetch/tree-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { parseProfileType } from "../request/selectors.ts";
 import { treeQuery } from "./select-merge-stacktraces.ts";
-import { FLAME_GRAPH_WRAPPER } from "./written-answer.ts";
+import { FLAME_GRAPH_WRAPPER } from "./tree-answers.ts";
 
 /**
  * Runs two tree queries and returns a flame graph that compares them. The node limit applies to the

@@ -2,7 +2,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { type LabelNamesRequest, LabelNamesResponseSchema } from "@hearth/proto/types/v1";
 import { writtenAnswer } from "@hearth/rpc";
 
-import { fetchLabelNames } from "../queries/label-queries.ts";
+import { fetchLabelNames } from "../fetch/label-queries.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { labelMatchers } from "../request/selectors.ts";
 import { queriedRange } from "../request/time-range.ts";

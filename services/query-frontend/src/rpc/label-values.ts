@@ -3,7 +3,7 @@ import { InvalidArgumentError } from "@hearth/errors";
 import { type LabelValuesRequest, LabelValuesResponseSchema } from "@hearth/proto/types/v1";
 import { writtenAnswer } from "@hearth/rpc";
 
-import { fetchLabelValues } from "../queries/label-queries.ts";
+import { fetchLabelValues } from "../fetch/label-queries.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { labelMatchers } from "../request/selectors.ts";
 import { queriedRange } from "../request/time-range.ts";

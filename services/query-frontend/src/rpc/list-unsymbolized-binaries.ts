@@ -12,7 +12,7 @@ import { mapAhead, throwIfAborted } from "@hearth/runtime";
 
 import { PPROF_SECTIONS } from "../execute/planned-blocks.ts";
 import type { MergeCall } from "../merge/merger.ts";
-import { columnsOf } from "../queries/pprof-query.ts";
+import { columnsOf } from "../fetch/pprof-query.ts";
 import type { QueryFrontend } from "../query-frontend.ts";
 import { NOT_STRIPPED, SERVICE_NAME_LABEL } from "../request/selectors.ts";
 import { lastHour, queriedRange, type RequestedTimes } from "../request/time-range.ts";

@@ -6,7 +6,7 @@ import {
 } from "@hearth/proto/querier/v1";
 
 import { compareBytes, profileTypeOrNone } from "@hearth/labels";
-import { fetchDatasetLabels } from "../queries/label-queries.ts";
+import { fetchDatasetLabels } from "../fetch/label-queries.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { PROFILE_TYPE_LABEL } from "../request/selectors.ts";
 import { lastHour, queriedRange } from "../request/time-range.ts";

@@ -10,8 +10,8 @@ import { ExemplarType } from "@hearth/proto/types/v1";
 import { writtenAnswer } from "@hearth/rpc";
 
 import { TIME_SERIES_SECTIONS, TREE_SECTIONS } from "../execute/planned-blocks.ts";
-import { rowBounds } from "../merge/heatmap-answer.ts";
-import { distinctGroupLabels } from "../queries/time-series-query.ts";
+import { rowBounds } from "../merge/time-series/heatmap-answer.ts";
+import { distinctGroupLabels } from "../fetch/time-series-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { checkPointCount, queriedStepMs } from "../request/query-step.ts";
 import { NOT_STRIPPED, profileSelection } from "../request/selectors.ts";

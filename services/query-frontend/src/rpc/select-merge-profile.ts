@@ -4,7 +4,7 @@ import type { SelectMergeProfileRequest } from "@hearth/proto/querier/v1";
 import { writtenAnswer } from "@hearth/rpc";
 import { allowedProfileMaxNodes } from "@hearth/tenant-config/limits";
 
-import { fetchPprof } from "../queries/pprof-query.ts";
+import { fetchPprof } from "../fetch/pprof-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { sampleSelector } from "../request/sample-selector.ts";
 import { profileSelection } from "../request/selectors.ts";

@@ -5,10 +5,10 @@ import {
   type SelectMergeSpanProfileResponseSchema,
 } from "@hearth/proto/querier/v1";
 
-import { fetchTrees } from "../queries/tree-query.ts";
+import { fetchTrees } from "../fetch/tree-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { flameGraphAnswer, treeQuery } from "./select-merge-stacktraces.ts";
-import { treeAnswer } from "./written-answer.ts";
+import { treeAnswer } from "./tree-answers.ts";
 
 /**
  * Returns the merged call tree for the given spans. Only older clients use this method; newer

@@ -12,14 +12,14 @@ import { writtenAnswer } from "@hearth/rpc";
 import type { Encoding } from "@hearth/runtime";
 import { allowedMaxNodes, allowedProfileMaxNodes } from "@hearth/tenant-config/limits";
 
-import { fetchDot } from "../queries/dot-query.ts";
-import { fetchPprof } from "../queries/pprof-query.ts";
-import { fetchTrees, type TreeQuery } from "../queries/tree-query.ts";
+import { fetchDot } from "../fetch/dot-query.ts";
+import { fetchPprof } from "../fetch/pprof-query.ts";
+import { fetchTrees, type TreeQuery } from "../fetch/tree-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { sampleSelector } from "../request/sample-selector.ts";
 import { profileSelection } from "../request/selectors.ts";
 import { queriedRange } from "../request/time-range.ts";
-import { FLAME_GRAPH_WRAPPER, treeAnswer } from "./written-answer.ts";
+import { FLAME_GRAPH_WRAPPER, treeAnswer } from "./tree-answers.ts";
 
 type Response = MessageInitShape<typeof SelectMergeStacktracesResponseSchema>;
 

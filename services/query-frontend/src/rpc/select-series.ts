@@ -4,7 +4,7 @@ import { ExemplarType, TimeSeriesAggregationType } from "@hearth/proto/types/v1"
 import { writtenAnswer } from "@hearth/rpc";
 import type { Encoding } from "@hearth/runtime";
 
-import { fetchTimeSeries, type TimeSeriesQuery } from "../queries/time-series-query.ts";
+import { fetchTimeSeries, type TimeSeriesQuery } from "../fetch/time-series-query.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { queriedStepMs, wholeSteps } from "../request/query-step.ts";
 import { callSite } from "../request/sample-selector.ts";

@@ -4,7 +4,7 @@ import { type SeriesRequest, SeriesResponseSchema } from "@hearth/proto/querier/
 import { writtenAnswer } from "@hearth/rpc";
 import type { Encoding } from "@hearth/runtime";
 
-import { fetchDatasetLabels, fetchSeries } from "../queries/label-queries.ts";
+import { fetchDatasetLabels, fetchSeries } from "../fetch/label-queries.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { labelMatchers, type Matcher, PROFILE_TYPE_LABEL, SERVICE_NAME_LABEL } from "../request/selectors.ts";
 import { queriedRange, type QueryRange } from "../request/time-range.ts";

@@ -5,7 +5,7 @@ import { SeriesResponseSchema } from "@hearth/proto/querier/v1";
 import { type EncodedAnswer, encodeMessage } from "@hearth/render/message";
 import type { ResponseLimit, Encoding } from "@hearth/runtime";
 
-import { PROFILE_TYPE_LABEL } from "../request/selectors.ts";
+import { PROFILE_TYPE_LABEL } from "../../request/selectors.ts";
 import { labelsOf, distinctLabelSets } from "./label-sets.ts";
 
 /** The label sets reported by the query backends. Each element is an encoded `SeriesReport`. */

@@ -2,7 +2,7 @@ import { compareLabels, type Label, LabelSetKeys } from "@hearth/labels";
 import type { TimeSeries } from "@hearth/proto/hearth/query/v1";
 import type { ResponseLimit } from "@hearth/runtime";
 
-import { labelKey } from "./label-sets.ts";
+import { labelKey } from "../labels/label-sets.ts";
 
 /** How the values of several profiles are combined into one point. */
 export type Aggregation = "sum" | "average";

@@ -1,8 +1,8 @@
 import { InvalidArgumentError } from "@hearth/errors";
 
 import { TIME_SERIES_SECTIONS, TREE_SECTIONS } from "../execute/planned-blocks.ts";
-import type { TimeSeriesParts } from "../merge/series-answer.ts";
-import type { Aggregation } from "../merge/time-series.ts";
+import type { TimeSeriesParts } from "../merge/time-series/series-answer.ts";
+import type { Aggregation } from "../merge/time-series/time-series.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { checkPointCount } from "../request/query-step.ts";
 import { type Matcher, NOT_STRIPPED } from "../request/selectors.ts";

@@ -4,8 +4,8 @@ import type { GoPGO } from "@hearth/proto/types/v1";
 import type { Encoding } from "@hearth/runtime";
 
 import { PPROF_SECTIONS } from "../execute/planned-blocks.ts";
-import type { GoPgo } from "../merge/go-pgo.ts";
-import type { PprofHeader, PprofParts } from "../merge/merge-pprof.ts";
+import type { GoPgo } from "../merge/pprof/go-pgo.ts";
+import type { PprofHeader, PprofParts } from "../merge/pprof/merge-pprof.ts";
 import type { QueryCall, QueryFrontend } from "../query-frontend.ts";
 import { type Matcher, NOT_STRIPPED, type ProfileType } from "../request/selectors.ts";
 import type { QueryRange } from "../request/time-range.ts";

@@ -1,4 +1,5 @@
 import { Code } from "./code.ts";
+import { rejection, type Rejection, type RejectionFacts } from "./rejection.ts";
 
 /**
  * The base class for expected failures. The code and message are sent to clients, so the message
@@ -10,9 +11,16 @@ export abstract class DomainError extends Error {
   abstract readonly code: Code;
   /** Delay before a client should retry, if known (`Retry-After`, gRPC `RetryInfo`). */
   readonly retryAfterMs: number | undefined;
+  /** The reason, setting and remedy, which clients receive as `google.rpc.ErrorInfo`. */
+  readonly rejection: Rejection | undefined;
 
-  constructor(message: string, options: ErrorOptions & { retryAfterMs?: number } = {}) {
-    super(message, options);
+  constructor(
+    what: string | RejectionFacts | Rejection,
+    options: ErrorOptions & { retryAfterMs?: number } = {},
+  ) {
+    const stated = typeof what !== "string" && "problem" in what ? rejection(what) : what;
+    super(typeof stated === "string" ? stated : stated.message, options);
+    this.rejection = typeof stated === "string" ? undefined : stated;
     this.name = new.target.name;
     this.retryAfterMs = options.retryAfterMs;
   }
@@ -21,6 +29,16 @@ export abstract class DomainError extends Error {
 /** The request is invalid; do not retry. */
 export class InvalidArgumentError extends DomainError {
   readonly code = Code.InvalidArgument;
+}
+
+/** An invalid push. Unlike its base class, it cannot be created without a reason. */
+export class RejectedError extends InvalidArgumentError {
+  declare readonly rejection: Rejection;
+
+  // oxlint-disable-next-line no-useless-constructor -- it narrows the parameter
+  constructor(what: RejectionFacts | Rejection, options?: ErrorOptions) {
+    super(what, options);
+  }
 }
 
 /** The request's tenant ID is missing or invalid. */
@@ -50,6 +68,16 @@ export class FailedPreconditionError extends DomainError {
 /** Thrown when a limit is exceeded. The message names the limit and its value. */
 export class ResourceExhaustedError extends DomainError {
   readonly code = Code.ResourceExhausted;
+}
+
+/** A push that exceeds a limit for now. It cannot be created without a reason and a setting. */
+export class ThrottledError extends ResourceExhaustedError {
+  declare readonly rejection: Rejection;
+
+  // oxlint-disable-next-line no-useless-constructor -- it narrows the parameters
+  constructor(facts: RejectionFacts & { readonly setting: string }, options: { retryAfterMs: number }) {
+    super(facts, options);
+  }
 }
 
 /**

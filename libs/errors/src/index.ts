@@ -12,7 +12,9 @@ export {
   NotLeaderError,
   type GroupMember,
   PermissionDeniedError,
+  RejectedError,
   ResourceExhaustedError,
+  ThrottledError,
   UnauthenticatedError,
   UnavailableError,
   UnimplementedError,
@@ -20,6 +22,17 @@ export {
 export { DiskError, diskErrorOf, withDiskErrors } from "./disk-error.ts";
 export { failureText } from "./failure-text.ts";
 export { assertNever, invariant, InvariantError } from "./invariant.ts";
+export {
+  inContext,
+  problemOf,
+  rejection,
+  REJECTION_REASONS,
+  rejectionOf,
+  RETRY,
+  type Rejection,
+  type RejectionFacts,
+  type RejectionReason,
+} from "./rejection.ts";
 export { isRetryable, RETRY_AFTER_MS } from "./retryable.ts";
 export { shorten } from "./shorten.ts";
-export { isStorageFailure, STORAGE_FAILED } from "./storage-failure.ts";
+export { isStorageFailure, storageFailure } from "./storage-failure.ts";

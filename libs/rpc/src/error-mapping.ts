@@ -1,8 +1,8 @@
 /**
  * All conversions between `DomainError` and protocol errors happen in this module. Internally,
- * Hearth throws and catches `DomainError`. The code, message and retry delay of such an error are
- * passed on to clients. Any other error is a bug, and is reported to clients only as `internal
- * error`.
+ * Hearth throws and catches `DomainError`. The code, message, rejection and retry delay of such an
+ * error are passed on to clients. Any other error is a bug, and is reported to clients only as
+ * `internal error`.
  */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { codeToHttpStatus } from "@connectrpc/connect/protocol-connect";
@@ -22,8 +22,10 @@ import {
   UnavailableError,
   UnimplementedError,
   type GroupMember,
+  type Rejection,
 } from "@hearth/errors";
 
+import { errorInfoOf, rejectionIn } from "./error-info.ts";
 import { decodeRaftNode, encodeRaftNode, RAFT_NODE_TYPE } from "./raft-node-detail.ts";
 import { decodeRetryInfo, encodeRetryInfo, RETRY_INFO_TYPE } from "./retry-info.ts";
 
@@ -35,8 +37,8 @@ export class RemoteError extends DomainError {
   override readonly name = "RemoteError";
   readonly code: Code;
 
-  constructor(code: Code, message: string, options?: ErrorOptions & { retryAfterMs?: number }) {
-    super(message, options);
+  constructor(code: Code, what: string | Rejection, options?: ErrorOptions & { retryAfterMs?: number }) {
+    super(what, options);
     this.code = code;
   }
 }
@@ -64,6 +66,7 @@ export function toConnectError(error: unknown): ConnectError {
   if (error.retryAfterMs !== undefined) {
     mapped.details.push({ type: RETRY_INFO_TYPE, value: encodeRetryInfo(error.retryAfterMs) });
   }
+  if (error.rejection) mapped.details.push(errorInfoOf(error.rejection));
   if (error instanceof NotLeaderError) {
     mapped.details.push({ type: RAFT_NODE_TYPE, value: encodeRaftNode(error.leader) });
   }
@@ -98,12 +101,14 @@ export function fromConnectError(error: unknown): DomainError {
   const leader = leaderOf(error);
   if (leader !== undefined) return new NotLeaderError(error.rawMessage, { ...options, ...leader });
   const ErrorClass = CLASS_OF_CODE.get(error.code);
-  return ErrorClass
-    ? new ErrorClass(error.rawMessage, options)
-    : new RemoteError(error.code, error.rawMessage, options);
+  const what = rejectionIn(error) ?? error.rawMessage;
+  return ErrorClass ? new ErrorClass(what, options) : new RemoteError(error.code, what, options);
 }
 
-type ErrorClass = new (message: string, options: ErrorOptions & { retryAfterMs?: number }) => DomainError;
+type ErrorClass = new (
+  what: string | Rejection,
+  options: ErrorOptions & { retryAfterMs?: number },
+) => DomainError;
 
 /**
  * The error class for each Connect code. Codes that are not listed (`unknown`, `permission_denied`,

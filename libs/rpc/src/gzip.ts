@@ -1,9 +1,12 @@
 import { promisify } from "node:util";
 import { gunzip, gzip } from "node:zlib";
 
-import { Code, ConnectError } from "@connectrpc/connect";
+import type { ConnectError } from "@connectrpc/connect";
 import type { Compression } from "@connectrpc/connect/protocol";
+import { RejectedError, ResourceExhaustedError } from "@hearth/errors";
 import { Semaphore } from "@hearth/runtime";
+
+import { toConnectError } from "./error-mapping.ts";
 
 const compressGzip = promisify(gzip);
 const decompressGzip = promisify(gunzip);
@@ -79,16 +82,18 @@ function decompressLarge(bytes: Uint8Array, maxBytes: number): ReturnType<typeof
 }
 
 function decompressionError(error: unknown, readMaxBytes: number): ConnectError {
-  return (error as { readonly code?: unknown }).code === "ERR_BUFFER_TOO_LARGE"
-    ? new ConnectError(
-        `message is larger than the limit after decompression: limit_bytes=${readMaxBytes}`,
-        Code.ResourceExhausted,
-      )
-    : new ConnectError(
-        "the request body is not valid gzip",
-        Code.InvalidArgument,
-        undefined,
-        undefined,
-        error,
-      );
+  if ((error as { readonly code?: unknown }).code !== "ERR_BUFFER_TOO_LARGE")
+    return toConnectError(
+      new RejectedError(
+        { reason: "invalid_request", problem: "the request body is not valid gzip" },
+        { cause: error },
+      ),
+    );
+  return toConnectError(
+    new ResourceExhaustedError({
+      reason: "body_size_limit_exceeded",
+      problem: `message is larger than the limit after decompression: limit_bytes=${readMaxBytes}`,
+      setting: "-distributor.ingestion-body-limit-mb",
+    }),
+  );
 }

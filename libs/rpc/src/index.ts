@@ -16,6 +16,7 @@ export {
 } from "./call-metrics.ts";
 export { acceptAnyUtf8, binaryOptions, jsonOptions } from "./codec-options.ts";
 export { deadlineInterceptor } from "./deadline-interceptor.ts";
+export { errorInfoOf, rejectionIn, statusOf } from "./error-info.ts";
 export { errorInterceptor } from "./error-interceptor.ts";
 export {
   fromConnectError,

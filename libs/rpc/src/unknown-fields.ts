@@ -52,9 +52,15 @@ function searchWellFormed(schema: DescMessage, bytes: Uint8Array, found: Set<str
   try {
     searchBinary(schema, bytes, "", found);
   } catch (error) {
-    throw new InvalidArgumentError(`parse binary: a field of ${schema.typeName} has the wrong wire type`, {
-      cause: error,
-    });
+    throw new InvalidArgumentError(
+      {
+        reason: "invalid_request",
+        problem: `parse binary: a field of ${schema.typeName} has the wrong wire type`,
+      },
+      {
+        cause: error,
+      },
+    );
   }
 }
 

@@ -13,10 +13,11 @@ export { DualProtocolServer, type ConnectionLimits } from "./connections/dual-pr
 export { HealthStatus } from "./operations/health.ts";
 export { listenProblem, type ListenPlace } from "./connections/listen-problem.ts";
 export { readTlsFiles, serverTls, type ServerTls, type TlsPaths } from "./connections/mutual-tls.ts";
-export { noteFailure, type RequestFailure, type RequestObserver } from "./observation/observed-requests.ts";
+export type { RequestFailure } from "./observation/connect-failure.ts";
+export { noteFailure, type RequestObserver } from "./observation/observed-requests.ts";
 export type { OperatorAccess } from "./access/operator-access.ts";
 export { operationsRoutes, type ConfigPages, type OperationsDeps } from "./operations/operations-routes.ts";
-export { plainErrorHandler, sendPlainError } from "./routing/plain-errors.ts";
+export { HttpRefusal, plainErrorHandler, sendPlainError } from "./routing/plain-errors.ts";
 export { readBody } from "./limits/read-body.ts";
 export { replaceReadTimeout } from "./connections/read-timeout.ts";
 export {

@@ -133,6 +133,7 @@ describe("bodies and headers of calls", () => {
     expect(JSON.parse(answer.text)).toEqual({
       code: "unimplemented",
       message: 'unknown compression "snappy": supported encodings are gzip',
+      details: [expect.objectContaining({ type: "google.rpc.ErrorInfo" })],
     });
   });
 
@@ -172,6 +173,7 @@ describe("bodies and headers of calls", () => {
     expect(await response.json()).toEqual({
       code: "unauthenticated",
       message: expect.stringMatching(/^no org id/u),
+      details: [expect.objectContaining({ type: "google.rpc.ErrorInfo" })],
     });
   });
 

@@ -14,7 +14,12 @@ const UNSUPPORTED_CHARACTER = /[^A-Za-z0-9!_.*'()-]/u;
  * does in Pyroscope, because clients may match on that text.
  */
 export function noTenant(): UnauthenticatedError {
-  return new UnauthenticatedError("no org id: set the header X-Scope-OrgID to the tenant");
+  return new UnauthenticatedError({
+    reason: "no_tenant",
+    problem: "no org id",
+    separator: ": ",
+    remedy: "set the header X-Scope-OrgID to the tenant",
+  });
 }
 
 /**
@@ -32,10 +37,12 @@ export function parseTenants(header: string): readonly string[] {
   // A proxy that adds the header without removing the caller's own sends both. We cannot tell
   // which one to believe.
   if (repeats.some((repeat) => repeat.trim() === "" || parseList(repeat).join() !== tenants.join())) {
-    throw new UnauthenticatedError(
-      `conflicting org IDs: the header X-Scope-OrgID has several values: '${shorten(header)}'; ` +
+    throw new UnauthenticatedError({
+      reason: "no_tenant",
+      problem: `conflicting org IDs: the header X-Scope-OrgID has several values: '${shorten(header)}'`,
+      remedy:
         "send it once, and make proxies replace it instead of adding to it. To query several tenants, write a|b",
-    );
+    });
   }
   return tenants;
 }
@@ -58,17 +65,23 @@ export function checkTenantId(id: string): void {
   if (id === "") throw noTenant();
   const unsupported = UNSUPPORTED_CHARACTER.exec(id);
   if (unsupported) {
-    throw new UnauthenticatedError(
-      `tenant ID '${shorten(id)}' contains unsupported character '${unsupported[0]}': use letters, digits and !_.*'()-`,
-    );
+    throw new UnauthenticatedError({
+      reason: "no_tenant",
+      problem: `tenant ID '${shorten(id)}' contains unsupported character '${unsupported[0]}'`,
+      separator: ": ",
+      remedy: "use letters, digits and !_.*'()-",
+    });
   }
   if (id.length > MAX_TENANT_ID_BYTES) {
-    throw new UnauthenticatedError(
-      `tenant ID is too long: max ${MAX_TENANT_ID_BYTES} characters, got ${id.length}`,
-    );
+    throw new UnauthenticatedError({
+      reason: "no_tenant",
+      problem: `tenant ID is too long: max ${MAX_TENANT_ID_BYTES} characters, got ${id.length}`,
+    });
   }
   if (id === "." || id === "..")
-    throw new UnauthenticatedError(
-      "tenant ID is '.' or '..', which are reserved for directories; use another one",
-    );
+    throw new UnauthenticatedError({
+      reason: "no_tenant",
+      problem: "tenant ID is '.' or '..', which are reserved for directories",
+      remedy: "use another one",
+    });
 }

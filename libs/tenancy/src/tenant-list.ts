@@ -22,9 +22,12 @@ export function shareOf(tenants: readonly string[]): string {
 export function tenantOfPush(tenants: readonly string[]): string {
   if (tenants.length === 0) throw noTenant();
   if (tenants.length === 1) return tenants[0]!;
-  throw new UnauthenticatedError(
-    "multiple org IDs present: set the header X-Scope-OrgID to a single tenant for writes",
-  );
+  throw new UnauthenticatedError({
+    reason: "no_tenant",
+    problem: "multiple org IDs present",
+    separator: ": ",
+    remedy: "set the header X-Scope-OrgID to a single tenant for writes",
+  });
 }
 
 /**

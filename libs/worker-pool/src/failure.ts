@@ -14,6 +14,7 @@ import {
   InvalidArgumentError,
   InvariantError,
   NotFoundError,
+  type Rejection,
   ResourceExhaustedError,
   UnauthenticatedError,
   UnavailableError,
@@ -27,12 +28,13 @@ export interface Failure {
   /** The error code if `type` is `domain`, and undefined otherwise. */
   readonly code: Code | undefined;
   readonly retryAfterMs: number | undefined;
+  readonly rejection?: Rejection | undefined;
   /** Stack trace of the original error, for the log. */
   readonly stack: string;
 }
 
 type DomainErrorClass = new (
-  message: string,
+  what: string | Rejection,
   options: ErrorOptions & { retryAfterMs?: number },
 ) => DomainError;
 
@@ -58,7 +60,8 @@ export function encodeFailure(error: unknown): Failure {
   const { name, message, stack } = error instanceof Error ? error : new Error(String(error));
   const common = { name, message, stack: stack ?? "", code: undefined, retryAfterMs: undefined };
   if (error instanceof DomainError) {
-    return { ...common, type: "domain", code: error.code, retryAfterMs: error.retryAfterMs };
+    const { code, retryAfterMs, rejection } = error;
+    return { ...common, type: "domain", code, retryAfterMs, rejection };
   }
   return { ...common, type: error instanceof InvariantError ? "invariant" : "other" };
 }
@@ -73,11 +76,14 @@ export function decodeFailure(failure: Failure): Error {
   return error;
 }
 
-function rebuild({ type, code, name, message, retryAfterMs }: Failure): Error {
+function rebuild({ type, code, name, message, retryAfterMs, rejection }: Failure): Error {
   if (type === "invariant") return new InvariantError(message);
   if (code === undefined) return Object.assign(new Error(message), { name });
   const DomainErrorOfCode = CLASSES.get(code) ?? InternalError;
-  const error = new DomainErrorOfCode(message, retryAfterMs === undefined ? {} : { retryAfterMs });
+  const error = new DomainErrorOfCode(
+    rejection ?? message,
+    retryAfterMs === undefined ? {} : { retryAfterMs },
+  );
   error.name = name;
   return error;
 }

@@ -84,9 +84,11 @@ export class WorkerPool<Tasks> implements AsyncDisposable {
     if (signal.aborted) throw signal.reason;
     if (this.#isClosed) throw new UnavailableError("worker pool is shut down");
     if (!this.#outstanding.hasPlaceFor(owner)) {
-      throw new ResourceExhaustedError(
-        `worker queue is full: limit=${this.#settings.maxQueued}; retry in a moment`,
-      );
+      throw new ResourceExhaustedError({
+        reason: "overloaded",
+        problem: `worker queue is full: limit=${this.#settings.maxQueued}`,
+        remedy: "retry in a moment",
+      });
     }
     const endsWhenAborted = this.#settings.endsAbandonedTasks === true;
     const call = { entryPath: this.#entryPath, name, owner, input, transfer, signal, endsWhenAborted };

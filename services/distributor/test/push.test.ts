@@ -8,6 +8,7 @@ import {
   InternalError,
   InvalidArgumentError,
   ResourceExhaustedError,
+  storageFailure,
   UnavailableError,
   type DomainError,
 } from "@hearth/errors";
@@ -172,7 +173,9 @@ describe("a failure of a segment writer", () => {
     const bench = testBench({ writers });
     const messageOf = async (service: string) =>
       (await failureOf(pushAll(bench, [pushedCpu(service)]))).message;
-    writers[0]!.fail(new UnavailableError("object storage failed with AccessDenied"));
+    writers[0]!.fail(
+      new UnavailableError(storageFailure({ problem: "object storage failed with AccessDenied" })),
+    );
     writers[1]!.fail(new UnavailableError("connection refused"));
     expect(await messageOf("a")).toBe("object storage failed with AccessDenied");
     for (const writer of writers) writer.fail(new DeadlineExceededError("too slow"));

@@ -1,4 +1,4 @@
-import { STORAGE_FAILED, UnavailableError } from "@hearth/errors";
+import { RETRY, storageFailure, UnavailableError } from "@hearth/errors";
 import type { ByteRange, ObjectStore } from "@hearth/object-store";
 import { childController, deadline, runningMs, untilAborted, type Clock } from "@hearth/runtime";
 
@@ -44,7 +44,14 @@ export class WatchedReads implements Pick<ObjectStore, "getRange"> {
     const check = (): void => {
       const silentMs = Math.round(runningMs(this.#clock) - this.#silentSinceMs);
       if (this.#pendingCount === 0 || silentMs < limitMs / 2) return;
-      silence.abort(new UnavailableError(`${STORAGE_FAILED} to answer reads for ${silentMs} ms; retry`));
+      silence.abort(
+        new UnavailableError(
+          storageFailure({
+            problem: `object storage failed to answer reads for ${silentMs} ms`,
+            remedy: RETRY,
+          }),
+        ),
+      );
       call.abort();
     };
     timer.signal.addEventListener("abort", check);

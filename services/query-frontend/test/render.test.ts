@@ -320,7 +320,10 @@ describe("requests without a tenant", () => {
     const answer = await app.inject({ url: "/pyroscope/render" });
     expect({ status: answer.statusCode, body: answer.json<unknown>() }).toEqual({
       status: 401,
-      body: { code: "unauthenticated", message: expect.stringContaining("no org id") },
+      body: expect.objectContaining({
+        code: "unauthenticated",
+        message: expect.stringContaining("no org id"),
+      }),
     });
   });
 });

@@ -17,6 +17,7 @@ import {
   InternalError,
   isStorageFailure,
   ResourceExhaustedError,
+  RETRY,
   UnavailableError,
 } from "@hearth/errors";
 import { Semaphore, TaskGroup, throwIfAborted, untilAborted, type Clock } from "@hearth/runtime";
@@ -130,9 +131,12 @@ export class SegmentWriter implements AsyncDisposable {
     const { metrics } = this.#deps;
     const { maxInFlightBytes, segmentDurationMs } = this.#settings;
     if (this.#isDraining) {
-      throw new UnavailableError("segment writer is shutting down; retry", {
-        retryAfterMs: segmentDurationMs,
-      });
+      throw new UnavailableError(
+        { reason: "unavailable", problem: "segment writer is shutting down", remedy: RETRY },
+        {
+          retryAfterMs: segmentDurationMs,
+        },
+      );
     }
     const sizeBytes = pushSizeBytes(push);
     if (this.#inFlightBytes + sizeBytes > maxInFlightBytes) {
@@ -140,8 +144,14 @@ export class SegmentWriter implements AsyncDisposable {
       // While the bucket fails, pushes pile up, and more segment writers would not help.
       if (this.#storageFailure && this.#inFlightBytes > 0) throw this.#storageFailure;
       throw new ResourceExhaustedError(
-        `segment writer is overloaded: in_flight_bytes=${this.#inFlightBytes} push_bytes=${sizeBytes} limit_bytes=${maxInFlightBytes} ` +
-          "(segment-writer.max-in-flight-bytes); retry, and if this persists, add segment writers or raise the limit",
+        {
+          reason: "overloaded",
+          problem:
+            `segment writer is overloaded: in_flight_bytes=${this.#inFlightBytes} push_bytes=${sizeBytes} limit_bytes=${maxInFlightBytes} ` +
+            "(segment-writer.max-in-flight-bytes)",
+          setting: "-segment-writer.max-in-flight-bytes",
+          remedy: "retry, and if this persists, add segment writers or raise the limit",
+        },
         { retryAfterMs: segmentDurationMs },
       );
     }
@@ -259,7 +269,10 @@ function failedDatasets(segment: ClosedSegment, failed: ReadonlyMap<number, stri
  */
 function pushError(error: unknown): DomainError {
   if (error instanceof DeadlineExceededError)
-    return new UnavailableError("timed out storing the segment; retry", { cause: error });
+    return new UnavailableError(
+      { reason: "unavailable", problem: "timed out storing the segment", remedy: RETRY },
+      { cause: error },
+    );
   if (error instanceof DomainError) return error;
   return new InternalError("segment could not be stored", { cause: error });
 }

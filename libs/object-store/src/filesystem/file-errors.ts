@@ -2,7 +2,7 @@ import {
   diskErrorOf,
   DomainError,
   FailedPreconditionError,
-  STORAGE_FAILED,
+  storageFailure,
   UnavailableError,
 } from "@hearth/errors";
 
@@ -19,7 +19,7 @@ export function errnoOf(error: unknown): string | undefined {
 export function readFailure(key: string, error: unknown): unknown {
   const errno = errnoOf(error);
   if (errno === "ENOENT" || errno === "ENOTDIR" || errno === "EISDIR") return new ObjectNotFoundError(key);
-  return storageFailure(key, error);
+  return fileFailure(key, error);
 }
 
 /** Wraps a read error that affects a single object rather than the whole bucket. */
@@ -33,16 +33,17 @@ export function writeFailure(key: string, error: unknown): unknown {
   if (errno === "ENOTDIR" || errno === "EISDIR" || errno === "ENOTEMPTY") {
     return new FailedPreconditionError(`object key is a folder: key=${key}`, { cause: error });
   }
-  return storageFailure(key, error);
+  return fileFailure(key, error);
 }
 
 /**
  * Converts a system error to an `UnavailableError`. The system error's message contains file paths,
  * so we keep that error only in `cause`, which is not sent to clients.
  */
-function storageFailure(key: string, error: unknown): unknown {
+function fileFailure(key: string, error: unknown): unknown {
   if (error instanceof DomainError || errnoOf(error) === undefined) return error;
-  return new UnavailableError(`${STORAGE_FAILED}: ${problemOf(error)}: key=${key}`, { cause: error });
+  const problem = `object storage failed: ${problemOf(error)}: key=${key}`;
+  return new UnavailableError(storageFailure({ problem }), { cause: error });
 }
 
 function problemOf(error: unknown): string {

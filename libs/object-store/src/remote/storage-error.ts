@@ -1,4 +1,4 @@
-import { STORAGE_FAILED, UnavailableError } from "@hearth/errors";
+import { storageFailure, UnavailableError } from "@hearth/errors";
 
 import type { OperationFacts, RequestError } from "./bucket-client.ts";
 
@@ -15,7 +15,7 @@ export class StorageError extends UnavailableError {
   readonly report: string;
 
   constructor(failure: RequestError, { name, permission, identity, bucket, endpoint }: OperationFacts) {
-    super(`${STORAGE_FAILED} with ${failure.code} on ${name}`);
+    super(storageFailure({ problem: `object storage failed with ${failure.code} on ${name}` }));
     this.failure = failure;
     const explanation = failure.message.replaceAll(/\s+/gu, " ").trim().slice(0, MAX_EXPLANATION_CHARACTERS);
     this.report = [

@@ -100,7 +100,7 @@ describe("a request that changes data", () => {
       want: "host name",
     },
   ])("is refused $name, and the message names the setting to allow it", ({ request, want }) => {
-    const problem = browserProblem(request, trustedHosts);
+    const problem = browserProblem(request, trustedHosts)?.message;
     expect(problem).toContain(want);
     expect(problem).toContain("-server.trusted-hosts");
   });

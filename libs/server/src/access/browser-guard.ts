@@ -2,10 +2,11 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { isIP } from "node:net";
 
 import { Code } from "@connectrpc/connect";
-import { codeToString } from "@connectrpc/connect/protocol-connect";
+import { rejection, type Rejection } from "@hearth/errors";
 import { methodPath, type ServiceRegistration } from "@hearth/rpc";
 import { authorityOf, hostName } from "@hearth/tenancy";
 
+import { plainErrorBody } from "../observation/connect-failure.ts";
 import { noteFailure } from "../observation/observed-requests.ts";
 import { onlyReads, READING_HTTP_METHODS } from "./operator-access.ts";
 
@@ -50,17 +51,33 @@ export interface BrowserRequest {
 export function browserProblem(
   { origin, fetchSite, host }: BrowserRequest,
   trustedHosts: readonly string[],
-): string | undefined {
+): Rejection | undefined {
   const isOwnPage = fetchSite === "same-origin" || fetchSite === "none";
   if (origin === undefined && (fetchSite === undefined || isOwnPage)) return undefined;
   const name = hostName(host);
   if (!isSafeName(name) && !trustedHosts.includes(name))
-    return `changes from a browser are refused under the host name ${shown(name)}: if this server is known by that name, add it to -server.trusted-hosts`;
+    return untrusted(
+      `changes from a browser are refused under the host name ${shown(name)}`,
+      "if this server is known by that name, add it to -server.trusted-hosts",
+    );
   if (isOwnPage) return undefined;
   const page = URL.canParse(origin ?? "") ? new URL(origin ?? "") : undefined;
   if (page !== undefined && (page.host === host.toLowerCase() || trustedHosts.includes(page.hostname)))
     return undefined;
-  return `changes from a page of another site are refused: origin=${shown(origin ?? "unknown")}: if you trust that site, add its host name to -server.trusted-hosts`;
+  return untrusted(
+    `changes from a page of another site are refused: origin=${shown(origin ?? "unknown")}`,
+    "if you trust that site, add its host name to -server.trusted-hosts",
+  );
+}
+
+function untrusted(problem: string, remedy: string): Rejection {
+  return rejection({
+    reason: "invalid_request",
+    problem,
+    separator: ": ",
+    setting: "-server.trusted-hosts",
+    remedy,
+  });
 }
 
 export interface BrowserGuardOptions {
@@ -88,8 +105,9 @@ export function browserGuard(
       options.trustedHosts,
     );
     if (problem === undefined) return false;
-    noteFailure(request, { code: Code.PermissionDenied, message: problem });
-    refuse(response, problem);
+    const failure = { code: Code.PermissionDenied, message: problem.message, rejection: problem };
+    noteFailure(request, failure);
+    refuse(response, plainErrorBody(failure));
     return true;
   };
 }
@@ -116,8 +134,7 @@ function shown(text: string): string {
   return text.length > 100 ? `${text.slice(0, 100)}…` : text;
 }
 
-function refuse(response: ServerResponse, message: string): void {
-  const body = JSON.stringify({ code: codeToString(Code.PermissionDenied), message });
+function refuse(response: ServerResponse, body: string): void {
   response
     .writeHead(403, {
       "content-type": "application/json",

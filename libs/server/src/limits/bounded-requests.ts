@@ -1,14 +1,14 @@
 import type { IncomingMessage as IncomingRequest } from "node:http";
 
 import {
-  Code,
-  ConnectError,
+  type ConnectError,
   type ContextKey,
   type ContextValues,
   createContextKey,
   createContextValues,
 } from "@connectrpc/connect";
 import type { UniversalHandler, UniversalServerRequest } from "@connectrpc/connect/protocol";
+import { RejectedError } from "@hearth/errors";
 import {
   gzipCompression,
   type JsonToBinary,
@@ -229,9 +229,11 @@ function lengthIn(received: Uint8Array): number {
 }
 
 function notOneMessage(received: Uint8Array): ConnectError {
-  return new ConnectError(
-    `expected exactly one message: stated_bytes=${lengthIn(received)} received_bytes=${received.length - ENVELOPE_BYTES}`,
-    Code.InvalidArgument,
+  return toConnectError(
+    new RejectedError({
+      reason: "invalid_request",
+      problem: `expected exactly one message: stated_bytes=${lengthIn(received)} received_bytes=${received.length - ENVELOPE_BYTES}`,
+    }),
   );
 }
 

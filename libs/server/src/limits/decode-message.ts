@@ -13,7 +13,10 @@ export function decodeMessage(schema: DescMessage, bytes: Uint8Array): Message {
     return fromBinary(schema, bytes, binaryOptions);
   } catch (error) {
     throw new InvalidArgumentError(
-      `parse binary: ${error instanceof Error ? error.message : String(error)}`,
+      {
+        reason: "invalid_request",
+        problem: `parse binary: ${error instanceof Error ? error.message : String(error)}`,
+      },
       { cause: error },
     );
   }

@@ -47,10 +47,11 @@ export function requireQuickBinary(schema: DescMessage, bytes: Uint8Array, maxFi
  */
 export function requireQuickJson(bytes: Uint8Array, maxFields: number): void {
   if (bytes.length > MAX_JSON_BYTES) {
-    throw new InvalidArgumentError(
-      `JSON message is too large: size_bytes=${bytes.length} limit_bytes=${MAX_JSON_BYTES}; ` +
-        "send it as protobuf (application/proto), or split it into several requests",
-    );
+    throw new InvalidArgumentError({
+      reason: "invalid_request",
+      problem: `JSON message is too large: size_bytes=${bytes.length} limit_bytes=${MAX_JSON_BYTES}`,
+      remedy: "send it as protobuf (application/proto), or split it into several requests",
+    });
   }
   if (bytes.length > SMALL_BYTES && countJsonValues(bytes) > maxFields) throw tooManyFields(maxFields);
   requireShortNumbers(bytes);
@@ -60,17 +61,21 @@ function requireShortNumbers(bytes: Uint8Array): void {
   for (let i = 0, digits = 0; i < bytes.length; i++) {
     digits = bytes[i]! >= ZERO && bytes[i]! <= NINE ? digits + 1 : 0;
     if (digits > MAX_DIGITS) {
-      throw new InvalidArgumentError(
-        `JSON message has a number of more than ${MAX_DIGITS} digits; integers must fit in 64 bits`,
-      );
+      throw new InvalidArgumentError({
+        reason: "invalid_request",
+        problem: `JSON message has a number of more than ${MAX_DIGITS} digits; integers must fit in 64 bits`,
+      });
     }
   }
 }
 
 function tooManyFields(limit: number): InvalidArgumentError {
-  return new InvalidArgumentError(
-    `message has too many fields: limit=${limit} (-server.max-message-fields); split it into several requests, or raise the limit`,
-  );
+  return new InvalidArgumentError({
+    reason: "invalid_request",
+    problem: `message has too many fields: limit=${limit} (-server.max-message-fields)`,
+    setting: "-server.max-message-fields",
+    remedy: "split it into several requests, or raise the limit",
+  });
 }
 
 /**

@@ -56,8 +56,12 @@ export async function readBody(
 
 /** Creates the error for an RPC message that is too large. */
 export function tooLarge(sizeBytes: number, maxBytes: number): ResourceExhaustedError {
-  return new ResourceExhaustedError(
-    `message is larger than the limit: size_bytes=${sizeBytes} limit_bytes=${maxBytes}; send smaller messages, or raise ` +
-      "-distributor.ingestion-body-limit-mb (for calls between servers: -server.grpc-max-recv-msg-size-bytes)",
-  );
+  return new ResourceExhaustedError({
+    reason: "body_size_limit_exceeded",
+    problem: `message is larger than the limit: size_bytes=${sizeBytes} limit_bytes=${maxBytes}`,
+    setting: "-distributor.ingestion-body-limit-mb",
+    remedy:
+      "send smaller messages, or raise -distributor.ingestion-body-limit-mb " +
+      "(for calls between servers: -server.grpc-max-recv-msg-size-bytes)",
+  });
 }

@@ -96,8 +96,14 @@ function tooMuch(
   bytes: Record<"ofTenant" | "maxOfTenant" | "all" | "maxOfAll", number>,
 ): ResourceExhaustedError {
   return new ResourceExhaustedError(
-    `too many large requests at once: tenant_bytes=${bytes.ofTenant} tenant_limit_bytes=${bytes.maxOfTenant} ` +
-      `all_bytes=${bytes.all} limit_bytes=${bytes.maxOfAll}; retry, or raise -server.max-request-memory`,
+    {
+      reason: "overloaded",
+      problem:
+        `too many large requests at once: tenant_bytes=${bytes.ofTenant} tenant_limit_bytes=${bytes.maxOfTenant} ` +
+        `all_bytes=${bytes.all} limit_bytes=${bytes.maxOfAll}`,
+      setting: "-server.max-request-memory",
+      remedy: "retry, or raise -server.max-request-memory",
+    },
     { retryAfterMs: RETRY_AFTER_MS },
   );
 }

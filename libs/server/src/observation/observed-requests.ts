@@ -5,12 +5,9 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 
 import { Code } from "@connectrpc/connect";
+import { findTrailerError } from "@connectrpc/connect/protocol-grpc";
 
-/** The error that a client was sent. */
-export interface RequestFailure {
-  readonly code: Code;
-  readonly message: string;
-}
+import { connectFailure, type RequestFailure } from "./connect-failure.ts";
 
 /** Called once when a request is over. `failure` is undefined if the request succeeded. */
 export type RequestEnd = (failure: RequestFailure | undefined) => void;
@@ -61,9 +58,8 @@ export function noteTrailer(request: IncomingMessage | undefined, trailer: Heade
 }
 
 function grpcFailure(trailer: Headers | undefined): RequestFailure | undefined {
-  const status = trailer?.get("grpc-status") ?? "0";
-  if (status === "0") return undefined;
-  return { code: Number(status), message: decodeURIComponent(trailer?.get("grpc-message") ?? "") };
+  const error = trailer && findTrailerError(trailer);
+  return error && connectFailure(error);
 }
 
 function httpFailure({ writableEnded, statusCode }: ServerResponse): RequestFailure | undefined {

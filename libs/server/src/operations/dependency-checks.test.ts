@@ -1,7 +1,7 @@
 import type { Transport } from "@connectrpc/connect";
 import { describe, expect, it } from "@jest/globals";
 import { Connection } from "@hearth/rpc/clients";
-import { FailedPreconditionError, UnavailableError } from "@hearth/errors";
+import { FailedPreconditionError, storageFailure, UnavailableError } from "@hearth/errors";
 import { type ObjectStore } from "@hearth/object-store";
 import { MemoryObjectStore } from "@hearth/object-store/testing";
 import { HealthCheckResponse_ServingStatus as ServingStatus } from "@hearth/proto/grpc/health/v1";
@@ -95,7 +95,10 @@ describe("partCheck", () => {
     },
     {
       name: "blames the bucket if the process does",
-      members: [refused, failing(new UnavailableError("object storage failed with AccessDenied"))],
+      members: [
+        refused,
+        failing(new UnavailableError(storageFailure({ problem: "object storage failed with AccessDenied" }))),
+      ],
       want: /"name":"object storage","reason":"object storage failed with AccessDenied/u,
     },
     { name: "reports a name without addresses", members: [], want: /no address/u },

@@ -5,7 +5,7 @@ import { diskErrorOf, isStorageFailure } from "@hearth/errors";
 import { Health, HealthCheckResponse_ServingStatus as ServingStatus } from "@hearth/proto/grpc/health/v1";
 import { checkReadAccess, StorageError, type ObjectStore } from "@hearth/object-store";
 
-import { NOT_SERVING_HEADER } from "./health.ts";
+import { FAILED_CHECK_HEADER, NOT_SERVING_HEADER } from "./health.ts";
 import type { ReadinessCheck } from "./readiness.ts";
 
 /**
@@ -14,7 +14,6 @@ import type { ReadinessCheck } from "./readiness.ts";
  */
 
 const STORAGE = "object storage";
-const STORAGE_NOT_READY = `${STORAGE} not ready: `;
 const TIMEOUT_MS = 2_000;
 /** This is longer than the other process waits for its own checks (see `ProcessHealth`). */
 const PART_TIMEOUT_MS = 2_700;
@@ -103,8 +102,8 @@ export function partCheck(
       const stated = answers.find((answer) => answer?.isRunning);
       if (stated) {
         const reason = `${stated.reason} (reported from ${address})`;
-        const isStorage = reason.startsWith(STORAGE_NOT_READY);
-        return isStorage ? { name: STORAGE, reason: reason.slice(STORAGE_NOT_READY.length) } : reason;
+        if (stated.check === STORAGE) return { name: STORAGE, reason };
+        return stated.check ? `${stated.check} not ready: ${reason}` : reason;
       }
       const reason = answers[0]?.reason ?? "the host name resolves to no address";
       return `no ${name} is ready at ${address}; start one there, or correct ${flag}: ${reason}`;
@@ -119,9 +118,11 @@ export function partCheck(
 async function problemOf(
   member: Transport,
   service: string,
-): Promise<{ reason: string; isRunning: boolean } | undefined> {
+): Promise<{ check?: string; reason: string; isRunning: boolean } | undefined> {
+  let check = "";
   let reason = "";
   const onHeader = (header: Headers): void => {
+    check = decodeURIComponent(header.get(FAILED_CHECK_HEADER) ?? "");
     reason = decodeURIComponent(header.get(NOT_SERVING_HEADER) ?? "");
   };
   try {
@@ -130,10 +131,10 @@ async function problemOf(
       { timeoutMs: PART_TIMEOUT_MS, onHeader },
     );
     if (status === ServingStatus.SERVING) return undefined;
-    return { reason: reason || "it is not ready; check its /ready", isRunning: true };
+    return { check, reason: reason || "it is not ready; check its /ready", isRunning: true };
   } catch (error) {
     // After several failed calls, the connection repeats their error without asking the process.
-    if (isStorageFailure(error)) return { reason: STORAGE_NOT_READY + error.message, isRunning: true };
+    if (isStorageFailure(error)) return { check: STORAGE, reason: error.message, isRunning: true };
     return { reason: (error as Error).message, isRunning: false };
   }
 }

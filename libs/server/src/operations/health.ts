@@ -25,6 +25,8 @@ const MAX_REQUEST_BYTES = 4096;
  * no field for that. The value is percent-encoded.
  */
 export const NOT_SERVING_HEADER = "x-hearth-not-serving";
+/** The response header that names the readiness check to which that reason belongs. */
+export const FAILED_CHECK_HEADER = "x-hearth-failed-check";
 
 /** How often a `Watch` stream refreshes the health status. */
 const WATCH_INTERVAL_MS = 5_000;
@@ -42,7 +44,7 @@ export class HealthStatus {
   readonly #refresh: (service: string) => Promise<void>;
   readonly #serving = new Map<string, boolean>([[WHOLE_PROCESS, false]]);
   /** Why each service is not serving. Set this only on a port that clients cannot reach. */
-  readonly reasons = new Map<string, string>();
+  readonly failedChecks = new Map<string, { readonly name: string; readonly reason?: string } | undefined>();
   readonly #listeners = new Set<() => void>();
 
   /**
@@ -129,9 +131,12 @@ export function healthService(status: HealthStatus, closing: AbortSignal): Servi
       if (current === ServingStatus.SERVICE_UNKNOWN) {
         throw new NotFoundError(`unknown service: service=${shorten(service)}`);
       }
-      const reason = status.reasons.get(service);
-      if (reason)
-        responseHeader.set(NOT_SERVING_HEADER, encodeURIComponent(reason.slice(0, 1000).toWellFormed()));
+      const failed = status.failedChecks.get(service);
+      if (failed) {
+        const reason = (failed.reason ?? "").slice(0, 1000).toWellFormed();
+        responseHeader.set(FAILED_CHECK_HEADER, encodeURIComponent(failed.name));
+        responseHeader.set(NOT_SERVING_HEADER, encodeURIComponent(reason));
+      }
       return { status: current };
     },
     async *watch({ service }, context) {

@@ -41,7 +41,7 @@ export class ProcessHealth {
   async #refresh(service: string): Promise<void> {
     const scope = service === "" ? "all" : service === PROCESS_ONLY ? "process" : "own";
     const failed = (await this.#readiness.evaluate(scope, HEALTH_ANSWER_MS)).find(({ ready }) => !ready);
-    this.internal.reasons.set(service, failed ? `${failed.name} not ready: ${failed.reason}` : "");
+    this.internal.failedChecks.set(service, failed);
     this.#set(failed === undefined, service);
   }
 

@@ -2,21 +2,25 @@ import { buffer } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
 
-import { Code } from "@connectrpc/connect";
+import { Code, ConnectError } from "@connectrpc/connect";
 import {
   type UniversalHandler,
   type UniversalServerRequest,
   type UniversalServerResponse,
   createAsyncIterable,
 } from "@connectrpc/connect/protocol";
-import { codeFromString, codeToString } from "@connectrpc/connect/protocol-connect";
+import { errorFromJsonBytes, errorToJsonBytes } from "@connectrpc/connect/protocol-connect";
+import {
+  findTrailerError,
+  headerStatusDetailsBin,
+  setTrailerStatus,
+} from "@connectrpc/connect/protocol-grpc";
 import { shorten } from "@hearth/errors";
+import { errorInfoOf, httpStatusOf, rejectionIn } from "@hearth/rpc";
 
 import { incomingRequestKey } from "../limits/bounded-requests.ts";
+import { connectFailure, libraryRejection } from "../observation/connect-failure.ts";
 import { noteFailure } from "../observation/observed-requests.ts";
-
-/** Start of Connect's error message for a request that cannot be decoded. */
-const UNREADABLE = "parse binary: ";
 
 /**
  * The maximum length of an error message. We truncate longer messages because gRPC sends them in a
@@ -24,6 +28,11 @@ const UNREADABLE = "parse binary: ";
  */
 const MAX_MESSAGE_CHARACTERS = 7000;
 const MAX_WORD_CHARACTERS = 1000;
+/**
+ * The maximum length of a gRPC status with its details, which repeat the message. Many clients
+ * accept only 8 KiB of trailers, so we leave out details that do not fit.
+ */
+const MAX_STATUS_CHARACTERS = 7500;
 
 const gunzipAsync = promisify(gunzip);
 
@@ -31,15 +40,15 @@ const gunzipAsync = promisify(gunzip);
  * Wraps a handler to work around two problems in Connect.
  *
  * First, Connect reports an undecodable body as `internal`, which makes agents retry forever. We
- * change the code to `invalid_argument`. The error is raised before any interceptor runs, so we
- * have to rewrite the response itself.
+ * change the code to `invalid_argument`, and add the details that Connect's own errors lack. These
+ * errors are raised before any interceptor runs, so we have to rewrite the response itself.
  *
  * Second, Connect's Fastify plugin writes the response even if the client has disconnected, and
  * prints a stack trace when the write fails. We drop the response in that case.
  */
 export function withConnectCorrections(handler: UniversalHandler): UniversalHandler {
   const corrected = async (request: UniversalServerRequest): Promise<UniversalServerResponse> => {
-    const response = correctGrpc(await correctConnect(request, await handler(request)));
+    const response = correctGrpc(request, await correctConnect(request, await handler(request)));
     return response.body ? { ...response, body: untilDisconnected(response.body, request.signal) } : response;
   };
   return Object.assign(corrected, handler);
@@ -65,19 +74,26 @@ async function correctConnect(
   const header = new Headers(response.header);
   const sent = await buffer(response.body);
   const body = header.has("content-encoding") ? await gunzipAsync(sent) : sent;
-  const error = JSON.parse(body.toString("utf8")) as { code?: string; message?: string };
-  const { message = "" } = error;
-  const isUnreadable = status === 500 && message.startsWith(UNREADABLE);
-  if (isUnreadable) error.code = codeToString(Code.InvalidArgument);
-  if (message !== "") error.message = withoutLongValues(message);
-  noteFailure(request.contextValues?.get(incomingRequestKey), {
-    code: codeFromString(error.code ?? "") ?? Code.Unknown,
-    message: error.message ?? "",
-  });
-  const corrected = Buffer.from(JSON.stringify(error));
+  const error = correctError(errorFromJsonBytes(body, undefined, new ConnectError("")), withoutLongValues);
+  noteFailure(request.contextValues?.get(incomingRequestKey), connectFailure(error));
+  const corrected = errorToJsonBytes(error, undefined);
   header.delete("content-encoding");
   header.set("content-length", String(corrected.length));
-  return { ...response, status: isUnreadable ? 400 : status, header, body: createAsyncIterable([corrected]) };
+  return {
+    ...response,
+    status: status === 500 ? httpStatusOf(error.code) : status,
+    header,
+    body: createAsyncIterable([corrected]),
+  };
+}
+
+/** Returns a copy of an error with the right code, its details, and a message that `fit` cut. */
+function correctError(error: ConnectError, fit: (message: string) => string): ConnectError {
+  const added = rejectionIn(error) ? undefined : libraryRejection(error);
+  const code = added?.reason === "invalid_request" ? Code.InvalidArgument : error.code;
+  const corrected = new ConnectError(fit(error.rawMessage), code);
+  corrected.details = added ? [...error.details, errorInfoOf(added)] : error.details;
+  return corrected;
 }
 
 /**
@@ -94,24 +110,34 @@ function withoutLongValues(message: string): string {
  * until the body has ended. We therefore wait for the end of the body and then edit the trailers in
  * place.
  */
-function correctGrpc(response: UniversalServerResponse): UniversalServerResponse {
+function correctGrpc(
+  request: UniversalServerRequest,
+  response: UniversalServerResponse,
+): UniversalServerResponse {
   const { body, trailer } = response;
   if (body === undefined || trailer === undefined) return response;
-  return { ...response, body: thenCorrectTrailer(body, trailer) };
+  return { ...response, body: thenCorrectTrailer(request, body, trailer) };
 }
 
 async function* thenCorrectTrailer(
+  request: UniversalServerRequest,
   body: AsyncIterable<Uint8Array>,
   trailer: Headers,
 ): AsyncIterable<Uint8Array> {
   yield* body;
-  const message = trailer.get("grpc-message") ?? "";
-  if (message.length > MAX_MESSAGE_CHARACTERS)
-    trailer.set("grpc-message", encodeURIComponent(shorten(decodeURIComponent(message))));
-  if (
-    trailer.get("grpc-status") === String(Code.Internal) &&
-    message.startsWith(encodeURIComponent(UNREADABLE))
-  ) {
-    trailer.set("grpc-status", String(Code.InvalidArgument));
-  }
+  const error = findTrailerError(trailer);
+  if (error === undefined) return;
+  setTrailerStatus(
+    trailer,
+    correctError(error, (message) => message),
+  );
+  const length = (name: string): number => trailer.get(name)?.length ?? 0;
+  if (length("grpc-message") > MAX_MESSAGE_CHARACTERS)
+    setTrailerStatus(trailer, correctError(error, shorten));
+  noteFailure(
+    request.contextValues?.get(incomingRequestKey),
+    connectFailure(findTrailerError(trailer) ?? error),
+  );
+  if (length("grpc-message") + length(headerStatusDetailsBin) > MAX_STATUS_CHARACTERS)
+    trailer.delete(headerStatusDetailsBin);
 }

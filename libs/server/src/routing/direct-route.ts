@@ -25,6 +25,7 @@ import { decodeMessage } from "../limits/decode-message.ts";
 import { dropOverlongTimeouts } from "../limits/overlong-timeouts.ts";
 import { countRequest, type RequestCounting, routeLabel } from "../observation/http-metrics.ts";
 import { requireQuickBinary } from "../limits/message-bounds.ts";
+import { connectFailure } from "../observation/connect-failure.ts";
 import { noteFailure } from "../observation/observed-requests.ts";
 import { readBody } from "../limits/read-body.ts";
 
@@ -175,7 +176,7 @@ function timeoutOf(request: IncomingMessage): number | undefined {
 
 function sendError(response: ServerResponse, thrown: unknown): void {
   const error = toConnectError(thrown);
-  noteFailure(response.req, { code: error.code, message: error.rawMessage });
+  noteFailure(response.req, connectFailure(error));
   const body = errorToJsonBytes(error, undefined);
   // If the error came from another process, its metadata holds that process's response headers,
   // which we must not forward to our client.

@@ -1,4 +1,5 @@
 import { Code } from "@connectrpc/connect";
+import { rejection, type Rejection } from "@hearth/errors";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { noteFailure } from "../observation/observed-requests.ts";
@@ -53,7 +54,12 @@ export function answerUnrouted(app: FastifyInstance): void {
 export function methodNotAllowed(reply: FastifyReply, allowed: readonly string[]): FastifyReply {
   const methods = allowed.join(", ");
   reply.header("Allow", methods);
-  return sendText(reply, 405, `method ${reply.request.method} is not allowed for this path: use ${methods}`);
+  const problem = `method ${reply.request.method} is not allowed for this path`;
+  return sendText(
+    reply,
+    405,
+    rejection({ reason: "invalid_request", problem, separator: ": ", remedy: `use ${methods}` }),
+  );
 }
 
 function notFound(reply: FastifyReply): FastifyReply {
@@ -64,13 +70,14 @@ function notFound(reply: FastifyReply): FastifyReply {
  * Sends a plain-text error response for a request that is rejected before it reaches a route or RPC
  * handler.
  */
-export function sendText(reply: FastifyReply, status: number, message: string): FastifyReply {
-  noteFailure(reply.request.raw, { code: Code.InvalidArgument, message });
+export function sendText(reply: FastifyReply, status: number, what: string | Rejection): FastifyReply {
+  const failure = typeof what === "string" ? { message: what } : { message: what.message, rejection: what };
+  noteFailure(reply.request.raw, { code: Code.InvalidArgument, ...failure });
   return reply
     .code(status)
     .header("X-Content-Type-Options", "nosniff")
     .type("text/plain; charset=utf-8")
-    .send(`${message}\n`);
+    .send(`${failure.message}\n`);
 }
 
 function pathOf(request: FastifyRequest): string {

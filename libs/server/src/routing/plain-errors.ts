@@ -1,27 +1,43 @@
 import { Code } from "@connectrpc/connect";
-import { codeToString } from "@connectrpc/connect/protocol-connect";
-import { httpStatusOf, isExpected, retryAfterSeconds, toConnectError } from "@hearth/rpc";
+import { httpStatusOf, isExpected, rejectionIn, retryAfterSeconds, toConnectError } from "@hearth/rpc";
 import { activeTraceId, type Logger } from "@hearth/telemetry";
-import { shorten, DomainError } from "@hearth/errors";
+import { shorten, DomainError, rejection, type Rejection, type RejectionFacts } from "@hearth/errors";
 import { errorCodes, type FastifyReply, type FastifyRequest } from "fastify";
 
 import { callerOf } from "../access/callers.ts";
+import { plainErrorBody, type RequestFailure } from "../observation/connect-failure.ts";
 import { noteFailure } from "../observation/observed-requests.ts";
 
+type PlainError = RequestFailure & { readonly status: number };
+
 /**
- * Sends an error response for a plain HTTP route. The body is a JSON object with the fields `code`
- * and `message`.
+ * A refusal whose HTTP status no RPC code stands for, such as 413 or 415. Plain HTTP routes throw
+ * it, and the error handler sends it.
  */
-export function sendPlainError(
-  reply: FastifyReply,
-  error: { readonly status: number; readonly code: Code; readonly message: string },
-): FastifyReply {
+export class HttpRefusal extends Error {
+  override readonly name = "HttpRefusal";
+  readonly statusCode: number;
+  readonly rejection: Rejection;
+
+  constructor(statusCode: number, facts: RejectionFacts) {
+    const stated = rejection(facts);
+    super(stated.message);
+    this.statusCode = statusCode;
+    this.rejection = stated;
+  }
+}
+
+/**
+ * Sends an error response for a plain HTTP route. The body has the form of a Connect error: a JSON
+ * object with `code`, `message` and, if the error has a rejection, `details`.
+ */
+export function sendPlainError(reply: FastifyReply, error: PlainError): FastifyReply {
   noteFailure(reply.request.raw, error);
   return reply
     .code(error.status)
     .header("X-Content-Type-Options", "nosniff")
     .type("application/json")
-    .send(JSON.stringify({ code: codeToString(error.code), message: error.message }));
+    .send(plainErrorBody(error));
 }
 
 /**
@@ -34,7 +50,8 @@ export function plainErrorHandler(
   return (error, request, reply) => {
     const refusal = refusalOf(error, request);
     if (refusal !== undefined) return sendPlainError(reply, refusal);
-    const { code, rawMessage: message } = toConnectError(error);
+    const mapped = toConnectError(error);
+    const { code, rawMessage: message } = mapped;
     if (!isExpected(error) || code === Code.Internal || code === Code.DataLoss) {
       logger.error("request failed", {
         method: `${request.method} ${request.routeOptions.url ?? ""}`,
@@ -47,37 +64,42 @@ export function plainErrorHandler(
     if (error instanceof DomainError && error.retryAfterMs !== undefined) {
       reply.header("Retry-After", retryAfterSeconds(error.retryAfterMs));
     }
-    return sendPlainError(reply, { status: httpStatusOf(code), code, message });
+    return sendPlainError(reply, {
+      status: httpStatusOf(code),
+      code,
+      message,
+      rejection: rejectionIn(mapped),
+    });
   };
 }
 
 /**
- * Returns the response for a client error that Fastify itself raised, for example because the body
- * is too large, is malformed or has an unsupported type. Returns undefined for any other error.
+ * Returns the response for an {@link HttpRefusal}, or for a client error that Fastify raised, for
+ * example because the body is too large or malformed. Returns undefined for any other error.
  */
-function refusalOf(
-  error: unknown,
-  request: FastifyRequest,
-): { status: number; code: Code; message: string } | undefined {
+function refusalOf(error: unknown, request: FastifyRequest): PlainError | undefined {
   if (!(error instanceof Error) || !("statusCode" in error) || isExpected(error)) return undefined;
   const status = error.statusCode;
   if (typeof status !== "number" || status < 400 || status >= 500) return undefined;
+  const stated = error instanceof HttpRefusal ? error.rejection : explain(error, request);
   return {
     status,
     code: CODE_OF_STATUS.get(status) ?? Code.InvalidArgument,
-    message: explain(error, request),
+    message: stated?.message ?? error.message,
+    rejection: stated,
   };
 }
 
 /**
  * Replaces Fastify's terse error messages with an explanation of what was wrong with the request.
  */
-function explain(error: Error, { headers }: FastifyRequest): string {
-  if (!(error instanceof errorCodes.FST_ERR_CTP_INVALID_MEDIA_TYPE)) return error.message;
-  return (
-    `content-type is malformed or not supported here: ${shorten(headers["content-type"] ?? "none")}; ` +
-    "use the media type of the body, such as application/json or application/x-protobuf"
-  );
+function explain(error: Error, { headers }: FastifyRequest): Rejection | undefined {
+  if (!(error instanceof errorCodes.FST_ERR_CTP_INVALID_MEDIA_TYPE)) return undefined;
+  return rejection({
+    reason: "unsupported_media_type",
+    problem: `content-type is malformed or not supported here: ${shorten(headers["content-type"] ?? "none")}`,
+    remedy: "use the media type of the body, such as application/json or application/x-protobuf",
+  });
 }
 
 const CODE_OF_STATUS: ReadonlyMap<number, Code> = new Map([

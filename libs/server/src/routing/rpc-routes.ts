@@ -7,7 +7,7 @@ import {
 } from "@connectrpc/connect";
 import { fastifyConnectPlugin } from "@connectrpc/connect-fastify";
 import type { UniversalHandler } from "@connectrpc/connect/protocol";
-import { shorten } from "@hearth/errors";
+import { rejection, shorten } from "@hearth/errors";
 import {
   type AdmitCall,
   binaryOptions,
@@ -123,7 +123,8 @@ function refuse(request: FastifyRequest, reply: FastifyReply, handler: Universal
     reply.header("Accept-Post", ACCEPTED_TYPES);
     const problem =
       type === undefined ? "content-type is missing" : `content-type is not supported: ${shorten(type)}`;
-    sendText(reply, 415, `${problem}; use application/json or application/proto`);
+    const remedy = "use application/json or application/proto";
+    sendText(reply, 415, rejection({ reason: "unsupported_media_type", problem, remedy }));
     return true;
   }
   // Methods without side effects may also be called with GET. We recognize such a call by its

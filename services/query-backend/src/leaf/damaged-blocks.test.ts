@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import type { RangeReader } from "@hearth/block";
-import { DataLossError, NotFoundError, UnavailableError } from "@hearth/errors";
+import { DataLossError, NotFoundError, storageFailure, UnavailableError } from "@hearth/errors";
 import { Turns } from "@hearth/runtime";
 import { ManualClock, type RowSketch } from "@hearth/testing";
 import { ALL, mergedTo, PPROF, segment, type StoredBlock, TREE } from "../../test/support/query-blocks.ts";
@@ -169,7 +169,7 @@ describe("a storage failure", () => {
   it("does not count as damage and fails the leaf", async () => {
     const backend = new Backend([one()]);
     backend.disturb = () => {
-      throw new UnavailableError("object storage failed: errno=EIO");
+      throw new UnavailableError(storageFailure({ problem: "object storage failed: errno=EIO" }));
     };
     await expect(backend.runQueries("damaged-or-missing")).rejects.toThrow(UnavailableError);
   });

@@ -4,7 +4,8 @@ import {
   DomainError,
   isRetryable,
   isStorageFailure,
-  STORAGE_FAILED,
+  RETRY,
+  storageFailure,
   UnavailableError,
 } from "@hearth/errors";
 import type { ObjectStore } from "@hearth/object-store";
@@ -108,8 +109,12 @@ export class SegmentUploader {
     } catch (error) {
       // If the time ran out between retries, the last failure says more than the timeout.
       const cause = error instanceof DeadlineExceededError ? (lastFailure ?? error) : error;
-      const message = `${problemOf(cause, uploadTimeoutMs)}, so the ${what} failed; retry`;
-      throw new UnavailableError(message, { cause, retryAfterMs: uploadRetryMaxPeriodMs });
+      const failure = storageFailure({
+        problem: `${problemOf(cause, uploadTimeoutMs)}, so the ${what} failed`,
+        setting: cause instanceof DeadlineExceededError ? "-segment-writer.upload-timeout" : "",
+        remedy: RETRY,
+      });
+      throw new UnavailableError(failure, { cause, retryAfterMs: uploadRetryMaxPeriodMs });
     }
   }
 
@@ -131,7 +136,7 @@ export class SegmentUploader {
 function problemOf(error: unknown, timeoutMs: number): string {
   if (isStorageFailure(error)) return error.message;
   if (error instanceof DeadlineExceededError)
-    return `${STORAGE_FAILED} to answer within ${timeoutMs} ms (-segment-writer.upload-timeout)`;
+    return `object storage failed to answer within ${timeoutMs} ms (-segment-writer.upload-timeout)`;
   const known = diskErrorOf(error, "") ?? (error instanceof DomainError ? error : undefined);
-  return `${STORAGE_FAILED}: ${known?.message ?? `unexpected ${error instanceof Error ? error.name : "error"}`}`;
+  return `object storage failed: ${known?.message ?? `unexpected ${error instanceof Error ? error.name : "error"}`}`;
 }

@@ -1,4 +1,7 @@
-# For both architectures: docker buildx build --platform linux/amd64,linux/arm64 --tag hearth:0.1.0 .
+# For both architectures: docker buildx build --platform linux/amd64,linux/arm64 --tag hearth .
+
+# `npm run generate` copies the version from package.json, because a label cannot read a file.
+ARG VERSION=0.1.0
 
 # Only the manifests, so that a change in the sources does not install the packages again.
 FROM node:24-bookworm-slim AS manifests
@@ -15,12 +18,16 @@ WORKDIR /image/opt/hearth
 COPY --from=manifests /manifests ./
 RUN npm ci --omit=dev --ignore-scripts --no-audit --no-fund --cache /tmp/npm && rm -r /tmp/npm
 COPY . ./
-RUN sh deploy/image/assemble.sh /image
+# Without these arguments, the server reports the commit and branch of the clone, and no date.
+ARG REVISION BRANCH SOURCE_DATE_EPOCH
+RUN sh deploy/image/assemble.sh /image --revision="$REVISION" --branch="$BRANCH"
 
 # Node alone takes 127 MB, which leaves no room for a whole distribution.
 FROM scratch
 COPY --from=build /image /
-LABEL org.opencontainers.image.title=Hearth org.opencontainers.image.licenses=Apache-2.0
+ARG VERSION REVISION
+LABEL org.opencontainers.image.title=Hearth org.opencontainers.image.licenses=Apache-2.0 \
+      org.opencontainers.image.version=$VERSION org.opencontainers.image.revision=$REVISION
 # With the settings for malloc in place, scripts/start.mjs does not have to start Node twice.
 ENV PATH=/usr/local/bin:/bin NODE_ENV=production MALLOC_ARENA_MAX=2 MALLOC_MMAP_THRESHOLD_=131072
 USER 10001:10001

@@ -16,6 +16,11 @@ const GENERATORS = {
     files: ["scripts/generate-settings.mjs"],
     isRoutine: true,
   },
+  version: {
+    about: "Copies the version from package.json to the chart, the Dockerfile and the docs.",
+    files: ["scripts/generate-version.mjs"],
+    isRoutine: true,
+  },
   chart: {
     about: "Generates the chart's schema and README, the plain manifests and the golden files.",
     needs: "helm",

@@ -1,17 +1,20 @@
-// The entry point of the `hearth` command, which starts the server or a subcommand. `npm start`
-// runs this script with the copy of Node 24 in `node_modules`, or with the system's Node if that
-// copy is missing.
-import { enableCompileCache } from "node:module";
+#!/usr/bin/env node
+// The entry point of the `hearth` command, in a clone and in the bundle. It prepares Node, and then
+// hands over to cli/. `npm start` runs this script with the copy of Node 24 in `node_modules`, or
+// with the system's Node if that copy is missing.
+import nodeModule from "node:module";
+import { homedir } from "node:os";
 import { join } from "node:path";
 
 const major = Number(process.versions.node.split(".")[0]);
 if (major < 24) {
   process.stderr.write(
-    `hearth: Node 24 or later is required, found ${process.version}; there is no Node package for ` +
-      `${process.platform}-${process.arch}, so install Node yourself (https://nodejs.org)\n`,
+    `hearth: Node 24 or later is required, found ${process.version}; install it from https://nodejs.org\n`,
   );
   process.exit(1);
 }
+
+const isInstalledByNpm = import.meta.url.includes("/node_modules/");
 
 // By default, glibc holds on to freed memory in per-thread arenas. Most of our data lives in
 // short-lived arrays of about 100 KB, so the arenas would tie up a quarter of the process's memory.
@@ -21,19 +24,18 @@ if (major < 24) {
 const mallocSettings = { MALLOC_ARENA_MAX: "2", MALLOC_MMAP_THRESHOLD_: "131072" };
 const isMallocSet = Object.keys(mallocSettings).some((name) => process.env[name] !== undefined);
 if (process.platform === "linux" && process.execve !== undefined && !isMallocSet) {
-  // `npm start` passes this flag too. Without it, each thread keeps over 100 MB of garbage.
-  const youngHeap = "--max-semi-space-size=8";
-  const command = [process.execPath, youngHeap, ...process.execArgv, ...process.argv.slice(1)];
+  // `npm start` and the image pass both flags, but npm's link to an installed command cannot.
+  // Without the first, each thread keeps over 100 MB of garbage. The second spares the early
+  // collections.
+  const heapFlags = ["--max-semi-space-size=8", ...(isInstalledByNpm ? ["--initial-heap-size=64"] : [])];
+  const command = [process.execPath, ...heapFlags, ...process.execArgv, ...process.argv.slice(1)];
   process.execve(process.execPath, command, { ...process.env, ...mallocSettings });
 }
 
-// Cache compiled code in `node_modules`, which halves the startup time of later runs. Setting the
-// environment variable lets worker threads use the cache too. If the folder is not writable,
-// nothing is cached.
-const cache =
-  process.env["NODE_COMPILE_CACHE"] ?? join(import.meta.dirname, "..", "node_modules", ".cache", "hearth");
-process.env["NODE_COMPILE_CACHE"] = cache;
-enableCompileCache(cache);
+// Caching compiled code shortens the startup of later runs. Setting the environment variable lets
+// worker threads use the cache too. If the folder is not writable, nothing is cached.
+process.env["NODE_COMPILE_CACHE"] ??= join(cacheFolder(), "hearth");
+nodeModule.enableCompileCache(process.env["NODE_COMPILE_CACHE"]);
 
 // File syncs, compression and DNS lookups all share libuv's thread pool. The default of 4 threads
 // is not enough for a process that writes to both the metastore's log and the bucket.
@@ -42,3 +44,14 @@ process.env["UV_THREADPOOL_SIZE"] ??= "8";
 // A static import would run before the checks above, and without the compile cache.
 const { dispatch } = await import("@hearth/cli");
 process.exitCode = await dispatch(process.argv.slice(2), process);
+
+/** An installed package often belongs to another user, so its cache goes to the user's folder. */
+function cacheFolder() {
+  const ownFolder = join(import.meta.dirname, "..", "node_modules", ".cache");
+  try {
+    return isInstalledByNpm ? process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache") : ownFolder;
+  } catch {
+    // In a container, the user may have no home directory.
+    return ownFolder;
+  }
+}

@@ -17,6 +17,13 @@ export const SUITES = {
     tools: ["helm", "kubeconform", "promtool"],
     tests: "test/chart/*.{test,suite}.ts",
   },
+  package: {
+    about: "Builds the release, installs it in an empty folder, and uses it.",
+    needs: "Chromium, helm and the npm registry",
+    tools: ["chromium", "helm"],
+    tests: "test/package/*.suite.ts",
+    jestFlags: ["--testTimeout=120000"],
+  },
   workflows: {
     about: "Checks the GitHub workflows.",
     needs: "actionlint",

@@ -16,7 +16,7 @@ async function hearth(line: string, table?: CommandTable) {
 }
 
 const rowOf = (run: Command) => ({ summary: "a summary", load: async () => ({ run }) });
-const failing = (error: Error) => rowOf(() => Promise.reject(error));
+const failing = (reason: Error) => rowOf(() => Promise.reject(reason));
 const TABLE: CommandTable = {
   unused: { summary: "never loaded", load: () => Promise.reject(new Error("loaded needlessly")) },
   "say it": rowOf(async ({ argv, host }) => {

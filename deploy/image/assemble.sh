@@ -1,8 +1,9 @@
 #!/bin/sh
 # Turns the sources and their production packages, in the current directory, into the root file
-# system of the image. The Dockerfile runs it: assemble.sh ROOT
+# system of the image. The Dockerfile runs it: assemble.sh ROOT [OPTIONS OF bundle.mjs]
 set -eu
 root=$1
+shift
 arch=$(node --print process.arch)
 
 # The image runs the version of Node that the lock file pins, which is the one that the tests use.
@@ -17,8 +18,7 @@ install_commands() {
 prune_packages() {
   rm -rf node_modules/node-linux-* node_modules/.bin node_modules/@types node_modules/*esbuild
   rm -rf node_modules/classic-level/deps node_modules/@opentelemetry/*/build/es*
-  rm -rf node_modules/@aws-sdk/*/dist-es node_modules/@smithy/*/dist-es
-  rm -rf node_modules/@azure/*/dist/browser node_modules/@azure/*/dist/react-native
+  rm -rf node_modules/@aws-sdk/*/dist* node_modules/@smithy/*/dist* node_modules/@azure/*/dist
   find node_modules -path '*/prebuilds/*' -prune ! -name "linux-$arch" -exec rm -r {} +
   find node_modules -type d \( -name test -o -name tests -o -name docs -o -name examples \) -prune -exec rm -r {} +
   find node_modules -type f ! -iname 'licen[sc]e*' ! -iname 'notice*' \
@@ -47,17 +47,14 @@ install_system() {
   install -d -o 10001 -g 10001 "$root/data" "$root/home/hearth"
 }
 
-# Pruning too much must fail the build, even if it affects code that is loaded only on demand.
+# Pruning too much must fail the build. All other packages are part of the bundle.
 check_imports() {
-  for module in ./dist/*-client-*.js ./dist/tracing-sdk-*.js @azure/identity node_modules/@aws-sdk/credential-provider-*; do
-    set -- "$@" --import "${module#node_modules/}"
-  done
-  "$root/usr/local/bin/node" "$@" dist/start.js -version >/dev/null
+  "$root/usr/local/bin/node" --import classic-level --import piscina dist/start.js -version >/dev/null
 }
 
 install_commands
-"$root/usr/local/bin/node" deploy/image/bundle.mjs
+"$root/usr/local/bin/node" deploy/image/bundle.mjs "$@"
 prune_packages
 install_system
 check_imports
-rm -rf deploy scripts package-lock.json cli/src libs/*/src services/*/src ui/src node_modules/.cache
+rm -rf .git deploy scripts package-lock.json cli/src libs/*/src services/*/src ui/src node_modules/.cache

@@ -34,7 +34,9 @@ export interface ServerOptions {
   /** Additional command-line flags. They override the default flags that this module sets. */
   readonly flags?: readonly string[];
   /** Additional environment variables for the server process. */
-  readonly env?: Readonly<Record<string, string>>;
+  readonly env?: Readonly<NodeJS.ProcessEnv>;
+  /** An installed `hearth` command to run in `dir`, instead of the code in this repository. */
+  readonly program?: string;
   /** The ports to listen on. By default, free ports are chosen automatically. */
   readonly ports?: { readonly http: number; readonly rpc: number };
   /**
@@ -116,7 +118,10 @@ export class ServerProcess implements AsyncDisposable {
     this.url = `http://127.0.0.1:${ports.http}`;
     this.rpcAddress = `127.0.0.1:${ports.rpc}`;
     const flags = [...ownFlags(options.dir, ports), ...(options.flags ?? [])];
-    this.#child = spawn(process.execPath, [...(options.isTuned ? START_ARGUMENTS : [MAIN]), ...flags], {
+    const { program } = options;
+    const script = options.isTuned ? START_ARGUMENTS : [MAIN];
+    this.#child = spawn(program ?? process.execPath, program ? flags : [...script, ...flags], {
+      cwd: program ? options.dir : undefined,
       env: { ...cleanEnvironment(), ...options.env },
       stdio: ["ignore", "pipe", "pipe"],
     });

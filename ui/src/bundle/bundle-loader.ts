@@ -10,8 +10,8 @@ const MANIFEST = "manifest.json";
 
 /**
  * Loads the bundle on first use, so that a server whose UI nobody opens spends no time or memory on
- * it. In a source checkout, the loader builds the bundle from `src/`. In the container image, which
- * has no sources, it reads the prebuilt bundle from `dist/`.
+ * it. In a source checkout, the loader builds the bundle from `src/`. In the image and the npm
+ * package, which have no sources, it reads the prebuilt bundle from `dist/`.
  */
 export class BundleLoader {
   readonly #packageDir: string;
@@ -49,14 +49,19 @@ export class BundleLoader {
   }
 }
 
-/** Builds the UI for the container image, and replaces the contents of `outDir` with it. */
-export async function packageBundle(outDir = join(PACKAGE_DIR, "dist")): Promise<void> {
+/**
+ * Builds the UI for the image or the npm package, and replaces the contents of `outDir` with it.
+ *
+ * @returns the paths of the files that went into the bundle.
+ */
+export async function packageBundle(outDir: string): Promise<string[]> {
   const { buildBundle } = await import("./build.ts");
-  const { files, manifest } = await buildBundle(PACKAGE_DIR, "package");
+  const { files, manifest, inputs } = await buildBundle(PACKAGE_DIR, "package");
   await rm(outDir, { recursive: true, force: true });
   await mkdir(outDir, { recursive: true });
   for (const [name, contents] of files) await writeFile(join(outDir, name), contents);
   await writeFile(join(outDir, MANIFEST), JSON.stringify(manifest));
+  return [...inputs.keys()];
 }
 
 async function readBundle(dir: string): Promise<Bundle> {

@@ -1,0 +1,89 @@
+/**
+ * Builds what users install: the npm tarball with the `hearth` command, the server and the UI, and
+ * the packaged Helm chart. It publishes nothing.
+ *
+ *   npm run package -- [--out FOLDER]
+ *
+ * The default folder is release/. docs/releasing.md describes a release.
+ */
+import { execFileSync, spawnSync } from "node:child_process";
+import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { parseArgs } from "node:util";
+
+import { bundle, UNBUNDLED } from "../deploy/image/bundle.mjs";
+import { thirdPartyLicenses } from "./third-party-licenses.mjs";
+
+const ROOT = resolve(import.meta.dirname, "..");
+const project = readJson("package.json");
+
+/** We include the manuals, because the server's messages refer to them. */
+const COPIED = [
+  "CHANGELOG.md",
+  "LICENSE",
+  "NOTICE",
+  "README.md",
+  "SECURITY.md",
+  "ui/LICENSE.*",
+  "docs/*.md",
+  "deploy/settings.md",
+];
+
+const { values } = parseArgs({ options: { out: { type: "string", default: join(ROOT, "release") } } });
+const outDir = resolve(values.out);
+execFileSync(process.execPath, ["scripts/generate-version.mjs", "--check"], { cwd: ROOT, stdio: "inherit" });
+if (spawnSync("git", ["status", "--porcelain"], { cwd: ROOT }).stdout?.length > 0)
+  console.warn(
+    "warning: the build includes uncommitted changes, but reports the last commit as its revision",
+  );
+mkdirSync(outDir, { recursive: true });
+console.log(await packProgram());
+console.log(packChart());
+
+async function packProgram() {
+  const stage = mkdtempSync(join(tmpdir(), "hearth-package-"));
+  try {
+    const inputs = await bundle(stage);
+    writeFileSync(join(stage, "THIRD-PARTY-LICENSES"), thirdPartyLicenses(inputs));
+    writeFileSync(join(stage, "package.json"), `${JSON.stringify(manifest(), undefined, 2)}\n`);
+    for (const path of globSync(COPIED, { cwd: ROOT })) cpSync(join(ROOT, path), join(stage, path));
+    const packed = execFileSync("npm", ["pack", "--json", "--pack-destination", outDir], { cwd: stage });
+    return join(outDir, JSON.parse(packed)[0].filename);
+  } finally {
+    rmSync(stage, { recursive: true });
+  }
+}
+
+function manifest() {
+  const { name, version, description, license, type, engines } = project;
+  const locked = readJson("package-lock.json").packages;
+  const dependencies = Object.fromEntries(
+    UNBUNDLED.map((each) => [each, locked[`node_modules/${each}`].version]),
+  );
+  // `private` stops `npm publish`, since the project does not own a name in the registry.
+  const bin = { hearth: "dist/start.js" };
+  return { name, version, private: true, description, license, type, bin, engines, dependencies };
+}
+
+/** A packaged chart is the chart's folder as a compressed archive, so we don't need Helm. */
+function packChart() {
+  const path = join(outDir, `hearth-chart-${project.version}.tgz`);
+  const stage = mkdtempSync(join(tmpdir(), "hearth-chart-"));
+  try {
+    cpSync(join(ROOT, "deploy", "helm", "hearth"), join(stage, "hearth"), { recursive: true });
+    cpSync(join(ROOT, "LICENSE"), join(stage, "hearth", "LICENSE"));
+    // Without this variable, macOS adds files with metadata, which Helm would take for templates.
+    execFileSync("tar", ["-czf", path, "hearth"], {
+      cwd: stage,
+      env: { ...process.env, COPYFILE_DISABLE: "1" },
+    });
+    return path;
+  } finally {
+    rmSync(stage, { recursive: true });
+  }
+}
+
+function readJson(path) {
+  return JSON.parse(readFileSync(join(ROOT, path), "utf8"));
+}

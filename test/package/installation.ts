@@ -1,0 +1,70 @@
+import { execFile } from "node:child_process";
+import { mkdirSync, readFileSync } from "node:fs";
+import { delimiter, dirname, join } from "node:path";
+import { promisify } from "node:util";
+
+import { cleanEnvironment } from "../support/clean-environment.ts";
+import { runProgram } from "../support/commands.ts";
+
+const ROOT = join(import.meta.dirname, "..", "..");
+
+export const { version: VERSION } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as {
+  version: string;
+};
+
+/** A user's machine, on which Hearth is installed from the tarball. It lives in one folder. */
+export class Installation {
+  readonly #folder: string;
+
+  constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  get tarball(): string {
+    return this.path("release", `hearth-${VERSION}.tgz`);
+  }
+
+  /** The command of the local installation. */
+  get program(): string {
+    return this.path("app", "node_modules", ".bin", "hearth");
+  }
+
+  /** The user's environment, which has this Node but nothing else of the repository. */
+  get env(): NodeJS.ProcessEnv {
+    const system = (process.env["PATH"] ?? "").split(delimiter).filter((dir) => !dir.startsWith(ROOT));
+    const ofNpmRun = Object.keys(process.env).filter((name) => /^npm_config_.*prefix$/u.test(name));
+    return {
+      ...cleanEnvironment(),
+      ...Object.fromEntries([...ofNpmRun, "NODE_COMPILE_CACHE"].map((name) => [name, undefined])),
+      NODE_EXTRA_CA_CERTS: process.env["NODE_EXTRA_CA_CERTS"],
+      PATH: [this.path("global", "bin"), dirname(process.execPath), ...system].join(delimiter),
+      XDG_CACHE_HOME: this.path("cache"),
+    };
+  }
+
+  path(...parts: string[]): string {
+    return join(this.#folder, ...parts);
+  }
+
+  /** Returns the path of a file of the local installation. */
+  installed(...parts: string[]): string {
+    return this.path("app", "node_modules", "hearth", ...parts);
+  }
+
+  /** Runs `npm run package`, and installs the tarball in an empty folder. */
+  async install(): Promise<void> {
+    await runProgram("npm", ["--prefix", ROOT, "run", "package", "--", "--out", this.path("release")]);
+    mkdirSync(this.path("app"));
+    await this.npmInstall("--prefix", this.path("app"));
+  }
+
+  async npmInstall(...flags: string[]): Promise<void> {
+    await this.run("npm", ["install", "--no-audit", "--no-fund", "--prefer-offline", ...flags, this.tarball]);
+  }
+
+  /** Runs a program as the user, and returns its output. It throws unless the exit code is 0. */
+  async run(program: string, args: readonly string[]): Promise<string> {
+    const { stdout } = await promisify(execFile)(program, args, { cwd: this.#folder, env: this.env });
+    return stdout;
+  }
+}

@@ -1,0 +1,253 @@
+/** Builds the release, and uses it as a user would, outside the repository. */
+import { createHash } from "node:crypto";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
+import { systemClock } from "@hearth/runtime";
+import { buildPprof } from "@hearth/testing";
+
+import { runProgram } from "../support/commands.ts";
+import { longPushTimeouts, ServerProcess } from "../support/server-process.ts";
+import { temporaryFolder } from "../support/temporary-folder.ts";
+import { waitUntil } from "../support/wait-until.ts";
+import { launchChromium } from "../ui/harness/chromium.ts";
+import { Installation, VERSION } from "./installation.ts";
+
+const TIMEOUT_MS = 300_000;
+const CPU = "process_cpu:cpu:nanoseconds:cpu:nanoseconds";
+
+const folder = temporaryFolder("package");
+const user = new Installation(folder.path);
+beforeAll(() => user.install(), TIMEOUT_MS);
+afterAll(() => folder.remove());
+
+describe("the tarball", () => {
+  it("depends only on exact versions of the packages that cannot be bundled", () => {
+    const exact = expect.stringMatching(/^\d+\.\d+\.\d+$/u);
+    const manifest = JSON.parse(installedText("package.json")) as { dependencies: unknown };
+    expect(manifest.dependencies).toEqual({ "classic-level": exact, piscina: exact });
+    const packages = readdirSync(user.path("app", "node_modules"));
+    expect(packages.filter((name) => /esbuild|typescript|@hearth/u.test(name))).toEqual([]);
+  });
+
+  it.each([
+    { file: "LICENSE", has: /Apache License/u },
+    { file: "NOTICE", has: /Archivo/u },
+    { file: "ui/LICENSE.archivo", has: /Open Font License/u },
+    { file: "THIRD-PARTY-LICENSES", has: /^fastify [\d.]+, licensed under MIT\n\nMIT License/mu },
+    { file: "THIRD-PARTY-LICENSES", has: /^preact [\d.]+, licensed under MIT\n\nThe MIT License/mu },
+    { file: "THIRD-PARTY-LICENSES", has: /^@bufbuild\/protobuf [^=]*Copyright 2008 Google/mu },
+  ])("has $has in $file", ({ file, has }) => {
+    expect(installedText(file)).toMatch(has);
+  });
+
+  it("can load all of its code, including the clients of the cloud providers", async () => {
+    // Other tests run the command and the threads. Only a clone runs the builder of the UI.
+    const modules = readdirSync(user.installed("dist")).filter(
+      (name) => !/^(?:start\.js|thread-|build-)/u.test(name),
+    );
+    const imports = modules.flatMap((name) => ["--import", user.installed("dist", name)]);
+    expect(modules).toContainEqual(expect.stringMatching(/^azure-client-/u));
+    expect(await user.run("node", [...imports, "--print", "'loaded'"])).toBe("loaded\n");
+  });
+
+  it("recommends commands that work, and keeps its cache in the user's folder", async () => {
+    expect(await user.run(user.program, ["help"])).toContain(`  ${user.program} rebuild-index `);
+    expect(existsSync(user.path("cache", "hearth"))).toBe(true);
+    expect(existsSync(user.installed("node_modules", ".cache"))).toBe(false);
+  });
+
+  it("can be installed globally", async () => {
+    await user.npmInstall("--global", "--prefix", user.path("global"));
+    expect(await user.run("hearth", ["-version"])).toBe(`hearth, version ${VERSION}\n`);
+    expect(await user.run("hearth", ["help"])).toContain("\n  hearth rebuild-index ");
+  });
+
+  it("is the same when it is built again", async () => {
+    const script = join(import.meta.dirname, "..", "..", "scripts", "package.mjs");
+    await user.run("node", [script, "--out", user.path("again")]);
+    expect(digestOf(user.path("again", `hearth-${VERSION}.tgz`))).toBe(digestOf(user.tarball));
+  });
+});
+
+describe("the packaged chart", () => {
+  it("passes lint, and installs the image of this version", async () => {
+    const chart = user.path("release", `hearth-chart-${VERSION}.tgz`);
+    await runProgram("helm", ["lint", "--strict", chart]);
+    expect(await runProgram("helm", ["show", "chart", chart])).toContain(`\nversion: ${VERSION}\n`);
+    expect(await runProgram("helm", ["template", "hearth", chart])).toContain(`hearth:${VERSION}`);
+  });
+});
+
+// These tests are the steps of one session, so each builds on those before it.
+describe("the installed server", () => {
+  const loadedModules = user.path("loaded-modules");
+  const nowMs = systemClock.nowMs();
+  let server: ServerProcess;
+
+  beforeAll(async () => {
+    server = await ServerProcess.start({
+      program: user.program,
+      dir: user.path("app"),
+      flags: [
+        ...longPushTimeouts,
+        "-query-frontend.worker-merge-size=1",
+        "-compaction-worker.start-delay=0s",
+        "-compaction-worker.job-poll-interval=200ms",
+        "-metastore.compaction-lone-block-age=2s",
+      ],
+      env: {
+        ...user.env,
+        NODE_OPTIONS: `--require "${join(import.meta.dirname, "record-modules.cjs")}"`,
+        LOADED_MODULES_FILE: loadedModules,
+      },
+    });
+  }, TIMEOUT_MS);
+  afterAll(() => server.kill("SIGKILL"));
+
+  async function request(path: string, body?: string | object): Promise<string> {
+    const json = { headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
+    const init =
+      body === undefined ? {} : { method: "POST", ...(typeof body === "string" ? { body } : json) };
+    const response = await fetch(`${server.url}/${path}`, init);
+    const text = await response.text();
+    if (!response.ok) throw new Error(`${path} responded with ${response.status}: ${text}\n${server.logs}`);
+    return text;
+  }
+
+  function query(method: string, service: string): Promise<string> {
+    const range = { start: nowMs - 3_600_000, end: nowMs + 3_600_000 };
+    const type = method.startsWith("hearth.") ? { profileTypeId: CPU } : { profileTypeID: CPU };
+    return request(method, { ...range, ...type, labelSelector: `{service_name="${service}"}` });
+  }
+
+  it("reports its version and revision", async () => {
+    const git = await runProgram("git", ["-C", import.meta.dirname, "rev-parse", "HEAD"]);
+    const build = { version: VERSION, revision: git.trim() };
+    expect(JSON.parse(await request("api/v1/status/buildinfo"))).toMatchObject({
+      data: {
+        ...build,
+        buildDate: expect.stringMatching(/^\d{4}-.*Z$/u),
+        goVersion: `node${process.versions.node}`,
+      },
+    });
+    expect(await request("metrics")).toContain(
+      `build_info{version="${VERSION}",revision="${build.revision}"`,
+    );
+  });
+
+  it.each([
+    { service: "pprof", path: "push.v1.PusherService/Push", body: pushRequest(nowMs) },
+    {
+      service: "folded",
+      path: `ingest?name=folded&from=${Math.floor(nowMs / 1000) - 60}`,
+      body: "main;work_of_folded 7",
+    },
+    { service: "otlp", path: "v1development/profiles", body: otlpRequest(nowMs) },
+  ])("stores and finds a profile sent as $service", async ({ service, path, body }) => {
+    await request(path, body);
+    expect(await query("querier.v1.QuerierService/SelectMergeStacktraces", service)).toContain(
+      `work_of_${service}`,
+    );
+  });
+
+  it("analyzes a profile", async () => {
+    expect(await query("hearth.v1.AnalysisService/AnalyzeProfile", "pprof")).toContain("work_of_pprof");
+  });
+
+  it("shows an uploaded file", async () => {
+    const upload = { name: "cpu.pprof", profile: pprofAt(nowMs) };
+    expect(await request("adhocprofiles.v1.AdHocProfileService/Upload", upload)).toContain("work_of_pprof");
+  });
+
+  it("compacts its segments into a block", async () => {
+    const hasCompacted = async (): Promise<boolean> =>
+      /^pyroscope_compaction_worker_jobs_completed_total\{.*status="success".*\} [1-9]/mu.test(
+        await request("metrics"),
+      );
+    await waitUntil(hasCompacted, { timeoutMs: 100_000, what: () => `a finished job\n${server.logs}` });
+    expect(await query("querier.v1.QuerierService/SelectMergeProfile", "pprof")).toContain("work_of_pprof");
+  });
+
+  it("has run every kind of worker thread by now", () => {
+    const loaded = readFileSync(loadedModules, "utf8");
+    const threads = readdirSync(user.installed("dist")).filter((name) => name.startsWith("thread-"));
+    expect(threads.length).toBeGreaterThan(0);
+    expect(threads.filter((name) => !loaded.includes(`/${name}\n`))).toEqual([]);
+  });
+
+  it("is found by a subcommand", async () => {
+    const output = await user.run(user.program, ["storage", "check", `-server-pid=${server.pid}`]);
+    expect(output).toMatch(/^Using the running server.*Hearth can use this bucket/su);
+  });
+
+  it("shows the flame graph in a browser", async () => {
+    await using browser = await launchChromium();
+    const page = await browser.newPage();
+    const errors: string[] = [];
+    page.on("pageerror", (error) => errors.push(error.message));
+    page.on("console", (message) => void (message.type() === "error" && errors.push(message.text())));
+    await page.goto(`${server.url}/service?service=folded`);
+    const graph = page.getByRole("application", { name: "Flame graph" });
+    await graph.press("ArrowDown");
+    await graph.press("ArrowDown");
+    await graph.locator("[aria-live]", { hasText: "work_of_folded" }).waitFor({ state: "attached" });
+    expect(errors).toEqual([]);
+  });
+
+  it("stops cleanly", async () => {
+    await server.kill("SIGTERM");
+    expect(server.exit).toBe(0);
+    expect(server.logs).not.toMatch(/level=error|"level":"error"|npm start/u);
+  });
+});
+
+function installedText(path: string): string {
+  return readFileSync(user.installed(path), "utf8");
+}
+
+function digestOf(path: string): string {
+  return createHash("sha256").update(readFileSync(path)).digest("hex");
+}
+
+/** Returns a CPU profile in base64. */
+function pprofAt(timeMs: number): string {
+  const profile = buildPprof({
+    sampleTypes: [["cpu", "nanoseconds"]],
+    periodType: ["cpu", "nanoseconds"],
+    period: 1,
+    timeNanos: BigInt(timeMs) * 1_000_000n,
+    samples: [{ stack: ["work_of_pprof", "main"], values: [7] }],
+  });
+  return Buffer.from(profile).toString("base64");
+}
+
+function pushRequest(timeMs: number): object {
+  const labels = [
+    { name: "__name__", value: "process_cpu" },
+    { name: "service_name", value: "pprof" },
+  ];
+  return { series: [{ labels, samples: [{ rawProfile: pprofAt(timeMs) }] }] };
+}
+
+function otlpRequest(timeMs: number): object {
+  const profile = {
+    sampleType: { typeStrindex: 1, unitStrindex: 2 },
+    periodType: { typeStrindex: 3, unitStrindex: 4 },
+    period: "1000",
+    timeUnixNano: `${timeMs}000000`,
+    samples: [{ stackIndex: 1, values: ["7"] }],
+  };
+  const resource = { attributes: [{ key: "service.name", value: { stringValue: "otlp" } }] };
+  return {
+    resourceProfiles: [{ resource, scopeProfiles: [{ profiles: [profile] }] }],
+    dictionary: {
+      stringTable: ["", "samples", "count", "cpu", "nanoseconds", "work_of_otlp"],
+      mappingTable: [{}],
+      functionTable: [{}, { nameStrindex: 5 }],
+      locationTable: [{}, { lines: [{ functionIndex: 1 }] }],
+      stackTable: [{}, { locationIndices: [1] }],
+    },
+  };
+}

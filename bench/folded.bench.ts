@@ -1,7 +1,7 @@
 import { seededRandom } from "@hearth/runtime";
 import { bench, group } from "mitata";
 
-import { parseFolded } from "../libs/formats/src/folded/parse-folded.ts";
+import { parseFolded } from "../libs/formats/src/parsers/folded/parse-folded.ts";
 import { cpuTime } from "../libs/formats/src/reading/profiles.ts";
 
 const SIZE_BYTES = 32_000_000;

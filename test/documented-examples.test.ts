@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import { FIXED_RULES } from "../libs/formats/src/jfr/event-rules.ts";
+import { FIXED_RULES } from "../libs/formats/src/parsers/jfr/event-rules.ts";
 import { ServerProcess } from "./support/server-process.ts";
 import { temporaryFolder } from "./support/temporary-folder.ts";
 

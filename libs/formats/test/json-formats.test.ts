@@ -1,9 +1,9 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { cpuTime, memoryBytes, wallTime } from "../src/reading/profiles.ts";
-import { parseSpeedscope } from "../src/speedscope/parse-speedscope.ts";
-import { parseCpuProfile } from "../src/v8/parse-cpu-profile.ts";
-import { parseHeapProfile } from "../src/v8/parse-heap-profile.ts";
+import { parseSpeedscope } from "../src/parsers/speedscope/parse-speedscope.ts";
+import { parseCpuProfile } from "../src/parsers/v8/parse-cpu-profile.ts";
+import { parseHeapProfile } from "../src/parsers/v8/parse-heap-profile.ts";
 import { CPU, CPU_SAMPLES, rejection, run, sum, WALL } from "./parse-results.ts";
 import { expectedText, hashStacks, realFile, realFileNames, stacksOf } from "./real-files.ts";
 

@@ -1,6 +1,6 @@
-import { FormatError } from "../src/format-error.ts";
-import type { ParsedProfile, ProfileKind } from "../src/parsed-profile.ts";
-import type { SpeedscopeOptions } from "../src/speedscope/speedscope-kind.ts";
+import { FormatError } from "../src/parsed/format-error.ts";
+import type { ParsedProfile, ProfileKind } from "../src/parsed/parsed-profile.ts";
+import type { SpeedscopeOptions } from "../src/parsers/speedscope/speedscope-kind.ts";
 import { stacksOf } from "./real-files.ts";
 
 export type Parser = (bytes: Uint8Array, options: SpeedscopeOptions) => ParsedProfile[];

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import type { ParsedProfile } from "../src/parsed-profile.ts";
+import type { ParsedProfile } from "../src/parsed/parsed-profile.ts";
 
 const FOLDER = join(import.meta.dirname, "..", "..", "..", "test", "profiles");
 

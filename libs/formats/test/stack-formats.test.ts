@@ -1,12 +1,12 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import { detectFormat } from "../src/detect-format.ts";
-import { parseFolded, parseLines } from "../src/folded/parse-folded.ts";
-import { parseGperftools } from "../src/gperftools/parse-gperftools.ts";
-import { parsePerfScript } from "../src/perf/parse-perf-script.ts";
-import { parseTree } from "../src/tree/parse-tree.ts";
-import { parseTrie } from "../src/trie/parse-trie.ts";
+import { detectFormat } from "../src/detect/detect-format.ts";
+import { parseFolded, parseLines } from "../src/parsers/folded/parse-folded.ts";
+import { parseGperftools } from "../src/parsers/gperftools/parse-gperftools.ts";
+import { parsePerfScript } from "../src/parsers/perf/parse-perf-script.ts";
+import { parseTree } from "../src/parsers/tree/parse-tree.ts";
+import { parseTrie } from "../src/parsers/trie/parse-trie.ts";
 import { bytesOf, CPU, CPU_SAMPLES, rejection, run, sum, WALL } from "./parse-results.ts";
 import { expectedText, hashStacks, realFile, realFileNames, stacksOf } from "./real-files.ts";
 

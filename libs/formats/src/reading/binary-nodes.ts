@@ -1,5 +1,5 @@
-import { FormatError } from "../format-error.ts";
-import type { ParseOptions } from "../parsed-profile.ts";
+import { FormatError } from "../parsed/format-error.ts";
+import type { ParseOptions } from "../parsed/parsed-profile.ts";
 import { VALUE_LIMIT } from "./profiles.ts";
 
 const MAX_DEPTH = 1 << 20;

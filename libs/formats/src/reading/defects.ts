@@ -1,4 +1,4 @@
-import type { ParseOptions } from "../parsed-profile.ts";
+import type { ParseOptions } from "../parsed/parsed-profile.ts";
 
 /** Counts the recoverable defects of a file, so that each kind causes only one warning. */
 export class Defects {

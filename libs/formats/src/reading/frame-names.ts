@@ -1,7 +1,7 @@
 import { grown } from "@hearth/columns";
 import { StringInterner } from "@hearth/symbols";
-import type { ParsedCallTree } from "../parsed-call-tree.ts";
-import { FormatError, MAX_TABLE_ENTRIES, tooMany } from "../format-error.ts";
+import type { ParsedCallTree } from "../parsed/parsed-call-tree.ts";
+import { FormatError, MAX_TABLE_ENTRIES, tooMany } from "../parsed/format-error.ts";
 import { decodeText } from "./text.ts";
 
 const MAX_TOTAL_BYTES = 1 << 27;

@@ -1,4 +1,4 @@
-import { FormatError } from "../format-error.ts";
+import { FormatError } from "../parsed/format-error.ts";
 import { VALUE_LIMIT } from "./profiles.ts";
 import { decodeText, isWhitespace, quote, toUtf8 } from "./text.ts";
 

@@ -1,4 +1,4 @@
-import type { ParsedProfile, ParseOptions, ProfileKind, SampleType } from "../parsed-profile.ts";
+import type { ParsedProfile, ParseOptions, ProfileKind, SampleType } from "../parsed/parsed-profile.ts";
 
 /** Options for formats that do not say what they measure. */
 export type OptionsWithKind = ParseOptions & { readonly kind: ProfileKind };

@@ -1,8 +1,8 @@
 import { describe, expect, it, jest } from "@jest/globals";
 import fc from "fast-check";
-import { ChunkReader } from "../../src/jfr/chunk-reader.ts";
-import { isOrdinaryName, normalizeClassName } from "../../src/jfr/class-names.ts";
-import { parseJfr, type JfrOptions } from "../../src/jfr/parse-jfr.ts";
+import { ChunkReader } from "../../src/parsers/jfr/chunk-reader.ts";
+import { isOrdinaryName, normalizeClassName } from "../../src/parsers/jfr/class-names.ts";
+import { parseJfr, type JfrOptions } from "../../src/parsers/jfr/parse-jfr.ts";
 import { expectedText, realFile, realFileNames, stacksOf } from "../real-files.ts";
 import { COUNTING_RATE_HZ, differencesFromJdk, type StacksByType } from "./jdk-answers.ts";
 import {

@@ -1,0 +1,106 @@
+import { recognizeForeignFormat, type ForeignFormat } from "@hearth/formats/pprof";
+import { detectFormat, otherToolsFormat } from "./detect-format.ts";
+import { shapeOf, type TextShape } from "../parsers/folded/text-shape.ts";
+import { FormatError } from "../parsed/format-error.ts";
+import type { RecordingFormat } from "../parsers/parsers.ts";
+import { toUtf8 } from "../reading/text.ts";
+
+export type FileFormat = RecordingFormat | "pprof";
+
+export interface FormatHints {
+  /** The format that the user named. */
+  readonly stated?: FileFormat | undefined;
+  /** The file's extension is used if the content is not conclusive. */
+  readonly fileName?: string | undefined;
+}
+
+const SUPPORTED = "send pprof, JFR, folded stacks, speedscope, perf script, gperftools or a V8 profile";
+const SHOWN_BYTES = 8;
+
+/** Says how to choose a format. An upload can name one, but a file has only its extension. */
+type Choose = (format: RecordingFormat) => string;
+const BY_PARAMETER: Choose = (format) => `set format=${format}`;
+const BY_EXTENSION: Choose = (format) => `give the file the extension .${format}`;
+
+function describeShape(shape: TextShape, choose: Choose): ForeignFormat | undefined {
+  const orAsNames = `, or ${choose("folded")} if the first number is part of a name`;
+  const shapes: Partial<Record<TextShape, ForeignFormat>> = {
+    "two-counts": {
+      name: "differential folded stacks, with two counts on each line",
+      remedy: `send the two profiles separately${choose === BY_PARAMETER ? orAsNames : ""}`,
+    },
+    fractions: {
+      name: "folded stacks whose counts are fractions",
+      remedy: "multiply them so that they are whole numbers",
+    },
+    "no-counts": { name: "stacks without counts", remedy: `${choose("lines")} if each line is one sample` },
+    "numbered-lines": {
+      name: "text whose lines end with numbers, but are not clearly stacks",
+      remedy: `${choose("folded")} only if each line is a stack and a count, as in "main;work 12"`,
+    },
+    log: { name: "a log, with a date or time on each line", remedy: SUPPORTED },
+    table: { name: "a table, such as CSV", remedy: SUPPORTED },
+  };
+  return shapes[shape];
+}
+
+/**
+ * Decides how to read an uncompressed file. Everything that reads users' files calls this, so that
+ * nothing falls back to a parser that would accept any text.
+ *
+ * @throws {FormatError} that says what the file looks like, if its format is unclear. Because
+ *   `folded` and `lines` accept almost anything, they are also refused if the user names them for a
+ *   file that is clearly something else.
+ */
+export function chooseFormat(bytes: Uint8Array, { stated, fileName }: FormatHints = {}): FileFormat {
+  const format = stated ?? detectFormat(bytes) ?? formatByExtension(bytes, fileName ?? "");
+  if (format === undefined) {
+    const { name, remedy } = describe(bytes, fileName === undefined ? BY_PARAMETER : BY_EXTENSION);
+    throw new FormatError(`unknown format: the file looks like ${name}; ${remedy}`);
+  }
+  if (format === "folded" || format === "lines") refuseOtherFormats(bytes, format);
+  return format;
+}
+
+function formatByExtension(bytes: Uint8Array, fileName: string): FileFormat | undefined {
+  const extension = /\.(\w+)$/.exec(fileName.replace(/\.gz$/, ""))?.[1];
+  if (extension === "lines" || extension === "tree" || extension === "trie") return extension;
+  // Differential profiles have these extensions too, so they only decide the doubtful cases.
+  const isFolded = extension === "folded" || extension === "collapsed";
+  return isFolded && shapeOf(toUtf8(bytes)) === "numbered-lines" ? "folded" : undefined;
+}
+
+function refuseOtherFormats(bytes: Uint8Array, format: "folded" | "lines"): void {
+  const detected = detectFormat(bytes);
+  if (detected === "folded") return;
+  if (detected !== undefined)
+    throw new FormatError(`${format}: the file looks like another format, so try format=${detected}`);
+  const text = toUtf8(bytes);
+  const shape = shapeOf(text);
+  const other = shape === "no-counts" ? undefined : (otherToolsFormat(text) ?? unreadable(text, shape));
+  if (other !== undefined)
+    throw new FormatError(
+      `${format}: expected stacks, but the file looks like ${other.name}; ${other.remedy}`,
+    );
+}
+
+/** Describes JSON and binary data, which cannot be stacks whatever the user says. */
+function unreadable(text: Uint8Array, shape: TextShape): ForeignFormat | undefined {
+  const format = describe(text, BY_PARAMETER);
+  return shape === "binary" || format.name === "JSON" ? format : undefined;
+}
+
+function describe(bytes: Uint8Array, choose: Choose): ForeignFormat {
+  const text = toUtf8(bytes);
+  const foreign = recognizeForeignFormat(text);
+  const shape = shapeOf(text);
+  if (foreign?.name === "JSON") return { name: "JSON", remedy: SUPPORTED };
+  const known = otherToolsFormat(text) ?? describeShape(shape, choose);
+  if (known !== undefined) return known;
+  if (foreign !== undefined) return foreign.isGeneric === true ? { ...foreign, remedy: SUPPORTED } : foreign;
+  const start = Array.from(bytes.subarray(0, SHOWN_BYTES), (byte) => byte.toString(16).padStart(2, "0"));
+  return {
+    name: `binary data that starts with 0x${start.join("")}`,
+    remedy: `check that it is complete, and ${SUPPORTED}; for the formats tree and trie, ${choose("tree")} or ${choose("trie")}`,
+  };
+}

@@ -1,0 +1,88 @@
+import { FormatError } from "../../parsed/format-error.ts";
+import type { ParsedProfile } from "../../parsed/parsed-profile.ts";
+import { Defects } from "../../reading/defects.ts";
+import { withoutEmpty, type OptionsWithKind } from "../../reading/profiles.ts";
+import { HASH, Lines, quote, SEMICOLON, toUtf8 } from "../../reading/text.ts";
+import { SamplesBuilder } from "../../parsed/samples-builder.ts";
+import { AustinProfiles } from "./austin.ts";
+import { findSeparator, isComment, readValue } from "./folded-line.ts";
+import { StackReader } from "./stack-reader.ts";
+import { shapeOf } from "./text-shape.ts";
+
+/** Only comments this close to the top are decoded and searched for settings. */
+const MAX_HEADER_LINES = 1000;
+
+/**
+ * Parses folded stacks, in which each line looks like `root;caller;leaf 12`. Lines without a count
+ * and messages above the first stack are skipped with a warning.
+ *
+ * @throws {FormatError} if a stack has an invalid count, or if there is text but no stack.
+ */
+export function parseFolded(bytes: Uint8Array, options: OptionsWithKind): ParsedProfile[] {
+  const lines = new Lines(toUtf8(bytes));
+  const stacks = new StackReader(lines);
+  const samples = new SamplesBuilder();
+  const austin = new AustinProfiles();
+  const defects = new Defects({ format: "folded", positionName: "line" });
+  let hasStacks = false;
+  let firstSkipped: string | undefined;
+
+  while (lines.next()) {
+    if (lines.start === lines.end) continue;
+    if (isComment(lines)) {
+      if (lines.number <= MAX_HEADER_LINES) austin.readComment(lines.text());
+      continue;
+    }
+    const separator = findSeparator(lines);
+    const value = readValue(lines, separator);
+    if (value === undefined) {
+      if (lines.bytes[lines.start] === HASH && !hasSemicolon(lines)) continue;
+      if (separator >= 0 && (hasStacks || hasSemicolon(lines)))
+        throw new FormatError(invalidCount(lines, separator));
+      firstSkipped ??= invalidCount(lines, separator);
+      defects.add("skipped lines that do not end with a space and a count", lines.number);
+      continue;
+    }
+    hasStacks = true;
+    if (typeof value !== "number" || austin.measuresMemory) austin.add(stacks.read(separator), value);
+    else if (value < 0) defects.add("skipped lines with a negative count", lines.number);
+    else if (austin.hasHeader) austin.add(stacks.read(separator), value);
+    else if (value > 0) samples.add(samples.sample(stacks.read(separator)), value);
+  }
+
+  if (!hasStacks && firstSkipped !== undefined) throw new FormatError(firstSkipped);
+  defects.report(options);
+  if (shapeOf(lines.bytes) === "two-counts")
+    options.warn?.(
+      "folded: every line ends with two numbers, as in a differential profile; the first was read as part of a name",
+    );
+  const { tree } = stacks;
+  return withoutEmpty([
+    { kind: options.kind, labels: [], tree, samples: samples.build() },
+    ...austin.build(tree),
+  ]);
+}
+
+/**
+ * Parses stacks without counts, in which each line is one sample.
+ *
+ * @throws {FormatError} if there are too many distinct stacks.
+ */
+export function parseLines(bytes: Uint8Array, options: OptionsWithKind): ParsedProfile[] {
+  const lines = new Lines(toUtf8(bytes));
+  const stacks = new StackReader(lines);
+  const samples = new SamplesBuilder();
+  while (lines.next())
+    if (lines.start < lines.end && !isComment(lines)) samples.add(samples.sample(stacks.read(lines.end)), 1);
+  return withoutEmpty([{ kind: options.kind, labels: [], tree: stacks.tree, samples: samples.build() }]);
+}
+
+function hasSemicolon(lines: Lines): boolean {
+  return lines.find(SEMICOLON, lines.start, lines.end) < lines.end;
+}
+
+function invalidCount(lines: Lines, separator: number): string {
+  const lastWord = quote(lines.text(Math.max(separator + 1, lines.start)));
+  const advice = shapeOf(lines.bytes) === "no-counts" ? "; use format=lines for stacks without counts" : "";
+  return `folded: line ${lines.number} ends with ${lastWord}, expected a space and a whole number below 2^63, as in "main;work 12"${advice}`;
+}

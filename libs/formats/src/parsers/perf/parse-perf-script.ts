@@ -1,0 +1,129 @@
+import { ParsedCallTree, ROOT } from "../../parsed/parsed-call-tree.ts";
+import { FormatError, MAX_TABLE_ENTRIES, tooMany } from "../../parsed/format-error.ts";
+import type { ParsedProfile, ParseOptions } from "../../parsed/parsed-profile.ts";
+import { Defects } from "../../reading/defects.ts";
+import { FrameNames } from "../../reading/frame-names.ts";
+import { decodeText, HASH, Lines, quote, TAB, toUtf8 } from "../../reading/text.ts";
+import { EventProfiles } from "./event-profiles.ts";
+import { findSymbol, nameEnd, type ByteRange } from "./frame-line.ts";
+import { parseSampleHeader, type SampleHeader } from "./sample-header.ts";
+
+const EMPTY_HEADER = parseSampleHeader("");
+/** Matches the lines that `-F +srcline` and `-F +srccode` add to a frame. */
+const SOURCE_LINE = /^(?: {2}\S|\|\d)/;
+/** After this many unreadable lines, we give up and assume that the text is in another format. */
+const MAX_SKIPPED_LINES = 100_000;
+const encoder = new TextEncoder();
+
+/**
+ * Parses the output of `perf script` into one profile per event.
+ *
+ * @throws {FormatError} if there is text but no sample.
+ */
+export function parsePerfScript(bytes: Uint8Array, options: ParseOptions): ParsedProfile[] {
+  if (isPerfData(bytes))
+    throw new FormatError("perf: this is a binary perf.data file; send the output of perf script instead");
+  const lines = new Lines(toUtf8(bytes));
+  const reader = new SampleReader(options);
+  const defects = new Defects({ format: "perf", positionName: "line" });
+  let firstSkipped: string | undefined;
+  let skippedCount = 0;
+  while (lines.next()) {
+    if (reader.readLine(lines)) continue;
+    firstSkipped ??= notASample(lines);
+    if (++skippedCount > MAX_SKIPPED_LINES) throw new FormatError(firstSkipped);
+    defects.add("skipped lines that are neither a sample nor a frame", lines.number);
+  }
+  const profiles = reader.finish();
+  if (profiles.length === 0 && firstSkipped !== undefined) throw new FormatError(firstSkipped);
+  defects.report(options);
+  return profiles;
+}
+
+/** Tests for the binary file that `perf record` writes, which people upload by mistake. */
+export function isPerfData(bytes: Uint8Array): boolean {
+  return decodeText(bytes, 0, 8) === "PERFILE2";
+}
+
+class SampleReader {
+  readonly #tree = new ParsedCallTree();
+  readonly #names = new FrameNames(this.#tree);
+  readonly #profiles: EventProfiles;
+  readonly #keepsRawFrames: boolean;
+  /** The header and the frames, leaf first, of the sample that is being read. */
+  #header: SampleHeader | undefined;
+  #frames: number[] = [];
+
+  constructor(options: ParseOptions) {
+    this.#profiles = new EventProfiles(options);
+    this.#keepsRawFrames = options.keepsRawFrames === true;
+  }
+
+  /** Returns whether the line was understood. */
+  readLine(lines: Lines): boolean {
+    const firstByte = lines.bytes[lines.start];
+    if (lines.start === lines.end) this.#endSample();
+    else if (firstByte === TAB) return this.#readFrame(lines);
+    else if (firstByte === HASH && lines.nextByte !== TAB) this.#profiles.readComment(lines.text());
+    else return this.#readOtherLine(lines);
+    return true;
+  }
+
+  finish(): ParsedProfile[] {
+    this.#endSample();
+    return this.#profiles.build(this.#tree);
+  }
+
+  #readOtherLine(lines: Lines): boolean {
+    const text = lines.text();
+    // Options such as `--show-mmap-events` add records that are not samples.
+    if (text.includes("PERF_RECORD_")) return true;
+    const header = parseSampleHeader(text);
+    if (this.#header !== undefined && header.time === undefined) {
+      // Frames lose their tab when the text is copied from a terminal.
+      if (this.#header.frame === undefined && this.#readFrame(lines)) return true;
+      if (header.frame === undefined && SOURCE_LINE.test(text)) return true;
+    }
+    const endsWithEvent = header.command !== "" && text.replaceAll("\t", " ").endsWith(` ${header.event}:`);
+    if (header.time === undefined && !endsWithEvent && header.frame === undefined && lines.nextByte !== TAB)
+      return false;
+    this.#endSample();
+    this.#header = header;
+    return true;
+  }
+
+  #readFrame(line: ByteRange): boolean {
+    const symbol = findSymbol(line);
+    if (symbol === undefined) return false;
+    if (this.#frames.length >= MAX_TABLE_ENTRIES) throw tooMany("frames in one stack");
+    this.#header ??= EMPTY_HEADER;
+    this.#frames.push(
+      this.#names.frame(symbol.bytes, symbol.start, this.#keepsRawFrames ? symbol.end : nameEnd(symbol)),
+    );
+    return true;
+  }
+
+  #endSample(): void {
+    const header = this.#header;
+    if (header === undefined) return;
+    if (this.#frames.length === 0 && header.frame !== undefined) {
+      const bytes = encoder.encode(header.frame);
+      this.#readFrame({ bytes, start: 0, end: bytes.length });
+    }
+    if (this.#keepsRawFrames && header.command !== "") {
+      const command = encoder.encode(header.command);
+      this.#frames.push(this.#names.frame(command, 0, command.length));
+    }
+    const stack = this.#frames.reduceRight((caller, frame) => this.#tree.child(caller, frame), ROOT);
+    this.#profiles.add(header, stack);
+    this.#header = undefined;
+    this.#frames = [];
+  }
+}
+
+function notASample(lines: Lines): string {
+  return (
+    `perf: line ${lines.number} is ${quote(lines.text())}, expected a sample such as ` +
+    '"app 42 1.500000: 250000 cpu-clock:"; send the output of perf script with its default fields'
+  );
+}

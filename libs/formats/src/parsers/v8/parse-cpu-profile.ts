@@ -1,0 +1,146 @@
+import { ParsedCallTree, ROOT } from "../../parsed/parsed-call-tree.ts";
+import type { ParsedProfile, ParseOptions } from "../../parsed/parsed-profile.ts";
+import { Defects } from "../../reading/defects.ts";
+import { isNumber, isObject, JsonReader, type JsonObject } from "../../reading/json.ts";
+import { sampledCpuTime, withoutEmpty } from "../../reading/profiles.ts";
+import { SamplesBuilder } from "../../parsed/samples-builder.ts";
+import { profilesInTrace } from "./trace-profiles.ts";
+import { V8NodeReader, type V8Node } from "./v8-nodes.ts";
+
+const json = new JsonReader("cpuprofile");
+
+/** V8's default sampling interval, which is assumed if a file has no times at all. */
+const DEFAULT_INTERVAL_MICROS = 1000;
+
+/**
+ * Parses a CPU profile from Chrome or Node.js, or a DevTools trace that contains such profiles.
+ * Each sample represents the time until the next one, as in DevTools and speedscope. The time
+ * before the first sample belongs to no function: V8 spends it on registering the existing code.
+ *
+ * @throws {FormatError} if the file is malformed.
+ */
+export function parseCpuProfile(bytes: Uint8Array, options: ParseOptions): ParsedProfile[] {
+  const reader = new CpuProfileReader();
+  const profiles = profilesIn(json.parse(bytes));
+  for (const profile of profiles) reader.read(profile);
+  reader.defects.report(options);
+  return withoutEmpty([
+    {
+      kind: sampledCpuTime(1000),
+      labels: [],
+      tree: reader.tree,
+      samples: reader.samples.build(),
+      clockReading: clockReadingOf(profiles[0]),
+    },
+  ]);
+}
+
+function profilesIn(document: unknown): JsonObject[] {
+  if (Array.isArray(document)) return profilesInTrace(document, json);
+  const { traceEvents, profile } = json.object(document, "the document");
+  if (traceEvents !== undefined) return profilesInTrace(json.array(traceEvents, "traceEvents"), json);
+  // The inspector protocol wraps its result in `profile`.
+  return [json.object(profile ?? document, "profile")];
+}
+
+class CpuProfileReader {
+  readonly tree = new ParsedCallTree();
+  readonly samples = new SamplesBuilder(2);
+  readonly defects = new Defects({ format: "cpuprofile", positionName: "sample" });
+  readonly #nodes = new V8NodeReader(json, this.tree);
+  #unknownStack: number | undefined;
+
+  read(profile: JsonObject): void {
+    const { head, nodes: list, samples } = profile;
+    if (isObject(head) && "selfSize" in head)
+      throw json.error("this is a heap profile; use format=heapprofile");
+    const nodes = head === undefined ? this.#nodes.readList(list) : this.#nodes.readNested(head);
+    const ids = json.array(samples ?? [], "samples");
+    if (ids.length > 0) this.#readSamples(profile, nodes, ids);
+    else this.#readHitCounts(profile, nodes);
+  }
+
+  #readSamples(profile: JsonObject, nodes: readonly V8Node[], ids: readonly unknown[]): void {
+    const stacks = new Map<unknown, number>(nodes.map(({ id, stack }) => [id, stack]));
+    const { deltas, lastMicros } = intervalsOf(profile, ids.length);
+    const meanMicros =
+      deltas.length > 0 ? Math.max(0, sum(deltas) / deltas.length) : fallbackMicros(profile, ids.length);
+    if (deltas.length > 0 && deltas.length < ids.length - 1)
+      this.defects.add("the list of times is too short, so the average interval was used", deltas.length);
+    // V8 may record samples out of order, which makes a delta negative. Such a sample gets no time,
+    // and we deduct the negative amount from the following samples to keep the total correct.
+    let balanceMicros = 0;
+    for (let index = 0; index < ids.length; index++) {
+      // Stopping the profiler takes time too, so the last sample gets at most an average interval.
+      const estimateMicros = index === ids.length - 1 ? Math.min(meanMicros, lastMicros) : meanMicros;
+      balanceMicros = Math.min(balanceMicros, 0) + (deltas[index] ?? estimateMicros);
+      this.#add(stacks.get(ids[index]) ?? this.#unknown(index), 1, Math.max(balanceMicros, 0));
+    }
+  }
+
+  #readHitCounts(profile: JsonObject, nodes: readonly V8Node[]): void {
+    const total = nodes.reduce((sum, node) => sum + this.#nodes.weight(node, "hitCount"), 0);
+    const meanMicros = meanIntervalMicros(profile, total);
+    for (const node of nodes) {
+      const count = this.#nodes.weight(node, "hitCount");
+      if (count > 0) this.#add(node.stack, count, count * meanMicros);
+    }
+  }
+
+  #unknown(sampleIndex: number): number {
+    const { tree } = this;
+    this.defects.add("samples of missing nodes are shown as (unknown)", sampleIndex);
+    return (this.#unknownStack ??= tree.child(ROOT, tree.frame(tree.strings.internString("(unknown)"))));
+  }
+
+  #add(stack: number, count: number, micros: number): void {
+    const sample = this.samples.sample(stack);
+    this.samples.add(sample, count, 0);
+    this.samples.add(sample, micros, 1);
+  }
+}
+
+/**
+ * Returns the microseconds from each sample to the next, as far as the file has them, and from the
+ * last sample to the end of the recording.
+ */
+function intervalsOf(
+  { timeDeltas, timestamps, startTime, endTime }: JsonObject,
+  sampleCount: number,
+): { readonly deltas: readonly number[]; readonly lastMicros: number } {
+  if (timeDeltas === undefined) {
+    const times = numbers(timestamps, "timestamps").slice(0, sampleCount + 1);
+    const deltas = times.slice(1).map((time, index) => time - (times[index] ?? time));
+    return { deltas, lastMicros: Infinity };
+  }
+  const before = numbers(timeDeltas, "timeDeltas").slice(0, sampleCount);
+  const hasEnd = isNumber(startTime) && isNumber(endTime) && endTime >= startTime + sum(before);
+  return { deltas: before.slice(1), lastMicros: hasEnd ? endTime - startTime - sum(before) : Infinity };
+}
+
+/** Estimates the interval of samples that have no distances. */
+function fallbackMicros(profile: JsonObject, sampleCount: number): number {
+  return sampleCount === 1 ? DEFAULT_INTERVAL_MICROS : meanIntervalMicros(profile, sampleCount);
+}
+
+function clockReadingOf({ startTime, head }: JsonObject = {}): string | undefined {
+  // The old form with `head` often rounds the time to whole seconds.
+  return head === undefined && isNumber(startTime) && startTime > 0 ? String(startTime) : undefined;
+}
+
+function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
+}
+
+function meanIntervalMicros({ head, startTime, endTime }: JsonObject, sampleCount: number): number {
+  if (!isNumber(startTime) || !isNumber(endTime) || endTime <= startTime) return DEFAULT_INTERVAL_MICROS;
+  const microsPerUnit = head === undefined ? 1 : 1e6;
+  return ((endTime - startTime) * microsPerUnit) / Math.max(sampleCount, 1);
+}
+
+function numbers(value: unknown, path: string): readonly number[] {
+  const list = json.array(value ?? [], path);
+  if (list.every(isNumber)) return list;
+  const index = list.findIndex((item) => !isNumber(item));
+  throw json.unexpected(list[index], `${path}[${index}]`, "a number");
+}

@@ -1,13 +1,6 @@
 /** Feeds mutated real files to the parsers in `libs/formats`. */
-import {
-  chooseFormat,
-  FormatError,
-  parseRecording,
-  splitByTime,
-  toPprof,
-  type RecordingFormat,
-} from "@hearth/formats";
-import { decodePprof } from "@hearth/formats/pprof";
+import { FormatError, measurementsOf, parseRecording, readProfileFile } from "@hearth/formats";
+import type { RecordingFormat } from "@hearth/formats/table";
 import { seededRandom, systemClock, type Random } from "@hearth/runtime";
 
 import { mutate } from "../../libs/formats/test/pprof/fuzz.ts";
@@ -24,8 +17,6 @@ const SUSPICIOUS_RATIO = 5;
 const TIMING_ATTEMPTS = 20;
 /** One in this many inputs also goes through format detection and conversion to pprof. */
 const CONVERSION_INTERVAL = 32;
-
-export const FUZZED_FORMATS = Object.keys(CORPORA) as RecordingFormat[];
 
 export interface ParserReport {
   /** Unexpected errors, each with the seed and index that reproduce it. */
@@ -92,10 +83,14 @@ function timeParser(format: RecordingFormat, bytes: Uint8Array): { msPerByte: nu
 }
 
 function convert(format: RecordingFormat, bytes: Uint8Array): void {
-  succeeds(() => chooseFormat(bytes));
-  for (const profile of parseRecording(format, bytes))
-    for (const period of splitByTime(profile, 1000))
-      for (const pprof of toPprof(period, 50_000)) decodePprof(pprof);
+  succeeds(() => readProfileFile(bytes));
+  const { parts } = readProfileFile(bytes, {
+    stated: format,
+    upload: {},
+    maxPartSamples: 1000,
+    maxPartBytes: 50_000,
+  });
+  Array.from(measurementsOf(parts));
 }
 
 function succeeds(work: () => unknown): boolean {

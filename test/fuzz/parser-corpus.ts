@@ -2,7 +2,7 @@
  * The real files that the parser fuzzer mutates. Short excerpts are added so that a million inputs
  * take minutes rather than hours.
  */
-import type { RecordingFormat } from "@hearth/formats";
+import type { RecordingFormat } from "@hearth/formats/table";
 
 import { realFile, realFileNames } from "../../libs/formats/test/real-files.ts";
 import { goldenProfile } from "../conformance/golden-case.ts";

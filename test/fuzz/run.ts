@@ -23,6 +23,7 @@
  */
 import { parseArgs } from "node:util";
 
+import { RECORDING_FORMATS } from "@hearth/formats";
 import { systemClock } from "@hearth/runtime";
 
 import { goldenFlags, ServerProcess } from "../support/server-process.ts";
@@ -31,7 +32,7 @@ import { loadDecoders } from "./decoders.ts";
 import { fuzzDecoder } from "./fuzz-decoder.ts";
 import { fuzzEndpoints, memoryOf } from "./fuzz-endpoints.ts";
 import { fuzzNames, NAME_PARSERS } from "./fuzz-names.ts";
-import { FUZZED_FORMATS, fuzzParser } from "./fuzz-parser.ts";
+import { fuzzParser } from "./fuzz-parser.ts";
 import { mutant } from "./mutate-request.ts";
 import { INTERNAL_TARGETS, loadInternalSeeds, loadSeeds, type Seed } from "./seeds.ts";
 
@@ -92,8 +93,8 @@ async function fuzzDecoders(): Promise<void> {
 }
 
 function fuzzParsers(inputCount: number): void {
-  const formats = FUZZED_FORMATS.filter((format) => (values.format ?? format) === format);
-  if (formats.length === 0) report([`--format must be one of ${FUZZED_FORMATS.join(", ")}`]);
+  const formats = RECORDING_FORMATS.filter((format) => (values.format ?? format) === format);
+  if (formats.length === 0) report([`--format must be one of ${RECORDING_FORMATS.join(", ")}`]);
   for (const format of formats) {
     const result = fuzzParser(format, { seed, count: inputCount });
     report(result.failures);

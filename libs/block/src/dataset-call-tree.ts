@@ -1,7 +1,5 @@
 import { type Memory } from "@hearth/columns";
-import { PrefixTree, type StringColumn, StringInterner, type Symbols } from "@hearth/symbols";
-
-const MAX_BINARY_NAME_BYTES = 128;
+import { addressName, PrefixTree, type StringColumn, StringInterner, type Symbols } from "@hearth/symbols";
 
 /**
  * A tree of function names, as shown in a flame graph, built by merging a dataset's stack traces.
@@ -89,30 +87,12 @@ class FrameNames {
     return node;
   }
 
-  /**
-   * Generates a name for an unsymbolized frame and returns the name's index. The name is
-   * `binary!0xaddress`, or `[binary]` if the address is also unknown. Without a name, the frame's
-   * cost would disappear from the flame graph.
-   */
+  /** Generates a name for an unsymbolized frame and returns the name's index. */
   #addressName(location: number): number {
     const { locations, mappings, strings } = this.#symbols;
-    const binary = binaryName(strings, mappings.filename[locations.mapping[location]!]!);
-    const address =
-      BigInt(locations.addressHigh[location]!) * 2n ** 32n + BigInt(locations.addressLow[location]!);
-    const name = address === 0n ? `[${binary}]` : `${binary}!0x${address.toString(16)}`;
-    return this.#names.internString(name);
+    const path = mappings.filename[locations.mapping[location]!]!;
+    const binary = strings.bytes.subarray(strings.offsets[path], strings.offsets[path + 1]);
+    const address = { low: locations.addressLow[location]!, high: locations.addressHigh[location]! };
+    return this.#names.internString(addressName(binary, address));
   }
-}
-
-/**
- * Returns the file name from a binary's path, truncated to the last {@link MAX_BINARY_NAME_BYTES}
- * bytes. Truncating saves space, because the file name is repeated in every unsymbolized frame.
- */
-function binaryName({ bytes, offsets }: StringColumn, path: number): string {
-  const end = offsets[path + 1]!;
-  let start = Math.max(offsets[path]!, end - MAX_BINARY_NAME_BYTES);
-  // If `start` falls in the middle of a UTF-8 character, skip ahead to the next character.
-  while (start < end && (bytes[start]! & 0xc0) === 0x80) start++;
-  const tail = Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start).toString();
-  return tail.slice(tail.lastIndexOf("/") + 1) || "unknown";
 }

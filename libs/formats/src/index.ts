@@ -1,8 +1,13 @@
-export { chooseFormat, type FileFormat } from "./detect/choose-format.ts";
 export { detectFormat } from "./detect/detect-format.ts";
 export { FormatError } from "./parsed/format-error.ts";
-export { parseRecording, type RecordingFormat, type RecordingOptions } from "./parsers/parsers.ts";
 export type { ParsedProfile } from "./parsed/parsed-profile.ts";
-export { splitByTime } from "./parsed/split-profile.ts";
 export { splitKindSuffix } from "./parsed/stated-kind.ts";
-export { toPprof } from "./parsed/to-pprof.ts";
+export { parseRecording, RECORDING_FORMATS } from "./parsers/parsers.ts";
+export {
+  readProfileFile,
+  type ProfileFile,
+  type ProfilePart,
+  type ReadOptions,
+} from "./read-profile-file.ts";
+export { callTreesOf, type CallTrees, type TypedCallTree } from "./stacks/call-trees.ts";
+export { measurementsOf, type Measurement, type MeasurementOptions } from "./stacks/measurements.ts";

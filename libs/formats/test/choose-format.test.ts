@@ -1,6 +1,8 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { chooseFormat, parseRecording, type FileFormat } from "../src/index.ts";
+import { chooseFormat } from "../src/detect/choose-format.ts";
+import type { FileFormat } from "../src/formats.ts";
+import { parseRecording } from "../src/index.ts";
 import { bytesOf } from "./parse-results.ts";
 
 const CALLGRIND = "# callgrind format\nevents: Instructions\n\nfl=till.c\nfn=main\n16 30\ncalls=1 40\n";

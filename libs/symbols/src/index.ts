@@ -1,3 +1,4 @@
+export { addressName } from "./address-name.ts";
 export { checkBelow, checkParents, checkSymbols } from "./check-symbols.ts";
 export type {
   FunctionColumns,

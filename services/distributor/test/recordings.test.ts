@@ -5,7 +5,7 @@ import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import { parseRecording, toPprof } from "@hearth/formats";
+import { readProfileFile } from "@hearth/formats";
 import { PushResponseSchema, type PushResponse } from "@hearth/proto/hearth/segmentwriter/v1";
 import { CHUNK_NANOS, constantPool, ThreadState, writeJfr, type ChunkSketch } from "@hearth/testing";
 import { rowView } from "./prepare/prepared-view.ts";
@@ -111,7 +111,7 @@ describe("generated Java classes of two JVMs get the same name", () => {
     { name: "folded stacks", body: Buffer.from(folded) },
     {
       name: "pprof",
-      body: Buffer.concat([...toPprof([...parseRecording("folded", Buffer.from(folded))][0]!)]),
+      body: Buffer.from([...readProfileFile(Buffer.from(folded), { upload: {} }).parts][0]!.pprof),
     },
     {
       name: "JFR",

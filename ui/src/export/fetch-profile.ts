@@ -33,7 +33,7 @@ export async function fetchProfile(selection: Selection, format: SelectionFormat
   if (format === "pprof" || format === "pgo") return pprof;
   const worker = new ProfileWorker();
   try {
-    await worker.run("open", pprof, "pprof");
+    await worker.run("open", pprof, { format: "pprof", isQueryResult: true });
     return await worker.run("write", 0, format);
   } finally {
     worker.stop();

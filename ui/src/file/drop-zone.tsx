@@ -1,3 +1,4 @@
+import { FILE_FORMATS, FORMATS, listDetectedFormats } from "@hearth/formats/table";
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
 
@@ -6,16 +7,10 @@ import { Icon } from "../controls/icon.tsx";
 import { MenuButton, MenuItem } from "../controls/menu.tsx";
 import { isDraggingFile, openFile, type OpenFile } from "./open-file.ts";
 
-const INVITATION =
-  "pprof, JFR, collapsed stacks, speedscope, perf script, gperftools, .cpuprofile or .heapprofile, gzipped or not. The file stays in this browser.";
+const INVITATION = `${listDetectedFormats()}, gzipped or not. The file stays in this browser.`;
 
 /** The formats that cannot always be recognized by their content. */
-const UNDETECTABLE = [
-  ["folded", "Stacks with counts (folded)"],
-  ["lines", "Stacks without counts"],
-  ["tree", "Pyroscope tree"],
-  ["trie", "Pyroscope trie"],
-] as const;
+const UNDETECTABLE = FILE_FORMATS.filter((format) => FORMATS[format].isDetected !== "always");
 
 /** Asks for a file, and shows the state of a file that is being read or is unreadable. */
 export function DropZone({ opened }: { readonly opened: OpenFile | undefined }): VNode {
@@ -41,9 +36,9 @@ export function DropZone({ opened }: { readonly opened: OpenFile | undefined }):
               </>
             }
           >
-            {UNDETECTABLE.map(([format, label]) => (
+            {UNDETECTABLE.map((format) => (
               <MenuItem key={format} onSelect={() => void openFile(opened.file, format)}>
-                {label}
+                {FORMATS[format].title.replace(/^./u, (first) => first.toUpperCase())}
               </MenuItem>
             ))}
           </MenuButton>

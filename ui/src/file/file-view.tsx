@@ -32,7 +32,7 @@ export function FileView(): VNode {
 
 function FileProfile({ id, file, worker, content, prefixes }: FileProfileProps): VNode {
   const { sampleTypes, format, warnings } = content;
-  const typeIds = sampleTypes.map(({ group, type, unit }) => `${group || type}:${type}:${unit}`);
+  const typeIds = sampleTypes.map(({ kind, type, unit }) => `${kind || type}:${type}:${unit}`);
   const sample = useAddress().get("sample");
   // By convention, a pprof file lists its main type last.
   const usual = format === "pprof" ? typeIds.length - 1 : typeIds.indexOf(sortTypeIds(typeIds)[0]!);

@@ -1,7 +1,8 @@
+import type { FileFormat } from "@hearth/formats/table";
+
 import { currentAddress, linkTo, navigate } from "../address/router.ts";
 import { Store } from "../browser/store.ts";
 import { ProfileWorker, type TaskResult } from "../local-profile/profile-worker.ts";
-import type { FileFormat } from "../local-profile/read-file.ts";
 
 /** A file is still being read if it has neither content nor a problem. */
 export interface OpenFile {
@@ -25,7 +26,7 @@ export async function openFile(file: File, format?: FileFormat): Promise<void> {
   // Reset the URL parameters, unless this is the first file opened in the File view. In that case
   // the page may have been reloaded, and the parameters restore the screen for the same file.
   if (previous || currentAddress.value.view !== "file") navigate(linkTo("file"));
-  const outcome = await opening.worker.run("open", file, format).then(
+  const outcome = await opening.worker.run("open", file, { format }).then(
     (content) => ({ content }),
     (error: unknown) => ({ problem: (error as Error).message }),
   );

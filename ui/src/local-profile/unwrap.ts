@@ -1,21 +1,29 @@
 /** Size limit after decompression. Without it, a small gzipped file could crash the tab. */
 const MAX_BYTES = 512e6;
-/** The deepest nesting in practice is a gzipped multipart form that contains a gzipped profile. */
-const MAX_LAYERS = 3;
 const FORM_START = /^--([\w'()+,./:=?-]{1,70})\r\n/u;
 
 /** Returns the profile in a file, which may be gzipped or be the body of an agent's request. */
 export async function unwrap(file: Blob): Promise<Uint8Array> {
-  let content = file;
-  for (let layer = 0; layer < MAX_LAYERS; layer++) {
-    const start = new Uint8Array(await content.slice(0, 80).arrayBuffer());
-    const boundary = FORM_START.exec(new TextDecoder().decode(start))?.[1];
-    if (start[0] === 0x1f && start[1] === 0x8b) content = await gunzip(content);
-    else if (boundary !== undefined) content = await profileInForm(content, boundary);
-  }
+  let content = await decompress(file);
+  const start = new TextDecoder().decode(await content.slice(0, 80).arrayBuffer());
+  const boundary = FORM_START.exec(start)?.[1];
+  if (boundary !== undefined) content = await decompress(await profileInForm(content, boundary));
   if (content.size > MAX_BYTES)
     throw new Error(`The profile is larger than ${MAX_BYTES / 1e6} MB. Record for a shorter time.`);
   return new Uint8Array(await content.arrayBuffer());
+}
+
+/** Removes one layer of gzip, if there is any. Like the server, we refuse a second one. */
+async function decompress(file: Blob): Promise<Blob> {
+  if (!(await isGzip(file))) return file;
+  const content = await gunzip(file);
+  if (await isGzip(content)) throw new Error("The file is compressed twice. Compress it only once.");
+  return content;
+}
+
+async function isGzip(file: Blob): Promise<boolean> {
+  const start = new Uint8Array(await file.slice(0, 2).arrayBuffer());
+  return start[0] === 0x1f && start[1] === 0x8b;
 }
 
 /** Decompresses a file. Stops early once the output exceeds `MAX_BYTES`. */

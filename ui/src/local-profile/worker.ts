@@ -1,16 +1,17 @@
 // Holds one file in a Web Worker, so that parsing and analyzing it never freezes the page.
 import { analyzeProfile, type AnalysisOptions } from "@hearth/analysis";
+import type { TypedCallTree } from "@hearth/formats";
 import { writeStacks, type StackFormat } from "@hearth/render/stacks";
 
-import { readFile, type FileFormat, type LocalProfile } from "./read-file.ts";
+import { readFile, type FileOptions } from "./read-file.ts";
 
-let opened: readonly LocalProfile[] = [];
+let opened: readonly TypedCallTree[] = [];
 
 const TASKS = {
-  async open(file: Blob, format?: FileFormat) {
-    const { profiles, ...rest } = await readFile(file, format);
+  async open(file: Blob, options?: FileOptions) {
+    const { profiles, ...rest } = await readFile(file, options);
     opened = profiles;
-    return { ...rest, sampleTypes: profiles.map(({ group, type, unit }) => ({ group, type, unit })) };
+    return { ...rest, sampleTypes: profiles.map(({ kind, type, unit }) => ({ kind, type, unit })) };
   },
   analyze: (index: number, options: AnalysisOptions) => analyzeProfile(opened[index]!.tree, options),
   write: (index: number, format: StackFormat) => writeStacks(opened[index]!, format),

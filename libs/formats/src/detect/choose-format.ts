@@ -1,20 +1,27 @@
-import { recognizeForeignFormat, type ForeignFormat } from "@hearth/formats/pprof";
-import { detectFormat, otherToolsFormat } from "./detect-format.ts";
-import { shapeOf, type TextShape } from "../parsers/folded/text-shape.ts";
+import {
+  FORMATS,
+  formatNamed,
+  listDetectedFormats,
+  type FileFormat,
+  type RecordingFormat,
+} from "../formats.ts";
 import { FormatError } from "../parsed/format-error.ts";
-import type { RecordingFormat } from "../parsers/parsers.ts";
-import { toUtf8 } from "../reading/text.ts";
-
-export type FileFormat = RecordingFormat | "pprof";
+import { shapeOf, type TextShape } from "../parsers/folded/text-shape.ts";
+import { parserOf, RECORDING_FORMATS } from "../parsers/parsers.ts";
+import { recognizeForeignFormat, type ForeignFormat } from "../pprof/foreign-format.ts";
+import { toHex, toUtf8 } from "../reading/text.ts";
+import { detectFormat, otherToolsFormat } from "./detect-format.ts";
 
 export interface FormatHints {
   /** The format that the user named. */
   readonly stated?: FileFormat | undefined;
   /** The file's extension is used if the content is not conclusive. */
   readonly fileName?: string | undefined;
+  /** The format to assume if the content is not conclusive, such as the one a form implies. */
+  readonly fallback?: FileFormat | undefined;
 }
 
-const SUPPORTED = "send pprof, JFR, folded stacks, speedscope, perf script, gperftools or a V8 profile";
+const SUPPORTED = `send ${listDetectedFormats()}`;
 const SHOWN_BYTES = 8;
 
 /** Says how to choose a format. An upload can name one, but a file has only its extension. */
@@ -45,15 +52,18 @@ function describeShape(shape: TextShape, choose: Choose): ForeignFormat | undefi
 }
 
 /**
- * Decides how to read an uncompressed file. Everything that reads users' files calls this, so that
- * nothing falls back to a parser that would accept any text.
+ * Decides how to read an uncompressed file. It never falls back to a parser that would accept any
+ * text.
  *
  * @throws {FormatError} that says what the file looks like, if its format is unclear. Because
  *   `folded` and `lines` accept almost anything, they are also refused if the user names them for a
  *   file that is clearly something else.
  */
-export function chooseFormat(bytes: Uint8Array, { stated, fileName }: FormatHints = {}): FileFormat {
-  const format = stated ?? detectFormat(bytes) ?? formatByExtension(bytes, fileName ?? "");
+export function chooseFormat(
+  bytes: Uint8Array,
+  { stated, fileName, fallback }: FormatHints = {},
+): FileFormat {
+  const format = stated ?? detectFormat(bytes) ?? formatByExtension(bytes, fileName ?? "") ?? fallback;
   if (format === undefined) {
     const { name, remedy } = describe(bytes, fileName === undefined ? BY_PARAMETER : BY_EXTENSION);
     throw new FormatError(`unknown format: the file looks like ${name}; ${remedy}`);
@@ -62,12 +72,25 @@ export function chooseFormat(bytes: Uint8Array, { stated, fileName }: FormatHint
   return format;
 }
 
+/** Adds a hint to a parser's error if the file seems to be in a different format. */
+export function withFormatHint(error: FormatError, format: FileFormat, bytes: Uint8Array): FormatError {
+  const hint = (text: string) =>
+    new FormatError(`${error.message}; the body looks like ${text}`, { cause: error });
+  const detected = detectFormat(bytes);
+  if (detected === format) return error;
+  if (detected !== undefined) return hint(`another format, so try format=${detected}`);
+  const foreign = recognizeForeignFormat(bytes);
+  if (foreign === undefined || foreign.isGeneric === true || foreign.remedy.includes(`format=${format}`))
+    return error;
+  return hint(`${foreign.name}; ${foreign.remedy}`);
+}
+
 function formatByExtension(bytes: Uint8Array, fileName: string): FileFormat | undefined {
   const extension = /\.(\w+)$/.exec(fileName.replace(/\.gz$/, ""))?.[1];
-  if (extension === "lines" || extension === "tree" || extension === "trie") return extension;
-  // Differential profiles have these extensions too, so they only decide the doubtful cases.
-  const isFolded = extension === "folded" || extension === "collapsed";
-  return isFolded && shapeOf(toUtf8(bytes)) === "numbered-lines" ? "folded" : undefined;
+  const format = formatNamed(extension ?? "");
+  if (format === undefined || FORMATS[format].isDetected === "always") return undefined;
+  // Differential profiles are named like folded stacks, so the name only decides doubtful cases.
+  return format !== "folded" || shapeOf(toUtf8(bytes)) === "numbered-lines" ? format : undefined;
 }
 
 function refuseOtherFormats(bytes: Uint8Array, format: "folded" | "lines"): void {
@@ -98,9 +121,11 @@ function describe(bytes: Uint8Array, choose: Choose): ForeignFormat {
   const known = otherToolsFormat(text) ?? describeShape(shape, choose);
   if (known !== undefined) return known;
   if (foreign !== undefined) return foreign.isGeneric === true ? { ...foreign, remedy: SUPPORTED } : foreign;
-  const start = Array.from(bytes.subarray(0, SHOWN_BYTES), (byte) => byte.toString(16).padStart(2, "0"));
+  const unmarked = RECORDING_FORMATS.filter(
+    (format) => FORMATS[format].isDetected === "never" && parserOf(format).isLineBased !== true,
+  );
   return {
-    name: `binary data that starts with 0x${start.join("")}`,
-    remedy: `check that it is complete, and ${SUPPORTED}; for the formats tree and trie, ${choose("tree")} or ${choose("trie")}`,
+    name: `binary data that starts with 0x${toHex(bytes.subarray(0, SHOWN_BYTES))}`,
+    remedy: `check that it is complete, and ${SUPPORTED}; for the formats ${unmarked.join(" and ")}, ${unmarked.map(choose).join(" or ")}`,
   };
 }

@@ -1,34 +1,75 @@
+import type { FORMATS, RecordingFormat } from "../formats.ts";
+import type { ParsedProfile } from "../parsed/parsed-profile.ts";
+import { kindOf, type StatedKind } from "../parsed/stated-kind.ts";
+import { withFastSearch } from "../platform/node.ts";
+import type { OptionsWithKind } from "../reading/profiles.ts";
+import { decodeText } from "../reading/text.ts";
 import { parseFolded, parseLines } from "./folded/parse-folded.ts";
 import { parseGperftools } from "./gperftools/parse-gperftools.ts";
+import { openWords } from "./gperftools/words.ts";
 import { parseJfr, type JfrOptions } from "./jfr/parse-jfr.ts";
-import type { ParsedProfile } from "../parsed/parsed-profile.ts";
-import { parsePerfScript } from "./perf/parse-perf-script.ts";
+import { isPerfData, parsePerfScript } from "./perf/parse-perf-script.ts";
 import { parseSpeedscope } from "./speedscope/parse-speedscope.ts";
-import { kindOf, type StatedKind } from "../parsed/stated-kind.ts";
 import { parseTree } from "./tree/parse-tree.ts";
 import { parseTrie } from "./trie/parse-trie.ts";
 import { parseCpuProfile } from "./v8/parse-cpu-profile.ts";
 import { parseHeapProfile } from "./v8/parse-heap-profile.ts";
 
-const PARSERS = {
-  jfr: parseJfr,
-  folded: parseFolded,
-  lines: parseLines,
-  tree: parseTree,
-  trie: parseTrie,
-  speedscope: parseSpeedscope,
-  perf: parsePerfScript,
-  cpuprofile: parseCpuProfile,
-  heapprofile: parseHeapProfile,
-  gperftools: parseGperftools,
-};
-
-export type RecordingFormat = keyof typeof PARSERS;
-
 export interface RecordingOptions extends JfrOptions, StatedKind {}
 
+interface Parser {
+  /** Reads a file. It throws only `FormatError`, and takes time linear in the file's size. */
+  readonly parse: (bytes: Uint8Array, options: RecordingOptions & OptionsWithKind) => Iterable<ParsedProfile>;
+  /** Whether the file's first bytes prove that it has this format. */
+  readonly hasSignature?: (bytes: Uint8Array) => boolean;
+  /** A JSON file has this format if it contains all keys of one of these lists. */
+  readonly jsonKeys?: readonly (readonly string[])[];
+  readonly isLineBased?: boolean;
+}
+
+/** A format that claims to be always detected must say how. */
+type DetectionOf<Format extends RecordingFormat> = (typeof FORMATS)[Format]["isDetected"] extends "always"
+  ? Required<Pick<Parser, "hasSignature">> | Required<Pick<Parser, "jsonKeys">>
+  : unknown;
+
+const PARSERS: { readonly [Format in RecordingFormat]: Parser & DetectionOf<Format> } = {
+  jfr: { parse: parseJfr, hasSignature: (bytes) => decodeText(bytes, 0, 4) === "FLR\0" },
+  folded: { parse: parseFolded, isLineBased: true },
+  lines: { parse: parseLines, isLineBased: true },
+  tree: { parse: parseTree },
+  trie: { parse: parseTrie },
+  speedscope: {
+    parse: parseSpeedscope,
+    jsonKeys: [
+      ["$schema", "profiles"],
+      ["shared", "profiles"],
+    ],
+  },
+  // We cannot read a binary perf.data file, but the parser's error says how to convert it.
+  perf: { parse: parsePerfScript, hasSignature: isPerfData, isLineBased: true },
+  gperftools: { parse: parseGperftools, hasSignature: (bytes) => openWords(bytes) !== undefined },
+  cpuprofile: {
+    parse: parseCpuProfile,
+    jsonKeys: [
+      ["head.hitCount"],
+      ["head", "startTime"],
+      ["nodes.callFrame"],
+      ["profile.nodes"],
+      ["traceEvents"],
+      ["ph", "pid"],
+    ],
+  },
+  heapprofile: { parse: parseHeapProfile, jsonKeys: [["head.selfSize"], ["profile.head.selfSize"]] },
+};
+
+export const RECORDING_FORMATS = Object.keys(PARSERS) as readonly RecordingFormat[];
+
+export function parserOf(format: RecordingFormat): Parser {
+  return PARSERS[format];
+}
+
 /**
- * Parses a decompressed file in any of the supported formats.
+ * Runs a format's parser. To read a user's file, call `readProfileFile` instead.
  *
  * @throws {FormatError} if the file is unreadable. This may also happen during iteration.
  */
@@ -37,6 +78,7 @@ export function parseRecording(
   bytes: Uint8Array,
   options: RecordingOptions = {},
 ): Iterable<ParsedProfile> {
+  const { parse, isLineBased = false } = parserOf(format);
   const described = { ...options, kind: kindOf(options), hasKindSuffix: options.suffix !== undefined };
-  return PARSERS[format](bytes, described);
+  return parse(isLineBased ? withFastSearch(bytes) : bytes, described);
 }

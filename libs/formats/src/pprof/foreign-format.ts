@@ -3,8 +3,9 @@
 /*
  * Recognizes formats that people send instead of pprof, so that the error can name them. Call this
  * only after decoding as pprof has failed: some of the signatures below could also begin a valid
- * protobuf message. This file also runs in browsers.
+ * protobuf message.
  */
+import { unmarkedCompression } from "../platform/node.ts";
 
 export interface ForeignFormat {
   /** A description of the format, worded to follow "it looks like" in an error message. */
@@ -32,7 +33,7 @@ const SPACE = 0x20;
 /** The format name that is reported for a protobuf-encoded OpenTelemetry export. */
 export const OTLP_EXPORT = "an OpenTelemetry export";
 
-export const RECOMPRESS = "send the profile uncompressed, or compressed with gzip";
+const RECOMPRESS = "send the profile uncompressed, or compressed with gzip";
 const UNPACK = "unpack it and send the profile inside";
 const CONVERT = "convert it to pprof first";
 const KEEP_BYTES = "read and send the profile as bytes, not as text";
@@ -201,7 +202,15 @@ const TEXT: readonly Rule[] = [
  * Tries to identify the format of input that failed to decode as pprof. Returns `undefined` if no
  * format matches, in which case the input may simply be a damaged pprof profile.
  */
-export function recognizeSignature(bytes: Uint8Array): ForeignFormat | undefined {
+export function recognizeForeignFormat(bytes: Uint8Array): ForeignFormat | undefined {
+  const signed = recognizeSignature(bytes);
+  const compression = signed ? undefined : unmarkedCompression(bytes);
+  return compression === undefined
+    ? signed
+    : { name: `data compressed with ${compression}`, remedy: RECOMPRESS };
+}
+
+function recognizeSignature(bytes: Uint8Array): ForeignFormat | undefined {
   const head = bytes.subarray(0, HEAD_BYTES);
   const format = recognize(BINARY, String.fromCharCode(...head)) ?? recognizeText(textOf(head));
   // One very long word looks like base64 too, unless we check what follows it.

@@ -1,7 +1,7 @@
 export { decodePprof, type DecodePprofOptions } from "./decode-pprof.ts";
 export { encodePprofJson } from "./encode-pprof-json.ts";
 export { encodePprof } from "./encode-pprof.ts";
-export { OTLP_EXPORT, type ForeignFormat } from "./foreign-format.ts";
+export { OTLP_EXPORT, recognizeForeignFormat, type ForeignFormat } from "./foreign-format.ts";
 export { int64ToBigInt } from "./growing-columns.ts";
 export {
   MAX_GZIP_OVERHEAD_BYTES,
@@ -12,7 +12,6 @@ export {
   ProfileTooLargeError,
 } from "./gunzip.ts";
 export { UNKNOWN } from "./pprof-profile.ts";
-export { recognizeForeignFormat } from "./unmarked-compression.ts";
 export type { EncodePprofInput, TypeAndUnit } from "./pprof-tables.ts";
 export type {
   PprofFunctions,

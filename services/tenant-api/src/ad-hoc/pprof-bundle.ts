@@ -4,21 +4,17 @@
  * little-endian 32-bit integer.
  */
 import { InvalidArgumentError } from "@hearth/errors";
+import type { ProfilePart } from "@hearth/formats";
 
 const MAGIC = Buffer.from("\0hearth pprof bundle 1\n");
 const LENGTH_BYTES = 4;
-
-export interface EncodedProfile {
-  readonly kind: string;
-  readonly encoded: Uint8Array;
-}
 
 export function isBundle(bytes: Uint8Array): boolean {
   return MAGIC.equals(bytes.subarray(0, MAGIC.length));
 }
 
-export function encodeBundle(profiles: Iterable<EncodedProfile>): Uint8Array {
-  const fields = [...profiles].flatMap(({ kind, encoded }) => [Buffer.from(kind), encoded]);
+export function encodeBundle(profiles: Iterable<ProfilePart>): Uint8Array {
+  const fields = [...profiles].flatMap(({ kind, pprof }) => [Buffer.from(kind), pprof]);
   const framed = fields.flatMap((field) => {
     const length = Buffer.alloc(LENGTH_BYTES);
     length.writeUInt32LE(field.length);
@@ -27,7 +23,7 @@ export function encodeBundle(profiles: Iterable<EncodedProfile>): Uint8Array {
   return Buffer.concat([MAGIC, ...framed]);
 }
 
-export function* decodeBundle(bytes: Uint8Array): Generator<EncodedProfile> {
+export function* decodeBundle(bytes: Uint8Array): Generator<ProfilePart> {
   let rest = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).subarray(MAGIC.length);
   const nextField = (): Buffer => {
     const end = LENGTH_BYTES + (rest.length < LENGTH_BYTES ? 0 : rest.readUInt32LE());
@@ -36,5 +32,5 @@ export function* decodeBundle(bytes: Uint8Array): Generator<EncodedProfile> {
     rest = rest.subarray(end);
     return field;
   };
-  while (rest.length > 0) yield { kind: nextField().toString(), encoded: nextField() };
+  while (rest.length > 0) yield { kind: nextField().toString(), pprof: nextField() };
 }

@@ -1,18 +1,17 @@
+import { canonicalLocations, countsSamples, type WorkingProfile } from "@hearth/formats/mend";
 import { maxFrameCount, RowBuilder, tooManyFrames, type ProfileHead } from "@hearth/profile";
 import { SymbolsBuilder, type Symbols } from "@hearth/symbols";
 
 import { buildSymbols } from "./build-symbols.ts";
-import { canonicalLocations } from "./canonical-locations.ts";
 import { ExpansionBudget } from "./expansion-budget.ts";
 import { withOwnSymbols } from "./own-symbols.ts";
 import type { ServiceProfile } from "./prepared-profile.ts";
 import type { SampleLabels } from "./sample-labels.ts";
-import { countsSamples, type StoredType } from "./sample-types.ts";
+import type { StoredType } from "./sample-types.ts";
 import { groupByService, type LabelGroup } from "./split-samples.ts";
 import { StackTree } from "./stack-tree.ts";
 import { SampleSummer } from "./sum-samples.ts";
 import { malformed } from "./validate-profile.ts";
-import type { WorkingProfile } from "./working-profile.ts";
 
 /** Input of {@link buildServices}. */
 export interface ServicesInput {

@@ -1,4 +1,5 @@
 import type { Memory } from "@hearth/columns";
+import { HAS_FUNCTIONS, type WorkingProfile } from "@hearth/formats/mend";
 import type {
   FunctionColumns,
   LineColumns,
@@ -8,9 +9,6 @@ import type {
   StringColumn,
   Symbols,
 } from "@hearth/symbols";
-
-import { HAS_FUNCTIONS } from "./canonical-locations.ts";
-import type { WorkingProfile } from "./working-profile.ts";
 
 /** Specifies which of a profile's symbols to copy. */
 export interface UsedSymbols {

@@ -1,9 +1,9 @@
 import { WORD, type ExactColumn } from "@hearth/columns";
+import type { WorkingProfile } from "@hearth/formats/mend";
 import { excessiveTotal } from "@hearth/profile";
 
 import type { StoredType } from "./sample-types.ts";
 import { malformed } from "./validate-profile.ts";
-import type { WorkingProfile } from "./working-profile.ts";
 
 /**
  * Checks that the profile's total for each sample type leaves enough headroom to sum many profiles

@@ -1,3 +1,4 @@
+import type { WorkingProfile } from "@hearth/formats/mend";
 import { labelValue, storedTypeName, type Label } from "@hearth/labels";
 import type { PprofProfile } from "@hearth/formats/pprof";
 
@@ -5,7 +6,6 @@ import type { IngestHints } from "./prepare-input.ts";
 import { ProfileRejectedError } from "./rejection.ts";
 import { sampleTypeNames } from "./sample-types.ts";
 import { NANOS_OF_1970 } from "./validate-profile.ts";
-import type { WorkingProfile } from "./working-profile.ts";
 
 /**
  * Adjusts pprof profiles that were sent to `/ingest`, filling in missing names and timestamps and
@@ -78,7 +78,7 @@ function prefixFilenames(profile: WorkingProfile, spyName: string, maxSizeBytes:
     sizeBytes += lengthOf(profile, filename) + 1 + lengthOf(profile, functions.name[index]!);
     if (sizeBytes > maxSizeBytes) throw namesTooLarge(spyName, maxSizeBytes);
     const name = `${profile.text(filename)} ${profile.text(functions.name[index]!)}`;
-    functions.name[index] = profile.addString(Buffer.from(name, "utf8"));
+    functions.name[index] = profile.addString(name);
     profile.mayHaveEqualFunctions = true;
   }
 }

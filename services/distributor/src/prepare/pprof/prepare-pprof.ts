@@ -2,46 +2,32 @@ import { heap, type Memory } from "@hearth/columns";
 import { InvalidArgumentError } from "@hearth/errors";
 import { labelValue, reduceSessionId, sortLabels, withLabels, type Labels } from "@hearth/labels";
 import {
-  decodePprof,
-  gunzipBounded,
-  gunzipOnce,
-  GzipError,
-  isGzip,
-  ProfileTooLargeError,
-} from "@hearth/formats/pprof";
+  checkNotEmpty,
+  InvalidPprofError,
+  mendPprof,
+  openPprof,
+  type Mended,
+  type WorkingProfile,
+} from "@hearth/formats/mend";
+import { gunzipBounded, gunzipOnce, isGzip, ProfileTooLargeError } from "@hearth/formats/pprof";
 import { isPreciseTime, profileIdOf, type ProfileHead, type TypeAndUnit } from "@hearth/profile";
 
 import { SAMPLED_LABEL, type SeriesJudge, type MeteringVerdict } from "../metering/judge-series.ts";
 import { buildServices } from "./build-services.ts";
 import { checkProfileTypes } from "./check-profile-types.ts";
 import { checkTotals } from "./check-totals.ts";
-import { detectLanguage } from "./detect-language.ts";
-import { removeGoShapes } from "./go-shapes.ts";
-import { repairGoStacks } from "./go-stack-repair.ts";
 import { applyIngestHints, isDotnet, timeOrFrom, withProfileName } from "./ingest-hints.ts";
-import { stabilizeJavaNames } from "./java-names.ts";
 import { leftOut } from "./left-out.ts";
-import { mendFrames } from "./mend-frames.ts";
 import { uploadIdOf, type PrepareInput, type Relabel, type Relabeling } from "./prepare-input.ts";
-import type { PrepareCounts, PrepareOutcome, PreparedProfile } from "./prepared-profile.ts";
+import type { PrepareOutcome, PreparedProfile } from "./prepared-profile.ts";
 import { ProfileRejectedError } from "./rejection.ts";
-import { repairStrings } from "./repair-strings.ts";
 import { readSampleLabels } from "./sample-labels.ts";
 import { renameSampleTypes, storedTypes } from "./sample-types.ts";
 import { selectSamples } from "./select-samples.ts";
 import { checkDistinctNames, checkLabels, splitSamples } from "./split-samples.ts";
 import { stripSamples } from "./strip-samples.ts";
-import { truncateStacks, truncateStrings } from "./truncate-profile.ts";
-import { explainUnreadable, refuseForeignFormat } from "./unreadable-body.ts";
-import {
-  checkForm,
-  checkLimits,
-  checkSampleTypes,
-  checkTime,
-  malformed,
-  profileTooLarge,
-} from "./validate-profile.ts";
-import { WorkingProfile } from "./working-profile.ts";
+import { truncateStacks } from "./truncate-stacks.ts";
+import { checkLimits, checkSampleTypes, checkTime, malformed, profileTooLarge } from "./validate-profile.ts";
 
 /** The maximum profile size for tenants that have no size limit of their own. */
 const MAX_PROFILE_SIZE_BYTES = 256 << 20;
@@ -75,25 +61,23 @@ export function preparePprof(
   { memory = heap, judge }: PrepareOptions = {},
 ): PrepareOutcome {
   let decompressedSizeBytes = 0;
-  let content = input.body;
   let metering: MeteringVerdict | undefined;
   try {
     const labels = initialLabels(input, relabeling.series);
     const payload = decompress(input, labels);
     decompressedSizeBytes = payload.length;
-    content = payload;
     return prepare(input, relabeling, {
       labels,
       payload,
       memory,
       judge: (named) => (metering = judge?.(named)),
     });
-  } catch (error) {
+  } catch (thrown) {
+    const error = thrown instanceof InvalidPprofError ? malformed(thrown.message) : thrown;
     if (!(error instanceof InvalidArgumentError)) throw error;
     const isUnreadable = !(error instanceof ProfileRejectedError);
     const reason = isUnreadable ? "malformed_profile" : error.reason;
-    const isExplained = !isUnreadable || error instanceof GzipError;
-    const message = isExplained ? error.message : explainUnreadable(content, error.message);
+    const { message } = error;
     return { type: "rejected", reason, message, isUnreadable, decompressedSizeBytes, metering };
   }
 }
@@ -143,14 +127,8 @@ function prepare(
   { labels, payload, memory, judge }: Decompressed,
 ): PreparedProfile {
   const { limits, ingest } = input;
-  const pprof = decodePprof(payload, {
-    repairFunctionIds: ingest !== undefined && isDotnet(ingest),
-    memory,
-  });
-  // Other protobuf messages can happen to decode as pprof without an error. If the result looks
-  // empty, check whether the body is actually in another format.
-  if (pprof.sampleTypes.length === 0 || pprof.strings.count === 0) refuseForeignFormat(payload);
-  const profile = new WorkingProfile(pprof, memory);
+  const profile = openPprof(payload, { repairFunctionIds: ingest !== undefined && isDotnet(ingest), memory });
+  const { pprof } = profile;
   checkSampleTypes(profile);
   renameSampleTypes(profile);
   const receivedLabels = nameProfile(profile, labels, input);
@@ -162,9 +140,6 @@ function prepare(
   if (isStripped) stripSamples(profile);
   const named = isStripped ? withLabels(receivedLabels, SAMPLED_LABEL) : receivedLabels;
   const { timeNanos, ...mended } = checkAndMend(profile, named, input);
-  const language = detectLanguage(profile, labelValue(named, "pyroscope_spy"));
-  const repairedStacks = language === "go" ? mendGo(profile) : 0;
-  stabilizeJavaNames(profile);
 
   const types = storedTypes(profile, named, relabeling.sampleType);
   checkTotals(profile, types);
@@ -199,7 +174,6 @@ function prepare(
     counts: {
       decompressedSizeBytes: payload.length,
       profileName: labelValue(named, "__name__"),
-      language,
       receivedSamples: pprof.samples.count,
       negativeValues,
       zeroSamples: selected.zeroSamples,
@@ -210,7 +184,6 @@ function prepare(
       numericLabels: sampleLabels.numericLabels,
       badSpanIds: sampleLabels.badSpanIds,
       ...mended,
-      repairedStacks,
     },
     metering,
   };
@@ -222,11 +195,6 @@ function nameProfile(profile: WorkingProfile, labels: Labels, { ingest, limits }
   return sortLabels(withProfileName(labels, profile, ingest));
 }
 
-type Mended = Pick<
-  PrepareCounts,
-  "truncatedStacks" | "truncatedStrings" | "repairedStrings" | "danglingReferences"
->;
-
 /**
  * Enforces the tenant's limits, validates the profile, and repairs minor defects that do not
  * justify rejecting it.
@@ -237,28 +205,20 @@ function checkAndMend(
   profile: WorkingProfile,
   labels: Labels,
   { ingest, limits, nowNanos }: PrepareInput,
-): Mended & { readonly timeNanos: bigint } {
-  const { sampleTypes, timeNanos: statedNanos } = profile.pprof;
-  if (sampleTypes.length === 0)
-    throw malformed(
-      "empty profile: it has no sample types; check that the profiler ran and that the body is a complete pprof profile",
-    );
+): Mended & { readonly timeNanos: bigint; readonly truncatedStacks: number } {
+  const { timeNanos: statedNanos } = profile.pprof;
+  checkNotEmpty(profile);
   const timeNanos = checkTime(ingest ? timeOrFrom(statedNanos, ingest) : statedNanos, labels, {
     nowNanos,
     ...limits,
   });
   checkLimits(profile, labels, limits);
   const truncatedStacks = truncateStacks(profile, limits.maxProfileStacktraceDepth);
-  const truncatedStrings = truncateStrings(profile, limits.maxProfileSymbolValueLengthBytes);
-  checkForm(profile);
-  const repairedStrings = repairStrings(profile);
-  const danglingReferences = mendFrames(profile);
-  return { timeNanos, truncatedStacks, truncatedStrings, repairedStrings, danglingReferences };
-}
-
-function mendGo(profile: WorkingProfile): number {
-  removeGoShapes(profile);
-  return repairGoStacks(profile);
+  const mended = mendPprof(profile, {
+    maxStringBytes: limits.maxProfileSymbolValueLengthBytes,
+    spyName: labelValue(labels, "pyroscope_spy"),
+  });
+  return { timeNanos, truncatedStacks, ...mended };
 }
 
 function headOf(

@@ -1,7 +1,6 @@
+import type { WorkingProfile } from "@hearth/formats/mend";
 import type { Label } from "@hearth/labels";
 import { finish, mix, SlotTable } from "@hearth/symbols";
-
-import type { WorkingProfile } from "./working-profile.ts";
 
 /**
  * The labels attached to a profile's samples. Ordinary labels are grouped into sets and later

@@ -1,7 +1,7 @@
+import type { WorkingProfile } from "@hearth/formats/mend";
 import { storedTypeName, withLabels, type Labels } from "@hearth/labels";
 
 import type { Relabel } from "./prepare-input.ts";
-import type { WorkingProfile } from "./working-profile.ts";
 
 /** Describes a sample type whose values will be stored. */
 export interface StoredType {
@@ -26,21 +26,9 @@ export function renameSampleTypes(profile: WorkingProfile): void {
     const name = profile.text(sampleType.type);
     const renamed = storedTypeName(name);
     if (renamed === name) return sampleType;
-    return { ...sampleType, type: profile.addString(Buffer.from(renamed)) };
+    return { ...sampleType, type: profile.addString(renamed) };
   });
   profile.pprof = { ...profile.pprof, sampleTypes };
-}
-
-/**
- * Returns whether the profile has a sample type named `samples`. Callers use this to decide how to
- * handle negative values.
- *
- * If the profile has that type, all of a sample's values describe the same events, so one negative
- * value invalidates them all. Otherwise, the values are independent (allocated and in-use memory,
- * for example), and only the negative value is invalid.
- */
-export function countsSamples(types: readonly string[]): boolean {
-  return types.includes("samples");
 }
 
 /**

@@ -1,7 +1,7 @@
+import type { WorkingProfile } from "@hearth/formats/mend";
 import type { PprofProfile } from "@hearth/formats/pprof";
 
 import type { StoredType } from "./sample-types.ts";
-import type { WorkingProfile } from "./working-profile.ts";
 
 /** The samples of a profile that were selected for storage. */
 export interface SelectedSamples {

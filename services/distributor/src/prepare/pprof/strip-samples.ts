@@ -1,7 +1,7 @@
 import { ExactSums } from "@hearth/columns";
+import { countsSamples, type WorkingProfile } from "@hearth/formats/mend";
 
-import { countsSamples, sampleTypeNames } from "./sample-types.ts";
-import type { WorkingProfile } from "./working-profile.ts";
+import { sampleTypeNames } from "./sample-types.ts";
 
 /**
  * Replaces a profile's samples with a single sample that holds their totals. The new sample has no

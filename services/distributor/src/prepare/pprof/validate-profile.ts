@@ -1,12 +1,12 @@
 import { formatDuration } from "@hearth/config";
+import type { WorkingProfile } from "@hearth/formats/mend";
 import { formatLabels, type Labels } from "@hearth/labels";
 
-import { UNKNOWN, type PprofProfile } from "@hearth/formats/pprof";
+import type { PprofProfile } from "@hearth/formats/pprof";
 import { excessiveTypeText } from "@hearth/profile";
 
 import type { PrepareLimits } from "./prepare-input.ts";
 import { ProfileRejectedError } from "./rejection.ts";
-import type { WorkingProfile } from "./working-profile.ts";
 
 const NANOS_PER_MS = 1_000_000n;
 /**
@@ -89,29 +89,6 @@ export function checkTime(timeNanos: bigint, labels: Labels, window: TimeWindow)
 }
 
 /**
- * Validates the structure of a profile: all string indexes must be in range, samples must have one
- * value per sample type, and IDs must be unique. References to missing IDs are accepted and
- * repaired later.
- *
- * @throws {ProfileRejectedError} naming the invalid field.
- */
-export function checkForm(profile: WorkingProfile): void {
-  const { mappings, locations, functions } = profile.pprof;
-  if (locations.hasZeroId) throw malformed("location id is 0; ids start at 1");
-  if (functions.hasZeroId) throw malformed("function id is 0; ids start at 1");
-  checkDistinctIds("mappings", mappings.repeatedId);
-  checkDistinctIds("locations", locations.repeatedId);
-  checkDistinctIds("functions", functions.repeatedId);
-  checkValueCounts(profile);
-  checkStringIndexes(profile);
-}
-
-function checkDistinctIds(table: string, repeatedId: bigint | undefined): void {
-  if (repeatedId === undefined) return;
-  throw malformed(`several ${table} have the id ${repeatedId}; each needs a unique id`);
-}
-
-/**
  * Checks that the profile does not have too many sample types, and that no sample type or period
  * type has an overly long name or unit. These strings are copied into every series, so without the
  * limits, a small profile that reuses one long string could consume a huge amount of memory.
@@ -131,7 +108,7 @@ export function checkSampleTypes(profile: WorkingProfile): void {
 
 /**
  * Checks that a type's name and unit are not too long. Out-of-range string indexes are ignored
- * here, because `checkForm` rejects them later with an error that names the field.
+ * here, because `mendPprof` rejects them later with an error that names the field.
  */
 function checkTypeTexts(
   { stringStart, stringEnd }: WorkingProfile,
@@ -143,56 +120,6 @@ function checkTypeTexts(
     excessiveTypeText(`the name of ${subject}`, sizeOf(type)) ??
     excessiveTypeText(`the unit of ${subject}`, sizeOf(unit));
   if (reason !== undefined) throw malformed(reason);
-}
-
-function checkValueCounts({ pprof: { samples, sampleTypes } }: WorkingProfile): void {
-  for (let sample = 0; sample < samples.count; sample++) {
-    if (samples.valueEnd[sample] === (sample + 1) * sampleTypes.length) continue;
-    const count = samples.valueEnd[sample]! - (samples.valueEnd[sample - 1] ?? 0);
-    throw malformed(
-      `sample value length mismatch: sample ${sample} has ${count} values, but the profile has ${sampleTypes.length} ` +
-        `sample types; each sample needs one value for each type`,
-    );
-  }
-}
-
-function checkStringIndexes(profile: WorkingProfile): void {
-  const { sampleTypes, labels, functions, mappings, periodType, comments, ...fields } = profile.pprof;
-  const count = profile.stringCount;
-  if (count === 0 || profile.stringStart[0] !== profile.stringEnd[0])
-    throw malformed(
-      `string 0 should be empty string: the string table has ${count} entries, the first of which must be empty`,
-    );
-  for (const { type, unit } of sampleTypes) {
-    checkBelow("sample type type", [type], count);
-    checkBelow("sample type unit", [unit], count);
-  }
-  checkBelow("sample label", labels.key, count);
-  checkBelow("sample label", labels.text, count);
-  checkBelow("sample label unit", labels.numberUnit, count);
-  checkBelow("function name", functions.name, count);
-  checkBelow("function system name", functions.systemName, count);
-  checkBelow("function file name", functions.filename, count);
-  checkBelow("mapping file name", mappings.filename, count);
-  checkBelow("mapping build id", mappings.buildId, count);
-  if (periodType !== undefined) checkBelow("period type", [periodType.type, periodType.unit], count);
-  checkBelow("comment", comments, count);
-  checkBelow("default sample type", [fields.defaultSampleType], count);
-  checkBelow("drop frames", [fields.dropFrames], count);
-  checkBelow("keep frames", [fields.keepFrames], count);
-}
-
-function checkBelow(field: string, indexes: ArrayLike<number>, count: number): void {
-  for (let i = 0; i < indexes.length; i++) {
-    if (indexes[i]! >= count)
-      throw malformed(
-        `${field} string index out of range: index=${shownIndex(indexes[i]!)} strings=${count}`,
-      );
-  }
-}
-
-function shownIndex(index: number): string {
-  return index === UNKNOWN ? "negative or above 32 bits" : String(index);
 }
 
 function greatestLength(ends: Uint32Array): number {

@@ -1,21 +1,12 @@
-import {
-  parseRecording,
-  splitByTime,
-  splitKindSuffix,
-  toPprof,
-  type ParsedProfile,
-  type RecordingFormat,
-} from "@hearth/formats";
+import { readProfileFile, splitKindSuffix, type ProfileFile, type ProfilePart } from "@hearth/formats";
+import { FORMATS, type FileFormat } from "@hearth/formats/table";
 import { labelValue, type Label } from "@hearth/labels";
 import type { PrepareLimits, PushedProfile } from "../pprof/index.ts";
 import { ProfileRejectedError } from "../pprof/rejection.ts";
-import { seriesLabels, type UploadDescription } from "./pushed-recording.ts";
+import { seriesLabels, type PushedRecording, type UploadDescription } from "./pushed-recording.ts";
 import { timelineOf } from "./timeline.ts";
 
 const MIB = 2 ** 20;
-/** The formats for which a suffix on the application name selects the profile type. */
-const SUFFIXED: ReadonlySet<RecordingFormat> = new Set(["folded", "lines", "tree", "trie", "speedscope"]);
-const LINE_BASED: ReadonlySet<RecordingFormat> = new Set(["folded", "lines", "perf"]);
 /** Profiles are split at this size, or at the tenant's size limit if that is lower. */
 const MAX_PART_BYTES = 32 * MIB;
 /**
@@ -25,12 +16,10 @@ const MAX_PART_BYTES = 32 * MIB;
  */
 const EXPANSION = { baseBytes: 32 * MIB, factor: 10, maxBytes: 512 * MIB };
 
-/** A decompressed recording whose format is known. */
-export interface Recording {
-  readonly format: RecordingFormat;
+/** A decompressed recording. */
+export interface Recording extends Pick<PushedRecording, "format" | "fallbackFormat" | "description"> {
   readonly content: Uint8Array;
-  readonly agentLabels: Uint8Array | undefined;
-  readonly description: UploadDescription;
+  readonly agentLabels: () => Uint8Array | undefined;
 }
 
 export interface ExtractOptions {
@@ -43,15 +32,52 @@ export interface ExtractOptions {
 /**
  * Converts a recording into pprof profiles that fit the tenant's size and sample limits.
  *
- * @throws {FormatError} if the recording is unreadable.
- * @throws {ProfileRejectedError} if it yields too many profiles, or too many bytes in total.
+ * @throws {FormatError} if the format is unclear, or, while iterating, if the file is unreadable.
+ * @throws {ProfileRejectedError} while iterating, if there are too many profiles or bytes in total.
  */
-export function* extractProfiles(recording: Recording, options: ExtractOptions): Generator<PushedProfile> {
+export function extractProfiles(
+  recording: Recording,
+  options: ExtractOptions,
+): { readonly format: FileFormat; readonly profiles: Iterable<PushedProfile> } {
+  const { content, description, agentLabels } = recording;
+  const { limits, nowNanos, warn } = options;
+  const file = readProfileFile(content, {
+    stated: recording.format,
+    fallback: recording.fallbackFormat,
+    upload: {
+      sampleRateHz: description.sampleRateHz,
+      suffix: splitKindSuffix(description.service).suffix,
+      agentLabels,
+      retime: timelineOf(description, nowNanos),
+    },
+    maxPartBytes: Math.min(limits.maxProfileSizeBytes || Infinity, MAX_PART_BYTES),
+    maxPartSamples: limits.maxProfileStacktraceSamples || Infinity,
+    warn,
+  });
+  const { format } = file;
+  if (format !== "pprof") return { format, profiles: convertedProfiles(file, recording, options) };
+  const ingest = { spyName: description.spyName, fromNanos: description.fromNanos ?? nowNanos };
+  return { format, profiles: [{ labels: seriesLabels(description), body: content, ingest }] };
+}
+
+function* convertedProfiles(
+  { format, parts }: ProfileFile,
+  recording: Recording,
+  options: ExtractOptions,
+): Generator<PushedProfile> {
+  const takesSuffix = FORMATS[format].statesUnits !== "always";
+  const description = {
+    ...recording.description,
+    ...(takesSuffix && splitKindSuffix(recording.description.service)),
+  };
+  if (takesSuffix && description.suffix === undefined) checkUnits(description, options.warn);
   const { baseBytes, factor, maxBytes } = EXPANSION;
   const limitBytes = Math.min(baseBytes + factor * recording.content.length, maxBytes);
   let totalBytes = 0;
   let count = 0;
-  for (const { clockReading, ...profile } of profilesOf(recording, options)) {
+  for (const part of parts) {
+    const { clockReading } = part;
+    const profile = { labels: labelsOf(part, description), body: part.pprof };
     if (++count > options.maxProfiles)
       throw tooLarge(`${options.maxProfiles} profiles (-distributor.push.max-profiles)`);
     totalBytes += profile.body.length;
@@ -61,29 +87,6 @@ export function* extractProfiles(recording: Recording, options: ExtractOptions):
     yield clockReading === undefined
       ? { ...profile, id: String(count) }
       : { ...profile, id: `${count}@${clockReading}`, isUnique: true };
-  }
-}
-
-function* profilesOf(
-  recording: Recording,
-  { limits, nowNanos, warn }: ExtractOptions,
-): Generator<PushedProfile & Pick<ParsedProfile, "clockReading">> {
-  const { format, agentLabels } = recording;
-  const { buffer, byteOffset, length } = recording.content;
-  // A Buffer finds line breaks many times faster, but a plain Uint8Array is faster to slice.
-  const content = LINE_BASED.has(format) ? Buffer.from(buffer, byteOffset, length) : recording.content;
-  const description = {
-    ...recording.description,
-    ...(SUFFIXED.has(format) && splitKindSuffix(recording.description.service)),
-  };
-  if (SUFFIXED.has(format) && description.suffix === undefined) checkUnits(description, warn);
-  const withTime = timelineOf(description, nowNanos);
-  const maxSizeBytes = Math.min(limits.maxProfileSizeBytes || Infinity, MAX_PART_BYTES);
-  for (const profile of parseRecording(format, content, { ...description, agentLabels, warn })) {
-    const labels = labelsOf(profile, description);
-    for (const period of splitByTime(profile, limits.maxProfileStacktraceSamples || Infinity))
-      for (const body of toPprof(withTime(period), maxSizeBytes))
-        yield { labels, body, clockReading: profile.clockReading };
   }
 }
 
@@ -105,11 +108,11 @@ function checkUnits({ units, aggregationType }: UploadDescription, warn: Extract
     warn(`units=${units} does not select the profile type; append .${suffix} to the name`);
 }
 
-function labelsOf({ kind, labels }: ParsedProfile, description: UploadDescription): Label[] {
+function labelsOf({ kind, labels = [] }: ProfilePart, description: UploadDescription): Label[] {
   const hasServiceTag = labelValue(description.tags, "service_name") !== "";
   return seriesLabels(description, [
     ...labels,
-    { name: "__name__", value: kind.name },
+    { name: "__name__", value: kind },
     { name: "app_name", value: hasServiceTag ? description.service : "" },
   ]);
 }

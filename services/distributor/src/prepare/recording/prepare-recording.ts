@@ -1,18 +1,13 @@
 import { Arena } from "@hearth/columns";
 import { InvalidArgumentError } from "@hearth/errors";
-import { chooseFormat, detectFormat, FormatError } from "@hearth/formats";
+import type { FileFormat } from "@hearth/formats/table";
 import type { Label } from "@hearth/labels";
-import {
-  gunzipBounded,
-  gunzipOnce,
-  ProfileTooLargeError,
-  recognizeForeignFormat,
-} from "@hearth/formats/pprof";
+import { gunzipBounded, gunzipOnce, ProfileTooLargeError } from "@hearth/formats/pprof";
 import type { PrepareInput, PushedProfile, RejectedProfile } from "../pprof/index.ts";
 import { ProfileRejectedError } from "../pprof/rejection.ts";
 import { profilePreparer, type EncodedOutcome, type PrepareTask } from "../prepare-profiles.ts";
 import { extractProfiles } from "./extract-profiles.ts";
-import { seriesLabels, type IngestFormat, type PushedRecording } from "./pushed-recording.ts";
+import { seriesLabels, type PushedRecording } from "./pushed-recording.ts";
 
 /**
  * The size limit that applies even if the tenant has a higher limit or none. Parsers keep offsets
@@ -30,7 +25,7 @@ export interface RecordingTask
 
 export interface EncodedRecording {
   /** The format in which the recording was read, or undefined if it is unknown. */
-  readonly format: IngestFormat | undefined;
+  readonly format: FileFormat | undefined;
   /** The decompressed size, or 0 if the recording was rejected. */
   readonly sizeBytes: number;
   /** Either all of the recording's profiles, or a single rejection. */
@@ -51,27 +46,24 @@ export interface ExtractedProfile {
  */
 export function prepareRecording(task: RecordingTask, arena: Arena = new Arena()): EncodedRecording {
   const warnings: string[] = [];
-  let format = task.format ?? task.fallbackFormat;
-  /** The content, once it has been handed to a parser. */
-  let parsed: Uint8Array | undefined;
+  let format: FileFormat | undefined = task.format ?? task.fallbackFormat;
   try {
     const content = decompress(task, {
       bytes: task.maxSizeBytes,
       subject: "recording",
       key: "max_recording_size_bytes",
     });
-    const chosen = (format = formatOf(content, task));
-    parsed = content;
-    const profiles = prepareAll(
-      profilesIn(task, format, content, (message) => warnings.push(message)),
-      task,
-      arena,
+    const extracted = extractProfiles(
+      { ...task, content, agentLabels: () => decompressLabels(task) },
+      { ...task, warn: (message) => warnings.push(message) },
     );
+    format = extracted.format;
+    const profiles = prepareAll(extracted.profiles, task, arena);
     const sizeBytes = profiles[0]?.outcome.type === "rejected" ? 0 : content.length;
     return {
       format,
       sizeBytes,
-      profiles: profiles.map((each) => withTimeHint(each, task, chosen)),
+      profiles: profiles.map((each) => withTimeHint(each, task, extracted.format)),
       warnings,
     };
   } catch (error) {
@@ -80,7 +72,7 @@ export function prepareRecording(task: RecordingTask, arena: Arena = new Arena()
     const outcome: RejectedProfile = {
       type: "rejected",
       reason: isUnreadable ? "malformed_profile" : error.reason,
-      message: error instanceof FormatError && parsed ? explain(error, format, parsed) : error.message,
+      message: error.message,
       isUnreadable,
       decompressedSizeBytes: 0,
     };
@@ -91,34 +83,6 @@ export function prepareRecording(task: RecordingTask, arena: Arena = new Arena()
       warnings,
     };
   }
-}
-
-function formatOf(content: Uint8Array, { format, fallbackFormat }: RecordingTask): IngestFormat {
-  if (format === undefined && fallbackFormat !== undefined) return detectFormat(content) ?? fallbackFormat;
-  return chooseFormat(content, { stated: format });
-}
-
-function profilesIn(
-  task: RecordingTask,
-  format: IngestFormat,
-  content: Uint8Array,
-  warn: (message: string) => void,
-): Iterable<PushedProfile> {
-  const { description, limits, nowNanos, maxProfiles } = task;
-  if (format === "pprof") {
-    const ingest = { spyName: description.spyName, fromNanos: description.fromNanos ?? nowNanos };
-    return [{ labels: seriesLabels(description), body: content, ingest }];
-  }
-  const labelsLimit = {
-    bytes: limits.maxProfileSizeBytes,
-    subject: "labels part",
-    key: "max_profile_size_bytes",
-  };
-  const agentLabels = task.agentLabels && decompress({ body: task.agentLabels }, labelsLimit);
-  return extractProfiles(
-    { format, content, agentLabels, description },
-    { limits, nowNanos, maxProfiles, warn },
-  );
 }
 
 function prepareAll(
@@ -137,6 +101,11 @@ function prepareAll(
   return prepared;
 }
 
+function decompressLabels({ agentLabels, limits }: RecordingTask): Uint8Array | undefined {
+  const limit = { bytes: limits.maxProfileSizeBytes, subject: "labels part", key: "max_profile_size_bytes" };
+  return agentLabels && decompress({ body: agentLabels }, limit);
+}
+
 function decompress(
   { body, hasGzipEncoding }: Pick<PushedRecording, "body" | "hasGzipEncoding">,
   { bytes, subject, key }: { readonly bytes: number; readonly subject: string; readonly key: string },
@@ -153,22 +122,10 @@ function decompress(
   }
 }
 
-/** Adds a hint to a parser's error if the file seems to be in a different format. */
-function explain({ message }: FormatError, format: IngestFormat | undefined, content: Uint8Array): string {
-  const detected = detectFormat(content);
-  if (detected === format) return message;
-  if (detected !== undefined)
-    return `${message}; the body looks like another format, so try format=${detected}`;
-  const foreign = recognizeForeignFormat(content);
-  if (foreign === undefined || foreign.isGeneric === true || foreign.remedy.includes(`format=${format}`))
-    return message;
-  return `${message}; the body looks like ${foreign.name}; ${foreign.remedy}`;
-}
-
 function withTimeHint(
   profile: ExtractedProfile,
   { description }: RecordingTask,
-  format: IngestFormat,
+  format: FileFormat,
 ): ExtractedProfile {
   const { outcome } = profile;
   if (format === "pprof" || outcome.type !== "rejected" || outcome.reason !== "not_in_ingestion_window")

@@ -1,7 +1,5 @@
-import type { RecordingFormat } from "@hearth/formats";
+import type { RecordingFormat } from "@hearth/formats/table";
 import { SESSION_LABEL, type Label } from "@hearth/labels";
-
-export type IngestFormat = RecordingFormat | "pprof";
 
 /** A file that was sent to `/ingest` and is not known to be pprof. It may hold many profiles. */
 export interface PushedRecording {

@@ -1,8 +1,8 @@
 import { InvalidArgumentError, shorten } from "@hearth/errors";
+import { formatNamed, type FileFormat } from "@hearth/formats/table";
 import { parseTimeNanos, TIME_EXAMPLES } from "@hearth/runtime/parse-time";
-import type { IngestFormat, UploadDescription } from "../../prepare/recording/pushed-recording.ts";
+import type { UploadDescription } from "../../prepare/recording/pushed-recording.ts";
 import { parseApplicationName } from "./application-name.ts";
-import { statedFormat } from "./formats.ts";
 
 /** At any higher rate, a sample would represent less than a nanosecond. */
 const MAX_SAMPLE_RATE_HZ = 1e9;
@@ -12,7 +12,7 @@ const MAX_NANOS = 2n ** 63n - 1n;
 /** Query parameters of `/ingest`. */
 export interface IngestParameters {
   readonly description: UploadDescription;
-  readonly format: IngestFormat | undefined;
+  readonly format: FileFormat | undefined;
   /**
    * Describes the invalid parameters that were ignored. We don't reject them, because Pyroscope
    * ignores them too and clients rely on that.
@@ -52,6 +52,13 @@ export function parseIngestParameters(
     format,
     warnings: ignored.map(([name]) => `ignored the invalid parameter ${name}=${shorten(text(name))}`),
   };
+}
+
+/** Returns the format that a request names in its content type or `format` parameter, if any. */
+function statedFormat(parameter: string, contentType: string): FileFormat | undefined {
+  if (contentType.includes("binary/octet-stream+trie")) return "trie";
+  if (contentType.includes("binary/octet-stream+tree")) return "tree";
+  return formatNamed(parameter);
 }
 
 /** Refuses what it can't read, because a wrong guess would store the profile at the wrong time. */

@@ -10,7 +10,6 @@ import {
 import { UnreadableProfileError } from "../../push/unreadable-profile-error.ts";
 import { bodyCopy, formCopy, type RequestCopy } from "../mirror/request-copy.ts";
 import { bodyOf } from "../write-request.ts";
-import { isForm } from "./formats.ts";
 import { type IngestForm, parseForm, parseSampleTypeConfig } from "./ingest-form.ts";
 import type { IngestParameters } from "./ingest-parameters.ts";
 
@@ -35,7 +34,7 @@ export async function readUpload(
 ): Promise<Upload | undefined> {
   const { format, description } = parameters;
   const contentType = request.headers["content-type"] ?? "";
-  if (isForm(contentType)) {
+  if (contentType.toLowerCase().includes("multipart/form-data")) {
     const form = bodyOf(request, format === "pprof" ? limits.pprofFormBytes : limits.bodyBytes);
     return formUpload(await parseForm(form, contentType, clock), parameters);
   }

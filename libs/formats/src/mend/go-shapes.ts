@@ -1,3 +1,4 @@
+import { textView } from "../platform/node.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
 const SHAPE = "[go.shape.";
@@ -8,26 +9,15 @@ const SHAPE = "[go.shape.";
  * many different functions.
  */
 export function removeGoShapes(profile: WorkingProfile): void {
-  const all = asBuffer(profile.bytes);
-  if (!hasShapes(profile, all)) return;
+  // Few profiles have such names, so one search usually saves us from examining each string.
+  if (!textView(profile.stringBytes()).includes(SHAPE)) return;
   for (let index = 0; index < profile.stringCount; index++) {
-    // Latin-1 has one character per byte, so positions in the text are byte offsets.
-    const text = all.toString("latin1", profile.stringStart[index], profile.stringEnd[index]);
+    const text = profile.text(index);
     const shorter = withoutGoShapes(text);
     if (shorter === text) continue;
-    profile.replaceString(index, Buffer.from(shorter, "latin1"));
+    profile.replaceString(index, shorter);
     profile.mayHaveEqualFunctions = true;
   }
-}
-
-/**
- * Returns whether any string contains a `go.shape` type argument. Such arguments appear in few
- * profiles, so a single search over the whole string table usually saves us from examining each
- * string.
- */
-function hasShapes(profile: WorkingProfile, all: Buffer): boolean {
-  const { first, end } = profile.stringBounds();
-  return all.subarray(first, end).includes(SHAPE);
 }
 
 /**
@@ -55,8 +45,4 @@ function closingBracket(text: string, start: number): number {
     else if (character === "]" && --depth === 0) return position;
   }
   return -1;
-}
-
-function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

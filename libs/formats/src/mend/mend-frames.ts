@@ -1,4 +1,4 @@
-import type { PprofFunctions, PprofLocations, PprofProfile } from "@hearth/formats/pprof";
+import type { PprofFunctions, PprofLocations, PprofProfile } from "../pprof/pprof-profile.ts";
 
 import type { WorkingProfile } from "./working-profile.ts";
 
@@ -132,7 +132,7 @@ function rebuildFrames(profile: WorkingProfile, isKnown: Uint8Array): void {
     ...pprof,
     locations: { ...withEmptyLocation(locations), firstLine },
     lines: { count, functionIndex: functionIndex.subarray(0, count), line: line.subarray(0, count) },
-    functions: withFunction(functions, profile.addString(Buffer.from(UNKNOWN_FRAME))),
+    functions: withFunction(functions, profile.addString(UNKNOWN_FRAME)),
   };
 }
 

@@ -1,7 +1,7 @@
+import type { WorkingProfile } from "@hearth/formats/mend";
 import type { PprofLocations } from "@hearth/formats/pprof";
 
 import { malformed } from "./validate-profile.ts";
-import type { WorkingProfile } from "./working-profile.ts";
 
 /**
  * Truncates stacks that are too deep, keeping the frames nearest the root. Inlined calls count as
@@ -57,35 +57,4 @@ function startOfKept(profile: WorkingProfile, sample: number, maxDepth: number):
     if (depth > maxDepth) return at;
   }
   return at;
-}
-
-/**
- * Truncates strings that are too long, keeping the end of each string and never splitting a UTF-8
- * character.
- *
- * @param maxLengthBytes - the maximum length of a string, or 0 for no limit.
- * @returns the number of truncated strings.
- */
-export function truncateStrings(profile: WorkingProfile, maxLengthBytes: number): number {
-  if (maxLengthBytes === 0) return 0;
-  const { bytes, stringStart, stringEnd, stringCount } = profile;
-  let truncated = 0;
-  for (let index = 0; index < stringCount; index++) {
-    const end = stringEnd[index]!;
-    if (end - stringStart[index]! <= maxLengthBytes) continue;
-    stringStart[index] = characterStart(bytes, end - maxLengthBytes, end);
-    truncated++;
-  }
-  return truncated;
-}
-
-/**
- * Returns the first UTF-8 character boundary at or after `start`. Falls back to `start` if there is
- * no boundary within 4 bytes.
- */
-function characterStart(bytes: Uint8Array, start: number, end: number): number {
-  for (let position = start; position < Math.min(start + 4, end); position++) {
-    if ((bytes[position]! & 0xc0) !== 0x80) return position;
-  }
-  return start;
 }

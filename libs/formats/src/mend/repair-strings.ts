@@ -1,6 +1,6 @@
-import { isAscii, isUtf8 } from "node:buffer";
-
-import { malformed } from "./validate-profile.ts";
+import { isAscii, isUtf8 } from "../platform/node.ts";
+import { decodeText, toHex } from "../reading/text.ts";
+import { InvalidPprofError } from "./check-form.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
 /** An error message quotes at most this many bytes of an invalid name. */
@@ -12,7 +12,7 @@ const SHOWN_BYTES = 32;
  * sample types, because the altered names would no longer match the names in other profiles.
  *
  * @returns the number of repaired strings.
- * @throws {ProfileRejectedError} if the name of a function or sample type is not valid UTF-8.
+ * @throws {InvalidPprofError} if the name of a function or sample type is not valid UTF-8.
  */
 export function repairStrings(profile: WorkingProfile): number {
   const broken = brokenStrings(profile);
@@ -22,7 +22,7 @@ export function repairStrings(profile: WorkingProfile): number {
   checkNames(profile, "function system name", functions.systemName, broken);
   const typeNames = sampleTypes.flatMap(({ type, unit }) => [type, unit]);
   checkNames(profile, "sample type", typeNames, broken);
-  for (const index of broken) profile.replaceString(index, Buffer.from(profile.text(index)));
+  for (const index of broken) profile.replaceString(index, profile.text(index));
   return broken.size;
 }
 
@@ -34,8 +34,7 @@ export function repairStrings(profile: WorkingProfile): number {
 function brokenStrings(profile: WorkingProfile): ReadonlySet<number> {
   const { bytes, stringStart, stringEnd, stringCount } = profile;
   const broken = new Set<number>();
-  const { first, end: last } = profile.stringBounds();
-  if (isAscii(bytes.subarray(first, last))) return broken;
+  if (isAscii(profile.stringBytes())) return broken;
   for (let index = 0; index < stringCount; index++) {
     const end = stringEnd[index]!;
     let bits = 0;
@@ -53,8 +52,10 @@ function checkNames(
 ): void {
   for (const name of names) {
     if (!broken.has(name)) continue;
-    const text = Buffer.from(bytes.subarray(stringStart[name], stringEnd[name]));
-    const shown = text.toString("hex", 0, SHOWN_BYTES) + (text.length > SHOWN_BYTES ? "…" : "");
-    throw malformed(`${field} is not valid UTF-8: '${text.toString("utf8", 0, SHOWN_BYTES)}' (hex ${shown})`);
+    const text = bytes.subarray(stringStart[name], stringEnd[name]);
+    const shown = toHex(text.subarray(0, SHOWN_BYTES)) + (text.length > SHOWN_BYTES ? "…" : "");
+    throw new InvalidPprofError(
+      `${field} is not valid UTF-8: '${decodeText(text, 0, SHOWN_BYTES)}' (hex ${shown})`,
+    );
   }
 }

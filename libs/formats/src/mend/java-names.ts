@@ -1,5 +1,6 @@
 import { mayHaveGeneratedNames, stableJavaName } from "@hearth/symbols";
 
+import { textView } from "../platform/node.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
 /**
@@ -7,9 +8,8 @@ import type { WorkingProfile } from "./working-profile.ts";
  * profiles, because one from a whole machine mixes Java with other languages.
  */
 export function stabilizeJavaNames(profile: WorkingProfile): void {
-  const { bytes, pprof } = profile;
-  const { first, end } = profile.stringBounds();
-  if (!mayHaveGeneratedNames(Buffer.from(bytes.buffer, bytes.byteOffset + first, end - first))) return;
+  const { pprof } = profile;
+  if (!mayHaveGeneratedNames(textView(profile.stringBytes()))) return;
   // Many functions may share one long name, which must not be examined for each of them.
   const isDone = profile.memory.uint8(profile.stringCount);
   for (const names of [pprof.functions.name, pprof.functions.systemName]) {
@@ -19,7 +19,7 @@ export function stabilizeJavaNames(profile: WorkingProfile): void {
       const name = profile.text(index);
       const stable = stableJavaName(name);
       if (stable === name) continue;
-      profile.replaceString(index, Buffer.from(stable));
+      profile.replaceString(index, stable);
       profile.mayHaveEqualFunctions = true;
     }
   }

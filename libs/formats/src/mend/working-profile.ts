@@ -1,5 +1,10 @@
-import { heap, type Memory } from "@hearth/columns";
-import type { PprofProfile, PprofSamples } from "@hearth/formats/pprof";
+import { grown, heap, type Memory } from "@hearth/columns";
+
+import { textView, type TextView } from "../platform/node.ts";
+import type { PprofProfile, PprofSamples } from "../pprof/pprof-profile.ts";
+
+const MAX_BYTES_PER_CODE_UNIT = 3;
+const encoder = new TextEncoder();
 
 /**
  * A mutable wrapper around a decoded profile, which lets callers add or replace strings and
@@ -18,8 +23,7 @@ export class WorkingProfile {
    * string. The buffer grows as strings are added or replaced.
    */
   #bytes: Uint8Array;
-  /** A `Buffer` view of `#bytes`, used to decode strings. */
-  #text: Buffer;
+  #text: TextView;
   #bytesUsed: number;
   #stringStart: Uint32Array;
   #stringEnd: Uint32Array;
@@ -41,7 +45,7 @@ export class WorkingProfile {
     this.pprof = pprof;
     this.memory = memory;
     this.#bytes = pprof.bytes;
-    this.#text = asBuffer(pprof.bytes);
+    this.#text = textView(pprof.bytes);
     this.#bytesUsed = pprof.bytes.length;
     this.#stringStart = pprof.strings.start;
     this.#stringEnd = pprof.strings.end;
@@ -75,33 +79,30 @@ export class WorkingProfile {
     return this.#text.toString("utf8", this.#stringStart[index], this.#stringEnd[index]);
   }
 
-  /** Returns the range `[first, end)` of {@link bytes} that contains all strings. */
-  stringBounds(): { first: number; end: number } {
+  /** Returns the range of {@link bytes} that contains all strings, to search them at once. */
+  stringBytes(): Uint8Array {
     let first = this.#bytes.length;
     let end = 0;
     for (let index = 0; index < this.#stringCount; index++) {
       if (this.#stringStart[index]! < first) first = this.#stringStart[index]!;
       if (this.#stringEnd[index]! > end) end = this.#stringEnd[index]!;
     }
-    return first < end ? { first, end } : { first: 0, end: 0 };
+    return this.#bytes.subarray(first, end);
   }
 
-  replaceString(index: number, content: Uint8Array): void {
-    this.#reserveBytes(content.length);
-    this.#bytes.set(content, this.#bytesUsed);
+  replaceString(index: number, text: string): void {
+    this.#reserveBytes(text.length * MAX_BYTES_PER_CODE_UNIT);
     this.#stringStart[index] = this.#bytesUsed;
-    this.#bytesUsed += content.length;
+    this.#bytesUsed += encoder.encodeInto(text, this.#bytes.subarray(this.#bytesUsed)).written;
     this.#stringEnd[index] = this.#bytesUsed;
   }
 
   /** Appends a string to the string table and returns its index. */
-  addString(content: Uint8Array): number {
+  addString(text: string): number {
     const index = this.#stringCount++;
-    if (index >= this.#stringStart.length) {
-      this.#stringStart = withRoom(this.#stringStart, this.memory);
-      this.#stringEnd = withRoom(this.#stringEnd, this.memory);
-    }
-    this.replaceString(index, content);
+    this.#stringStart = grown(this.#stringStart, index + 1, this.memory);
+    this.#stringEnd = grown(this.#stringEnd, index + 1, this.memory);
+    this.replaceString(index, text);
     return index;
   }
 
@@ -138,15 +139,9 @@ export class WorkingProfile {
   #reserveBytes(sizeBytes: number): void {
     const needed = this.#bytesUsed + sizeBytes;
     if (needed <= this.#bytes.length) return;
-    const larger = this.memory.uint8(Math.max(needed, this.#bytes.length * 2));
-    larger.set(this.#bytes.subarray(0, this.#bytesUsed));
-    this.#bytes = larger;
-    this.#text = asBuffer(larger);
+    this.#bytes = grown(this.#bytes, needed, this.memory);
+    this.#text = textView(this.#bytes);
   }
-}
-
-function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
 /** Returns the start offset of each sample's stack, which is where the previous stack ends. */
@@ -154,10 +149,4 @@ function startsOf({ count, locationEnd }: PprofSamples, memory: Memory): Uint32A
   const starts = memory.uint32(count);
   starts.set(locationEnd.subarray(0, -1), Math.min(1, count));
   return starts;
-}
-
-function withRoom(items: Uint32Array, memory: Memory): Uint32Array {
-  const larger = memory.uint32(items.length * 2 + 16);
-  larger.set(items);
-  return larger;
 }

@@ -1,6 +1,8 @@
+// What Node.js does faster than browsers, or what only Node.js can do. When this package is bundled
+// for browsers, the `browser` field of its package.json replaces this file with `browser.ts`.
 import { brotliDecompressSync, constants, inflateRawSync } from "node:zlib";
 
-import { RECOMPRESS, recognizeSignature, type ForeignFormat } from "./foreign-format.ts";
+export { isAscii, isUtf8 } from "node:buffer";
 
 /**
  * How many bytes at the start of the input we try to decompress. Random data of this length is very
@@ -10,13 +12,19 @@ const HEAD_BYTES = 1024;
 const MIN_BYTES = 32;
 const MAX_OUTPUT_BYTES = 1 << 20;
 
-/** Like `recognizeSignature`, but it also tries the compression formats that have no signature. */
-export function recognizeForeignFormat(bytes: Uint8Array): ForeignFormat | undefined {
-  const signed = recognizeSignature(bytes);
-  const compression = signed ? undefined : unmarkedCompression(bytes);
-  return compression === undefined
-    ? signed
-    : { name: `data compressed with ${compression}`, remedy: RECOMPRESS };
+/** Reads bytes as UTF-8 without decoding more of them than necessary. */
+export interface TextView {
+  toString(encoding: "utf8", start?: number, end?: number): string;
+  includes(part: string): boolean;
+}
+
+export function textView(bytes: Uint8Array): TextView {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
+/** Returns a view of the bytes whose `indexOf` is many times faster, but which is slow to slice. */
+export function withFastSearch(bytes: Uint8Array): Uint8Array {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
 /**
@@ -24,7 +32,7 @@ export function recognizeForeignFormat(bytes: Uint8Array): ForeignFormat | undef
  * a prefix of the input. We report a match if decompression succeeds and the output is at least as
  * long as that prefix.
  */
-function unmarkedCompression(bytes: Uint8Array): string | undefined {
+export function unmarkedCompression(bytes: Uint8Array): string | undefined {
   const head = bytes.subarray(0, HEAD_BYTES);
   if (head.length < MIN_BYTES) return undefined;
   const options = { maxOutputLength: MAX_OUTPUT_BYTES };

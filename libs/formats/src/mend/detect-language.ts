@@ -24,7 +24,7 @@ const MARKS = [
   { language: "dotnet", marks: ["System.", "Microsoft."] },
   { language: "python", marks: [".py"] },
   { language: "rust", marks: ["main.rs", "core.rs"] },
-].flatMap(({ language, marks }) => marks.map((mark) => ({ language, mark: Buffer.from(mark) })));
+].flatMap(({ language, marks }) => marks.map((mark) => ({ language, mark: new TextEncoder().encode(mark) })));
 
 /**
  * Detects the language of the profiled program from the agent's name. If that name is not

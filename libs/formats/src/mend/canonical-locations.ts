@@ -1,5 +1,5 @@
 import type { Memory } from "@hearth/columns";
-import type { PprofProfile } from "@hearth/formats/pprof";
+import type { PprofProfile } from "../pprof/pprof-profile.ts";
 import { finish, mix } from "@hearth/symbols";
 
 /** The flag that marks a mapping as symbolized. */

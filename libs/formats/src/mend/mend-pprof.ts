@@ -1,0 +1,49 @@
+import { checkForm } from "./check-form.ts";
+import { detectLanguage } from "./detect-language.ts";
+import { removeGoShapes } from "./go-shapes.ts";
+import { repairGoStacks } from "./go-stack-repair.ts";
+import { stabilizeJavaNames } from "./java-names.ts";
+import { mendFrames } from "./mend-frames.ts";
+import { repairStrings } from "./repair-strings.ts";
+import { truncateStrings } from "./truncate-strings.ts";
+import type { WorkingProfile } from "./working-profile.ts";
+
+export interface MendOptions {
+  /** Longer strings keep only their end. The default, 0, means no limit. */
+  readonly maxStringBytes?: number | undefined;
+  /** The agent that recorded the profile. Without it, we guess the language from the strings. */
+  readonly spyName?: string | undefined;
+  /**
+   * Whether the profile is the answer to a query. Its Go stacks were repaired when they arrived,
+   * and repairing the merged stacks again could attach them to the wrong callers.
+   */
+  readonly isQueryResult?: boolean | undefined;
+}
+
+/** What {@link mendPprof} has found and changed. */
+export interface Mended {
+  readonly language: string;
+  readonly truncatedStrings: number;
+  readonly repairedStrings: number;
+  readonly danglingReferences: number;
+  readonly repairedStacks: number;
+}
+
+/**
+ * Validates a profile, and gives its frames the names that users see. Afterwards, all references
+ * are valid, all strings are UTF-8, and every frame has a function, an address or a binary.
+ *
+ * @throws {InvalidPprofError} if the profile's meaning is unclear.
+ */
+export function mendPprof(profile: WorkingProfile, options: MendOptions = {}): Mended {
+  const { maxStringBytes = 0, spyName = "", isQueryResult = false } = options;
+  const truncatedStrings = truncateStrings(profile, maxStringBytes);
+  checkForm(profile);
+  const repairedStrings = repairStrings(profile);
+  const danglingReferences = mendFrames(profile);
+  const language = detectLanguage(profile, spyName);
+  if (language === "go") removeGoShapes(profile);
+  const repairedStacks = language === "go" && !isQueryResult ? repairGoStacks(profile) : 0;
+  stabilizeJavaNames(profile);
+  return { language, truncatedStrings, repairedStrings, danglingReferences, repairedStacks };
+}

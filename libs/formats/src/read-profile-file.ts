@@ -1,0 +1,112 @@
+import { chooseFormat, withFormatHint, type FormatHints } from "./detect/choose-format.ts";
+import { FORMATS, type FileFormat, type RecordingFormat } from "./formats.ts";
+import { FormatError } from "./parsed/format-error.ts";
+import type { LabelSet, ParsedProfile } from "./parsed/parsed-profile.ts";
+import { splitByTime } from "./parsed/split-profile.ts";
+import { toPprof } from "./parsed/to-pprof.ts";
+import { parseRecording } from "./parsers/parsers.ts";
+
+const DEFAULT_PART_BYTES = 16 * 2 ** 20;
+
+export interface ReadOptions extends FormatHints {
+  /**
+   * What the sender of an upload says about it. Without this, the values of formats that state no
+   * unit stay plain counts. With it, they are CPU samples at 100 Hz unless it says otherwise.
+   */
+  readonly upload?: UploadFacts;
+  /**
+   * Whether to read `perf script` as Pyroscope's ad hoc API does: only the sample counts, with
+   * stacks that start with the command's name and keep their offsets (`main+0x30`).
+   */
+  readonly keepsRawPerfStacks?: boolean;
+  /** A converted profile is split into parts of at most this size. The default is 16 MiB. */
+  readonly maxPartBytes?: number;
+  /** A converted profile is split into periods with at most this many samples. */
+  readonly maxPartSamples?: number;
+  /** Called for each defect that does not prevent reading the rest of the file. */
+  readonly warn?: (message: string) => void;
+}
+
+export interface UploadFacts {
+  readonly sampleRateHz?: number | undefined;
+  /** What the values measure, as returned by `splitKindSuffix`, if the file does not say. */
+  readonly suffix?: string | undefined;
+  /** Returns the Java agent's `labels` part, decompressed. It is not called for pprof. */
+  readonly agentLabels?: () => Uint8Array | undefined;
+  /** Sets the time of each converted profile. It is called in the order of the file. */
+  readonly retime?: (profile: ParsedProfile) => ParsedProfile;
+}
+
+export interface ProfileFile {
+  readonly format: FileFormat;
+  /**
+   * The file's profiles, which are parsed while you iterate, once. pprof repeats the frames that a
+   * tree shares, so a small file can yield enormous amounts: stop when you have had enough.
+   */
+  readonly parts: Iterable<ProfilePart>;
+}
+
+/** One profile of a file, or a part of a large one. */
+export interface ProfilePart {
+  /** The profile as uncompressed pprof, which `openPprof` and `mendPprof` have yet to check. */
+  readonly pprof: Uint8Array;
+  /** The kind of profile, such as `mutex`. It is empty for a pprof file, which does not state it. */
+  readonly kind: string;
+  readonly labels?: LabelSet;
+  readonly clockReading?: ParsedProfile["clockReading"];
+}
+
+/**
+ * Reads a profile file in any format. Everything that reads users' files calls this.
+ *
+ * @param content - the file, after decompression.
+ * @throws {FormatError} if the format is unclear, or, while iterating, if the file is unreadable.
+ */
+export function readProfileFile(content: Uint8Array, options: ReadOptions = {}): ProfileFile {
+  const format = chooseFormat(content, options);
+  const parts = format === "pprof" ? [{ pprof: content, kind: "" }] : convert(format, content, options);
+  return { format, parts };
+}
+
+function* convert(
+  format: RecordingFormat,
+  content: Uint8Array,
+  options: ReadOptions,
+): Generator<ProfilePart> {
+  const { upload, maxPartBytes = DEFAULT_PART_BYTES, maxPartSamples = Infinity } = options;
+  try {
+    for (const profile of parse(format, content, options)) {
+      const { kind, labels, clockReading } = profile;
+      for (const period of splitByTime(profile, maxPartSamples))
+        for (const pprof of toPprof(upload?.retime?.(period) ?? period, maxPartBytes))
+          yield { pprof, kind: kind.name, labels, clockReading };
+    }
+  } catch (error) {
+    throw error instanceof FormatError ? withFormatHint(error, format, content) : error;
+  }
+}
+
+function parse(
+  format: RecordingFormat,
+  content: Uint8Array,
+  { upload, keepsRawPerfStacks = false, warn }: ReadOptions,
+): Iterable<ParsedProfile> {
+  // A sample rate of 0 stops a parser from converting sample counts to time.
+  if (format === "perf" && keepsRawPerfStacks)
+    return Array.from(
+      parseRecording(format, content, { sampleRateHz: 0, keepsRawFrames: true, warn }),
+      onlyCounts,
+    );
+  const { statesUnits } = FORMATS[format];
+  return parseRecording(format, content, {
+    sampleRateHz: upload === undefined && statesUnits === "never" ? 0 : upload?.sampleRateHz,
+    suffix: statesUnits === "always" ? undefined : upload?.suffix,
+    agentLabels: upload?.agentLabels?.(),
+    warn,
+  });
+}
+
+/** The first sample type of a `perf` profile is the sample count. */
+function onlyCounts(profile: ParsedProfile): ParsedProfile {
+  return { ...profile, kind: { ...profile.kind, sampleTypes: profile.kind.sampleTypes.slice(0, 1) } };
+}

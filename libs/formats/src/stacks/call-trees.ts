@@ -1,0 +1,90 @@
+import type { WeightedCallTree } from "@hearth/analysis";
+import { grown, WORD } from "@hearth/columns";
+import { PrefixTree } from "@hearth/symbols";
+
+import { FORMATS } from "../formats.ts";
+import type { ProfileFile } from "../read-profile-file.ts";
+import { measurementsOf, type MeasurementOptions, type TreeSink } from "./measurements.ts";
+
+const ADDRESS_FRAME = /!0x[\da-f]+$/u;
+
+/** All samples of one type in a file. */
+export interface TypedCallTree {
+  /** The kind of profile, such as `mutex`, or an empty string if the file does not state it. */
+  readonly kind: string;
+  readonly type: string;
+  readonly unit: string;
+  readonly tree: WeightedCallTree;
+}
+
+export interface CallTrees {
+  /** One tree for each sample type that has samples, in the order of the file. */
+  readonly trees: readonly TypedCallTree[];
+  /** Sentences that tell the user what the trees do not show. */
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Sums a file's samples into the trees that `@hearth/analysis` takes.
+ *
+ * @throws {InvalidArgumentError} if the file is unreadable or invalid.
+ */
+export function callTreesOf({ format, parts }: ProfileFile, options?: MeasurementOptions): CallTrees {
+  const warnings = new Set<string>();
+  const byType = new Map<string, Omit<TypedCallTree, "tree"> & { readonly sink: CallTreeSink }>();
+  for (const measurement of measurementsOf(parts, options)) {
+    const { type, unit } = measurement;
+    const kind = FORMATS[format].statesUnits === "never" ? "" : measurement.kind;
+    const key = JSON.stringify([kind, type, unit]);
+    if (!byType.has(key)) byType.set(key, { kind, type, unit, sink: new CallTreeSink() });
+    const { sink } = byType.get(key)!;
+    measurement.addTo(sink);
+    if (measurement.hasNegativeStacks) warnings.add("Samples with negative values are not shown.");
+    if (sink.hasStacklessSamples) warnings.add("Samples without a stack are not shown.");
+  }
+  const trees = Array.from(byType.values(), ({ sink, ...type }) => ({ ...type, tree: sink.build() })).filter(
+    ({ tree }) => tree.parent.length > 1,
+  );
+  if (trees.some(({ tree }) => tree.names.some((name) => ADDRESS_FRAME.test(name))))
+    warnings.add("Some frames show addresses, because the file has no function names for them.");
+  return { trees, warnings: [...warnings] };
+}
+
+class CallTreeSink implements TreeSink {
+  readonly #nodes = new PrefixTree();
+  readonly #names = new Map([["", 0]]);
+  readonly #files = [""];
+  #self = new Float64Array(1);
+
+  get hasStacklessSamples(): boolean {
+    return this.#self[0]! > 0;
+  }
+
+  name(text: string, file: string): number {
+    if (!this.#names.has(text)) this.#names.set(text, this.#files.push(file) - 1);
+    return this.#names.get(text)!;
+  }
+
+  child(parent: number, name: number): number {
+    return this.#nodes.child(parent, name);
+  }
+
+  addSelf(node: number, low: number, high: number): void {
+    this.#self = grown(this.#self, node + 1);
+    this.#self[node]! += low + high * WORD;
+  }
+
+  build(): WeightedCallTree {
+    const { count, parent, frame } = this.#nodes;
+    const self = new Float64Array(count);
+    self.set(this.#self.subarray(1, count), 1);
+    const names = [...this.#names.keys()];
+    return {
+      names,
+      files: this.#files,
+      parent: parent.subarray(0, count),
+      name: frame.subarray(0, count),
+      self,
+    };
+  }
+}

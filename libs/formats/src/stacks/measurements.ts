@@ -1,0 +1,101 @@
+import { addressName } from "@hearth/symbols";
+
+import { mendPprof, type MendOptions } from "../mend/mend-pprof.ts";
+import { openPprof } from "../mend/open-pprof.ts";
+import type { WorkingProfile } from "../mend/working-profile.ts";
+import type { ProfilePart } from "../read-profile-file.ts";
+import { netValues, type NetValues } from "./net-values.ts";
+
+export type MeasurementOptions = Omit<MendOptions, "spyName">;
+
+/** The samples of one type in one part of a file. */
+export interface Measurement {
+  /** The kind of profile, such as `mutex`, or an empty string if the file does not state it. */
+  readonly kind: string;
+  readonly type: string;
+  readonly unit: string;
+  /** Whether stacks are left out because their values add up to less than 0. */
+  readonly hasNegativeStacks: boolean;
+  /** Adds the samples to a tree, under the names that they would have in the server's answers. */
+  addTo(tree: TreeSink): void;
+}
+
+/** A tree of function names under construction. Node 0 is the root. */
+export interface TreeSink {
+  /** Returns the number of a name. The file is that of the name's function, or empty. */
+  name(text: string, file: string): number;
+  child(parent: number, name: number): number;
+  /** Adds `high · 2^52 + low` to a node. A sample without frames is added to the root. */
+  addSelf(node: number, low: number, high: number): void;
+  /** Whether stacks whose value is 0 get nodes too. */
+  readonly keepsZeros?: boolean;
+}
+
+/**
+ * Checks and mends a file's parts as the distributor does, for callers that show them instead of
+ * storing them.
+ *
+ * @throws {InvalidArgumentError} while iterating, if a part is unreadable or invalid.
+ */
+export function* measurementsOf(
+  parts: Iterable<ProfilePart>,
+  options: MeasurementOptions = {},
+): Generator<Measurement> {
+  for (const { kind, pprof } of parts) {
+    const profile = openPprof(pprof);
+    mendPprof(profile, options);
+    const values = netValues(profile);
+    for (const [column, { type, unit }] of profile.pprof.sampleTypes.entries()) {
+      yield {
+        kind,
+        type: profile.text(type),
+        unit: profile.text(unit),
+        hasNegativeStacks: values.negativeColumns.has(column),
+        addTo: (tree) => addSamples(tree, profile, values, column),
+      };
+    }
+  }
+}
+
+function addSamples(tree: TreeSink, profile: WorkingProfile, values: NetValues, column: number): void {
+  const { stackLocations, stackStart, stackEnd } = profile;
+  const { samples, sampleTypes } = profile.pprof;
+  const namesOf = locationNames(profile, tree);
+  for (let sample = 0; sample < samples.count; sample++) {
+    const at = sample * sampleTypes.length + column;
+    if (values.isLeftOut?.[at] === 1) continue;
+    const [low, high] = [values.low[at]!, values.high?.[at] ?? 0];
+    if (low === 0 && high === 0 && tree.keepsZeros !== true) continue;
+    let node = 0;
+    for (let frame = stackEnd[sample]! - 1; frame >= stackStart[sample]!; frame--)
+      for (const name of namesOf(stackLocations[frame]!)) node = tree.child(node, name);
+    tree.addSelf(node, low, high);
+  }
+}
+
+/** Returns a function that maps a location to the names of its frames, outermost first. */
+function locationNames(profile: WorkingProfile, tree: TreeSink): (location: number) => Uint32Array {
+  const { bytes, stringStart, stringEnd } = profile;
+  const { locations, lines, functions, mappings } = profile.pprof;
+  // Many functions may share one long string, which must not be decoded for each of them.
+  const texts: string[] = [];
+  const byString: number[] = [];
+  const byLocation: Uint32Array[] = [];
+  const nameOf = (index: number): number => {
+    const [name, file] = [functions.name[index]!, functions.filename[index]!];
+    return (byString[name] ??= tree.name(profile.text(name), (texts[file] ??= profile.text(file))));
+  };
+  const resolve = (location: number): Uint32Array => {
+    const called = lines.functionIndex.subarray(
+      locations.firstLine[location],
+      locations.firstLine[location + 1],
+    );
+    if (called.length > 0) return called.map(nameOf).reverse();
+    const path = mappings.filename[locations.mapping[location]!]!;
+    const address = { low: locations.addressLow[location]!, high: locations.addressHigh?.[location] ?? 0 };
+    return Uint32Array.of(
+      tree.name(addressName(bytes.subarray(stringStart[path], stringEnd[path]), address), ""),
+    );
+  };
+  return (location) => (byLocation[location] ??= resolve(location));
+}

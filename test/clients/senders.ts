@@ -244,7 +244,7 @@ function example(language: string, tools: string[], expectations: Expectation[])
   };
 }
 
-/** Expects the CPU time that an example has printed under its version, and half of it per channel. */
+/** Expects an example's printed CPU time under its version, and half of it in one channel. */
 function orderCpu(path: RegExp, overrides: Partial<Expectation> = {}): Expectation[] {
   return [
     { labels: EXAMPLE_LABELS, amount: { shareOfPrintedCpuTime: 1 } },

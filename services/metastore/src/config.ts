@@ -11,7 +11,7 @@ export const metastoreSettings = defineSettings(
     dataDir: setting.string({
       flag: "metastore.data-dir",
       default: "./data/v2/metastore/data",
-      doc: "Currently unused, accepted for compatibility. The metastore keeps its state in memory, and restores it from snapshot and log.",
+      doc: "Accepted for compatibility, and has no effect: the metastore keeps its state in memory, and restores it from snapshot and log.",
     }),
     minReadyDurationMs: setting.durationMs({
       flag: "metastore.min-ready-duration",

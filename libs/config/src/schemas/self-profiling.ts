@@ -5,6 +5,6 @@ export const selfProfilingSettings = defineSettings("Self-profiling", {
     flag: "self-profiling.disable-push",
     default: false,
     common: true,
-    doc: "Do not profile this process. By default, it pushes its own profiles to itself.",
+    doc: "Accepted for compatibility, and has no effect: Hearth does not profile itself.",
   }),
 });

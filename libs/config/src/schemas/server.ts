@@ -30,13 +30,13 @@ export const serverSettings = defineSettings("Server", {
     flag: "server.http-read-timeout",
     yaml: "server.http_server_read_timeout",
     default: "30s",
-    doc: "Timeout for receiving a request. 0: no limit.",
+    doc: "Timeout for receiving a request. 0: one minute.",
   }),
   httpWriteTimeoutMs: setting.durationMs({
     flag: "server.http-write-timeout",
     yaml: "server.http_server_write_timeout",
     default: "30s",
-    doc: "Timeout for answering a request. 0: no limit.",
+    doc: "A call over Connect or gRPC may take twice the longest of this, -distributor.push.timeout and -query-backend.client-timeout. Pushes and queries reach their own time limits first.",
   }),
   httpIdleTimeoutMs: setting.durationMs({
     flag: "server.http-idle-timeout",
@@ -55,7 +55,7 @@ export const serverSettings = defineSettings("Server", {
     default: 104_857_600,
     min: 1,
     max: MAX_MESSAGE_BYTES,
-    doc: "Maximum size of a received message over Connect and gRPC, after decompression.",
+    doc: "Maximum size of a message from another part, after decompression. It applies to clients only if -distributor.ingestion-body-limit-mb is 0.",
   }),
   maxSentMessageBytes: setting.sizeBytes({
     flag: "server.grpc-max-send-msg-size-bytes",
@@ -63,7 +63,7 @@ export const serverSettings = defineSettings("Server", {
     default: 104_857_600,
     min: 1,
     max: MAX_MESSAGE_BYTES,
-    doc: "Maximum size of a sent message over Connect and gRPC.",
+    doc: "Accepted for compatibility, and has no effect: -query-frontend.max-response-size limits responses.",
   }),
   maxRequestMemoryBytes: setting.sizeBytes({
     flag: "server.max-request-memory",
@@ -92,7 +92,7 @@ export const serverSettings = defineSettings("Server", {
     flag: "server.grpc.keepalive.min-time-between-pings",
     yaml: "server.grpc_server_min_time_between_pings",
     default: "1s",
-    doc: "Minimum interval between HTTP/2 pings. Clients that send them more often are disconnected.",
+    doc: "Accepted for compatibility, and has no effect: clients may send HTTP/2 pings at any interval.",
   }),
   pathPrefix: setting.pathPrefix({
     flag: "server.path-prefix",
@@ -116,6 +116,6 @@ export const serverSettings = defineSettings("Server", {
   registerInstrumentation: setting.bool({
     flag: "server.register-instrumentation",
     default: true,
-    doc: "Serve /metrics and /debug/pprof.",
+    doc: "Accepted for compatibility, and has no effect: /metrics is always served, and /debug/pprof never. To take /metrics off the port for clients, set -admin-server.mode=exclusive.",
   }),
 });

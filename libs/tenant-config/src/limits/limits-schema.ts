@@ -31,7 +31,7 @@ const ingestion = {
     default: 2,
     min: 0,
     common: true,
-    doc: "Amount of data that a tenant may send at once, in MiB. It must be at least the size of the tenant's largest request.",
+    doc: "Amount of data that a tenant may send at once, in MiB. If -validation.max-profile-size-bytes is larger, that applies. A larger request is refused, unless it is a recording such as JFR.",
   }),
   ingestionBodyLimitMb: setting.int({
     flag: "distributor.ingestion-body-limit-mb",
@@ -39,7 +39,7 @@ const ingestion = {
     default: 256,
     min: 0,
     max: 4095, // Connect does not support limits of 4 GiB or more.
-    doc: "Maximum size of a request, both as received and after decompression, in MiB. 0: no limit.",
+    doc: "Maximum size of a request, both as received and after decompression, in MiB. An override can only lower it. 0: only -server.grpc-max-recv-msg-size-bytes limits what is received.",
   }),
   ingestionLimit: setting.structured<IngestionLimit | null>({
     yaml: "limits.ingestion_limit",
@@ -192,7 +192,7 @@ const validation = {
     flag: "validation.max-profile-size-bytes",
     yaml: "limits.max_profile_size_bytes",
     default: 4_194_304,
-    doc: "Maximum size of a profile after decompression. 0: no limit.",
+    doc: "Maximum size of a profile after decompression. 0: 256 MiB.",
   }),
   maxRecordingSizeBytes: setting.sizeBytes({
     flag: "validation.max-recording-size-bytes",
@@ -255,7 +255,7 @@ const placement = {
     yaml: "limits.write_path_compression",
     oneOf: ["none", "gzip"],
     default: "none",
-    doc: "Accepted for compatibility and ignored: none or gzip. Segment writers receive columns, which they read without decompression.",
+    doc: "Accepted for compatibility (none or gzip), and has no effect: segment writers receive columns, which they read without decompression.",
   }),
   asyncIngest: setting.bool({
     flag: "async-ingest",
@@ -391,25 +391,25 @@ const querying = {
     flag: "querier.sanitize-on-merge",
     yaml: "limits.query_sanitize_on_merge",
     default: true,
-    doc: "Has no effect yet. Repair inconsistent profiles when they are merged.",
+    doc: "Accepted for compatibility, and has no effect: profiles are checked when they arrive, not when they are merged.",
   }),
   queryTreeEnabled: setting.bool({
     flag: "querier.query-tree-enabled",
     yaml: "limits.query_tree_enabled",
     default: false,
-    doc: "Has no effect yet. Answer SelectMergeProfile from call trees.",
+    doc: "Accepted for compatibility, and has no effect: there is only one way to answer SelectMergeProfile.",
   }),
   queryAnalysisEnabled: setting.bool({
     flag: "querier.query-analysis-enabled",
     yaml: "limits.query_analysis_enabled",
     default: true,
-    doc: "Has no effect yet. Answer AnalyzeQuery.",
+    doc: "Accepted for compatibility, and has no effect: AnalyzeQuery is always answered.",
   }),
   queryAnalysisSeriesEnabled: setting.bool({
     flag: "querier.query-analysis-series-enabled",
     yaml: "limits.query_analysis_series_enabled",
     default: false,
-    doc: "Has no effect yet. Count series in AnalyzeQuery.",
+    doc: "Accepted for compatibility, and has no effect: AnalyzeQuery always counts series.",
   }),
   maxAsyncQueryConcurrency: setting.int({
     flag: "query-frontend.max-async-query-concurrency",
@@ -428,7 +428,7 @@ const querying = {
     flag: "symbolizer.enabled",
     yaml: "limits.symbolizer.enabled",
     default: false,
-    doc: "Has no effect yet. Look up function names of native programs if a query requests it.",
+    doc: "Accepted for compatibility, and has no effect: Hearth does not symbolize profiles yet.",
   }),
   symbolizerMaxSymbolSizeBytes: setting.sizeBytes({
     flag: "symbolizer.max-symbol-size-bytes",
@@ -436,20 +436,20 @@ const querying = {
     yaml: "limits.symbolizer.max_symbol_size_bytes",
     yamlAliases: ["limits.symbolizer.maxsymbolsizebytes"],
     default: 536_870_912,
-    doc: "Has no effect yet. Maximum size of a file with debug information. 0: no limit.",
+    doc: "Accepted for compatibility, and has no effect: Hearth does not symbolize profiles yet.",
   }),
   symbolizerSymbolRefTreesEnabled: setting.bool({
     flag: "symbolizer.symbol-ref-trees-enabled",
     yaml: "limits.symbolizer.symbol_ref_trees_enabled",
     default: false,
-    doc: "Has no effect yet. Symbolize trees after merging them.",
+    doc: "Accepted for compatibility, and has no effect: Hearth does not symbolize profiles yet.",
   }),
   symbolizerMaxUnresolvedLocations: setting.int({
     flag: "symbolizer.max-unresolved-locations",
     yaml: "limits.symbolizer.max_unresolved_locations",
     default: 1_000_000,
     min: 0,
-    doc: "Has no effect yet. Maximum number of locations without a name in a query. 0: no limit.",
+    doc: "Accepted for compatibility, and has no effect: Hearth does not symbolize profiles yet.",
   }),
 };
 

@@ -53,7 +53,7 @@ export const PROBES: Record<DeletableKind, Probe | { readonly testedIn: string }
   async arrivals({ frontend }) {
     return () => frontend.call("hearth.v1.ArrivalsService/ListArrivals", {});
   },
-  changes: { testedIn: "services/query-frontend/test/analysis.test.ts" },
+  changes: { testedIn: "services/monitor/src/change-monitor.test.ts" },
   damagedBlocks: { testedIn: "services/query-frontend/src/damage/forget-tenant.test.ts" },
   async settings({ frontend }, mark) {
     await frontend.call("settings.v1.SettingsService/Set", { setting: { name: mark, value: "1" } });

@@ -1,23 +1,14 @@
 import { checkServerIdentity, type PeerCertificate } from "node:tls";
 
-import { type DescMessage, fromBinary, type MessageShape } from "@bufbuild/protobuf";
-import { ConnectError, type Transport } from "@connectrpc/connect";
-import { codeFromHttpStatus, errorFromJsonBytes } from "@connectrpc/connect/protocol-connect";
-import {
-  DomainError,
-  InternalError,
-  ResourceExhaustedError,
-  UnavailableError,
-  UnimplementedError,
-} from "@hearth/errors";
+import type { Transport } from "@connectrpc/connect";
+import { DomainError, ResourceExhaustedError, UnavailableError, UnimplementedError } from "@hearth/errors";
 import { deadline, releaseBytes, remainingMs, systemClock, untilAborted } from "@hearth/runtime";
 import { traceHeaders } from "@hearth/telemetry";
 import { type Dispatcher, Pool } from "undici";
 
 import { abortReason } from "./abort-reason.ts";
-import { binaryOptions } from "./codec-options.ts";
+import { decodeAnswer, errorOf } from "./connect-answer.ts";
 import { encodeRequest } from "./encode-request.ts";
-import { fromConnectError } from "./error-mapping.ts";
 import { methodPath } from "./service-registration.ts";
 
 export interface UndiciTransportSettings {
@@ -192,27 +183,6 @@ function webHeaders(headers: Dispatcher.ResponseData["headers"]): Headers {
     if (value !== undefined) result.set(name, Array.isArray(value) ? value.join(", ") : value);
   }
   return result;
-}
-
-function decodeAnswer<O extends DescMessage>(output: O, body: Uint8Array): MessageShape<O> {
-  try {
-    return fromBinary(output, body, binaryOptions);
-  } catch (error) {
-    throw new InternalError(`cannot decode the response: expected=${output.typeName}`, { cause: error });
-  }
-}
-
-/**
- * Returns the error for a failed response. We decode the Connect error in the body if there is one,
- * and otherwise derive an error from the HTTP status.
- */
-function errorOf(status: number, header: Headers, body: Uint8Array): DomainError {
-  const fallback = new ConnectError(`HTTP ${status}`, codeFromHttpStatus(status), header);
-  try {
-    return fromConnectError(errorFromJsonBytes(body, header, fallback));
-  } catch {
-    return fromConnectError(fallback);
-  }
 }
 
 /**

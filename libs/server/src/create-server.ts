@@ -4,19 +4,13 @@ import type { Http2ServerRequest } from "node:http2";
 import { createServer as createTlsServer, type Server as TlsServer, type TlsOptions } from "node:tls";
 
 import { invariant } from "@hearth/errors";
-import {
-  acceptAnyUtf8,
-  receivedMessageInterceptor,
-  type RequestMetrics,
-  serverInterceptors,
-  type ServiceRegistration,
-} from "@hearth/rpc";
-import { type Clock, ResponseLimit } from "@hearth/runtime";
+import { acceptAnyUtf8, type RequestMetrics, type ServiceRegistration } from "@hearth/rpc";
+import type { Clock } from "@hearth/runtime";
 import type { Logger } from "@hearth/telemetry";
 import { type Caller, type CallerSettings, shareOf } from "@hearth/tenancy";
 import { fastify, type FastifyInstance } from "fastify";
 
-import { countPlainResponses, responseInterceptor } from "./limits/bounded-responses.ts";
+import { countPlainResponses } from "./limits/bounded-responses.ts";
 import { browserGuard } from "./access/browser-guard.ts";
 import { identifyCaller } from "./access/callers.ts";
 import { limitByOpenFiles, reportConnectionLimit } from "./connections/connection-limit.ts";
@@ -27,7 +21,6 @@ import { dropOverlongTimeouts } from "./limits/overlong-timeouts.ts";
 import { type HealthStatus, healthService } from "./operations/health.ts";
 import { countRequests, type RequestCounting } from "./observation/http-metrics.ts";
 import { alsoListenOnLoopback, listenOn } from "./connections/listen-addresses.ts";
-import { DEFAULT_MAX_FIELDS } from "./limits/message-bounds.ts";
 import { answerUnrouted } from "./routing/not-found.ts";
 import { observe, type RequestObserver } from "./observation/observed-requests.ts";
 import { admitCalls, guardOperatorRoutes, type OperatorAccess } from "./access/operator-access.ts";
@@ -37,8 +30,7 @@ import { reportCutResponses, ResponseMemory } from "./limits/response-memory.ts"
 import { requestPath } from "./routing/request-path.ts";
 import { RequestMemory } from "./limits/request-memory.ts";
 import { RequestTurns } from "./limits/request-turns.ts";
-import { rpcRoutes, type RpcRoutesOptions } from "./routing/rpc-routes.ts";
-import { tenantInterceptor } from "./access/tenant-interceptor.ts";
+import { rpcOptions, rpcRoutes, type RpcRoutesOptions } from "./routing/rpc-routes.ts";
 import { traceRequests } from "./observation/trace-requests.ts";
 import { typeUntypedBody } from "./routing/untyped-bodies.ts";
 
@@ -163,7 +155,12 @@ export class HearthServer implements AsyncDisposable {
     const maxConnections = limitByOpenFiles(settings.limits.maxConnections);
     this.#server = new DualProtocolServer({ ...settings.limits, maxConnections });
     reportConnectionLimit(this.#server, maxConnections, deps);
-    const rpc = rpcOptions(settings, deps, this.#closing.signal);
+    const { services: operatorServices, access } = deps.operator ?? NO_OPERATOR;
+    const rpc = rpcOptions(settings, {
+      ...deps,
+      services: [...deps.services, ...operatorServices, healthService(deps.health, this.#closing.signal)],
+      admit: deps.callers && admitCalls(operatorServices, access),
+    });
     const counting = deps.callers && { metrics: deps.metrics, clock: deps.clock };
     let requestCount = 0;
     const nextRequestId = (): string => String(++requestCount);
@@ -341,28 +338,4 @@ function addRoutes(
     },
     { prefix: settings.pathPrefix },
   );
-}
-
-function rpcOptions(settings: ListenerSettings, deps: ServerDeps, closing: AbortSignal): RpcRoutesOptions {
-  const { logger, clock, operator = NO_OPERATOR } = deps;
-  const isInternal = deps.callers === undefined;
-  return {
-    services: [...deps.services, ...operator.services, healthService(deps.health, closing)],
-    interceptors: [
-      receivedMessageInterceptor(),
-      ...serverInterceptors({
-        logger,
-        clock,
-        maxDurationMs: settings.maxCallMs,
-        ...(isInternal ? { metrics: deps.metrics } : {}),
-      }),
-      isInternal
-        ? tenantInterceptor()
-        : responseInterceptor(new ResponseLimit(settings.maxResponseBytes ?? Infinity)),
-    ],
-    admit: isInternal ? undefined : admitCalls(operator.services, operator.access),
-    readMaxBytes: settings.readMaxBytes,
-    maxMessageFields: settings.maxMessageFields ?? DEFAULT_MAX_FIELDS,
-    compress: !isInternal,
-  };
 }

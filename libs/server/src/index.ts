@@ -33,3 +33,4 @@ export { internalTlsSettings, readInternalTls } from "./connections/internal-tls
 export { metastoreCheck, partCheck, storageCheck } from "./operations/dependency-checks.ts";
 export { registerOutageRoutes, type Outage } from "./operations/outage-routes.ts";
 export { ProcessHealth } from "./operations/process-health.ts";
+export { gatewayService } from "./routing/gateway.ts";

@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import { UnauthenticatedError } from "@hearth/errors";
 
 import { isDirectAndLocal } from "./local-request.ts";
-import { DEFAULT_TENANT, noTenant, parseTenants, TENANT_HEADER } from "./tenant-id.ts";
+import { checkTenantId, DEFAULT_TENANT, noTenant, parseTenants, TENANT_HEADER } from "./tenant-id.ts";
 
 export interface CallerSettings {
   /** If this is false, every caller is {@link DEFAULT_TENANT}, whatever its headers say. */
@@ -27,6 +27,17 @@ export class Caller {
   /** Says what is wrong with the tenants that the caller named, if it named any. */
   readonly problem: UnauthenticatedError | undefined;
   readonly #request: CallingRequest;
+
+  /**
+   * Creates the caller on whose behalf one of Hearth's own services works. It is never local.
+   *
+   * @throws {UnauthenticatedError} if an ID is invalid.
+   */
+  static forTenants(tenants: readonly string[]): Caller {
+    for (const id of tenants) checkTenantId(id);
+    const headers = { [TENANT_HEADER]: tenants.join("|") };
+    return new Caller({ headers, remoteAddress: undefined }, { multitenancyEnabled: true });
+  }
 
   constructor(request: CallingRequest, { multitenancyEnabled }: CallerSettings) {
     this.#request = request;

@@ -57,16 +57,6 @@ export const queryFrontendSettings = defineSettings("Query frontend", {
     min: 1,
     doc: "Refuse time series whose range has more steps than this.",
   }),
-  changeCheckIntervalMs: setting.durationMs({
-    flag: "query-frontend.change-check-interval",
-    default: "5m",
-    doc: "Time between checks for lasting changes, which are exported as pyroscope_service_change_ratio. 0 turns the checks off.",
-  }),
-  changeCheckProfileTypes: setting.list({
-    flag: "query-frontend.change-check-profile-types",
-    default: ["process_cpu:cpu:nanoseconds:cpu:nanoseconds", "process_cpu:cpu:nanoseconds:wall:nanoseconds"],
-    doc: "IDs of the profile types that are checked for lasting changes. The default is CPU time, including that of the Node.js SDK.",
-  }),
   workerMergeBytes: setting.sizeBytes({
     flag: "query-frontend.worker-merge-size",
     default: 256 * 2 ** 10,

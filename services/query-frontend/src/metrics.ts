@@ -23,16 +23,6 @@ export function queryFrontendMetrics(registry: MetricRegistry) {
       "query_frontend_incomplete_queries_total",
       "Queries that omitted data because a block is damaged or missing.",
     ),
-    serviceChange: gauge(
-      "service_change_ratio",
-      "Lasting change of a service in the last six hours: 0.46 means 46% more. The version is the release that explains the change.",
-      ["tenant", "service_name", "profile_type", "version"],
-    ),
-    changeChecks: counter(
-      "query_frontend_change_checks_total",
-      "Checks for lasting changes, by result: success or failure.",
-      ["result"],
-    ),
     mergeSeconds: histogram(
       "query_frontend_merge_duration_seconds",
       "Time to merge, truncate and encode an answer, by thread: main or worker.",

@@ -1,12 +1,11 @@
 import type { ServiceRegistration } from "@hearth/rpc";
-import { type Clock, TaskGroup } from "@hearth/runtime";
+import type { Clock } from "@hearth/runtime";
 import type { Logger, MetricRegistry } from "@hearth/telemetry";
 import type { QueryLimits } from "@hearth/tenant-config/limits";
 import type { TenantDeletions } from "@hearth/tenant-config/store";
 import type { Threads } from "@hearth/worker-pool";
 import type { FastifyInstance } from "fastify";
 
-import { ChangeMonitor, type ChangeMonitorDeps } from "./analysis/change-monitor.ts";
 import { AsyncQueries, type AsyncQueriesDeps } from "./async/async-queries.ts";
 import type { QueryFrontendSettings } from "./config.ts";
 import { type DamagedBlock, DamagedBlocks } from "./damage/damaged-blocks.ts";
@@ -21,7 +20,6 @@ import { registerRenderRoutes } from "./http/routes.ts";
 export interface QueryFrontendServiceDeps extends AsyncQueriesDeps {
   readonly metadata: MetadataClient;
   readonly tenantDeletions: TenantDeletions;
-  readonly listTenants: ChangeMonitorDeps["listTenants"];
   readonly backend: BackendClient;
   readonly hasDebugInfo: QueryFrontend["hasDebugInfo"];
   readonly tenantSetting: QueryFrontend["tenantSetting"];
@@ -45,8 +43,6 @@ export const BLOCK_COST_BYTES = 2 ** 20;
 export class QueryFrontendService implements AsyncDisposable {
   readonly #frontend: QueryFrontend;
   readonly #merger: Merger;
-  readonly #changeMonitor: ChangeMonitor | undefined;
-  readonly #tasks: TaskGroup;
   readonly #asyncQueries: AsyncQueries | undefined;
   readonly #tenantDeletions: TenantDeletions;
   readonly #damagedBlocks: DamagedBlocks;
@@ -70,12 +66,6 @@ export class QueryFrontendService implements AsyncDisposable {
       settings,
     };
     if (settings.asyncQueriesEnabled) this.#asyncQueries = new AsyncQueries(this.#frontend, deps);
-    this.#tasks = new TaskGroup((task, error) =>
-      deps.logger.error("background task failed", { task, error }),
-    );
-    if (settings.changeCheckIntervalMs > 0) {
-      this.#changeMonitor = new ChangeMonitor(settings, { ...measured, frontend: this.#frontend });
-    }
   }
 
   /** The merge threads, which other services may use until this service is disposed of. */
@@ -85,10 +75,7 @@ export class QueryFrontendService implements AsyncDisposable {
 
   /** Starts the background tasks. */
   start(): void {
-    const monitor = this.#changeMonitor;
-    this.#tenantDeletions.register("changes", (deletion) => monitor?.forget(deletion));
     this.#tenantDeletions.register("damagedBlocks", ({ tenant }) => this.#damagedBlocks.forget(tenant));
-    if (monitor) this.#tasks.spawn("change checks", (stop) => monitor.run(stop));
     this.#asyncQueries?.start();
   }
 
@@ -108,7 +95,6 @@ export class QueryFrontendService implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#tasks.stop();
     await this.#asyncQueries?.[Symbol.asyncDispose]();
     await this.#merger[Symbol.asyncDispose]();
   }

@@ -1,20 +1,16 @@
 import { create, toBinary } from "@bufbuild/protobuf";
 import { createClient, type Interceptor } from "@connectrpc/connect";
-import { defaultsOf } from "@hearth/config";
 import { type UsageQuery, UsageReportSchema } from "@hearth/proto/hearth/query/v1";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import { errorInterceptor, inProcessTransport, tenantsKey } from "@hearth/rpc";
 import { ResponseLimit } from "@hearth/runtime";
-import { MetricRegistry, noopLogger } from "@hearth/telemetry";
+import { noopLogger } from "@hearth/telemetry";
 import type { QueryLimits } from "@hearth/tenant-config/limits";
 import { encodeTree, TreeBuilder } from "@hearth/tree";
 import { describe, expect, it } from "@jest/globals";
 
-import { ChangeMonitor } from "../src/analysis/change-monitor.ts";
 import { fetchOwnCodePrefixes } from "../src/analysis/own-code-prefixes.ts";
-import { queryFrontendSettings } from "../src/config.ts";
 import { encodeAnalysis } from "../src/merge/analysis-answers.ts";
-import { queryFrontendMetrics } from "../src/metrics.ts";
 import { QueryParameters } from "../src/http/query-parameters.ts";
 import { queryServices } from "../src/query-services.ts";
 import { changes } from "../src/http/changes.ts";
@@ -78,6 +74,11 @@ describe("AnalysisService", () => {
     expect((await client.listChanges({ includePoints: true })).services).toHaveLength(55);
     expect(metastore.queries[0]?.startTimeMs).toBe(hoursAgo(1.5, 0).start);
     await expect(client.listChanges(hoursAgo(1.5, 0))).rejects.toThrow("exceeds the limit");
+  });
+
+  it("returns only the most important changes if asked to", async () => {
+    const { services } = await setUp().client.listChanges({ maxServices: 20 });
+    expect(services.map(({ events }) => events[0]?.totalChange)).toEqual(Array<number>(20).fill(0.5));
   });
 
   it.each([
@@ -144,43 +145,5 @@ describe("AnalysisService", () => {
     expect(JSON.parse(Buffer.from(json).toString())).toMatchObject({
       services: [{ events: [{ totalChange: 0.5 }] }],
     });
-  });
-});
-
-describe("ChangeMonitor", () => {
-  it("exports a bounded number of changes, survives a failure, and leaves idle tenants alone", async () => {
-    const { frontend, metastore, backend, clock } = setUp();
-    const registry = new MetricRegistry();
-    const monitor = new ChangeMonitor(
-      { ...defaultsOf(queryFrontendSettings), changeCheckProfileTypes: [profileTypeId] },
-      {
-        frontend,
-        listTenants: async () => ["acme"],
-        metrics: queryFrontendMetrics(registry),
-        logger: noopLogger,
-      },
-    );
-    const check = async (): Promise<string[]> => {
-      await monitor.checkAll(callOf().signal);
-      return (await registry.expose()).body.match(/^pyroscope_service_change_ratio.*acme.* 0.5$/gmu) ?? [];
-    };
-    metastore.tenant = { newestProfileTimeMs: BigInt(NOW_MS) };
-    expect(await check()).toHaveLength(20);
-    const exported = async () =>
-      (await registry.expose()).body.match(/^pyroscope_service_change_ratio/gmu) ?? [];
-    const deletion = { number: 1, matchers: [], startMs: 0, endMs: NOW_MS + 1, requestedMs: NOW_MS };
-    monitor.forget({ ...deletion, tenant: "other" });
-    expect(await exported()).toHaveLength(20);
-    monitor.forget({ ...deletion, tenant: "acme" });
-    expect(await exported()).toEqual([]);
-    expect(await check()).toHaveLength(20);
-
-    metastore.failure = new Error("down");
-    expect(await check()).toHaveLength(20);
-
-    metastore.failure = undefined;
-    await clock.advance(2 * HOUR_MS);
-    expect(await check()).toEqual([]);
-    expect(backend.requests).toHaveLength(2);
   });
 });

@@ -34,9 +34,11 @@ import type { LimitsSource } from "@hearth/tenant-config/limits";
 import { adminListener, internalListener, publicListener, type Listener } from "./listeners.ts";
 import { localUrl, startupMessage } from "./startup-message.ts";
 import type { Part } from "./parts/part.ts";
+import { addGateway } from "./parts/public-apis.ts";
 import { startCompactionWorker } from "./parts/start-compaction-worker.ts";
 import { processStatus, processUi } from "./parts/start-console.ts";
 import { startDistributor } from "./parts/start-distributor.ts";
+import { startMonitor } from "./parts/start-monitor.ts";
 import { startQueryFrontend } from "./parts/start-query-frontend.ts";
 import { startMetastore, startQueryBackend, startSegmentWriter } from "./parts/start-storage-parts.ts";
 import { ProcessContext } from "./process-context.ts";
@@ -271,9 +273,12 @@ export class HearthProcess implements AsyncDisposable {
     if (context.runs("segment-writer")) parts.push(await startSegmentWriter(context));
     if (context.runs("query-backend")) parts.push(await startQueryBackend(context));
     if (context.runs("compaction-worker")) parts.push(await startCompactionWorker(context, this.#fail));
-    if (context.runs("distributor") || context.runs("query-frontend")) await context.followDeletions();
+    if (context.runs("distributor") || context.runs("query-frontend") || context.runs("monitor"))
+      await context.followDeletions();
     if (context.runs("distributor")) parts.push(await startDistributor(context, limits));
     if (context.runs("query-frontend")) parts.push(...(await startQueryFrontend(context, limits)));
+    addGateway(context, parts);
+    if (context.runs("monitor")) parts.push(await startMonitor(context));
     return parts;
   }
 

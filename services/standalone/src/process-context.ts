@@ -109,6 +109,7 @@ export class ProcessContext {
 
   runs(target: Target): boolean {
     const targets = targetsOf(this.settings.process.target);
+    if (target === "monitor" && targets.includes("query-frontend")) return true;
     return targets.includes("all") || targets.includes(target);
   }
 
@@ -254,11 +255,11 @@ export class ProcessContext {
   /**
    * Returns an in-memory transport for calling the RPC services registered in this process so far.
    */
-  inProcess(): Transport {
+  inProcess(maxDurationMs: number = MAX_INTERNAL_CALL_MS): Transport {
     const interceptors = serverInterceptors({
       logger: this.logger.child("rpc"),
       clock: this.clock,
-      maxDurationMs: MAX_INTERNAL_CALL_MS,
+      maxDurationMs,
       metrics: this.requestMetrics,
     });
     return inProcessTransport(this.services, interceptors);

@@ -1,7 +1,8 @@
-import { sharedSchemas, type AllSettings } from "@hearth/config";
+import { defineSettings, sharedSchemas, type AllSettings } from "@hearth/config";
 import { compactionWorkerSettings } from "@hearth/compaction-worker";
 import { debugInfoSettings, distributorSettings } from "@hearth/distributor";
 import { metastoreSettings } from "@hearth/metastore";
+import { monitorSettings } from "@hearth/monitor";
 import { queryBackendSettings } from "@hearth/query-backend";
 import { queryFrontendSettings } from "@hearth/query-frontend";
 import { segmentWriterSettings } from "@hearth/segment-writer";
@@ -9,6 +10,10 @@ import { internalTlsSettings } from "@hearth/server";
 import { vcsSettings } from "@hearth/tenant-api";
 import { limitsSettings, runtimeConfigSettings } from "@hearth/tenant-config/limits";
 import { addressSettings } from "./address-settings.ts";
+
+/** The monitor's settings are listed among those of the query frontend, whose prefix they share. */
+const { workerMergeBytes, mergeWorkers, ...queryFields } = queryFrontendSettings.fields;
+const frontendFields = { ...queryFields, ...monitorSettings.fields, workerMergeBytes, mergeWorkers };
 
 /**
  * The schemas of all server settings. A process accepts every setting, regardless of which parts it
@@ -23,7 +28,9 @@ export const schemas = {
   segmentWriter: segmentWriterSettings,
   metastore: metastoreSettings,
   compactionWorker: compactionWorkerSettings,
-  queryFrontend: queryFrontendSettings,
+  queryFrontend: defineSettings(queryFrontendSettings.title, frontendFields, (values) =>
+    queryFrontendSettings.check(values),
+  ),
   vcs: vcsSettings,
   queryBackend: queryBackendSettings,
   limits: limitsSettings,

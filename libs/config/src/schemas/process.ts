@@ -2,7 +2,7 @@ import { defineSettings, setting } from "../setting.ts";
 
 /**
  * The services that can be selected with `-target`. The value `all` runs every service in one
- * process.
+ * process, and `query-frontend` includes `monitor`.
  */
 export const TARGETS = [
   "all",
@@ -12,6 +12,7 @@ export const TARGETS = [
   "compaction-worker",
   "query-frontend",
   "query-backend",
+  "monitor",
 ] as const;
 export type Target = (typeof TARGETS)[number];
 

@@ -1,3 +1,4 @@
+export { callerTransport } from "./caller-transport.ts";
 export {
   metastoreClients,
   queryBackendClient,

@@ -1,12 +1,14 @@
 import { base64Decode } from "@bufbuild/protobuf/wire";
 import {
+  type ConnectRouter,
+  type ConnectRouterOptions,
   type HandlerContext,
   type ContextValues,
   createContextValues,
   type Interceptor,
 } from "@connectrpc/connect";
 import { fastifyConnectPlugin } from "@connectrpc/connect-fastify";
-import type { UniversalHandler } from "@connectrpc/connect/protocol";
+import type { Compression, UniversalHandler } from "@connectrpc/connect/protocol";
 import { rejection, shorten } from "@hearth/errors";
 import {
   type AdmitCall,
@@ -16,15 +18,23 @@ import {
   gzipCompression,
   jsonOptions,
   mountServices,
+  receivedMessageInterceptor,
   requestGate,
   requestIdKey,
+  type RequestMetrics,
+  serverInterceptors,
   type ServiceRegistration,
   unaryMethods,
 } from "@hearth/rpc";
+import { type Clock, ResponseLimit } from "@hearth/runtime";
+import type { Logger } from "@hearth/telemetry";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { incomingRequestKey, withBoundedRequests } from "../limits/bounded-requests.ts";
+import { responseInterceptor } from "../limits/bounded-responses.ts";
+import { DEFAULT_MAX_FIELDS } from "../limits/message-bounds.ts";
 import { callerOf } from "../access/callers.ts";
+import { tenantInterceptor } from "../access/tenant-interceptor.ts";
 import { withConnectCorrections } from "./connect-corrections.ts";
 import { methodNotAllowed, sendText } from "./not-found.ts";
 import { noteTrailer } from "../observation/observed-requests.ts";
@@ -50,12 +60,51 @@ export interface RpcRoutesOptions {
   readonly compress: boolean;
 }
 
+/** The settings of a listener that bound each call. `ListenerSettings` describes them. */
+export interface CallBounds {
+  readonly readMaxBytes: number;
+  readonly maxResponseBytes?: number;
+  readonly maxMessageFields?: number;
+  readonly maxCallMs: number;
+}
+
+export interface RpcDeps extends Pick<RpcRoutesOptions, "services" | "admit"> {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metrics: RequestMetrics;
+}
+
+/** Decides what each call passes through, on a port or through the gateway. */
+export function rpcOptions(
+  bounds: CallBounds,
+  { services, admit, clock, logger, metrics }: RpcDeps,
+): RpcRoutesOptions {
+  const isInternal = admit === undefined;
+  return {
+    services,
+    interceptors: [
+      receivedMessageInterceptor(),
+      ...serverInterceptors({
+        logger,
+        clock,
+        maxDurationMs: bounds.maxCallMs,
+        ...(isInternal ? { metrics } : {}),
+      }),
+      isInternal
+        ? tenantInterceptor()
+        : responseInterceptor(new ResponseLimit(bounds.maxResponseBytes ?? Infinity)),
+    ],
+    admit,
+    readMaxBytes: bounds.readMaxBytes,
+    maxMessageFields: bounds.maxMessageFields ?? DEFAULT_MAX_FIELDS,
+    compress: !isInternal,
+  };
+}
+
 /** Serves `services` over Connect, gRPC and gRPC-Web. */
 export function rpcRoutes(options: RpcRoutesOptions): (app: FastifyInstance) => Promise<void> {
   return async (app) => {
     const handlers = new Map<string, UniversalHandler>();
-    const gate = requestGate(options.admit);
-    const compressions = options.compress ? [gzipCompression] : [];
     app.addHook("onRequest", (request, reply, done) => {
       const handler = handlers.get(request.routeOptions.url ?? "");
       if (handler === undefined) return done();
@@ -66,31 +115,47 @@ export function rpcRoutes(options: RpcRoutesOptions): (app: FastifyInstance) => 
       void answerShortCall(handler, { request, reply, contextValues: contextOf(request) }, done);
     });
     await app.register(fastifyConnectPlugin, {
+      ...routerOptions(options),
       routes(router) {
-        mountServices(router, options.services, options.readMaxBytes);
-        const methods = unaryMethods(options.services, options.readMaxBytes);
-        for (const [index, handler] of router.handlers.entries()) {
-          const method = methods.get(handler.requestPath);
-          const isBounded = method !== undefined && options.admit !== undefined;
-          const bounds = { ...method!, maxFields: options.maxMessageFields };
-          const bounded = isBounded ? withBoundedRequests(handler, bounds) : handler;
-          const mended = withConnectCorrections(withAnswerForm(bounded, compressions));
-          handlers.set(app.prefix + handler.requestPath, mended);
-          router.handlers[index] = mended;
-        }
+        mountRpcs(router, options);
+        for (const handler of router.handlers) handlers.set(app.prefix + handler.requestPath, handler);
       },
       contextValues: contextOf,
-      interceptors: [...options.interceptors],
-      acceptCompression: compressions,
-      jsonOptions,
-      binaryOptions,
-      requestGate(context) {
-        useSharedAbortReason(context);
-        noteTrailer(context.values.get(incomingRequestKey), context.responseTrailer);
-        gate(context);
-      },
     });
   };
+}
+
+/** Returns the options for the router that {@link mountRpcs} fills. */
+export function routerOptions(options: RpcRoutesOptions): ConnectRouterOptions {
+  const gate = requestGate(options.admit);
+  return {
+    interceptors: [...options.interceptors],
+    acceptCompression: compressionsOf(options),
+    jsonOptions,
+    binaryOptions,
+    requestGate(context) {
+      useSharedAbortReason(context);
+      noteTrailer(context.values.get(incomingRequestKey), context.responseTrailer);
+      gate(context);
+    },
+  };
+}
+
+/** Adds the services to `router`, and wraps their handlers in the bounds for requests. */
+export function mountRpcs(router: ConnectRouter, options: RpcRoutesOptions): void {
+  mountServices(router, options.services, options.readMaxBytes);
+  const methods = unaryMethods(options.services, options.readMaxBytes);
+  for (const [index, handler] of router.handlers.entries()) {
+    const method = methods.get(handler.requestPath);
+    const isBounded = method !== undefined && options.admit !== undefined;
+    const bounds = { ...method!, maxFields: options.maxMessageFields };
+    const bounded = isBounded ? withBoundedRequests(handler, bounds) : handler;
+    router.handlers[index] = withConnectCorrections(withAnswerForm(bounded, compressionsOf(options)));
+  }
+}
+
+function compressionsOf({ compress }: RpcRoutesOptions): Compression[] {
+  return compress ? [gzipCompression] : [];
 }
 
 /**

@@ -27,7 +27,7 @@ async function storageChecks(context: ProcessContext): Promise<ReadinessCheck[]>
  * metastore, which provides its own checks.
  */
 async function metastoreChecks(context: ProcessContext): Promise<ReadinessCheck[]> {
-  const callers = ["segment-writer", "compaction-worker", "query-frontend"] as const;
+  const callers = ["segment-writer", "compaction-worker", "query-frontend", "monitor"] as const;
   const isAlone = context.runs("metastore") && !context.metastoreHasPeers;
   if (isAlone || !callers.some((part) => context.runs(part))) return [];
   const { addresses, metastore } = context.settings;

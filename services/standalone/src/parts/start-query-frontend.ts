@@ -29,7 +29,6 @@ export async function startQueryFrontend(context: ProcessContext, limits: Limits
       getBlocks: (request, signal) => metastore.index.getBlocks(request, { signal }),
       getTenant: (request, signal) => metastore.tenants.getTenant(request, { signal }),
     },
-    listTenants: async (signal) => (await metastore.tenants.getTenants({}, { signal })).tenants,
     tenantDeletions: context.tenantDeletions,
     backend: { invoke: (request, signal) => backend.invoke(request, { signal }) },
     openBucket: () => context.openObjectStore(),

@@ -1,19 +1,19 @@
-import type { ChangeReport } from "@hearth/analysis";
+import { createClient, type Transport } from "@connectrpc/connect";
 import { mayCover, type DeletionInForce } from "@hearth/block/deletions";
+import { AnalysisService } from "@hearth/proto/hearth/v1";
+import { QuerierService } from "@hearth/proto/querier/v1";
 import { deadline, throwIfAborted } from "@hearth/runtime";
-import type { Logger } from "@hearth/telemetry";
+import { Caller } from "@hearth/tenancy";
+import type { SmallServiceDeps } from "@hearth/tenant-config/small-service";
 
-import { AnswerWarnings } from "../answer-warnings.ts";
-import type { QueryFrontendSettings } from "../config.ts";
-import type { QueryFrontendMetrics } from "../metrics.ts";
-import type { QueryFrontend } from "../query-frontend.ts";
-import { fetchChangesTask } from "./changes-task.ts";
+import type { MonitorSettings } from "./config.ts";
+import type { MonitorMetrics } from "./metrics.ts";
 
-export interface ChangeMonitorDeps {
-  readonly frontend: QueryFrontend;
-  readonly listTenants: (signal: AbortSignal) => Promise<readonly string[]>;
-  readonly metrics: QueryFrontendMetrics;
-  readonly logger: Logger;
+export interface ChangeMonitorDeps extends Pick<
+  SmallServiceDeps,
+  "publicApi" | "listTenants" | "clock" | "logger"
+> {
+  readonly metrics: MonitorMetrics;
 }
 
 interface Sample {
@@ -46,13 +46,13 @@ const MIN_ACTIVE_MS = 2 * 60_000;
 
 /** Exports the lasting changes of all tenants as a metric. */
 export class ChangeMonitor {
-  readonly #settings: QueryFrontendSettings;
+  readonly #settings: MonitorSettings;
   readonly #deps: ChangeMonitorDeps;
   readonly #checks = new Map<string, TenantCheck>();
   /** The deletions that arrived during the current check, which may have read deleted profiles. */
   #missed: DeletionInForce[] = [];
 
-  constructor(settings: QueryFrontendSettings, deps: ChangeMonitorDeps) {
+  constructor(settings: MonitorSettings, deps: ChangeMonitorDeps) {
     this.#settings = settings;
     this.#deps = deps;
   }
@@ -60,13 +60,13 @@ export class ChangeMonitor {
   /** Checks all tenants at the configured interval. Rejects when `stop` is aborted. */
   async run(stop: AbortSignal): Promise<void> {
     for (;;) {
-      await this.#deps.frontend.clock.sleep(this.#settings.changeCheckIntervalMs, stop);
+      await this.#deps.clock.sleep(this.#settings.changeCheckIntervalMs, stop);
       await this.checkAll(stop);
     }
   }
 
   async checkAll(stop: AbortSignal): Promise<void> {
-    const { clock } = this.#deps.frontend;
+    const { clock } = this.#deps;
     const tenants = new Set((await this.#attempt({}, this.#deps.listTenants, stop)) ?? this.#checks.keys());
     for (const tenant of this.#checks.keys()) if (!tenants.has(tenant)) this.#checks.delete(tenant);
     for (const tenant of tenants) {
@@ -108,7 +108,7 @@ export class ChangeMonitor {
     action: (signal: AbortSignal) => Promise<T>,
     stop: AbortSignal,
   ): Promise<T | undefined> {
-    using limit = deadline(this.#settings.queryTimeoutMs, this.#deps.frontend.clock, stop);
+    using limit = deadline(this.#settings.queryTimeoutMs, this.#deps.clock, stop);
     try {
       return await action(limit.signal);
     } catch (error) {
@@ -124,23 +124,25 @@ export class ChangeMonitor {
    * reads no blocks.
    */
   async #check(tenant: string, signal: AbortSignal): Promise<TenantCheck | undefined> {
-    const { clock, metadata } = this.#deps.frontend;
-    const { newestProfileTimeMs } = await metadata.getTenant({ tenant }, signal);
-    const ageMs = clock.nowMs() - Number(newestProfileTimeMs);
+    const { clock, publicApi } = this.#deps;
+    const api = publicApi(Caller.forTenants([tenant]));
+    const { newestProfileTime } = await createClient(QuerierService, api).getProfileStats({}, { signal });
+    const ageMs = clock.nowMs() - Number(newestProfileTime);
     if (ageMs > Math.max(this.#settings.changeCheckIntervalMs, MIN_ACTIVE_MS)) return undefined;
     const samples = [];
-    for (const type of this.#settings.changeCheckProfileTypes)
-      samples.push(...(await this.#samples(tenant, type, signal)));
+    for (const profileTypeId of this.#settings.changeCheckProfileTypes)
+      samples.push(...(await this.#samples(api, { tenant, profileTypeId }, signal)));
     this.#deps.metrics.changeChecks.inc({ result: "success" });
     return { timeMs: clock.monotonicMs(), samples };
   }
 
-  async #samples(tenant: string, profileTypeId: string, signal: AbortSignal): Promise<Sample[]> {
-    const { frontend } = this.#deps;
-    const call = { tenants: [tenant], signal, warnings: new AnswerWarnings() };
-    const task = await fetchChangesTask(frontend, { profileTypeId, maxServices: MAX_SERIES_PER_TYPE }, call);
-    const json = await frontend.merger.analysis(task, "json", call);
-    const { services } = JSON.parse(new TextDecoder().decode(json)) as ChangeReport;
+  async #samples(
+    api: Transport,
+    { tenant, profileTypeId }: { readonly tenant: string; readonly profileTypeId: string },
+    signal: AbortSignal,
+  ): Promise<Sample[]> {
+    const request = { profileTypeId, maxServices: MAX_SERIES_PER_TYPE };
+    const { services } = await createClient(AnalysisService, api).listChanges(request, { signal });
     return services.flatMap(({ serviceName, events: [event] }) => {
       if (!event || event.isOver) return [];
       const version = event.release?.version ?? "";

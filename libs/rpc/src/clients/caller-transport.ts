@@ -1,0 +1,51 @@
+import { createClient, type Transport } from "@connectrpc/connect";
+import { UnimplementedError } from "@hearth/errors";
+import { GatewayService } from "@hearth/proto/hearth/gateway/v1";
+import { remainingMs } from "@hearth/runtime";
+import type { Caller } from "@hearth/tenancy";
+
+import { decodeAnswer, errorOf } from "../connect-answer.ts";
+import { encodeRequest } from "../encode-request.ts";
+import { methodPath } from "../service-registration.ts";
+import { defaultPoolSettings } from "./service-pool.ts";
+
+/**
+ * Creates a transport with which generated clients call the public APIs on behalf of `caller`. The
+ * calls pass through `hearth.gateway.v1.GatewayService`, so they behave the same in memory and over
+ * the network. Failed calls reject with a `DomainError`.
+ *
+ * @param gatewayFor - returns the transport to a process that serves the RPC service of this name.
+ */
+export function callerTransport(caller: Caller, gatewayFor: (serviceName: string) => Transport): Transport {
+  return {
+    async unary(method, signal, timeoutMs, header, input) {
+      const request = {
+        caller: { tenants: [...caller.tenants] },
+        path: methodPath(method),
+        headers: Object.fromEntries(new Headers(header)),
+        body: encodeRequest(method.input, input),
+      };
+      const options = { timeoutMs: timeoutMs ?? defaultTimeoutMs(signal), ...(signal && { signal }) };
+      const gateway = createClient(GatewayService, gatewayFor(method.parent.typeName));
+      const { httpStatus, headers, body } = await gateway.call(request, options);
+      const responseHeader = new Headers(headers);
+      if (httpStatus !== 200) throw errorOf(httpStatus, responseHeader, body);
+      return {
+        stream: false,
+        service: method.parent,
+        method,
+        header: responseHeader,
+        trailer: new Headers(),
+        message: decodeAnswer(method.output, body),
+      };
+    },
+    stream: (method) =>
+      Promise.reject(new UnimplementedError(`the gateway carries no streams: method=${methodPath(method)}`)),
+  };
+}
+
+/** A pool has a default timeout and the in-process transport has none, so we always pass one. */
+function defaultTimeoutMs(signal: AbortSignal | undefined): number {
+  const leftMs = remainingMs(signal);
+  return Number.isFinite(leftMs) ? Math.max(1, leftMs) : defaultPoolSettings.defaultTimeoutMs;
+}

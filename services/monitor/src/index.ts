@@ -1,0 +1,2 @@
+export { monitorSettings, type MonitorSettings } from "./config.ts";
+export { MonitorService } from "./service.ts";

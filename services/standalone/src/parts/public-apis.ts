@@ -1,0 +1,84 @@
+/** Connects small services with the public APIs. See docs/small-services.md. */
+import type { DescService } from "@bufbuild/protobuf";
+import type { Transport } from "@connectrpc/connect";
+import { invariant } from "@hearth/errors";
+import { GatewayService } from "@hearth/proto/hearth/gateway/v1";
+import { AnalysisService } from "@hearth/proto/hearth/v1";
+import { PusherService } from "@hearth/proto/push/v1";
+import { QuerierService } from "@hearth/proto/querier/v1";
+import { RecordingRulesService, SettingsService } from "@hearth/proto/settings/v1";
+import { callerTransport, metastoreClients } from "@hearth/rpc/clients";
+import { gatewayService, partCheck, type ReadinessCheck } from "@hearth/server";
+import { DEFAULT_TENANT } from "@hearth/tenancy";
+import type { SmallServiceDeps } from "@hearth/tenant-config/small-service";
+import { publicListener } from "../listeners.ts";
+import type { ProcessContext } from "../process-context.ts";
+import type { Part } from "./part.ts";
+
+/** The public APIs that small services may call, by the part that serves them. */
+const PROVIDERS = {
+  "query-frontend": {
+    addressSetting: "queryFrontend",
+    services: [QuerierService, AnalysisService, SettingsService, RecordingRulesService],
+  },
+  distributor: { addressSetting: "distributor", services: [PusherService] },
+} as const;
+
+/** Offers those of the APIs that `parts` serve to small services, here and in other processes. */
+export function addGateway(context: ProcessContext, parts: readonly Part[]): void {
+  const offered = Object.values(PROVIDERS).flatMap<DescService>(({ services }) => services);
+  const services = parts
+    .flatMap((part) => part.publicServices)
+    .filter(({ service }) => offered.includes(service));
+  if (services.length === 0) return;
+  context.services.push(
+    gatewayService(publicListener(context.settings), {
+      services,
+      callers: context.settings.process,
+      clock: context.clock,
+      logger: context.logger.child("server"),
+      metrics: context.requestMetrics,
+    }),
+  );
+}
+
+/**
+ * Returns the dependencies of a small service, and the readiness checks for the parts that it calls
+ * in other processes. Call {@link addGateway} first.
+ */
+export async function connectSmallService(
+  context: ProcessContext,
+  { name, calls }: { readonly name: string; readonly calls: readonly (keyof typeof PROVIDERS)[] },
+): Promise<{ deps: SmallServiceDeps; checks: ReadinessCheck[] }> {
+  const { addresses, process } = context.settings;
+  const gateways = new Map<string, Transport>();
+  const checks: ReadinessCheck[] = [];
+  for (const part of calls) {
+    const { addressSetting, services } = PROVIDERS[part];
+    const address = addresses[addressSetting];
+    const pool = context.runs(part) ? undefined : await context.openPool(address);
+    const gateway = pool ?? context.inProcess(publicListener(context.settings).maxCallMs);
+    for (const { typeName } of services) gateways.set(typeName, gateway);
+    const place = { name: part.replace("-", " "), address, flag: `-${part}.address` };
+    if (pool) checks.push(partCheck(pool, { ...place, service: GatewayService }));
+  }
+  const gatewayFor = (serviceName: string): Transport => {
+    const gateway = gateways.get(serviceName);
+    invariant(gateway, `the ${name} is not connected to ${serviceName}`);
+    return gateway;
+  };
+  const metastore = metastoreClients(await context.transportTo("metastore", addresses.metastore));
+  const deps: SmallServiceDeps = {
+    ...context.shared,
+    publicApi: (caller) => callerTransport(caller, gatewayFor),
+    async listTenants(signal) {
+      const { tenants } = await metastore.tenants.getTenants({}, { signal });
+      // The index may still hold other tenants from a time when multi-tenancy was enabled.
+      return tenants.filter((tenant) => process.multitenancyEnabled || tenant === DEFAULT_TENANT);
+    },
+    openObjectStore: () => context.openObjectStore(),
+    tenantDeletions: context.tenantDeletions,
+    logger: context.logger.child(name),
+  };
+  return { deps, checks };
+}

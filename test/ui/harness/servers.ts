@@ -44,7 +44,8 @@ export async function startServer(
     dir: folder.path,
     process: server,
     async [Symbol.asyncDispose]() {
-      await server.kill("SIGTERM");
+      // The data is thrown away, so there is no reason to wait for a clean shutdown.
+      await server.kill("SIGKILL");
       folder.remove();
     },
   };

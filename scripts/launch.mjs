@@ -12,10 +12,13 @@ import { ROOT, TOOLS_BIN, usageOf, wantsHelp } from "./entry-points.mjs";
 
 const command = process.argv.slice(2);
 const fileIndex = command.findIndex((arg) => !arg.startsWith("-"));
-const usage = wantsHelp(command.slice(fileIndex + 1)) ? usageOf(command[fileIndex]) : undefined;
+const [file, ...args] = command.slice(fileIndex);
+const usage = wantsHelp(args) ? usageOf(file) : undefined;
 
 if (usage === undefined) {
-  await import("./ensure-installed.mjs");
+  // The scripts in this folder can print their help without the packages.
+  const needsPackages = !(file.startsWith("scripts/") && wantsHelp(args.slice(0, 1)));
+  if (needsPackages) await import("./ensure-installed.mjs");
   launch();
 } else {
   process.stdout.write(usage);

@@ -14,7 +14,10 @@ import { SUITES } from "./suites.mjs";
  * we take whichever version the system has or offers, under any of the `names`.
  */
 const TOOLS = {
-  chromium: { names: ["chromium", "chromium-browser", "google-chrome"], sources: [apt("chromium")] },
+  chromium: {
+    names: ["chromium", "chromium-browser", "google-chrome"],
+    sources: [apt("chromium"), aptWithoutUpdates("chromium")],
+  },
   helm: { version: "4.2.0", sources: [conda("kubernetes-helm"), go("helm.sh/helm/v4/cmd/helm")] },
   kubeconform: { version: "0.8.0", sources: [go("github.com/yannh/kubeconform/cmd/kubeconform")] },
   // Debian 12 ships promtool in the server's package, and later systems ship it separately.
@@ -119,10 +122,18 @@ function link(target, path) {
   symlinkSync(target, path);
 }
 
-function apt(...packages) {
+function apt(...args) {
   return () => {
     updatePackageLists();
-    aptGetAsRoot("install", "--yes", "--no-install-recommends", ...packages);
+    aptGetAsRoot("install", "--yes", "--no-install-recommends", ...args);
+  };
+}
+
+/** Takes the version in the system's release, in case a mirror lacks the latest security update. */
+function aptWithoutUpdates(debName) {
+  return () => {
+    const codename = run(["sh", "-c", ". /etc/os-release && echo $VERSION_CODENAME"]).trim();
+    apt("--target-release", codename, debName)();
   };
 }
 

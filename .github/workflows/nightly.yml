@@ -16,13 +16,17 @@ jobs:
       fail-fast: false
       matrix:
         suite: [cluster, clients, stores, durability, raft, fuzz]
+        include:
+          # This is a tenth of the default, to leave room within the job's time limit.
+          - suite: fuzz
+            options: --count 10000
     steps:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
       - uses: ./.github/actions/setup
       - run: npm run tools -- ${{ matrix.suite }}
-      - run: npm run suite -- ${{ matrix.suite }}
+      - run: npm run suite -- ${{ matrix.suite }} ${{ matrix.options }}
 
   kubernetes:
     runs-on: ubuntu-24.04

@@ -6,6 +6,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
+import { retry, systemClock, systemRandom } from "@hearth/runtime";
 import { parse } from "yaml";
 
 import { runProgram } from "../support/commands.ts";
@@ -19,6 +20,7 @@ const CUSTOM_RESOURCES = [
   [PROMETHEUS_OPERATOR, "example/prometheus-operator-crd/monitoring.coreos.com_prometheusrules.yaml"],
 ] as const;
 const DRAFT = "http://json-schema.org/draft-04/schema#";
+const DOWNLOAD_RETRIES = { attempts: 4, minBackoffMs: 2_000, maxBackoffMs: 20_000, isRetryable: () => true };
 
 interface Schema {
   readonly type?: unknown;
@@ -75,6 +77,12 @@ function strict(key: string, value: Schema | null): unknown {
 }
 
 async function readFromModule(module: string, path: string): Promise<string> {
-  const { Dir } = JSON.parse(await runProgram("go", ["mod", "download", "-json", module])) as { Dir: string };
+  const download = await retry(
+    () => runProgram("go", ["mod", "download", "-json", module]),
+    DOWNLOAD_RETRIES,
+    { clock: systemClock, random: systemRandom },
+    new AbortController().signal,
+  );
+  const { Dir } = JSON.parse(download) as { Dir: string };
   return readFileSync(join(Dir, path), "utf8");
 }

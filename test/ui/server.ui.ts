@@ -30,9 +30,7 @@ browserTest("a rejected push and a part that is not ready appear without a reloa
   await otherTab.getByRole("link", { name: /1 profile in the last minute.*cart/u }).waitFor();
 
   await fetch(`${server.url}/ingest?name=shop{pod=${"x".repeat(21)}}`, { method: "POST", body: "main 1" });
-  await page
-    .getByRole("heading", { name: "Some profiles of shop were rejected" })
-    .waitFor({ timeout: 10_000 });
+  await page.getByRole("heading", { name: "Some profiles of shop were rejected" }).waitFor();
   expect(await section(page, "Rejected")).toMatch(
     /label value too long.*-validation.max-length-label-value/su,
   );

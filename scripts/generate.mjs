@@ -21,6 +21,11 @@ const GENERATORS = {
     files: ["scripts/generate-version.mjs"],
     isRoutine: true,
   },
+  openapi: {
+    about: "Generates docs/openapi.yaml from proto/ and scripts/openapi/.",
+    files: ["scripts/openapi/generate.ts"],
+    isRoutine: true,
+  },
   chart: {
     about: "Generates the chart's schema and README, the plain manifests and the golden files.",
     needs: "helm",

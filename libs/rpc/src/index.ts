@@ -42,7 +42,7 @@ export {
 } from "./service-registration.ts";
 export { serveOnSocket } from "./socket-server.ts";
 export { receivedMessageInterceptor, receivedMessageKey, type ReceivedMessage } from "./received-message.ts";
-export { requestGate, type AdmitCall } from "./request-gate.ts";
+export { needsTenant, requestGate, type AdmitCall } from "./request-gate.ts";
 export { unaryMethods, type UnaryMethod } from "./unary-methods.ts";
 export {
   undiciTransport,

@@ -1,4 +1,4 @@
-import type { DescMethod } from "@bufbuild/protobuf";
+import type { DescMethod, DescService } from "@bufbuild/protobuf";
 import { Code, ConnectError, type HandlerContext } from "@connectrpc/connect";
 import { invariant } from "@hearth/errors";
 import type { Caller } from "@hearth/tenancy";
@@ -16,6 +16,11 @@ const WITHOUT_TENANT: ReadonlySet<string> = new Set([
   "hearth.v1.ClusterService",
 ]);
 
+/** Returns whether clients have to name a tenant when they call `service`. */
+export function needsTenant({ typeName }: DescService): boolean {
+  return !WITHOUT_TENANT.has(typeName);
+}
+
 /**
  * Returns a function for Connect's `requestGate` option, which validates a call before its body is
  * read. The function checks that the protocol version is supported, and that the caller is admitted
@@ -32,8 +37,7 @@ export function requestGate(admit: AdmitCall | undefined): (context: HandlerCont
     invariant(caller !== undefined, "the server has identified the caller");
     try {
       admit(caller, context.method);
-      if (!WITHOUT_TENANT.has(context.service.typeName))
-        context.values.set(tenantsKey, caller.requireTenants());
+      if (needsTenant(context.service)) context.values.set(tenantsKey, caller.requireTenants());
     } catch (error) {
       throw toConnectError(error);
     }

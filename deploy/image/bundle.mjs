@@ -11,6 +11,7 @@
  */
 import { spawnSync } from "node:child_process";
 import { globSync, readFileSync, rmSync } from "node:fs";
+import { createRequire } from "node:module";
 import { dirname, join, relative, resolve } from "node:path";
 import { parseArgs } from "node:util";
 
@@ -29,6 +30,12 @@ const COMMENT_LINE = /^\s*(?:\/\/|\/?\*).*$/gmu;
 
 /** Code names these files only to find out where it is installed, so they need not be shipped. */
 const LANDMARKS = new Set(["package.json", "scripts/start.mjs", "ui/package.json"]);
+
+/**
+ * The CommonJS packages that are loaded with `import()`. Node provides their named exports, but a
+ * bundle would have only the default export, so we put an ES module in front of each.
+ */
+const IMPORTED_COMMONJS = /^(?:@aws-sdk\/credential-provider-node|https-proxy-agent)$/;
 
 if (import.meta.main) {
   const { values } = parseArgs({ options: { revision: { type: "string" }, branch: { type: "string" } } });
@@ -62,10 +69,36 @@ export async function bundle(outRoot, { revision, branch } = {}) {
     define: { BUNDLED_BUILD: JSON.stringify(facts) },
     // Bundled CommonJS packages still call `require` to load Node's built-in modules.
     banner: { js: 'const require = process.getBuiltinModule?.("module").createRequire(import.meta.url);' },
-    plugins: [{ name: "relocate", setup: (plugin) => plugin.onLoad({ filter: /\.ts$/ }, loadRelocated) }],
+    plugins: [
+      { name: "relocate", setup: (plugin) => plugin.onLoad({ filter: /\.ts$/ }, loadRelocated) },
+      { name: "named-exports", setup: addNamedExports },
+    ],
   });
+  expectNamedExports(metafile);
   const uiInputs = await packageBundle(join(outRoot, "ui", "dist"));
   return [...Object.keys(metafile.inputs).map((path) => join(ROOT, path)), ...uiInputs];
+}
+
+function addNamedExports(plugin) {
+  plugin.onResolve({ filter: IMPORTED_COMMONJS }, ({ kind, path, importer }) =>
+    kind === "dynamic-import"
+      ? { namespace: "named-exports", path: relative(ROOT, createRequire(importer).resolve(path)) }
+      : undefined,
+  );
+  plugin.onLoad({ filter: /./, namespace: "named-exports" }, async ({ path }) => {
+    const names = Object.keys(await import(join(ROOT, path))).filter((name) => /^\w+$/u.test(name));
+    return { contents: `export { ${names.join(", ")} } from "./${path}";`, resolveDir: ROOT };
+  });
+}
+
+/** Fails the build, because code that misses an export would fail only when it runs. */
+function expectNamedExports({ inputs }) {
+  const problems = Object.entries(inputs).flatMap(([importer, { imports }]) =>
+    imports
+      .filter(({ kind, path }) => kind === "dynamic-import" && inputs[path]?.format === "cjs")
+      .map(({ path }) => `\n  ${importer} imports ${path}`),
+  );
+  if (problems.length > 0) throw new Error(`add these packages to IMPORTED_COMMONJS:${problems.join("")}`);
 }
 
 /** We use the time of the commit rather than of the build, so that a build can be reproduced. */

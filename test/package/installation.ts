@@ -63,8 +63,11 @@ export class Installation {
   }
 
   /** Runs a program as the user, and returns its output. It throws unless the exit code is 0. */
-  async run(program: string, args: readonly string[]): Promise<string> {
-    const { stdout } = await promisify(execFile)(program, args, { cwd: this.#folder, env: this.env });
+  async run(program: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<string> {
+    const { stdout } = await promisify(execFile)(program, args, {
+      cwd: this.#folder,
+      env: { ...this.env, ...env },
+    });
     return stdout;
   }
 }

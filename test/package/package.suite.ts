@@ -1,11 +1,14 @@
 /** Builds the release, and uses it as a user would, outside the repository. */
 import { createHash } from "node:crypto";
+import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { systemClock } from "@hearth/runtime";
-import { buildPprof } from "@hearth/testing";
+import { buildPprof, S3TestServer } from "@hearth/testing";
 
 import { runProgram } from "../support/commands.ts";
 import { longPushTimeouts, ServerProcess } from "../support/server-process.ts";
@@ -50,6 +53,25 @@ describe("the tarball", () => {
     const imports = modules.flatMap((name) => ["--import", user.installed("dist", name)]);
     expect(modules).toContainEqual(expect.stringMatching(/^azure-client-/u));
     expect(await user.run("node", [...imports, "--print", "'loaded'"])).toBe("loaded\n");
+  });
+
+  it("gets credentials for S3 from the AWS SDK, which loads its providers on demand", async () => {
+    await using s3 = await S3TestServer.start();
+    const role = {
+      AccessKeyId: "role",
+      SecretAccessKey: "secret",
+      Token: "token",
+      Expiration: "2999-01-01T00:00:00Z",
+    };
+    s3.accounts.set("role", { secretAccessKey: "secret", sessionToken: "token" });
+    await using agent = createServer((_, response) => response.end(JSON.stringify(role)));
+    await once(agent.listen(0, "127.0.0.1"), "listening");
+    const { port } = agent.address() as AddressInfo;
+    const flags = s3.flags.filter((flag) => !flag.includes("access-key"));
+    const env = { AWS_CONTAINER_CREDENTIALS_FULL_URI: `http://127.0.0.1:${port}` };
+    expect(await user.run(user.program, ["storage", "check", ...flags], env)).toContain(
+      "can use this bucket",
+    );
   });
 
   it("recommends commands that work, and keeps its cache in the user's folder", async () => {

@@ -92,9 +92,12 @@ describe("deletion knows", () => {
 
   it("every cache, and every map in a class that deals with tenants", () => {
     // The metastore's state is the subject of deletions, and has its own tests.
-    const files = globSync(["services/*/src/**/*.ts", "libs/{debug-info,tenant-store}/src/*.ts"], {
-      cwd: ROOT,
-    })
+    const files = globSync(
+      ["services/*/src/**/*.ts", "libs/{debug-info/src,tenant-config/src/{rules,store}}/*.ts"],
+      {
+        cwd: ROOT,
+      },
+    )
       .filter((path) => !path.endsWith(".test.ts") && !path.startsWith("services/metastore/"))
       .filter((path) => keepsData(read(path)));
     expect(files.length).toBeGreaterThan(15);

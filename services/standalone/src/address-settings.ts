@@ -24,24 +24,31 @@ export const addressSettings = defineSettings(
       default: "localhost:9095",
       doc: `Where query backends listen: ${FORMS}`,
     }),
-    queryFrontend: setting.string({
-      flag: "query-frontend.address",
-      default: "localhost:9095",
-      doc: "Where query frontends listen for internal calls, in the same forms as -metastore.address. Only a monitor that runs without a query frontend uses it.",
-    }),
     distributor: setting.string({
       flag: "distributor.address",
       default: "",
       doc: "Where distributors listen for internal calls, in the same forms as -metastore.address. Query frontends collect the latest arrivals from all of them. Empty: only the distributor in this process is asked.",
     }),
   },
-  ({ metastore, segmentWriter, queryBackend, queryFrontend, distributor }) => [
+  ({ metastore, segmentWriter, queryBackend, distributor }) => [
     ...addressProblems("-metastore.address", metastore),
     ...addressProblems("-segment-writer.address", segmentWriter),
     ...addressProblems("-query-backend.address", queryBackend),
-    ...addressProblems("-query-frontend.address", queryFrontend),
     ...(distributor === "" ? [] : addressProblems("-distributor.address", distributor)),
   ],
+);
+
+/** The addresses that only small services need, and only in a process of their own. */
+export const smallServiceSettings = defineSettings(
+  "Small services",
+  {
+    queryFrontendAddress: setting.string({
+      flag: "query-frontend.address",
+      default: "localhost:9095",
+      doc: "Where query frontends listen for internal calls, in the same forms as -metastore.address. Only a monitor that runs without a query frontend uses it.",
+    }),
+  },
+  ({ queryFrontendAddress }) => addressProblems("-query-frontend.address", queryFrontendAddress),
 );
 
 function addressProblems(flag: string, address: string): string[] {

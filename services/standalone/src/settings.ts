@@ -9,7 +9,7 @@ import { segmentWriterSettings } from "@hearth/segment-writer";
 import { internalTlsSettings } from "@hearth/server";
 import { vcsSettings } from "@hearth/tenant-api";
 import { limitsSettings, runtimeConfigSettings } from "@hearth/tenant-config/limits";
-import { addressSettings } from "./address-settings.ts";
+import { addressSettings, smallServiceSettings } from "./address-settings.ts";
 
 /** The monitor's settings are listed among those of the query frontend, whose prefix they share. */
 const { workerMergeBytes, mergeWorkers, ...queryFields } = queryFrontendSettings.fields;
@@ -31,6 +31,7 @@ export const schemas = {
   queryFrontend: defineSettings(queryFrontendSettings.title, frontendFields, (values) =>
     queryFrontendSettings.check(values),
   ),
+  smallServices: smallServiceSettings,
   vcs: vcsSettings,
   queryBackend: queryBackendSettings,
   limits: limitsSettings,

@@ -1,7 +1,7 @@
 /** Connects small services with the public APIs. See docs/small-services.md. */
 import type { DescService } from "@bufbuild/protobuf";
 import type { Transport } from "@connectrpc/connect";
-import { invariant } from "@hearth/errors";
+import { FailedPreconditionError, invariant } from "@hearth/errors";
 import { GatewayService } from "@hearth/proto/hearth/gateway/v1";
 import { AnalysisService } from "@hearth/proto/hearth/v1";
 import { PusherService } from "@hearth/proto/push/v1";
@@ -13,15 +13,19 @@ import { DEFAULT_TENANT } from "@hearth/tenancy";
 import type { SmallServiceDeps } from "@hearth/tenant-config/small-service";
 import { publicListener } from "../listeners.ts";
 import type { ProcessContext } from "../process-context.ts";
+import type { HearthSettings } from "../settings.ts";
 import type { Part } from "./part.ts";
 
 /** The public APIs that small services may call, by the part that serves them. */
 const PROVIDERS = {
   "query-frontend": {
-    addressSetting: "queryFrontend",
+    addressIn: (settings: HearthSettings) => settings.smallServices.queryFrontendAddress,
     services: [QuerierService, AnalysisService, SettingsService, RecordingRulesService],
   },
-  distributor: { addressSetting: "distributor", services: [PusherService] },
+  distributor: {
+    addressIn: (settings: HearthSettings) => settings.addresses.distributor,
+    services: [PusherService],
+  },
 } as const;
 
 /** Offers those of the APIs that `parts` serve to small services, here and in other processes. */
@@ -54,8 +58,10 @@ export async function connectSmallService(
   const gateways = new Map<string, Transport>();
   const checks: ReadinessCheck[] = [];
   for (const part of calls) {
-    const { addressSetting, services } = PROVIDERS[part];
-    const address = addresses[addressSetting];
+    const { addressIn, services } = PROVIDERS[part];
+    const address = addressIn(context.settings);
+    if (address === "" && !context.runs(part))
+      throw new FailedPreconditionError(`the ${name} needs a ${part} in this process, or -${part}.address`);
     const pool = context.runs(part) ? undefined : await context.openPool(address);
     const gateway = pool ?? context.inProcess(publicListener(context.settings).maxCallMs);
     for (const { typeName } of services) gateways.set(typeName, gateway);

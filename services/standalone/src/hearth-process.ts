@@ -273,8 +273,7 @@ export class HearthProcess implements AsyncDisposable {
     if (context.runs("segment-writer")) parts.push(await startSegmentWriter(context));
     if (context.runs("query-backend")) parts.push(await startQueryBackend(context));
     if (context.runs("compaction-worker")) parts.push(await startCompactionWorker(context, this.#fail));
-    if (context.runs("distributor") || context.runs("query-frontend") || context.runs("monitor"))
-      await context.followDeletions();
+    if (context.runs("distributor") || context.runs("query-frontend")) await context.followDeletions();
     if (context.runs("distributor")) parts.push(await startDistributor(context, limits));
     if (context.runs("query-frontend")) parts.push(...(await startQueryFrontend(context, limits)));
     addGateway(context, parts);

@@ -226,9 +226,10 @@ export class ProcessContext {
 
   /**
    * Connects {@link tenantDeletions} to the metastore. Call this before starting a part that keeps
-   * tenants' data outside of blocks.
+   * tenants' data outside of blocks. Later calls do nothing.
    */
   async followDeletions(): Promise<void> {
+    if (this.#deletionsClient) return;
     const transport = await this.transportTo("metastore", this.settings.addresses.metastore);
     this.#deletionsClient = metastoreClients(transport).deletions;
     // Closing a connection waits for its calls, so polling must stop before the connection closes.

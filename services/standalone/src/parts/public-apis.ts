@@ -30,10 +30,8 @@ const PROVIDERS = {
 
 /** Offers those of the APIs that `parts` serve to small services, here and in other processes. */
 export function addGateway(context: ProcessContext, parts: readonly Part[]): void {
-  const offered = Object.values(PROVIDERS).flatMap<DescService>(({ services }) => services);
-  const services = parts
-    .flatMap((part) => part.publicServices)
-    .filter(({ service }) => offered.includes(service));
+  const offered = new Set(Object.values(PROVIDERS).flatMap<DescService>(({ services }) => services));
+  const services = parts.flatMap((part) => part.publicServices).filter(({ service }) => offered.has(service));
   if (services.length === 0) return;
   context.services.push(
     gatewayService(publicListener(context.settings), {
@@ -73,6 +71,7 @@ export async function connectSmallService(
     invariant(gateway, `the ${name} is not connected to ${serviceName}`);
     return gateway;
   };
+  await context.followDeletions();
   const metastore = metastoreClients(await context.transportTo("metastore", addresses.metastore));
   const deps: SmallServiceDeps = {
     ...context.shared,

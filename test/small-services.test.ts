@@ -52,6 +52,8 @@ describe("a process with a monitor, and one with all parts that it calls", () =>
   it(
     "both export the same changes, and their calls do not count as those of clients",
     async () => {
+      // Start the analysis thread first, because a monitor pauses for long after a slow check.
+      await createClient(AnalysisService, as("acme")).listChanges({});
       await pushRise(as("acme"), 1.5);
       await pushRise(as("other"), 2);
       const want = [ratioOf("other", 1), ratioOf("acme", 0.5)];

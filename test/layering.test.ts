@@ -1,7 +1,9 @@
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { describe, expect, it } from "@jest/globals";
 
+import { LAYERS } from "./layering/layers.ts";
 import { rules } from "./layering/rules.ts";
 import { sourceFacts } from "./layering/source-facts.ts";
 import { readDeclared, readPackages, type Package } from "./layering/workspace.ts";
@@ -20,6 +22,32 @@ describe("the repository", () => {
       ({ manifest, lock }) => JSON.stringify(sorted(manifest)) !== JSON.stringify(sorted(lock)),
     );
     expect(outdated).toEqual([]);
+  });
+});
+
+describe("the documentation", () => {
+  const packages = readPackages(root);
+  const read = (path: string): string => readFileSync(join(root, path), "utf8");
+  const architecture = read("docs/architecture.md");
+
+  it.each(["base", "data", "process", "shared"] as const)("lists the libraries of the layer %s", (layer) => {
+    const row = architecture.split("\n").find((line) => line.startsWith(`| ${layer} `));
+    expect(row?.match(/(?<=`)[\w-]+(?=`)/gu)).toEqual(LAYERS[layer]);
+  });
+
+  it("names every service in docs/architecture.md", () => {
+    const services = packages.filter(({ kind }) => kind === "service").map(({ folder }) => folder);
+    expect(services.filter((folder) => !architecture.includes(`\`${folder}\``))).toEqual([]);
+  });
+
+  it("names the entry file of every worker thread in docs/threads.md", () => {
+    const entries = packages
+      .filter(({ kind }) => kind !== "lib")
+      .flatMap(({ files }) => files)
+      .filter(({ path, isTest }) => !isTest && /\b(?:workerTask|serveCalls)\(/u.test(read(path)))
+      .map(({ path }) => path);
+    const listed = read("docs/threads.md").match(/(?<=`)services\/\S+\.ts(?=`)/gu);
+    expect(listed?.sort()).toEqual(entries.sort());
   });
 });
 

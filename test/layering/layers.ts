@@ -1,7 +1,7 @@
 /**
  * All libraries by layer. Between the base and the libraries that join them lie two wings, which
  * know nothing of each other: `data` computes with profiles and does no I/O, and `process` has what
- * any server needs and knows no profiles.
+ * any server needs.
  */
 export const LAYERS = {
   base: ["errors", "proto", "runtime"],

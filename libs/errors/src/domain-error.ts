@@ -26,6 +26,17 @@ export abstract class DomainError extends Error {
   }
 }
 
+/** Gives an error another rejection, and keeps its code and its delay for retries. */
+export class RestatedError extends DomainError {
+  readonly code: Code;
+
+  constructor(cause: DomainError, restated: Rejection) {
+    const { retryAfterMs } = cause;
+    super(restated, { cause, ...(retryAfterMs !== undefined && { retryAfterMs }) });
+    this.code = cause.code;
+  }
+}
+
 /** The request is invalid; do not retry. */
 export class InvalidArgumentError extends DomainError {
   readonly code = Code.InvalidArgument;
@@ -38,6 +49,13 @@ export class RejectedError extends InvalidArgumentError {
   // oxlint-disable-next-line no-useless-constructor -- it narrows the parameter
   constructor(what: RejectionFacts | Rejection, options?: ErrorOptions) {
     super(what, options);
+  }
+}
+
+/** A profile or a file that cannot be read, whatever the limits of its tenant are. */
+export class MalformedProfileError extends RejectedError {
+  constructor(problem: string, remedy?: string, options?: ErrorOptions) {
+    super({ reason: "malformed_profile", problem, remedy }, options);
   }
 }
 

@@ -40,7 +40,6 @@ export {
   sanitizeLabels,
   validateLabels,
   type LabelLimits,
-  type LabelReason,
   type LabelViolation,
 } from "./validate-labels.ts";
 export { checkLabelListSize, labelListEntrySize, MAX_LABEL_LIST_SIZE } from "./label-list.ts";

@@ -88,7 +88,7 @@ describe("validateLabels", () => {
       ],
     },
   ])("refuses $name", ({ labels, want: [reason, message] }) => {
-    expect(validateLabels(sortLabels(labels), limits)).toEqual({ reason, message });
+    expect(validateLabels(sortLabels(labels), limits)).toMatchObject({ reason, message });
   });
 
   it.each([
@@ -137,7 +137,7 @@ describe("sanitizeLabels", () => {
       },
     },
   ])("$name", ({ labels, want }) => {
-    expect(sanitizeLabels(labels)).toEqual(want);
+    expect(sanitizeLabels(labels)).toMatchObject(want);
   });
 });
 

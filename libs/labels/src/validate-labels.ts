@@ -1,4 +1,4 @@
-import { shorten } from "@hearth/errors";
+import { rejection, shorten, type Rejection } from "@hearth/errors";
 import { formatLabels, labelValue, sortLabels } from "./label-set.ts";
 import type { Label } from "./label.ts";
 
@@ -10,25 +10,10 @@ export interface LabelLimits {
 }
 
 /**
- * The reasons for rejecting a label set. They appear as the `reason` label on the metrics that
- * count discarded profiles.
- */
-export type LabelReason =
-  | "missing_labels"
-  | "invalid_labels"
-  | "max_label_names_per_series"
-  | "label_name_too_long"
-  | "label_value_too_long"
-  | "duplicate_label_names";
-
-/**
  * Describes why a label set was rejected. The messages reuse Pyroscope's wording, so that users who
  * search for an error can find existing explanations.
  */
-export interface LabelViolation {
-  readonly reason: LabelReason;
-  readonly message: string;
-}
+export type LabelViolation = Rejection;
 
 /**
  * Validates a label set and returns the first violation, if any. The checks run in the same order
@@ -38,10 +23,12 @@ export interface LabelViolation {
  */
 export function validateLabels(labels: readonly Label[], limits: LabelLimits): LabelViolation | undefined {
   if (labels.length === 0) {
-    return violation(
-      "missing_labels",
-      "at least one label pair is required per profile: send __name__ and service_name",
-    );
+    return rejection({
+      reason: "missing_labels",
+      problem: "at least one label pair is required per profile",
+      separator: ": ",
+      remedy: "send __name__ and service_name",
+    });
   }
   return validateSet(labels, limits) ?? validateEach(labels, limits);
 }
@@ -81,25 +68,31 @@ const SANITIZABLE_NAME = /^[A-Za-z_.][A-Za-z0-9_.]*$/;
 
 function validateSet(labels: readonly Label[], limits: LabelLimits): LabelViolation | undefined {
   if (labels.length > limits.maxLabelNamesPerSeries) {
-    return violation(
-      "max_label_names_per_series",
-      `profile series '${formatLabels(labels)}' has ${labels.length} label names; limit ${limits.maxLabelNamesPerSeries} ` +
-        `(max_label_names_per_series): send fewer labels or raise the limit`,
-    );
+    return rejection({
+      reason: "max_label_names_per_series",
+      problem:
+        `profile series '${formatLabels(labels)}' has ${labels.length} label names; limit ${limits.maxLabelNamesPerSeries} ` +
+        "(max_label_names_per_series)",
+      setting: "-validation.max-label-names-per-series",
+      separator: ": ",
+      remedy: "send fewer labels or raise the limit",
+    });
   }
   const profileName = labelValue(labels, "__name__");
   if (!isText(profileName)) {
     const problem = profileName === "" ? "is missing or empty" : "is not valid UTF-8";
-    return violation(
-      "invalid_labels",
-      `invalid labels '${formatLabels(labels)}': label __name__ ${problem}; set it to the kind of profile, such as process_cpu or memory`,
-    );
+    return rejection({
+      reason: "invalid_labels",
+      problem: `invalid labels '${formatLabels(labels)}': label __name__ ${problem}`,
+      remedy: "set it to the kind of profile, such as process_cpu or memory",
+    });
   }
   if (labelValue(labels, "service_name") === "") {
-    return violation(
-      "missing_labels",
-      `invalid labels '${formatLabels(labels)}': service name is not provided; set the label service_name`,
-    );
+    return rejection({
+      reason: "missing_labels",
+      problem: `invalid labels '${formatLabels(labels)}': service name is not provided`,
+      remedy: "set the label service_name",
+    });
   }
   return undefined;
 }
@@ -110,10 +103,11 @@ function validateEach(labels: readonly Label[], limits: LabelLimits): LabelViola
     const broken = validateLabel(labels, label, limits);
     if (broken) return broken;
     if (label.name === lastName) {
-      return violation(
-        "duplicate_label_names",
-        `profile with labels '${formatLabels(labels)}' has duplicate label name: '${shorten(label.name)}'; send each name once`,
-      );
+      return rejection({
+        reason: "duplicate_label_names",
+        problem: `profile with labels '${formatLabels(labels)}' has duplicate label name: '${shorten(label.name)}'`,
+        remedy: "send each name once",
+      });
     }
     lastName = label.name;
   }
@@ -126,34 +120,40 @@ function validateLabel(
   limits: LabelLimits,
 ): LabelViolation | undefined {
   if (isLonger(name, limits.maxLabelNameLengthBytes)) {
-    return violation(
-      "label_name_too_long",
-      `profile with labels '${formatLabels(labels)}' has a label name that is too long: '${shorten(name)}' ` +
+    return rejection({
+      reason: "label_name_too_long",
+      problem:
+        `profile with labels '${formatLabels(labels)}' has a label name that is too long: '${shorten(name)}' ` +
         lengthAndLimit(name, "max_label_name_length", limits.maxLabelNameLengthBytes),
-    );
+      setting: "-validation.max-length-label-name",
+      remedy: "shorten it or raise the limit",
+    });
   }
   if (isLonger(value, limits.maxLabelValueLengthBytes)) {
-    return violation(
-      "label_value_too_long",
-      `profile with labels '${formatLabels(labels)}' has a label value that is too long: the value of '${shorten(name)}' ` +
+    return rejection({
+      reason: "label_value_too_long",
+      problem:
+        `profile with labels '${formatLabels(labels)}' has a label value that is too long: the value of '${shorten(name)}' ` +
         lengthAndLimit(value, "max_label_value_length", limits.maxLabelValueLengthBytes),
-    );
+      setting: "-validation.max-length-label-value",
+      remedy: "shorten it or raise the limit",
+    });
   }
   if (!isText(name)) return invalidName(labels, name);
   if (!value.isWellFormed()) {
-    return violation(
-      "invalid_labels",
-      `invalid labels '${formatLabels(labels)}': the value of label '${shorten(name)}' is not valid UTF-8`,
-    );
+    return rejection({
+      reason: "invalid_labels",
+      problem: `invalid labels '${formatLabels(labels)}': the value of label '${shorten(name)}' is not valid UTF-8`,
+    });
   }
   return undefined;
 }
 
 function invalidName(labels: readonly Label[], name: string): LabelViolation {
-  return violation(
-    "invalid_labels",
-    `invalid labels '${formatLabels(labels)}': invalid label name '${shorten(name.toWellFormed())}': ${problemOfName(name)}`,
-  );
+  return rejection({
+    reason: "invalid_labels",
+    problem: `invalid labels '${formatLabels(labels)}': invalid label name '${shorten(name.toWellFormed())}': ${problemOfName(name)}`,
+  });
 }
 
 function problemOfName(name: string): string {
@@ -162,16 +162,18 @@ function problemOfName(name: string): string {
   return "only letters, digits, '_' and '.' are allowed, and the first character must not be a digit";
 }
 
-function lengthAndLimit(text: string, setting: string, limitBytes: number): string {
-  return `has ${Buffer.byteLength(text)} bytes, and the limit is ${limitBytes} (${setting}); shorten it or raise the limit`;
+function lengthAndLimit(text: string, key: string, limitBytes: number): string {
+  return `has ${Buffer.byteLength(text)} bytes, and the limit is ${limitBytes} (${key})`;
 }
 
 function clash(labels: readonly Label[], name: string): LabelViolation {
-  return violation(
-    "duplicate_label_names",
-    `profile with labels '${formatLabels(labels)}' has duplicate label name '${shorten(name)}' ` +
-      `after dots in label names were replaced by underscores; rename one of the labels`,
-  );
+  return rejection({
+    reason: "duplicate_label_names",
+    problem:
+      `profile with labels '${formatLabels(labels)}' has duplicate label name '${shorten(name)}' ` +
+      "after dots in label names were replaced by underscores",
+    remedy: "rename one of the labels",
+  });
 }
 
 /** Whether `text` is non-empty and can be encoded as UTF-8. */
@@ -183,8 +185,4 @@ function isLonger(text: string, limitBytes: number): boolean {
   // A UTF-16 code unit takes at most three bytes in UTF-8, so we can skip counting the bytes of
   // short strings.
   return text.length * 3 > limitBytes && Buffer.byteLength(text) > limitBytes;
-}
-
-function violation(reason: LabelReason, message: string): LabelViolation {
-  return { reason, message };
 }

@@ -10,7 +10,6 @@ export {
   type ConvertedExport,
   type ConvertedProfile,
   type ConvertLimits,
-  type LabelRefusal,
   type PrepareLabels,
   type ProfileRejection,
   type SkippedProfile,

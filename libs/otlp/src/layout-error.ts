@@ -1,4 +1,4 @@
-import { InvalidArgumentError } from "@hearth/errors";
+import { RejectedError } from "@hearth/errors";
 import type { OtlpDictionary, OtlpProfile, OtlpResource } from "./otlp-export.ts";
 
 const SUPPORTED_LAYOUT =
@@ -8,26 +8,31 @@ const SUPPORTED_LAYOUT =
  * Creates the error for an export from an OTLP version that is too old. The message says which
  * version the sender should upgrade to.
  */
-export function unsupportedLayout(found: string): InvalidArgumentError {
-  return new InvalidArgumentError(
-    `otlp export has the layout of ${found}, which is not supported; update the sender: ${SUPPORTED_LAYOUT}`,
-  );
+export function unsupportedLayout(found: string): RejectedError {
+  return new RejectedError({
+    reason: "invalid_request",
+    problem: `otlp export has the layout of ${found}, which is not supported`,
+    remedy: `update the sender: ${SUPPORTED_LAYOUT}`,
+  });
 }
 
 /**
  * Checks that the export has a non-empty dictionary if it contains any profiles.
  *
- * @throws {InvalidArgumentError} if the dictionary is missing or empty.
+ * @throws {RejectedError} if the dictionary is missing or empty.
  */
 export function requireDictionary(resources: readonly OtlpResource[], dictionary: OtlpDictionary): void {
   const profiles = resources.flatMap(({ scopes }) => scopes.flatMap((scope) => scope.profiles));
   // A profile that consists only of an `original_payload` doesn't need a dictionary. We let such a
   // profile pass here, so that the converter can reject it with a more accurate error message.
   if (profiles.every((profile) => hasOnlyPayload(profile)) || hasEntries(dictionary)) return;
-  throw new InvalidArgumentError(
-    "otlp export has profiles, but its dictionary is missing or empty; make sure that the sender and any relays " +
+  throw new RejectedError({
+    reason: "invalid_request",
+    problem: "otlp export has profiles, but its dictionary is missing or empty",
+    remedy:
+      "make sure that the sender and any relays " +
       `include the field "dictionary", which has the strings and stacks. Senders without this field need an update: ${SUPPORTED_LAYOUT}`,
-  );
+  });
 }
 
 /**

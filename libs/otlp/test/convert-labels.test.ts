@@ -1,4 +1,5 @@
 import type { JsonObject } from "@bufbuild/protobuf";
+import { rejection } from "@hearth/errors";
 import type { Labels } from "@hearth/labels";
 import { describe, expect, it } from "@jest/globals";
 import {
@@ -247,7 +248,7 @@ describe("prepareLabels", () => {
   });
 
   it("may refuse label sets, which rejects the profile", () => {
-    const refusal = { reason: "label_value_too_long", message: "too long" };
+    const refusal = rejection({ reason: "label_value_too_long", problem: "too long" });
     const prepareLabels = (labels: Labels) => (has(labels, "w-2") ? refusal : labels);
     const converted = convert({ profiles }, { prepareLabels });
     expect(converted.rejections).toEqual([{ index: 0, ...refusal }]);

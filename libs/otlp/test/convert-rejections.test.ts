@@ -117,7 +117,11 @@ describe("rejections", () => {
     });
     expect(profiles.map(({ index }) => index)).toEqual([0, 2]);
     expect(rejections).toEqual([
-      { index: 1, reason: "malformed_profile", message: expect.stringMatching(want) },
+      expect.objectContaining({
+        index: 1,
+        reason: "malformed_profile",
+        message: expect.stringMatching(want),
+      }),
     ]);
   });
 

@@ -115,7 +115,7 @@ describe("values", () => {
     expect(converted(256).rejections).toEqual([]);
     const part = type === "custom" ? "name" : "unit";
     const message = `the ${part} of ${field} has 257 bytes, but the limit is 256: move variable parts into labels`;
-    expect(converted(257).rejections).toEqual([{ index: 0, reason: "malformed_profile", message }]);
+    expect(converted(257).rejections).toMatchObject([{ index: 0, reason: "malformed_profile", message }]);
   });
 
   it("rejects profiles once the types of an export are too long in total, and keeps the others", () => {

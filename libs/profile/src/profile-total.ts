@@ -1,3 +1,4 @@
+import type { RejectionFacts } from "@hearth/errors";
 import type { TypeAndUnit } from "./series-labels.ts";
 
 /**
@@ -24,12 +25,16 @@ const SHOWN_LENGTH = 64;
  *   sufficient.
  * @returns an error message if the total is too large, otherwise undefined.
  */
-export function excessiveTotal({ type, unit }: TypeAndUnit, total: number): string | undefined {
+export function excessiveTotal({ type, unit }: TypeAndUnit, total: number): RejectionFacts | undefined {
   if (total < MAX_PROFILE_TOTAL) return undefined;
   const name = type.length > SHOWN_LENGTH ? `${type.slice(0, SHOWN_LENGTH)}…` : type;
-  return (
-    `values of sample type '${name}' add up to ${total.toPrecision(3)} ${unit.slice(0, SHOWN_LENGTH)}; ` +
-    `a profile must stay below 2^60 (${MAX_PROFILE_TOTAL.toPrecision(3)}). ` +
-    "Look for a counter that was not initialized or fell below zero in the program that writes the profile"
-  );
+  return {
+    reason: "malformed_profile",
+    problem:
+      `values of sample type '${name}' add up to ${total.toPrecision(3)} ${unit.slice(0, SHOWN_LENGTH)}; ` +
+      `a profile must stay below 2^60 (${MAX_PROFILE_TOTAL.toPrecision(3)})`,
+    separator: ". ",
+    remedy:
+      "Look for a counter that was not initialized or fell below zero in the program that writes the profile",
+  };
 }

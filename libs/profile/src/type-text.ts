@@ -1,3 +1,5 @@
+import type { RejectionFacts } from "@hearth/errors";
+
 /**
  * The maximum length of the name or unit in a sample type or period type. We limit these strings
  * because they become part of the profile type, which is stored in the metastore's index for every
@@ -21,7 +23,12 @@ export const MAX_PROFILE_TYPES_BYTES = 65_536;
  * @param what - how to refer to the name or unit in the error message.
  * @returns an error message, or undefined if the length is within the limit.
  */
-export function excessiveTypeText(what: string, sizeBytes: number): string | undefined {
+export function excessiveTypeText(what: string, sizeBytes: number): RejectionFacts | undefined {
   if (sizeBytes <= MAX_TYPE_TEXT_BYTES) return undefined;
-  return `${what} has ${sizeBytes} bytes, but the limit is ${MAX_TYPE_TEXT_BYTES}: move variable parts into labels`;
+  return {
+    reason: "malformed_profile",
+    problem: `${what} has ${sizeBytes} bytes, but the limit is ${MAX_TYPE_TEXT_BYTES}`,
+    separator: ": ",
+    remedy: "move variable parts into labels",
+  };
 }

@@ -1,13 +1,17 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
-import { ResourceExhaustedError } from "@hearth/errors";
+import { ThrottledError } from "@hearth/errors";
 import { ActiveItems } from "../src/admit/active-items.ts";
 import { ManualClock } from "./support/fakes.ts";
 
 const MINUTE_MS = 60_000;
 
+function limitError(problem: string): ThrottledError {
+  return new ThrottledError({ reason: "series_limit", problem, setting: "" }, { retryAfterMs: 1 });
+}
+
 function activeItems(clock = new ManualClock()): ActiveItems {
-  const tooMany = (counts: object) => new ResourceExhaustedError(JSON.stringify(counts));
+  const tooMany = (counts: object) => limitError(JSON.stringify(counts));
   return new ActiveItems({ clock, tooMany });
 }
 
@@ -23,7 +27,7 @@ describe("ActiveItems", () => {
 
   it("does not count the items of a profile that another limit refuses", () => {
     const active = activeItems();
-    const refusal = new ResourceExhaustedError("another limit");
+    const refusal = limitError("another limit");
     expect(
       active.admit(
         "acme",

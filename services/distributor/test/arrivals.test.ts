@@ -1,43 +1,18 @@
-/**
- * Tests which arrivals are recorded for a request. The tests use a real server, because many
- * requests are refused before they reach the distributor.
- */
-import { once } from "node:events";
-import { connect, constants } from "node:http2";
+/** Tests which arrivals are recorded for a request. */
 import { inspect } from "node:util";
 import { create, toBinary } from "@bufbuild/protobuf";
-import { encodeEnvelope } from "@connectrpc/connect/protocol";
-import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
-import { defaultsOf } from "@hearth/config";
+import { describe, expect, it } from "@jest/globals";
 import { UnavailableError } from "@hearth/errors";
 import { ArrivalOutcome, type Arrival } from "@hearth/proto/hearth/v1";
 import { ExportProfilesServiceRequestSchema } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
-import { PushRequestSchema } from "@hearth/proto/push/v1";
-import { inProcessTransport, requestMetrics } from "@hearth/rpc";
-import { seededRandom } from "@hearth/runtime";
-import { createServer, defaultLimits, HealthStatus } from "@hearth/server";
-import { MetricRegistry, noopLogger } from "@hearth/telemetry";
 import { TENANT_HEADER } from "@hearth/tenancy";
 import type { TenantLimits } from "@hearth/tenant-config/limits";
 
-import { RateLimiter } from "../src/admit/rate-limiter.ts";
-import { ArrivalCollector } from "../src/arrivals/arrival-collector.ts";
-import { explain } from "../src/arrivals/reasons.ts";
-import { DistributorService, distributorSettings } from "../src/index.ts";
 import type { PushedProfile } from "../src/prepare/pprof/index.ts";
-import {
-  defaultTenantLimits,
-  FakeWriter,
-  fakeRouter,
-  ManualClock,
-  NOW_MS,
-  NOW_NANOS,
-  pushedCpu,
-  pushedNameless,
-} from "./support/fakes.ts";
+import { NOW_MS, NOW_NANOS, pushedCpu, pushedNameless } from "./support/fakes.ts";
+import { pushOf } from "./support/protocols.ts";
+import { EXPORT, PUSH, testServer, type Sent as Request } from "./support/server.ts";
 
-const PUSH = "/push.v1.PusherService/Push";
-const EXPORT = "/opentelemetry.proto.collector.profiles.v1development.ProfilesService/Export";
 const { ACCEPTED, DROPPED, REJECTED } = ArrivalOutcome;
 
 interface Content {
@@ -45,24 +20,12 @@ interface Content {
   readonly timeNanos?: bigint;
 }
 
-interface Sent {
-  readonly path: string;
-  readonly type: string;
-  readonly body: Uint8Array;
-  readonly headers?: Record<string, string>;
+interface Sent extends Request {
   readonly limits?: Partial<TenantLimits>;
 }
 
 function pprofOf({ value = 5, timeNanos = NOW_NANOS }: Content): PushedProfile {
   return pushedCpu("api", { timeNanos, samples: [{ stack: ["work", "main"], values: [value] }] });
-}
-
-function pushOf(...profiles: PushedProfile[]): Uint8Array {
-  const series = profiles.map(({ labels, body }) => ({
-    labels: [...labels],
-    samples: [{ rawProfile: body }],
-  }));
-  return toBinary(PushRequestSchema, create(PushRequestSchema, { series }));
 }
 
 function exportOf({ value = 5, timeNanos = NOW_NANOS }: Content, services = ["api"]): Uint8Array {
@@ -93,91 +56,22 @@ function exportOf({ value = 5, timeNanos = NOW_NANOS }: Content, services = ["ap
   return toBinary(ExportProfilesServiceRequestSchema, request);
 }
 
-const clock = new ManualClock();
-const registry = new MetricRegistry();
-let limits = defaultTenantLimits;
-let writer = new FakeWriter();
-let ended = Promise.withResolvers<void>();
-let tenantCount = 0;
-
-const service = new DistributorService(
-  { ...defaultsOf(distributorSettings), workerThreads: 1 },
-  {
-    router: fakeRouter([{ push: (...call) => writer.push(...call) }]),
-    limits: { limitsFor: () => limits },
-    clock,
-    random: seededRandom(7),
-    registry,
-  },
-);
-const server = createServer(
-  {
-    host: "127.0.0.1",
-    port: 0,
-    pathPrefix: "/prefix",
-    limits: defaultLimits,
-    readMaxBytes: 4096,
-    maxCallMs: 60_000,
-    gracefulShutdownTimeoutMs: 1,
-  },
-  {
-    clock,
-    logger: noopLogger,
-    metrics: requestMetrics(registry),
-    health: new HealthStatus(),
-    callers: { multitenancyEnabled: true },
-    services: service.services,
-    routes: [(app) => service.registerRoutes(app)],
-    observer(request, path) {
-      const end = service.arrivals.observer(request, path);
-      return (failure) => ended.resolve(end?.(failure));
-    },
-  },
-);
-const members = [
-  {
-    address: "own",
-    transport: inProcessTransport([service.arrivals.serve({ register() {}, async catchUp() {} })], []),
-  },
-];
-const collector = new ArrivalCollector({ clock, distributors: () => ({ members }) });
-
-beforeAll(() => server.listen());
-afterAll(async () => {
-  await server[Symbol.asyncDispose]();
-  await service[Symbol.asyncDispose]();
-});
+const server = testServer();
+const { registry, collector } = server;
 
 /** Sends a request as a new tenant, and returns all arrivals of that tenant. */
 async function arrivalsOf(
   sent: Sent,
-  answer?: (client: AbortController) => Promise<never>,
+  answer?: (client: AbortController, recorded: Promise<void>) => Promise<never>,
 ): Promise<Arrival[]> {
-  const tenant = `tenant-${++tenantCount}`;
+  const tenant = server.newTenant(sent.limits);
   const client = new AbortController();
-  limits = { ...defaultTenantLimits, ...sent.limits };
-  ended = Promise.withResolvers();
-  writer = new FakeWriter();
-  if (answer) writer.answer = () => answer(client);
-  await send(sent, tenant, client.signal).catch((error: unknown) => {
+  if (answer) tenant.writer.answer = () => answer(client, tenant.recorded());
+  await tenant.send(sent, client.signal).catch((error: unknown) => {
     if (!client.signal.aborted) throw error;
   });
-  await ended.promise;
-  return (await collector.list(tenant)).arrivals;
-}
-
-async function send({ path, type, ...sent }: Sent, tenant: string, signal: AbortSignal): Promise<void> {
-  const origin = `http://127.0.0.1:${server.port}`;
-  const headers = { "content-type": type, "user-agent": "agent/1", [TENANT_HEADER]: tenant, ...sent.headers };
-  const body = type.includes("grpc") ? encodeEnvelope(0, sent.body) : sent.body;
-  if (type !== "application/grpc") {
-    await (await fetch(`${origin}/prefix${path}`, { method: "POST", headers, body, signal })).arrayBuffer();
-    return;
-  }
-  const session = connect(origin);
-  const stream = session.request({ ":method": "POST", ":path": `/prefix${path}`, ...headers });
-  signal.addEventListener("abort", () => stream.close(constants.NGHTTP2_CANCEL));
-  await once(stream.end(body).resume(), "close").finally(() => session.close());
+  await tenant.recorded();
+  return tenant.arrivals();
 }
 
 const viaPush = {
@@ -310,9 +204,9 @@ describe.each([
   });
 
   it("do not claim success if the sender gave up", async () => {
-    const arrivals = await arrivalsOf(valid, async (client) => {
+    const arrivals = await arrivalsOf(valid, async (client, recorded) => {
       client.abort();
-      await ended.promise;
+      await recorded;
       throw new UnavailableError("too late");
     });
     expect(arrivals).toMatchObject([{ reason: "canceled", serviceName: "api" }]);
@@ -376,20 +270,5 @@ describe("arrivals", () => {
     expect((await registry.expose()).body).toContain(
       'pyroscope_distributor_arrivals_total{outcome="rejected",reason="no_tenant",tenant=""} 1\n',
     );
-  });
-});
-
-describe("explain", () => {
-  it("names the rate if a request would fit into the burst", () => {
-    const limiter = new RateLimiter({ clock: new ManualClock() });
-    const rate = { ingestionRateMb: 1, ingestionBurstSizeMb: 1, maxProfileSizeBytes: 0 };
-    limiter.take("acme", 2 ** 20, rate);
-    let message = "";
-    try {
-      limiter.take("acme", 1, rate);
-    } catch (error) {
-      message = (error as Error).message;
-    }
-    expect(explain("rate_limited", message).setting).toBe("-distributor.ingestion-rate-limit-mb");
   });
 });

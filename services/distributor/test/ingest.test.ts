@@ -70,7 +70,7 @@ describe("a pprof profile in the body of /ingest", () => {
     const bench = testBench();
     const response = await upload(bench, { body: "" });
     expect(response.statusCode).toBe(400);
-    expect(response.json()).toEqual({
+    expect(response.json()).toMatchObject({
       code: "invalid_argument",
       message: "profile: body is empty, but format=pprof requires a profile",
     });

@@ -1,3 +1,4 @@
+import { problemOf } from "@hearth/errors";
 import {
   FORMATS,
   formatNamed,
@@ -66,7 +67,7 @@ export function chooseFormat(
   const format = stated ?? detectFormat(bytes) ?? formatByExtension(bytes, fileName ?? "") ?? fallback;
   if (format === undefined) {
     const { name, remedy } = describe(bytes, fileName === undefined ? BY_PARAMETER : BY_EXTENSION);
-    throw new FormatError(`unknown format: the file looks like ${name}; ${remedy}`);
+    throw new FormatError(`unknown format: the file looks like ${name}`, remedy);
   }
   if (format === "folded" || format === "lines") refuseOtherFormats(bytes, format);
   return format;
@@ -74,15 +75,21 @@ export function chooseFormat(
 
 /** Adds a hint to a parser's error if the file seems to be in a different format. */
 export function withFormatHint(error: FormatError, format: FileFormat, bytes: Uint8Array): FormatError {
-  const hint = (text: string) =>
-    new FormatError(`${error.message}; the body looks like ${text}`, { cause: error });
+  const problem = problemOf(error.rejection);
+  const hint = (name: string, remedy?: string): FormatError => {
+    const looks = `the body looks like ${name}`;
+    if (problem === error.message) return new FormatError(`${problem}; ${looks}`, remedy, { cause: error });
+    // The message already ends with a remedy, which the hint continues.
+    const remedies = [error.rejection.remedy, looks, remedy].filter(Boolean);
+    return new FormatError(problem, remedies.join("; "), { cause: error });
+  };
   const detected = detectFormat(bytes);
   if (detected === format) return error;
   if (detected !== undefined) return hint(`another format, so try format=${detected}`);
   const foreign = recognizeForeignFormat(bytes);
-  if (foreign === undefined || foreign.isGeneric === true || foreign.remedy.includes(`format=${format}`))
+  if (foreign === undefined || foreign.isGeneric === true || foreign.readableAs?.includes(format))
     return error;
-  return hint(`${foreign.name}; ${foreign.remedy}`);
+  return hint(foreign.name, foreign.remedy);
 }
 
 function formatByExtension(bytes: Uint8Array, fileName: string): FileFormat | undefined {
@@ -102,9 +109,7 @@ function refuseOtherFormats(bytes: Uint8Array, format: "folded" | "lines"): void
   const shape = shapeOf(text);
   const other = shape === "no-counts" ? undefined : (otherToolsFormat(text) ?? unreadable(text, shape));
   if (other !== undefined)
-    throw new FormatError(
-      `${format}: expected stacks, but the file looks like ${other.name}; ${other.remedy}`,
-    );
+    throw new FormatError(`${format}: expected stacks, but the file looks like ${other.name}`, other.remedy);
 }
 
 /** Describes JSON and binary data, which cannot be stacks whatever the user says. */

@@ -22,7 +22,7 @@ export function detectFormat(bytes: Uint8Array): FileFormat | undefined {
 /** Returns the format of a file that has a known signature, unless it is one that we can read. */
 export function otherToolsFormat(bytes: Uint8Array): ForeignFormat | undefined {
   const format = recognizeForeignFormat(bytes);
-  return format?.isGeneric === true || format?.remedy.includes("format=") ? undefined : format;
+  return format?.isGeneric === true || format?.readableAs !== undefined ? undefined : format;
 }
 
 function detectJson(text: Uint8Array): FileFormat | undefined {

@@ -1,16 +1,17 @@
-import { InvalidArgumentError } from "@hearth/errors";
+import { MalformedProfileError } from "@hearth/errors";
 
 import { UNKNOWN } from "../pprof/pprof-profile.ts";
 import type { WorkingProfile } from "./working-profile.ts";
 
 /** Thrown when a profile decodes as pprof, but its meaning is unclear. */
-export class InvalidPprofError extends InvalidArgumentError {}
+export class InvalidPprofError extends MalformedProfileError {}
 
 /** @throws {InvalidPprofError} if the profile has no sample types. */
 export function checkNotEmpty({ pprof }: WorkingProfile): void {
   if (pprof.sampleTypes.length > 0) return;
   throw new InvalidPprofError(
-    "empty profile: it has no sample types; check that the profiler ran and that the body is a complete pprof profile",
+    "empty profile: it has no sample types",
+    "check that the profiler ran and that the body is a complete pprof profile",
   );
 }
 

@@ -20,8 +20,8 @@ export function openPprof(bytes: Uint8Array, options: DecodePprofOptions = {}): 
   // Other protobuf messages can happen to decode as pprof without an error. If the result looks
   // empty, check whether the bytes are actually in another format.
   const isEmpty = pprof.sampleTypes.length === 0 || pprof.strings.count === 0;
-  const foreign = isEmpty ? describeForeignFormat(bytes) : undefined;
-  if (foreign !== undefined) throw new FormatError(foreign);
+  const foreign = isEmpty ? foreignFormatError(bytes) : undefined;
+  if (foreign !== undefined) throw foreign;
   return new WorkingProfile(pprof, options.memory);
 }
 
@@ -30,15 +30,26 @@ function decode(bytes: Uint8Array, options: DecodePprofOptions): PprofProfile {
     return decodePprof(bytes, options);
   } catch (cause) {
     if (!(cause instanceof InvalidArgumentError)) throw cause;
-    const message =
-      describeForeignFormat(bytes) ??
-      `${cause.message}; expected a pprof profile, optionally compressed with gzip, but received ${bytes.length} bytes ` +
-        `that start with 0x${toHex(bytes.subarray(0, SHOWN_BYTES))}; they may be truncated or in another format`;
-    throw new FormatError(message, { cause });
+    throw (
+      foreignFormatError(bytes, { cause }) ??
+      new FormatError(
+        `${cause.message}; expected a pprof profile, optionally compressed with gzip, but received ${bytes.length} bytes ` +
+          `that start with 0x${toHex(bytes.subarray(0, SHOWN_BYTES))}; they may be truncated or in another format`,
+        undefined,
+        { cause },
+      )
+    );
   }
 }
 
-function describeForeignFormat(bytes: Uint8Array): string | undefined {
+function foreignFormatError(bytes: Uint8Array, options?: ErrorOptions): FormatError | undefined {
   const format = recognizeForeignFormat(bytes);
-  return format && `expected a pprof profile, but the body looks like ${format.name}; ${format.remedy}`;
+  return (
+    format &&
+    new FormatError(
+      `expected a pprof profile, but the body looks like ${format.name}`,
+      format.remedy,
+      options,
+    )
+  );
 }

@@ -1,10 +1,10 @@
-import { InvalidArgumentError } from "@hearth/errors";
+import { MalformedProfileError } from "@hearth/errors";
 
 /**
  * Thrown when a file cannot be read. Parsers create messages that start with the format's name and
- * say where the problem is.
+ * say where the problem is. What the sender should do goes into the second argument.
  */
-export class FormatError extends InvalidArgumentError {}
+export class FormatError extends MalformedProfileError {}
 
 /** The maximum number of entries in any one table. This bounds the memory that a parser uses. */
 export const MAX_TABLE_ENTRIES = 1 << 23;
@@ -12,6 +12,7 @@ export const MAX_TABLE_ENTRIES = 1 << 23;
 /** Creates the error for a table that has reached {@link MAX_TABLE_ENTRIES}. */
 export function tooMany(entries: string): FormatError {
   return new FormatError(
-    `profile has too many ${entries}: limit=${MAX_TABLE_ENTRIES} (not configurable); record for a shorter time`,
+    `profile has too many ${entries}: limit=${MAX_TABLE_ENTRIES} (not configurable)`,
+    "record for a shorter time",
   );
 }

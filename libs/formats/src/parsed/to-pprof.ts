@@ -115,7 +115,8 @@ class PprofWriter {
       return this.out.element(scaled >>> 0, Math.floor(scaled / TWO_32));
     if (!(Math.abs(scaled) < TWO_63))
       throw new FormatError(
-        `a stack's value does not fit in 64 bits: ${type}=${scaled} ${unit}; check the unit and the sample rate`,
+        `a stack's value does not fit in 64 bits: ${type}=${scaled} ${unit}`,
+        "check the unit and the sample rate",
       );
     const exact =
       Number.isInteger(value) && Number.isInteger(scale) ? BigInt(value) * BigInt(scale) : BigInt(scaled);

@@ -14,11 +14,14 @@ export interface ForeignFormat {
    * An instruction that tells the user how to fix the problem, such as "convert it to pprof first".
    */
   readonly remedy: string;
+  /** The values of `format` with which `/ingest` may read the input, if there are any. */
+  readonly readableAs?: readonly string[];
   /** True if the input is text or JSON of a kind that we cannot identify. */
   readonly isGeneric?: boolean;
 }
 
-type Rule = readonly [pattern: RegExp, name: string, remedy: string];
+type Advice = Pick<ForeignFormat, "remedy" | "readableAs">;
+type Rule = readonly [pattern: RegExp, name: string, advice: string | Advice];
 
 /**
  * How many bytes to examine at the start of the input. This must be enough to cover the tar
@@ -110,7 +113,7 @@ const JSON_TEXT: readonly Rule[] = [
   [
     /"(?:callFrame|timeDeltas|callUID|hitCount)"/,
     "a V8 profile in JSON (.cpuprofile, .heapprofile)",
-    ingestAs("cpuprofile or format=heapprofile"),
+    ingestAs("cpuprofile", "heapprofile"),
   ],
   [
     /^\{\s*"snapshot"\s*:\s*\{\s*"meta"/,
@@ -217,8 +220,8 @@ function recognizeSignature(bytes: Uint8Array): ForeignFormat | undefined {
   return format?.name === "base64" && bytes.includes(SPACE, HEAD_BYTES) ? undefined : format;
 }
 
-function ingestAs(format: string): string {
-  return `send it to /ingest with format=${format}`;
+function ingestAs(...formats: string[]): Advice {
+  return { remedy: `send it to /ingest with format=${formats.join(" or format=")}`, readableAs: formats };
 }
 
 function recognizeText(text: string | undefined): ForeignFormat | undefined {
@@ -251,6 +254,7 @@ function textOf(head: Uint8Array): string | undefined {
 }
 
 function recognize(rules: readonly Rule[], text: string): ForeignFormat | undefined {
-  const [, name, remedy] = rules.find(([pattern]) => pattern.test(text)) ?? [];
-  return name === undefined || remedy === undefined ? undefined : { name, remedy };
+  const [, name, advice] = rules.find(([pattern]) => pattern.test(text)) ?? [];
+  if (name === undefined || advice === undefined) return undefined;
+  return typeof advice === "string" ? { name, remedy: advice } : { name, ...advice };
 }

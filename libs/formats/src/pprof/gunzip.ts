@@ -1,6 +1,6 @@
 import { gunzipSync } from "node:zlib";
 
-import { InvalidArgumentError } from "@hearth/errors";
+import { InvalidArgumentError, MalformedProfileError } from "@hearth/errors";
 
 /**
  * The highest compression ratio that deflate can achieve. If the size in a gzip trailer implies a
@@ -28,7 +28,7 @@ export class ProfileTooLargeError extends InvalidArgumentError {}
  * Thrown when a profile's gzip data is damaged, or when the profile was compressed twice. The
  * message tells the client how to fix the upload.
  */
-export class GzipError extends InvalidArgumentError {}
+export class GzipError extends MalformedProfileError {}
 
 /**
  * Decompresses a body if it is gzipped, and enforces a size limit. Concatenated gzip streams are
@@ -50,7 +50,7 @@ export function gunzipBounded(bytes: Uint8Array, limit: { readonly maxSizeBytes:
   }
   const content = gunzipOnce(bytes, limit);
   if (isGzip(content))
-    throw new GzipError("profile is compressed twice (gzip inside gzip); compress it only once");
+    throw new GzipError("profile is compressed twice (gzip inside gzip)", "compress it only once");
   return content;
 }
 
@@ -92,7 +92,9 @@ function damaged(bytes: Uint8Array, cause: unknown): GzipError {
   const problem = isCut
     ? `it ends unexpectedly after ${bytes.length} bytes`
     : `${(cause as Error).message} (${bytes.length} bytes)`;
-  return new GzipError(`profile is not valid gzip: ${problem}; send the complete file, as bytes`, { cause });
+  return new GzipError(`profile is not valid gzip: ${problem}`, "send the complete file, as bytes", {
+    cause,
+  });
 }
 
 /**

@@ -48,7 +48,8 @@ export class BinaryNodeReader {
 
   error(problem: string): FormatError {
     return new FormatError(
-      `${this.#format}: ${problem}: offset=${this.#position}; check the format and that the file is complete`,
+      `${this.#format}: ${problem}: offset=${this.#position}`,
+      "check the format and that the file is complete",
     );
   }
 

@@ -29,7 +29,8 @@ export class FrameNames {
     if (id >= MAX_TABLE_ENTRIES) throw tooMany("distinct frames");
     if (this.#rawNames.sizeBytes > MAX_TOTAL_BYTES) {
       throw new FormatError(
-        `profile's frame names are too long in total: limit=${MAX_TOTAL_BYTES} bytes (not configurable); record for a shorter time`,
+        `profile's frame names are too long in total: limit=${MAX_TOTAL_BYTES} bytes (not configurable)`,
+        "record for a shorter time",
       );
     }
     const { strings } = this.#tree;

@@ -40,13 +40,14 @@ export class JsonReader {
     const utf8 = toUtf8(bytes);
     if (utf8.length * OBJECT_BYTES > MAX_HEAP_BYTES && estimateHeapBytes(utf8) > MAX_HEAP_BYTES) {
       throw this.error(
-        `the JSON would need too much memory: limit=${MAX_HEAP_BYTES} bytes (not configurable); record for a shorter time`,
+        `the JSON would need too much memory: limit=${MAX_HEAP_BYTES} bytes (not configurable)`,
+        "record for a shorter time",
       );
     }
     try {
       return JSON.parse(decodeText(utf8));
     } catch (cause) {
-      throw this.error(`invalid JSON (${String(cause)}); check the format and that the file is complete`, {
+      throw this.error(`invalid JSON (${String(cause)})`, "check the format and that the file is complete", {
         cause,
       });
     }
@@ -71,12 +72,13 @@ export class JsonReader {
 
   unexpected(value: unknown, path: string, expected: string): FormatError {
     return this.error(
-      `${path} is ${describe(value)}, expected ${expected}; check the format or export the file again`,
+      `${path} is ${describe(value)}, expected ${expected}`,
+      "check the format or export the file again",
     );
   }
 
-  error(message: string, options?: ErrorOptions): FormatError {
-    return new FormatError(`${this.#format}: ${message}`, options);
+  error(problem: string, remedy?: string, options?: ErrorOptions): FormatError {
+    return new FormatError(`${this.#format}: ${problem}`, remedy, options);
   }
 }
 

@@ -7,6 +7,7 @@ import { AttributeFilter, DEFAULT_ATTRIBUTE_POLICY, type AttributePolicy } from 
 import { AttributeReader, type TextAttribute } from "./attribute-reader.ts";
 import {
   MAX_REJECTIONS,
+  malformed,
   RejectedProfile,
   type ConvertedExport,
   type ConvertedProfile,
@@ -141,16 +142,16 @@ class ExportConverter {
     const { serviceName } = labels;
     try {
       const converted = this.#convertProfile(profile, labels, index);
-      const reason =
+      const why =
         this.#counts.relabelDroppedSamples > relabelDroppedSamples ? "dropped_by_relabel_rules" : "empty";
       if (converted !== undefined) this.#profiles.push(converted);
-      else this.#options.onSkipped?.({ serviceName, reason, message: "" });
+      else this.#options.onSkipped?.({ index, serviceName, why });
     } catch (error) {
       if (!(error instanceof RejectedProfile)) throw error;
       this.#counts.rejectedProfiles++;
-      this.#options.onSkipped?.({ serviceName, reason: error.reason, message: error.message });
+      this.#options.onSkipped?.({ index, serviceName, why: error.rejection });
       if (this.#rejections.length >= MAX_REJECTIONS) return;
-      this.#rejections.push({ index, reason: error.reason, message: error.message });
+      this.#rejections.push({ ...error.rejection, index });
     }
   }
 
@@ -197,8 +198,9 @@ class ExportConverter {
 
   #timeOf({ timeUnixNanos }: OtlpProfile): bigint {
     if (timeUnixNanos >= INT64_LIMIT)
-      throw new RejectedProfile(
-        `profile time is out of range: time_unix_nano=${timeUnixNanos}; send Unix time in nanoseconds, or 0 for the current time`,
+      throw malformed(
+        `profile time is out of range: time_unix_nano=${timeUnixNanos}`,
+        "send Unix time in nanoseconds, or 0 for the current time",
       );
     return timeUnixNanos === 0n ? this.#options.nowNanos : timeUnixNanos;
   }
@@ -235,10 +237,12 @@ class ExportConverter {
     const { maxSamplesPerProfile } = this.#options.limits;
     const count = endSample - firstSample;
     if (maxSamplesPerProfile === 0 || count <= maxSamplesPerProfile) return;
-    throw new RejectedProfile(
-      `profile has ${count} samples, and the limit is ${maxSamplesPerProfile} (max_profile_stacktrace_samples); send smaller profiles or raise the limit`,
-      "samples_limit",
-    );
+    throw new RejectedProfile({
+      reason: "samples_limit",
+      problem: `profile has ${count} samples, and the limit is ${maxSamplesPerProfile} (max_profile_stacktrace_samples)`,
+      setting: "-validation.max-profile-stacktrace-samples",
+      remedy: "send smaller profiles or raise the limit",
+    });
   }
 
   #labelsOf(sample: number, kind: ProfileKind, scopeLabels: ScopeLabels): Labels | undefined {
@@ -246,10 +250,12 @@ class ExportConverter {
     const indexes = attribute.subarray(firstAttribute[sample], firstAttribute[sample + 1]);
     const { maxAttributesPerSample } = this.#options.limits;
     if (maxAttributesPerSample !== 0 && indexes.length > maxAttributesPerSample) {
-      throw new RejectedProfile(
-        `sample has ${indexes.length} attributes, and the limit is ${maxAttributesPerSample} (max_profile_stacktrace_sample_labels); send fewer attributes or raise the limit`,
-        "sample_labels_limit",
-      );
+      throw new RejectedProfile({
+        reason: "sample_labels_limit",
+        problem: `sample has ${indexes.length} attributes, and the limit is ${maxAttributesPerSample} (max_profile_stacktrace_sample_labels)`,
+        setting: "-validation.max-profile-stacktrace-sample-labels",
+        remedy: "send fewer attributes or raise the limit",
+      });
     }
     return scopeLabels.labels(kind.name, this.#sampleAttributes.seriesOf(indexes));
   }
@@ -260,16 +266,16 @@ function checkTotal(groups: readonly GroupBuilder[], { sampleType }: ProfileKind
     (sum, { values }) => values.reduce((all: number, each) => all + Number(each), sum),
     0,
   );
-  const reason = excessiveTotal(sampleType, total);
-  if (reason !== undefined) throw new RejectedProfile(reason);
+  const excess = excessiveTotal(sampleType, total);
+  if (excess !== undefined) throw new RejectedProfile(excess);
 }
 
 function unreadPayload({ originalPayloadBytes, originalPayloadFormat }: OtlpProfile): RejectedProfile {
   const format =
     originalPayloadFormat === "" ? "an unnamed format" : `the format ${shorten(originalPayloadFormat)}`;
   const known = /^(?:pprof|jfr)/u.exec(originalPayloadFormat.toLowerCase());
-  return new RejectedProfile(
-    `profile has no samples, only an original_payload of ${originalPayloadBytes} bytes in ${format}, which is not supported; ` +
-      `send the profile as samples, or send the payload to /ingest?name=my-service${known ? `&format=${known[0]}` : ""}`,
+  return malformed(
+    `profile has no samples, only an original_payload of ${originalPayloadBytes} bytes in ${format}, which is not supported`,
+    `send the profile as samples, or send the payload to /ingest?name=my-service${known ? `&format=${known[0]}` : ""}`,
   );
 }

@@ -1,3 +1,4 @@
+import { rejection, type Rejection, type RejectionFacts } from "@hearth/errors";
 import type { Labels } from "@hearth/labels";
 import type { ProfileHead, SampleGroup } from "@hearth/profile";
 import type { Symbols } from "@hearth/symbols";
@@ -45,16 +46,10 @@ export interface ConvertCounts {
 
 /**
  * Applies a tenant's relabeling and validation rules to a label set, and returns the resulting
- * labels. Returns `undefined` if samples with these labels should be dropped, or a `LabelRefusal`
+ * labels. Returns `undefined` if samples with these labels should be dropped, or a `Rejection`
  * if the labels are invalid.
  */
-export type PrepareLabels = (labels: Labels) => Labels | undefined | LabelRefusal;
-
-export interface LabelRefusal {
-  /** The value for the `reason` label on the metrics that count discarded profiles. */
-  readonly reason: string;
-  readonly message: string;
-}
+export type PrepareLabels = (labels: Labels) => Labels | undefined | Rejection;
 
 /**
  * The maximum number of rejected profiles that are reported individually. Any further rejections
@@ -85,24 +80,17 @@ export interface ConvertedProfile {
   readonly groups: readonly SampleGroup[];
 }
 
+/** A profile of which nothing is stored. */
 export interface SkippedProfile {
-  readonly serviceName: string;
-  /** `empty`, `dropped_by_relabel_rules`, or the reason of a {@link ProfileRejection}. */
-  readonly reason: string;
-  /** The message is empty unless the profile was rejected. */
-  readonly message: string;
-}
-
-export interface ProfileRejection {
   /** Index of the profile in the export. */
   readonly index: number;
-  /**
-   * The value for the `reason` label on the metrics that count discarded profiles. It is
-   * `malformed_profile`, `samples_limit`, `sample_labels_limit`, or the reason from a {@link
-   * LabelRefusal}.
-   */
-  readonly reason: string;
-  readonly message: string;
+  readonly serviceName: string;
+  readonly why: "empty" | "dropped_by_relabel_rules" | Rejection;
+}
+
+export interface ProfileRejection extends Rejection {
+  /** Index of the profile in the export. */
+  readonly index: number;
 }
 
 /** The tenant's limits for the conversion. A value of 0 means no limit. */
@@ -132,13 +120,16 @@ export interface ConvertLimits {
  * dominate the conversion time when many profiles are invalid.
  */
 export class RejectedProfile {
-  readonly message: string;
-  readonly reason: string;
+  readonly rejection: Rejection;
 
-  constructor(message: string, reason = "malformed_profile") {
-    this.message = message;
-    this.reason = reason;
+  constructor(what: RejectionFacts | Rejection) {
+    this.rejection = "problem" in what ? rejection(what) : what;
   }
+}
+
+/** Creates the rejection of a profile that is invalid regardless of its tenant's limits. */
+export function malformed(problem: string, remedy?: string): RejectedProfile {
+  return new RejectedProfile({ reason: "malformed_profile", problem, remedy });
 }
 
 /**
@@ -153,7 +144,7 @@ export function indexOutOfRange(
   { table, count }: { readonly table: string; readonly count: number },
 ): RejectedProfile {
   const shown = index === OUT_OF_RANGE ? "negative or larger than 32 bits" : String(index);
-  return new RejectedProfile(
+  return malformed(
     `${from} index is out of range: it is ${shown}, but ${table} has ${count} entries (counted from 0, which means "none")`,
   );
 }

@@ -2,7 +2,7 @@ import { storedTypeName } from "@hearth/labels";
 import { excessiveTypeText, MAX_PROFILE_TYPES_BYTES, type TypeAndUnit } from "@hearth/profile";
 import type { OtlpProfile, OtlpStrings, OtlpValueType } from "../otlp-export.ts";
 import type { AttributeReader } from "./attribute-reader.ts";
-import { indexOutOfRange, RejectedProfile } from "./converted-export.ts";
+import { indexOutOfRange, malformed, RejectedProfile } from "./converted-export.ts";
 import { profileKind, type ProfileKind } from "./profile-kind.ts";
 
 const encoder = new TextEncoder();
@@ -40,9 +40,7 @@ export class KindReader {
   #readNew({ sampleType, periodType, period }: OtlpProfile): ProfileKind {
     const type = sampleType === undefined ? undefined : this.#typeOf("sample_type", sampleType);
     if (type === undefined || type.type === "")
-      throw new RejectedProfile(
-        "profile has no sample type; set sample_type with type_strindex and unit_strindex",
-      );
+      throw malformed("profile has no sample type", "set sample_type with type_strindex and unit_strindex");
     const hasPeriod = period > 0n && periodType !== undefined;
     const kind = profileKind(
       { ...type, type: storedTypeName(type.type) },
@@ -55,10 +53,10 @@ export class KindReader {
   #typeOf(field: string, { type, unit }: OtlpValueType): TypeAndUnit {
     const { count, offsets } = this.#strings;
     const sizeOf = (index: number): number => (offsets[index + 1] ?? 0) - (offsets[index] ?? 0);
-    const reason =
+    const excess =
       excessiveTypeText(`the name of ${field}`, sizeOf(type)) ??
       excessiveTypeText(`the unit of ${field}`, sizeOf(unit));
-    if (reason !== undefined) throw new RejectedProfile(reason);
+    if (excess !== undefined) throw new RejectedProfile(excess);
     const texts = { type: this.#reader.text(type), unit: this.#reader.text(unit) };
     const table = { table: "string_table", count };
     if (texts.type === undefined) throw indexOutOfRange("type_strindex: string", type, table);
@@ -72,9 +70,10 @@ export class KindReader {
     if (this.#profileTypes.has(profileType)) return;
     const sizeBytes = this.#sizeBytes + encoder.encode(profileType).length;
     if (sizeBytes > MAX_PROFILE_TYPES_BYTES)
-      throw new RejectedProfile(
+      throw malformed(
         `the ${this.#profileTypes.size + 1} profile types of the export have ${sizeBytes} bytes in total, ` +
-          `and the limit is ${MAX_PROFILE_TYPES_BYTES}; use attributes for names that vary`,
+          `and the limit is ${MAX_PROFILE_TYPES_BYTES}`,
+        "use attributes for names that vary",
       );
     this.#profileTypes.add(profileType);
     this.#sizeBytes = sizeBytes;

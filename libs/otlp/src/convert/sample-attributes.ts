@@ -1,4 +1,4 @@
-import { indexOutOfRange, RejectedProfile } from "./converted-export.ts";
+import { indexOutOfRange, malformed } from "./converted-export.ts";
 import type { AttributeFilter } from "./attribute-policy.ts";
 import type { AttributeReader, TextAttribute } from "./attribute-reader.ts";
 import { withoutThreadId } from "./async-profiler.ts";
@@ -82,9 +82,7 @@ export class SampleAttributes {
     if (index === 0) return { key: "", value: "" };
     const { attributeCount: count } = this.#reader;
     if (index >= count) throw indexOutOfRange("attribute", index, { table: "attribute_table", count });
-    throw new RejectedProfile(
-      `attribute_table entry ${index} refers to a string that string_table does not have`,
-    );
+    throw malformed(`attribute_table entry ${index} refers to a string that string_table does not have`);
   }
 
   #intern(kept: ReadonlyMap<string, string>, service: ServiceCandidate): SampleSeries {

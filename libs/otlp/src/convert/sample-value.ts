@@ -1,5 +1,5 @@
 import type { OtlpSamples } from "../otlp-export.ts";
-import { RejectedProfile } from "./converted-export.ts";
+import { malformed } from "./converted-export.ts";
 
 export interface ValueRules {
   /**
@@ -30,10 +30,11 @@ export function sampleValue(samples: OtlpSamples, index: number, rules: ValueRul
   const values = valueCount[index]!;
   const timestamps = timestampCount[index]!;
   if (values === 0 && timestamps === 0)
-    throw new RejectedProfile("sample has neither values nor timestamps; send at least one of them");
+    throw malformed("sample has neither values nor timestamps", "send at least one of them");
   if (values > 1 && values !== timestamps && !rules.hasManyValues) {
-    throw new RejectedProfile(
-      `sample has ${values} values and ${timestamps} timestamps; send one value, or one for each timestamp`,
+    throw malformed(
+      `sample has ${values} values and ${timestamps} timestamps`,
+      "send one value, or one for each timestamp",
     );
   }
   const sum = values === 0 ? timestamps : sumOfValues(samples, index);
@@ -51,7 +52,7 @@ function scaled(value: number | bigint, scale: bigint): number | bigint {
 
 function inRange(value: number | bigint): number | bigint {
   if (typeof value === "number" || (value < INT64_LIMIT && value >= -INT64_LIMIT)) return value;
-  throw new RejectedProfile(
+  throw malformed(
     `sample value does not fit in 64 bits: value=${value} (event counts are multiplied by the period)`,
   );
 }

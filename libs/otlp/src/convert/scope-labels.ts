@@ -1,9 +1,10 @@
+import type { Rejection } from "@hearth/errors";
 import { compareBytes, type Label, type Labels } from "@hearth/labels";
 import { seriesKey } from "@hearth/profile";
 import type { OtlpAttribute, OtlpResource, OtlpScope } from "../otlp-export.ts";
 import type { AttributeFilter } from "./attribute-policy.ts";
 import type { AttributeReader, TextAttribute } from "./attribute-reader.ts";
-import { RejectedProfile, type LabelRefusal, type PrepareLabels } from "./converted-export.ts";
+import { RejectedProfile, type PrepareLabels } from "./converted-export.ts";
 import type { SampleSeries } from "./sample-attributes.ts";
 import { betterService, serviceOf, type ServiceCandidate } from "./service-name.ts";
 
@@ -21,7 +22,7 @@ export interface ScopeLabelOptions {
 type Outcome =
   | { readonly type: "kept"; readonly labels: Labels }
   | { readonly type: "dropped" }
-  | { readonly type: "refused"; readonly refusal: LabelRefusal };
+  | { readonly type: "refused"; readonly refusal: Rejection };
 
 /**
  * The maximum number of attributes that become labels. This cap applies even if the tenant has no
@@ -96,7 +97,7 @@ export class ScopeLabels {
     const outcome = this.#outcome(profileName, series);
     if (outcome.type === "kept") return outcome.labels;
     if (outcome.type === "dropped") return undefined;
-    throw new RejectedProfile(outcome.refusal.message, outcome.refusal.reason);
+    throw new RejectedProfile(outcome.refusal);
   }
 
   #outcome(profileName: string, series: SampleSeries): Outcome {

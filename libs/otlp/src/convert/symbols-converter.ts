@@ -8,7 +8,7 @@ import {
 import { maxFrameCount, tooManyFrames } from "@hearth/profile";
 import type { OtlpDictionary } from "../otlp-export.ts";
 import type { AttributeReader } from "./attribute-reader.ts";
-import { indexOutOfRange, RejectedProfile, type ConvertLimits } from "./converted-export.ts";
+import { indexOutOfRange, malformed, type ConvertLimits } from "./converted-export.ts";
 import { finish, hashBytes, mix } from "./content-hash.ts";
 import { isFirstMappingEmpty } from "./first-entries.ts";
 import { convertLocations, NO_LOCATION, type ConvertedLocations } from "./location-converter.ts";
@@ -114,7 +114,7 @@ export class SymbolsConverter {
     const end = firstLocation[index + 1]!;
     const { start: kept, frameCount } = this.#keptPart(first, end);
     const limit = maxFrameCount(location.length);
-    if (this.#frameCount + frameCount > limit) throw new RejectedProfile(tooManyFrames(limit));
+    if (this.#frameCount + frameCount > limit) throw malformed(tooManyFrames(limit));
     if (kept > first) this.#truncatedCount++;
     let stacktrace = 0;
     for (let at = end - 1; at >= kept; at--) {

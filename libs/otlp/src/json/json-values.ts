@@ -1,4 +1,4 @@
-import { InvalidArgumentError } from "@hearth/errors";
+import { RejectedError } from "@hearth/errors";
 import { OUT_OF_RANGE } from "../otlp-export.ts";
 
 /*
@@ -24,7 +24,7 @@ export function fieldOf(object: JsonObject, ...names: readonly string[]): unknow
 /**
  * Returns a field's value as an object, or an empty object if the field is absent.
  *
- * @throws {InvalidArgumentError} if the value is not an object. The message includes `name`.
+ * @throws {RejectedError} if the value is not an object. The message includes `name`.
  */
 export function objectOf(value: unknown, name: string): JsonObject {
   if (value === undefined) return {};
@@ -37,7 +37,7 @@ export function objectOf(value: unknown, name: string): JsonObject {
 /**
  * Returns a field's value as an array, or an empty array if the field is absent.
  *
- * @throws {InvalidArgumentError} if the value is not an array. The message includes `name`.
+ * @throws {RejectedError} if the value is not an array. The message includes `name`.
  */
 export function listOf(value: unknown, name: string): readonly unknown[] {
   if (value === undefined) return [];
@@ -48,7 +48,7 @@ export function listOf(value: unknown, name: string): readonly unknown[] {
 /**
  * Returns a field's value as a string, or an empty string if the field is absent.
  *
- * @throws {InvalidArgumentError} if the value is not a string. The message includes `name`.
+ * @throws {RejectedError} if the value is not a string. The message includes `name`.
  */
 export function textOf(value: unknown, name: string): string {
   if (value === undefined) return "";
@@ -102,6 +102,9 @@ export function idOf(value: unknown, name: string, sizeBytes: number): Uint8Arra
  *
  * @param reason - what is wrong, including the name of the affected field.
  */
-export function malformedJson(reason: string, options?: ErrorOptions): InvalidArgumentError {
-  return new InvalidArgumentError(`otlp export in JSON is invalid: ${reason}`, options);
+export function malformedJson(reason: string, options?: ErrorOptions): RejectedError {
+  return new RejectedError(
+    { reason: "invalid_request", problem: `otlp export in JSON is invalid: ${reason}` },
+    options,
+  );
 }

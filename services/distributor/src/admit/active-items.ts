@@ -1,4 +1,4 @@
-import type { ResourceExhaustedError } from "@hearth/errors";
+import type { ThrottledError } from "@hearth/errors";
 import { RecentMap, type Clock } from "@hearth/runtime";
 
 /**
@@ -16,7 +16,7 @@ export type TooMany = (counts: {
   readonly limit: number;
   readonly active: number;
   readonly fresh: number;
-}) => ResourceExhaustedError;
+}) => ThrottledError;
 
 /**
  * Limits how many distinct items, such as series, a tenant can have active at once. When the tenant
@@ -49,8 +49,8 @@ export class ActiveItems {
     tenant: string,
     limit: number,
     items: () => Iterable<string>,
-    admitRest?: () => ResourceExhaustedError | undefined,
-  ): ResourceExhaustedError | undefined {
+    admitRest?: () => ThrottledError | undefined,
+  ): ThrottledError | undefined {
     if (limit === 0) {
       this.#tenants.delete(tenant);
       return admitRest?.();

@@ -1,4 +1,4 @@
-import { InvalidArgumentError, ResourceExhaustedError } from "@hearth/errors";
+import { RejectedError, ThrottledError } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
 import type { TenantLimits } from "@hearth/tenant-config/limits";
 import { estimateDecompressedBytes } from "../prepare/estimate-size.ts";
@@ -70,19 +70,15 @@ export class Admission {
    *
    * @param size.receivedBytes - the size of the push as received.
    * @param size.estimatedBytes - the estimated size after decompression.
-   * @throws {InvalidArgumentError} if the request is too large.
-   * @throws {ResourceExhaustedError} if the tenant is over its quota or rate limit.
+   * @throws {RejectedError} if the request is too large.
+   * @throws {ThrottledError} if the tenant is over its quota or rate limit.
    */
   checkEstimate(push: Push, size: { receivedBytes: number; estimatedBytes: number }): void {
     const { tenant, limits } = push;
     const { receivedBytes, estimatedBytes } = size;
     this.#checkSize(push, receivedBytes);
-    this.#countRefusal("ingest_limit_reached", push, estimatedBytes, () =>
-      this.#quota.check(tenant, limits.ingestionLimit),
-    );
-    this.#countRefusal("rate_limited", push, estimatedBytes, () =>
-      this.#rates.check(tenant, estimatedBytes, limits),
-    );
+    this.#countRefusal(push, estimatedBytes, () => this.#quota.check(tenant, limits.ingestionLimit));
+    this.#countRefusal(push, estimatedBytes, () => this.#rates.check(tenant, estimatedBytes, limits));
   }
 
   /**
@@ -95,9 +91,7 @@ export class Admission {
     const { sizeBytes, indexedBytes, preparedBytes } = size;
     this.#checkSize(push, sizeBytes);
     const { tenant, limits } = push;
-    this.#countRefusal("rate_limited", push, sizeBytes, () =>
-      this.#rates.take(tenant, sizeBytes, limits, indexedBytes),
-    );
+    this.#countRefusal(push, sizeBytes, () => this.#rates.take(tenant, sizeBytes, limits, indexedBytes));
     const excessBytes = preparedBytes - FREE_GROWTH * sizeBytes - MIB;
     if (excessBytes > 0) this.#rates.overdraw(tenant, excessBytes, limits);
   }
@@ -115,9 +109,7 @@ export class Admission {
     const { tenant, limits } = push;
     const sizeBytes = Math.max(recordingBytes, profiles.sizeBytes);
     if (sizeBytes <= burstBytes(limits)) return this.charge(push, profiles);
-    this.#countRefusal("rate_limited", push, sizeBytes, () =>
-      this.#rates.take(tenant, 0, limits, profiles.indexedBytes),
-    );
+    this.#countRefusal(push, sizeBytes, () => this.#rates.take(tenant, 0, limits, profiles.indexedBytes));
     this.#rates.overdraw(tenant, Math.max(sizeBytes, profiles.preparedBytes), limits);
   }
 
@@ -125,23 +117,20 @@ export class Admission {
     const { ingestionBodyLimitMb } = limits;
     if (ingestionBodyLimitMb === 0 || sizeBytes <= ingestionBodyLimitMb * MIB) return;
     this.#counters.discarded("body_size_limit_exceeded", tenant, { profileCount, sizeBytes });
-    throw new InvalidArgumentError(
-      `request exceeds the limit of its tenant: size_bytes=${sizeBytes} ingestion_body_limit_mb=${ingestionBodyLimitMb} tenant=${tenant}; ` +
-        "send smaller requests or raise the limit",
-    );
+    throw new RejectedError({
+      reason: "body_size_limit_exceeded",
+      problem: `request exceeds the limit of its tenant: size_bytes=${sizeBytes} ingestion_body_limit_mb=${ingestionBodyLimitMb} tenant=${tenant}`,
+      setting: "-distributor.ingestion-body-limit-mb",
+      remedy: "send smaller requests or raise the limit",
+    });
   }
 
-  #countRefusal(
-    reason: string,
-    { tenant, profileCount }: Push,
-    sizeBytes: number,
-    attempt: () => void,
-  ): void {
+  #countRefusal({ tenant, profileCount }: Push, sizeBytes: number, attempt: () => void): void {
     try {
       attempt();
     } catch (error) {
-      if (error instanceof ResourceExhaustedError)
-        this.#counters.discarded(reason, tenant, { profileCount, sizeBytes });
+      if (error instanceof ThrottledError)
+        this.#counters.discarded(error.rejection.reason, tenant, { profileCount, sizeBytes });
       throw error;
     }
   }

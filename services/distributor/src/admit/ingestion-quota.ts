@@ -1,5 +1,5 @@
 import { parseDuration } from "@hearth/config";
-import { ResourceExhaustedError } from "@hearth/errors";
+import { ThrottledError } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
 import type { IngestionLimit } from "@hearth/tenant-config/limits";
 
@@ -29,7 +29,7 @@ export class IngestionQuota {
    * Checks a push against the tenant's overall quota. Once the quota has been reached, only a fixed
    * number of pushes are admitted per sampling period.
    *
-   * @throws {ResourceExhaustedError} if the push is not admitted.
+   * @throws {ThrottledError} if the push is not admitted.
    */
   check(tenant: string, limit: IngestionLimit | null): void {
     if (!limit?.limit_reached || this.#admit(tenant, limit)) return;
@@ -59,12 +59,12 @@ export class IngestionQuota {
    *
    * @returns the error to report for the group's profiles, or undefined if the push is admitted.
    */
-  admitGroup(tenant: string, limit: IngestionLimit, group: string): ResourceExhaustedError | undefined {
+  admitGroup(tenant: string, limit: IngestionLimit, group: string): ThrottledError | undefined {
     return this.#admit(keyOf(tenant, group), limit) ? undefined : this.groupError(limit, group);
   }
 
   /** Creates the error to return to a client when a usage group has reached its quota. */
-  groupError(limit: IngestionLimit, group: string): ResourceExhaustedError {
+  groupError(limit: IngestionLimit, group: string): ThrottledError {
     const allowed = formatMib(limit.usage_groups[group]?.period_limit_mb ?? 0);
     return this.#quotaError(limit, allowed, ` of usage group ${group}`);
   }
@@ -90,10 +90,14 @@ export class IngestionQuota {
     return period;
   }
 
-  #quotaError(limit: IngestionLimit, allowed: string, subject = ""): ResourceExhaustedError {
+  #quotaError(limit: IngestionLimit, allowed: string, subject = ""): ThrottledError {
     const resetMs = limit.limit_reset_time * 1000;
-    return new ResourceExhaustedError(
-      `limit of ${allowed}/${limit.period_type}${subject} reached, next reset at ${rfc3339(resetMs)}`,
+    return new ThrottledError(
+      {
+        reason: "ingest_limit_reached",
+        problem: `limit of ${allowed}/${limit.period_type}${subject} reached, next reset at ${rfc3339(resetMs)}`,
+        setting: "ingestion_limit",
+      },
       { retryAfterMs: Math.max(1000, resetMs - this.#clock.nowMs()) },
     );
   }

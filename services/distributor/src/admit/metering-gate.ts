@@ -1,4 +1,4 @@
-import type { ResourceExhaustedError } from "@hearth/errors";
+import type { ThrottledError } from "@hearth/errors";
 import type { Random } from "@hearth/runtime";
 import type { MeteringVerdict } from "../prepare/metering/judge-series.ts";
 import type { MeteringTask } from "../prepare/metering/metering-task.ts";
@@ -43,10 +43,13 @@ export class MeteringGate {
    * function returns an error if a profile must be rejected. The push is counted only once per
    * usage group, no matter how many of its profiles belong to that group.
    */
-  quotaCheckOf({ tenant, limits }: Push): (verdict: MeteringVerdict | undefined) => Error | undefined {
+  quotaCheckOf({
+    tenant,
+    limits,
+  }: Push): (verdict: MeteringVerdict | undefined) => ThrottledError | undefined {
     const { ingestionLimit } = limits;
-    const refusals = new Map<string, ResourceExhaustedError | undefined>();
-    const refusalOf = (group: string): ResourceExhaustedError | undefined => {
+    const refusals = new Map<string, ThrottledError | undefined>();
+    const refusalOf = (group: string): ThrottledError | undefined => {
       if (ingestionLimit && !refusals.has(group))
         refusals.set(group, this.#quota.admitGroup(tenant, ingestionLimit, group));
       return refusals.get(group);
@@ -60,9 +63,9 @@ export class MeteringGate {
    * @returns an error for each profile that was rejected entirely, keyed by the profile's index in
    *   the export.
    */
-  chargeExport(push: Push, judged: readonly JudgedProfile[]): Map<number, ResourceExhaustedError> {
+  chargeExport(push: Push, judged: readonly JudgedProfile[]): Map<number, ThrottledError> {
     const checkQuota = this.quotaCheckOf(push);
-    const refused = new Map<number, ResourceExhaustedError>();
+    const refused = new Map<number, ThrottledError>();
     for (const { index, verdict } of judged) {
       if (verdict.fate !== "refuse") {
         // Count the push against the quota, but ignore the result of the check. This profile's rows

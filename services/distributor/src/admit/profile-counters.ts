@@ -1,5 +1,7 @@
+import type { RejectionReason } from "@hearth/errors";
 import { labelValue, type Label } from "@hearth/labels";
 import { BoundedLabel } from "@hearth/telemetry";
+import type { DropReason } from "../arrivals/explanations.ts";
 import type { DistributorMetrics } from "../metrics.ts";
 import type { MeteringVerdict } from "../prepare/metering/judge-series.ts";
 import type { JudgedProfile } from "../prepare/otlp/judge-export.ts";
@@ -30,6 +32,9 @@ const DEFECTS = [
   ["invalid_span_id", "badSpanIds"],
 ] as const satisfies readonly (readonly [string, keyof PrepareCounts])[];
 
+/** The values of the `reason` label on the metrics that count discarded profiles. */
+type DiscardReason = RejectionReason | DropReason;
+
 /** The number of defects of each kind. A missing field is treated as 0. */
 type DefectCounts = Partial<Pick<PrepareCounts, (typeof DEFECTS)[number][1]>>;
 
@@ -55,19 +60,19 @@ export class ProfileCounters {
     this.#metrics.pushBatchSeries.observe({ tenant }, profileCount);
   }
 
-  /**
-   * Records the number and size of discarded profiles.
-   *
-   * @param reason - the value for the `reason` metric label.
-   */
-  discarded(reason: string, tenant: string, amount: { profileCount: number; sizeBytes: number }): void {
+  /** Records the number and size of discarded profiles. */
+  discarded(
+    reason: DiscardReason,
+    tenant: string,
+    amount: { profileCount: number; sizeBytes: number },
+  ): void {
     this.#metrics.discardedSamples.inc({ reason, tenant }, amount.profileCount);
     this.#metrics.discardedBytes.inc({ reason, tenant }, amount.sizeBytes);
   }
 
   /** Records one discarded profile, in the metrics of both its tenant and its usage groups. */
   discardedProfile(
-    reason: string,
+    reason: DiscardReason,
     tenant: string,
     sizeBytes: number,
     metering: MeteringVerdict | undefined,
@@ -154,7 +159,7 @@ export class ProfileCounters {
    * Records the rejected batches of an export as discarded. Each row is counted as one profile,
    * because a batch does not track which rows came from the same profile.
    */
-  refusedBatches(reason: string, tenant: string, batches: readonly PreparedBatch[]): void {
+  refusedBatches(reason: DiscardReason, tenant: string, batches: readonly PreparedBatch[]): void {
     for (const { rowCount, columns } of batches)
       this.discarded(reason, tenant, { profileCount: rowCount, sizeBytes: columns.length });
   }

@@ -1,4 +1,4 @@
-import { ResourceExhaustedError } from "@hearth/errors";
+import { ThrottledError } from "@hearth/errors";
 import { MAX_PROFILE_TYPES_BYTES } from "@hearth/profile";
 import { TokenBucket, type Clock } from "@hearth/runtime";
 
@@ -46,7 +46,7 @@ export class RateLimiter {
    * Checks whether a push of `sizeBytes` would currently be admitted, without taking any tokens.
    * Call this with an estimated size to reject a push before doing any work on it.
    *
-   * @throws {ResourceExhaustedError} if the rate limit is exceeded.
+   * @throws {ThrottledError} if the rate limit is exceeded.
    */
   check(tenant: string, sizeBytes: number, rate: Rate): void {
     if (rate.ingestionRateMb === 0) return;
@@ -59,7 +59,7 @@ export class RateLimiter {
    * Takes tokens for a push of `sizeBytes` bytes. There is a surcharge for `indexedBytes`, the
    * amount of text that the push adds to the metastore's index.
    *
-   * @throws {ResourceExhaustedError} if the rate limit is exceeded, in which case no tokens are
+   * @throws {ThrottledError} if the rate limit is exceeded, in which case no tokens are
    *   taken.
    */
   take(tenant: string, sizeBytes: number, rate: Rate, indexedBytes = 0): void {
@@ -126,22 +126,29 @@ function rateError(
   tenant: string,
   rate: Rate,
   push: { sizeBytes: number; indexBytes: number; tokens: number },
-): ResourceExhaustedError {
+): ThrottledError {
   const { sizeBytes, indexBytes, tokens } = push;
   const missing = Math.min(sizeBytes, burstBytes(rate)) - tokens;
   const retryAfterMs = Math.max(1, Math.ceil((missing / (rate.ingestionRateMb * MIB)) * 1000));
-  const advice =
+  const [advice, setting] =
     sizeBytes > burstBytes(rate)
-      ? "send smaller requests, or raise -distributor.ingestion-burst-size-mb"
-      : "send less, or raise -distributor.ingestion-rate-limit-mb";
-  return new ResourceExhaustedError(
-    `push rate limit (ingestion_rate_mb: ${rate.ingestionRateMb} MiB per second, ingestion_burst_size_mb: ` +
-      `${(burstBytes(rate) / MIB).toFixed(1)} MiB) of tenant ${tenant} exceeded ` +
-      (sizeBytes > 0 ? `while adding ${(sizeBytes / MIB).toFixed(3)} MiB` : "by earlier uploads") +
-      (indexBytes > 0
-        ? `, including ${(indexBytes / MIB).toFixed(3)} MiB for names of services and profile types, which count eight times; move variable parts of names into labels, `
-        : "; ") +
-      `${advice} globally or in the overrides of this tenant`,
+      ? ["send smaller requests", "-distributor.ingestion-burst-size-mb"]
+      : ["send less", "-distributor.ingestion-rate-limit-mb"];
+  return new ThrottledError(
+    {
+      reason: "rate_limited",
+      problem:
+        `push rate limit (ingestion_rate_mb: ${rate.ingestionRateMb} MiB per second, ingestion_burst_size_mb: ` +
+        `${(burstBytes(rate) / MIB).toFixed(1)} MiB) of tenant ${tenant} exceeded ` +
+        (sizeBytes > 0 ? `while adding ${(sizeBytes / MIB).toFixed(3)} MiB` : "by earlier uploads") +
+        (indexBytes > 0
+          ? `, including ${(indexBytes / MIB).toFixed(3)} MiB for names of services and profile types, which count eight times`
+          : ""),
+      setting,
+      remedy:
+        (indexBytes > 0 ? "move variable parts of names into labels, " : "") +
+        `${advice}, or raise ${setting} globally or in the overrides of this tenant`,
+    },
     { retryAfterMs },
   );
 }

@@ -1,4 +1,4 @@
-import { ResourceExhaustedError } from "@hearth/errors";
+import { ThrottledError } from "@hearth/errors";
 import { readColumnsHead } from "@hearth/profile";
 import type { Clock } from "@hearth/runtime";
 import type { TenantLimits } from "@hearth/tenant-config/limits";
@@ -31,7 +31,7 @@ export class SeriesLimits {
       "maxActiveSeriesPerTenant" | "maxLabelNamesPerTenant" | "maxProfileTypesPerTenant"
     >,
     batches: readonly PreparedBatch[],
-  ): ResourceExhaustedError | undefined {
+  ): ThrottledError | undefined {
     const labelNames = (): string[] => batches.flatMap((batch) => batch.labelNames);
     const profileTypes = (): string[] => batches.flatMap((batch) => batch.profileTypes);
     const fingerprints = (): string[] =>
@@ -47,22 +47,37 @@ export class SeriesLimits {
 }
 
 const tooManySeries: TooMany = ({ tenant, limit, active, fresh }) =>
-  new ResourceExhaustedError(
-    `too many active series, refusing new ones: active=${active} new=${fresh} max_active_series_per_tenant=${limit} tenant=${tenant}; ` +
-      `send labels with fewer distinct values, or raise -distributor.max-active-series-per-tenant globally or in the overrides of this tenant`,
+  new ThrottledError(
+    {
+      reason: "series_limit",
+      problem: `too many active series, refusing new ones: active=${active} new=${fresh} max_active_series_per_tenant=${limit} tenant=${tenant}`,
+      setting: "-distributor.max-active-series-per-tenant",
+      remedy:
+        "send labels with fewer distinct values, or raise -distributor.max-active-series-per-tenant globally or in the overrides of this tenant",
+    },
     { retryAfterMs: RETRY_AFTER_MS },
   );
 
 const tooManyLabelNames: TooMany = ({ tenant, limit, active, fresh }) =>
-  new ResourceExhaustedError(
-    `too many distinct label names, refusing new ones: active=${active} new=${fresh} max_label_names_per_tenant=${limit} tenant=${tenant}; ` +
-      `move variable parts of names into label values, or raise -validation.max-label-names-per-tenant globally or in the overrides of this tenant`,
+  new ThrottledError(
+    {
+      reason: "series_limit",
+      problem: `too many distinct label names, refusing new ones: active=${active} new=${fresh} max_label_names_per_tenant=${limit} tenant=${tenant}`,
+      setting: "-validation.max-label-names-per-tenant",
+      remedy:
+        "move variable parts of names into label values, or raise -validation.max-label-names-per-tenant globally or in the overrides of this tenant",
+    },
     { retryAfterMs: RETRY_AFTER_MS },
   );
 
 const tooManyProfileTypes: TooMany = ({ tenant, limit, active, fresh }) =>
-  new ResourceExhaustedError(
-    `too many distinct profile types, refusing new ones: active=${active} new=${fresh} max_profile_types_per_tenant=${limit} tenant=${tenant}; ` +
-      `move variable parts of names into labels, or raise -validation.max-profile-types-per-tenant globally or in the overrides of this tenant`,
+  new ThrottledError(
+    {
+      reason: "series_limit",
+      problem: `too many distinct profile types, refusing new ones: active=${active} new=${fresh} max_profile_types_per_tenant=${limit} tenant=${tenant}`,
+      setting: "-validation.max-profile-types-per-tenant",
+      remedy:
+        "move variable parts of names into labels, or raise -validation.max-profile-types-per-tenant globally or in the overrides of this tenant",
+    },
     { retryAfterMs: RETRY_AFTER_MS },
   );

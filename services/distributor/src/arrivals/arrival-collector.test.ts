@@ -1,6 +1,6 @@
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { describe, expect, it, jest } from "@jest/globals";
-import { UnavailableError } from "@hearth/errors";
+import { rejection, UnavailableError, type RejectionReason } from "@hearth/errors";
 import { ArrivalLogService } from "@hearth/proto/hearth/distributor/v1";
 import { ArrivalOutcome, ListArrivalsRequestSchema } from "@hearth/proto/hearth/v1";
 import { errorInterceptor, implement, inProcessTransport } from "@hearth/rpc";
@@ -14,7 +14,7 @@ import { groupProfiles } from "./group-profiles.ts";
 
 interface Sent {
   readonly service: string;
-  readonly reason?: string;
+  readonly reason?: RejectionReason;
   readonly message?: string;
   readonly address?: string;
 }
@@ -39,9 +39,10 @@ class FakeDistributor {
     this.log = new ArrivalLog(address);
   }
 
-  receive({ service, address = "10.0.0.1", ...problem }: Sent): void {
+  receive({ service, address = "10.0.0.1", reason, message = "" }: Sent): void {
+    const explanation = reason && rejection({ reason, problem: message });
     const labels = [{ name: "service_name", value: service }];
-    const profiles = [{ ...problem, labels, batches: [{ serviceName: service, profileTypes: [] }] }];
+    const profiles = [{ explanation, labels, batches: [{ serviceName: service, profileTypes: [] }] }];
     const origin = { endpoint: "push", format: "pprof", address, forwardedFor: "", userAgent: "" };
     this.log.add(groupProfiles({ profiles }, undefined), origin, this.nowMs);
   }
@@ -58,7 +59,7 @@ function twoDistributors() {
   return { a, b, list, collector };
 }
 
-const RARE = { service: "rare", reason: "invalid_labels", message: "label has no value" };
+const RARE = { service: "rare", reason: "invalid_labels", message: "label has no value" } as const;
 
 describe("collected arrivals", () => {
   it.each<{ name: string; sent: (n: number) => Sent }>([

@@ -11,8 +11,8 @@ import {
   type Span,
   type Unlisted,
 } from "./deleted-arrivals.ts";
+import { ACCEPTED, outcomeOf } from "./explanations.ts";
 import type { ProfileGroup } from "./group-profiles.ts";
-import { ACCEPTED, outcomeOf } from "./reasons.ts";
 import { RecentCounts } from "./recent-counts.ts";
 import {
   chooseProblems,

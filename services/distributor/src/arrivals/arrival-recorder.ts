@@ -8,8 +8,8 @@ import type { TenantDeletions } from "@hearth/tenant-config/store";
 import type { DistributorMetrics } from "../metrics.ts";
 import { ArrivalLog } from "./arrival-log.ts";
 import { clip, type Origin } from "./build-arrival.ts";
+import { outcomeOf } from "./explanations.ts";
 import { groupProfiles, type ProfileGroup } from "./group-profiles.ts";
-import { outcomeOf } from "./reasons.ts";
 import type { ArrivalReport } from "./report.ts";
 import { originOf, statedInUrl } from "./request-origin.ts";
 

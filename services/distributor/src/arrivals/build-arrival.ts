@@ -1,7 +1,8 @@
+import { problemOf } from "@hearth/errors";
 import type { Label } from "@hearth/labels";
 import type { Arrival } from "@hearth/proto/hearth/v1";
+import { outcomeOf } from "./explanations.ts";
 import type { ProfileGroup } from "./group-profiles.ts";
-import { explain, outcomeOf } from "./reasons.ts";
 
 /** Describes who sent a request, to which endpoint and in which format. */
 export interface Origin {
@@ -14,7 +15,6 @@ export interface Origin {
 
 const MAX_NAME_CHARACTERS = 200;
 const MAX_TEXT_CHARACTERS = 800;
-const MAX_MESSAGE_CHARACTERS = 4000;
 const MAX_LABELS = 32;
 const MAX_LABEL_CHARACTERS = 2000;
 const MAX_PROFILE_TYPES = 16;
@@ -25,8 +25,7 @@ const MAX_WARNINGS = 5;
  * must assign the ID.
  */
 export function buildArrival(group: ProfileGroup, origin: Origin, nowMs: number): Arrival {
-  const { reason } = group;
-  const { problem, setting, remedy } = explain(reason, clip(group.message, MAX_MESSAGE_CHARACTERS));
+  const { reason, setting, remedy } = group;
   return {
     $typeName: "hearth.v1.Arrival",
     id: "",
@@ -46,8 +45,8 @@ export function buildArrival(group: ProfileGroup, origin: Origin, nowMs: number)
     profileTypes: [...group.profileTypes].slice(0, MAX_PROFILE_TYPES).map((type) => clip(type)),
     profileCount: BigInt(group.profileCount),
     reason,
-    problem: clip(problem, MAX_TEXT_CHARACTERS),
-    setting,
+    problem: clip(problemOf(group), MAX_TEXT_CHARACTERS),
+    setting: clip(setting),
     remedy: clip(remedy, MAX_TEXT_CHARACTERS),
     warnings: [...group.warnings].slice(0, MAX_WARNINGS).map((text) => clip(text, MAX_TEXT_CHARACTERS)),
   };

@@ -1,17 +1,12 @@
-import { Code, DomainError } from "@hearth/errors";
+import { Code, DomainError, rejectionOf } from "@hearth/errors";
 import type { Label } from "@hearth/labels";
 import { ArrivalOutcome } from "@hearth/proto/hearth/v1";
 import type { RequestFailure } from "@hearth/server";
-import { ACCEPTED, outcomeOf, reasonOf } from "./reasons.ts";
+import { explainDrop, NO_PROBLEM, outcomeOf, type Explanation } from "./explanations.ts";
 import type { ArrivalReport, ReportedProfile } from "./report.ts";
 
-interface Verdict {
-  readonly reason: string;
-  readonly message: string;
-}
-
 /** The profiles in a request that have the same service and reason. */
-export interface ProfileGroup extends Verdict {
+export interface ProfileGroup extends Explanation {
   readonly serviceName: string;
   readonly labels: readonly Label[];
   readonly profileTypes: Set<string>;
@@ -34,7 +29,7 @@ export function groupProfiles(report: ArrivalReport, failure: RequestFailure | u
   const profiles: readonly ReportedProfile[] = report.profiles?.length ? report.profiles : [{ labels: [] }];
   for (const [index, profile] of profiles.entries()) {
     const { labels, profileCount = 1, warnings = [] } = profile;
-    const { reason, message } = verdictOf(
+    const { reason, message, setting, remedy } = explain(
       profile,
       report.outcomes ? failureOf(report.outcomes[index]) : failure,
     );
@@ -50,6 +45,8 @@ export function groupProfiles(report: ArrivalReport, failure: RequestFailure | u
       const group = groups.get(key) ?? {
         reason,
         message,
+        setting,
+        remedy,
         serviceName,
         labels,
         profileTypes: new Set(),
@@ -70,13 +67,13 @@ export function groupProfiles(report: ArrivalReport, failure: RequestFailure | u
   return [...groups.values()];
 }
 
-function verdictOf(
-  { reason, message = "", batches }: ReportedProfile,
+function explain(
+  { explanation, batches }: ReportedProfile,
   failure: RequestFailure | undefined,
-): Verdict {
-  if (reason !== undefined && outcomeOf(reason) === ArrivalOutcome.REJECTED) return { reason, message };
-  if (failure) return { reason: reasonOf(failure), message: failure.message };
-  return { reason: reason ?? (batches?.length ? ACCEPTED : "empty"), message };
+): Explanation {
+  if (explanation && outcomeOf(explanation.reason) === ArrivalOutcome.REJECTED) return explanation;
+  if (failure) return rejectionOf(failure);
+  return explanation ?? (batches?.length ? NO_PROBLEM : explainDrop("empty"));
 }
 
 /** Converts an outcome to a failure. Like the response, it hides the text of unexpected errors. */

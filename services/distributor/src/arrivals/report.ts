@@ -1,4 +1,5 @@
 import type { Label } from "@hearth/labels";
+import type { Explanation } from "./explanations.ts";
 
 export const STRIPPED_WARNING = "sampling kept only the totals, without stacks (distributor_sampling)";
 
@@ -22,12 +23,8 @@ export interface ReportedProfile {
    * empty.
    */
   readonly batches?: readonly ReportedBatch[];
-  /**
-   * Why the profile was rejected or dropped during preparation. The reason is used as a metric
-   * label.
-   */
-  readonly reason?: string | undefined;
-  readonly message?: string | undefined;
+  /** Why the profile was rejected or dropped during preparation. */
+  readonly explanation?: Explanation | undefined;
   readonly warnings?: readonly string[];
 }
 

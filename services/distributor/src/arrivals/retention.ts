@@ -1,7 +1,6 @@
 /** These rules decide which arrivals are kept, both at each distributor and after merging. */
 import { hash } from "node:crypto";
 import type { Arrival } from "@hearth/proto/hearth/v1";
-import { patternOf } from "./reasons.ts";
 
 export const MAX_ACCEPTED = 50;
 export const MAX_PROBLEMS = 100;
@@ -54,4 +53,12 @@ function interleave(arrivals: readonly Arrival[], [trait, ...others]: readonly T
   for (const group of Map.groupBy(arrivals, trait).values())
     for (const [turn, arrival] of interleave(group, others).entries()) (turns[turn] ??= []).push(arrival);
   return turns.flat().slice(0, MAX_PROBLEMS);
+}
+
+/**
+ * Masks the quoted texts and numbers in a problem's description. They come from the client, and
+ * differ between occurrences of the same problem.
+ */
+function patternOf(problem: string): string {
+  return problem.replaceAll(/\B'[^']*'/gu, "#").replaceAll(/#+|\d[\w.]*/gu, "#");
 }

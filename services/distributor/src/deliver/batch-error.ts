@@ -1,11 +1,12 @@
 import {
   Code,
   DeadlineExceededError,
-  type DomainError,
-  InvalidArgumentError,
+  RejectedError,
   ResourceExhaustedError,
+  RETRY,
   RETRY_AFTER_MS,
   UnavailableError,
+  type DomainError,
 } from "@hearth/errors";
 
 /**
@@ -17,7 +18,7 @@ import {
 export function batchError(code: number, message: string): DomainError {
   switch (code) {
     case Code.InvalidArgument:
-      return new InvalidArgumentError(message);
+      return new RejectedError({ reason: "invalid_request", problem: message });
     case Code.ResourceExhausted:
       return new ResourceExhaustedError(message, { retryAfterMs: RETRY_AFTER_MS });
     case Code.Unavailable:
@@ -27,9 +28,12 @@ export function batchError(code: number, message: string): DomainError {
     default:
       // Any other code indicates a problem in the segment writer. Tell the client to retry, without
       // exposing the internal details.
-      return new UnavailableError("a segment writer could not store the profiles; retry", {
-        cause: new Error(message),
-        retryAfterMs: RETRY_AFTER_MS,
-      });
+      return new UnavailableError(
+        { reason: "unavailable", problem: "a segment writer could not store the profiles", remedy: RETRY },
+        {
+          cause: new Error(message),
+          retryAfterMs: RETRY_AFTER_MS,
+        },
+      );
   }
 }

@@ -1,4 +1,4 @@
-import { RETRY_AFTER_MS, UnavailableError } from "@hearth/errors";
+import { RETRY, RETRY_AFTER_MS, UnavailableError } from "@hearth/errors";
 import {
   hashKey,
   place,
@@ -47,7 +47,10 @@ export class PlacementRouter implements Router {
   route(tenant: string, { serviceName, fingerprint, columns }: Batch): ShardWriters {
     this.#updateSlots(this.#knownWriters());
     if (this.#slots.slotCount === 0) {
-      throw new UnavailableError("no segment writer is known; retry", { retryAfterMs: RETRY_AFTER_MS });
+      throw new UnavailableError(
+        { reason: "unavailable", problem: "no segment writer is known", remedy: RETRY },
+        { retryAfterMs: RETRY_AFTER_MS },
+      );
     }
     const policy = policyOf(this.#limits.limitsFor(tenant), this.#rules.get(`${tenant}/${serviceName}`));
     const randomUnit = policy.balancing === "round-robin" ? profileUnit(columns) : 0;

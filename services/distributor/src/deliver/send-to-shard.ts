@@ -3,6 +3,9 @@ import {
   DeadlineExceededError,
   DomainError,
   isStorageFailure,
+  problemOf,
+  rejectionOf,
+  RETRY,
   RETRY_AFTER_MS,
   UnavailableError,
 } from "@hearth/errors";
@@ -60,10 +63,13 @@ export async function sendToShard(
  */
 export function storeError(error: unknown): Error {
   if (error instanceof DomainError && error.code === Code.DeadlineExceeded)
-    return new UnavailableError("timed out storing the profiles; retry", {
-      cause: error,
-      retryAfterMs: RETRY_AFTER_MS,
-    });
+    return new UnavailableError(
+      { reason: "unavailable", problem: "timed out storing the profiles", remedy: RETRY },
+      {
+        cause: error,
+        retryAfterMs: RETRY_AFTER_MS,
+      },
+    );
   return error instanceof Error ? error : new Error(String(error));
 }
 
@@ -148,9 +154,12 @@ function writerFailure(cause: unknown): DomainError {
   if (isStorageFailure(cause)) return cause;
   // A writer logs its internal errors itself. Nobody else would learn why it was unreachable.
   const isOutage = cause instanceof UnavailableError || cause instanceof DeadlineExceededError;
-  const reason = isOutage ? `: ${cause.message.replace(/; retry$/u, "")}` : "";
-  return new UnavailableError(`no segment writer could store the profiles${reason}; retry`, {
-    cause,
-    retryAfterMs: RETRY_AFTER_MS,
-  });
+  const why = isOutage ? `: ${problemOf(rejectionOf(cause))}` : "";
+  return new UnavailableError(
+    { reason: "unavailable", problem: `no segment writer could store the profiles${why}`, remedy: RETRY },
+    {
+      cause,
+      retryAfterMs: RETRY_AFTER_MS,
+    },
+  );
 }

@@ -1,14 +1,15 @@
 import {
   DeadlineExceededError,
-  InvalidArgumentError,
-  type ResourceExhaustedError,
+  RejectedError,
+  RETRY,
   RETRY_AFTER_MS,
   UnavailableError,
+  type ThrottledError,
 } from "@hearth/errors";
-import { MAX_GZIP_OVERHEAD_BYTES } from "@hearth/formats/pprof";
 import { deadline, untilAborted, type Clock, type Random } from "@hearth/runtime";
 import type { LimitsSource } from "@hearth/tenant-config/limits";
 import { Admission, estimateChargedBytes, type Push } from "../admit/admission.ts";
+import { bodyLimitOf, pprofFormLimitOf, type BodyLimit } from "../admit/body-limit.ts";
 import { IngestionQuota } from "../admit/ingestion-quota.ts";
 import { MeteringGate } from "../admit/metering-gate.ts";
 import { ProfileCounters } from "../admit/profile-counters.ts";
@@ -99,21 +100,12 @@ export class Distributor {
     });
   }
 
-  /** Returns the tenant's size limit for a request body as received, or 0 if there is no limit. */
-  maxBodyBytes(tenant: string): number {
-    return this.#deps.limits.limitsFor(tenant).ingestionBodyLimitMb * MIB;
+  bodyLimit(tenant: string): BodyLimit {
+    return bodyLimitOf(this.#deps.limits.limitsFor(tenant));
   }
 
-  /**
-   * Returns the tenant's size limit for a multipart form, or 0 if there is no limit. The limit
-   * leaves room for two profiles, because a form may have both a `profile` and a `prev_profile`
-   * part.
-   */
-  maxFormBytes(tenant: string): number {
-    const { maxProfileSizeBytes } = this.#deps.limits.limitsFor(tenant);
-    const maxBodyBytes = this.maxBodyBytes(tenant);
-    if (maxProfileSizeBytes === 0) return maxBodyBytes;
-    return Math.min(maxBodyBytes || Infinity, 2 * (maxProfileSizeBytes + MAX_GZIP_OVERHEAD_BYTES));
+  pprofFormLimit(tenant: string): BodyLimit {
+    return pprofFormLimitOf(this.#deps.limits.limitsFor(tenant));
   }
 
   /**
@@ -121,8 +113,8 @@ export class Distributor {
    * request is rejected as a whole, this method throws and nothing is stored.
    *
    * @returns the outcome of each profile, in order.
-   * @throws {InvalidArgumentError} if the request as a whole is invalid.
-   * @throws {ResourceExhaustedError} if the tenant is over its quota or rate limit.
+   * @throws {RejectedError} if the request as a whole is invalid.
+   * @throws {ThrottledError} if the tenant is over its quota or rate limit.
    */
   async push(
     tenant: string,
@@ -130,7 +122,8 @@ export class Distributor {
     signal: AbortSignal,
     report: ArrivalReport = {},
   ): Promise<PushOutcomes> {
-    if (profiles.length === 0) throw new InvalidArgumentError("no profiles received");
+    if (profiles.length === 0)
+      throw new RejectedError({ reason: "invalid_request", problem: "no profiles received" });
     if (profiles.length > this.#maxProfiles) throw tooManyProfiles(profiles.length, this.#maxProfiles);
     report.profiles = profiles;
     report.outcomes = await this.#equalProfiles.track({ tenant, profiles }, signal, {
@@ -165,7 +158,7 @@ export class Distributor {
    * Stores the profiles in a recording. If the recording is invalid, nothing is stored and the
    * result has a single outcome.
    *
-   * @throws {ResourceExhaustedError} if the tenant is over its quota or rate limit.
+   * @throws {ThrottledError} if the tenant is over its quota or rate limit.
    */
   async pushRecording(
     tenant: string,
@@ -221,8 +214,8 @@ export class Distributor {
    * export may already have been stored, but retrying it does not create duplicates.
    *
    * @returns the profiles that were rejected. All other profiles were stored.
-   * @throws {InvalidArgumentError} if the body is not a valid export request.
-   * @throws {ResourceExhaustedError} if the tenant is over its quota or rate limit.
+   * @throws {RejectedError} if the body is not a valid export request.
+   * @throws {ThrottledError} if the tenant is over its quota or rate limit.
    * @throws the segment writer's error if a batch could not be stored.
    */
   async pushExport(
@@ -279,7 +272,12 @@ export class Distributor {
     } catch (error) {
       if (signal.aborted || !(error instanceof DeadlineExceededError)) throw error;
       throw new UnavailableError(
-        `timed out storing the profiles: timeout_ms=${this.#timeoutMs} (-distributor.push.timeout); retry`,
+        {
+          reason: "unavailable",
+          problem: `timed out storing the profiles: timeout_ms=${this.#timeoutMs} (-distributor.push.timeout)`,
+          setting: "-distributor.push.timeout",
+          remedy: RETRY,
+        },
         { cause: error, retryAfterMs: RETRY_AFTER_MS },
       );
     }
@@ -315,14 +313,14 @@ export class Distributor {
     return prepared.map(({ outcome, error }) => {
       if (outcome.type === "rejected") return error;
       const quotaError = checkQuota(outcome.metering);
-      if (quotaError) return this.#refuse("ingest_limit_reached", quotaError, push, outcome);
+      if (quotaError) return this.#refuse(quotaError, push, outcome);
       const limitError = this.#seriesLimits.admit(push.tenant, push.limits, outcome.batches);
-      return limitError && this.#refuse("series_limit", limitError, push, outcome);
+      return limitError && this.#refuse(limitError, push, outcome);
     });
   }
 
-  #refuse(reason: string, error: Error, { tenant }: Push, { counts, metering }: EncodedProfile): Error {
-    this.#counters.discardedProfile(reason, tenant, counts.decompressedSizeBytes, metering);
+  #refuse(error: ThrottledError, { tenant }: Push, { counts, metering }: EncodedProfile): Error {
+    this.#counters.discardedProfile(error.rejection.reason, tenant, counts.decompressedSizeBytes, metering);
     return error;
   }
 
@@ -395,15 +393,15 @@ export class Distributor {
  * Builds the outcome of an export, listing both invalid and over-quota profiles as rejections.
  *
  * @param refused - the quota errors, keyed by the profile's index in the export.
- * @throws {ResourceExhaustedError} if every profile is over a quota.
+ * @throws {ThrottledError} if every profile is over a quota.
  */
 function exportOutcome(
   { receivedProfiles, rejections, unlistedRejections, warnings }: EncodedExport,
-  refused: ReadonlyMap<number, ResourceExhaustedError>,
+  refused: ReadonlyMap<number, ThrottledError>,
 ): ExportOutcome {
   const [quotaError] = refused.values();
   if (quotaError && refused.size === receivedProfiles) throw quotaError;
-  const overQuota = Array.from(refused, ([index, { message }]) => ({ index, message }));
+  const overQuota = Array.from(refused, ([index, { rejection }]) => ({ ...rejection, index }));
   return {
     receivedProfiles,
     rejections: [...rejections, ...overQuota].sort((a, b) => a.index - b.index),
@@ -431,9 +429,11 @@ function isKnown(outcome: PendingOutcome): outcome is StoreOutcome {
   return !(outcome instanceof Promise);
 }
 
-function tooManyProfiles(count: number, limit: number): InvalidArgumentError {
-  return new InvalidArgumentError(
-    `request has too many profiles: profiles=${count} limit=${limit} (-distributor.push.max-profiles); ` +
-      "send them in several requests or raise the limit",
-  );
+function tooManyProfiles(count: number, limit: number): RejectedError {
+  return new RejectedError({
+    reason: "invalid_request",
+    problem: `request has too many profiles: profiles=${count} limit=${limit} (-distributor.push.max-profiles)`,
+    setting: "-distributor.push.max-profiles",
+    remedy: "send them in several requests or raise the limit",
+  });
 }

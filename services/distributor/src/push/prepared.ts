@@ -1,4 +1,4 @@
-import { InvalidArgumentError } from "@hearth/errors";
+import { RejectedError } from "@hearth/errors";
 import type { PushSize } from "../admit/admission.ts";
 import type { PushedProfile, RejectedProfile } from "../prepare/pprof/index.ts";
 import type { EncodedOutcome } from "../prepare/prepare-profiles.ts";
@@ -82,8 +82,9 @@ function indexedBytesOf(batches: readonly PreparedBatch[]): number {
   return sum([...texts], (text) => Buffer.byteLength(text));
 }
 
-function rejectionError({ isUnreadable, message }: RejectedProfile): Error {
-  return isUnreadable ? new UnreadableProfileError(message) : new InvalidArgumentError(message);
+function rejectionError({ isUnreadable, reason, message, setting, remedy }: RejectedProfile): Error {
+  const rejection = { reason, message, setting, remedy };
+  return isUnreadable ? new UnreadableProfileError(rejection) : new RejectedError(rejection);
 }
 
 export function sum<T>(items: readonly T[], sizeOf: (item: T) => number): number {

@@ -1,18 +1,19 @@
-import {
-  Code,
-  DomainError,
-  InternalError,
-  InvalidArgumentError,
-  ResourceExhaustedError,
-  UnavailableError,
-} from "@hearth/errors";
+import { Code, DomainError, inContext, InternalError, rejectionOf, RestatedError } from "@hearth/errors";
+import type { ProfileRejection } from "@hearth/otlp";
 import type { StoreOutcome } from "../prepare/batch.ts";
+
+/** The codes of errors that may affect only some of the profiles in a push. */
+const COUNTED_CODES: ReadonlySet<Code> = new Set([
+  Code.InvalidArgument,
+  Code.ResourceExhausted,
+  Code.Unavailable,
+]);
 
 /** The result of an OpenTelemetry export request. */
 export interface ExportOutcome {
   readonly receivedProfiles: number;
   /** The rejected profiles, in the order in which they appear in the export. */
-  readonly rejections: readonly { readonly index: number; readonly message: string }[];
+  readonly rejections: readonly ProfileRejection[];
   /** The number of rejected profiles that did not fit into `rejections`. */
   readonly unlistedRejections: number;
   /** Advice for the sender about profiles that were stored, such as how to name their service. */
@@ -48,8 +49,10 @@ export function requestError(outcomes: PushOutcomes, describe: (index: number) =
   const error = outcomes[worst]!;
   if (outcomes.length === 1) return error;
   const others = failed.length < outcomes.length ? ", the others are stored" : "";
-  const message = `${failed.length} of ${outcomes.length} profiles failed${others}; ${describe(worst)}: ${error.message}`;
-  return withMessage(error, message);
+  if (!(error instanceof DomainError)) return new InternalError("internal error", { cause: error });
+  if (!COUNTED_CODES.has(error.code)) return error;
+  const context = `${failed.length} of ${outcomes.length} profiles failed${others}; ${describe(worst)}: `;
+  return new RestatedError(error, inContext(context, rejectionOf(error)));
 }
 
 /**
@@ -64,22 +67,4 @@ function moreImportant(outcomes: PushOutcomes, chosen: number | undefined, index
 
 function isClientError(error: Error): boolean {
   return error instanceof DomainError && error.code === Code.InvalidArgument;
-}
-
-function withMessage(error: Error, message: string): Error {
-  if (!(error instanceof DomainError)) return new InternalError("internal error", { cause: error });
-  const options = {
-    cause: error,
-    ...(error.retryAfterMs === undefined ? {} : { retryAfterMs: error.retryAfterMs }),
-  };
-  switch (error.code) {
-    case Code.InvalidArgument:
-      return new InvalidArgumentError(message, options);
-    case Code.ResourceExhausted:
-      return new ResourceExhaustedError(message, options);
-    case Code.Unavailable:
-      return new UnavailableError(message, options);
-    default:
-      return error;
-  }
 }

@@ -1,3 +1,4 @@
+import { explainDrop, type DropReason } from "../arrivals/explanations.ts";
 import { STRIPPED_WARNING, type ArrivalReport, type ReportedProfile } from "../arrivals/report.ts";
 import type { Batch, StoreOutcome } from "../prepare/batch.ts";
 import type { PrepareCounts } from "../prepare/pprof/index.ts";
@@ -14,10 +15,11 @@ const DEFECT_WARNINGS = [
 
 /** Describes the result of preparing a profile for the list of arrivals. */
 export function reportedProfile({ profile: { labels }, outcome }: Prepared): ReportedProfile {
-  if (outcome.type === "rejected") return { labels, reason: outcome.reason, message: outcome.message };
+  if (outcome.type === "rejected") return { labels, explanation: outcome };
   const warnings = defectWarnings(outcome.counts);
   if (outcome.metering?.fate === "strip") warnings.push(STRIPPED_WARNING);
-  return { labels, batches: outcome.batches, reason: dropReason(outcome), warnings };
+  const dropped = dropReason(outcome);
+  return { labels, batches: outcome.batches, explanation: dropped && explainDrop(dropped), warnings };
 }
 
 export function reportRecording(
@@ -52,7 +54,7 @@ export function defectWarnings(counts: Partial<PrepareCounts>): string[] {
   return DEFECT_WARNINGS.filter(([defect]) => (counts[defect] ?? 0) > 0).map(([, warning]) => warning);
 }
 
-function dropReason({ batches, counts, metering }: EncodedProfile): string | undefined {
+function dropReason({ batches, counts, metering }: EncodedProfile): DropReason | undefined {
   if (batches.length > 0) return undefined;
   if (metering?.fate === "drop") return "dropped_by_sampling_rules";
   if (counts.relabelDroppedSamples > 0) return "dropped_by_relabel_rules";

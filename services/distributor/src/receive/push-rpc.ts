@@ -1,4 +1,4 @@
-import { InvalidArgumentError, shorten } from "@hearth/errors";
+import { RejectedError, shorten } from "@hearth/errors";
 import type { PushRequest } from "@hearth/proto/push/v1";
 import type { ArrivalReport } from "../arrivals/report.ts";
 import type { PushedProfile } from "../prepare/pprof/index.ts";
@@ -24,7 +24,6 @@ export async function push(
 ): Promise<void> {
   checkLabelSize(request);
   const profiles = profilesOf(request);
-  if (profiles.length === 0) throw new InvalidArgumentError("no profiles received");
   const outcomes = await distributor.push(tenant, profiles, signal, report);
   const error = requestError(outcomes, (index) => {
     const { id = "" } = profiles[index]!;
@@ -41,10 +40,11 @@ function checkLabelSize({ series }: PushRequest): void {
     for (const { ID } of samples) characters += ID.length;
   }
   if (characters <= MAX_LABEL_CHARACTERS) return;
-  throw new InvalidArgumentError(
-    `the labels and IDs of all profiles count as ${characters} characters, and the limit is ${MAX_LABEL_CHARACTERS} per request; ` +
-      "send fewer or shorter labels, or fewer profiles per request",
-  );
+  throw new RejectedError({
+    reason: "invalid_request",
+    problem: `the labels and IDs of all profiles count as ${characters} characters, and the limit is ${MAX_LABEL_CHARACTERS} per request`,
+    remedy: "send fewer or shorter labels, or fewer profiles per request",
+  });
 }
 
 function profilesOf({ series }: PushRequest): PushedProfile[] {

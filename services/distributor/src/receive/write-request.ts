@@ -1,7 +1,8 @@
 import { CanceledError } from "@hearth/errors";
-import { callerOf, readBody } from "@hearth/server";
+import { callerOf, HttpRefusal, readBody } from "@hearth/server";
 import { tenantOfPush } from "@hearth/tenancy";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import type { BodyLimit } from "../admit/body-limit.ts";
 import type { Distributor } from "../push/distributor.ts";
 import type { ArtificialDelay } from "./artificial-delay.ts";
 import { type Mirror, MIRRORED_HEADER } from "./mirror/mirror.ts";
@@ -13,29 +14,13 @@ export interface WriteRouteDeps {
   readonly mirror?: Mirror | undefined;
 }
 
-/**
- * The error for a request body that exceeds the size limit. None of the RPC error codes corresponds
- * to HTTP status 413, so this error carries an explicit `statusCode` for the server's error
- * handler.
- */
-export class BodyTooLargeError extends Error {
-  override readonly name = "BodyTooLargeError";
-  readonly statusCode = 413;
-
-  constructor(limitBytes: number) {
-    super(
-      `request body too large: limit_bytes=${limitBytes} (ingestion_body_limit_mb); send smaller requests or raise the limit`,
-    );
-  }
-}
-
 /** Makes the routes of `scope` receive bodies as bytes, regardless of their content type. */
 export function readBodiesAsBytes(scope: FastifyInstance, deps: WriteRouteDeps): void {
   scope.removeAllContentTypeParsers();
   scope.addContentTypeParser("*", async (request: FastifyRequest) => {
-    const limitBytes = deps.distributor.maxBodyBytes(tenantOf(request));
-    const maxBytes = Math.min(limitBytes || Infinity, request.routeOptions.bodyLimit);
-    return readBody(request.raw, maxBytes, () => new BodyTooLargeError(maxBytes));
+    const limit = deps.distributor.bodyLimit(tenantOf(request));
+    const maxBytes = Math.min(limit.bytes || Infinity, request.routeOptions.bodyLimit);
+    return readBody(request.raw, maxBytes, () => bodyTooLarge({ ...limit, bytes: maxBytes }));
   });
 }
 
@@ -45,8 +30,8 @@ export function readBodiesAsBytes(scope: FastifyInstance, deps: WriteRouteDeps):
  */
 export function refuseByHeaders(scope: FastifyInstance, deps: WriteRouteDeps): void {
   scope.addHook("onRequest", async (request) => {
-    const limitBytes = deps.distributor.maxBodyBytes(tenantOf(request));
-    checkBodySize(Number(request.headers["content-length"] ?? 0), limitBytes);
+    const limit = deps.distributor.bodyLimit(tenantOf(request));
+    checkBodySize(Number(request.headers["content-length"] ?? 0), limit);
   });
 }
 
@@ -70,21 +55,25 @@ export function mirrorFor(request: FastifyRequest, { mirror }: WriteRouteDeps): 
 /**
  * Returns the request body, as read by {@link readBodiesAsBytes}.
  *
- * @throws {BodyTooLargeError} if the body exceeds `limitBytes`.
+ * @throws {HttpRefusal} if the body exceeds the limit.
  */
-export function bodyOf(request: FastifyRequest, limitBytes: number): Uint8Array {
+export function bodyOf(request: FastifyRequest, limit: BodyLimit): Uint8Array {
   const body = request.body instanceof Uint8Array ? request.body : new Uint8Array(0);
-  checkBodySize(body.length, limitBytes);
+  checkBodySize(body.length, limit);
   return body;
 }
 
-/**
- * Checks the size of a request body against a limit. A limit of 0 disables the check.
- *
- * @throws {BodyTooLargeError} if the limit is exceeded.
- */
-export function checkBodySize(sizeBytes: number, limitBytes: number): void {
-  if (limitBytes > 0 && sizeBytes > limitBytes) throw new BodyTooLargeError(limitBytes);
+function checkBodySize(sizeBytes: number, limit: BodyLimit): void {
+  if (limit.bytes > 0 && sizeBytes > limit.bytes) throw bodyTooLarge(limit);
+}
+
+function bodyTooLarge({ bytes, key, setting }: BodyLimit): HttpRefusal {
+  return new HttpRefusal(413, {
+    reason: "body_size_limit_exceeded",
+    problem: `request body too large: limit_bytes=${bytes} (${key})`,
+    setting,
+    remedy: "send smaller requests or raise the limit",
+  });
 }
 
 /** Returns a signal that aborts if the client disconnects before it has received the response. */

@@ -25,7 +25,7 @@ export function parseFolded(bytes: Uint8Array, options: OptionsWithKind): Parsed
   const austin = new AustinProfiles();
   const defects = new Defects({ format: "folded", positionName: "line" });
   let hasStacks = false;
-  let firstSkipped: string | undefined;
+  let firstSkipped: FormatError | undefined;
 
   while (lines.next()) {
     if (lines.start === lines.end) continue;
@@ -37,8 +37,7 @@ export function parseFolded(bytes: Uint8Array, options: OptionsWithKind): Parsed
     const value = readValue(lines, separator);
     if (value === undefined) {
       if (lines.bytes[lines.start] === HASH && !hasSemicolon(lines)) continue;
-      if (separator >= 0 && (hasStacks || hasSemicolon(lines)))
-        throw new FormatError(invalidCount(lines, separator));
+      if (separator >= 0 && (hasStacks || hasSemicolon(lines))) throw invalidCount(lines, separator);
       firstSkipped ??= invalidCount(lines, separator);
       defects.add("skipped lines that do not end with a space and a count", lines.number);
       continue;
@@ -50,7 +49,7 @@ export function parseFolded(bytes: Uint8Array, options: OptionsWithKind): Parsed
     else if (value > 0) samples.add(samples.sample(stacks.read(separator)), value);
   }
 
-  if (!hasStacks && firstSkipped !== undefined) throw new FormatError(firstSkipped);
+  if (!hasStacks && firstSkipped !== undefined) throw firstSkipped;
   defects.report(options);
   if (shapeOf(lines.bytes) === "two-counts")
     options.warn?.(
@@ -81,8 +80,12 @@ function hasSemicolon(lines: Lines): boolean {
   return lines.find(SEMICOLON, lines.start, lines.end) < lines.end;
 }
 
-function invalidCount(lines: Lines, separator: number): string {
+function invalidCount(lines: Lines, separator: number): FormatError {
   const lastWord = quote(lines.text(Math.max(separator + 1, lines.start)));
-  const advice = shapeOf(lines.bytes) === "no-counts" ? "; use format=lines for stacks without counts" : "";
-  return `folded: line ${lines.number} ends with ${lastWord}, expected a space and a whole number below 2^63, as in "main;work 12"${advice}`;
+  const remedy =
+    shapeOf(lines.bytes) === "no-counts" ? "use format=lines for stacks without counts" : undefined;
+  return new FormatError(
+    `folded: line ${lines.number} ends with ${lastWord}, expected a space and a whole number below 2^63, as in "main;work 12"`,
+    remedy,
+  );
 }

@@ -128,7 +128,8 @@ class NativeStacks {
     const id = this.#addresses.intern(Number(address >> 32n), Number(BigInt.asUintN(32, address)));
     if (id >= MAX_ADDRESSES) {
       throw new FormatError(
-        `gperftools: too many distinct addresses: limit=${MAX_ADDRESSES} (not configurable); record for a shorter time`,
+        `gperftools: too many distinct addresses: limit=${MAX_ADDRESSES} (not configurable)`,
+        "record for a shorter time",
       );
     }
     const frame = (this.#frames[id] ??= this.tree.nativeFrame({
@@ -152,6 +153,7 @@ function recordEnd(words: Words, record: number): number {
 
 function malformed(problem: string, offset: number): FormatError {
   return new FormatError(
-    `gperftools: ${problem}: offset=${offset}; send the complete file that CPUPROFILE names`,
+    `gperftools: ${problem}: offset=${offset}`,
+    "send the complete file that CPUPROFILE names",
   );
 }

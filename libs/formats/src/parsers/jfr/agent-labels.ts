@@ -35,7 +35,9 @@ export function decodeAgentLabels(bytes: Uint8Array): AgentLabels {
       else reader.skip(tag, bytes.length);
     }
   } catch (cause) {
-    throw cause instanceof InvalidArgumentError ? new FormatError(`jfr: ${cause.message}`, { cause }) : cause;
+    throw cause instanceof InvalidArgumentError
+      ? new FormatError(`jfr: ${cause.message}`, undefined, { cause })
+      : cause;
   }
   return { contexts, strings };
 }

@@ -52,7 +52,7 @@ export class ChunkProfiles {
     let entry = this.#entries.get(key);
     if (entry === undefined) {
       if (this.#entries.size === MAX_PROFILES)
-        throw new FormatError("jfr: chunks have too many different settings; upload recordings separately");
+        throw new FormatError("jfr: chunks have too many different settings", "upload recordings separately");
       entry = {
         kind: { ...kind, period: intervalNanos },
         labels: profilerEvent === "" ? [] : [{ name: "jfr_event", value: profilerEvent }],

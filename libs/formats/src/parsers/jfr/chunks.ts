@@ -34,11 +34,14 @@ export function splitChunks(recording: Uint8Array, warn: (message: string) => vo
   let offset = 0;
   do {
     if (chunks.length === MAX_CHUNKS)
-      throw new FormatError(`jfr: recording has more than ${MAX_CHUNKS} chunks; upload it in parts`);
+      throw new FormatError(`jfr: recording has more than ${MAX_CHUNKS} chunks`, "upload it in parts");
     const chunk = readHeader(recording.subarray(offset), chunks.length + 1);
-    if (typeof chunk === "string") {
-      if (chunks.length === 0) throw new FormatError(`jfr: ${chunk}`);
-      warn(`jfr: skipped the last ${recording.length - offset} bytes: ${chunk}`);
+    if ("problem" in chunk) {
+      const { problem, remedy } = chunk;
+      if (chunks.length === 0) throw new FormatError(`jfr: ${problem}`, remedy);
+      warn(
+        `jfr: skipped the last ${recording.length - offset} bytes: ${problem}${remedy ? `; ${remedy}` : ""}`,
+      );
       break;
     }
     chunks.push(chunk);
@@ -48,27 +51,39 @@ export function splitChunks(recording: Uint8Array, warn: (message: string) => vo
 }
 
 /** Returns the chunk at the start of `bytes`, or the reason why it cannot be read. */
-function readHeader(bytes: Uint8Array, number: number): Chunk | string {
+function readHeader(bytes: Uint8Array, number: number): Chunk | { problem: string; remedy?: string } {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   if (bytes.length < 4 || view.getUint32(0) !== MAGIC) {
-    return number === 1
-      ? 'expected a flight recording, which starts with "FLR\\0"'
-      : "they are not part of a chunk, and were probably written after the JVM's last flush";
+    return {
+      problem:
+        number === 1
+          ? 'expected a flight recording, which starts with "FLR\\0"'
+          : "they are not part of a chunk, and were probably written after the JVM's last flush",
+    };
   }
   if (bytes.length < HEADER_BYTES)
-    return `the header of chunk ${number} is truncated; send the complete file`;
+    return { problem: `the header of chunk ${number} is truncated`, remedy: "send the complete file" };
   const major = view.getUint16(4);
   if (major !== 1 && major !== 2)
-    return `file version ${major}.${view.getUint16(6)} is not supported; record with OpenJDK 8u262 or later, or with async-profiler`;
+    return {
+      problem: `file version ${major}.${view.getUint16(6)} is not supported`,
+      remedy: "record with OpenJDK 8u262 or later, or with async-profiler",
+    };
 
   const long = (offset: number): number => Number(view.getBigUint64(offset));
   const [sizeBytes, lastCheckpointOffset, metadataOffset] = [long(8) || bytes.length, long(16), long(24)];
   if (metadataOffset === 0)
-    return `chunk ${number} is unfinished and has no stack traces yet; stop the profiler or run 'jcmd <pid> JFR.dump' before copying the file`;
+    return {
+      problem: `chunk ${number} is unfinished and has no stack traces yet`,
+      remedy: "stop the profiler or run 'jcmd <pid> JFR.dump' before copying the file",
+    };
   if (sizeBytes > bytes.length)
-    return `chunk ${number} is truncated after ${bytes.length} of ${sizeBytes} bytes; send the complete file`;
+    return {
+      problem: `chunk ${number} is truncated after ${bytes.length} of ${sizeBytes} bytes`,
+      remedy: "send the complete file",
+    };
   if (metadataOffset < HEADER_BYTES || metadataOffset >= sizeBytes || long(56) === 0)
-    return `the header of chunk ${number} is damaged`;
+    return { problem: `the header of chunk ${number} is damaged` };
   return {
     number,
     bytes: new Uint8Array(bytes.buffer, bytes.byteOffset, sizeBytes),

@@ -94,7 +94,8 @@ export class EventProfiles {
     const entry = this.#events.get(event) ?? { samples: new SamplesBuilder(2), hasPeriods: false };
     if (this.#events.set(event, entry).size > MAX_PROFILES)
       throw new FormatError(
-        `perf: too many events: limit=${MAX_PROFILES} (not configurable); record fewer events`,
+        `perf: too many events: limit=${MAX_PROFILES} (not configurable)`,
+        "record fewer events",
       );
     return entry;
   }

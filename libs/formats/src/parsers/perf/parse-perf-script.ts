@@ -22,20 +22,20 @@ const encoder = new TextEncoder();
  */
 export function parsePerfScript(bytes: Uint8Array, options: ParseOptions): ParsedProfile[] {
   if (isPerfData(bytes))
-    throw new FormatError("perf: this is a binary perf.data file; send the output of perf script instead");
+    throw new FormatError("perf: this is a binary perf.data file", "send the output of perf script instead");
   const lines = new Lines(toUtf8(bytes));
   const reader = new SampleReader(options);
   const defects = new Defects({ format: "perf", positionName: "line" });
-  let firstSkipped: string | undefined;
+  let firstSkipped: FormatError | undefined;
   let skippedCount = 0;
   while (lines.next()) {
     if (reader.readLine(lines)) continue;
     firstSkipped ??= notASample(lines);
-    if (++skippedCount > MAX_SKIPPED_LINES) throw new FormatError(firstSkipped);
+    if (++skippedCount > MAX_SKIPPED_LINES) throw firstSkipped;
     defects.add("skipped lines that are neither a sample nor a frame", lines.number);
   }
   const profiles = reader.finish();
-  if (profiles.length === 0 && firstSkipped !== undefined) throw new FormatError(firstSkipped);
+  if (profiles.length === 0 && firstSkipped !== undefined) throw firstSkipped;
   defects.report(options);
   return profiles;
 }
@@ -121,9 +121,10 @@ class SampleReader {
   }
 }
 
-function notASample(lines: Lines): string {
-  return (
+function notASample(lines: Lines): FormatError {
+  return new FormatError(
     `perf: line ${lines.number} is ${quote(lines.text())}, expected a sample such as ` +
-    '"app 42 1.500000: 250000 cpu-clock:"; send the output of perf script with its default fields'
+      '"app 42 1.500000: 250000 cpu-clock:"',
+    "send the output of perf script with its default fields",
   );
 }

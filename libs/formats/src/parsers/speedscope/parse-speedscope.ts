@@ -80,7 +80,7 @@ class ProfileReader {
     const key = `${unit} ${name}`;
     const group = this.groups.get(key) ?? { name, unit, samples: new SamplesBuilder() };
     if (this.groups.set(key, group).size > MAX_PROFILES)
-      throw json.error(`too many profiles: limit=${MAX_PROFILES} (not configurable); split the file`);
+      throw json.error(`too many profiles: limit=${MAX_PROFILES} (not configurable)`, "split the file");
     return group;
   }
 

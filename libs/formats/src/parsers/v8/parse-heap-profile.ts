@@ -17,7 +17,10 @@ const json = new JsonReader("heapprofile");
 export function parseHeapProfile(bytes: Uint8Array, _options: ParseOptions): ParsedProfile[] {
   const document = json.object(json.parse(bytes), "the document");
   if ("snapshot" in document)
-    throw json.error("this is a heap snapshot; record a sampling profile, for example with node --heap-prof");
+    throw json.error(
+      "this is a heap snapshot",
+      "record a sampling profile, for example with node --heap-prof",
+    );
   const { head } = json.object(document["profile"] ?? document, "profile");
   if (!("selfSize" in json.object(head, "head")))
     throw json.unexpected(undefined, "head.selfSize", "a number");

@@ -23,11 +23,12 @@ export function profilesInTrace(events: readonly unknown[], json: JsonReader): J
     }
     if (whole.length + chunked.size > MAX_PROFILES)
       throw json.error(
-        `too many profiles: limit=${MAX_PROFILES} (not configurable); record for a shorter time`,
+        `too many profiles: limit=${MAX_PROFILES} (not configurable)`,
+        "record for a shorter time",
       );
   }
   if (whole.length + chunked.size === 0)
-    throw json.error("the trace contains no CPU profile; record it with JavaScript samples enabled");
+    throw json.error("the trace contains no CPU profile", "record it with JavaScript samples enabled");
   // A trace with both `ProfileChunk` and `CpuProfile` events contains the same samples twice, so we
   // use only the chunks.
   return chunked.size > 0 ? [...chunked.values()] : whole;

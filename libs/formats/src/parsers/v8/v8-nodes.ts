@@ -93,7 +93,7 @@ export class V8NodeReader {
   #add(fields: JsonObject, caller: number): V8Node {
     const [json, tree] = [this.#json, this.#tree];
     if (++this.#count > MAX_NODES)
-      throw json.error(`too many nodes: limit=${MAX_NODES} (not configurable); record for a shorter time`);
+      throw json.error(`too many nodes: limit=${MAX_NODES} (not configurable)`, "record for a shorter time");
     const { callFrame } = fields;
     const id = idOf(fields);
     const { functionName, url, lineNumber } = json.object(callFrame ?? fields, pathOf("callFrame", fields));

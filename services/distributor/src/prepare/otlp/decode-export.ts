@@ -1,9 +1,15 @@
-import { InvalidArgumentError } from "@hearth/errors";
+import { InvalidArgumentError, RejectedError } from "@hearth/errors";
 import { decodeOtlpExport, decodeOtlpExportJson, type OtlpExport } from "@hearth/otlp";
 import { isGzip, OTLP_EXPORT, recognizeForeignFormat } from "@hearth/formats/pprof";
 
 /** Encoding of an OTLP message. */
 export type ExportEncoding = "protobuf" | "json";
+
+/** What a body seems to be instead of an export, and what the sender should do. */
+interface Found {
+  readonly name: string;
+  readonly remedy: string;
+}
 
 const CONTENT_TYPES = { protobuf: "application/x-protobuf", json: "application/json" } as const;
 
@@ -16,7 +22,7 @@ const CONTENT_TYPES = { protobuf: "application/x-protobuf", json: "application/j
  */
 export function decodeExport(body: Uint8Array, encoding: ExportEncoding): OtlpExport {
   if (encoding === "protobuf" && beginsLikePprof(body))
-    throw notAnExport(encoding, "a pprof profile; send it to /ingest?format=pprof");
+    throw notAnExport(encoding, { name: "a pprof profile", remedy: "send it to /ingest?format=pprof" });
   try {
     return encoding === "json" ? decodeOtlpExportJson(body) : decodeOtlpExport(body);
   } catch (error) {
@@ -38,19 +44,29 @@ function beginsLikePprof(body: Uint8Array): boolean {
  * Guesses the format of a body that could not be decoded, and returns a hint to include in the
  * error message. Returns undefined if the body might just be a corrupt export.
  */
-function describe(body: Uint8Array, encoding: ExportEncoding): string | undefined {
-  if (isGzip(body)) return "gzip data; set the header Content-Encoding to gzip";
+function describe(body: Uint8Array, encoding: ExportEncoding): Found | undefined {
+  if (isGzip(body)) return { name: "gzip data", remedy: "set the header Content-Encoding to gzip" };
   const isJson = /^\s*[{[]/.test(Buffer.from(body.subarray(0, 100)).toString("latin1"));
   if (isJson)
-    return encoding === "json" ? undefined : `JSON; send it with the content type ${CONTENT_TYPES.json}`;
+    return encoding === "json"
+      ? undefined
+      : { name: "JSON", remedy: `send it with the content type ${CONTENT_TYPES.json}` };
   const format = recognizeForeignFormat(body);
   if (format?.name === OTLP_EXPORT && encoding === "protobuf") return undefined;
-  return format && `${format.name}; send an ExportProfilesServiceRequest`;
+  return format && { name: format.name, remedy: "send an ExportProfilesServiceRequest" };
 }
 
-function notAnExport(encoding: ExportEncoding, found: string, options?: ErrorOptions): InvalidArgumentError {
-  return new InvalidArgumentError(
-    `expected an export of OpenTelemetry profiles (${CONTENT_TYPES[encoding]}), but the body looks like ${found}`,
+function notAnExport(
+  encoding: ExportEncoding,
+  { name, remedy }: Found,
+  options?: ErrorOptions,
+): RejectedError {
+  return new RejectedError(
+    {
+      reason: "invalid_request",
+      problem: `expected an export of OpenTelemetry profiles (${CONTENT_TYPES[encoding]}), but the body looks like ${name}`,
+      remedy,
+    },
     options,
   );
 }

@@ -1,5 +1,5 @@
 import { gunzipSync, zstdDecompressSync, type ZstdDecompress } from "node:zlib";
-import { InvalidArgumentError } from "@hearth/errors";
+import { RejectedError } from "@hearth/errors";
 
 export type ExportCompression = "identity" | "gzip" | "zstd";
 
@@ -10,7 +10,7 @@ const MAX_ZSTD_FRAMES = 1024;
  * Decompresses the body of an export.
  *
  * @param maxSizeBytes - the maximum size of the result, or 0 for no limit.
- * @throws {InvalidArgumentError} if the body is damaged or too large.
+ * @throws {RejectedError} if the body is damaged or too large.
  */
 export function decompressExport(
   body: Uint8Array,
@@ -24,10 +24,13 @@ export function decompressExport(
       ? gunzipSync(body, { maxOutputLength })
       : decompressFrames(body, maxOutputLength);
   } catch (error) {
-    if (error instanceof InvalidArgumentError) throw error;
+    if (error instanceof RejectedError) throw error;
     if ((error as NodeJS.ErrnoException).code === "ERR_BUFFER_TOO_LARGE") throw tooLarge(maxSizeBytes);
-    throw new InvalidArgumentError(
-      `body is not valid ${compression} data, although its Content-Encoding says so; it may be truncated`,
+    throw new RejectedError(
+      {
+        reason: "invalid_request",
+        problem: `body is not valid ${compression} data, although its Content-Encoding says so; it may be truncated`,
+      },
       { cause: error },
     );
   }
@@ -39,9 +42,11 @@ function decompressFrames(body: Uint8Array, maxSizeBytes: number): Uint8Array {
   let leftBytes = maxSizeBytes;
   for (let position = 0; position < body.length;) {
     if (frames.length === MAX_ZSTD_FRAMES)
-      throw new InvalidArgumentError(
-        `body has more than ${MAX_ZSTD_FRAMES} zstd frames; compress it as one frame`,
-      );
+      throw new RejectedError({
+        reason: "invalid_request",
+        problem: `body has more than ${MAX_ZSTD_FRAMES} zstd frames`,
+        remedy: "compress it as one frame",
+      });
     const options = { maxOutputLength: Math.max(1, leftBytes), info: true };
     // Node's type declarations don't reflect that `info` changes the result.
     const { buffer, engine } = zstdDecompressSync(body.subarray(position), options) as unknown as {
@@ -56,8 +61,11 @@ function decompressFrames(body: Uint8Array, maxSizeBytes: number): Uint8Array {
   return frames.length === 1 ? frames[0]! : Buffer.concat(frames);
 }
 
-function tooLarge(maxSizeBytes: number): InvalidArgumentError {
-  return new InvalidArgumentError(
-    `body exceeds ${maxSizeBytes} bytes after decompression (ingestion_body_limit_mb); send smaller exports or raise the limit`,
-  );
+function tooLarge(maxSizeBytes: number): RejectedError {
+  return new RejectedError({
+    reason: "body_size_limit_exceeded",
+    problem: `body exceeds ${maxSizeBytes} bytes after decompression (ingestion_body_limit_mb)`,
+    setting: "-distributor.ingestion-body-limit-mb",
+    remedy: "send smaller exports or raise the limit",
+  });
 }

@@ -1,17 +1,25 @@
+import { rejection } from "@hearth/errors";
 import { labelValue, type Labels } from "@hearth/labels";
 import type { ConvertedProfile, ProfileRejection, SkippedProfile } from "@hearth/otlp";
+import { explainDrop } from "../../arrivals/explanations.ts";
 import { STRIPPED_WARNING, type ReportedProfile } from "../../arrivals/report.ts";
 import { groupByService } from "../pprof/split-samples.ts";
 import type { PreparedBatch } from "../prepared-batch.ts";
 import type { JudgedProfile } from "./judge-export.ts";
 
-type Fate = Pick<ReportedProfile, "reason" | "message" | "warnings">;
+type Fate = Pick<ReportedProfile, "explanation" | "warnings">;
 
 const METERING_FATES: Readonly<Record<JudgedProfile["verdict"]["fate"], Fate>> = {
   keep: {},
   strip: { warnings: [STRIPPED_WARNING] },
-  drop: { reason: "dropped_by_sampling_rules" },
-  refuse: { reason: "ingest_limit_reached" },
+  drop: { explanation: explainDrop("dropped_by_sampling_rules") },
+  refuse: {
+    explanation: rejection({
+      reason: "ingest_limit_reached",
+      problem: "the quota of a usage group is used up",
+      setting: "ingestion_limit",
+    }),
+  },
 };
 
 /**
@@ -27,8 +35,10 @@ const MAX_ENTRIES = 1000;
 export class ExportTally {
   readonly #entries = new Map<string, ReportedProfile & { profileCount: number }>();
 
-  addSkipped({ serviceName, ...fate }: SkippedProfile): void {
-    this.#add([{ name: "service_name", value: serviceName }], fate);
+  addSkipped({ serviceName, why }: SkippedProfile): void {
+    this.#add([{ name: "service_name", value: serviceName }], {
+      explanation: typeof why === "string" ? explainDrop(why) : why,
+    });
   }
 
   addConverted(
@@ -36,7 +46,7 @@ export class ExportTally {
     rejections: readonly ProfileRejection[],
     judged: readonly JudgedProfile[],
   ): void {
-    const rejectionOf = new Map(rejections.map(({ index, reason, message }) => [index, { reason, message }]));
+    const rejectionOf = new Map(rejections.map((explanation) => [explanation.index, { explanation }]));
     const verdictsOf = Map.groupBy(judged, ({ index }) => index);
     for (const { index, groups } of profiles) {
       // A profile has one verdict per service, in the same order.
@@ -55,14 +65,14 @@ export class ExportTally {
       ]),
     );
     return Array.from(this.#entries.values(), (entry) => {
-      const batch = entry.reason === undefined && batchOf.get(labelValue(entry.labels, "service_name"));
+      const batch = entry.explanation === undefined && batchOf.get(labelValue(entry.labels, "service_name"));
       return batch ? { ...entry, batches: [batch] } : entry;
     });
   }
 
   #add(ownLabels: Labels, fate: Fate): void {
-    const labels = fate.reason !== undefined && this.#entries.size >= MAX_ENTRIES ? [] : ownLabels;
-    const key = `${fate.reason ?? ""} ${labelValue(labels, "service_name")}`;
+    const labels = fate.explanation !== undefined && this.#entries.size >= MAX_ENTRIES ? [] : ownLabels;
+    const key = `${fate.explanation?.reason ?? ""} ${labelValue(labels, "service_name")}`;
     const entry = this.#entries.get(key);
     if (entry) entry.profileCount++;
     else this.#entries.set(key, { ...fate, labels, profileCount: 1 });

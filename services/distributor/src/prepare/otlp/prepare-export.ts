@@ -1,4 +1,5 @@
 import { Arena } from "@hearth/columns";
+import type { Rejection } from "@hearth/errors";
 import {
   buildServices,
   convertOtlpExport,
@@ -188,7 +189,7 @@ class LabelRules {
     this.#relabel = relabel;
   }
 
-  apply(labels: Labels): Labels | undefined | { reason: string; message: string } {
+  apply(labels: Labels): Labels | undefined | Rejection {
     const relabeled = this.#relabel === undefined ? labels : this.#relabel(labels);
     if (relabeled === undefined || relabeled.length === 0) return undefined;
     const fitted = fitSampleLabels(relabeled, OWN_LABELS, this.#limits);
@@ -222,13 +223,13 @@ function withinWindow(
 
 /**
  * Runs `check` and returns its result. If `check` throws a `ProfileRejectedError`, returns the
- * error's reason and message instead.
+ * error's rejection instead.
  */
-function refusalOr<T>(check: () => T): T | { reason: string; message: string } {
+function refusalOr<T>(check: () => T): T | Rejection {
   try {
     return check();
   } catch (error) {
     if (!(error instanceof ProfileRejectedError)) throw error;
-    return { reason: error.reason, message: error.message };
+    return error.rejection;
   }
 }

@@ -21,7 +21,8 @@ export function checkProfileTypes(
   if (sizeBytes <= MAX_PROFILE_TYPES_BYTES) return;
   throw malformed(
     `the profile types have ${sizeBytes} bytes in total: names=${names.size} sample_types=${sampleTypes.length}; ` +
-      `at most ${MAX_PROFILE_TYPES_BYTES} are accepted; send fewer sample types or shorter names, and move variable parts into labels`,
+      `at most ${MAX_PROFILE_TYPES_BYTES} are accepted`,
+    "send fewer sample types or shorter names, and move variable parts into labels",
   );
 }
 

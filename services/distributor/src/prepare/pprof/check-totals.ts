@@ -2,8 +2,8 @@ import { WORD, type ExactColumn } from "@hearth/columns";
 import type { WorkingProfile } from "@hearth/formats/mend";
 import { excessiveTotal } from "@hearth/profile";
 
+import { ProfileRejectedError } from "./rejection.ts";
 import type { StoredType } from "./sample-types.ts";
-import { malformed } from "./validate-profile.ts";
 
 /**
  * Checks that the profile's total for each sample type leaves enough headroom to sum many profiles
@@ -16,8 +16,8 @@ export function checkTotals({ pprof }: WorkingProfile, types: readonly StoredTyp
   for (const type of types) {
     let total = 0;
     for (const column of type.columns) total += sumOfPositive(samples.value, column, sampleTypes.length);
-    const reason = excessiveTotal(type, total);
-    if (reason !== undefined) throw malformed(reason);
+    const excess = excessiveTotal(type, total);
+    if (excess !== undefined) throw new ProfileRejectedError(excess);
   }
 }
 

@@ -56,10 +56,12 @@ export class ExpansionBudget {
   #add(sizeBytes: number): void {
     this.#sizeBytes += sizeBytes;
     if (this.#sizeBytes <= this.#limitBytes) return;
-    throw new ProfileRejectedError(
-      "malformed_profile",
-      `the upload expands to more than the limit of ${this.#limitBytes} bytes, because labels are stored for each label set ` +
-        "and sample type, and symbols for each service; send fewer or shorter labels, or fewer profiles, sample types or services at once",
-    );
+    throw new ProfileRejectedError({
+      reason: "malformed_profile",
+      problem:
+        `the upload expands to more than the limit of ${this.#limitBytes} bytes, because labels are stored for each label set ` +
+        "and sample type, and symbols for each service",
+      remedy: "send fewer or shorter labels, or fewer profiles, sample types or services at once",
+    });
   }
 }

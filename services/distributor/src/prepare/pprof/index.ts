@@ -9,7 +9,6 @@ export {
 } from "./prepare-input.ts";
 export { preparePprof } from "./prepare-pprof.ts";
 export type {
-  DiscardReason,
   PrepareCounts,
   PreparedProfile,
   PrepareOutcome,

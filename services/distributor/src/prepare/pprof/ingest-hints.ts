@@ -92,11 +92,14 @@ function lengthOf({ stringStart, stringEnd }: WorkingProfile, string: number): n
 }
 
 function namesTooLarge(spyName: string, maxSizeBytes: number): ProfileRejectedError {
-  return new ProfileRejectedError(
-    "profile_size_limit",
-    `function names exceed the uncompressed size limit because spyName=${spyName} prefixes them with file names ` +
-      `(max_profile_size_bytes, limit: ${maxSizeBytes}); send smaller profiles or another spyName`,
-  );
+  return new ProfileRejectedError({
+    reason: "profile_size_limit",
+    problem:
+      `function names exceed the uncompressed size limit because spyName=${spyName} prefixes them with file names ` +
+      `(max_profile_size_bytes, limit: ${maxSizeBytes})`,
+    setting: "-validation.max-profile-size-bytes",
+    remedy: "send smaller profiles or another spyName",
+  });
 }
 
 /**

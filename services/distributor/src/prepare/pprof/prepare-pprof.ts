@@ -1,14 +1,6 @@
 import { heap, type Memory } from "@hearth/columns";
-import { InvalidArgumentError } from "@hearth/errors";
 import { labelValue, reduceSessionId, sortLabels, withLabels, type Labels } from "@hearth/labels";
-import {
-  checkNotEmpty,
-  InvalidPprofError,
-  mendPprof,
-  openPprof,
-  type Mended,
-  type WorkingProfile,
-} from "@hearth/formats/mend";
+import { checkNotEmpty, mendPprof, openPprof, type Mended, type WorkingProfile } from "@hearth/formats/mend";
 import { gunzipBounded, gunzipOnce, isGzip, ProfileTooLargeError } from "@hearth/formats/pprof";
 import { isPreciseTime, profileIdOf, type ProfileHead, type TypeAndUnit } from "@hearth/profile";
 
@@ -20,7 +12,7 @@ import { applyIngestHints, isDotnet, timeOrFrom, withProfileName } from "./inges
 import { leftOut } from "./left-out.ts";
 import { uploadIdOf, type PrepareInput, type Relabel, type Relabeling } from "./prepare-input.ts";
 import type { PrepareOutcome, PreparedProfile } from "./prepared-profile.ts";
-import { ProfileRejectedError } from "./rejection.ts";
+import { profileRejection } from "./rejection.ts";
 import { readSampleLabels } from "./sample-labels.ts";
 import { renameSampleTypes, storedTypes } from "./sample-types.ts";
 import { selectSamples } from "./select-samples.ts";
@@ -72,13 +64,8 @@ export function preparePprof(
       memory,
       judge: (named) => (metering = judge?.(named)),
     });
-  } catch (thrown) {
-    const error = thrown instanceof InvalidPprofError ? malformed(thrown.message) : thrown;
-    if (!(error instanceof InvalidArgumentError)) throw error;
-    const isUnreadable = !(error instanceof ProfileRejectedError);
-    const reason = isUnreadable ? "malformed_profile" : error.reason;
-    const { message } = error;
-    return { type: "rejected", reason, message, isUnreadable, decompressedSizeBytes, metering };
+  } catch (error) {
+    return { type: "rejected", ...profileRejection(error), decompressedSizeBytes, metering };
   }
 }
 

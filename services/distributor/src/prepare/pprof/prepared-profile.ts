@@ -1,18 +1,6 @@
-import type { LabelReason } from "@hearth/labels";
+import type { Rejection } from "@hearth/errors";
 import type { ProfileColumns } from "@hearth/profile";
 import type { MeteringVerdict } from "../metering/judge-series.ts";
-
-/**
- * The reason why a profile was discarded, as reported in the `reason` label of the discard metrics.
- */
-export type DiscardReason =
-  | LabelReason
-  | "malformed_profile"
-  | "not_in_ingestion_window"
-  | "profile_size_limit"
-  | "samples_limit"
-  | "sample_labels_limit"
-  | "dropped_by_relabel_rules";
 
 /** Result of preparing a pushed profile. */
 export type PrepareOutcome = PreparedProfile | RejectedProfile;
@@ -44,10 +32,8 @@ export interface ServiceProfile {
  * A profile that was rejected and will not be stored. The client receives an `invalid_argument`
  * error.
  */
-export interface RejectedProfile {
+export interface RejectedProfile extends Rejection {
   readonly type: "rejected";
-  readonly reason: DiscardReason;
-  readonly message: string;
   /**
    * True if the body could not be read as a profile at all. False if the profile was rejected for
    * violating a rule.

@@ -1,16 +1,21 @@
-import { InvalidArgumentError } from "@hearth/errors";
-
-import type { DiscardReason } from "./prepared-profile.ts";
+import { InvalidArgumentError, RejectedError, rejection, type Rejection } from "@hearth/errors";
+import { InvalidPprofError } from "@hearth/formats/mend";
 
 /**
- * Thrown when a profile is malformed or violates one of its tenant's limits. No part of the profile
- * is stored.
+ * Thrown when a profile could be read, but is invalid or violates one of its tenant's limits. No
+ * part of the profile is stored.
  */
-export class ProfileRejectedError extends InvalidArgumentError {
-  readonly reason: DiscardReason;
+export class ProfileRejectedError extends RejectedError {}
 
-  constructor(reason: DiscardReason, message: string) {
-    super(message);
-    this.reason = reason;
-  }
+/**
+ * Says why a profile is rejected, given the error that ended its preparation.
+ *
+ * @throws `error` itself, if the profile is not at fault.
+ */
+export function profileRejection(error: unknown): Rejection & { readonly isUnreadable: boolean } {
+  if (!(error instanceof InvalidArgumentError)) throw error;
+  // Decoders of protobuf serve more than profiles, so their errors state no reason.
+  const stated = error.rejection ?? rejection({ reason: "malformed_profile", problem: error.message });
+  const isInvalid = error instanceof ProfileRejectedError || error instanceof InvalidPprofError;
+  return { ...stated, isUnreadable: !isInvalid };
 }

@@ -146,10 +146,10 @@ function collect(
 export function checkLabels(labels: readonly Label[], limits: PrepareLimits): Labels {
   const sorted = sortLabels(labels);
   const violation = validateLabels(sorted, limits.labels);
-  if (violation !== undefined) throw new ProfileRejectedError(violation.reason, violation.message);
+  if (violation !== undefined) throw new ProfileRejectedError(violation);
   if (limits.disableLabelSanitization) return withoutReplacedLabels(sorted);
   const sanitized = sanitizeLabels(sorted);
-  if (isLabelViolation(sanitized)) throw new ProfileRejectedError(sanitized.reason, sanitized.message);
+  if (isLabelViolation(sanitized)) throw new ProfileRejectedError(sanitized);
   return withoutReplacedLabels(sanitized);
 }
 
@@ -162,10 +162,11 @@ export function checkLabels(labels: readonly Label[], limits: PrepareLimits): La
 export function checkDistinctNames(labels: readonly Label[]): void {
   const repeated = labels.find(({ name }, index) => name === labels[index - 1]?.name);
   if (repeated === undefined) return;
-  throw new ProfileRejectedError(
-    "duplicate_label_names",
-    `profile with labels '${formatLabels(labels)}' has duplicate label name: '${shorten(repeated.name)}'; send each name once`,
-  );
+  throw new ProfileRejectedError({
+    reason: "duplicate_label_names",
+    problem: `profile with labels '${formatLabels(labels)}' has duplicate label name: '${shorten(repeated.name)}'`,
+    remedy: "send each name once",
+  });
 }
 
 /**

@@ -27,31 +27,38 @@ export function checkLimits(profile: WorkingProfile, labels: Labels, limits: Pre
   const { samples } = profile.pprof;
   const { maxProfileStacktraceSamples, maxProfileStacktraceSampleLabels } = limits;
   if (maxProfileStacktraceSamples > 0 && samples.count > maxProfileStacktraceSamples) {
-    throw new ProfileRejectedError(
-      "samples_limit",
-      `the profile with labels '${formatLabels(labels)}' exceeds the samples count limit ` +
-        `(max_profile_stacktrace_samples, actual: ${samples.count}, limit: ${maxProfileStacktraceSamples}); ` +
-        "send smaller profiles or raise the limit",
-    );
+    throw new ProfileRejectedError({
+      reason: "samples_limit",
+      problem:
+        `the profile with labels '${formatLabels(labels)}' exceeds the samples count limit ` +
+        `(max_profile_stacktrace_samples, actual: ${samples.count}, limit: ${maxProfileStacktraceSamples})`,
+      setting: "-validation.max-profile-stacktrace-samples",
+      remedy: "send smaller profiles or raise the limit",
+    });
   }
   const labelCount = greatestLength(samples.labelEnd);
   if (maxProfileStacktraceSampleLabels > 0 && labelCount > maxProfileStacktraceSampleLabels) {
-    throw new ProfileRejectedError(
-      "sample_labels_limit",
-      `the profile with labels '${formatLabels(labels)}' exceeds the sample labels limit ` +
-        `(max_profile_stacktrace_sample_labels, actual: ${labelCount}, limit: ${maxProfileStacktraceSampleLabels}); ` +
-        "attach fewer labels or raise the limit",
-    );
+    throw new ProfileRejectedError({
+      reason: "sample_labels_limit",
+      problem:
+        `the profile with labels '${formatLabels(labels)}' exceeds the sample labels limit ` +
+        `(max_profile_stacktrace_sample_labels, actual: ${labelCount}, limit: ${maxProfileStacktraceSampleLabels})`,
+      setting: "-validation.max-profile-stacktrace-sample-labels",
+      remedy: "attach fewer labels or raise the limit",
+    });
   }
 }
 
 /** Creates the error for a profile that is larger than the tenant's limit. */
 export function profileTooLarge(labels: Labels, limitBytes: number): ProfileRejectedError {
-  return new ProfileRejectedError(
-    "profile_size_limit",
-    `the profile with labels '${formatLabels(labels)}' exceeds the uncompressed size limit ` +
-      `(max_profile_size_bytes, limit: ${limitBytes}); send smaller profiles or raise the limit`,
-  );
+  return new ProfileRejectedError({
+    reason: "profile_size_limit",
+    problem:
+      `the profile with labels '${formatLabels(labels)}' exceeds the uncompressed size limit ` +
+      `(max_profile_size_bytes, limit: ${limitBytes})`,
+    setting: "-validation.max-profile-size-bytes",
+    remedy: "send smaller profiles or raise the limit",
+  });
 }
 
 export interface TimeWindow {
@@ -78,14 +85,18 @@ export function checkTime(timeNanos: bigint, labels: Labels, window: TimeWindow)
   const limit = isTooOld
     ? `the ingestion window starts ${formatDuration(window.rejectOlderThanMs)} ago (reject_older_than)`
     : `the ingestion window ends ${formatDuration(window.rejectNewerThanMs)} from now (reject_newer_than)`;
-  throw new ProfileRejectedError(
-    "not_in_ingestion_window",
-    `profile with labels '${formatLabels(labels)}' is outside of ingestion window ` +
-      `(profile timestamp: ${new Date(Number(timeNanos / NANOS_PER_MS)).toISOString()}, ${limit}): ` +
-      (timeNanos < NANOS_OF_1970
+  throw new ProfileRejectedError({
+    reason: "not_in_ingestion_window",
+    problem:
+      `profile with labels '${formatLabels(labels)}' is outside of ingestion window ` +
+      `(profile timestamp: ${new Date(Number(timeNanos / NANOS_PER_MS)).toISOString()}, ${limit})`,
+    setting: isTooOld ? "-validation.reject-older-than" : "-validation.reject-newer-than",
+    separator: ": ",
+    remedy:
+      timeNanos < NANOS_OF_1970
         ? "send the time in nanoseconds"
-        : "check the sender's clock or raise the limit"),
-  );
+        : "check the sender's clock or raise the limit",
+  });
 }
 
 /**
@@ -116,10 +127,10 @@ function checkTypeTexts(
   { type, unit }: PprofProfile["sampleTypes"][number],
 ): void {
   const sizeOf = (string: number): number => (stringEnd[string] ?? 0) - (stringStart[string] ?? 0);
-  const reason =
+  const excess =
     excessiveTypeText(`the name of ${subject}`, sizeOf(type)) ??
     excessiveTypeText(`the unit of ${subject}`, sizeOf(unit));
-  if (reason !== undefined) throw malformed(reason);
+  if (excess !== undefined) throw new ProfileRejectedError(excess);
 }
 
 function greatestLength(ends: Uint32Array): number {
@@ -133,6 +144,6 @@ function greatestLength(ends: Uint32Array): number {
 }
 
 /** Creates the error for a profile that is invalid regardless of its tenant's limits. */
-export function malformed(message: string): ProfileRejectedError {
-  return new ProfileRejectedError("malformed_profile", message);
+export function malformed(problem: string, remedy?: string): ProfileRejectedError {
+  return new ProfileRejectedError({ reason: "malformed_profile", problem, remedy });
 }

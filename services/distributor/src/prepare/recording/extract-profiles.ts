@@ -79,7 +79,10 @@ function* convertedProfiles(
     const { clockReading } = part;
     const profile = { labels: labelsOf(part, description), body: part.pprof };
     if (++count > options.maxProfiles)
-      throw tooLarge(`${options.maxProfiles} profiles (-distributor.push.max-profiles)`);
+      throw tooLarge(
+        `${options.maxProfiles} profiles (-distributor.push.max-profiles)`,
+        "-distributor.push.max-profiles",
+      );
     totalBytes += profile.body.length;
     if (totalBytes > limitBytes) throw tooLarge(`${limitBytes} bytes of profiles (not configurable)`);
     // Number the profiles. Otherwise, the second of two identical profiles would be mistaken for a
@@ -117,9 +120,11 @@ function labelsOf({ kind, labels = [] }: ProfilePart, description: UploadDescrip
   ]);
 }
 
-function tooLarge(limit: string): ProfileRejectedError {
-  return new ProfileRejectedError(
-    "profile_size_limit",
-    `recording expands to more than ${limit}; upload shorter recordings`,
-  );
+function tooLarge(limit: string, setting = ""): ProfileRejectedError {
+  return new ProfileRejectedError({
+    reason: "profile_size_limit",
+    problem: `recording expands to more than ${limit}`,
+    setting,
+    remedy: "upload shorter recordings",
+  });
 }

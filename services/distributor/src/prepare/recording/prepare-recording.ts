@@ -1,10 +1,9 @@
 import { Arena } from "@hearth/columns";
-import { InvalidArgumentError } from "@hearth/errors";
 import type { FileFormat } from "@hearth/formats/table";
 import type { Label } from "@hearth/labels";
 import { gunzipBounded, gunzipOnce, ProfileTooLargeError } from "@hearth/formats/pprof";
 import type { PrepareInput, PushedProfile, RejectedProfile } from "../pprof/index.ts";
-import { ProfileRejectedError } from "../pprof/rejection.ts";
+import { ProfileRejectedError, profileRejection } from "../pprof/rejection.ts";
 import { profilePreparer, type EncodedOutcome, type PrepareTask } from "../prepare-profiles.ts";
 import { extractProfiles } from "./extract-profiles.ts";
 import { seriesLabels, type PushedRecording } from "./pushed-recording.ts";
@@ -52,6 +51,7 @@ export function prepareRecording(task: RecordingTask, arena: Arena = new Arena()
       bytes: task.maxSizeBytes,
       subject: "recording",
       key: "max_recording_size_bytes",
+      setting: "-validation.max-recording-size-bytes",
     });
     const extracted = extractProfiles(
       { ...task, content, agentLabels: () => decompressLabels(task) },
@@ -67,13 +67,9 @@ export function prepareRecording(task: RecordingTask, arena: Arena = new Arena()
       warnings,
     };
   } catch (error) {
-    if (!(error instanceof InvalidArgumentError)) throw error;
-    const isUnreadable = !(error instanceof ProfileRejectedError);
     const outcome: RejectedProfile = {
       type: "rejected",
-      reason: isUnreadable ? "malformed_profile" : error.reason,
-      message: error.message,
-      isUnreadable,
+      ...profileRejection(error),
       decompressedSizeBytes: 0,
     };
     return {
@@ -102,23 +98,35 @@ function prepareAll(
 }
 
 function decompressLabels({ agentLabels, limits }: RecordingTask): Uint8Array | undefined {
-  const limit = { bytes: limits.maxProfileSizeBytes, subject: "labels part", key: "max_profile_size_bytes" };
+  const limit = {
+    bytes: limits.maxProfileSizeBytes,
+    subject: "labels part",
+    key: "max_profile_size_bytes",
+    setting: "-validation.max-profile-size-bytes",
+  };
   return agentLabels && decompress({ body: agentLabels }, limit);
 }
 
 function decompress(
   { body, hasGzipEncoding }: Pick<PushedRecording, "body" | "hasGzipEncoding">,
-  { bytes, subject, key }: { readonly bytes: number; readonly subject: string; readonly key: string },
+  {
+    bytes,
+    subject,
+    key,
+    setting,
+  }: { readonly bytes: number; readonly subject: string; readonly key: string; readonly setting: string },
 ): Uint8Array {
   const limit = { maxSizeBytes: Math.min(bytes || Infinity, MAX_SIZE_BYTES) };
   try {
     return gunzipBounded(hasGzipEncoding === true ? gunzipOnce(body, limit) : body, limit);
   } catch (error) {
     if (!(error instanceof ProfileTooLargeError)) throw error;
-    throw new ProfileRejectedError(
-      "profile_size_limit",
-      `${subject} exceeds the uncompressed size limit (${key}, limit: ${limit.maxSizeBytes}); upload shorter recordings or raise the limit`,
-    );
+    throw new ProfileRejectedError({
+      reason: "profile_size_limit",
+      problem: `${subject} exceeds the uncompressed size limit (${key}, limit: ${limit.maxSizeBytes})`,
+      setting,
+      remedy: "upload shorter recordings or raise the limit",
+    });
   }
 }
 
@@ -134,5 +142,9 @@ function withTimeHint(
     description.fromNanos === undefined
       ? "add from=now to the URL to store the recording at the current time"
       : "change the from= parameter";
-  return { ...profile, outcome: { ...outcome, message: `${outcome.message}, or ${hint}` } };
+  const { message, remedy } = outcome;
+  return {
+    ...profile,
+    outcome: { ...outcome, message: `${message}, or ${hint}`, remedy: `${remedy}, or ${hint}` },
+  };
 }

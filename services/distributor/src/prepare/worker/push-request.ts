@@ -1,5 +1,5 @@
 import { fromJson, type JsonValue, toBinary } from "@bufbuild/protobuf";
-import { InvalidArgumentError } from "@hearth/errors";
+import { RejectedError } from "@hearth/errors";
 import { PushRequestSchema } from "@hearth/proto/push/v1";
 
 /**
@@ -12,7 +12,7 @@ const [COMMA, BRACKET, BRACE] = Buffer.from(",[{");
 /**
  * Converts a `PushRequest` from JSON to protobuf.
  *
- * @throws {InvalidArgumentError} if the request is invalid.
+ * @throws {RejectedError} if the request is invalid.
  */
 export function pushRequestToBinary(json: Uint8Array): Uint8Array<ArrayBuffer> {
   checkValueCount(json);
@@ -20,9 +20,15 @@ export function pushRequestToBinary(json: Uint8Array): Uint8Array<ArrayBuffer> {
     const parsed = JSON.parse(new TextDecoder().decode(json)) as JsonValue;
     return toBinary(PushRequestSchema, fromJson(PushRequestSchema, parsed, { ignoreUnknownFields: true }));
   } catch (error) {
-    throw new InvalidArgumentError(`parse JSON: ${error instanceof Error ? error.message : String(error)}`, {
-      cause: error,
-    });
+    throw new RejectedError(
+      {
+        reason: "invalid_request",
+        problem: `parse JSON: ${error instanceof Error ? error.message : String(error)}`,
+      },
+      {
+        cause: error,
+      },
+    );
   }
 }
 
@@ -33,8 +39,10 @@ function checkValueCount(json: Uint8Array): void {
     if (byte === COMMA || byte === BRACKET || byte === BRACE) count++;
   }
   if (count > MAX_VALUES) {
-    throw new InvalidArgumentError(
-      `JSON request has too many values: limit=${MAX_VALUES}; split it into several requests`,
-    );
+    throw new RejectedError({
+      reason: "invalid_request",
+      problem: `JSON request has too many values: limit=${MAX_VALUES}`,
+      remedy: "split it into several requests",
+    });
   }
 }

@@ -1,4 +1,4 @@
-import { InvalidArgumentError, shorten } from "@hearth/errors";
+import { InvalidArgumentError, RejectedError, shorten } from "@hearth/errors";
 import { parseSelector, type Label } from "@hearth/labels";
 
 /** The parsed `name` parameter of `/ingest`, which has the form `service{key=value,key=value}`. */
@@ -23,7 +23,7 @@ const PAIR = new RegExp(String.raw`[^=,}]*=\s*(?:${QUOTED})\s*(?=[,}])|[^,}]*`, 
  * Parses an application name. Agents write values without quotes, so that they cannot contain `,`
  * or `}`. People also write them in quotes, as in a query, and the quotes are then removed.
  *
- * @throws {InvalidArgumentError} if the name is malformed. This includes an unclosed brace and text
+ * @throws {RejectedError} if the name is malformed. This includes an unclosed brace and text
  *   after the closing brace, because guessing what the client meant could silently drop a tag.
  */
 export function parseApplicationName(text: string): ApplicationName {
@@ -70,16 +70,18 @@ function valueOf(name: string, written: string): string {
     }
   } else if (!/^[~=]?"/u.test(written)) return written;
   throw problem(
-    `invalid quoting in label ${shorten(name)}: ${shorten(written)}; write key=value or key="value"`,
+    `invalid quoting in label ${shorten(name)}: ${shorten(written)}`,
+    'write key=value or key="value"',
   );
 }
 
 function checkService(service: string): void {
-  if (service === "") throw problem("service name is required; send ?name=my-service");
+  if (service === "") throw problem("service name is required", "send ?name=my-service");
   const bad = firstInvalid(service, SERVICE_CHARACTERS);
   if (bad !== undefined)
     throw problem(
-      `invalid service name: ${shorten(service)}: character is not allowed: '${bad}'; use letters, digits, '_', '.', '-' and '/'`,
+      `invalid service name: ${shorten(service)}: character is not allowed: '${bad}'`,
+      "use letters, digits, '_', '.', '-' and '/'",
     );
 }
 
@@ -88,7 +90,8 @@ function checkKey(name: string): void {
   const bad = firstInvalid(name, KEY_CHARACTERS);
   if (bad !== undefined)
     throw problem(
-      `invalid label name: ${shorten(name)}: character is not allowed: '${bad}'; use letters, digits, '_' and '.'`,
+      `invalid label name: ${shorten(name)}: character is not allowed: '${bad}'`,
+      "use letters, digits, '_' and '.'",
     );
 }
 
@@ -96,6 +99,6 @@ function firstInvalid(text: string, allowed: RegExp): string | undefined {
   return Array.from(text).find((character) => !allowed.test(character));
 }
 
-function problem(reason: string): InvalidArgumentError {
-  return new InvalidArgumentError(`name: ${reason}`);
+function problem(text: string, remedy?: string): RejectedError {
+  return new RejectedError({ reason: "invalid_labels", problem: `name: ${text}`, remedy });
 }

@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 import { Busboy, type BusboyInstance } from "@fastify/busboy";
-import { DomainError, InvalidArgumentError, shorten } from "@hearth/errors";
+import { DomainError, RejectedError, shorten } from "@hearth/errors";
 import { type Clock, joinBytes, Turns } from "@hearth/runtime";
 import { UnreadableProfileError } from "../../push/unreadable-profile-error.ts";
 
@@ -33,7 +33,7 @@ const MAX_CONFIG_BYTES = 64 * 1024;
  * Extracts the files from a `multipart/form-data` body. A malicious form can be slow to parse, so
  * we periodically yield to the event loop to let other requests run.
  *
- * @throws {InvalidArgumentError} if the form is invalid.
+ * @throws {RejectedError} if the form is invalid.
  */
 export async function parseForm(
   body: Uint8Array,
@@ -56,7 +56,10 @@ export async function parseForm(
     };
   } catch (error) {
     if (error instanceof DomainError) throw error;
-    throw new InvalidArgumentError(`invalid form: ${(error as Error).message}`, { cause: error });
+    throw new RejectedError(
+      { reason: "invalid_request", problem: `invalid form: ${(error as Error).message}` },
+      { cause: error },
+    );
   } finally {
     source.destroy();
   }
@@ -84,7 +87,13 @@ function collectFiles(source: Readable, parser: BusboyInstance): Promise<Map<str
       file.on("data", (chunk: Buffer) => chunks.push(chunk)).on("error", reject);
     });
     parser.on("partsLimit", () =>
-      reject(new Error(`it has more than ${MAX_PARTS} parts; send one profile per request`)),
+      reject(
+        new RejectedError({
+          reason: "invalid_request",
+          problem: `invalid form: it has more than ${MAX_PARTS} parts`,
+          remedy: "send one profile per request",
+        }),
+      ),
     );
     parser.on("error", reject).on("finish", () => {
       isFinished = true;
@@ -115,8 +124,12 @@ async function contentOf(chunks: readonly Buffer[] | undefined): Promise<Uint8Ar
  * Creates the error for a form with duplicate part names. We reject such forms because we would
  * otherwise keep only one of the duplicates and silently lose the rest.
  */
-function repeatedPart(name: string): InvalidArgumentError {
-  return new InvalidArgumentError(`form has several parts named ${shorten(name)}; send one request for each`);
+function repeatedPart(name: string): RejectedError {
+  return new RejectedError({
+    reason: "invalid_request",
+    problem: `form has several parts named ${shorten(name)}`,
+    remedy: "send one request for each",
+  });
 }
 
 /**
@@ -127,13 +140,17 @@ function repeatedPart(name: string): InvalidArgumentError {
  */
 export function parseSampleTypeConfig(bytes: Uint8Array): SampleTypeConfig {
   if (bytes.length > MAX_CONFIG_BYTES) {
-    throw new UnreadableProfileError(
-      `sample_type_config: too large: size_bytes=${bytes.length} limit_bytes=${MAX_CONFIG_BYTES}`,
-    );
+    throw new UnreadableProfileError({
+      reason: "invalid_request",
+      problem: `sample_type_config: too large: size_bytes=${bytes.length} limit_bytes=${MAX_CONFIG_BYTES}`,
+    });
   }
   const parsed = parseJson(bytes);
   if (typeof parsed !== "object" || parsed === null || Array.isArray(parsed)) {
-    throw new UnreadableProfileError("sample_type_config: expected a JSON object with sample types as keys");
+    throw new UnreadableProfileError({
+      reason: "invalid_request",
+      problem: "sample_type_config: expected a JSON object with sample types as keys",
+    });
   }
   return new Map(Object.entries(parsed).map(([type, config]) => [type, displayNameOf(type, config)]));
 }
@@ -142,15 +159,21 @@ function parseJson(bytes: Uint8Array): unknown {
   try {
     return JSON.parse(new TextDecoder().decode(bytes));
   } catch (error) {
-    throw new UnreadableProfileError(`sample_type_config: not JSON: ${(error as Error).message}`, {
-      cause: error,
-    });
+    throw new UnreadableProfileError(
+      { reason: "invalid_request", problem: `sample_type_config: not JSON: ${(error as Error).message}` },
+      {
+        cause: error,
+      },
+    );
   }
 }
 
 function displayNameOf(type: string, config: unknown): { displayName?: string } {
   if (typeof config !== "object" || config === null) {
-    throw new UnreadableProfileError(`sample_type_config: expected an object: sample_type=${type}`);
+    throw new UnreadableProfileError({
+      reason: "invalid_request",
+      problem: `sample_type_config: expected an object: sample_type=${type}`,
+    });
   }
   const name: unknown = new Map(Object.entries(config)).get("display-name");
   return typeof name === "string" && name !== "" ? { displayName: name } : {};

@@ -1,4 +1,4 @@
-import { InvalidArgumentError, shorten } from "@hearth/errors";
+import { RejectedError, shorten } from "@hearth/errors";
 import { formatNamed, type FileFormat } from "@hearth/formats/table";
 import { parseTimeNanos, TIME_EXAMPLES } from "@hearth/runtime/parse-time";
 import type { UploadDescription } from "../../prepare/recording/pushed-recording.ts";
@@ -24,7 +24,7 @@ export interface IngestParameters {
  * Parses the query parameters of an `/ingest` request. If a parameter is repeated, its first value
  * is used.
  *
- * @throws {InvalidArgumentError} if the name or a time is invalid.
+ * @throws {RejectedError} if the name or a time is invalid.
  */
 export function parseIngestParameters(
   query: URLSearchParams,
@@ -65,7 +65,10 @@ function statedFormat(parameter: string, contentType: string): FileFormat | unde
 function parseTimeParameter(name: string, text: string, nowNanos: bigint): bigint {
   const nanos = parseTimeNanos(text, nowNanos);
   if (nanos !== undefined && nanos >= 0n && nanos <= MAX_NANOS) return nanos;
-  throw new InvalidArgumentError(`${name}: not a time: ${shorten(text)}; expected ${TIME_EXAMPLES}`);
+  throw new RejectedError({
+    reason: "invalid_request",
+    problem: `${name}: not a time: ${shorten(text)}; expected ${TIME_EXAMPLES}`,
+  });
 }
 
 function parseRate(text: string): number | undefined {

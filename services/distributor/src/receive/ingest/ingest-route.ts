@@ -7,6 +7,7 @@ import { seriesLabels } from "../../prepare/recording/pushed-recording.ts";
 import { requestError } from "../../push/push-outcome.ts";
 import { UnreadableProfileError } from "../../push/unreadable-profile-error.ts";
 import { delayResponses } from "../delay-responses.ts";
+import { throwExplained } from "../explain-error.ts";
 import {
   clientSignal,
   mirrorFor,
@@ -37,8 +38,9 @@ export async function registerIngestRoutes(app: FastifyInstance, deps: IngestRou
           const warnings = await ingest(request, reply, deps);
           return reply.code(200).send(warnings.length > 0 ? { warnings } : undefined);
         } catch (error) {
-          if (!(error instanceof UnreadableProfileError)) throw error;
-          return sendPlainError(reply, { status: 422, code: Code.Unknown, message: error.message });
+          if (!(error instanceof UnreadableProfileError)) throwExplained(error);
+          const { message, rejection } = error;
+          return sendPlainError(reply, { status: 422, code: Code.Unknown, message, rejection });
         }
       });
     }
@@ -63,10 +65,7 @@ async function ingest(
   report.profiles = [{ labels: seriesLabels(parameters.description) }];
   report.warnings = parameters.warnings;
   const signal = clientSignal(reply);
-  const limits = {
-    bodyBytes: distributor.maxBodyBytes(tenant),
-    pprofFormBytes: distributor.maxFormBytes(tenant),
-  };
+  const limits = { body: distributor.bodyLimit(tenant), pprofForm: distributor.pprofFormLimit(tenant) };
   const upload = await readUpload(request, parameters, limits, clock);
   if (upload === undefined) return [];
   if (upload.type === "pprof") report.format = "pprof";

@@ -1,6 +1,7 @@
-import { InvalidArgumentError, shorten } from "@hearth/errors";
+import { RejectedError, shorten } from "@hearth/errors";
 import type { Clock } from "@hearth/runtime";
 import type { FastifyRequest } from "fastify";
+import type { BodyLimit } from "../../admit/body-limit.ts";
 import type { PushedProfile } from "../../prepare/pprof/index.ts";
 import {
   seriesLabels,
@@ -24,25 +25,28 @@ export type Upload = { readonly copyTo: (path: string) => RequestCopy } & (
  *
  * @returns the upload, or undefined if the body is empty. In every format except pprof and JFR, an
  *   empty body is a valid profile with no stacks.
- * @throws {InvalidArgumentError} if the file is missing, or the form or the encoding is invalid.
+ * @throws {RejectedError} if the file is missing, or the form or the encoding is invalid.
  */
 export async function readUpload(
   request: FastifyRequest,
   parameters: IngestParameters,
-  limits: { readonly bodyBytes: number; readonly pprofFormBytes: number },
+  limits: { readonly body: BodyLimit; readonly pprofForm: BodyLimit },
   clock: Clock,
 ): Promise<Upload | undefined> {
   const { format, description } = parameters;
   const contentType = request.headers["content-type"] ?? "";
   if (contentType.toLowerCase().includes("multipart/form-data")) {
-    const form = bodyOf(request, format === "pprof" ? limits.pprofFormBytes : limits.bodyBytes);
+    const form = bodyOf(request, format === "pprof" ? limits.pprofForm : limits.body);
     return formUpload(await parseForm(form, contentType, clock), parameters);
   }
-  const body = bodyOf(request, limits.bodyBytes);
+  const body = bodyOf(request, limits.body);
   const file = { body, hasGzipEncoding: hasGzipEncoding(request.headers["content-encoding"]) };
   if (body.length === 0) {
     if (format !== "pprof" && format !== "jfr") return undefined;
-    throw new InvalidArgumentError(`profile: body is empty, but format=${format} requires a profile`);
+    throw new RejectedError({
+      reason: "invalid_request",
+      problem: `profile: body is empty, but format=${format} requires a profile`,
+    });
   }
   const copyTo = (path: string): RequestCopy => bodyCopy(path, request.headers, body);
   return format === "pprof"
@@ -67,17 +71,25 @@ function formUpload(form: IngestForm, { format, description }: IngestParameters)
 
 function fileOf({ profile, jfr, prevProfile }: IngestForm, expectedPart: string): Uint8Array {
   if (prevProfile && prevProfile.length > 0) {
-    throw new UnreadableProfileError(
-      "prev_profile: cumulative profiles are not supported; update github.com/grafana/pyroscope-go",
-    );
+    throw new UnreadableProfileError({
+      reason: "invalid_request",
+      problem: "prev_profile: cumulative profiles are not supported",
+      remedy: "update github.com/grafana/pyroscope-go",
+    });
   }
   if (profile && jfr)
-    throw new InvalidArgumentError("form has both a profile part and a jfr part; send one request for each");
+    throw new RejectedError({
+      reason: "invalid_request",
+      problem: "form has both a profile part and a jfr part",
+      remedy: "send one request for each",
+    });
   const file = profile ?? jfr;
   if (file && file.length > 0) return file;
-  throw new InvalidArgumentError(
-    `${expectedPart}: part is missing or empty; send the file in a part with name="${expectedPart}" and a filename`,
-  );
+  throw new RejectedError({
+    reason: "invalid_request",
+    problem: `${expectedPart}: part is missing or empty`,
+    remedy: `send the file in a part with name="${expectedPart}" and a filename`,
+  });
 }
 
 function pprofMetadata(
@@ -94,14 +106,16 @@ function pprofMetadata(
  * Returns whether the `Content-Encoding` header specifies gzip. The body itself is decompressed
  * later, in a worker thread.
  *
- * @throws {InvalidArgumentError} if the encoding is not supported.
+ * @throws {RejectedError} if the encoding is not supported.
  */
 function hasGzipEncoding(contentEncoding: string | undefined): boolean {
   const encoding = (contentEncoding ?? "identity").trim().toLowerCase();
   // `x-gzip` is a synonym for `gzip` (RFC 9110 §8.4.1.3).
   if (encoding === "gzip" || encoding === "x-gzip") return true;
   if (encoding === "identity" || encoding === "") return false;
-  throw new InvalidArgumentError(
-    `content-encoding is not supported: ${shorten(encoding)}; use gzip or identity`,
-  );
+  throw new RejectedError({
+    reason: "unsupported_media_type",
+    problem: `content-encoding is not supported: ${shorten(encoding)}`,
+    remedy: "use gzip or identity",
+  });
 }

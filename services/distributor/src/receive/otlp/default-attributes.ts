@@ -1,4 +1,4 @@
-import { InvalidArgumentError } from "@hearth/errors";
+import { RejectedError } from "@hearth/errors";
 import type { Label } from "@hearth/labels";
 import { parseApplicationName } from "../ingest/application-name.ts";
 
@@ -10,15 +10,17 @@ const MAX_LABELS = 30;
  * agent and async-profiler send no resource at all, so the URL is the one place where their users
  * can name the service. The syntax is that of `/ingest`: `service{key=value}`.
  *
- * @throws {InvalidArgumentError} if the name is malformed or has too many labels.
+ * @throws {RejectedError} if the name is malformed or has too many labels.
  */
 export function defaultAttributesOf(name: string | undefined): readonly Label[] {
   if (name === undefined) return [];
   const { service, tags } = parseApplicationName(name);
   if (tags.length > MAX_LABELS)
-    throw new InvalidArgumentError(
-      `name has ${tags.length} labels, and the limit is ${MAX_LABELS}; send fewer labels`,
-    );
+    throw new RejectedError({
+      reason: "invalid_request",
+      problem: `name has ${tags.length} labels, and the limit is ${MAX_LABELS}`,
+      remedy: "send fewer labels",
+    });
   const tagged = tags.find((tag) => tag.name === "service_name" && tag.value !== "");
   return [{ name: "service.name", value: tagged?.value ?? service }, ...tags];
 }

@@ -1,10 +1,13 @@
-import { create, toBinary, toJsonString } from "@bufbuild/protobuf";
-import { BinaryWriter } from "@bufbuild/protobuf/wire";
-import { InvalidArgumentError, shorten } from "@hearth/errors";
+import { create, createRegistry, toBinary, toJsonString } from "@bufbuild/protobuf";
+import { RejectedError, shorten, type DomainError } from "@hearth/errors";
+import { ErrorInfoSchema, RetryInfoSchema, StatusSchema } from "@hearth/proto/google/rpc";
 import { ExportProfilesServiceResponseSchema } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
+import { statusOf, toConnectError } from "@hearth/rpc";
 import type { ExportCompression } from "../../prepare/otlp/decompress-export.ts";
 import type { ExportTask } from "../../prepare/otlp/prepare-export.ts";
 import type { PartialSuccess } from "./partial-success.ts";
+
+const DETAIL_TYPES = createRegistry(ErrorInfoSchema, RetryInfoSchema);
 
 /** The encoding of an OTLP/HTTP message. A response uses the same encoding as its request. */
 export type ExportEncoding = ExportTask["encoding"];
@@ -29,7 +32,7 @@ export function encodingOf(contentType: string | undefined): ExportEncoding | un
 /**
  * Returns the compression specified by a `Content-Encoding` header.
  *
- * @throws {InvalidArgumentError} if the encoding is not supported.
+ * @throws {RejectedError} if the encoding is not supported.
  */
 export function compressionOf(contentEncoding: string | undefined): ExportCompression {
   const name = (contentEncoding ?? "").trim().toLowerCase();
@@ -41,9 +44,11 @@ export function compressionOf(contentEncoding: string | undefined): ExportCompre
     case "zstd":
       return name;
     default:
-      throw new InvalidArgumentError(
-        `content-encoding is not supported: ${shorten(name)}; use gzip, zstd or identity`,
-      );
+      throw new RejectedError({
+        reason: "unsupported_media_type",
+        problem: `content-encoding is not supported: ${shorten(name)}`,
+        remedy: "use gzip, zstd or identity",
+      });
   }
 }
 
@@ -68,12 +73,10 @@ export function encodeResponse(encoding: ExportEncoding, partialSuccess: Partial
     : Buffer.from(toBinary(ExportProfilesServiceResponseSchema, response));
 }
 
-/**
- * Encodes a `google.rpc.Status`. The protobuf form is written by hand, with `code` as field 1 and
- * `message` as field 2.
- */
-export function encodeStatus(encoding: ExportEncoding, status: { code: number; message: string }): Buffer {
-  if (encoding === "json") return Buffer.from(JSON.stringify(status));
-  const writer = new BinaryWriter();
-  return Buffer.from(writer.uint32(8).int32(status.code).uint32(18).string(status.message).finish());
+/** Encodes an error and its details as a `google.rpc.Status`. */
+export function encodeStatus(encoding: ExportEncoding, error: DomainError): Buffer {
+  const status = statusOf(toConnectError(error));
+  return encoding === "json"
+    ? Buffer.from(toJsonString(StatusSchema, status, { registry: DETAIL_TYPES }))
+    : Buffer.from(toBinary(StatusSchema, status));
 }

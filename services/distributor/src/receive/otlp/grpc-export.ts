@@ -10,6 +10,7 @@ import { tenantOfPush } from "@hearth/tenancy";
 import { reportOf } from "../../arrivals/arrival-recorder.ts";
 import type { Distributor } from "../../push/distributor.ts";
 import type { ArtificialDelay } from "../artificial-delay.ts";
+import { throwExplained } from "../explain-error.ts";
 import { type Mirror, MIRRORED_HEADER } from "../mirror/mirror.ts";
 import { exportCopy } from "../mirror/request-copy.ts";
 import { partialSuccessOf } from "./partial-success.ts";
@@ -40,7 +41,7 @@ export function exportService(
     const pushed = { body, encoding: "protobuf", compression: received?.compression ?? "identity" } as const;
     const report = reportOf(context.values.get(incomingRequestKey));
     const partialSuccess = partialSuccessOf(
-      await distributor.pushExport(tenant, pushed, context.signal, report),
+      await distributor.pushExport(tenant, pushed, context.signal, report).catch(throwExplained),
     );
     if (!context.requestHeader.has(MIRRORED_HEADER))
       mirror?.send(

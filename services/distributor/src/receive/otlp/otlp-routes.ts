@@ -2,10 +2,11 @@ import type { IncomingMessage } from "node:http";
 import { shorten, DomainError } from "@hearth/errors";
 import { ProfilesService } from "@hearth/proto/opentelemetry/proto/collector/profiles/v1development";
 import { httpStatusOf, methodPath, retryAfterSeconds } from "@hearth/rpc";
-import { noteFailure } from "@hearth/server";
+import { HttpRefusal, noteFailure } from "@hearth/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { reportOf } from "../../arrivals/arrival-recorder.ts";
 import { delayResponses } from "../delay-responses.ts";
+import { throwExplained, withRejection } from "../explain-error.ts";
 import { exportCopy } from "../mirror/request-copy.ts";
 import {
   bodyOf,
@@ -77,15 +78,15 @@ async function exportProfiles(
   deps: WriteRouteDeps,
 ): Promise<FastifyReply> {
   const encoding = encodingOf(request.headers["content-type"]);
-  if (!encoding) throw new UnsupportedTypeError(request.headers["content-type"]);
+  if (!encoding) throw unsupportedType(request.headers["content-type"]);
   try {
     const partialSuccess = await store(request, reply, encoding, deps);
     return await reply.type(mediaTypeOf(encoding)).send(encodeResponse(encoding, partialSuccess));
   } catch (error) {
     // Rethrow unexpected errors to the server's error handler, which logs them and hides the
     // details from the client.
-    if (!(error instanceof DomainError)) throw error;
-    return sendStatus(reply, encoding, error);
+    if (!(error instanceof DomainError)) throwExplained(error);
+    return sendStatus(reply, encoding, withRejection(error));
   }
 }
 
@@ -97,7 +98,7 @@ async function store(
 ): Promise<PartialSuccess | undefined> {
   const { distributor } = deps;
   const tenant = tenantOf(request);
-  const body = bodyOf(request, distributor.maxBodyBytes(tenant));
+  const body = bodyOf(request, distributor.bodyLimit(tenant));
   const compression = compressionOf(request.headers["content-encoding"]);
   const [name] = [(request.query as { name?: string | string[] }).name].flat();
   const pushed = { body, encoding, compression, defaultAttributes: defaultAttributesOf(name) };
@@ -115,19 +116,13 @@ async function store(
 function sendStatus(reply: FastifyReply, encoding: ExportEncoding, error: DomainError): FastifyReply {
   noteFailure(reply.request.raw, error);
   if (error.retryAfterMs !== undefined) reply.header("Retry-After", retryAfterSeconds(error.retryAfterMs));
-  return reply
-    .code(httpStatusOf(error.code))
-    .type(mediaTypeOf(encoding))
-    .send(encodeStatus(encoding, { code: error.code, message: error.message }));
+  return reply.code(httpStatusOf(error.code)).type(mediaTypeOf(encoding)).send(encodeStatus(encoding, error));
 }
 
-class UnsupportedTypeError extends Error {
-  override readonly name = "UnsupportedTypeError";
-  readonly statusCode = 415;
-
-  constructor(contentType: string | undefined) {
-    super(
-      `content-type is not supported: ${shorten(contentType ?? "none")}; use application/x-protobuf or application/json`,
-    );
-  }
+function unsupportedType(contentType: string | undefined): HttpRefusal {
+  return new HttpRefusal(415, {
+    reason: "unsupported_media_type",
+    problem: `content-type is not supported: ${shorten(contentType ?? "none")}`,
+    remedy: "use application/x-protobuf or application/json",
+  });
 }

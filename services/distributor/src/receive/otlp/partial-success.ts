@@ -1,5 +1,5 @@
 import type { ExportOutcome } from "../../push/push-outcome.ts";
-import { InvalidArgumentError } from "@hearth/errors";
+import { inContext, RejectedError } from "@hearth/errors";
 
 /** Content of `partial_success` in an export response. */
 export interface PartialSuccess {
@@ -11,7 +11,7 @@ export interface PartialSuccess {
  * Builds the `partial_success` field of an export response, or returns undefined if all profiles
  * were accepted without warnings. OTLP sends warnings as a message with no rejected profiles.
  *
- * @throws {InvalidArgumentError} if all profiles were rejected.
+ * @throws {RejectedError} if all profiles were rejected.
  */
 export function partialSuccessOf({
   receivedProfiles,
@@ -23,11 +23,14 @@ export function partialSuccessOf({
   if (!first)
     return warnings.length === 0 ? undefined : { rejectedProfiles: 0, errorMessage: warnings.join("; ") };
   const rejected = rejections.length + unlistedRejections;
-  if (receivedProfiles === 1) throw new InvalidArgumentError(first.message);
-  const counts = `${rejected} of ${receivedProfiles} profiles were refused; profile ${first.index}: ${first.message}`;
-  if (rejected === receivedProfiles) throw new InvalidArgumentError(counts);
+  if (receivedProfiles === 1) throw new RejectedError(first);
+  const counted = inContext(
+    `${rejected} of ${receivedProfiles} profiles were refused; profile ${first.index}: `,
+    first,
+  );
+  if (rejected === receivedProfiles) throw new RejectedError(counted);
   return {
     rejectedProfiles: rejected,
-    errorMessage: [counts, "the others are stored", ...warnings].join("; "),
+    errorMessage: [counted.message, "the others are stored", ...warnings].join("; "),
   };
 }

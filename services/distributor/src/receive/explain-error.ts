@@ -1,0 +1,17 @@
+import { DomainError, InternalError, rejectionOf, RestatedError } from "@hearth/errors";
+import { isAbort, isExpected } from "@hearth/rpc";
+import { HttpRefusal } from "@hearth/server";
+
+/**
+ * Rethrows the error of a push with a reason, so that the client always receives error details.
+ * Code that serves more than pushes, such as timeouts, threads and connections, states none.
+ */
+export function throwExplained(error: unknown): never {
+  if (error instanceof DomainError) throw withRejection(error);
+  if (isExpected(error) || error instanceof HttpRefusal || isAbort(error)) throw error;
+  throw new InternalError({ reason: "internal_error", problem: "internal error" }, { cause: error });
+}
+
+export function withRejection(error: DomainError): DomainError {
+  return error.rejection ? error : new RestatedError(error, rejectionOf(error));
+}

@@ -1,5 +1,5 @@
-// We read the request by hand, because the generated code and its runtime would make up a third of
-// the worker's script.
+// We read the request by hand, because the generated code and its runtime would enlarge
+// the worker's script by about a third.
 import { bytesTag, WireReader } from "@hearth/columns/protobuf";
 import { detectFormat } from "@hearth/formats";
 

@@ -1,7 +1,7 @@
 import { LARGEST, WORD, type ExactColumn } from "@hearth/columns";
 
 import { canonicalLocations } from "../mend/canonical-locations.ts";
-import { countsSamples } from "../mend/counts-samples.ts";
+import { BASE_LABEL, countsSamples } from "../mend/negative-values.ts";
 import type { WorkingProfile } from "../mend/working-profile.ts";
 
 /** A profile's values, in the layout of `PprofSamples.value`. Those that count are not negative. */
@@ -55,11 +55,14 @@ function equalSamples(profile: WorkingProfile): Iterable<number[]> {
   const { pprof, stackLocations, stackStart, stackEnd } = profile;
   const { samples, labels } = pprof;
   const { first } = canonicalLocations(pprof, profile.memory);
+  const baseKeys: boolean[] = [];
+  const isBase = (key: number): boolean => (baseKeys[key] ??= profile.text(key) === BASE_LABEL);
   const groups = new Map<string, number[]>();
   for (let sample = 0; sample < samples.count; sample++) {
     const pairs: string[] = [];
     for (let label = samples.labelEnd[sample - 1] ?? 0; label < samples.labelEnd[sample]!; label++)
-      if (labels.text[label] !== 0) pairs.push(`${labels.key[label]}=${labels.text[label]}`);
+      if (labels.text[label] !== 0 && !isBase(labels.key[label]!))
+        pairs.push(`${labels.key[label]}=${labels.text[label]}`);
     const stack = stackLocations
       .subarray(stackStart[sample], stackEnd[sample])
       .map((location) => first[location]!);

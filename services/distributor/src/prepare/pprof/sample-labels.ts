@@ -1,4 +1,4 @@
-import type { WorkingProfile } from "@hearth/formats/mend";
+import { BASE_LABEL, type WorkingProfile } from "@hearth/formats/mend";
 import type { Label } from "@hearth/labels";
 import { finish, mix, SlotTable } from "@hearth/symbols";
 
@@ -27,16 +27,12 @@ type Meaning = (typeof MEANING)[keyof typeof MEANING];
 
 /**
  * The sample labels that get special treatment. Older agents send the span ID as `profile_id`.
- *
- * `pprof::base` marks the baseline samples in the output of `go tool pprof -diff_base`. We drop
- * this label so that the baseline stays in the same series as the other samples and can be
- * subtracted from them.
  */
 const MEANINGS: ReadonlyMap<string, Meaning> = new Map([
   ["span_id", MEANING.spanId],
   ["profile_id", MEANING.profileId],
   ["trace_id", MEANING.traceId],
-  ["pprof::base", MEANING.base],
+  [BASE_LABEL, MEANING.base],
 ]);
 
 /**

@@ -1,4 +1,10 @@
 /**
+ * Marks the baseline samples in the output of `go tool pprof -diff_base`. We ignore this label, so
+ * that the negative values of the baseline are subtracted from the other samples.
+ */
+export const BASE_LABEL = "pprof::base";
+
+/**
  * Returns whether the profile has a sample type named `samples`. Callers use this to decide how to
  * handle negative values.
  *
